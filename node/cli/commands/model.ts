@@ -117,12 +117,13 @@ export function registerModel(program: Command, bind: Bind): void {
 			.option("--note <text>", "note for the members who approve decryption; it is not encrypted")
 			.option("--force", "overwrite an existing file"),
 		async ({ client, out }, [given = ""], { format, output, note, force }) => {
-			const what = existsSync(given) ? given : await jobIdOf({ client, out }, given, { list: namedModels });
+			const what = existsSync(given)
+				? { file: given }
+				: { job: await jobIdOf({ client, out }, given, { list: namedModels }), format };
 			const { sealToFederation } = await import("../models/encryption.ts");
 			const sealed = await sealToFederation(await client(), {
-				onModel: (shown) => warnAboutModel(out, shown),
 				what,
-				format,
+				onWarnings: (warnings) => warnAboutModel(out, warnings),
 				output,
 				note,
 				replace: force === true,

@@ -2,14 +2,14 @@
  * `althing model encrypt` and `decrypt`. Files are encrypted and decrypted in this process; the node only
  * supplies keys.
  */
-import { createReadStream, existsSync } from "node:fs";
+import { createReadStream } from "node:fs";
 import { type FileHandle, mkdir, open, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { OpeningView } from "../../api/federation/decryption.ts";
-import type { ModelDetail, ModelFormat } from "../../api/jobs/models.ts";
+import type { ModelFormat, ModelWarnings } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import {
 	fileName,
@@ -29,26 +29,28 @@ interface Content {
 	read(): AsyncIterable<Uint8Array>;
 }
 
+interface JobModel {
+	readonly job: string;
+	readonly format: ModelFormat | undefined;
+}
+
 const POLL_MS = 1_000;
 
 /**
  * Encrypts a file, or the files of a job's model, to the federation's threshold key.
- * @param request.what a file path or a job
  * @throws AlthingError `keys.none`, `model.file_exists`, `model.not_found`, `usage.bad_file`
  */
 export async function sealToFederation(
 	client: RpcClient,
 	request: {
-		what: string;
-		format: ModelFormat | undefined;
+		what: { readonly file: string } | JobModel;
 		output: string | undefined;
 		note: string | undefined;
 		replace: boolean;
-		/** Called with the job's model, unless `what` is a file. */
-		onModel?: (model: ModelDetail) => void;
+		onWarnings: (warnings: ModelWarnings) => void;
 	},
 ): Promise<{ path: string; sizeBytes: number; threshold: number; holders: number }> {
-	const { what, format, note, replace } = request;
+	const { what, note, replace, onWarnings } = request;
 	const { key } = await client.call("keys.show", {});
 	if (key === null)
 		throw new AlthingError(
@@ -56,10 +58,10 @@ export async function sealToFederation(
 			"The federation has no key yet. Run `althing keys show` for details.",
 		);
 	const { id } = await client.call("federation.show", {});
-	const isFile = existsSync(what);
-	if (!isFile) request.onModel?.(await client.call("model.show", { job: what }));
-	const content = isFile ? [await fileContent(what)] : await modelContent(client, what, format);
-	const path = request.output ?? `${isFile ? basename(what) : `model-${what.slice(0, 12)}`}.sealed`;
+
+	const isFile = "file" in what;
+	const content = isFile ? [await fileContent(what.file)] : await modelContent(client, what, onWarnings);
+	const path = request.output ?? `${isFile ? basename(what.file) : `model-${what.job.slice(0, 12)}`}.sealed`;
 	const description = {
 		format: "althing/sealed-files/1" as const,
 		federationId: id,
@@ -162,12 +164,13 @@ async function fileContent(path: string): Promise<Content> {
 
 async function modelContent(
 	client: RpcClient,
-	job: string,
-	given: ModelFormat | undefined,
+	{ job, format: given }: JobModel,
+	onWarnings: (warnings: ModelWarnings) => void,
 ): Promise<Content[]> {
 	const format = given ?? (await defaultFormatOf(client, job));
-	const { files } = await client.call("model.export", { job, format });
-	return files.map(({ name, sizeBytes, path }) => ({
+	const exported = await client.call("model.export", { job, format });
+	onWarnings(exported);
+	return exported.files.map(({ name, sizeBytes, path }) => ({
 		name,
 		sizeBytes,
 		async *read() {

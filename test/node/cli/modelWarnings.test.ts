@@ -1,5 +1,7 @@
 /** Every use of a model carries its warnings, from the RPC methods to the commands. */
+import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { sealToFederation } from "../../../node/cli/models/encryption.ts";
 import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
 import { type Harness, startHarness } from "../rpc/harness.ts";
 import { runCli } from "./cli.ts";
@@ -49,4 +51,24 @@ it("evaluate warns of both models without building their cards", { tags: "slow" 
 		"warning: --against: The other job is running.",
 	]);
 	expect(show).not.toHaveBeenCalled();
+});
+
+it("encrypt passes on the model's warnings", async () => {
+	addWarnings();
+	// The base point of ristretto255.
+	const sealing = "e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd8db6a65945e08d2d76";
+	const answers: Record<string, object> = {
+		"keys.show": { key: { publicKeys: { sealing }, threshold: 2, holders: [] } },
+		"federation.show": { id: "ab".repeat(32) },
+	};
+	const call = async (method: never, params: never) => answers[method] ?? client.call(method, params);
+	const onWarnings = vi.fn();
+	await sealToFederation({ ...client, call } as RpcClient, {
+		what: { job, format: "onnx" },
+		output: join(harness.directory, "model.sealed"),
+		note: undefined,
+		replace: false,
+		onWarnings,
+	});
+	expect(onWarnings).toHaveBeenCalledExactlyOnceWith(expect.objectContaining(WARNINGS));
 });
