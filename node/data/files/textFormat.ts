@@ -25,6 +25,8 @@ export const textFormatSchema = z.strictObject({
 	blankSeparated: z.literal(true).optional(),
 	/** Quotes are ordinary characters. */
 	literalQuotes: z.literal(true).optional(),
+	/** With `literalQuotes`, a cell that is quoted correctly still loses its quotes. Earlier releases kept them. */
+	unquotesCells: z.literal(true).optional(),
 	/** Rows above the header, or above the first record if there is none: titles, blank lines. */
 	headerRow: z.int().gte(0),
 	/** `none`: the names come from the schema. `short`: the header has no cell for the row names. */
@@ -96,6 +98,7 @@ export async function textFormat(
 		sheet,
 		blankSeparated,
 		literalQuotes: checked.literalQuotes,
+		unquotesCells: checked.literalQuotes,
 		header,
 		rowNames: (names[0] === "" && width > 1) || undefined,
 		emptyColumns: emptyColumns.length > 0 ? emptyColumns : undefined,

@@ -74,7 +74,7 @@ export function layoutOf(
 		isNumpyHeader(rows[headerRow]!, commonWidth(records).width) ? 1 : 0,
 	).map(columnName);
 	if (header.length > MAX_COLUMNS) throw tooManyColumns(path);
-	const isShort = lacksRowNames(header, records, { text, ...found });
+	const isShort = lacksRowNames(header, records, { path, text, ...found });
 	const cells = header.length + Number(isShort);
 	return {
 		...found,
@@ -177,23 +177,37 @@ function withoutHeader(
 /**
  * Whether the header has no cell for the row names, as R's write.table writes it. Separators within cells, such as
  * decimal commas, also add a cell to every record, so the first cells must look like R's: distinct, and quoted,
- * numbered or followed by a tab.
+ * numbered or followed by a tab. Lines that end with a separator have such a cell too. Between the two readings lies a
+ * refusal, so that no record can shift the columns of the others.
+ * @throws AlthingError `data.no_header`
  */
 function lacksRowNames(
 	header: readonly string[],
 	records: SeparatedSample["rows"],
 	{
+		path,
 		text,
 		separator,
 		blankSeparated,
-	}: Pick<TextLayout, "separator" | "blankSeparated"> & { readonly text: string },
+	}: Pick<TextLayout, "separator" | "blankSeparated"> & Pick<TextSample, "path" | "text">,
 ): boolean {
-	if (!records.every((row) => row.length === header.length + 1)) return false;
+	if (records.length === 0 || !records.every((row) => row.length === header.length + 1)) return false;
 	const first = records.map(([cell = ""]) => cell.trim());
-	const endsWithSeparator = records.every((row) => lastFilled(row) <= header.length);
-	if (endsWithSeparator || first.includes("") || new Set(first).size < first.length) return false;
-	if (text.includes(`\n"${first[0]}"`)) return true;
-	return blankSeparated ? first.every((cell, row) => cell === String(row + 1)) : separator === "\t";
+	if (first.includes("") || new Set(first).size < first.length) return false;
+	const quoted = new Set(Array.from(text.matchAll(/[\r\n]"([^"]*)/g), ([, cell]) => cell!.trim()));
+	const isQuoted = first.every((cell) => quoted.has(cell.split('"')[0]!.trim()));
+	const isUnquoted = blankSeparated
+		? first.every((cell, row) => cell === String(row + 1))
+		: separator === "\t";
+	if (!isQuoted && !isUnquoted) return false;
+
+	const filled = records.filter((row) => lastFilled(row) > header.length).length;
+	if (filled > (isQuoted ? 0 : records.length / 2)) return true;
+	throw new AlthingError(
+		"data.no_header",
+		`Data file ${path} has one more cell in each record than in its header, and the last is mostly empty. If the first cell holds row names, begin the header with a separator. If the lines end with a separator, end the header with one too.`,
+		{ path },
+	);
 }
 
 function unclearHeader(path: string, description: DatasetSchema | undefined): AlthingError {

@@ -184,6 +184,29 @@ describe("row names", () => {
 		expect([...(await recordsIn(path, counted(1))).features]).toEqual([20, 31]);
 	});
 
+	it.each([
+		["R's empty last column", '"age"\t"dose"\t"ill"\n"1"\t20\t1.5\t\n"2"\t31\t2.5\t\n'],
+		["lines that end with a tab", "age\tdose\till\n20\t1.5\tno\t\n31\t2.5\tyes\t\n"],
+		["one shifted record", "age\tdose\till\n20\t1.5\tno\t\n31\t2.5\tyes\t\n17\t\t0.5\tno\n"],
+	])("are not guessed from %s", async (_, content) => {
+		await expect(tableIn(saved(content), { description: patients })).rejects.toMatchObject(
+			refusal("data.no_header", /one more cell/),
+		);
+	});
+
+	it("are settled by a separator at either end of the header", async () => {
+		const records = "20\t1.5\tno\t\n31\t2.5\tyes\t\n";
+		const namesUnder = async (header: string) =>
+			(await tableIn(saved(`${header}\n${records}`), { description: patients })).names;
+		expect(await namesUnder("age\tdose\till\t")).toEqual(NAMES);
+		expect(await namesUnder("\tage\tdose\till")).toEqual(["column 1", ...NAMES]);
+	});
+
+	it("are not decided by one record with a quoted first cell", async () => {
+		const path = saved('age,dose,ill\n"17",0.5,no,x\n20,1.5,no,\n31,2.5,yes,\n');
+		await expect(tableIn(path)).rejects.toMatchObject(refusal("data.malformed", /line 2 has a different/));
+	});
+
 	it("are not what decimal commas add to each record", async () => {
 		await expect(
 			tableIn(saved("age,dose,ill\n1,1,5,no\n2,2,5,yes\n"), { description: patients }),
@@ -208,6 +231,20 @@ describe("quotes", () => {
 			expect(warnings).toEqual([expect.stringMatching(/ordinary characters/)]);
 		},
 	);
+
+	it("that are stray in one record change no other between tabs", async () => {
+		const cells = ['"icu"', '"a ""b"""', '""', ' "a"', '"a" ', '  "a"', 'a"b', '2"', '" a "', '"é"', '""""'];
+		const others = Object.fromEntries(cells.entries());
+		const { rows } = await tableIn(notes("\t", { ...others, 49: '"fine" he says' }));
+		expect(rows.slice(0, 49)).toEqual((await tableIn(notes("\t", others))).rows.slice(0, 49));
+	});
+
+	it("that are stray leave quoted numbers readable", async () => {
+		const path = unread(saved('age\tnote\n"20"\twell\n31\t"fine" he says\n'));
+		const description = schemaOf({ age: NUMBER }, { ignore: ["note"] });
+		const { location } = await surveyed(path, description);
+		expect([...(await recordsIn(location as never, description)).features]).toEqual([20, 31]);
+	});
 
 	it.each([",", ";", "|", " "])("that swallow records between %j are refused by line", async (separator) => {
 		for (const last of [11, 40])
