@@ -2,8 +2,9 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { shortList } from "../../../src/data/shortList.ts";
 import { isIdentifierName } from "../../data/describing/identifiers.ts";
-import type { FileTallies, UndescribedFile } from "../../data/measuring/fileTallies.ts";
+import { type FileTallies, MIN_KEY_ROWS, type UndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { rehearseColumns } from "../../data/measuring/findings.ts";
 import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../../data/measuring/measuredSchema.ts";
 import {
@@ -59,6 +60,10 @@ export async function planFile({ options, out }: Run, name: string, file: Undesc
 			{ column: lacked },
 		);
 	const named = namedColumns(header, options);
+	const rare = file.rare.filter(
+		(key) => !declared.has(key) && !named.has(key) && key !== label && key !== person,
+	);
+	if (rare.length > 0) throw rareKeys(rare, person);
 	requireFeatures(
 		header.filter((column) => column !== person),
 		label,
@@ -165,4 +170,12 @@ function requireUsable(plan: MeasuringPlan, tallies: FileTallies): void {
 			`Label "${label}" is not a number in ${rows - kinds.number} of ${allRows} records. Correct or remove them, or list all classes with --categories.`,
 			{ column: label },
 		);
+}
+
+function rareKeys(keys: readonly string[], person: string | undefined): AlthingError {
+	return new AlthingError(
+		"train.no_column",
+		`Fewer than ${MIN_KEY_ROWS} ${person === undefined ? "records" : "persons"} have a value for these JSON keys: ${shortList(keys)}. The schema lists every key and is shared, so their names could reveal a record. Remove them from the file, or pass --ignore if the names are public.`,
+		{ column: keys[0]! },
+	);
 }

@@ -47,6 +47,8 @@ export interface UndescribedFile {
 	readonly header: readonly string[];
 	/** The columns that some file of a folder lacks. */
 	readonly partial: readonly string[];
+	/** The JSON keys that so few records or persons fill that their names are not public. */
+	readonly rare: readonly string[];
 	/** The number of records, or of persons, rounded up to two digits. */
 	readonly publicRows: number;
 	/** Reads all records. Memory is bounded, except for two bytes per record for each integer column. */
@@ -103,6 +105,10 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 	const rows = drawn?.persons ?? allRows;
 	const publicRows = roundedCount(rows);
 	const header = texts.columns.map(({ name }) => name);
+	// JSON has no header: the records decide which keys there are, and the first ones decide their order.
+	const isJson = (location.kind === "folder" ? location.files[0]! : location).kind === "json";
+	if (isJson) header.sort();
+	const rare = isJson ? await rareColumns(drawn ? withDrawnRows(texts, drawn) : texts, rows) : [];
 	// Unnamed columns at the end are listed whether or not a record fills them.
 	for (let place = header.length; place < (format?.cells ?? 0); place++) header.push(`column ${place + 1}`);
 
@@ -177,7 +183,18 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 			warnings: [...file.warnings, ...ofColumns, ...warnings],
 		};
 	};
-	return { header, partial, publicRows, tally };
+	return { header, partial, rare, publicRows, tally };
+}
+
+/** The records or persons that must fill a JSON key, unless the operator names it. */
+export const MIN_KEY_ROWS = 20;
+
+async function rareColumns(texts: SourceTexts, rows: number): Promise<string[]> {
+	const missing = texts.columns.map(() => Math.min(MIN_KEY_ROWS, rows));
+	for await (const chunk of texts.chunks([...missing.keys()]))
+		for (const [place, cells] of chunk.entries())
+			missing[place]! -= cells.filter((cell) => cell !== "").length;
+	return texts.columns.filter((_, place) => missing[place]! > 0).map(({ name }) => name);
 }
 
 /** A label with more distinct cells is no yes-no column. */

@@ -1,0 +1,39 @@
+import { describe, expect, it } from "vitest";
+import { planFile } from "../../../../node/cli/train/filePlan.ts";
+import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
+import { refusal, scratch } from "../../data/files/tables.ts";
+
+const { saved } = scratch();
+const patients = Array.from({ length: 3000 }, (_, i) => ({ id: i + 1, age: 20 + (i % 60), ill: i % 2 }));
+const withLoad = (rows: number, more = {}) =>
+	patients.map((row, i) => (i < rows ? { ...row, ...more, viral_load: 4000 } : row));
+
+async function headerOf(records: readonly object[], flags: { person?: string; ignore?: string[] } = {}) {
+	const path = saved(records.map((record) => JSON.stringify(record)).join("\n"));
+	const run = { options: { label: "ill", epsilon: 4, ...flags }, out: { json: true } };
+	const { plan } = await withUndescribedFile({ path, person: flags.person }, {}, (file) =>
+		planFile(run as never, "patients", file),
+	);
+	return plan.header;
+}
+
+describe("JSON keys without a schema", () => {
+	it("do not depend on the order in the first record", async () => {
+		expect(await headerOf([{ ill: 1, id: 0 }, ...patients])).toEqual(await headerOf(patients));
+	});
+
+	it("are refused below 20 records", async () => {
+		await expect(headerOf(withLoad(19))).rejects.toMatchObject(
+			refusal("train.no_column", /keys: viral_load\./),
+		);
+		expect(await headerOf(withLoad(20))).toContain("viral_load");
+	});
+
+	it("are refused if one person fills them in many rows", async () => {
+		await expect(headerOf(withLoad(50, { id: 1 }), { person: "id" })).rejects.toThrow("20 persons");
+	});
+
+	it("may be rare if the operator names them", async () => {
+		expect(await headerOf(withLoad(1), { ignore: ["viral_load"] })).toContain("viral_load");
+	});
+});
