@@ -101,9 +101,9 @@ export function dimensionOf(text: string, holdsClasses: HoldsClasses): Record<st
 function conditionOf(text: string, holdsClasses: HoldsClasses): Record<string, unknown> {
 	const [, column = "", sign, rest = ""] = /^([^=:]+)([=:])(.+)$/.exec(text) ?? [];
 	if (sign === "=") return { column, equals: categoryOf(rest, column, holdsClasses) };
-	const ends = rest.split("..");
-	if (sign === ":" && ends.length === 2) return { column, between: numbersOf(ends.join(","), "--where") };
-	throw badOption("--where", text, "column=value or column:min..max");
+	const ends = rest.split("..").map(numberOf);
+	if (sign === ":" && ends.length === 2 && ends.every(Number.isFinite)) return { column, between: ends };
+	throw badOption("--where", text, "column=value, or column:min..max with two numbers");
 }
 
 /** Keeps a value as text if converting it to a number would change it: `F`, `01`, `250.10`. */
@@ -113,8 +113,12 @@ function categoryOf(text: string, column: string, holdsClasses: HoldsClasses): s
 	return !holdsClasses(column) && Number.isFinite(number) && String(number) === typed ? number : typed;
 }
 
+function numberOf(text: string): number {
+	return text.trim() === "" ? Number.NaN : Number(text);
+}
+
 function numbersOf(text: string, option: string): number[] {
-	const numbers = text.split(",").map((one) => (one.trim() === "" ? Number.NaN : Number(one)));
+	const numbers = text.split(",").map(numberOf);
 	if (numbers.every(Number.isFinite)) return numbers;
 	throw badOption(option, text, "numbers separated by commas");
 }

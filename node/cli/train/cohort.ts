@@ -3,16 +3,15 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { compileDerivation, readableColumns, withSources } from "../../../src/data/derivation/compile.ts";
 import { derivedFeature } from "../../../src/data/derivation/derivedFeature.ts";
 import { effectiveSchema, labelName } from "../../../src/data/derivation/effectiveSchema.ts";
-import { quotedName, quotedText } from "../../../src/data/expressions/syntax.ts";
 import { tokensOf } from "../../../src/data/expressions/tokens.ts";
 import { type DerivationKeys, derivationKeys } from "../../../src/data/features/derivationKeys.ts";
-import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
+import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { caseless, normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { checkValue } from "../../../src/yaml/issues.ts";
 import { looksMeasured, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
 import { badDeclaration } from "../data/declarations.ts";
-import { shortConditionOf } from "../jobs/columnArguments.ts";
+import { asExpression, shortConditionOf } from "../jobs/columnArguments.ts";
 import { cohortKeysOf, derivedColumnOf } from "../jobs/derivationArguments.ts";
 import type { TrainOptions } from "./options.ts";
 
@@ -124,23 +123,6 @@ function derivedColumns(from: DatasetSchema, { derive }: CohortFlags): readonly 
 			`a derived ${type.kind} needs public bounds. Write --derive "${column.name}:MIN..MAX=${column.expression}"`,
 		);
 	});
-}
-
-/** Rewrites `column=value` and `column:min..max` in SQL. Other conditions are SQL already. */
-function asExpression(text: string, columns: readonly FeatureColumn[]): string {
-	const short = shortConditionOf(text, columns);
-	const column = columns.find(({ name }) => caseless(name) === caseless(short?.name ?? ""));
-	if (short === undefined || column === undefined) return text;
-	const [name, value] = [quotedName(column.name), normalText(short.value)];
-	const literal = (given: string) => (column.kind === "number" ? given : quotedText(given.trim()));
-	if (short.sign === ":") {
-		const ends = value.split("..");
-		return ends.length === 2 ? `${name} between ${ends.map(literal).join(" and ")}` : text;
-	}
-	if (column.kind !== "yes-no") return `${name} = ${literal(value)}`;
-	const { yes, no } = wordsOf(column);
-	const isAmong = (words: readonly string[]) => words.map(caseless).includes(caseless(value));
-	return isAmong(yes) || isAmong(no) ? `${name} = ${isAmong(yes)}` : text;
 }
 
 /**
