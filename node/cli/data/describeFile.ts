@@ -100,7 +100,7 @@ export async function describeFile(
 		: "";
 	if (copied.length > 0)
 		out.note(
-			`warning: ${copiedNote(copied)} Categories in fewer than ${MIN_COPIED_ROWS} of the inspected rows are left out${exception}.`,
+			`warning: ${copiedNote(copied)} Categories in fewer than ${MIN_COPIED_ROWS} rows are left out${exception}.`,
 		);
 	if (choice.person === undefined)
 		for (const look of looks) if (look.isRepeatedId) out.note(`warning: ${repeatedIdWarning(look.name)}`);
@@ -139,10 +139,8 @@ export async function describeFile(
 	}
 }
 
-function lookAt(
-	path: string,
-	{ sheet, credentials, decimal, encoding, label, person, headerLine }: DescribeOptions,
-): Promise<FileLook> {
+function lookAt(path: string, options: DescribeOptions): Promise<FileLook> {
+	const { sheet, credentials, decimal, encoding, label, person, headerLine } = options;
 	const file = locate({ path, sheet, credentials });
 	if (file.kind !== "file")
 		throw new AlthingError(
@@ -151,9 +149,8 @@ function lookAt(
 		);
 	const columns = [label, person].filter((column) => column !== undefined);
 	// No node takes part: the user's own process reads, with the user's own credentials.
-	return lookInto({ ...file, stated: { encoding }, given: { columns, line: headerLine } }, decimal, {
-		remote: {},
-	});
+	const named = { ...file, stated: { encoding }, given: { columns, line: headerLine } };
+	return lookInto(named, decimal, { remote: {} }, copiedColumns(options));
 }
 
 /** Derives a valid schema name from a file name. */

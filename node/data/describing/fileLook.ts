@@ -32,6 +32,8 @@ export interface ColumnLook {
 	readonly isMeasured: boolean;
 	/** Set if the column seems to identify persons who have several rows. Its kind is then `names`. */
 	readonly isRepeatedId?: true;
+	/** Set for numbers or dates among which a few cells are other texts. */
+	readonly hasStrays?: true;
 }
 
 export interface FileLook {
@@ -52,16 +54,22 @@ const SAMPLE_CELLS = 2_000_000;
 const MAX_CLASSES = 20;
 /** The minimum number of records needed to distinguish names from categories. */
 const FEWEST_NAMED = 20;
+/** Totals and footnotes put at most this share of texts into a column of numbers or dates. */
+const STRAY_SHARE = 0.01;
+/** A column whose values are copied is read to its end, unless it has more distinct cells. */
+const MAX_COPIED_CELLS = 100_000;
 const YES_NO: FeatureColumn = { name: "", kind: "yes-no" };
 
 /**
  * Infers each column's kind from the first records of a file, or of several files of a folder.
+ * @param copied the columns to count in all records, because a sorted table shows only some values at its start
  * @throws AlthingError as {@link undescribed}
  */
 export async function lookInto(
 	file: NamedFile,
 	decimal?: DecimalMark,
 	access: FileAccess = {},
+	copied: readonly string[] = [],
 ): Promise<FileLook> {
 	const settings = { ...UNDESCRIBED_READING, ...access };
 	let partitions: Partition = [];
@@ -84,17 +92,49 @@ export async function lookInto(
 			return [name, new Map([...inPaths, ...cells[place]!])];
 		}),
 	);
+	const whole = copied.length === 0 ? [] : await allCellsOf(file, copied, settings);
+	for (const [name, counts] of whole) byName.set(name, counts);
 	const looks = columns.flatMap(({ name, isRowNames }): ColumnLook | [] => {
 		if (isRowNames) return [];
 		const look = lookOf(name, byName.get(name)!, decimal);
-		return partial.includes(name) ? { name, kind: "names", hasGaps: true, isMeasured: false } : look;
+		const isUnusable = partial.includes(name) || byName.get(name)!.size > MAX_COPIED_CELLS;
+		return isUnusable ? { name, kind: "names", hasGaps: true, isMeasured: false } : look;
 	});
 	const ofColumns = columns.flatMap(({ name, isRowNames, warning }) =>
 		isRowNames ? rowNamesWarning(name) : (warning ?? []),
 	);
 	const lacked = partial.map((name) => `Column "${name}" is ignored, because some files lack it.`);
+	const strays = looks.filter(({ hasStrays }) => hasStrays).map(strayWarning);
 	const hasHeader = textFormatsOf(location)[0]?.header !== "none";
-	return { columns: looks, cells: byName, hasHeader, warnings: [...found.warnings, ...lacked, ...ofColumns] };
+	return {
+		columns: looks,
+		cells: byName,
+		hasHeader,
+		warnings: [...found.warnings, ...lacked, ...ofColumns, ...strays],
+	};
+}
+
+function strayWarning({ name, kind }: ColumnLook): string {
+	return `Column "${name}" holds ${kind}s, but also a few texts, such as notes or the titles of totals. \`althing data add\` names their lines. Remove those that are no records, and add \`unreadable: missing\` to the column for the others.`;
+}
+
+/** Counts each distinct text of some columns in all records, until one has too many. */
+async function allCellsOf(file: NamedFile, names: readonly string[], settings: StreamSettings) {
+	const found = await undescribed(file, settings);
+	const places = found.columns.flatMap(({ name }, place) => (names.includes(name) ? place : []));
+	const counts = places.map(() => new Map<string, number>());
+	await withTexts(found, settings, async (texts) => {
+		if (places.length === 0) return;
+		for await (const chunk of texts.chunks(places)) {
+			for (const [i, own] of counts.entries()) addTexts(own, chunk[i]!);
+			if (counts.some(({ size }) => size > MAX_COPIED_CELLS)) return;
+		}
+	});
+	return places.map((place, i) => [found.columns[place]!.name, counts[i]!] as const);
+}
+
+function addTexts(counts: Map<string, number>, texts: readonly string[]): void {
+	for (const text of texts) counts.set(text, (counts.get(text) ?? 0) + 1);
 }
 
 /** Takes files with records from all over the folder, because partitions differ and persons recur across them. */
@@ -126,15 +166,14 @@ async function countCells(
 ): Promise<void> {
 	let left = rows;
 	for await (const chunk of texts.chunks([...counts.keys()])) {
-		for (const [place, own] of counts.entries())
-			for (const text of chunk[place]!.slice(0, left)) own.set(text, (own.get(text) ?? 0) + 1);
+		for (const [place, own] of counts.entries()) addTexts(own, chunk[place]!.slice(0, left));
 		left -= chunk[0]!.length;
 		if (left <= 0) return;
 	}
 }
 
 /**
- * Infers a column's kind. It is numeric or a date if one format parses all cells. Registration later decides
+ * Infers a column's kind. It is numeric or a date if one format parses nearly all cells. Registration later decides
  * which format.
  * @param cells the count of each distinct cell
  */
@@ -155,17 +194,34 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 	if (isKey) return { ...look, kind: "names" };
 	// Files may spell the answers differently, whereas more than two single letters are codes.
 	const mayBeAnswers = texts.length <= 2 || texts.some((text) => /\w{2}/.test(text));
-	if (mayBeAnswers && readsAll(answer)) return { ...look, kind: "yes-no" };
+	// A column of only zeros or only ones may as well be a count.
+	const isConstant = texts.length === 1 && /\d/.test(texts[0]!);
+	if (mayBeAnswers && !isConstant && readsAll(answer)) return { ...look, kind: "yes-no" };
 	const words = wordsIn(texts);
 	if (words !== undefined) return { ...look, kind: "yes-no", words };
 	const marks = decimal === undefined ? DECIMAL_MARKS : [decimal];
-	const value = marks.map((mark) => codeOf(ANY_NUMBER, { decimal: mark })).find(readsAll);
-	if (value !== undefined) {
-		const isMeasured = texts.length > MAX_CLASSES || texts.some((text) => !Number.isInteger(value(text)));
-		return { ...look, kind: "number", isMeasured };
+	const readers = [
+		...marks.map((mark) => ({ kind: "number", read: codeOf(ANY_NUMBER, { decimal: mark }) }) as const),
+		...DATE_ORDERS.map(
+			(order) =>
+				({
+					kind: "date",
+					read: (text: string) => (dateParts(normalText(text), order) ? 0 : Number.NaN),
+				}) as const,
+		),
+	];
+	const strayRows = readers.map(({ read }) =>
+		present.reduce((sum, [text, count]) => sum + (Number.isFinite(read(text)) ? 0 : count), 0),
+	);
+	const strays = Math.min(...strayRows);
+	// Among few distinct numbers, a text such as "5+" is a category.
+	if (strays === 0 || (strays <= STRAY_SHARE * records && texts.length > MAX_CLASSES)) {
+		const { kind, read } = readers[strayRows.indexOf(strays)]!;
+		const isMeasured =
+			kind === "number" &&
+			(texts.length > MAX_CLASSES || texts.some((text) => !Number.isInteger(read(text))));
+		return { ...look, kind, isMeasured, ...(strays > 0 && { hasStrays: true }) };
 	}
-	if (DATE_ORDERS.some((order) => texts.every((text) => dateParts(normalText(text), order))))
-		return { ...look, kind: "date" };
 	const isNames = records >= FEWEST_NAMED && texts.length > records / 2;
 	return isNames ? { ...look, kind: "names" } : { ...look, kind: "category" };
 }

@@ -64,8 +64,16 @@ function hasIdValues(texts: readonly string[]): boolean {
 	return present.filter((text) => ID_VALUE.test(text.trim())).length > 0.9 * present.length;
 }
 
-/** @param cells the number of rows with each distinct text, or with each of a uniform sample of the texts */
-export function isRepeatedId(name: string, cells: ReadonlyMap<string, number>): boolean {
+/** Files spell one serial number as `17`, `017` or `17.0`, by the type of their column. */
+function bareId(text: string): string {
+	return text.startsWith("0") || text.endsWith(".0") ? text.replace(/^0*(\d+)(?:\.0)?$/, "$1") : text;
+}
+
+/** @param texts the number of rows with each distinct text, or with each of a uniform sample of the texts */
+export function isRepeatedId(name: string, texts: ReadonlyMap<string, number>): boolean {
+	const cells = new Map<string, number>();
+	for (const [text, rows] of texts) cells.set(bareId(text), rows + (cells.get(bareId(text)) ?? 0));
+
 	const hint = hintOf(name);
 	if (hint === "other" || cells.size < MIN_NAMED_PERSONS) return false;
 	if (hint === undefined && !hasIdValues([...cells.keys()].slice(0, 100))) return false;
@@ -114,7 +122,7 @@ export async function idSamplesIn(
 		candidates ??= [...places.keys()].filter((i) => isCandidate(i, cells[i]!));
 		if (candidates.length === 0) break;
 		for (const i of candidates) {
-			const [hashes] = textHashes(cells[i]!);
+			const [hashes] = textHashes(cells[i]!.map(bareId));
 			for (const [row, text] of cells[i]!.entries()) samples[i]!.add(hashes[row]!, () => text);
 		}
 	}

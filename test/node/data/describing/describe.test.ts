@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -39,6 +39,31 @@ function patients(): string {
 }
 
 describe("lookInto", () => {
+	it("finds dates and numbers above a footnote, and warns", async () => {
+		const rows = Array.from({ length: 200 }, (_, i) => `2024-01-${10 + (i % 21)},${i}`);
+		const path = join(folder, "footnote.csv");
+		writeFileSync(path, ["day,cost", ...rows, "Source: ward,in euros"].join("\n"));
+		const { columns, warnings } = await lookInto({ path });
+		expect(columns.map(({ kind }) => kind)).toEqual(["date", "number"]);
+		expect(warnings).toEqual([
+			expect.stringMatching(/"day" holds dates/),
+			expect.stringMatching(/"cost" holds/),
+		]);
+	});
+
+	it("keeps few numbers and a rare text as categories", () => {
+		expect(lookOf("a", new Map(Object.entries({ 1: 500, 2: 500, 3: 500, "4+": 1 }))).kind).toBe("category");
+	});
+
+	it("takes a column of zeros for numbers", () => {
+		expect(lookOf("start", new Map([["0", 50]])).kind).toBe("number");
+	});
+
+	it("notices a repeated id that files spell differently", () => {
+		const ids = Array.from({ length: 30 }, (_, i) => [`${i + 1}`, `${i + 1}.0`, `00${i + 1}`]).flat();
+		expect(lookOf("patient_id", new Map(ids.map((id) => [id, 1]))).isRepeatedId).toBe(true);
+	});
+
 	it("tells kinds of columns apart, and which have gaps", async () => {
 		const { columns: looks } = await lookInto({ path: patients() });
 		const kinds = Object.fromEntries(looks.map(({ name, kind }) => [name, kind]));
@@ -183,6 +208,20 @@ describe("althing data describe", () => {
 		expect(open).toEqual(["features.columns.remark.values", "features.columns.zip.values"]);
 		expect(text).toContain('"ward", "outcome" were copied from the records, and no epsilon covers that');
 		expect(text).not.toContain("secret");
+	});
+
+	it("copies categories from every file of a folder and from the end of a long file", async () => {
+		const months = Array.from({ length: 12 }, (_, i) => `m${i + 10}`);
+		const rowsOf = (month: string) => `${month},1.5\n`.repeat(2000);
+		mkdirSync(join(folder, "months"));
+		for (const month of months)
+			writeFileSync(join(folder, "months", `${month}.csv`), `month,x\n${rowsOf(month)}`);
+		writeFileSync(join(folder, "months.csv"), `month,x\n${months.map(rowsOf).join("")}`);
+
+		for (const name of ["months", "months.csv"]) {
+			const { text } = await describeFile(join(folder, name), { copyCategories: ["month"] }, quiet);
+			expect(parse(text).features.columns.month.values).toEqual(months);
+		}
 	});
 
 	it.each([
