@@ -26,7 +26,7 @@ export const WASM_TEXTS: Readonly<Record<string, string>> = {
 	"crypto/kernels/ringPackingBits": "RING_PACKING_BITS_KERNEL",
 	"crypto/kernels/ringProjectionSums": "RING_PROJECTION_SUMS_KERNEL",
 	"crypto/kernels/subsetLookup": "SUBSET_LOOKUP_KERNEL",
-	"node/data/files/regularRows": "REGULAR_ROWS_KERNEL",
+	"src/data/regularRows/regularRows": "REGULAR_ROWS_KERNEL",
 	"src/data/hashing/wordsHash": "WORDS_HASH_KERNEL",
 	"src/learning/vectors/passes": "PASSES_KERNEL",
 	"src/privacy/samplers/wasmNoise": "WASM_NOISE_KERNEL",

@@ -155,7 +155,7 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 		"subsets 2",
 		"signs 4",
 	),
-	"node/data/files/regularRows": selfTest(
+	"src/data/regularRows/regularRows": selfTest(
 		[[0, 8]],
 		write(16, Buffer.from('a cell of many bytes,1\n"b,""c""",2\r\n"d"e,3\n')),
 		"pass 16 59 44 34 2",

@@ -3,9 +3,9 @@
 import { passesSelfTest, selfTestFailed } from "../../crypto/kernels/wasmModule.ts";
 import { failingPrimitives } from "../../crypto/selfTest.ts";
 import { WORDS_HASH_KERNEL } from "../../src/data/hashing/wordsHashBytes.ts";
+import { REGULAR_ROWS_KERNEL } from "../../src/data/regularRows/regularRowsBytes.ts";
 import { PASSES_KERNEL } from "../../src/learning/vectors/passesBytes.ts";
 import { WASM_NOISE_KERNEL } from "../../src/privacy/samplers/wasmNoiseBytes.ts";
-import { REGULAR_ROWS_KERNEL } from "../data/files/regularRowsBytes.ts";
 
 /** Runs all tests on this thread, and returns the names of those that fail. */
 export function failingSelfTests(): string[] {

@@ -3,8 +3,9 @@
  * tolerates many of these faults silently (it drops surplus cells, and reads the rest of a file as one cell
  * after an unmatched quote), so every file is scanned once before DuckDB reads it.
  */
+
+import { MAX_TEXT_BYTES, type RegularRun, regularRunsIn } from "../../../src/data/regularRows/regularRows.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";
-import { MAX_TEXT_BYTES, type RegularRun, regularRunsIn } from "./regularRows.ts";
 import { SEPARATORS } from "./separator.ts";
 
 const OTHER = 0;

@@ -5,7 +5,6 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { canonicalText } from "../../../node/data/files/canonicalCell.ts";
 import { BLANKS, legacyRawCodeOf } from "../../../node/data/files/legacyRawCode.ts";
-import { regularRunsIn } from "../../../node/data/files/regularRows.ts";
 import { TextScan } from "../../../node/data/files/textScan.ts";
 import { CANONICAL, RAW, readId } from "../../../node/data/sources/columns/idCodes.ts";
 import { ofShortened, shortenedSql } from "../../../node/data/sources/columns/shortenedTexts.ts";
@@ -13,6 +12,7 @@ import { TextColumn } from "../../../node/data/sources/columns/textColumn.ts";
 import { withTimestamps } from "../../../node/data/sources/columns/timestampCodes.ts";
 import { sqlText } from "../../../node/data/sources/engine/sql.ts";
 import { viewOf } from "../../../src/data/features/cellBytes.ts";
+import { regularRunsIn } from "../../../src/data/regularRows/regularRows.ts";
 
 const rawCode = legacyRawCodeOf({ decimal: "." });
 const rawWithComma = legacyRawCodeOf({ decimal: ",", slashDates: "day-first" });

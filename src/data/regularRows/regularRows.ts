@@ -1,5 +1,5 @@
 /**
- * Finds runs of regular rows in delimited text, which textScan.ts need not read byte by byte. A regular row is one line
+ * Finds runs of regular rows in delimited text, which a scan need not read byte by byte. A regular row is one line
  * that ends in LF or CRLF, has the expected number of cells and some value, and has quotes only around whole cells.
  */
 import { wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
@@ -28,7 +28,7 @@ let kernel: Exports | undefined;
 /**
  * Returns a function that finds the run from a row's first byte on. It is valid until the next call.
  * @param text at most {@link MAX_TEXT_BYTES}
- * @param layout its separator is one of `SEPARATORS`
+ * @param layout its separator is a comma, a semicolon, a tab or a pipe
  */
 export function regularRunsIn(
 	text: Uint8Array,
