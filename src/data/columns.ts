@@ -102,6 +102,15 @@ export interface SourceTexts {
 	/** Counts the distinct cells of some columns, in one pass. Present if that may be much faster than reading them. */
 	readonly groups?: ((places: readonly number[]) => AsyncIterable<readonly CellGroup[]>) | undefined;
 	readonly linesOf?: LineFinder | undefined;
+	/** Present for a folder. No chunk spans two of its files. */
+	readonly files?: SourceFiles | undefined;
+}
+
+export interface SourceFiles {
+	/** The number of records of each file. */
+	readonly records: readonly number[];
+	/** Names a file for the operator. */
+	nameOf(file: number): string;
 }
 
 export type CellGroup = readonly [place: number, cell: string, rows: number];

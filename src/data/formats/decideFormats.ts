@@ -8,6 +8,7 @@ import { DECIMAL_MARKS, type DecimalMark } from "../features/numberTexts.ts";
 import { caseless } from "../features/text.ts";
 import { personKey } from "../persons/personHash.ts";
 import { personHashes } from "../persons/personIds.ts";
+import { type FileAlone, FilesAlone } from "./filesAlone.ts";
 import { answerer, type Question } from "./formatAnswers.ts";
 import type { Convention } from "./formatChoice.ts";
 import { DateEvidence, type EvidencePart, NumberEvidence, type Totals } from "./formatEvidence.ts";
@@ -33,11 +34,16 @@ export interface FormatRequest {
 	readonly gather?: EvidenceGatherer | undefined;
 }
 
-export type EvidenceRequest = Pick<FormatRequest, "source" | "columns" | "stated" | "person" | "earlier">;
+export type EvidenceRequest = Pick<FormatRequest, "source" | "columns" | "stated" | "person" | "earlier"> &
+	Partial<Pick<FormatRequest, "pointConvention">>;
 
 export interface ShardEvidence {
 	readonly rows: number;
 	readonly parts: readonly EvidencePart[];
+	/** The number of its files. */
+	readonly files: number;
+	/** One list for each part. */
+	readonly alone: readonly (readonly FileAlone[])[];
 }
 
 /** Runs {@link evidenceIn} on each shard of a source, and hands over the answers in their order. */
@@ -66,13 +72,13 @@ const FORMATS: Readonly<Record<Question["key"], readonly string[]>> = {
  * @throws AlthingError as {@link reportFindings} and {@link formatsByColumn}, and any read error
  */
 export async function decideFormats(request: FormatRequest): Promise<FormatDecision> {
-	const { texts, gather, pointConvention, oneRowEach, ...asked } = request;
-	const { source, columns } = asked;
+	const { texts, gather, oneRowEach, ...asked } = request;
+	const { source, columns, pointConvention } = asked;
 	const stated = formatsByColumn(request.stated, columns);
 	const inquiry = new Inquiry(texts, asked);
 	const { questions } = inquiry;
 	if (gather === undefined) await inquiry.read();
-	else if (questions.length > 0) await gather(asked, merging(questions));
+	else if (questions.length > 0) await gather(asked, merging(inquiry));
 
 	const sampled = oneRowEach && (await evidenceIn(oneRowEach, { ...asked, person: undefined }));
 	for (const [i, { values, valuesWithoutFormat, texts: others }] of sampled?.parts.entries() ?? [])
@@ -91,6 +97,11 @@ export async function decideFormats(request: FormatRequest): Promise<FormatDecis
 			if (format !== undefined) formats.set(column, { ...formats.get(column), [key]: format });
 			findings.push(...found.map((finding) => ({ ...finding, column: column.name, key, format })));
 			if (found.length > 0) toRestate.set(column, formats.get(column)!);
+
+			const isReported = index === undefined || found.some(({ kind }) => kind === "other columns");
+			const files = isReported ? undefined : inquiry.alone.lacking(question, index);
+			const { ambiguous: records } = question.evidence;
+			if (files) findings.push({ kind: "other files", column: column.name, key, format, records, files });
 		}
 	}
 	const plain = (mark: DecimalMark) =>
@@ -110,14 +121,16 @@ export async function decideFormats(request: FormatRequest): Promise<FormatDecis
 export async function evidenceIn(texts: SourceTexts, request: EvidenceRequest): Promise<ShardEvidence> {
 	const inquiry = new Inquiry(texts, request);
 	const rows = await inquiry.read();
-	return { rows, parts: inquiry.questions.map(({ evidence }) => evidence.part()) };
+	const parts = inquiry.questions.map(({ evidence }) => evidence.part());
+	return { rows, parts, files: texts.files?.records.length ?? 0, alone: [...inquiry.alone.found.values()] };
 }
 
-function merging(questions: readonly Question[]): (shard: ShardEvidence) => void {
+function merging({ questions, alone }: Inquiry): (shard: ShardEvidence) => void {
 	let before = 0;
-	return ({ rows, parts }) => {
-		for (const [i, { evidence }] of questions.entries()) evidence.merge(parts[i]!, before);
-		before += rows;
+	return (shard) => {
+		for (const [i, { evidence }] of questions.entries()) evidence.merge(shard.parts[i]!, before);
+		alone.merge(shard.alone, shard.files);
+		before += shard.rows;
 	};
 }
 
@@ -137,6 +150,7 @@ const GROUPED_LENGTHS = { decimal: 6, dateFormat: 11 };
 /** The open questions about a source's columns, and the pass that gathers their evidence. */
 class Inquiry {
 	readonly questions: readonly Question[];
+	readonly alone: FilesAlone;
 	readonly #texts: SourceTexts;
 	readonly #request: EvidenceRequest;
 	/** The person cells of the current chunk. */
@@ -150,6 +164,7 @@ class Inquiry {
 		this.#request = request;
 		const formats = formatsByColumn(request.stated, request.columns);
 		this.questions = request.columns.flatMap((column, i) => this.#questionsOf(column, formats[i]!));
+		this.alone = new FilesAlone(this.questions, texts.files, request.pointConvention ?? "none");
 	}
 
 	#questionsOf(column: FormatColumn, format: ColumnFormat): Question[] {
@@ -211,6 +226,7 @@ class Inquiry {
 				for (let row = 0; row < cells.length; row++) evidence.add(cells[row]!, this.#before + row + 1);
 			}
 			this.#before += this.#ids.length;
+			this.alone.add(this.#ids.length);
 			if (!grouped || !questions.every(({ evidence }, i) => evidence.needsOnlyCounts(grouped.totals[i]!)))
 				continue;
 			for (const [i, { evidence }] of questions.entries()) evidence.takeCounts(grouped.totals[i]!);

@@ -3,12 +3,13 @@
  * column between two interpretations, the file is rejected (see formatChoice.ts).
  */
 import { type Convention, chooseFormat, FIRM_PROOF, pooledObjections, type Witness } from "./formatChoice.ts";
-import { DateEvidence } from "./formatEvidence.ts";
+import { DateEvidence, type FormatEvidence } from "./formatEvidence.ts";
 import { type FormatFinding, isRefusal } from "./formatFindings.ts";
 import type { FormatColumn } from "./statedFormats.ts";
 
 /** The pending decision on a column's decimal mark or date format. */
 export interface Question extends Witness {
+	readonly evidence: FormatEvidence;
 	readonly column: FormatColumn;
 	readonly key: FormatFinding["key"];
 	/** Index of the format that is stated; -1 for none. */

@@ -9,7 +9,10 @@
 import type { FormatEvidence } from "./formatEvidence.ts";
 
 export interface Witness {
-	readonly evidence: FormatEvidence;
+	readonly evidence: Pick<FormatEvidence, "hasConventional" | "differ"> & {
+		readonly against: readonly { readonly weight: number }[];
+		readonly open: { readonly count: number };
+	};
 	/** Cells that do not fit the column's format count as missing. */
 	readonly isLenient: boolean;
 }
@@ -74,7 +77,7 @@ export function chooseFormat(
 }
 
 /** Returns the first format without objections whose rivals each have at least `needed`, or -1. */
-function unrivalled(evidence: FormatEvidence, counts: readonly number[], needed: number): number {
+function unrivalled(evidence: Witness["evidence"], counts: readonly number[], needed: number): number {
 	return counts.findIndex(
 		(count, format) =>
 			count === 0 && counts.every((against, other) => against >= needed || !evidence.differ(format, other)),

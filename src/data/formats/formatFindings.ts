@@ -11,7 +11,14 @@ const REFUSALS = [
 	"no century",
 	"unlike earlier",
 ] as const;
-type Warning = "one record" | "other columns" | "read as text" | "typed" | "missing century" | "changed";
+type Warning =
+	| "one record"
+	| "other columns"
+	| "read as text"
+	| "typed"
+	| "missing century"
+	| "changed"
+	| "other files";
 
 export interface FormatFinding {
 	readonly column: string;
@@ -21,6 +28,8 @@ export interface FormatFinding {
 	readonly format?: string | undefined;
 	/** The records that the message points to. */
 	readonly records: RecordTally;
+	/** The names of the files that it points to instead. */
+	readonly files?: string;
 }
 
 /** Whether a finding prevents the source from being read. Other findings are warnings. */
@@ -83,6 +92,8 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 			return `Column "${column}" has ${cells} with ${name}, unlike in earlier deliveries (${places}).`;
 		case "one record":
 			return `Column "${column}" is read as ${cells} with ${name}, which only ${records.count === 1 ? places : `one person's rows (${places})`} show${records.count === 1 ? "s" : ""}.`;
+		case "other files":
+			return `Column "${column}" is read as ${cells} with ${name}, as in the other files; its cells in ${places} do not show it.`;
 		case "other columns":
 			return `Column "${column}" is read as ${cells} with ${name}, as other columns are; its own cells do not show it (${places}).`;
 	}
@@ -90,6 +101,8 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 
 function remedyOf({ key, kind }: FormatFinding): string {
 	if (kind === "typed") return "If these are texts in which the point groups digits, store them as numbers.";
+	if (kind === "other files")
+		return `If a file has another format, move it out and add it with \`althing data extend\`. ${WORDING[key].remedy}`;
 	if (kind === "no century" || kind === "missing century")
 		return "Export the dates with four-digit years, or give the column bounds that hold all dates and span less than 100 years.";
 	return kind === "mixed" ? "Write all cells of a column in one format." : WORDING[key].remedy;
@@ -110,10 +123,10 @@ export async function reportFindings(
 	const all = refusals.length > 0 ? refusals : findings;
 	const named = all.slice(0, MAX_NAMED_COLUMNS);
 	const placesOf = await placeNamer(
-		named.map(({ records }) => records),
+		named.flatMap(({ records, files }) => (files === undefined ? records : [])),
 		linesOf,
 	);
-	const texts = named.map((finding) => textOf(finding, placesOf(finding.records)));
+	const texts = named.map((finding) => textOf(finding, finding.files ?? placesOf(finding.records)));
 	const more =
 		all.length > named.length ? [`The same holds for ${all.length - named.length} more columns.`] : [];
 	const [first] = refusals;

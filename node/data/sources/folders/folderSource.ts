@@ -41,6 +41,7 @@ export async function openFolder(
 		return records - file.records;
 	});
 
+	const nameOf = (index: number) => fileName(folder.path, files[index]!.path, index);
 	const passSignal = () =>
 		AbortSignal.any([interruption.signal, ...(options.signal ? [options.signal] : [])]);
 
@@ -149,10 +150,7 @@ export async function openFolder(
 			const file = files[index]!;
 			const own = some.map((record) => record - starts[index]!);
 			const lines = file.format && (await ask(file, passSignal(), ({ texts }) => texts!.linesOf!(own)));
-			const found = {
-				file: fileName(folder.path, file.path, index),
-				unit: lines ? "line" : "record",
-			} as const;
+			const found = { file: nameOf(index), unit: lines ? "line" : "record" } as const;
 			places.push(
 				...own.map((record, i) => ({ ...found, number: (lines?.[i] as number | undefined) ?? record })),
 			);
@@ -174,6 +172,7 @@ export async function openFolder(
 			columns: sample.texts!.columns,
 			chunks: (...asked) => ofAll((source) => source.texts!.chunks(...asked)),
 			linesOf: placesOf,
+			files: { records: files.map((file) => file.records), nameOf },
 			async hasTypedFractions(place) {
 				for (const file of files.filter(({ kind }) => kind === "json"))
 					if (await ask(file, passSignal(), ({ texts }) => texts!.hasTypedFractions!(place))) return true;
