@@ -15,6 +15,7 @@ import { deliveryBalance } from "../budget/accountView.ts";
 import { exactSizes, publicSizes } from "./publicSize.ts";
 import { locationOf, mappingOf, type RegisteredDataset, trainerOf } from "./registered.ts";
 import { reportOf } from "./report.ts";
+import type { StreamedLocation } from "./sources/location.ts";
 
 /** Returns the summary view. The RPC layer uses `capacity` to derive the sizes that a data scientist sees. */
 export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacity?: number } {
@@ -59,9 +60,16 @@ export function detailOf(
 ): DatasetDetail {
 	const { summary, jobs, isForDataScientist = false, reading = false } = about;
 	const { label, key, person } = dataset.description;
-	const formats = about.isForOperator ? locationOf(dataset)?.formats : undefined;
+	const readingOf = ({ formats, mapping }: Pick<StreamedLocation, "formats" | "mapping"> = {}) =>
+		about.isForOperator && {
+			...(formats?.length && { formats }),
+			...(mapping && { mapping: mapping as JsonObject }),
+		};
+	const deliveries = about.deliveries?.map((view, i) => ({
+		...view,
+		...readingOf(dataset.deliveries![i]!.location),
+	}));
 	const stated = about.isForOperator ? dataset.stated : statedForOthers(dataset);
-	const mapping = mappingOf(dataset);
 	// Files with a built-in schema have a known column order.
 	const byPlace = dataset.source === "inline" ? columnOrderWarning(dataset.description) : undefined;
 	const report = summary && reportOf(summary);
@@ -82,11 +90,10 @@ export function detailOf(
 		],
 		records: dataset.description as unknown as JsonObject,
 		jobs: [...jobs],
-		...(about.deliveries && { deliveries: about.deliveries }),
-		...(mapping && { mapped: true }),
-		...(mapping && about.isForOperator && { mapping: mapping as JsonObject }),
+		...(deliveries && { deliveries }),
+		...(mappingOf(dataset) && { mapped: true }),
+		...readingOf(locationOf(dataset)),
 		...(stated === undefined ? {} : { stated }),
-		...(formats === undefined || formats.length === 0 ? {} : { formats }),
 		...(warnings.length === 0 ? {} : { warnings }),
 		...(report && { summary: report.summary }),
 		...(reading ? { reading } : {}),

@@ -1,5 +1,6 @@
 /** The stored form of a delivery: records that joined a dataset together. */
 import { z } from "zod";
+import { statedFormatsSchema } from "../../src/data/features/columnFormat.ts";
 import { deliveryAccountsSchema } from "../../src/privacy/budget/records.ts";
 import { fileLocationSchema, folderLocationSchema } from "./sources/location.ts";
 
@@ -15,6 +16,8 @@ export const deliverySchema = z.strictObject({
 	id: z.string().optional(),
 	addedAt: z.string(),
 	location: z.union([fileLocationSchema, folderLocationSchema]),
+	/** The formats that the operator declared for it, by its own column names. The registration has its own. */
+	stated: statedFormatsSchema.optional(),
 	/** As in a registered dataset. */
 	content: z.string(),
 	fingerprint: z.string().optional(),

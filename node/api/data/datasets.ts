@@ -42,6 +42,7 @@ const columnFormat = z.object({
 	dateFormat: z.enum(["dmy", "mdy", "ymd"]).optional(),
 	missingValues: z.array(z.string()).optional(),
 });
+const formats = z.array(columnFormat.extend({ column: z.string() })).optional();
 
 export const datasetDetail = dataset.extend({
 	/** True during the first read. The dataset is not registered yet, and its counts are missing. */
@@ -50,12 +51,12 @@ export const datasetDetail = dataset.extend({
 	/** The public schema: bounds, classes and categories. */
 	records: jsonObject.optional(),
 	jobs: z.array(z.string()),
-	/** Oldest first. Absent if the dataset never grew. */
-	deliveries: z.array(deliveryView).optional(),
+	/** Oldest first. Absent if the dataset never grew. Only the operator sees their formats and mappings. */
+	deliveries: z.array(deliveryView.extend({ formats, mapping: jsonObject.optional() })).optional(),
 	/** The formats that the operator declared, for all columns and, under `formats`, per column. */
 	stated: columnFormat.extend({ formats: z.record(z.string(), columnFormat).optional() }).optional(),
 	/** The format used to read each column. Shown only to the operator. */
-	formats: z.array(columnFormat.extend({ column: z.string() })).optional(),
+	formats,
 	/** Whether the source is read through a mapping of its own names, units and codes to the schema. */
 	mapped: z.boolean().optional(),
 	/** That mapping. Shown only to the operator. */

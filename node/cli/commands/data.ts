@@ -12,7 +12,6 @@ import type { DescribeOptions } from "../data/describeFile.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
 import { deliveryTable, registerExtending } from "../data/extending.ts";
 import { encodingOption, type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
-import { formatsText } from "../data/formatsText.ts";
 import { federationDatasetsText } from "../data/offerText.ts";
 import { withEmbeddingProgress, withPassProgress } from "../data/passProgress.ts";
 import { publishAdded, registerPublishing } from "../data/publishing.ts";
@@ -257,12 +256,12 @@ function hasRowCounts({ rows, persons }: Dataset): boolean {
 }
 
 async function printDataset(set: DatasetDetail, out: Output): Promise<void> {
-	const mapping = set.mapping && (await import("../data/mappingText.ts")).mappingText(set.mapping);
+	const { readingTexts } = await import("../data/readingText.ts");
 	const { columnsText } = await import("../data/columnsText.ts");
-	out.result(set, () => datasetText(set, columnsText(set), mapping));
+	out.result(set, () => datasetText(set, columnsText(set), readingTexts(set)));
 }
 
-function datasetText(set: DatasetDetail, columns: string, mapping: string | undefined): string {
+function datasetText(set: DatasetDetail, columns: string, reading: readonly string[]): string {
 	const about = fields([
 		["dataset", set.name],
 		["path", set.path],
@@ -292,7 +291,6 @@ function datasetText(set: DatasetDetail, columns: string, mapping: string | unde
 		...(set.deliveries === undefined ? [] : [deliveryTable(set.deliveries)]),
 		columns,
 		...(set.summary === undefined ? [] : [summaryText(set.summary)]),
-		...(mapping === undefined ? [] : [mapping]),
-		...(set.formats === undefined ? [] : [formatsText(set.formats)]),
+		...reading,
 	].join("\n\n");
 }

@@ -57,14 +57,16 @@ export function registerExtending(data: Command, bind: Bind): void {
 					? resolve((await writeImageTable(location, out)) ?? location)
 					: location;
 			const credentials = options.credentials && resolve(options.credentials);
-			const source = { path, credentials, sheet, stream, ...(await statedByFlags(options)) };
+			const stated = await statedByFlags(options);
+			const source = { path, credentials, sheet, stream, ...stated };
 			const node = await client();
 			const mapped = await mappingOf(node, name, options.mapping);
 			const params = { name, ...source, ...mapped, capacity, disjoint, replace, reason, accept };
 			const call = node.call("data.extend", params, { timeoutMs: LONGEST_PASS_MS });
 			const extended = await withPassProgress(node, out, {}, withEmbeddingProgress(node, out, name, call));
 			for (const warning of extended.warnings) out.note(`warning: ${warning}`);
-			out.result(extended, () => extendedText(name, extended, options.mapping !== undefined));
+			const isRestated = Object.keys({ ...mapped, ...stated }).length > 0;
+			out.result(extended, () => extendedText(name, extended, isRestated));
 		},
 	);
 }
@@ -91,12 +93,12 @@ const VERBS = { added: "Added", compacted: "Compacted", corrected: "Corrected" }
 function extendedText(
 	name: string,
 	{ change, delivery, newAccount, files, rows, summary }: Extended,
-	isRemapped: boolean,
+	isRestated: boolean,
 ): string {
 	const left = `epsilon ${figure(delivery.epsilonRemaining)} at delta ${delivery.delta}`;
 	const kept = change === "added" ? "shares the budget of earlier records or persons" : "keeps its budget";
 	return [
-		`${isRemapped && change === "compacted" ? "Reread" : VERBS[change]} ${deliveriesText(delivery)} of ${name}: ${rows} ${rows === 1 ? "row" : "rows"} in ${files} ${files === 1 ? "file" : "files"}, public capacity ${delivery.capacity}.`,
+		`${isRestated && change === "compacted" ? "Reread" : VERBS[change]} ${deliveriesText(delivery)} of ${name}: ${rows} ${rows === 1 ? "row" : "rows"} in ${files} ${files === 1 ? "file" : "files"}, public capacity ${delivery.capacity}.`,
 		newAccount ? `It has a new privacy budget of ${left}.` : `It ${kept}, with ${left} left.`,
 		`\n${summaryText(summary)}`,
 	].join("\n");

@@ -13,5 +13,5 @@ export function formatsText(formats: NonNullable<DatasetDetail["formats"]>): str
 		]),
 		"No formats.",
 	);
-	return `How the node reads the file (set with --decimal, --date-format and --missing-values of \`data add\`):\n${cells}`;
+	return `How the node reads the file (set with --decimal, --date-format and --missing-values):\n${cells}`;
 }

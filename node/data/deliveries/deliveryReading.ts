@@ -1,24 +1,20 @@
 /** The first pass over a delivery. */
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
-import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";
-import { fileSchema, renamer } from "../../../src/data/mapping/fileSchema.ts";
-import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { SplitKind } from "../../../src/data/split/split.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../../src/data/split/splitSurvey.ts";
 import { withWarnings } from "../../../src/data/survey/recordSurvey.ts";
 import type { Extension } from "../../api/data/deliveries.ts";
-import { deliveriesText } from "../../api/data/deliveriesText.ts";
-import { mappingFrom } from "../declarations.ts";
 import type { Delivery } from "../delivery.ts";
 import type { StreamingConfig } from "../firstReading.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import { publicSizes, requireCapacity } from "../publicSize.ts";
-import { mappingOf, type RegisteredDataset, splitKind, splitOf } from "../registered.ts";
+import { type RegisteredDataset, splitKind, splitOf } from "../registered.ts";
 import { requireLikely } from "../report.ts";
 import { splitName } from "../splitChoice.ts";
 import type { DataStreams } from "../streaming/streams.ts";
 import type { Surveyed } from "../streaming/streamTasks.ts";
+import { type Predecessors, readingOf } from "./inheritance.ts";
 import type { NewFiles } from "./newFiles.ts";
 
 export interface ReadDelivery extends Pick<Surveyed, "summary"> {
@@ -29,11 +25,7 @@ export interface ReadDelivery extends Pick<Surveyed, "summary"> {
 	readonly sketch: Sketch;
 }
 
-interface DeliveryReading {
-	readonly dataset: RegisteredDataset;
-	/** The deliveries that stay. */
-	readonly kept: readonly Delivery[];
-	readonly replaced: readonly Delivery[];
+interface DeliveryReading extends Predecessors {
 	readonly streams: DataStreams;
 	readonly settings: StreamingConfig;
 	readonly sketchKey: Uint8Array;
@@ -50,7 +42,7 @@ export async function readDelivery(
 ): Promise<ReadDelivery> {
 	const { description, splitKey } = dataset;
 	const { capacity } = extension;
-	const { mapping, notes, ...reading } = readingOf(extension, dataset, kept, replaced);
+	const { mapping, notes, own, ...reading } = readingOf(extension, { dataset, kept, replaced });
 	const source = { ...files, location: { ...files.location, ...(mapping && { mapping }) }, ...reading };
 	const survey = (split: SplitKind) =>
 		streams.survey({ ...source, description, splitKey, split, settings, sketchKey });
@@ -76,47 +68,14 @@ export async function readDelivery(
 	const location = surveyed.location as Delivery["location"];
 	const records = { location, content, fingerprint, repeatedRows: 0, ...occurrences, ...sized(surveyed) };
 	return {
-		records: { ...records, publicSizes: publicSizes(counted) },
+		records: {
+			...records,
+			...(Object.keys(own).length > 0 && { stated: own }),
+			publicSizes: publicSizes(counted),
+		},
 		summary: withWarnings(summary, notes),
 		sketch: sketch!,
 	};
-}
-
-/** Returns a delivery's mapping and formats, and what it is compared with. All name the columns as its files do. */
-function readingOf(
-	extension: Extension,
-	dataset: RegisteredDataset,
-	kept: readonly Delivery[],
-	replaced: readonly Delivery[],
-) {
-	const { description } = dataset;
-	const latest = replaced.at(-1) ?? kept.at(-1)!;
-	const { mapping: given } = extension;
-	const isCleared = given !== undefined && Object.keys(given).length === 0;
-	const mapping = isCleared ? undefined : (mappingFrom(given, description) ?? latest.location.mapping);
-	const isInherited = given === undefined && !isDeepStrictEqual(mapping, mappingOf(dataset));
-	const notes = isInherited
-		? [
-				`The files are read as ${deliveriesText(latest)} is, ${mapping ? "through its" : "without a"} mapping. To change that, pass --mapping or --no-mapping.`,
-			]
-		: [];
-
-	const renamedFrom = (earlier: Mapping | undefined) => renamer(description, earlier, mapping);
-	const { formats: byColumn = {}, ...common } = dataset.stated ?? {};
-	const renamed = renamedFrom(mappingOf(dataset));
-	const declared = {
-		...common,
-		formats: Object.fromEntries(Object.entries(byColumn).map(([name, format]) => [renamed(name), format])),
-	};
-	const stated = overriding(overriding(declared, formatsIn(fileSchema(description, mapping))), extension);
-
-	const formats = kept.toReversed().flatMap(({ location }) => {
-		const nameOf = renamedFrom(location.mapping);
-		return (location.formats ?? []).flatMap((one) =>
-			(one.decimal ?? one.dateFormat) ? { ...one, column: nameOf(one.column) } : [],
-		);
-	});
-	return { mapping, notes, stated, earlier: { location: (kept.at(-1) ?? latest).location, formats } };
 }
 
 /** Columns are matched with those of an earlier delivery. If its files are gone, they must be the same. */

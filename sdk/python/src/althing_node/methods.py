@@ -343,6 +343,13 @@ class DatasetDetailColumns(TypedDict):
     kind: str
 
 
+class DatasetDetailDeliveriesFormats(TypedDict):
+    decimal: NotRequired[Literal["point", "comma"]]
+    dateFormat: NotRequired[Literal["dmy", "mdy", "ymd"]]
+    missingValues: NotRequired[List[str]]
+    column: str
+
+
 class DatasetDetailDeliveries(TypedDict):
     first: int
     last: int
@@ -353,6 +360,8 @@ class DatasetDetailDeliveries(TypedDict):
     epsilonSpent: NotRequired[float]
     epsilonRemaining: float
     delta: NotRequired[float]
+    formats: NotRequired[List[DatasetDetailDeliveriesFormats]]
+    mapping: NotRequired[dict[str, Any]]
 
 
 class DatasetDetailStatedFormatsValue(TypedDict):
@@ -366,13 +375,6 @@ class DatasetDetailStated(TypedDict):
     dateFormat: NotRequired[Literal["dmy", "mdy", "ymd"]]
     missingValues: NotRequired[List[str]]
     formats: NotRequired[dict[str, DatasetDetailStatedFormatsValue]]
-
-
-class DatasetDetailFormats(TypedDict):
-    decimal: NotRequired[Literal["point", "comma"]]
-    dateFormat: NotRequired[Literal["dmy", "mdy", "ymd"]]
-    missingValues: NotRequired[List[str]]
-    column: str
 
 
 class DatasetDetailSummaryColumnsWhere(TypedDict):
@@ -432,7 +434,7 @@ class DatasetDetail(TypedDict):
     jobs: List[str]
     deliveries: NotRequired[List[DatasetDetailDeliveries]]
     stated: NotRequired[DatasetDetailStated]
-    formats: NotRequired[List[DatasetDetailFormats]]
+    formats: NotRequired[List[DatasetDetailDeliveriesFormats]]
     mapped: NotRequired[bool]
     mapping: NotRequired[dict[str, Any]]
     warnings: NotRequired[List[str]]
@@ -444,9 +446,21 @@ class DataExtendReplace(TypedDict):
     last: int
 
 
+class DataExtendResultDelivery(TypedDict):
+    first: int
+    last: int
+    addedAt: str
+    capacity: int
+    accounts: List[int]
+    disjoint: bool
+    epsilonSpent: NotRequired[float]
+    epsilonRemaining: float
+    delta: NotRequired[float]
+
+
 class DataExtendResult(TypedDict):
     change: Literal["added", "compacted", "corrected"]
-    delivery: DatasetDetailDeliveries
+    delivery: DataExtendResultDelivery
     newAccount: bool
     files: int
     rows: int

@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { Extension } from "../../../../node/api/data/deliveries.ts";
 import type { Summary } from "../../../../node/api/data/summary.ts";
+import { readingTexts } from "../../../../node/cli/data/readingText.ts";
 import { Site } from "../deliveries/site.ts";
 import { numbers, PLAIN, VISITS, visits } from "../deliveries/visits.ts";
 import { shareReaders } from "../sharedReaders.ts";
@@ -222,6 +223,38 @@ describe("a delivery", () => {
 		await site.stop();
 		await site.start();
 		expect(await cellsOf(name)).toEqual([30, 5, 0, 40, 20, 1, 50, 30, 0, 60, 4, 1]);
+	});
+
+	it("passes its missing codes on, and keeps them when it is reread", async () => {
+		const { name } = await add(await file("id,cost\nm1,1\n"), schema({ cost: number(9999, { missing: 0 }) }));
+		const costs = async () => (await cellsOf(name)).map((cost) => cost || 0);
+		const codes = (code: string, column = "cost") => ({ formats: { [column]: { missingValues: [code] } } });
+		const path = await file("id,cost\nm2,99\nm3,88\n");
+		const replace = { first: 2, last: 2 };
+		await site.extend(name, { path, ...codes("99") });
+		const later = { mapping: { cost: "fee" }, ...codes("77", "fee") };
+		const { warnings } = await extend(name, "id,fee\nm4,99\nm5,77\nm6,2\n", later);
+		expect(warnings.join()).toContain("carry over from earlier deliveries: 99.");
+
+		await site.stop();
+		await site.start();
+		await site.extend(name, { replace, mapping: { cost: { offset: 1 } } });
+		expect(await costs()).toEqual([1, 0, 89, 0, 0, 2]);
+		await site.extend(name, { replace, ...codes("88") });
+		expect(await costs()).toEqual([1, 100, 0, 0, 0, 2]);
+
+		const shown = (role: string) => site.datasets.show({ name }, { caller: { role } } as never);
+		expect(readingTexts(await shown("admin")).join()).toMatch(
+			/delivery 1:\nNo mapping.*delivery 2:.*offset 1.* 88,In delivery 3:.*fee.* 99, 77$/s,
+		);
+		expect(readingTexts(await shown("auditor"))).toEqual([]);
+	});
+
+	it("keeps its stated decimal mark when it is reread", async () => {
+		const { name } = await add(await file("id,cost\nn1,1\n"), schema({ cost: number(9999) }));
+		await extend(name, "id,cost\nn2,2.117\nn3,3.250\n", { decimal: "comma" });
+		await site.extend(name, { replace: { first: 2, last: 2 }, mapping: { cost: { offset: 1 } } });
+		expect(await cellsOf(name)).toEqual([1, 2118, 3251]);
 	});
 
 	it("keeps each person's side if a mapping renames the person column", async () => {

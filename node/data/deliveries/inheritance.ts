@@ -1,0 +1,97 @@
+/** Decides which mapping and formats a delivery takes over from the dataset and its other deliveries. */
+import { isDeepStrictEqual } from "node:util";
+import type { ColumnFormat, StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { caseless } from "../../../src/data/features/text.ts";
+import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";
+import { fileSchema, renamer } from "../../../src/data/mapping/fileSchema.ts";
+import type { Mapping } from "../../../src/data/mapping/keys.ts";
+import { shortList } from "../../../src/data/shortList.ts";
+import type { Extension } from "../../api/data/deliveries.ts";
+import { deliveriesText } from "../../api/data/deliveriesText.ts";
+import { mappingFrom } from "../declarations.ts";
+import type { Delivery } from "../delivery.ts";
+import { mappingOf, type RegisteredDataset } from "../registered.ts";
+
+export interface Predecessors {
+	readonly dataset: RegisteredDataset;
+	/** The deliveries that stay. */
+	readonly kept: readonly Delivery[];
+	readonly replaced: readonly Delivery[];
+}
+
+/**
+ * Returns a delivery's mapping and formats, and what it is compared with. All name the columns as its files do.
+ * `own` is the part of `stated` that it stores.
+ * @throws AlthingError `data.bad_mapping`
+ */
+export function readingOf(extension: Extension, { dataset, kept, replaced }: Predecessors) {
+	const { description } = dataset;
+	const latest = replaced.at(-1) ?? kept.at(-1)!;
+	const { mapping: given } = extension;
+	const isCleared = given !== undefined && Object.keys(given).length === 0;
+	const mapping = isCleared ? undefined : (mappingFrom(given, description) ?? latest.location.mapping);
+	const isInherited = given === undefined && !isDeepStrictEqual(mapping, mappingOf(dataset));
+	const notes = isInherited
+		? [
+				`The files are read as ${deliveriesText(latest)} is, ${mapping ? "through its" : "without a"} mapping. To change that, pass --mapping or --no-mapping.`,
+			]
+		: [];
+
+	const renamedFrom = (earlier: Mapping | undefined) => renamer(description, earlier, mapping);
+	const statedFor = ({ stated, location }: Delivery) => renamed(stated, renamedFrom(location.mapping));
+	const own = restated(replaced.map(statedFor), extension);
+	const before = kept.filter(({ first }) => first <= latest.first);
+	const stated = [
+		renamed(dataset.stated, renamedFrom(mappingOf(dataset))),
+		...before.map(statedFor).map(codesIn),
+		formatsIn(fileSchema(description, mapping)),
+		own,
+	].reduce(overriding);
+	const codes = [...before, ...(replaced.length > 1 ? replaced : [])]
+		.flatMap(({ stated: one = {} }) => [one, ...Object.values(one.formats ?? {})])
+		.flatMap(({ missingValues = [] }) => missingValues);
+	if (codes.length > 0)
+		notes.push(`Missing-value codes carry over from earlier deliveries: ${shortList([...new Set(codes)])}.`);
+
+	const formats = kept.toReversed().flatMap(({ location }) => {
+		const nameOf = renamedFrom(location.mapping);
+		return (location.formats ?? []).flatMap((one) =>
+			(one.decimal ?? one.dateFormat) ? { ...one, column: nameOf(one.column) } : [],
+		);
+	});
+	return { mapping, notes, own, stated, earlier: { location: (kept.at(-1) ?? latest).location, formats } };
+}
+
+/**
+ * Returns what was stated for replaced deliveries, with what is stated now. New codes take the place of a column's old
+ * ones, so that a wrong one can be withdrawn. Of deliveries that disagree, only the codes stay.
+ */
+function restated(replaced: readonly StatedFormats[], now: StatedFormats): StatedFormats {
+	const areAlike = replaced.every((one) => isDeepStrictEqual(one, replaced[0]));
+	const old = (areAlike ? replaced : replaced.map(codesIn)).reduce(overriding, {});
+	const given = renamed(now, caseless).formats!;
+	const left = edited(old, (format, name) =>
+		(name === undefined ? now : given[caseless(name)])?.missingValues
+			? { ...format, missingValues: undefined }
+			: format,
+	);
+	return overriding(left, now);
+}
+
+function codesIn(stated: StatedFormats): StatedFormats {
+	return edited(stated, ({ missingValues }) => ({ missingValues }));
+}
+
+/** Edits the format of all columns, and that of each named one. */
+function edited(
+	{ formats = {}, ...common }: StatedFormats,
+	edit: (format: ColumnFormat, name?: string) => ColumnFormat,
+): StatedFormats {
+	const columns = Object.entries(formats).map(([name, format]) => [name, edit(format, name)]);
+	return { ...edit(common), formats: Object.fromEntries(columns) };
+}
+
+function renamed(stated: StatedFormats | undefined, nameOf: (name: string) => string): StatedFormats {
+	const columns = Object.entries(stated?.formats ?? {}).map(([name, format]) => [nameOf(name), format]);
+	return { ...stated, formats: Object.fromEntries(columns) };
+}
