@@ -41,7 +41,7 @@ export const extension = z.strictObject({
 	replace: z.strictObject(numbers).optional(),
 	/** Why an estimated overlap with known records is false. It is recorded in the audit log. */
 	reason: z.string().trim().min(1).max(256).optional(),
-	/** As for `data.add`. Defaults to the mapping of the latest delivery, or of those replaced. `{}` means none. */
+	/** As for `data.add`. Defaults to that of the latest delivery, or of those replaced if they agree. `{}` means none. */
 	mapping: jsonObject.optional(),
 	/** The remaining fields are those of `data.add`. */
 	stream: z.boolean().optional(),

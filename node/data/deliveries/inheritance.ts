@@ -1,5 +1,6 @@
 /** Decides which mapping and formats a delivery takes over from the dataset and its other deliveries. */
 import { isDeepStrictEqual } from "node:util";
+import { AlthingError } from "../../../crypto/error.ts";
 import type { ColumnFormat, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";
@@ -28,6 +29,14 @@ export function readingOf(extension: Extension, { dataset, kept, replaced }: Pre
 	const { description } = dataset;
 	const latest = replaced.at(-1) ?? kept.at(-1)!;
 	const { mapping: given } = extension;
+	const isLatest = ({ location }: Delivery) => isDeepStrictEqual(location.mapping, latest.location.mapping);
+	if (given === undefined && !replaced.every(isLatest))
+		throw new AlthingError(
+			"data.bad_mapping",
+			`The replaced deliveries have different mappings, which \`althing data show ${dataset.name}\` lists. Nothing was replaced. Write all records with the same names, units and codes, and pass --mapping or --no-mapping.`,
+			{ name: dataset.name },
+		);
+
 	const isCleared = given !== undefined && Object.keys(given).length === 0;
 	const mapping = isCleared ? undefined : (mappingFrom(given, description) ?? latest.location.mapping);
 	const isInherited = given === undefined && !isDeepStrictEqual(mapping, mappingOf(dataset));

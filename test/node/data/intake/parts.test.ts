@@ -257,6 +257,19 @@ describe("a delivery", () => {
 		expect(await cellsOf(name)).toEqual([1, 2118, 3251]);
 	});
 
+	it("guesses no mapping for deliveries that differ in theirs", async () => {
+		const { name } = await add(await file("id,cost\no1,4\n"), schema({ cost: number(9999) }));
+		await extend(name, "id,cost\no2,500\n", { mapping: { cost: { factor: 0.01 } } });
+		await extend(name, "id,cost\no3,600\n");
+		await extend(name, "id,cost\no2,500\no3,600\n", { replace: { first: 2, last: 3 } });
+
+		const [all, replace] = ["id,cost\no1,4\no2,5\no3,6\n", { first: 1, last: 3 }];
+		await expect(extend(name, all, { replace })).rejects.toThrow(/different mappings.*--no-mapping/);
+		expect(await cellsOf(name)).toEqual([4, 5, 6]);
+		await extend(name, all, { replace, mapping: {} });
+		expect(await cellsOf(name)).toEqual([4, 5, 6]);
+	});
+
 	it("keeps each person's side if a mapping renames the person column", async () => {
 		const personOf = (row: number) => row % 100;
 		const { name } = await add(await file(visits(numbers(30_000), personOf)), { ...PLAIN, person: "id" });
