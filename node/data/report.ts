@@ -1,13 +1,10 @@
 /** The operator's report on records that have just been read, for a new dataset and for a delivery alike. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
-import { shortList } from "../../src/data/shortList.ts";
+import { manyCells } from "../../src/data/survey/manyCells.ts";
 import { nonRecordWarning } from "../../src/data/survey/nonRecords.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import type { Summary } from "../api/data/summary.ts";
-
-/** The shares of a column's cells from which the operator is warned. */
-const MANY = { missing: 0.25, outside: 0.1 };
 
 /** @throws AlthingError `data.unlikely_values` if a named column's values are inconsistent with the schema */
 export function requireLikely(description: DatasetSchema, summary: DataSummary): void {
@@ -41,26 +38,4 @@ export function reportOf(found: DataSummary): { summary: Summary; warnings: stri
 		},
 		warnings: [...doubts, ...manyCells(found), ...rowWarnings.map(({ message }) => message), ...warnings],
 	};
-}
-
-function manyCells(found: DataSummary): string[] {
-	const { rows, columns } = found;
-	const listed = (finding: keyof typeof MANY, isCategory?: boolean) =>
-		columns
-			.filter(({ kind }) => (isCategory ?? kind === "category") === (kind === "category"))
-			.filter((column) => column[finding] >= MANY[finding] * rows)
-			.filter((column) => finding === "missing" || doubtful({ ...found, columns: [column] }).length === 0)
-			.map((column) => `"${column.name}" (${Math.round((100 * column[finding]) / rows)}%)`);
-	const findings = [
-		[listed("missing"), "are empty", "Check that the export is complete"],
-		[
-			listed("outside", false),
-			"are out of bounds, and are clamped",
-			"Check the unit; --mapping can convert it",
-		],
-		[listed("outside", true), "are not listed categories", "Check the codes; --mapping can translate them"],
-	] as const;
-	return findings.flatMap(([names, what, advice]) =>
-		names.length === 0 ? [] : `Many cells ${what}: ${shortList(names)}. ${advice}.`,
-	);
 }

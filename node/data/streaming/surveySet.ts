@@ -15,6 +15,7 @@ import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { PersonSurvey } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed, isLegacySplit, personSplitter } from "../../../src/data/split/split.ts";
+import { manyCellsInFiles } from "../../../src/data/survey/manyCells.ts";
 import { nonRecordRefusal } from "../../../src/data/survey/nonRecords.ts";
 import { type DataSummary, type RowWarning, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
 import type { RepeatedKeys } from "../../../src/data/survey/repeatedKeys.ts";
@@ -166,6 +167,7 @@ async function surveyAt(
 	const digest = isNewFile && (await digestOf(location, signal));
 	// The file must not have changed while it was counted.
 	await requireUnchanged(location);
+	const nameOf = source.texts?.files?.nameOf;
 	const surveyed: Surveyed = {
 		location: { ...location, ...(files && { files }), ...(digest && version && { digest, version }) },
 		columns: source.columns,
@@ -174,7 +176,7 @@ async function surveyAt(
 		fingerprint: `${cellColumns}/${summary.rows}/${found.fingerprint}`,
 		trainingRows: summary.rows - counted.heldOutRows,
 		summary: {
-			...summary,
+			...withWarnings(summary, nameOf ? manyCellsInFiles(summary, records.files, nameOf) : []),
 			...(byPerson && { persons: byPerson.summary }),
 			...(repetitions.length > 0 && { repetitions }),
 		},

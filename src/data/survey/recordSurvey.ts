@@ -50,6 +50,15 @@ export function withWarnings(summary: DataSummary, more: readonly string[]): Dat
 
 type TallyPart = Record<(typeof FINDINGS)[number], Tallied> & Record<"least" | "largest", number>;
 
+type Counts = Record<(typeof FINDINGS)[number], number>;
+
+/** The counts of one file of a folder. */
+export interface FileCells {
+	readonly rows: number;
+	/** Only those with a finding. `place` is the index in the summary. */
+	readonly columns: readonly (Counts & { readonly place: number })[];
+}
+
 /** The survey of some consecutive whole files, as plain data. */
 export interface RecordsPart {
 	readonly rows: number;
@@ -58,6 +67,7 @@ export interface RecordsPart {
 	/** The number of records of each class. */
 	readonly seen: readonly number[];
 	readonly nonRecords: NonRecordsPart;
+	readonly files: readonly FileCells[];
 }
 
 /** Running statistics of one column's codes. */
@@ -67,6 +77,7 @@ class Tally {
 	readonly outside = new RecordTally();
 	#least = Number.POSITIVE_INFINITY;
 	#largest = Number.NEGATIVE_INFINITY;
+	#taken: Counts = { missing: 0, unreadable: 0, outside: 0 };
 	readonly #bounds: readonly [number, number] | undefined;
 
 	constructor(bounds: readonly [number, number] | undefined) {
@@ -90,6 +101,16 @@ class Tally {
 				if (code > this.#largest) this.#largest = code;
 			}
 		}
+	}
+
+	/** Returns the counts since the last call. */
+	takeCounts(): Counts {
+		const counts = { ...this.#taken };
+		for (const finding of FINDINGS) {
+			counts[finding] = this[finding].count - this.#taken[finding];
+			this.#taken[finding] = this[finding].count;
+		}
+		return counts;
 	}
 
 	part(): TallyPart {
@@ -134,6 +155,8 @@ function sumOfHashes(high: Int32Array, low: Int32Array): number {
 }
 
 export class RecordSurvey {
+	/** One entry for each file of a folder that has ended. */
+	readonly files: FileCells[] = [];
 	readonly #description: DatasetSchema;
 	readonly #features: readonly { readonly column: FeatureColumn; readonly tally: Tally }[];
 	readonly #label: Tally | undefined;
@@ -165,14 +188,28 @@ export class RecordSurvey {
 		if (raw !== undefined) this.#content = addDigests(this.#content, contentOf(raw, rows));
 	}
 
+	/** Ends a file of a folder, which holds the last `rows` records. */
+	endFile(rows: number): void {
+		const columns = this.#tallies.map((tally, place) => ({ place, ...tally.takeCounts() }));
+		this.files.push({ rows, columns: columns.filter(({ missing, outside }) => missing + outside > 0) });
+	}
+
 	part(): RecordsPart {
 		const tallies = this.#tallies.map((tally) => tally.part());
 		const seen = this.#seen.map(({ count }) => count);
-		return { rows: this.#rows, content: this.#content, tallies, seen, nonRecords: this.#nonRecords.part() };
+		return {
+			rows: this.#rows,
+			content: this.#content,
+			tallies,
+			seen,
+			nonRecords: this.#nonRecords.part(),
+			files: this.files,
+		};
 	}
 
 	/** Adds the survey of the next records. */
-	merge({ rows, content, tallies, seen, nonRecords }: RecordsPart): void {
+	merge({ rows, content, tallies, seen, nonRecords, files }: RecordsPart): void {
+		this.files.push(...files);
 		this.#nonRecords.merge(nonRecords, this.#rows);
 		for (const [i, tally] of this.#tallies.entries()) tally.merge(tallies[i]!, this.#rows);
 		for (const [i, own] of this.#seen.entries()) own.count += seen[i]!;
@@ -238,7 +275,7 @@ function summaryOf(
 }
 
 /** Returns signs of a wrong schema or unit, which would go unnoticed in a trained model. */
-export function doubtful({ rows, columns }: DataSummary): readonly string[] {
+export function doubtful({ rows, columns }: Pick<DataSummary, "rows" | "columns">): readonly string[] {
 	return columns.flatMap(({ name, kind, missing, unreadable, outside, flattened }) => {
 		if (kind === "yes-no") return [];
 		const present = rows - missing - unreadable;

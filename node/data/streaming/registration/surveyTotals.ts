@@ -79,6 +79,7 @@ export class SurveyTotals {
 			const now = { content: this.records.content, fingerprint: this.split.fingerprint };
 			const added = (key: keyof FileDigests) => (now[key] - before[key] + DIGEST_RANGE) % DIGEST_RANGE;
 			this.files.push({ content: added("content"), fingerprint: added("fingerprint") });
+			this.records.endFile(fileRows);
 			[before, fileRows] = [now, 0];
 		}
 	}

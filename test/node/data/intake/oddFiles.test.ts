@@ -77,3 +77,66 @@ describe("a format that only other files show", () => {
 		expect((await warningsOf(files, LIMIT)).join()).toMatch(/decimal comma.* in 2\.csv do not/);
 	});
 });
+
+describe("a file with many doubtful cells", () => {
+	const COLUMNS = {
+		humidity: { kind: "number", bounds: [0, 1], missing: 0.5 },
+		sky: { kind: "category", values: ["clear", "rain"] },
+	};
+	/** Returns a file whose first rows are `odd`. */
+	const month = (odd = "", oddRows = 0, rows = 200, usual = "0.5,clear") =>
+		table(
+			"humidity,sky",
+			numbers(0, rows).map((i) => (i < oddRows ? odd : usual)),
+		);
+	const year = (last: string, other = () => month()) =>
+		Object.fromEntries(numbers(1, 12).map((i) => [`${100 + i}.csv`, i === 12 ? last : other()]));
+
+	it.each([
+		["50,clear", 'are out of bounds, and are clamped: "humidity" in 112.csv (100%).'],
+		["0.5,1", 'are not listed categories: "sky" in 112.csv (100%).'],
+		[",clear", 'are empty: "humidity" in 112.csv (100%).'],
+	])("is named for rows of %s", async (row, text) => {
+		expect(await warningsOf(year(month(row, 200)), COLUMNS)).toEqual([expect.stringContaining(text)]);
+	});
+
+	it("is named from the limits on", async () => {
+		const files = {
+			"a.csv": month("50,clear", 19),
+			"b.csv": month("50,clear", 20),
+			"c.csv": month(",clear", 49),
+			"d.csv": month(",clear", 50),
+			"e.csv": month("0.5,1", 9, 9),
+			"f.csv": month("0.5,1", 10, 10),
+		};
+		expect(await warningsOf(files, COLUMNS)).toEqual([
+			expect.stringContaining(': "humidity" in d.csv (25%).'),
+			expect.stringContaining(': "humidity" in b.csv (10%).'),
+			expect.stringContaining(': "sky" in f.csv (100%).'),
+		]);
+	});
+
+	it("is named if its few values are all wrong", async () => {
+		const sparse = (value: number) => month(`${value},clear`, 10, 200, ",clear");
+		expect(await warningsOf({ "a.csv": sparse(0.5), "b.csv": sparse(50) }, COLUMNS)).toEqual([
+			expect.stringContaining('Many cells are empty: "humidity" (95%).'),
+			expect.stringContaining('clamped: "humidity" in b.csv (5%).'),
+		]);
+	});
+
+	it("must stand out from a folder that is warned of", async () => {
+		const files = year(month(",clear", 200), () => month(",clear", 80));
+		expect(await warningsOf(files, COLUMNS)).toEqual([
+			expect.stringContaining('Many cells are empty: "humidity" (45%).'),
+			expect.stringContaining(': "humidity" in 112.csv (100%).'),
+		]);
+	});
+
+	it("is one of at most ten, the worst first", async () => {
+		const files = year(month("50,clear", 200), () => month("50,clear", 20));
+		const warnings = await warningsOf({ ...files, "large.csv": month("", 0, 3000) }, COLUMNS);
+		expect(warnings).toEqual([
+			expect.stringMatching(/: "humidity" in 112\.csv .*109\.csv \(10%\) and 2 more/),
+		]);
+	});
+});
