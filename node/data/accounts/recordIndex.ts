@@ -22,6 +22,7 @@ import { equalRowsIn, hasIds } from "../splitWarnings.ts";
 import type { DataStreams } from "../streaming/streams.ts";
 import type { StreamedSet, Surveyed } from "../streaming/streamTasks.ts";
 import type { Match } from "./budgetChoice.ts";
+import { sharedIdColumn } from "./sharedIds.ts";
 import { type SketchedRecords, SketchStore } from "./sketchStore.ts";
 
 /** The number of sketches held in memory at a time. */
@@ -54,6 +55,8 @@ export interface Related extends SketchedRecords {
 	readonly persons: "none" | "some" | "many";
 	/** For the same dataset: the estimated number of equal rows or images, or 0 if chance explains them. */
 	readonly equalRows: number;
+	/** For the same dataset: a column whose ids occur in both. */
+	readonly sharedId: string | undefined;
 }
 
 type Sketched = SketchedRecords & { readonly sketch: Sketch };
@@ -169,7 +172,8 @@ export class RecordIndex {
 			const rows = isSame ? "same" : sharesImages(other, sketch) ? "overlaps" : relation;
 			const isOwn = records.dataset === added.name;
 			const equalRows = isOwn ? Math.max(equalImages, equalRowsIn(other, sketch, isIdentified)) : 0;
-			related.push({ ...records, rows, persons: personsIn(other), equalRows });
+			const sharedId = isOwn ? sharedIdColumn(await this.key(), added, [other, sketch]) : undefined;
+			related.push({ ...records, rows, persons: personsIn(other), equalRows, sharedId });
 		}
 		return related;
 	}

@@ -7,6 +7,7 @@ import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Related } from "../accounts/recordIndex.ts";
 import { accountsOfAll, type Delivery } from "../delivery.ts";
 import { isRecordKeyName } from "../describing/identifiers.ts";
+import { personAdvice } from "../describing/repeatedIds.ts";
 import { accountOf, type RegisteredDataset } from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";
 import { digestsOf, filesOf } from "./joined.ts";
@@ -61,7 +62,11 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	return {
 		accounts,
 		mayChangeSides: own.length > 0,
-		warnings: [...(doubts.length === 0 ? [] : [doubt]), ...repetitionWarning(compared)],
+		warnings: [
+			...(doubts.length === 0 ? [] : [doubt]),
+			...repetitionWarning(compared),
+			...returningWarning(compared),
+		],
 	};
 }
 
@@ -69,7 +74,7 @@ function isAlike({ rows }: Related): boolean {
 	return rows === "lostIds" || rows === "gainedIds";
 }
 
-function equalRowsOf(delivery: Delivery, related: readonly Related[]): number {
+function equalRowsOf(delivery: Pick<Delivery, "content">, related: readonly Related[]): number {
 	return (
 		related.find(({ content, equalRows }) => content === delivery.content && equalRows > 0)?.equalRows ?? 0
 	);
@@ -99,6 +104,23 @@ function repetitionWarning({ kept, related }: Compared): string[] {
 	return [
 		`The new files repeat earlier records: ${shortList(repeated)}. ${COUNTED_TWICE} Export them without these, and use --replace.`,
 	];
+}
+
+/** Each delivery's own survey sees only the ids that repeat within it. */
+function returningWarning({ dataset, kept, related }: Compared): string[] {
+	const column = kept.map((one) => sharedIdOf(one, related)).find(Boolean);
+	if (column === undefined || dataset.description.person !== undefined) return [];
+	return [
+		`Ids in column "${column}" also occur in earlier deliveries, but the schema names no person. ${personSteps(column)}`,
+	];
+}
+
+function sharedIdOf({ content }: Pick<Delivery, "content">, related: readonly Related[]): string | undefined {
+	return related.find((one) => one.content === content && one.sharedId !== undefined)?.sharedId;
+}
+
+function personSteps(column: string): string {
+	return `${personAdvice(column)} For that, remove the dataset and add all its files again. It keeps its budget.`;
 }
 
 /** If the accounts of all deliveries with a person are nested, the innermost are charged for every release about them. */
@@ -174,11 +196,18 @@ function requireNewToDataset(added: Delivery, { dataset, kept, related, isVouche
 	if (isVouched) return;
 	const files = new Set(fileDigestsOf(added));
 	const overlapped = new Set(related.filter(({ rows }) => rows === "overlaps").map(({ content }) => content));
-	const repeated = kept.find(
-		(one) => overlapped.has(one.content) || fileDigestsOf(one).some((file) => files.has(file)),
-	);
-	if (repeated !== undefined) throw refusal(repeated, VOUCH, equalRowsOf(repeated, related));
-	if (overlapped.has(all.content)) throw refusal(all, VOUCH);
+	const withFile = kept.find((one) => fileDigestsOf(one).some((file) => files.has(file)));
+	const repeated = withFile ?? [...kept, all].find((one) => overlapped.has(one.content));
+	if (repeated !== undefined) {
+		const [rows, column] = [equalRowsOf(repeated, related), sharedIdOf(repeated, related)];
+		if (withFile !== undefined || rows > 0 || column === undefined) throw refusal(repeated, VOUCH, rows);
+		const steps = dataset.description.person === undefined ? personSteps(column) : "";
+		throw new AlthingError(
+			"data.known_records",
+			`Ids in column "${column}" of the new files also occur in ${deliveriesText(repeated)} of dataset ${dataset.name}, in rows that are partly equal. Nothing was added. If the rows correct earlier ones, use --replace with all records. If they are further records of the same persons, repeat the command with \`--reason TEXT\`. ${steps}`.trim(),
+			{ first: repeated.first, last: repeated.last },
+		);
+	}
 
 	// A delivery that lacks the id column has the earlier accounts already, and a warning.
 	const alike = new Set(related.filter(isAlike).map(({ content }) => content));

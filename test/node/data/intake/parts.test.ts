@@ -291,6 +291,27 @@ describe("a delivery", () => {
 		);
 	});
 
+	it("names the column whose ids return", async () => {
+		const columns = { x: number(1000), y: number(1000), day: number(9000) };
+		const description = schema(columns, { ignore: ["Patient_ID", "ill"] });
+		const round = (day: number, patients: number[]) =>
+			visits(patients)
+				.replace("id", "day,Patient_ID")
+				.replace(/^p(\d+)/gm, (id, row) => `${day + (row % 97)},${id}`);
+		const { name } = await add(await file(round(100, numbers(50_000, 300))), description);
+		const second = round(200, numbers(50_000, 280));
+		await expect(extend(name, second)).rejects.toMatchObject({
+			code: "data.known_records",
+			message: expect.stringMatching(/^Ids in column "Patient_ID" .* delivery 1 .*`person: Patient_ID`/),
+		});
+
+		const warnings = [expect.stringMatching(/"Patient_ID" also occur.*`person: Patient_ID`/)];
+		expect(await extend(name, second, { reason: "second visits" })).toMatchObject({ warnings });
+		expect(await extend(name, round(300, numbers(51_000, 300)))).toMatchObject({ warnings: [] });
+		const few = round(400, numbers(50_295, 300)).replace("Patient_ID", "pat");
+		expect(await extend(name, few, { mapping: { Patient_ID: "pat" } })).toMatchObject({ warnings });
+	});
+
 	it("gets no new budget without the ids that would show known records", async () => {
 		const common = (first: number) =>
 			lines("id,age,crp,ward", 300, (i) => `k${first + i},${(first + i) % 7},1,icu`);
