@@ -32,6 +32,7 @@ import { type SizeQuery, sizeQueryEvent } from "../data/measuring/sizeQueries.ts
 import { publicSizes, withPublicSizes } from "../data/publicSize.ts";
 import type { RegisteredDataset } from "../data/registered.ts";
 import { streamNeeds } from "../data/streaming/needs.ts";
+import { unregisteredFiles } from "../data/unregisteredFiles.ts";
 import { judgeJob } from "../jobs/admission/acceptance.ts";
 import { costsOf, refusalByBudget } from "../jobs/admission/budgetOutlook.ts";
 import { requireCharter } from "../jobs/admission/charterFloor.ts";
@@ -91,6 +92,13 @@ export class TrainAccounts implements TrainService {
 	): Promise<void> {
 		const { self, config, datasets, budgets, pool } = this.#options;
 		const opened = await this.#unchanged(dataset);
+		// A folder that is only reserved was listed a moment ago, and its measurement may already be charged.
+		const unread = datasets.get(dataset) && (await unregisteredFiles(datasets, opened));
+		if (unread !== undefined)
+			throw new AlthingError(
+				"usage.invalid",
+				`Data folder ${unread}. Add them with \`althing data extend ${dataset}\`, and then run \`althing train --data ${dataset}\`. To train without them, run only the second command.`,
+			);
 		// The file is no longer the dataset, and the count that sizes the job could read other deliveries than the job.
 		if (opened.deliveries !== undefined)
 			throw new AlthingError(

@@ -1,4 +1,4 @@
-/** The datasets' part of `althing doctor`. It applies the checks of a job, and reads no record. */
+/** The datasets' part of `althing doctor`. It applies the checks of a job, and looks for new files. */
 
 import { once } from "node:events";
 import { AlthingError } from "../../crypto/error.ts";
@@ -10,6 +10,7 @@ import type { LostFile } from "../data/sources/fileDigest.ts";
 import { objectChecker } from "../data/sources/folders/probe.ts";
 import { LostFiles, lostFilesText } from "../data/sources/registeredFiles.ts";
 import type { FileAccess } from "../data/sources/remoteSettings.ts";
+import { unregisteredFiles } from "../data/unregisteredFiles.ts";
 
 type Check = DoctorReport["checks"][number];
 
@@ -20,7 +21,7 @@ const TIMEOUT_MS = 12_000;
 const WITHHELD = { detail: "jobs cannot read it", remedy: "an administrator's `althing doctor` says why" };
 
 /**
- * Returns one check for each dataset that jobs cannot use, or else one for all.
+ * Returns one check for each dataset that jobs cannot use or whose folder has grown, or else one for all.
  * @param isForOperator whether to name files, whose names may come from records
  */
 export async function dataChecks(
@@ -39,10 +40,14 @@ export async function dataChecks(
 			remedy:
 				"check its mount or server. If its files were copied or touched, they are being compared: try again later",
 		};
-		const checked = problemOf(datasets, dataset, AbortSignal.any([late])).then((problem): Check[] =>
-			problem === undefined ? [] : [{ name, state: "failed", ...(isForOperator ? problem : WITHHELD) }],
-		);
-		return Promise.race([timedOut.then(() => [unfinished]), checked]);
+		const signal = AbortSignal.any([late]);
+		const check = async (): Promise<Check[]> => {
+			const problem = await problemOf(datasets, dataset, signal);
+			if (problem) return [{ name, state: "failed", ...(isForOperator ? problem : WITHHELD) }];
+			const news = isForOperator && (await newsOf(datasets, dataset, signal));
+			return news ? [{ name, state: "warning", ...news }] : [];
+		};
+		return Promise.race([timedOut.then(() => [unfinished]), check()]);
 	});
 	const problems = (await Promise.all(checks)).flat();
 	if (problems.length > 0 || all.length === 0) return problems;
@@ -77,6 +82,21 @@ async function problemOf(
 	} catch (error) {
 		if (error instanceof LostFiles) return { detail: lostFilesText(error.files), remedy: error.remedy };
 		if (error instanceof AlthingError) return { detail: error.message };
+		throw error;
+	}
+}
+
+async function newsOf(
+	datasets: CheckedDatasets,
+	dataset: RegisteredDataset,
+	signal: AbortSignal,
+): Promise<Pick<Check, "detail" | "remedy"> | undefined> {
+	try {
+		const detail = await unregisteredFiles(datasets, dataset, signal);
+		const remedy = `jobs do not read them until you run \`althing data extend ${dataset.name}\``;
+		return detail === undefined ? undefined : { detail, remedy };
+	} catch (error) {
+		if (error instanceof AlthingError) return { detail: `cannot look for new files: ${error.message}` };
 		throw error;
 	}
 }

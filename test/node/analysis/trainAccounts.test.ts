@@ -10,11 +10,13 @@ import { Site } from "../data/deliveries/site.ts";
 import { numbers, visits } from "../data/deliveries/visits.ts";
 import { onThisThread } from "../jobs/jobsOptions.ts";
 
-it("refuses a run that an accepted job leaves no room for", { timeout: 120_000 }, async () => {
+async function registerFolder() {
 	const site = new Site();
 	await site.start();
 	onTestFinished(() => site.end());
-	await site.add("visits", { path: await site.write("visits.csv", visits(numbers(0, 300))) });
+	await site.write("visits/1.csv", visits(numbers(0, 300)));
+	await site.write("visits/2.csv", visits([]));
+	await site.add("visits");
 	const config = nodeConfigSchema.parse({ organization: { name: "Clinic" } });
 	const node = { ...site, config, self: keysForTests(1)[0], pool: { run: onThisThread } };
 	const accounts = new TrainAccounts(node as never);
@@ -26,6 +28,11 @@ it("refuses a run that an accepted job leaves no room for", { timeout: 120_000 }
 		allowance: allowanceOf(1.2, filter, { sizeEpsilon: 0.01 }),
 	};
 	const spec = trainingJob("visits", site.datasets.require("visits").description, {}, terms);
+	return { site, accounts, spec };
+}
+
+it("refuses a run that an accepted job leaves no room for", { timeout: 120_000 }, async () => {
+	const { site, accounts, spec } = await registerFolder();
 	const check = (noiseMultiplier: number) =>
 		accounts.check(
 			{ dataset: "visits", spec, stream: false, measurement: { noiseMultiplier, selectionDelta: 1e-12 } },
@@ -41,4 +48,13 @@ it("refuses a run that an accepted job leaves no room for", { timeout: 120_000 }
 		message: expect.stringContaining("unfinished jobs"),
 	});
 	await check(100);
+});
+
+it("refuses a folder that has unregistered records", { timeout: 120_000 }, async () => {
+	const { site, accounts, spec } = await registerFolder();
+	const check = () => accounts.check({ dataset: "visits", spec, stream: false }, "ann");
+	await check();
+
+	await site.write("visits/3.csv", visits(numbers(300)));
+	await expect(check()).rejects.toThrow(/such as 3\.csv\. .*data extend visits.*train --data visits/);
 });

@@ -96,3 +96,24 @@ it("names no file to other roles", async () => {
 	expect(checks).toContainEqual(expect.objectContaining({ name: "data set named", state: "failed" }));
 	expect(JSON.stringify(checks)).not.toContain("mrn-4711");
 });
+
+it("tells the operator of a folder's unregistered records", slow, async () => {
+	await site.write("arriving/1.csv", visits(numbers(9000)));
+	await site.write("arriving/2.csv", visits([]));
+	await site.write("arriving/3.csv", "");
+	await site.add("arriving");
+	expect(await problemOf("arriving")).toBeUndefined();
+
+	await site.write("arriving/4.csv", visits(numbers(9100)));
+	expect(await problemOf("arriving")).toMatchObject({
+		state: "warning",
+		detail: `${site.path("arriving")} has files that are not registered, such as 4.csv`,
+		remedy: expect.stringContaining("althing data extend arriving"),
+	});
+	expect(JSON.stringify(await dataChecks(site.datasets, false))).not.toContain("4.csv");
+
+	await site.extend("arriving");
+	expect(await problemOf("arriving")).toBeUndefined();
+	await site.write("arriving/5.csv", "other,columns\n1,2\n");
+	expect((await problemOf("arriving"))?.detail).toContain("5.csv");
+});

@@ -8,7 +8,7 @@ import { isOnS3 } from "../s3/endpoint.ts";
 import { layoutsOf } from "../tables/parquetTable.ts";
 import { FILE_INDEX, partitionOf } from "../tables/partitions.ts";
 
-const MAX_SMALL_BYTES = 2 ** 20;
+export const MAX_SMALL_BYTES = 2 ** 20;
 const MAX_BATCH_FILES = 128;
 /** Each of the engine's threads opens a file of the run. */
 const MIB_PER_THREAD = 16;
