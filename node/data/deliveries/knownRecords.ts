@@ -221,9 +221,12 @@ function requireNewToDataset(added: Delivery, { dataset, kept, related, isVouche
 	);
 }
 
-/** Identifies each file by its bytes, and by its records in any format. */
+/** Identifies each file by its bytes and sheet, and by its records in any format. */
 function fileDigestsOf(delivery: Delivery): string[] {
-	const ofFiles = filesOf(delivery).flatMap(({ digest, fingerprint }) => [digest, fingerprint]);
+	const ofFiles = filesOf(delivery).flatMap(({ digest, format, fingerprint }) => [
+		digest && `${digest}/${format?.sheet?.name}`,
+		fingerprint,
+	]);
 	return [...ofFiles, delivery.fingerprint?.split("/")[2]].flatMap((digest) => digest ?? []).map(String);
 }
 

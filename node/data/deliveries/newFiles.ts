@@ -8,7 +8,7 @@ import { isAddress } from "../sources/address.ts";
 import { isFolder, listFolder } from "../sources/folders/listing.ts";
 import { objectChecker } from "../sources/folders/probe.ts";
 import { locate } from "../sources/locate.ts";
-import type { StreamSettings, UnreadFile } from "../sources/location.ts";
+import type { FolderFile, StreamSettings, UnreadFile } from "../sources/location.ts";
 import { deliveriesIn, filesOf } from "./joined.ts";
 
 export interface NewFiles {
@@ -51,17 +51,34 @@ export async function newFiles(
 			"A delivery must be a local file, a local folder or a folder on S3. Export the records to one of these.",
 		);
 	const kept = deliveries.filter((one) => !replaced.some(({ first }) => first === one.first));
-	const known = new Set(kept.flatMap(filesOf).map((file) => file.path));
-	const listed = (await isFolder(located.path)) ? await listFolder(located, settings) : [located];
-	const except = listed.map((file) => file.path).filter((file) => known.has(file) || !isUnder(file, path));
-	if (except.length === listed.length) throw nothingNew(name);
-	return { location: located, except };
+	const byPath = (some: readonly Delivery[]) => Map.groupBy(some.flatMap(filesOf), (file) => file.path);
+	const [known, reread] = [byPath(kept), byPath(replaced)];
+	const all = (await isFolder(located.path)) ? await listFolder(located, settings) : [located];
+	const listed = all.map((file) => file.path);
+	// A known workbook gives another sheet only if it is named itself, or read again.
+	const open = listed.filter(
+		(file) => file === path || (isUnder(file, path) && (reread.has(file) || !known.has(file))),
+	);
+	const sheets = new Set(open.flatMap((file) => reread.get(file)?.map(sheetOf) ?? [undefined]));
+	const { sheet = sheets.size === 1 ? [...sheets][0] : undefined } = extension;
+	const isOtherSheet = (file: FolderFile) =>
+		sheet !== undefined && (sheetOf(file) ?? sheet).toLowerCase() !== sheet.toLowerCase();
+	const fresh = new Set(open.filter((file) => known.get(file)?.every(isOtherSheet) ?? true));
+	if (fresh.size === 0) throw nothingNew(name, known.has(path));
+	return { location: { ...located, sheet }, except: listed.filter((file) => !fresh.has(file)) };
 }
 
-export function nothingNew(name: string): AlthingError {
+function sheetOf({ format }: FolderFile): string | undefined {
+	return format?.sheet?.name;
+}
+
+export function nothingNew(name: string, isKnown = false): AlthingError {
+	const advice = isKnown
+		? "It has this file already. Pass --replace to read it again, or --sheet for another sheet of a workbook."
+		: "Check the path.";
 	return new AlthingError(
 		"data.nothing_new",
-		`No new file with records was found for dataset ${name}. Check the path.`,
+		`No new file with records was found for dataset ${name}. ${advice}`,
 		{ name },
 	);
 }

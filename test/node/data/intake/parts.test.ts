@@ -1,4 +1,5 @@
 /** A table is the same as one file, as a folder and as a series of deliveries. */
+import { cp, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
 import fc from "fast-check";
@@ -8,6 +9,7 @@ import type { Summary } from "../../../../node/api/data/summary.ts";
 import { readingTexts } from "../../../../node/cli/data/readingText.ts";
 import { Site } from "../deliveries/site.ts";
 import { numbers, PLAIN, VISITS, visits } from "../deliveries/visits.ts";
+import { fixture } from "../files/tables.ts";
 import { shareReaders } from "../sharedReaders.ts";
 
 shareReaders();
@@ -268,6 +270,23 @@ describe("a delivery", () => {
 		expect(await cellsOf(name)).toEqual([4, 5, 6]);
 		await extend(name, all, { replace, mapping: {} });
 		expect(await cellsOf(name)).toEqual([4, 5, 6]);
+	});
+
+	it.each(["file", "folder"])("takes another sheet of a workbook in a %s", async (kind) => {
+		const folder = site.path(`book-${count++}`);
+		const path = join(folder, "stays.xlsx");
+		await cp(fixture("two-sheets.xlsx"), path);
+		const description = schema({ age: number(110) }, { ignore: ["dose", "ward", "smokes", "born"] });
+		const { name } = await add(kind === "file" ? path : folder, description, { sheet: "Pilot" });
+		for (const sheet of [undefined, "pilot"])
+			await expect(site.extend(name, { path, sheet })).rejects.toThrow(/has this file already.*--sheet/);
+		await site.extend(name, { path, sheet: "Main study" });
+		expect(await cellsOf(name)).toEqual([54, 61, 54, 61, 47, 70]);
+
+		// Another time in the first ZIP header, as after saving again.
+		await writeFile(path, (await readFile(path)).fill(1, 10, 12));
+		for (const first of [1, 2]) await site.extend(name, { replace: { first, last: first } });
+		expect(await cellsOf(name)).toEqual([54, 61, 54, 61, 47, 70]);
 	});
 
 	it("keeps each person's side if a mapping renames the person column", async () => {
