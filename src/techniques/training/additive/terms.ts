@@ -20,6 +20,8 @@ export interface Measured {
 export interface Curve extends Measured {
 	readonly input: number;
 	readonly firstTerm: number;
+	/** Where the column's own 0 lies in encoded units. An export rounds a value in proportion to its distance from there. */
+	readonly origin: number;
 }
 
 /** Terms that are multiples of consecutive inputs. */
@@ -97,7 +99,8 @@ export function termsOf({ features, label }: DatasetSchema): Terms {
 				addDirect(part.first, 1, factor, (factor * (least + largest)) / 2);
 				variance += VARIANCE.yesNo;
 			} else {
-				curves.push({ least, largest, input: part.first, hasFlag, firstTerm: count });
+				const origin = least - (part.bounds[0] * (largest - least)) / (part.bounds[1] - part.bounds[0]);
+				curves.push({ least, largest, input: part.first, hasFlag, firstTerm: count, origin });
 				count += KNOTS;
 				variance += VARIANCE.curve;
 			}
@@ -142,24 +145,36 @@ const MIN_GAP = 2 ** -18;
 const MIN_GAP_OF_SPREAD = 1e-3;
 /** The spread of a column whose quantiles coincide, relative to its bounds. */
 const UNKNOWN_SPREAD = 1 / 8;
+/** Quantiles are one value if closer than this, relative to the bounds. */
+const TIED_STEP = 2 ** -26;
+/** Relative to a column's magnitude: a step that is more than rounding, and a ramp on which rounding does not matter. */
+const DISTINCT_STEP = 2 ** -20;
+const SAFE_GAP = 2 ** -14;
+/** Relative to the bounds. A column of about this magnitude or more is exported in float64. */
+const MAX_MAGNITUDE = 2 ** 10;
+/** A ramp is widened to at most these shares of what was measured, or loose bounds would blur the column. */
+const MAX_WIDENING = { ofSpread: 1 / 16, ofStep: 1 / 4 };
+const MIDDLE = KNOTS >> 1;
 
 /** @param quantiles {@link KNOTS} for each curve */
 export function shapesOf(
 	{ curves, rampHeight, lineHeight, tailSpreads }: Terms,
 	quantiles: Float64Array,
 ): Shape[] {
-	return curves.map(({ least, largest }, curve) => {
-		const own = quantiles.subarray(curve * KNOTS, (curve + 1) * KNOTS);
+	return curves.map((curve, i) => {
+		const { least, largest } = curve;
+		const own = Array.from(quantiles.subarray(i * KNOTS, (i + 1) * KNOTS));
 		const finest = MIN_GAP * Math.max(largest - least, Math.abs(least) / 4, Math.abs(largest) / 4);
 		const measured = own[KNOTS - 1]! - own[0]!;
-		const gap = Math.max(finest, MIN_GAP_OF_SPREAD * measured);
-
-		const knots = [Math.fround(own[0]!)];
-		for (let k = 1; k < KNOTS; k++) knots.push(Math.fround(Math.max(own[k]!, knots[k - 1]! + gap)));
+		const knots = spacedKnots(
+			curve,
+			own,
+			Math.max(finest, MIN_GAP_OF_SPREAD * measured, safeGap(curve, own)),
+		);
 
 		const covered = knots[KNOTS - 1]! - knots[0]!;
 		const spread = measured < 2 * finest ? Math.max(covered, UNKNOWN_SPREAD * (largest - least)) : covered;
-		const median = knots[KNOTS >> 1]!;
+		const median = Math.fround(own[MIDDLE]!);
 		return {
 			knots,
 			median,
@@ -169,6 +184,36 @@ export function shapesOf(
 			high: Math.fround(median + tailSpreads * spread),
 		};
 	});
+}
+
+/**
+ * Returns the width that keeps a ramp's slope from magnifying float32 rounding. Ramps at a value that many rows share learn
+ * a step however narrow they are. Such a value may hold only one quantile, and then does not show as a tie.
+ */
+function safeGap({ least, largest, origin }: Curve, quantiles: readonly number[]): number {
+	const range = largest - least;
+	const ofValues = Math.min(MAX_MAGNITUDE * range, Math.abs(quantiles[MIDDLE]! - origin));
+	const forExports = Math.min(
+		SAFE_GAP * ofValues,
+		MAX_WIDENING.ofSpread * (quantiles.at(-1)! - quantiles[0]!),
+	);
+
+	const steps = quantiles.slice(1).map((quantile, k) => quantile - quantiles[k]!);
+	if (steps.every((step) => step >= TIED_STEP * range)) return forExports;
+
+	const magnitude = Math.max(range, ofValues);
+	const room = Math.min(...steps.filter((step) => step > DISTINCT_STEP * magnitude));
+	return Math.max(forExports, Math.min(SAFE_GAP * magnitude, MAX_WIDENING.ofStep * room));
+}
+
+/** Moves quantiles apart from the median outward, so that a common value has ramps on each side that its bounds allow. */
+function spacedKnots({ least, largest }: Curve, quantiles: readonly number[], gap: number): number[] {
+	const knots = quantiles.map((quantile, k) =>
+		Math.fround(clamp(quantile, least + k * gap, largest - (KNOTS - 1 - k) * gap)),
+	);
+	for (let k = MIDDLE + 1; k < KNOTS; k++) knots[k] = Math.fround(Math.max(knots[k]!, knots[k - 1]! + gap));
+	for (let k = MIDDLE - 1; k >= 0; k--) knots[k] = Math.fround(Math.min(knots[k]!, knots[k + 1]! - gap));
+	return knots;
 }
 
 /** Writes a curve's terms for a value. */
