@@ -26,6 +26,8 @@ export interface Share {
 }
 
 export const Z_95 = 1.959963984540054;
+/** The reach of a one-sided 95% bound, relative to a two-sided interval's. A biased estimate misses on one side only. */
+export const ONE_SIDED = 1.6448536269514722 / Z_95;
 
 /** Whether a noisy count is significantly above zero. Ratios to smaller counts are meaningless. */
 export function standsOut(count: number, noiseVariance: number): boolean {
@@ -95,6 +97,13 @@ export function mapped(
 
 export const reachBelow = ({ value, interval }: Estimated) => value - interval[0];
 export const reachAbove = ({ value, interval }: Estimated) => interval[1] - value;
+
+/** Widens the interval of a measure in [0, 1] for a bias of at most this size, in either direction. */
+export function withBias(estimate: Estimated, bias: number): Estimated {
+	const { value } = estimate;
+	const widened = (reach: number) => Math.max(reach, bias + ONE_SIDED * reach);
+	return withinUnit(value, value - widened(reachBelow(estimate)), value + widened(reachAbove(estimate)));
+}
 
 /**
  * Returns the largest difference between proportions of disjoint groups. Sampling error alone makes it

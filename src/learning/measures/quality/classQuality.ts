@@ -2,7 +2,7 @@
 
 import { logOf, sum } from "../arithmetic.ts";
 import { rankedClasses } from "../ranking.ts";
-import { type Estimated, estimated, mapped, meanOverClasses, withinUnit } from "../shares.ts";
+import { type Estimated, estimated, mapped, meanOverClasses, withBias } from "../shares.ts";
 import { SCORE_KNOTS } from "./knots.ts";
 import { LOSS_BOUND, negativeWeight, type QualityTally } from "./qualityTally.ts";
 import { type CalibrationPoint, ROC_RATES, rising, ScoreCurves } from "./scoreCurves.ts";
@@ -107,8 +107,10 @@ function rankingOf(curves: readonly ScoreCurves[], isNoised: boolean): Pick<Clas
 	const mean = meanOverClasses(areas, isNoised);
 	if (mean === undefined) return { auc: undefined, roc: undefined };
 	const rocs = curves.filter((_, i) => areas[i] !== undefined).map((one) => one.roc());
+	// Unlike noise, this error can have the same sign in every class.
+	const unresolved = sum(areas.map((area) => area?.unresolved ?? 0)) / rocs.length;
 	return {
-		auc: withinUnit(mean.value, ...mean.interval),
+		auc: withBias(mean, unresolved),
 		roc: rising(ROC_RATES.map((_, i) => sum(rocs.map((roc) => roc[i]!)) / rocs.length)),
 	};
 }

@@ -1,9 +1,19 @@
 /** The AUC, ROC curve, calibration and log loss of one class against the rest, from two noisy histograms of its score. */
 
-import { inQuadrature, logOf, squared, sum } from "../arithmetic.ts";
-import { type Estimated, estimated, reachAbove, reachBelow, standsOut, withinUnit, Z_95 } from "../shares.ts";
+import { logOf, squared, sum } from "../arithmetic.ts";
+import {
+	type Estimated,
+	estimated,
+	ONE_SIDED,
+	reachAbove,
+	reachBelow,
+	standsOut,
+	withinUnit,
+	Z_95,
+} from "../shares.ts";
 import { SCORE_KNOTS, SCORE_STEP } from "./knots.ts";
 import { LOSS_BOUND } from "./qualityTally.ts";
+import { areaOf, type Pair, unresolvedArea } from "./scoreArea.ts";
 import { type Noisy, type NoisySums, ScoreHistogram } from "./scoreHistogram.ts";
 
 export interface CalibrationPoint {
@@ -25,13 +35,10 @@ const GROUP_SHOWS = 2;
 /** The fewest records of the rarer outcome that a point of the calibration curve expects, plus this many deviations of noise. */
 const MIN_EXPECTED = { records: 8, deviations: 5 };
 
-type Pair = readonly [negatives: ScoreHistogram, positives: ScoreHistogram];
-
 export class ScoreCurves {
 	readonly #knots: readonly number[];
 	readonly #negatives: ScoreHistogram;
 	readonly #positives: ScoreHistogram;
-	readonly #records: number;
 	/** Both histograms over all knots. They have more noise, but also hold the small groups that do not stand out. */
 	readonly #whole: Pair;
 	/** The standard deviation of the noise in a released sum of the class's own records. */
@@ -50,7 +57,6 @@ export class ScoreCurves {
 			new ScoreHistogram(histograms[side], [0, SCORE_KNOTS.length], totals[side]);
 		this.#whole = [whole(0), whole(1)];
 		this.#deviation = Math.sqrt(histograms[1].noiseVariance);
-		this.#records = this.#negatives.total.value + this.#positives.total.value;
 	}
 
 	/** Whether both the class and the rest have enough records for the noise. */
@@ -59,43 +65,21 @@ export class ScoreCurves {
 	}
 
 	/**
-	 * The AUC, with DeLong's sampling error. The value is not clamped, which would bias a mean over classes. Requires
-	 * {@link isRanked}.
+	 * The AUC. The value is not clamped, which would bias a mean over classes. Requires {@link isRanked}.
+	 * @returns `unresolved` is a possible bias in either direction, which the interval does not include
 	 */
-	area(): Estimated & { readonly noiseReach: number } {
-		const [downs, ups] = [this.#negatives, this.#positives];
-		const [negatives, positives] = [downs.total.value, ups.total.value];
-		const [beaten, beating] = [downs.midRanks(), ups.midRanks().map((rank) => 1 - rank)];
-		const pairsApart = (knots: number) =>
-			ups.over(downs.counts.map((_, knot) => downs.counts[knot - knots] ?? 0)) / (positives * negatives);
-		// Linear binning blurs a difference of two scores by a variance of step^2 / 3. This undoes it to second order.
-		const value = ups.over(beaten) / positives + (pairsApart(1) - pairsApart(-1)) / 12;
+	area(): Estimated & { readonly noiseReach: number; readonly unresolved: number } {
+		const pair = [this.#negatives, this.#positives] as const;
+		const occupied = { ...areaOf(pair), unresolved: unresolvedArea(pair) };
+		if (this.#whole.some(({ total }) => total.value <= 0)) return { ...occupied, interval: [0, 1] };
 
-		const spread = (own: ScoreHistogram, ranks: readonly number[]) => {
-			const centred = ranks.map((rank) => rank - value);
-			const records = squared(own.total.value);
-			return {
-				sampling: Math.max(0, own.over(centred.map(squared))) / records,
-				noise: own.noiseIn(centred) / records,
-			};
-		};
-		const [ofUps, ofDowns] = [spread(ups, beaten), spread(downs, beating)];
-		const sampled = withVariance(value, ofUps.sampling + ofDowns.sampling, Math.min(positives, negatives));
-		const noise = Z_95 * Math.sqrt(ofUps.noise + ofDowns.noise);
-
-		// Scores between the same two knots may be in any order. For smooth distributions, this bounds the error.
-		const all = this.#counts();
-		const share = Math.min(
-			1,
-			Math.max(...all.map((count, knot) => count + (all[knot + 1] ?? 0))) / this.#records,
-		);
-		const hidden = squared(share * share * share) / 2;
+		const whole = areaOf(this.#whole);
+		const [low, high] = occupied.interval;
 		return {
-			value,
-			noiseReach: noise,
+			...occupied,
 			interval: [
-				Math.min(value, sampled.value) - inQuadrature(reachBelow(sampled), noise) - hidden,
-				Math.max(value, sampled.value) + inQuadrature(reachAbove(sampled), noise) + hidden,
+				Math.min(low, whole.value - ONE_SIDED * reachBelow(whole)),
+				Math.max(high, whole.value + ONE_SIDED * reachAbove(whole)),
 			],
 		};
 	}
@@ -133,15 +117,21 @@ export class ScoreCurves {
 		const loss = (own: number) => (own > 0 ? Math.min(LOSS_BOUND, -logOf(own)) : LOSS_BOUND);
 		const excess = (own: number) =>
 			loss(own) < LOSS_BOUND ? (squared(SCORE_STEP) / 12) * squared(1 - own) : 0;
-		const byLabel = (term: (own: number) => number) =>
+		const byLabel = (pair: Pair, knots: readonly number[], term: (own: number) => number) =>
 			meanOver(
-				[this.#negatives, this.#positives],
-				this.#knots.map((score) => term(1 - score)),
-				this.#knots.map(term),
+				pair,
+				knots.map((score) => term(1 - score)),
+				knots.map(term),
 			);
-		const { value, reach } = byLabel((own) => loss(own) - excess(own));
-		const margin = reach + Math.abs(byLabel(excess).value);
-		return { value, interval: [Math.max(0, value - margin), Math.max(0, value) + margin] };
+		const corrected = (own: number) => loss(own) - excess(own);
+		const occupied = [this.#negatives, this.#positives] as const;
+		const { value, reach } = byLabel(occupied, this.#knots, corrected);
+		const binning = Math.abs(byLabel(occupied, this.#knots, excess).value);
+
+		// A few confident errors can raise the loss by much, but as many other records can hardly lower it.
+		const whole = byLabel(this.#whole, SCORE_KNOTS, corrected);
+		const high = Math.max(Math.max(0, value) + reach, whole.value + ONE_SIDED * whole.reach);
+		return { value, interval: [Math.max(0, value - reach - binning), high + binning] };
 	}
 
 	/**
@@ -219,7 +209,7 @@ function weightAt(centres: readonly number[], point: number, knot: number): numb
 /**
  * Returns the range of knots that hold records. The others would add only noise. It reaches beyond the knots where the
  * records begin to stand out from the noise, by {@link MARGIN} of their distance. It reaches to the end if the pooled count
- * beyond that shows a small group.
+ * beyond that shows a small group. A smaller group is dropped, so intervals must also consult all knots.
  */
 function occupiedKnots(histograms: readonly [NoisySums, NoisySums]): [first: number, end: number] {
 	const { length } = SCORE_KNOTS;
@@ -241,11 +231,4 @@ function occupiedKnots(histograms: readonly [NoisySums, NoisySums]): [first: num
 		first <= 0 || upTo(first - 1, GROUP_SHOWS) ? 0 : first,
 		end >= length || from(end, GROUP_SHOWS) ? length : end,
 	];
-}
-
-/** Returns Wilson's interval for a mean in [0, 1] with this variance, which stays wide near 0 and 1. */
-function withVariance(mean: number, variance: number, records: number): Estimated {
-	const value = Math.min(1, Math.max(0, mean));
-	const between = records * Math.max(0, value * (1 - value) - records * variance);
-	return estimated({ yes: value * records, no: (1 - value) * records, between, noiseVariance: 0 })!;
 }

@@ -6,7 +6,11 @@ import { logOf } from "../../../../src/learning/measures/arithmetic.ts";
 import { measure } from "../../../../src/learning/measures/measures.ts";
 import { type Predictions, widthOf } from "../../../../src/learning/measures/predictions.ts";
 import { classQualityOf } from "../../../../src/learning/measures/quality/classQuality.ts";
-import { MAX_RANKED_CLASSES, QualityTally } from "../../../../src/learning/measures/quality/qualityTally.ts";
+import {
+	LOSS_BOUND,
+	MAX_RANKED_CLASSES,
+	QualityTally,
+} from "../../../../src/learning/measures/quality/qualityTally.ts";
 import { ROC_RATES } from "../../../../src/learning/measures/quality/scoreCurves.ts";
 import { valueQualityOf } from "../../../../src/learning/measures/quality/valueQuality.ts";
 import type { Estimated } from "../../../../src/learning/measures/shares.ts";
@@ -194,6 +198,75 @@ it.each([
 		expect(mean(runs.map(({ auc }) => auc!.interval[1] - auc!.interval[0]))).toBeLessThan(maxWidth);
 	},
 );
+
+type Draw = () => [output: number, label: number];
+
+function calibrated(logOdds: number): ReturnType<Draw> {
+	return [sigmoid(logOdds), Number(random() < sigmoid(logOdds))];
+}
+
+it.each<[string, "auc" | "logLoss", number, Draw]>([
+	[
+		"false alarms",
+		"logLoss",
+		0.22,
+		() => (random() < 0.01 ? [sigmoid(9), 0] : calibrated(0.7 * normal() - 2)),
+	],
+	["misses", "logLoss", 0.2, () => (random() < 0.01 ? [sigmoid(-9), 1] : calibrated(0.7 * normal()))],
+	["high risks", "auc", 0.55, () => calibrated(random() < 0.01 ? 2 : 0.3 * normal() - 3.5)],
+])("covers a group of 1 %% %s that the noise hides", { tags: "slow" }, (_, name, maxWidth, draw) => {
+	const population = drawn(2, 100_000, draw);
+	const losses = population.outputs.map((risk, row) => -Math.log(population.labels[row] ? risk : 1 - risk));
+	const truth =
+		name === "auc" ? measure(population).auc! : mean(losses.map((loss) => Math.min(LOSS_BOUND, loss)));
+
+	const runs = Array.from(
+		{ length: 150 },
+		() => classQualityOf(...noised(tallied(drawn(2, 1000, draw))))![name]!,
+	);
+	expect(coverage(runs, truth)).toBeGreaterThan(0.9);
+	expect(mean(runs.map(({ interval }) => interval[1] - interval[0]))).toBeLessThan(maxWidth);
+});
+
+it.each([
+	[[-0.5, 0.5], 0.02],
+	[[-0.44, 0.56], -0.01],
+	[[-1.3, -0.95, -0.6, -0.2, 0.07, 0.45, 0.8, 1.31], 0.01],
+])("covers the AUC of scores in clusters at %j, with a slope of %d within them", (clusters, slope) => {
+	const predictions = drawn(2, 5000, () => {
+		const [cluster, x] = [clusters[Math.floor(random() * clusters.length)]!, normal()];
+		return [sigmoid(cluster + slope * x), Number(random() < sigmoid(cluster + 3 * x))];
+	});
+	const found = [classQualityOf(tallied(predictions), 0)!, classQualityOf(...noised(tallied(predictions)))!];
+	expect(
+		coverage(
+			found.map(({ auc }) => auc),
+			measure(predictions).auc!,
+		),
+	).toBe(1);
+});
+
+it("covers the AUC of a few scores, wherever they lie among the knots", () => {
+	for (let run = 0; run < 60; run++) {
+		const scores = Array.from({ length: 2 + (run % 3) }, () => sigmoid(0.4 * random()));
+		const outputs = Array.from({ length: 1200 }, (_, row) => scores[row % scores.length]!);
+		const predictions = { classes: 2, outputs, labels: outputs.map((score) => Number(score === scores[0])) };
+		expect(coverage([classQualityOf(tallied(predictions), 0)!.auc], measure(predictions).auc!)).toBe(1);
+	}
+});
+
+it("does not average the hidden order of close scores away over many classes", () => {
+	const labels = Array.from({ length: 2000 }, (_, row) => row % 10);
+	const outputs = labels.flatMap((label) =>
+		Array.from({ length: 10 }, (_, k) => (k === label ? 0.10009 : 0.09999)),
+	);
+	expect(classQualityOf(tallied({ classes: 10, outputs, labels }), 0)!.auc!.interval[1]).toBe(1);
+});
+
+it("keeps the AUC's interval narrow for smooth scores", () => {
+	const { interval } = classQualityOf(...noised(tallied(risks(20_000, 0))))!.auc!;
+	expect(interval[1] - interval[0]).toBeLessThan(0.014);
+});
 
 it("keeps R² informative for a log-normal label whose bounds are 16 times too wide", { tags: "slow" }, () => {
 	const prices = (rows: number) =>
