@@ -1,6 +1,6 @@
 """Applies the exported model in this folder to raw text and images.
 
-    pip install numpy onnxruntime pillow tokenizers
+    pip install "numpy<3" "onnxruntime<2" "pillow<14" "tokenizers<2"
     python predict.py records.csv
     python predict.py one.png two.jpg
 
@@ -54,9 +54,11 @@ def text_encoder(graph: Any, recipe: Mapping[str, Any], rules: bytes) -> Embed:
     """Averages the outputs of all tokens. A long text is read in several windows."""
     from tokenizers import Tokenizer
 
-    tokenizer = Tokenizer.from_str(rules.decode())
-    tokenizer.no_truncation()
-    tokenizer.no_padding()
+    # Versions 0 and 1 have different methods for this, but read the same file. Only 1 has to compile it.
+    tokenizer: Any = Tokenizer.from_str(json.dumps({**json.loads(rules), "truncation": None, "padding": None}))
+    if hasattr(tokenizer, "compile"):
+        tokenizer = tokenizer.compile()
+
     word, framed = tokenizer.encode("a", add_special_tokens=False).ids, tokenizer.encode("a").ids
     start = framed.index(word[0])
     before, after = framed[:start], framed[start + len(word) :]
