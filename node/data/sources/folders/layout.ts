@@ -34,6 +34,8 @@ export interface ListedFile {
 
 /** Judges the entries of one folder as they are listed. Its methods throw AlthingError `data.bad_folder`. */
 export class FolderLayout {
+	/** The paths within the folder that are skipped for their leading underscore. */
+	readonly underscored = new Set<string>();
 	readonly #folder: string;
 	readonly #files = new Map<string, ListedFile>();
 	/** The Databricks write in each subfolder. */
@@ -50,7 +52,10 @@ export class FolderLayout {
 			if (UNFINISHED.test(name)) throw this.#unfinished();
 			const [, stage, id] = COMMIT.exec(name) ?? [];
 			if (id !== undefined) this.#noteWrite(names.slice(0, depth).join("/"), id, stage === "committed");
-			return !MARKER.test(name);
+			if (!MARKER.test(name)) return true;
+
+			if (name.startsWith("_")) this.underscored.add(names.slice(0, depth + 1).join("/"));
+			return false;
 		});
 	}
 

@@ -18,14 +18,17 @@ export async function isFolder(path: string): Promise<boolean> {
 
 /**
  * Returns the data files of a local folder or a prefix on S3, in the same order for both.
+ * @param layout keeps the names that are skipped
  * @throws AlthingError `data.bad_folder`, `data.unreadable`; for S3 also `data.remote_not_allowed`, `data.credentials`
  */
 export async function listFolder(
 	{ path, credentialsFile }: { readonly path: string; readonly credentialsFile?: string | undefined },
 	access: FileAccess = {},
+	layout = new FolderLayout(path),
 ): Promise<ListedFile[]> {
-	if (isOnS3(path)) return (await import("./prefixListing.ts")).listPrefix(path, credentialsFile, access);
-	return listLocal(path).catch((error: NodeJS.ErrnoException) => {
+	if (isOnS3(path))
+		return (await import("./prefixListing.ts")).listPrefix(path, credentialsFile, access, layout);
+	return listLocal(path, layout).catch((error: NodeJS.ErrnoException) => {
 		if (error instanceof AlthingError) throw error;
 		throw new AlthingError(
 			"data.unreadable",
@@ -35,8 +38,7 @@ export async function listFolder(
 	});
 }
 
-async function listLocal(folder: string): Promise<ListedFile[]> {
-	const layout = new FolderLayout(folder);
+async function listLocal(folder: string, layout: FolderLayout): Promise<ListedFile[]> {
 	const seen = new Set<string>();
 	const visit = async (names: readonly string[], realParent?: string): Promise<void> => {
 		const path = join(folder, ...names);

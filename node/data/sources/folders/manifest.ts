@@ -1,5 +1,6 @@
 /** Builds the manifest of a new folder, and checks that its files form one table. */
 
+import { extname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
@@ -8,6 +9,7 @@ import { passEnded } from "../../../../src/data/cancellation.ts";
 import { caseless } from "../../../../src/data/features/text.ts";
 import { fileSchema } from "../../../../src/data/mapping/fileSchema.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { shortList } from "../../../../src/data/shortList.ts";
 import { changed } from "../../../../src/data/split/split.ts";
 import { fileKind } from "../../files/fileKind.ts";
 import { type CommonColumn, CommonColumns, type ExpectedColumn, placesIn } from "../engine/alignment.ts";
@@ -18,10 +20,11 @@ import { type FileOptions, inspected } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, recognized, type UnreadFile } from "../location.ts";
 import { footersOf } from "../tables/parquetTable.ts";
 import { partitionOf } from "../tables/partitions.ts";
+import { FolderLayout } from "./layout.ts";
 import { badFolder, type ListedFile, listFolder } from "./listing.ts";
 import { withLocalFile } from "./localFile.ts";
 import { batchesOf } from "./runs.ts";
-import { shownFile, withoutValues } from "./shownPaths.ts";
+import { fileName, shownFile, withoutValues } from "./shownPaths.ts";
 
 type Options = Omit<FileOptions, "raw"> & { readonly signal?: AbortSignal | undefined };
 
@@ -78,7 +81,8 @@ export async function manifestOf(
 ): Promise<Manifest> {
 	const { path: folder, mapping } = unread;
 	const known = new Set(except);
-	const paths = (await listFolder(unread, options)).filter(({ path }) => !known.has(path));
+	const layout = new FolderLayout(folder);
+	const paths = (await listFolder(unread, options, layout)).filter(({ path }) => !known.has(path));
 	const files: FolderFile[] = [];
 	const columns = new CommonColumns(expected);
 	const doubts: string[] = [];
@@ -143,6 +147,11 @@ export async function manifestOf(
 	if (encodeCanonical(location as Encodable).length > MAX_MANIFEST_BYTES)
 		throw badFolder(folder, "the list of its files is too long to store. Merge them, or shorten their paths");
 
+	const endingOf = (path: string) => extname(path).toLowerCase();
+	const endings = new Set(paths.map(({ path }) => endingOf(path)).filter((ending) => ending !== ""));
+	const skipped = [...layout.underscored]
+		.filter((path) => endings.has(endingOf(path)))
+		.map((path) => fileName(folder, join(folder, path)));
 	const counted = [
 		["Further warnings about single files", doubts.length - MAX_FILE_WARNINGS],
 		["Files that have no records and are left out", empty],
@@ -153,6 +162,11 @@ export async function manifestOf(
 		warnings: [
 			...doubts.slice(0, MAX_FILE_WARNINGS),
 			...counted.filter(([, count]) => count > 0).map(([what, count]) => `${what}: ${count}.`),
+			...(skipped.length > 0
+				? [
+						`Files whose names begin with _ are left out: ${shortList(skipped.sort())}. If they hold records, rename them.`,
+					]
+				: []),
 		],
 	};
 }

@@ -4,13 +4,14 @@ import type { FileAccess } from "../remoteSettings.ts";
 import { bucketAndKey } from "../s3/endpoint.ts";
 import { S3Failure } from "../s3/failure.ts";
 import { listObjects } from "../s3/listObjects.ts";
-import { badFolder, FolderLayout, type ListedFile, logsAbove } from "./layout.ts";
+import { badFolder, type FolderLayout, type ListedFile, logsAbove } from "./layout.ts";
 
 /** @throws AlthingError `data.bad_address`, `data.bad_folder`, and as {@link listObjects} */
 export async function listPrefix(
 	folder: string,
 	credentialsFile: string | undefined,
 	access: FileAccess,
+	layout: FolderLayout,
 ): Promise<ListedFile[]> {
 	if (credentialsFile === undefined)
 		throw new AlthingError(
@@ -19,7 +20,6 @@ export async function listPrefix(
 		);
 	// Without the slash, `visits` would include `visits-old`.
 	const prefix = folder.endsWith("/") ? folder : `${folder}/`;
-	const layout = new FolderLayout(folder);
 	for await (const object of listObjects(prefix, credentialsFile, access)) {
 		const names = object.path.slice(prefix.length).split("/");
 		// Gateways resolve them, and would serve another object.

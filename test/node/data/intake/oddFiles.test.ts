@@ -140,3 +140,17 @@ describe("a file with many doubtful cells", () => {
 		]);
 	});
 });
+
+describe("a file that is left out", () => {
+	const AGE = { age: { kind: "number", bounds: [0, 120] } };
+	const ages = () => table("age", ["30", "40"]);
+
+	it("is named if it begins with an underscore and ends like the data", async () => {
+		const markers = ["_SUCCESS", "_metadata", "._08.csv", ".08.csv.crc", "_08.csv.crc", "_log.json"];
+		const files = { "08.csv": ages(), ...Object.fromEntries(markers.map((name) => [name, "x"])) };
+		expect(await warningsOf(files, AGE)).toEqual([]);
+		expect(await warningsOf({ "08.csv": ages(), "_09.csv": ages(), "b/_10.CSV": ages() }, AGE)).toEqual([
+			"Files whose names begin with _ are left out: _09.csv, b/_10.CSV. If they hold records, rename them.",
+		]);
+	});
+});
