@@ -88,12 +88,13 @@ export async function manifestOf(
 	const doubts: string[] = [];
 	let header: string[] | undefined;
 	let features: readonly string[] | undefined;
-	let empty = 0;
+	const empty: string[] = [];
 	const add = (found: Examined | undefined) => {
-		if (found === undefined || found.file.records === 0) return void empty++;
-		const { file } = found;
 		// A refusal counts every listed file, and a dataset only its own.
-		const shown = shownFile(folder, file.path, files.length + empty);
+		const listed = files.length + empty.length;
+		if (!found?.file.records) return void empty.push(fileName(folder, paths[listed]!.path, listed));
+		const { file } = found;
+		const shown = shownFile(folder, file.path, listed);
 		// Files of different programs may mean different numbers by 2.117.
 		if (!isDeepStrictEqual(dialectOf(file), dialectOf(files[0] ?? file)))
 			throw badFolder(
@@ -152,23 +153,15 @@ export async function manifestOf(
 	const skipped = [...layout.underscored]
 		.filter((path) => endings.has(endingOf(path)))
 		.map((path) => fileName(folder, join(folder, path)));
-	const counted = [
-		["Further warnings about single files", doubts.length - MAX_FILE_WARNINGS],
-		["Files that have no records and are left out", empty],
-	] as const;
-	return {
-		location: { ...location, ...(mapping && { mapping }) },
-		columns: columns.all,
-		warnings: [
-			...doubts.slice(0, MAX_FILE_WARNINGS),
-			...counted.filter(([, count]) => count > 0).map(([what, count]) => `${what}: ${count}.`),
-			...(skipped.length > 0
-				? [
-						`Files whose names begin with _ are left out: ${shortList(skipped.sort())}. If they hold records, rename them.`,
-					]
-				: []),
-		],
-	};
+	const further = doubts.length - MAX_FILE_WARNINGS;
+	const warnings = doubts.slice(0, MAX_FILE_WARNINGS);
+	if (further > 0) warnings.push(`Further warnings about single files: ${further}.`);
+	if (empty.length > 0) warnings.push(`Files that have no records are left out: ${shortList(empty)}.`);
+	if (skipped.length > 0)
+		warnings.push(
+			`Files whose names begin with _ are left out: ${shortList(skipped.sort())}. If they hold records, rename them.`,
+		);
+	return { location: { ...location, ...(mapping && { mapping }) }, columns: columns.all, warnings };
 }
 
 function dialectOf({ kind, format }: FolderFile): unknown[] {

@@ -153,4 +153,11 @@ describe("a file that is left out", () => {
 			"Files whose names begin with _ are left out: _09.csv, b/_10.CSV. If they hold records, rename them.",
 		]);
 	});
+
+	it("is named if it has no records, without its partition's value", async () => {
+		const files = { "ward=a/1.csv": "", "ward=b/1.csv": ages(), "ward=c/1.csv": "id,age\n" };
+		expect(await warningsOf(files, AGE, {}, { ignore: ["id", "ward"] })).toEqual([
+			"Files that have no records are left out: ward=*/1.csv (file 1), ward=*/1.csv (file 3).",
+		]);
+	});
 });
