@@ -17,6 +17,9 @@ import type { Surveyed } from "../streaming/streamTasks.ts";
 import { type Predecessors, readingOf } from "./inheritance.ts";
 import type { NewFiles } from "./newFiles.ts";
 
+/** The refusals that a wrong mapping can cause. */
+const OF_MAPPING = /column|label|wrong_feature_count|no_header|not_numeric|unlikely_values/;
+
 export interface ReadDelivery extends Pick<Surveyed, "summary"> {
 	readonly records: Omit<
 		Delivery,
@@ -42,16 +45,24 @@ export async function readDelivery(
 ): Promise<ReadDelivery> {
 	const { description, splitKey } = dataset;
 	const { capacity } = extension;
-	const { mapping, notes, own, ...reading } = readingOf(extension, { dataset, kept, replaced });
+	const { mapping, inherited, notes, own, ...reading } = readingOf(extension, { dataset, kept, replaced });
 	const source = { ...files, location: { ...files.location, ...(mapping && { mapping }) }, ...reading };
 	const survey = (split: SplitKind) =>
 		streams.survey({ ...source, description, splitKey, split, settings, sketchKey });
 	// A pass numbers the identical rows of all deliveries in one table, so the limit applies to their total.
 	const room = kept.reduce((left, one) => left - one.publicSizes.trainingRows, MAX_COUNTED_TRAINING_ROWS);
 	const kind = splitKind(dataset) === "occurrences" && room <= 0 ? "cells" : splitKind(dataset);
-	const first = await survey(kind);
-	requireSameColumns(dataset, first);
-	if (extension.accept !== true) requireLikely(description, first.summary);
+	let first: Surveyed;
+	try {
+		first = await survey(kind);
+		requireSameColumns(dataset, first);
+		if (extension.accept !== true) requireLikely(description, first.summary);
+	} catch (error) {
+		if (inherited === undefined || !(error instanceof AlthingError) || !OF_MAPPING.test(error.code))
+			throw error;
+		throw new AlthingError(error.code, `${error.message} ${inherited}`, error.facts);
+	}
+
 	const sized = ({ trainingRows, heldOutRows, persons }: Surveyed, least = 0) => ({
 		trainingRows: Math.max(least, trainingRows),
 		heldOutRows,

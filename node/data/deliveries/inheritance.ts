@@ -22,7 +22,7 @@ export interface Predecessors {
 
 /**
  * Returns a delivery's mapping and formats, and what it is compared with. All name the columns as its files do.
- * `own` is the part of `stated` that it stores.
+ * `own` is the part of `stated` that it stores, and `inherited` says where its mapping comes from.
  * @throws AlthingError `data.bad_mapping`
  */
 export function readingOf(extension: Extension, { dataset, kept, replaced }: Predecessors) {
@@ -39,12 +39,12 @@ export function readingOf(extension: Extension, { dataset, kept, replaced }: Pre
 
 	const isCleared = given !== undefined && Object.keys(given).length === 0;
 	const mapping = isCleared ? undefined : (mappingFrom(given, description) ?? latest.location.mapping);
-	const isInherited = given === undefined && !isDeepStrictEqual(mapping, mappingOf(dataset));
-	const notes = isInherited
-		? [
-				`The files are read as ${deliveriesText(latest)} is, ${mapping ? "through its" : "without a"} mapping. To change that, pass --mapping or --no-mapping.`,
-			]
-		: [];
+	const isChanged = !isDeepStrictEqual(mapping, mappingOf(dataset));
+	const inherited =
+		given === undefined && (mapping !== undefined || isChanged)
+			? `The files are read as ${deliveriesText(latest)} is, ${mapping ? "through its" : "without a"} mapping. To change that, pass --mapping or --no-mapping.`
+			: undefined;
+	const notes = inherited && isChanged ? [inherited] : [];
 
 	const renamedFrom = (earlier: Mapping | undefined) => renamer(description, earlier, mapping);
 	const statedFor = ({ stated, location }: Delivery) => renamed(stated, renamedFrom(location.mapping));
@@ -68,7 +68,14 @@ export function readingOf(extension: Extension, { dataset, kept, replaced }: Pre
 			(one.decimal ?? one.dateFormat) ? { ...one, column: nameOf(one.column) } : [],
 		);
 	});
-	return { mapping, notes, own, stated, earlier: { location: (kept.at(-1) ?? latest).location, formats } };
+	return {
+		mapping,
+		inherited,
+		notes,
+		own,
+		stated,
+		earlier: { location: (kept.at(-1) ?? latest).location, formats },
+	};
 }
 
 /**

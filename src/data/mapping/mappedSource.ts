@@ -68,6 +68,6 @@ function converted(
 
 function withMappingAdvice({ code, message, facts }: AlthingError): AlthingError {
 	const advice =
-		"The file was read through a mapping, so check the mapping's column names and its `ignore` list first. `data extend` and `model predict` take --no-mapping.";
+		"The file was read through a mapping, so check the mapping's column names and its `ignore` list first. `model predict` takes --no-mapping.";
 	return new AlthingError(code, `${message} ${advice}`, facts);
 }

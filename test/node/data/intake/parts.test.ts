@@ -289,6 +289,20 @@ describe("a delivery", () => {
 		expect(await cellsOf(name)).toEqual([54, 61, 54, 61, 47, 70]);
 	});
 
+	it("names an inherited mapping in a refusal", async () => {
+		const mapping = { cost: "fee" };
+		const description = schema({ age: number(99), cost: number(99) });
+		const { name } = await add(await file("age,fee\n1,1\n"), description, { mapping });
+		const path = await folder("age,cost\n2,2\n");
+		await expect(site.extend(name, { path })).rejects.toMatchObject({
+			code: "data.wrong_columns",
+			message: expect.stringMatching(/"fee" is missing.*as delivery 1 is, through its mapping.*--no-mapping/),
+		});
+		await expect(site.extend(name, { path, mapping })).rejects.toThrow(/under `ignore`\.$/);
+		await site.extend(name, { path, mapping: {} });
+		await expect(extend(name, "age,fee\n3,3\n")).rejects.toThrow("as delivery 2 is, without a mapping");
+	});
+
 	it("keeps each person's side if a mapping renames the person column", async () => {
 		const personOf = (row: number) => row % 100;
 		const { name } = await add(await file(visits(numbers(30_000), personOf)), { ...PLAIN, person: "id" });
