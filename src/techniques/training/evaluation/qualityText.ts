@@ -170,6 +170,8 @@ const USEFUL_LEAD = { auc: 0.1, r2: 0.05, accuracy: 0.05 };
  * twice the noise of the correct predictions' (qualityTally.ts).
  */
 const MAJORITY_REACH = 1.5;
+/** The log loss may exceed its baseline, which is noisy too, by this factor before a warning. */
+const MAX_LOSS_FACTOR = 1.1;
 /** The mean predicted risk may be off by this factor before a warning. */
 const MAX_RISK_FACTOR = 1.15;
 /** A regression may be off in one direction by this share of its mean error. Capping a skewed error shifts it by less. */
@@ -181,7 +183,7 @@ export function verdictsOn(given: ShownMetrics, label?: ShownLabel): string[] {
 	if (metrics.testRecords === undefined || metrics.tooNoisy) return [];
 	const verdicts =
 		metrics.meanError === undefined
-			? [skillVerdict(metrics, label), calibrationVerdict(metrics, label)]
+			? [skillVerdict(metrics, label), lossVerdict(metrics), calibrationVerdict(metrics, label)]
 			: [regressionVerdict(metrics), extremeVerdict(metrics), biasVerdict(metrics)];
 	return verdicts.filter((one) => one !== undefined);
 }
@@ -259,6 +261,18 @@ function verdict(standing: Standing, rival: string, figure: string): string | un
 	if (standing === "better") return undefined;
 	if (standing !== "unknown") return `The model is ${standing} than ${rival}: ${figure}. ${ADVICE}`;
 	return `The test set cannot tell whether the model beats ${rival}: ${figure}. More records or a larger epsilon would tell.`;
+}
+
+/** An overconfident model can rank well and be right on average, so that no other verdict applies. */
+function lossVerdict(metrics: ShownMetrics): string | undefined {
+	const { evaluationLoss, evaluationLossInterval, baselineLoss } = metrics;
+	// A baseline of 0 means that the noise hides all classes but one.
+	if (evaluationLossInterval === undefined || !baselineLoss) return undefined;
+	if (evaluationLossInterval[0] <= baselineLoss || evaluationLoss! <= MAX_LOSS_FACTOR * baselineLoss)
+		return undefined;
+
+	const figure = `log loss ${lossText(metrics)} against ${threeDigits(baselineLoss)}`;
+	return `The model's probabilities are worse than a constant, the classes' shares: ${figure}. Recalibrate them before you rely on them.`;
 }
 
 /** Compares odds, so that it makes no difference which class is the rare one. */

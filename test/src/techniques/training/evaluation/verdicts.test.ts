@@ -222,6 +222,33 @@ it("warns of a model whose interval ends below a useful lead", () => {
 	expect(verdictsOn({ testRecords: 1e5, auc: 0.59, aucInterval: [0.58, 0.6] })).toEqual([]);
 });
 
+it("warns of a log loss that is clearly above its baseline", () => {
+	const ranking = { testRecords: 1900, auc: 0.7, aucInterval: [0.65, 0.75], baselineLoss: 0.33 } as const;
+	const at = (evaluationLoss: number, low: number, high: number) =>
+		({ ...ranking, evaluationLoss, evaluationLossInterval: [low, high] }) as const;
+	expect(verdictsOn(at(0.41, 0.34, 0.48))).toEqual([
+		expect.stringMatching(/worse than a constant.*log loss 0.41 \(0.34 to 0.48\) against 0.33\./),
+	]);
+	expect(verdictsOn(at(0.41, 0.33, 0.49))).toEqual([]);
+	expect(verdictsOn(at(0.335, 0.333, 0.337))).toEqual([]);
+	expect(verdictsOn({ ...at(0.41, 0.34, 0.48), lossTooNoisy: true })).toEqual([]);
+});
+
+it.each([2, 5])(
+	"rarely calls the true shares of %d classes worse than a constant",
+	{ tags: "slow" },
+	(classes) => {
+		const shares = Array.from({ length: classes }, (_, k) => (k === 0 ? 0.9 : 0.1 / (classes - 1)));
+		const draw = (): [number | number[], number] => [
+			classes === 2 ? 0.1 : shares,
+			random() < 0.9 ? 0 : 1 + Math.floor(random() * (classes - 1)),
+		];
+		expect(shareOf(100, () => says(shown(drawn(classes, 1000, draw)), /worse than a constant/))).toBeLessThan(
+			0.05,
+		);
+	},
+);
+
 it("caps the log loss of a certain mistake, and says so", () => {
 	const metrics = shown(drawn(2, 20_000, () => [0, Number(random() < 0.5)]));
 	expect(metrics.evaluationLoss).toBeCloseTo(8 * metrics.observedRate!, 1);
