@@ -7,6 +7,7 @@ import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { isFraction } from "../../../src/techniques/training/job/additiveChoice.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { type FileTallies, withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { type Findings, measureColumns, rehearseColumns } from "../../data/measuring/findings.ts";
@@ -178,7 +179,13 @@ function anonymous({ name, label, person, features }: DatasetSchema): DatasetSch
 				? { ...column, values: blank(column.values) }
 				: isEmbedded(column)
 					? column
-					: { name: column.name, kind: "number", bounds: [0, 1], missing: 0.5, unreadable: "missing" },
+					: {
+							name: column.name,
+							kind: "number",
+							bounds: [0, isFraction(column) ? 1 : 2],
+							missing: 0.5,
+							unreadable: "missing",
+						},
 	);
 	return {
 		name,

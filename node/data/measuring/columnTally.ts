@@ -20,6 +20,8 @@ import { FrequentValues } from "./frequentValues.ts";
 export const FIRST_DATE_CELL = NUMBER_EDGES.length - 1;
 export const RANGE_CELLS = FIRST_DATE_CELL + DATE_EDGES.length - 1;
 
+/** Smaller positive numbers count toward the cell above this edge, so that zero has a cell of its own. */
+const TINY = NUMBER_EDGES.find((edge) => edge > 0)!;
 /** Longer values are not treated as categories, because queries could not name them. */
 const MAX_VALUE_LENGTH = 200;
 const MAX_REMEMBERED = 4096;
@@ -158,7 +160,9 @@ export class ColumnTally {
 		if (this.#isCode(cell, Number.isFinite(number) ? number : undefined)) return missing;
 		if (Number.isFinite(number)) {
 			// Positive cells include their upper edge, so that a column of 0 and 1 gets these bounds.
-			const below = cellOf(NUMBER_EDGES, (edge) => (number > 0 ? edge < number : edge <= number));
+			const below = cellOf(NUMBER_EDGES, (edge) =>
+				number > 0 ? edge < number || edge <= TINY : edge <= number,
+			);
 			return { kind: "number", text, value: number, cell: below };
 		}
 		const day = this.#day(cell);

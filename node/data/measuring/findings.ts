@@ -28,6 +28,7 @@ import {
 	type NoisyCells,
 	numberBounds,
 	numberBulk,
+	seemsBinary,
 	typicalDate,
 	typicalNumber,
 } from "./ranges.ts";
@@ -36,6 +37,8 @@ import {
 export type Finding = Declaration & {
 	/** A number or date near the median, which stands in for missing ones. */
 	readonly typical?: number | string;
+	/** Whether a number shows no value but 0 and 1. */
+	readonly seemsBinary?: boolean;
 	/** Whether a label has classes that are too rare to be named, and needs a class for them. */
 	readonly hasUnnamed?: boolean;
 };
@@ -252,6 +255,7 @@ function featureFinding({ survey, values, pairs }: Measured): Finding {
 			kind: "number",
 			bounds: numberBounds(numbers, numberCells(survey)),
 			typical: typicalNumber(numbers),
+			seemsBinary: seemsBinary(numbers),
 		};
 	}
 	if (dates === undefined || dates.count < texts) return categories(values);

@@ -7,6 +7,7 @@ import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn, isLenient } from "../../../src/data/features/featureColumns.ts";
 import { middleOf } from "../../../src/data/features/middles.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { curvedAmong, MAX_CURVES } from "../../../src/techniques/training/job/additiveChoice.ts";
 import { isYesOrNo } from "../describing/publicWords.ts";
 import type { Finding, Findings } from "./findings.ts";
 import type { Declaration, MeasuringPlan } from "./measuringPlan.ts";
@@ -35,12 +36,20 @@ export function schemaOf(
 			? { kind: "none" as const }
 			: labelOf(labelName, declared.get(labelName), findings.get(labelName));
 	const others = header.filter((column) => column !== labelName && column !== person);
-	const columns = others.flatMap((column) => {
+	const loose = others.flatMap((column) => {
 		const found = findings.get(column);
 		const kept =
 			found?.kind === "category" ? { ...found, values: found.values.slice(0, maxCategories) } : found;
 		return featureOf(column, declared.get(column) ?? kept) ?? [];
 	});
+	// Loose bounds keep a count's hidden tail, but only flags with their own bounds let a wide table have the default model.
+	const isWide = curvedAmong(loose).length > MAX_CURVES;
+	const columns = loose.map(
+		(column): FeatureColumn =>
+			isWide && column.kind === "number" && findings.get(column.name)?.seemsBinary
+				? { ...column, bounds: [0, 1] }
+				: column,
+	);
 	if (label === undefined || columns.length === 0) return undefined;
 	const used = new Set(columns.map((column) => column.name));
 	const ignore = [...new Set(others)].filter((column) => !used.has(column));

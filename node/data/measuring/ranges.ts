@@ -51,7 +51,7 @@ const ZERO_CELL = NUMBER_EDGES.indexOf(0);
 const DAY_MS = 86_400_000;
 
 export function numberBulk(cells: NoisyCells): Bulk | undefined {
-	const isFilled = filledCellsOf(NUMBER_RUNS, cells);
+	const isFilled = filledCellsOf(NUMBER_RUNS, cells, ZERO_CELL);
 	return bulkOf(NUMBER_EDGES, withoutStrayCells(isFilled, cells), cells);
 }
 
@@ -88,6 +88,11 @@ export function numberBounds(bulk: Bulk, cells: NoisyCells): [number, number] {
 	const widening = spread <= NARROW_SPREAD ? spread : WIDENING;
 	if (least < 0) return [Math.min(widening * least, -largest), Math.max(widening * largest, -least)];
 	return [spread <= NARROW_SPREAD || endsAtZero(bulk, cells) ? 0 : -largest, widening * largest];
+}
+
+/** Whether only the cells of 0 and of 1 stand out. */
+export function seemsBinary({ span: [least, largest], filledCells }: Bulk): boolean {
+	return largest === 1 && filledCells <= (least === 0 ? 2 : 1);
 }
 
 /** Whether values that show no negative one pile up at zero, thin out before it, or are too many to hide any. */
@@ -145,7 +150,8 @@ function bulkOf(edges: readonly number[], isFilled: readonly boolean[], cells: N
 	return { span, medianCell: [edges[median]!, edges[median + 1]!], filledCells, count };
 }
 
-function filledCellsOf(runs: readonly number[], { counts, sigma }: NoisyCells): boolean[] {
+/** @param isolated a cell that says nothing about its neighbors, as zeros say nothing about tiny numbers */
+function filledCellsOf(runs: readonly number[], { counts, sigma }: NoisyCells, isolated?: number): boolean[] {
 	const isFilled = counts.map((count) => count > CLEARLY_FILLED * sigma);
 
 	for (const length of runs) {
@@ -157,7 +163,7 @@ function filledCellsOf(runs: readonly number[], { counts, sigma }: NoisyCells): 
 	}
 
 	const joins = (cell: number, neighbor: number) =>
-		isFilled[neighbor] === true && counts[cell]! > PROBABLY_FILLED * sigma;
+		neighbor !== isolated && isFilled[neighbor] === true && counts[cell]! > PROBABLY_FILLED * sigma;
 	for (let cell = 0; cell < counts.length; cell++) isFilled[cell] ||= joins(cell, cell - 1);
 	for (let cell = counts.length - 1; cell >= 0; cell--) isFilled[cell] ||= joins(cell, cell + 1);
 	return isFilled;

@@ -1,6 +1,6 @@
 /** The form's questions about training. The optimizer, clipping and sampling are those of an untuned job. */
 import { MAX_POSITIONAL_COLUMNS } from "../../../src/data/derivation/effectiveSchema.ts";
-import { MAX_CURVES } from "../../../src/techniques/training/job/additiveChoice.ts";
+import { curvedAmong, MAX_CURVES } from "../../../src/techniques/training/job/additiveChoice.ts";
 import { type Column, columnOptions, columnsOf, type Dataset, oneColumnOf } from "./columns.ts";
 import { type Form, optionsOf } from "./fields.ts";
 import { askBudget, askRowsPerPerson } from "./privacy.ts";
@@ -96,7 +96,7 @@ function modelsFor({ label, features }: Task, members: readonly Member[]) {
 	const linear = label?.kind === "number" ? "linear_regression" : "softmax_regression";
 	const others = [linear, ...(isBinary ? ["logistic_regression"] : []), "multilayer_perceptron", ...TREES];
 
-	if (features.filter(({ kind }) => kind === "number" || kind === "date").length > MAX_CURVES)
+	if (curvedAmong(features).length > MAX_CURVES)
 		return { models: others, hint: `An additive model takes at most ${MAX_CURVES} numbers and dates.` };
 	const outdated = tooOldFor("additive-model", members);
 	if (outdated)

@@ -3,7 +3,7 @@ import { FeatureEncoder, rangeOf, scaledLabel } from "../../../data/features/fea
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { clamp } from "../../../statistics/clamp.ts";
 import { type Blocks, blocksOf } from "../automatic/columns.ts";
-import { KNOTS } from "../job/additiveChoice.ts";
+import { curvedAmong, KNOTS } from "../job/additiveChoice.ts";
 
 /** A numeric column or label, whose quantiles are measured. */
 export interface Measured {
@@ -77,6 +77,7 @@ const VARIANCE = { curve: 0.48, yesNo: 0.4, category: 0.9, vector: VECTOR_NORM *
 export function termsOf({ features, label }: DatasetSchema): Terms {
 	const { columns, layout, scale, width: inputs } = new FeatureEncoder(features);
 	const [curves, direct, columnStarts]: [Curve[], Direct[], number[]] = [[], [], []];
+	const curved = new Set(curvedAmong(columns));
 	let [count, variance] = [0, 0];
 	const addDirect = (input: number, size: number, factor: number, expected: number, isOneHot = false) => {
 		direct.push({ input, firstTerm: count, size, factor, expected, isOneHot });
@@ -94,7 +95,7 @@ export function termsOf({ features, label }: DatasetSchema): Terms {
 		} else {
 			const [least, largest] = rangeOf(part.bounds, scale);
 			const hasFlag = part.fill !== undefined;
-			if (columns[column]!.kind === "yes-no") {
+			if (!curved.has(columns[column]!)) {
 				const factor = YES_NO_HEIGHT / (largest - least);
 				addDirect(part.first, 1, factor, (factor * (least + largest)) / 2);
 				variance += VARIANCE.yesNo;

@@ -31,14 +31,28 @@ export const PHASES = Object.keys(PHASE_SHARES) as [Phase, ...Phase[]];
 /** For each phase, the round after its last. */
 export type Schedule = Readonly<Record<Phase, number>>;
 
+interface BoundedColumn {
+	readonly kind: string;
+	readonly bounds?: readonly (number | string)[] | undefined;
+}
+
 export function isAdditive({ model }: { readonly model: { readonly kind?: unknown } }): boolean {
 	return model.kind === "additive";
 }
 
-/** Returns the number of columns that get a curve: numbers and dates. */
+/** Whether a column is a number from 0 to 1, as a flag is. */
+export function isFraction({ kind, bounds }: BoundedColumn): boolean {
+	return kind === "number" && bounds?.[0] === 0 && bounds[1] === 1;
+}
+
+/** Returns the columns that get a curve: numbers and dates. If they are too many, fractions get only a line. */
+export function curvedAmong<Column extends BoundedColumn>(columns: readonly Column[]): Column[] {
+	const numeric = columns.filter(({ kind }) => kind === "number" || kind === "date");
+	return numeric.length > MAX_CURVES ? numeric.filter((column) => !isFraction(column)) : numeric;
+}
+
 export function curveCount({ features }: Pick<DatasetSchema, "features">): number {
-	return new FeatureEncoder(features).columns.filter(({ kind }) => kind === "number" || kind === "date")
-		.length;
+	return curvedAmong(new FeatureEncoder(features).columns).length;
 }
 
 /** Divides the rounds among the phases. A phase that has nothing to measure gets none. */

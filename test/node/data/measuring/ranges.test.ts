@@ -6,6 +6,7 @@ import {
 	looksEstimated,
 	numberBounds,
 	numberBulk,
+	seemsBinary,
 	typicalDate,
 	typicalNumber,
 } from "../../../../node/data/measuring/ranges.ts";
@@ -26,6 +27,8 @@ describe("bounds of numbers", () => {
 	it.each([
 		["years", { 1990: 5000 }, [0, 4096], 1536],
 		["counts", { 0: 4000, 1: 900, 9: 5 }, [0, 16], 0],
+		["zeros, with noise in the next cell", { 0: 4000, 0.0000015: 300, 1: 90 }, [0, 16], 0],
+		["tiny numbers", { "2e-7": 4000 }, [0, 2 ** -18], 1.5 * 2 ** -20],
 		["a long tail", { 1.5: 200, 3: 600, 6: 2000, 12: 1000, 24: 300, 400: 2 }, [-32, 512], 6],
 		["ages", { 25: 1000, 50: 2000, 80: 1000 }, [0, 2048], 48],
 		[
@@ -83,4 +86,16 @@ describe("bounds of dates", () => {
 
 		expect(first < "1940" && last > "1990").toBe(true);
 	});
+});
+
+it.each([
+	[{ 0: 4000, 1: 900 }, true],
+	[{ 0: 4000, 1: 9 }, true],
+	[{ 0: 9, 1: 4000 }, true],
+	[{ 0: 4000, 1: 900, 2: 900 }, false],
+	[{ 0: 4000, 0.3: 900, 1: 900 }, false],
+	[{ "-1": 4000, 1: 900 }, false],
+	[{ 0.3: 4000 }, false],
+])("takes %j for flags: %s", (records, isBinary) => {
+	expect(seemsBinary(numberBulk(cellsOf(records).numbers)!)).toBe(isBinary);
 });

@@ -164,8 +164,16 @@ describe("the job of an additive model", () => {
 	});
 
 	it("takes numbers up to its limit", () => {
-		const modelWith = (count: number) => modelOf(specOf(numbers(count, [0, 1]), NUMBER));
+		const modelWith = (count: number) => modelOf(specOf(numbers(count, [0, 2]), NUMBER));
 		expect(modelWith(MAX_CURVES).inputs).toBe(MAX_CURVES);
 		expect(() => modelWith(MAX_CURVES + 1)).toThrow(/more than 128 numbers.*linear_regression/);
+	});
+
+	it("gives fractions only a line beyond that limit", () => {
+		const termsWith = (count: number) =>
+			jobOf([...numbers(count, [0, 1]), { name: "age", kind: "number", bounds: [0, 99] }], NUMBER).terms;
+		expect(termsWith(MAX_CURVES - 1).curves).toHaveLength(MAX_CURVES);
+		expect(termsWith(MAX_CURVES).curves).toMatchObject([{ input: MAX_CURVES }]);
+		expect(termsWith(MAX_CURVES).direct).toHaveLength(MAX_CURVES);
 	});
 });
