@@ -81,9 +81,10 @@ export async function withFormats(
 		isEarly ? { ...request, texts: { ...request.texts, groups: countedEarly } } : request,
 	);
 	await requireOneMark(name, texts, formats);
+	const absent = (("columns" in given && given.columns) || []).filter(({ isAbsent }) => isAbsent);
 	const warnings = [
 		...(texts.warnings ?? []),
-		...ignoredRowNames.map(rowNamesWarning),
+		...ignoredRowNames.filter((one) => !absent.some(({ name }) => name === one)).map(rowNamesWarning),
 		...described.flatMap(({ place }) => texts.columns[place]!.warning ?? []),
 		...decided.warnings,
 	];

@@ -15,6 +15,8 @@ export const commonColumnSchema = z.strictObject({
 	warning: z.string().optional(),
 	/** Set if some file lacks it. */
 	isPartial: z.boolean().optional(),
+	/** Set if all files of a delivery lack it. */
+	isAbsent: z.boolean().optional(),
 	/**
 	 * In a delivery: the name under which the dataset's split and sketches know the column, if a mapping has renamed it.
 	 * Null for a column that earlier deliveries do not have, which is left out of both.
@@ -88,6 +90,7 @@ export class CommonColumns {
 			holds: "texts",
 			...column,
 			...(this.#counts[i] !== this.#files && { isPartial: true }),
+			...(this.#counts[i] === undefined && { isAbsent: true }),
 		}));
 	}
 

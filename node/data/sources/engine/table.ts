@@ -25,7 +25,7 @@ export interface TableColumn {
 	/** A warning for the operator, shown if the column is read. */
 	readonly warning?: string | undefined;
 	/** Set if the file lacks this column of its dataset, which is then empty. */
-	readonly isAbsent?: boolean;
+	readonly isAbsent?: boolean | undefined;
 	/** What the dataset's files hold in it, and its name in their hashes: see alignment.ts. */
 	readonly holds?: SourceTexts["columns"][number]["holds"];
 	readonly hashedAs?: string | null | undefined;

@@ -303,6 +303,18 @@ describe("a delivery", () => {
 		await expect(extend(name, "age,fee\n3,3\n")).rejects.toThrow("as delivery 2 is, without a mapping");
 	});
 
+	it("warns only of row names that it has", async () => {
+		const bare = () => `id,cost\nu${count++},${count}\n`;
+		const indexed = () => `,${bare().replace("\n", "\n0,")}`;
+		const { name, warnings } = await add(await file(indexed()), schema({ cost: number(9999) }));
+		expect(warnings).toEqual([expect.stringContaining('"column 1" is an unnamed column')]);
+
+		for (const path of [await file(bare()), await folder(bare(), bare())])
+			expect((await site.extend(name, { path })).warnings).toEqual([]);
+		for (const path of [await file(indexed()), await folder(bare(), indexed())])
+			expect((await site.extend(name, { path })).warnings).toEqual(warnings);
+	});
+
 	it("keeps each person's side if a mapping renames the person column", async () => {
 		const personOf = (row: number) => row % 100;
 		const { name } = await add(await file(visits(numbers(30_000), personOf)), { ...PLAIN, person: "id" });
