@@ -59,8 +59,9 @@ async function explained({ spec, state, header, logits }: ExplainedNetwork) {
 	try {
 		const outputs = async (features: Float32Array) =>
 			scoresOf(modelOf(spec), data.description, await logits(features));
+		const isLinear = modelOf(spec).layers.length === 1;
 		return (
-			(await networkEffects(named, typicalInputs(data.description, state), outputs)) ??
+			(await networkEffects(named, typicalInputs(data.description, state), outputs, isLinear)) ??
 			"the model's outputs are not finite"
 		);
 	} catch (error) {

@@ -9,8 +9,9 @@ import { unitOf } from "../../learning/formats/describedRecords.ts";
 import { sum } from "../../learning/measures/arithmetic.ts";
 import { widthOf } from "../../learning/measures/predictions.ts";
 import { type Model, outputUnits, parameterCount } from "../../learning/model.ts";
-import type { TypicalInputs } from "../training/quality/typicalInputs.ts";
-import { Captions, type ExplainedBins } from "../trees/explanation/captions.ts";
+import { clamp } from "../../statistics/clamp.ts";
+import type { Spread, TypicalInputs } from "../training/quality/typicalInputs.ts";
+import { Captions, type ExplainedBins, MIN_MISSING_SHARE } from "../trees/explanation/captions.ts";
 import { axisOf, centred, type Explanation } from "../trees/explanation/effects.ts";
 
 /** The values at which a number or date is predicted. */
@@ -20,12 +21,18 @@ const MAX = { inputs: 2 ** 23, work: 2 ** 32 };
 /** The distance of a quantile from a whole number that it stands for, and of tied ones from each other over the bounds. */
 const NEAR_WHOLE = 0.05;
 const TIED = 1e-3;
+/** The standard deviations of noise by which a share of missing values must stand out. Many columns each get a chance. */
+const CLEAR_SHARE = 4;
+/** A column of 0 and 1 has its center within this many mean absolute deviations of one of them, even if they are clipped. */
+const FLAG_DEVIATIONS = 4;
 
 /** A column's cells, the last of which is for missing or unlisted values, and a code for each. */
 interface ProbedColumn extends ExplainedBins {
 	readonly codes: readonly number[];
 	/** Replaces a typical value that no record has. */
 	readonly usualCode?: number;
+	/** Below 1 if the records lie closer together than the probed values. */
+	readonly importanceFactor?: number;
 }
 
 /** Returns why a network's columns have no effects to draw, or undefined if they have. */
@@ -47,6 +54,7 @@ function cellCount(part: ColumnInputs): number {
 /**
  * Returns the effects in descending order of importance. Requires that {@link whyUnexplained} has no objection.
  * @param score returns what {@link scoresOf} does
+ * @param isLinear whether every curve is a straight line, so that any two of its points describe it
  * @returns undefined if the network's outputs are not finite
  * @throws what `score` throws
  */
@@ -54,9 +62,13 @@ export async function networkEffects(
 	description: DatasetSchema,
 	typical: TypicalInputs,
 	score: (features: Float32Array) => Promise<Float64Array>,
+	isLinear = false,
 ): Promise<{ readonly explanation: Explanation; readonly captions: Captions } | undefined> {
 	const encoder = new FeatureEncoder(description.features);
-	const columns = encoder.layout.map((_, column) => probedColumn(encoder, column, typical));
+	const leastMissing = leastClearShare(encoder, typical);
+	const columns = encoder.layout.map((_, column) =>
+		probedColumn(encoder, column, typical, { leastMissing, isLinear }),
+	);
 	const probes = columns.flatMap(({ codes }, column) => codes.map((code) => ({ column, code })));
 	const usual = typical.values.slice();
 	for (const [column, { usualCode }] of columns.entries())
@@ -77,7 +89,15 @@ export async function networkEffects(
 		const scores = probed.codes.map(() => outputs.subarray(row * width, ++row * width));
 		if (scores.length === 0) return [];
 		const byOutput = Array.from({ length: width }, (_, output) => scores.map((cell) => cell[output]!));
-		return [centred([axisOf(column, probed, String)], byOutput).effect];
+		const { effect } = centred([axisOf(column, probed, String)], byOutput);
+		const { importanceFactor: factor = 1 } = probed;
+		return [
+			{
+				...effect,
+				importances: effect.importances.map((one) => factor * one),
+				importance: factor * effect.importance,
+			},
+		];
 	});
 	const model = {
 		kind: typical.isMeasured ? "network" : "unmeasured_network",
@@ -109,7 +129,24 @@ export function scoresOf(model: Model, description: DatasetSchema, logits: Float
 	);
 }
 
-function probedColumn(encoder: FeatureEncoder, column: number, typical: TypicalInputs): ProbedColumn {
+/**
+ * Returns the least share of missing values that is not just noise, whose size shows in the shares below zero. A false share
+ * would dominate a column whose replacement value lies far from its records.
+ */
+function leastClearShare({ layout }: FeatureEncoder, { values }: TypicalInputs): number {
+	const negative = layout
+		.flatMap((part) => (part.kind === "scaled" && part.fill !== undefined ? [values[part.first + 1]!] : []))
+		.filter((share) => share < 0);
+	const noise = Math.sqrt(sum(negative.map((share) => share * share)) / Math.max(1, negative.length));
+	return Math.max(MIN_MISSING_SHARE, CLEAR_SHARE * noise);
+}
+
+function probedColumn(
+	encoder: FeatureEncoder,
+	column: number,
+	typical: TypicalInputs,
+	{ leastMissing, isLinear }: { readonly leastMissing: number; readonly isLinear: boolean },
+): ProbedColumn {
 	const part = encoder.layout[column]!;
 	const typicalAt = (offset: number) => typical.values[part.first + offset]!;
 	if (part.kind === "oneHot") {
@@ -121,7 +158,7 @@ function probedColumn(encoder: FeatureEncoder, column: number, typical: TypicalI
 	const encoded = rangeOf(part.bounds, encoder.scale);
 	const codeOf = (input: number) =>
 		part.bounds[0] + ((input - encoded[0]) / (encoded[1] - encoded[0])) * (part.bounds[1] - part.bounds[0]);
-	const missing = part.fill === undefined ? 0 : Math.min(1, Math.max(0, typicalAt(1)));
+	const missing = part.fill === undefined || typicalAt(1) < leastMissing ? 0 : Math.min(1, typicalAt(1));
 	const withMissing = (weights: readonly number[]) => [
 		...asShares(weights).map((share) => share * (1 - missing)),
 		missing,
@@ -141,6 +178,26 @@ function probedColumn(encoder: FeatureEncoder, column: number, typical: TypicalI
 				whole.map((value) => 0.5 + quantiles.filter((one) => Math.round(one) === value).length),
 			),
 			range: [whole[0]! - 0.5, whole.at(-1)! + 0.5],
+		};
+
+	const spread = typical.spreads?.get(part.first);
+	const flag =
+		isLinear && spread && encoder.columns[column]!.kind === "number"
+			? asFlag(
+					{
+						center: codeOf(spread.center),
+						deviation: spread.deviation && codeOf(spread.deviation) - codeOf(0),
+					},
+					part.bounds,
+				)
+			: undefined;
+	if (flag !== undefined)
+		return {
+			codes: [0, 1, Number.NaN],
+			edges: [0.5],
+			shares: withMissing([1 - flag.share, flag.share]),
+			range: [-0.5, 1.5],
+			importanceFactor: flag.importanceFactor,
 		};
 
 	const range = typical.ranges.get(part.first)!.map(codeOf) as unknown as Interval;
@@ -185,6 +242,25 @@ export function wholeValues(quantiles: readonly number[], [least, largest]: Inte
 	const start = first === last && first > 0 ? first - 1 : first;
 	const values = Array.from({ length: Math.max(2, last - first + 1) }, (_, i) => start + i);
 	return values.every((value) => value >= least && value <= largest) ? values : undefined;
+}
+
+/**
+ * Returns the share of ones, if a column with this spread could hold only 0 and 1. It may also hold fractions or small counts,
+ * so its importance is limited to what the measured spread supports.
+ */
+function asFlag({ center, deviation }: Spread, [least, largest]: Interval) {
+	if (least > 0 || largest < 1) return undefined;
+	const share = clamp(center, 0, 1);
+	const distance = Math.min(Math.abs(center), Math.abs(center - 1));
+	if (deviation === undefined) {
+		const isPossible = distance < NEAR_WHOLE || largest - least === 1;
+		return isPossible ? { share, importanceFactor: 1 } : undefined;
+	}
+
+	// That of 0 and 1 is at most a half, before noise.
+	const isNarrow = deviation < 0.6 && Math.abs(center - share) < NEAR_WHOLE;
+	if (!isNarrow || distance > NEAR_WHOLE + FLAG_DEVIATIONS * deviation) return undefined;
+	return { share, importanceFactor: Math.min(1, deviation / (2 * share * (1 - share))) };
 }
 
 /** Noise can make a measured share negative, or all of them. */

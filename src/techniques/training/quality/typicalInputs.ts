@@ -16,12 +16,22 @@ export interface TypicalInputs {
 	readonly ranges: ReadonlyMap<number, readonly [number, number]>;
 	/** Evenly spaced quantiles by the index of a numeric input, if they were measured. */
 	readonly quantiles?: ReadonlyMap<number, readonly number[]>;
+	/** The center and the mean absolute deviation by the index of a numeric input, if they were measured instead. */
+	readonly spreads?: ReadonlyMap<number, Spread>;
 	/** A typical value of a numeric label, if it was measured. */
 	readonly label?: number | undefined;
 	/** Whether the values were measured during training. Otherwise they are the middle of the schema's bounds. */
 	readonly isMeasured: boolean;
 }
 
+export interface Spread {
+	readonly center: number;
+	/** Rare values are clipped in it. Undefined if training found no spread within the bounds. */
+	readonly deviation: number | undefined;
+}
+
+/** A normal distribution's mean absolute deviation, in standard deviations. */
+const MEAN_DEVIATION = 0.8;
 /** The half width of a measured range, in standard deviations. */
 const RANGE_SCALES = 2.5;
 
@@ -58,13 +68,19 @@ function ofAutomatic(
 	const columns = columnsOfSchema(description);
 	const { centers, scales } = automatic.scaling;
 	const ranges = new Map(stated.ranges);
+	const spreads = new Map<number, Spread>();
 	let label: number | undefined;
-	for (const [i, { input }] of columns.numeric.entries()) {
-		const [center, reach] = [centers[i]!, RANGE_SCALES * scales[i]!];
-		if (input === undefined) label = center;
-		else ranges.set(input, within(stated.ranges.get(input)!, center - reach, center + reach));
+	for (const [i, { input, reach: ofBounds }] of columns.numeric.entries()) {
+		const [center, scale] = [centers[i]!, scales[i]!];
+		if (input === undefined) {
+			label = center;
+			continue;
+		}
+		const reach = RANGE_SCALES * scale;
+		ranges.set(input, within(stated.ranges.get(input)!, center - reach, center + reach));
+		spreads.set(input, { center, deviation: scale < ofBounds ? MEAN_DEVIATION * scale : undefined });
 	}
-	return { values: meansIn(columns, automatic.whitening), ranges, label, isMeasured: true };
+	return { values: meansIn(columns, automatic.whitening), ranges, spreads, label, isMeasured: true };
 }
 
 function statedInputs({ features }: DatasetSchema): TypicalInputs {

@@ -6,7 +6,7 @@ import type { DescribedRecords } from "../../../learning/formats/describedRecord
 import type { ColumnBins, TreeModel } from "../model/treeModel.ts";
 import type { Cell, Effect } from "./effects.ts";
 
-const MIN_MISSING_SHARE = 0.02;
+export const MIN_MISSING_SHARE = 0.02;
 
 export interface ExplainedBins extends Pick<ColumnBins, "edges" | "shares"> {
 	/** The part of a number's or date's bounds that the bins cover, if not all. */
