@@ -14,6 +14,8 @@ export const summary = z.object({
 			firstUnreadable: count.optional(),
 			/** The number of cells outside the public bounds or list of values. */
 			outside: count,
+			/** How many of those lie below the bounds. The others lie above them. */
+			below: count.optional(),
 			/** Whether clamping to the bounds collapses different values into one. */
 			flattened: z.boolean(),
 			/** The first such cells: `lines 4, 9`, or `records 3, 8` for a source without lines. */

@@ -61,18 +61,20 @@ function outside(
 	{ schema: { features, label } }: Estimate,
 	{ summary }: Pick<DatasetDetail, "summary">,
 ): string[] {
-	const counts = new Map(summary?.columns.map((column) => [column.name, column.outside]));
+	const counts = new Map(summary?.columns.map((column) => [column.name, column]));
 	const columns = [
 		...columnsOf(features),
 		...(label.kind === "number" ? [{ ...label, name: label.column }] : []),
 	];
 	const lossy = columns
-		.map((column) => ({ column, count: counts.get(column.name) ?? 0 }))
+		.map((column) => ({ column, count: counts.get(column.name)?.outside ?? 0 }))
 		.filter(({ count }) => count > 0)
 		.sort((a, b) => b.count - a.count);
 
 	const clamped = lossy.flatMap(({ column, count }) =>
-		"bounds" in column ? `${count} in "${column.name}" (${column.bounds.join(" to ")})` : [],
+		"bounds" in column
+			? `${count} in "${column.name}" (${sidesText(column.bounds, count, counts.get(column.name)!.below)})`
+			: [],
 	);
 	const merged = lossy.flatMap(({ column, count }) =>
 		"values" in column ? `${count} in "${column.name}" (${column.values.length} kept)` : [],
@@ -86,6 +88,17 @@ function outside(
 			? []
 			: `In ${summary!.rows} records, some values ${what}: ${shortList(items)}. To keep them, ${advice}.`,
 	);
+}
+
+/** @param below is unknown if an older version registered the dataset */
+function sidesText(
+	[least, largest]: readonly (number | string)[],
+	count: number,
+	below: number | undefined,
+): string {
+	if (below === undefined) return `${least} to ${largest}`;
+	if (below === 0) return `above ${largest}`;
+	return below === count ? `below ${least}` : `${below} below ${least} and ${count - below} above ${largest}`;
 }
 
 /** Reports cells that are not of their column's kind. */

@@ -19,6 +19,8 @@ export interface ColumnSummary {
 	readonly firstUnreadable?: number;
 	/** Cells outside the public bounds, which are clamped, or outside the public list. */
 	readonly outside: number;
+	/** How many of those lie below the bounds. Absent if there are no bounds, or no cell is outside them. */
+	readonly below?: number;
 	/** Whether clamping makes differing values all equal. */
 	readonly flattened: boolean;
 	/** The locations of the first cells of each finding, such as `lines 4, 9`. */
@@ -48,7 +50,7 @@ export function withWarnings(summary: DataSummary, more: readonly string[]): Dat
 	return more.length === 0 ? summary : { ...summary, warnings: [...(summary.warnings ?? []), ...more] };
 }
 
-type TallyPart = Record<(typeof FINDINGS)[number], Tallied> & Record<"least" | "largest", number>;
+type TallyPart = Record<(typeof FINDINGS)[number], Tallied> & Record<"below" | "least" | "largest", number>;
 
 type Counts = Record<(typeof FINDINGS)[number], number>;
 
@@ -75,6 +77,7 @@ class Tally {
 	readonly missing = new RecordTally();
 	readonly unreadable = new RecordTally();
 	readonly outside = new RecordTally();
+	#below = 0;
 	#least = Number.POSITIVE_INFINITY;
 	#largest = Number.NEGATIVE_INFINITY;
 	#taken: Counts = { missing: 0, unreadable: 0, outside: 0 };
@@ -97,6 +100,7 @@ class Tally {
 			else if (!Number.isFinite(code)) this.unreadable.add(record);
 			else {
 				if (code < least || code > largest) this.outside.add(record);
+				if (code < least) this.#below++;
 				if (code < this.#least) this.#least = code;
 				if (code > this.#largest) this.#largest = code;
 			}
@@ -115,13 +119,18 @@ class Tally {
 
 	part(): TallyPart {
 		const { missing, unreadable, outside } = this;
-		return { missing, unreadable, outside, least: this.#least, largest: this.#largest };
+		return { missing, unreadable, outside, below: this.#below, least: this.#least, largest: this.#largest };
 	}
 
 	merge(part: TallyPart, before: number): void {
 		for (const finding of FINDINGS) this[finding].merge(part[finding], before);
+		this.#below += part.below;
 		this.#least = Math.min(this.#least, part.least);
 		this.#largest = Math.max(this.#largest, part.largest);
+	}
+
+	get below(): number | undefined {
+		return this.#bounds === undefined || this.outside.count === 0 ? undefined : this.#below;
 	}
 
 	/** Whether clamping maps all of several distinct values to one. */
@@ -258,7 +267,7 @@ function summaryOf(
 	tally: Tally,
 	placesOf: (records: RecordTally) => string,
 ): ColumnSummary {
-	const { missing, unreadable, outside, flattened } = tally;
+	const { missing, unreadable, outside, below, flattened } = tally;
 	const [firstUnreadable] = unreadable.first;
 	const found = FINDINGS.filter((finding) => tally[finding].count > 0);
 	const where = Object.fromEntries(found.map((finding) => [finding, placesOf(tally[finding])]));
@@ -269,6 +278,7 @@ function summaryOf(
 		unreadable: unreadable.count,
 		...(firstUnreadable === undefined ? {} : { firstUnreadable }),
 		outside: outside.count,
+		...(below === undefined ? {} : { below }),
 		flattened,
 		...(found.length === 0 ? {} : { where }),
 	};

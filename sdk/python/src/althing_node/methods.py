@@ -390,6 +390,7 @@ class DatasetDetailSummaryColumns(TypedDict):
     unreadable: int
     firstUnreadable: NotRequired[int]
     outside: int
+    below: NotRequired[int]
     flattened: bool
     where: NotRequired[DatasetDetailSummaryColumnsWhere]
 

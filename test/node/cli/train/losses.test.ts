@@ -1,6 +1,8 @@
 import { expect, it } from "vitest";
 import { lossWarnings } from "../../../../node/cli/train/losses.ts";
 import { ColumnTally } from "../../../../node/data/measuring/columnTally.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
 
 function warningsFor(values: number, kind: "number" | "class", labelKind?: "class") {
 	const classes = Array.from({ length: values }, (_, value) => String(value));
@@ -23,4 +25,23 @@ it("says nothing of two integers, of many, or if the model decides", () => {
 	expect(
 		[warningsFor(2, "class"), warningsFor(21, "number"), warningsFor(3, "class", "class")].flat(),
 	).toEqual([]);
+});
+
+it.each([
+	[[-1, -2, 0, 16], '2 in "bill" (below 0)'],
+	[[0, 16, 17], '1 in "bill" (above 16)'],
+	[[-1, 17, -1, 5], '3 in "bill" (2 below 0 and 1 above 16)'],
+])("says on which side %j are clamped", async (values, text) => {
+	const features = { scale: "unit", columns: { bill: { kind: "number", bounds: [0, 16] } } };
+	const schema = datasetSchemaShape.parse({ name: "bills", features });
+	const survey = new RecordSurvey(schema);
+	for (const value of values) {
+		const part = new RecordSurvey(schema);
+		part.add({ rows: 1, columns: [Float64Array.of(value)], labels: new Float64Array(1) });
+		survey.merge(part.part());
+	}
+
+	const estimate = { plan: { declared: new Map() }, tallies: { columns: new Map() }, schema };
+	const registered = { summary: await survey.summary([], undefined) };
+	expect(lossWarnings(estimate as never, registered as never)).toEqual([expect.stringContaining(text)]);
 });
