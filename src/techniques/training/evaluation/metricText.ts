@@ -1,5 +1,5 @@
 /** A model's metrics as text. The CLI, model cards and the dashboard share this file, so it imports only the rounding. */
-import { type Interval, intervalText, roundedValue } from "../../../jobs/results/digits.ts";
+import { type Interval, intervalText, roundedInterval, roundedValue } from "../../../jobs/results/digits.ts";
 
 /** The metrics of a round or a model, as the RPC returns them. */
 export interface ShownMetrics {
@@ -71,7 +71,7 @@ export function percentText(share: number | undefined, bounds?: Interval): strin
 	if (share === undefined) return undefined;
 	if (bounds === undefined) return `${barePercent(100 * share)} %`;
 	const interval = [100 * bounds[0], 100 * bounds[1]] as const;
-	return `${roundedValue({ value: 100 * share, interval })} % (${intervalText(interval)} %)`;
+	return withInterval(roundedValue({ value: 100 * share, interval }), interval, " %");
 }
 
 /** One decimal, or two digits of a small distance from 0 or 100: `0.014`, `99.986`. */
@@ -94,7 +94,17 @@ export function threeDigits(value: number): string {
 export function estimateText(value: number | undefined, interval: Interval | undefined): string | undefined {
 	if (value === undefined) return undefined;
 	if (interval === undefined) return String(Number(value.toPrecision(4)));
-	return `${roundedEstimate(value, interval)} (${intervalText(interval)})`;
+	return withInterval(roundedEstimate(value, interval), interval);
+}
+
+/**
+ * An estimate that noise pushed out of its range is clamped, and then lies at an end of its interval. An AUC of 1 would read
+ * as a perfect model, so only the interval is shown.
+ */
+function withInterval(rounded: number, interval: Interval, unit = ""): string {
+	const [low, high] = roundedInterval(interval);
+	const range = `${intervalText(interval)}${unit}`;
+	return low < high && (rounded === low || rounded === high) ? range : `${rounded}${unit} (${range})`;
 }
 
 /** A value to the digits that its interval supports. A small loss keeps one digit, because 0 would read as perfect. */

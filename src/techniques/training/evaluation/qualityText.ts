@@ -151,15 +151,9 @@ export function intervalNote(
 	return `The 95 % intervals cover the privacy noise and the sampling error of about ${count} ${tested}.${cap}${capNote(metrics)}`;
 }
 
-function capNote({ errorCap, gainCap }: ShownMetrics): string {
-	if (errorCap === undefined || gainCap === undefined) return "";
-	const [error, gain, label, loss] = [
-		errorCap,
-		gainCap,
-		Math.max(errorCap, gainCap),
-		Math.min(errorCap, gainCap),
-	].map(threeDigits);
-	return ` They are for capped records, because rare extremes hide in the noise: an error counts up to ${error}, a label's distance from a typical one up to ${label}, and the squared error that the model saves on a record up to ${gain}², or loses up to ${loss}². Without the caps, R² could be much lower or higher.`;
+function capNote({ errorCap }: ShownMetrics): string {
+	if (errorCap === undefined) return "";
+	return ` Rare extremes hide in the noise, so an error counts as at most ${threeDigits(errorCap)}, and extreme labels are capped too. Without these caps, R² could be much lower or higher.`;
 }
 
 const ADVICE = "More records, fewer columns, tighter bounds or a larger epsilon may help.";

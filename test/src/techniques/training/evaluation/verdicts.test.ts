@@ -104,7 +104,7 @@ it("states the caps beside a regression's figures, unless there is no noise", ()
 	]);
 	expect(scoreText(noisy)).toMatch(/errors capped at 4$/);
 	expect(intervalNote({ ...noisy, gainCap: 8 }, { hasNoise: true })).toMatch(
-		/up to 4, .* up to 8, .* up to 8², or loses up to 4²/,
+		/an error counts as at most 4, and extreme labels are capped too/,
 	);
 	expect(verdictsOn({ ...noisy, r2: 0, r2Interval: [-0.01, 0.01] })[0]).toMatch(/^On ordinary records/);
 	expect(measures(exact)).toEqual(["R²", "mean absolute error", "mean prediction"]);
@@ -253,6 +253,21 @@ it("caps the log loss of a certain mistake, and says so", () => {
 	const metrics = shown(drawn(2, 20_000, () => [0, Number(random() < 0.5)]));
 	expect(metrics.evaluationLoss).toBeCloseTo(8 * metrics.observedRate!, 1);
 	expect(intervalNote(metrics, { hasNoise: true })).toContain("at most 8 to the log loss");
+});
+
+it("shows only the interval of an estimate at the end of its range", () => {
+	const figures = (metrics: Parameters<typeof qualityRows>[0]) =>
+		qualityRows(metrics).map((row) => row.model);
+	expect(figures({ auc: 1, aucInterval: [0.762, 1], accuracy: 1, accuracyInterval: [0.85, 1] })).toEqual([
+		"0.76 to 1",
+		"85 to 100 %",
+	]);
+	expect(figures({ r2: 1, r2Interval: [0.6, 1], meanError: 0, meanErrorInterval: [0, 3] })).toEqual([
+		"0.6 to 1",
+		"0 to 3",
+	]);
+	expect(figures({ auc: 0.998, aucInterval: [0.762, 1] })).toEqual(["0.76 to 1"]);
+	expect(figures({ auc: 0.99, aucInterval: [0.762, 1] })).toEqual(["0.99 (0.76 to 1)"]);
 });
 
 it("does not round a rare share to nothing", () => {
