@@ -182,7 +182,7 @@ function probedColumn(
 
 	const spread = typical.spreads?.get(part.first);
 	const flag =
-		isLinear && spread && encoder.columns[column]!.kind === "number"
+		spread && (isLinear || spread.isStraight) && encoder.columns[column]!.kind === "number"
 			? asFlag(
 					{
 						center: codeOf(spread.center),

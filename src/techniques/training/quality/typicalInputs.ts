@@ -26,8 +26,10 @@ export interface TypicalInputs {
 
 export interface Spread {
 	readonly center: number;
-	/** Rare values are clipped in it. Undefined if training found no spread within the bounds. */
+	/** Rare values are clipped in it. Undefined if training measured none, or found none within the bounds. */
 	readonly deviation: number | undefined;
+	/** Whether an additive model gives the input a straight line instead of a curve. */
+	readonly isStraight?: boolean;
 }
 
 /** A normal distribution's mean absolute deviation, in standard deviations. */
@@ -57,7 +59,12 @@ function ofAdditive(description: DatasetSchema, stated: TypicalInputs, state: Ad
 	}
 	for (const { input, firstTerm, size, factor } of terms.direct)
 		for (let i = 0; i < size; i++) values[input + i] = state.means[firstTerm + i]! / factor;
-	return { values, ranges, quantiles, label: terms.label && state.label.center, isMeasured: true };
+
+	const spreads = new Map<number, Spread>();
+	for (const input of ranges.keys())
+		if (!quantiles.has(input))
+			spreads.set(input, { center: values[input]!, deviation: undefined, isStraight: true });
+	return { values, ranges, quantiles, spreads, label: terms.label && state.label.center, isMeasured: true };
 }
 
 function ofAutomatic(

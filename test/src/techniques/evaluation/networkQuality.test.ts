@@ -14,6 +14,8 @@ import {
 	whyUnexplained,
 } from "../../../../src/techniques/evaluation/networkEffects.ts";
 import { qualityQuery } from "../../../../src/techniques/evaluation/qualityQuery.ts";
+import { termsOf } from "../../../../src/techniques/training/additive/terms.ts";
+import { MAX_CURVES } from "../../../../src/techniques/training/job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
 import { INITIAL_LOCAL_STATE } from "../../../../src/techniques/training/local/localState.ts";
 import { roundPasses } from "../../../../src/techniques/training/plan/opaque.ts";
@@ -214,4 +216,21 @@ it("takes an additive model's typical inputs from its quantiles, however loose t
 	] as const)
 		expect(Math.abs(10_000 * encoded - expected)).toBeLessThan(6);
 	expect(values[1]).toBeCloseTo(0.75, 1);
+});
+
+it("shows the flags of a wide additive model at 0 and 1", async () => {
+	const { description } = jobOf(
+		numbers(MAX_CURVES + 1, [0, 1]),
+		{ column: "y", kind: "number", bounds: [0, 1] },
+		{},
+		"unit",
+	).spec.data;
+	const { direct, count, inputs } = termsOf(description);
+	const additive = { means: new Float64Array(count).fill(0.1 * direct[0]!.factor), quantiles: [], label: {} };
+	const typical = typicalInputs(description, { additive } as unknown as GlobalState);
+	const score = async (features: Float32Array) =>
+		Float64Array.from({ length: features.length / inputs }, (_, row) => 10 * features[inputs * row]!);
+
+	const { explanation, captions } = (await networkEffects(description, typical, score))!;
+	expect(cardSection(explanation, captions, false).join("\n")).toContain("| 1.8 | -1: at 0 | +9: at 1 |");
 });
