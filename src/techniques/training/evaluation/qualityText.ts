@@ -164,7 +164,7 @@ const USEFUL_LEAD = { auc: 0.1, r2: 0.05, accuracy: 0.05 };
  * twice the noise of the correct predictions' (qualityTally.ts).
  */
 const MAJORITY_REACH = 1.5;
-/** The log loss may exceed its baseline, which is noisy too, by this factor before a warning. */
+/** The log loss must differ from its baseline, which is noisy too, by this factor to count. */
 const MAX_LOSS_FACTOR = 1.1;
 /** The mean predicted risk may be off by this factor before a warning. */
 const MAX_RISK_FACTOR = 1.15;
@@ -188,16 +188,20 @@ function skillVerdict(metrics: ShownMetrics, label: ShownLabel | undefined): str
 	const byAccuracy =
 		accuracyInterval && standingOf(widened(accuracyInterval), majorityAccuracy, USEFUL_LEAD.accuracy);
 	if (byAccuracy === "better") return undefined;
-	if (aucInterval !== undefined)
-		return verdict(
-			standingOf(aucInterval, 0.5, USEFUL_LEAD.auc),
-			"chance",
-			`AUC ${estimateText(auc, aucInterval)}`,
-		);
+	if (aucInterval !== undefined) {
+		const standing = standingOf(aucInterval, 0.5, USEFUL_LEAD.auc);
+		// Few distinct scores leave the AUC wide open, but not the log loss.
+		if (standing === "unknown" && hasLowerLoss(metrics)) return undefined;
+		return verdict(standing, "chance", `AUC ${estimateText(auc, aucInterval)}`);
+	}
 	if (!hasManyClasses(label) || byAccuracy === undefined)
 		return "The AUC is unknown, because the test set has too few records of one class. More records or a larger epsilon would tell.";
 	const figure = `accuracy ${accuracyText(metrics)} against ${percentText(majorityAccuracy)}`;
 	return verdict(byAccuracy, "predicting the majority class", figure);
+}
+
+function hasLowerLoss({ evaluationLossInterval, baselineLoss = 0 }: ShownMetrics): boolean {
+	return evaluationLossInterval !== undefined && MAX_LOSS_FACTOR * evaluationLossInterval[1] < baselineLoss;
 }
 
 /**

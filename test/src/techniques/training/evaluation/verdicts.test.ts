@@ -279,3 +279,15 @@ it("does not round a rare share to nothing", () => {
 		"100.0 %",
 	]);
 });
+
+it("judges a model with two distinct scores by its log loss", () => {
+	const isDoubted = (isUseful: boolean) => () => {
+		const predictions = drawn(2, 5000, () => {
+			const risk = random() < 0.5 ? 0.05 : 0.4;
+			return [risk, Number(random() < (isUseful ? risk : 0.225))];
+		});
+		return says(shown(predictions), /cannot tell|no better/);
+	};
+	expect(shareOf(20, isDoubted(true))).toBeLessThan(0.2);
+	expect(shareOf(20, isDoubted(false))).toBe(1);
+});
