@@ -126,7 +126,7 @@ function statedForOthers(dataset: RegisteredDataset): StatedFormats | undefined 
 	const { stated = {}, description } = dataset;
 	const strict = columnsOf(description.features).filter((column) => !isLenient(column));
 	const shown = new Set(strict.map(({ name }) => caseless(name)));
-	const { formats = {}, encoding: _, ...common } = stated;
+	const { formats = {}, encoding: _, layout: _layout, ...common } = stated;
 	const columns = Object.entries(mappingOf(dataset) ? {} : formats).flatMap(([name, format]) => {
 		if (shown.has(caseless(name))) return Object.keys(format).length === 0 ? [] : [[name, format] as const];
 		const { missingValues } = format;

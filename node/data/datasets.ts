@@ -272,7 +272,15 @@ export class Datasets implements DataService {
 	async reserve(
 		params: Pick<
 			NewDataset,
-			"name" | "path" | "description" | "decimal" | "encoding" | "sheet" | "stream" | keyof BudgetOverride
+			| "name"
+			| "path"
+			| "description"
+			| "decimal"
+			| "encoding"
+			| "layout"
+			| "sheet"
+			| "stream"
+			| keyof BudgetOverride
 		>,
 		context?: CallContext,
 	): Promise<RegisteredDataset> {

@@ -17,7 +17,8 @@ export async function unregisteredFiles(
 	dataset: RegisteredDataset,
 	signal = new AbortController().signal,
 ): Promise<string | undefined> {
-	if (locationOf(dataset)?.kind !== "folder") return undefined;
+	const location = locationOf(dataset);
+	if (location?.kind !== "folder") return undefined;
 	const set = datasets.source(dataset);
 	const access = { ...set.settings, signal };
 	const found = await newFiles({ name: dataset.name }, dataset, [], access).catch((error: unknown) => {
@@ -26,7 +27,8 @@ export async function unregisteredFiles(
 	if (!found) return undefined;
 
 	// A manifest leaves out files without records, so small files have to be opened.
-	const folder = { ...found.location, stated: dataset.stated, mapping: set.location.mapping };
+	const sheet = location.files[0]?.format?.sheet?.name;
+	const folder = { ...found.location, sheet, stated: dataset.stated, mapping: set.location.mapping };
 	const { examine } = examiningPasses(set, {
 		executor: datasets.streams.folders.executor(set.settings),
 		signal,

@@ -1,5 +1,6 @@
 /** Parameters and results of the methods behind `althing train`. */
 import { z } from "zod";
+import { layoutSchema } from "../../../src/data/features/columnFormat.ts";
 import { jsonObject, shortName } from "../common.ts";
 
 export const trainOpenRequest = z.strictObject({
@@ -17,6 +18,7 @@ export const trainOpenRequest = z.strictObject({
 			stream: z.boolean().optional(),
 			decimal: z.enum(["point", "comma"]).optional(),
 			encoding: z.literal("windows-1252").optional(),
+			layout: layoutSchema.optional(),
 			sheet: z.string().min(1).max(256).optional(),
 		})
 		.optional(),

@@ -11,7 +11,13 @@ import { waitOption } from "../common/waiting.ts";
 import type { DescribeOptions } from "../data/describeFile.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
 import { deliveryTable, registerExtending } from "../data/extending.ts";
-import { encodingOption, type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
+import {
+	encodingOption,
+	type FormatFlags,
+	formatOption,
+	layoutOption,
+	statedByFlags,
+} from "../data/formatOptions.ts";
 import { federationDatasetsText } from "../data/offerText.ts";
 import { withEmbeddingProgress, withPassProgress } from "../data/passProgress.ts";
 import { publishAdded, registerPublishing } from "../data/publishing.ts";
@@ -66,6 +72,7 @@ export function registerData(program: Command, bind: Bind): void {
 			.addOption(formatOption("dateFormat"))
 			.addOption(formatOption("missingValues"))
 			.addOption(encodingOption())
+			.addOption(layoutOption())
 			.addOption(sheetOption())
 			.option(
 				"--capacity <records>",
@@ -166,6 +173,7 @@ export function registerData(program: Command, bind: Bind): void {
 			.option("--force", "overwrite an existing file")
 			.addOption(new Option("--decimal <mark>", "decimal mark of all columns").choices(["point", "comma"]))
 			.addOption(encodingOption())
+			.addOption(layoutOption())
 			.addOption(sheetOption())
 			.addOption(headerLineOption()),
 		async (session, [file = ""], options) => {

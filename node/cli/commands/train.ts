@@ -7,7 +7,13 @@ import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../
 import { headerLineOption, repeated, sheetOption } from "../common/arguments.ts";
 import type { Bind, Session } from "../common/session.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
-import { encodingOption, type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
+import {
+	encodingOption,
+	type FormatFlags,
+	formatOption,
+	layoutOption,
+	statedByFlags,
+} from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { DERIVE_OPTION, WHERE_OPTION } from "../jobs/derivationArguments.ts";
 import { waitForOption } from "../jobs/waitForOption.ts";
@@ -87,6 +93,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 			.addOption(formatOption("dateFormat"))
 			.addOption(formatOption("missingValues"))
 			.addOption(encodingOption())
+			.addOption(layoutOption())
 			.addOption(sheetOption())
 			.addOption(headerLineOption().conflicts("description"))
 			.option(
@@ -118,7 +125,13 @@ export function registerTrain(program: Command, bind: Bind): void {
 				flags;
 			if (label === undefined) throw misuse("required option '--label <column>' not specified");
 			const { passphraseFile, decimal, dateFormat, missingValues, ...others } = options;
-			const formats = await statedByFlags({ decimal, dateFormat, missingValues, encoding: options.encoding });
+			const formats = await statedByFlags({
+				decimal,
+				dateFormat,
+				missingValues,
+				encoding: options.encoding,
+				layout: options.layout,
+			});
 			return trainOnFile(session, table ?? file!, { ...others, label, image, ...formats }, passphraseFile);
 		},
 	);

@@ -4,6 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { StatedLayout } from "../../../src/data/features/columnFormat.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
 import {
@@ -38,6 +39,7 @@ export interface DescribeOptions extends DeclaringFlags {
 	readonly decimal?: "point" | "comma";
 	readonly sheet?: string;
 	readonly encoding?: "windows-1252";
+	readonly layout?: StatedLayout;
 	readonly headerLine?: number;
 	readonly credentials?: string;
 	readonly force?: true;
@@ -140,7 +142,7 @@ export async function describeFile(
 }
 
 function lookAt(path: string, options: DescribeOptions): Promise<FileLook> {
-	const { sheet, credentials, decimal, encoding, label, person, headerLine } = options;
+	const { sheet, credentials, decimal, encoding, layout, label, person, headerLine } = options;
 	const file = locate({ path, sheet, credentials });
 	if (file.kind !== "file")
 		throw new AlthingError(
@@ -149,7 +151,7 @@ function lookAt(path: string, options: DescribeOptions): Promise<FileLook> {
 		);
 	const columns = [label, person].filter((column) => column !== undefined);
 	// No node takes part: the user's own process reads, with the user's own credentials.
-	const named = { ...file, stated: { encoding }, given: { columns, line: headerLine } };
+	const named = { ...file, stated: { encoding, layout }, given: { columns, line: headerLine } };
 	return lookInto(named, decimal, { remote: {} }, copiedColumns(options));
 }
 

@@ -7,7 +7,13 @@ import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { figure, table } from "../common/text.ts";
-import { encodingOption, formatOption, type InputFlags, statedByFlags } from "./formatOptions.ts";
+import {
+	encodingOption,
+	formatOption,
+	type InputFlags,
+	layoutOption,
+	statedByFlags,
+} from "./formatOptions.ts";
 import { LONGEST_PASS_MS, withEmbeddingProgress, withPassProgress } from "./passProgress.ts";
 import { summaryText } from "./summaryText.ts";
 
@@ -47,6 +53,7 @@ export function registerExtending(data: Command, bind: Bind): void {
 			.addOption(formatOption("dateFormat"))
 			.addOption(formatOption("missingValues"))
 			.addOption(encodingOption())
+			.addOption(layoutOption())
 			.addOption(sheetOption())
 			.option("--accept", "add the data even if its values do not seem to match the schema"),
 		async ({ client, out }, [name = "", location], options) => {

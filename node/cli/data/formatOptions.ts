@@ -11,6 +11,7 @@ export interface FormatFlags {
 	readonly dateFormat?: readonly string[] | undefined;
 	readonly missingValues?: readonly string[] | undefined;
 	readonly encoding?: StatedFormats["encoding"];
+	readonly layout?: StatedFormats["layout"];
 }
 
 /** The flags for a model's input file. `mapping` is a path, or false for `--no-mapping`. */
@@ -35,6 +36,15 @@ export function encodingOption(): Option {
 	return new Option("--encoding <name>", about).choices(["windows-1252"]);
 }
 
+export function layoutOption(): Option {
+	const about = "how to read a text file whose lines can be read in two ways";
+	return new Option("--layout <traits...>", about).choices([
+		"row-names",
+		"trailing-separator",
+		"literal-quotes",
+	]);
+}
+
 /** Adds the options for {@link InputFlags} and `--sheet`. */
 export function withInputOptions(command: Command): Command {
 	return command
@@ -42,6 +52,7 @@ export function withInputOptions(command: Command): Command {
 		.addOption(formatOption("dateFormat"))
 		.addOption(formatOption("missingValues"))
 		.addOption(encodingOption())
+		.addOption(layoutOption())
 		.addOption(sheetOption())
 		.option("--mapping <file>", "mapping of the file to the schema (default: that of the job's dataset)")
 		.option("--no-mapping", "the file already has the schema's names, units and codes");
@@ -55,7 +66,10 @@ export async function statedByFlags(flags: FormatFlags): Promise<StatedFormats> 
 	// Imported lazily, so that other commands start without loading these modules.
 	const { columnFormatSchema } = await import("../../../src/data/features/columnFormat.ts");
 	const { overriding } = await import("../../../src/data/formats/statedFormats.ts");
-	let [forAll, forOne]: [StatedFormats, StatedFormats] = [{ encoding: flags.encoding }, {}];
+	let [forAll, forOne]: [StatedFormats, StatedFormats] = [
+		{ encoding: flags.encoding, layout: flags.layout },
+		{},
+	];
 	for (const key of Object.keys(FLAGS) as (keyof typeof FLAGS)[])
 		for (const text of flags[key] ?? []) {
 			const equals = text.lastIndexOf("=");

@@ -63,6 +63,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		...(sheet === undefined ? {} : { sheet }),
 		...(decimal === undefined ? {} : { decimal }),
 		...(options.encoding && { encoding: options.encoding }),
+		...(options.layout && { layout: options.layout }),
 	};
 	const { publicTrainingRows, filter, warnings } = await client.call(
 		"train.open",
@@ -143,6 +144,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		...(sheet === undefined ? {} : { sheet }),
 		...(decimal === undefined ? {} : { decimal }),
 		...(options.encoding && { encoding: options.encoding }),
+		...(options.layout && { layout: options.layout }),
 		formats: formatsFor(schema, tallies),
 	});
 	await confirmRows(run, added);

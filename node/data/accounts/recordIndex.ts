@@ -1,7 +1,9 @@
 /** Finds the datasets, current or removed, whose records, persons or images a new one overlaps. */
+
 import { hasCode } from "../../../crypto/error.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { Store } from "../../store/index.ts";
+import { statedAs } from "../files/textFormat.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import { equalImagesIn, sharesImages } from "../overlap/imageSketch.ts";
 import { MIN_OVERLAP } from "../overlap/overlap.ts";
@@ -270,16 +272,16 @@ export class RecordIndex {
 		const sketchKey = await this.key();
 		if (streams.isStopped) return undefined;
 		const { location } = set;
-		const { decimal, sheet, encoding } = (location.kind === "csv" && location.format) || {};
+		const format = location.kind === "csv" ? location.format : undefined;
 		// A copied or restored file has a different modification time, so compare its content instead.
 		const source =
 			"path" in location && location.kind !== "folder"
 				? ({
 						kind: "file",
 						path: location.path,
-						decimal,
-						stated: encoding === "windows-1252" ? { encoding } : undefined,
-						sheet: sheet?.name,
+						decimal: format?.decimal,
+						stated: format && statedAs(format),
+						sheet: format?.sheet?.name,
 						mapping: location.mapping,
 					} as const)
 				: location;

@@ -41,11 +41,16 @@ interface DeliveryReading extends Predecessors {
 export async function readDelivery(
 	files: NewFiles,
 	extension: Extension,
-	{ dataset, kept, replaced, streams, settings, sketchKey }: DeliveryReading,
+	{ dataset, kept, replaced, isReread, streams, settings, sketchKey }: DeliveryReading,
 ): Promise<ReadDelivery> {
 	const { description, splitKey } = dataset;
 	const { capacity } = extension;
-	const { mapping, inherited, notes, own, ...reading } = readingOf(extension, { dataset, kept, replaced });
+	const { mapping, inherited, notes, own, ...reading } = readingOf(extension, {
+		dataset,
+		kept,
+		replaced,
+		isReread,
+	});
 	const source = { ...files, location: { ...files.location, ...(mapping && { mapping }) }, ...reading };
 	const survey = (split: SplitKind) =>
 		streams.survey({ ...source, description, splitKey, split, settings, sketchKey });

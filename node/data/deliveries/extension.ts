@@ -1,4 +1,5 @@
 /** Adds a delivery to a dataset, or replaces deliveries by their compacted or corrected files. */
+import { resolve } from "node:path";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
@@ -15,6 +16,7 @@ import { accountsOfAll, type Delivery, type DeliveryRange, isWithin } from "../d
 import { placed, type StreamingConfig } from "../firstReading.ts";
 import { accountOf, type RegisteredDataset, splitIdOf, splitKind } from "../registered.ts";
 import { reportOf } from "../report.ts";
+import { isAddress } from "../sources/address.ts";
 import { hasSameRecords } from "../splitChoice.ts";
 import type { DataStreams } from "../streaming/streams.ts";
 import { type ReadDelivery, readDelivery } from "./deliveryReading.ts";
@@ -82,9 +84,19 @@ async function draftDelivery(extension: Extension, context: ExtensionContext): P
 		);
 	const kept = deliveries.filter((one) => !replaced.includes(one));
 	const { capacity = capacityOf(replaced.length > 0 ? replaced : deliveries.slice(-1)) } = extension;
-	const reading = { ...context, kept, replaced, sketchKey: await index.key() };
-	const { records, ...read } = await newFiles(extension, dataset, replaced, settings)
-		.then((files) => readDelivery(files, { ...extension, capacity }, reading))
+	const isReread = mustBeSame || (await hasSameFiles(extension, replaced, context));
+	const reading = { ...context, kept, replaced, isReread, sketchKey: await index.key() };
+	const readSheet = async (sheet: string | undefined) => {
+		const files = await newFiles({ ...extension, sheet }, dataset, replaced, settings);
+		return readDelivery(files, { ...extension, capacity }, reading);
+	};
+	const { records, ...read } = await readSheet(extension.sheet)
+		.catch((error: unknown) => {
+			// The only sheet of a replaced workbook may have a new name.
+			const sheets = hasCode(error, "data.choose_sheet") ? (error.facts.sheets as string[]) : [];
+			if (extension.sheet !== undefined || sheets.length !== 1) throw error;
+			return readSheet(sheets[0]);
+		})
 		.catch((error: unknown) => {
 			if (mustBeSame && error instanceof AlthingError) throw filesChanged(dataset, replaced);
 			throw hasCode(error, "data.empty") ? nothingNew(dataset.name) : error;
@@ -106,6 +118,17 @@ async function draftDelivery(extension: Extension, context: ExtensionContext): P
 	};
 	const change = replaced.length === 0 ? "added" : isSame ? "compacted" : "corrected";
 	return { ...read, change, delivery, kept, replaced };
+}
+
+/** Whether an extension names only the files of the deliveries that it replaces, and they are unchanged. */
+async function hasSameFiles(
+	{ path }: Extension,
+	replaced: readonly Delivery[],
+	{ confirm, settings }: ExtensionContext,
+): Promise<boolean> {
+	const named = path === undefined || isAddress(path) ? path : resolve(path);
+	if (named !== undefined && replaced.some(({ location }) => location.path !== named)) return false;
+	return (await changedDeliveries(replaced, confirm, settings)).length === 0;
 }
 
 /**

@@ -18,6 +18,8 @@ export interface Predecessors {
 	/** The deliveries that stay. */
 	readonly kept: readonly Delivery[];
 	readonly replaced: readonly Delivery[];
+	/** Whether the new files are those of the replaced deliveries, or must hold the same records. */
+	readonly isReread: boolean;
 }
 
 /**
@@ -25,7 +27,7 @@ export interface Predecessors {
  * `own` is the part of `stated` that it stores, and `inherited` says where its mapping comes from.
  * @throws AlthingError `data.bad_mapping`
  */
-export function readingOf(extension: Extension, { dataset, kept, replaced }: Predecessors) {
+export function readingOf(extension: Extension, { dataset, kept, replaced, isReread }: Predecessors) {
 	const { description } = dataset;
 	const latest = replaced.at(-1) ?? kept.at(-1)!;
 	const { mapping: given } = extension;
@@ -48,7 +50,7 @@ export function readingOf(extension: Extension, { dataset, kept, replaced }: Pre
 
 	const renamedFrom = (earlier: Mapping | undefined) => renamer(description, earlier, mapping);
 	const statedFor = ({ stated, location }: Delivery) => renamed(stated, renamedFrom(location.mapping));
-	const own = restated(replaced.map(statedFor), extension);
+	const own = restated(replaced.map(statedFor), extension, isReread);
 	const before = kept.filter(({ first }) => first <= latest.first);
 	const stated = [
 		renamed(dataset.stated, renamedFrom(mappingOf(dataset))),
@@ -80,10 +82,10 @@ export function readingOf(extension: Extension, { dataset, kept, replaced }: Pre
 
 /**
  * Returns what was stated for replaced deliveries, with what is stated now. New codes take the place of a column's old
- * ones, so that a wrong one can be withdrawn. Of deliveries that disagree, only the codes stay.
+ * ones, so that a wrong one can be withdrawn. For other files, or deliveries that disagree, only the codes stay.
  */
-function restated(replaced: readonly StatedFormats[], now: StatedFormats): StatedFormats {
-	const areAlike = replaced.every((one) => isDeepStrictEqual(one, replaced[0]));
+function restated(replaced: readonly StatedFormats[], now: StatedFormats, isReread: boolean): StatedFormats {
+	const areAlike = isReread && replaced.every((one) => isDeepStrictEqual(one, replaced[0]));
 	const old = (areAlike ? replaced : replaced.map(codesIn)).reduce(overriding, {});
 	const given = renamed(now, caseless).formats!;
 	const left = edited(old, (format, name) =>

@@ -34,6 +34,14 @@ export function swallowedRecords(path: string, [first, last]: readonly [number, 
 	);
 }
 
+export function twoQuotings(path: string, line: number): AlthingError {
+	return notWellFormed(
+		path,
+		`quotes enclose some cells, but line ${line} seems to have a stray one. Correct it, or pass --layout literal-quotes to read all quotes as ordinary characters`,
+		line,
+	);
+}
+
 function notWellFormed(path: string, what: string, line: number | undefined): AlthingError {
 	return new AlthingError("data.malformed", `Data file ${path} is not well-formed: ${what}.`, { path, line });
 }

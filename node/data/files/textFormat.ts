@@ -3,6 +3,7 @@
  * dialect is detected once and stored with the dataset, so that every later pass reads the file the same way.
  */
 import { z } from "zod";
+import type { StatedFormats, StatedLayout } from "../../../src/data/features/columnFormat.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { type Encoding, encodingOf } from "../../../src/data/textEncoding.ts";
@@ -25,8 +26,6 @@ export const textFormatSchema = z.strictObject({
 	blankSeparated: z.literal(true).optional(),
 	/** Quotes are ordinary characters. */
 	literalQuotes: z.literal(true).optional(),
-	/** With `literalQuotes`, a cell that is quoted correctly still loses its quotes. Earlier releases kept them. */
-	unquotesCells: z.literal(true).optional(),
 	/** Rows above the header, or above the first record if there is none: titles, blank lines. */
 	headerRow: z.int().gte(0),
 	/** `none`: the names come from the schema. `short`: the header has no cell for the row names. */
@@ -61,6 +60,7 @@ export interface TextExpectation {
 	/** What the operator has declared. */
 	readonly decimal?: "." | "," | undefined;
 	readonly encoding?: Encoding | undefined;
+	readonly layout?: StatedLayout | undefined;
 }
 
 /** The sample size for detecting the header, separator and notation. */
@@ -75,15 +75,15 @@ const NAMED_LINES = 5;
  */
 export async function textFormat(
 	file: PackedText,
-	{ description, given, decimal, encoding }: TextExpectation = {},
+	{ description, given, decimal, encoding, layout: traits = [] }: TextExpectation = {},
 ): Promise<TextFormat> {
 	const { path, gzip, sheet } = file;
 	const { guessed, ...sample } = await sampleOf(file);
-	const layout = layoutOf({ path, ...sample, separator: sheet && "," }, description, given);
+	const layout = layoutOf({ path, ...sample, separator: sheet && "," }, description, given, traits);
 	const { separator, blankSeparated, headerRow, header, cells, names } = layout;
 	const hasQuotedCells = /^\ufeff?"/.test(sample.text.split(/\r\n?|\n/, headerRow + 1)[headerRow] ?? "");
 	const checked = await checkText(
-		{ ...file, blankSeparated, stated: encoding },
+		{ ...file, blankSeparated, stated: encoding, hasLiteralQuotes: traits.includes("literal-quotes") },
 		guessed,
 		layout,
 		hasQuotedCells,
@@ -98,7 +98,6 @@ export async function textFormat(
 		sheet,
 		blankSeparated,
 		literalQuotes: checked.literalQuotes,
-		unquotesCells: checked.literalQuotes,
 		header,
 		rowNames: (names[0] === "" && width > 1) || undefined,
 		emptyColumns: emptyColumns.length > 0 ? emptyColumns : undefined,
@@ -119,6 +118,17 @@ export async function textFormat(
 		records,
 		bytes,
 	};
+}
+
+/** Returns what must be stated to find a file's format again, whatever was guessed when it was stored. */
+export function statedAs({
+	encoding,
+	header,
+	literalQuotes,
+}: TextFormat): Pick<StatedFormats, "layout" | "encoding"> {
+	const layout: StatedLayout = [header === "short" ? "row-names" : "trailing-separator"];
+	if (literalQuotes) layout.push("literal-quotes");
+	return { layout, ...(encoding === "windows-1252" && { encoding }) };
 }
 
 function recordsAbove({ fullRowsAbove, records }: TextLayout): number {

@@ -10,6 +10,7 @@ import {
 	positionalName,
 	statesOrder,
 } from "../../../src/data/columnOrder.ts";
+import type { StatedLayout } from "../../../src/data/features/columnFormat.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { empty } from "./fileKind.ts";
@@ -55,6 +56,7 @@ export function layoutOf(
 	sample: TextSample,
 	description: DatasetSchema | undefined,
 	{ columns = [], line }: GivenHeader = {},
+	traits: StatedLayout = [],
 ): TextLayout {
 	const { path, text, isWhole } = sample;
 	const names = new Set(description === undefined ? [] : columnsNamed(description).map(caseless));
@@ -74,7 +76,9 @@ export function layoutOf(
 		isNumpyHeader(rows[headerRow]!, commonWidth(records).width) ? 1 : 0,
 	).map(columnName);
 	if (header.length > MAX_COLUMNS) throw tooManyColumns(path);
-	const isShort = lacksRowNames(header, records, { path, text, ...found });
+	const isShort = traits.includes("row-names")
+		? commonWidth(records).width === header.length + 1
+		: !traits.includes("trailing-separator") && lacksRowNames(header, records, { path, text, ...found });
 	const cells = header.length + Number(isShort);
 	return {
 		...found,
@@ -205,7 +209,7 @@ function lacksRowNames(
 	if (filled > (isQuoted ? 0 : records.length / 2)) return true;
 	throw new AlthingError(
 		"data.no_header",
-		`Data file ${path} has one more cell in each record than in its header, and the last is mostly empty. If the first cell holds row names, begin the header with a separator. If the lines end with a separator, end the header with one too.`,
+		`Data file ${path} has one more cell in each record than in its header, and the last is mostly empty. If the first cell holds row names, pass --layout row-names. If the lines end with a separator, pass --layout trailing-separator.`,
 		{ path },
 	);
 }

@@ -5,12 +5,17 @@
 import { type Encoding, EncodingSigns } from "../../../src/data/textEncoding.ts";
 import { judgeSpans } from "./strayQuotes.ts";
 import { inUtf8, type PackedText } from "./textBytes.ts";
-import { malformed, swallowedRecords, twoEncodings } from "./textFaults.ts";
+import { malformed, swallowedRecords, twoEncodings, twoQuotings } from "./textFaults.ts";
 import type { TextLayout } from "./textLayout.ts";
 import { type ScannedLayout, TextScan, type TextStructure } from "./textScan.ts";
 
-/** A text, with the encoding that the operator has declared. */
-type StatedText = PackedText & { readonly stated?: Encoding | undefined };
+/** A text, with the encoding and the quoting that the operator has declared. */
+type StatedText = PackedText & {
+	readonly stated?: Encoding | undefined;
+	readonly hasLiteralQuotes?: boolean;
+};
+
+const QUOTED_CELL = /(?:^|\t) *"[^"\r\n]*(?:""[^"\r\n]*)*"[ \t]*?(?:\t|$)/m;
 
 interface Scanned {
 	readonly structure: TextStructure;
@@ -26,7 +31,8 @@ export interface CheckedText extends Scanned {
 /**
  * Checks the whole text. The TSV format has no quoting (IANA, text/tab-separated-values), although many
  * programs add it. If the quotes in such a file are inconsistent and every line is complete without them,
- * they are treated as ordinary characters.
+ * they are treated as ordinary characters. If that would change a cell that is quoted correctly, the operator must say
+ * so, because one record's stray quote must not change how the others are read.
  * @param hasQuotedCells whether the writer quotes cells, and so leaves no quote unescaped
  * @throws AlthingError `data.malformed`, `data.past_limit`, `data.unreadable`
  */
@@ -36,18 +42,44 @@ export async function checkText(
 	layout: TextLayout,
 	hasQuotedCells: boolean,
 ): Promise<CheckedText> {
+	const isTabbed = layout.separator === "\t" && !text.blankSeparated;
+	const scanLiterally = async () => {
+		const literal = await scan(text, guessed, { ...layout, literalQuotes: true });
+		return { ...literal, doubtfulLines: [], literalQuotes: true } as const;
+	};
+	if (isTabbed && text.hasLiteralQuotes) {
+		const literal = await scanLiterally();
+		if (literal.structure.faults.length === 0) return literal;
+		throw malformed(text.path, literal.structure.faults, layout.header !== "none");
+	}
+
 	const scanned = await scan(text, guessed, { ...layout, linesAreRows: text.sheet !== undefined });
 	const { faults, spans } = scanned.structure;
 	const isJudged = faults.length === 0;
 	const { swallowing, doubtful } = await judgeSpans(text, scanned.encoding, layout, isJudged ? spans : []);
-	const mayBeLiteral = layout.separator === "\t" && !text.blankSeparated && !hasQuotedCells;
-	if (mayBeLiteral && (faults.length > 0 || swallowing !== undefined || doubtful.length > 0)) {
-		const literal = await scan(text, guessed, { ...layout, literalQuotes: true });
-		if (literal.structure.faults.length === 0) return { ...literal, doubtfulLines: [], literalQuotes: true };
+	if (isTabbed && !hasQuotedCells && (faults.length > 0 || swallowing !== undefined || doubtful.length > 0)) {
+		const literal = await scanLiterally();
+		if (literal.structure.faults.length === 0) {
+			if (await hasQuotedCell(text, literal.encoding))
+				throw twoQuotings(text.path, faults[0]?.lines[0] ?? spans[0]![0]);
+			return literal;
+		}
 	}
 	if (faults.length > 0) throw malformed(text.path, faults, layout.header !== "none");
 	if (swallowing !== undefined) throw swallowedRecords(text.path, swallowing);
 	return { ...scanned, doubtfulLines: doubtful };
+}
+
+/** Whether quotes enclose some cell of a tab-separated text, whose lines are within the limit. */
+async function hasQuotedCell(text: PackedText, encoding: Encoding): Promise<boolean> {
+	let rest = "";
+	for await (const chunk of inUtf8(text, encoding)) {
+		const lines = rest + chunk.toString("latin1");
+		const end = Math.max(lines.lastIndexOf("\n"), lines.lastIndexOf("\r")) + 1;
+		if (QUOTED_CELL.test(lines.slice(0, end))) return true;
+		rest = lines.slice(end);
+	}
+	return QUOTED_CELL.test(rest);
 }
 
 /** Also determines the encoding, because the first non-ASCII character may come late in the file. */

@@ -17,7 +17,7 @@ export function textWarnings(format: TextFormat): string[] {
 		recordsAbove !== undefined &&
 			`The header is in line ${headerRow + 1}, and the lines above it are skipped. Records they may hold: ${recordsAbove}. Move the header above them to read them.`,
 		literalQuotes &&
-			"Some of the file's quotes do not enclose a cell, so they are read as ordinary characters, and every line as one record.",
+			"The file's quotes do not enclose cells, so they are read as ordinary characters, and every line as one record.",
 		doubtfulLines !== undefined &&
 			`Quoted cells span several lines that each have a record's number of cells (first in line ${doubtfulLines.join(", ")}). Each is read as one cell. If the quotes are stray ones, records are missing: remove them.`,
 	].filter((warning) => typeof warning === "string");

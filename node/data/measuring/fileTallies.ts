@@ -108,7 +108,7 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 	// JSON has no header: the records decide which keys there are, and the first ones decide their order.
 	const isJson = (location.kind === "folder" ? location.files[0]! : location).kind === "json";
 	if (isJson) header.sort();
-	const rare = isJson ? await rareColumns(drawn ? withDrawnRows(texts, drawn) : texts, rows) : [];
+	const rare = isJson ? await rareColumns(texts, rows, drawn?.personOf) : [];
 	// Unnamed columns at the end are listed whether or not a record fills them.
 	for (let place = header.length; place < (format?.cells ?? 0); place++) header.push(`column ${place + 1}`);
 
@@ -189,12 +189,18 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 /** The records or persons that must fill a JSON key, unless the operator names it. */
 export const MIN_KEY_ROWS = 20;
 
-async function rareColumns(texts: SourceTexts, rows: number): Promise<string[]> {
-	const missing = texts.columns.map(() => Math.min(MIN_KEY_ROWS, rows));
-	for await (const chunk of texts.chunks([...missing.keys()]))
-		for (const [place, cells] of chunk.entries())
-			missing[place]! -= cells.filter((cell) => cell !== "").length;
-	return texts.columns.filter((_, place) => missing[place]! > 0).map(({ name }) => name);
+/** @param personOf for each row, its person's number */
+async function rareColumns(texts: SourceTexts, units: number, personOf?: Uint32Array): Promise<string[]> {
+	const needed = Math.min(MIN_KEY_ROWS, units);
+	const fillers = texts.columns.map(() => new Set<number>());
+	let first = 0;
+	for await (const chunk of texts.chunks([...fillers.keys()])) {
+		for (const [place, found] of fillers.entries())
+			for (const [row, cell] of chunk[place]!.entries())
+				if (cell !== "" && found.size < needed) found.add(personOf?.[first + row] ?? first + row);
+		first += chunk[0]!.length;
+	}
+	return texts.columns.filter((_, place) => fillers[place]!.size < needed).map(({ name }) => name);
 }
 
 /** A label with more distinct cells is no yes-no column. */

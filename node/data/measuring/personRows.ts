@@ -13,6 +13,8 @@ export interface DrawnRows {
 	readonly persons: number;
 	/** For each row in the order of the file, 1 if it was drawn. */
 	readonly isDrawn: Uint8Array;
+	/** For each row, a number that stands for its person. */
+	readonly personOf: Uint32Array;
 }
 
 /**
@@ -47,7 +49,10 @@ export async function oneRowOfEach(
 	const persons = personStarts.length - 1;
 	const isDrawn = new Uint8Array(rows);
 	for (let one = 0; one < persons; one++) isDrawn[order[drawRows(personStarts, one, 1)[0]!]!] = 1;
-	return { column: { place, name: person }, persons, isDrawn };
+	const personOf = new Uint32Array(rows);
+	for (let one = 0; one < persons; one++)
+		for (let at = personStarts[one]!; at < personStarts[one + 1]!; at++) personOf[order[at]!] = one;
+	return { column: { place, name: person }, persons, isDrawn, personOf };
 }
 
 /** Returns the texts with every row empty that was not drawn, so that no person weighs more than another. */

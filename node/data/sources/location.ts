@@ -198,7 +198,7 @@ export async function recognized(
 			: undefined;
 	const format = await textFormat(
 		{ path, gzip, sheet },
-		{ description, given, decimal, encoding: stated?.encoding },
+		{ description, given, decimal, encoding: stated?.encoding, layout: stated?.layout },
 	);
 	if (format.header === "none" && shared && mapping && leavesOrderOpen(shared, mapping))
 		throw new AlthingError(

@@ -111,7 +111,7 @@ error of the class that is named here.
 }}
 \section{data}{
 \describe{
-  \item{\code{node$data$add(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, mapping = NULL, statement = NULL)}}{Register a dataset, with a schema from the catalog or an inline schema.
+  \item{\code{node$data$add(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, mapping = NULL, statement = NULL)}}{Register a dataset, with a schema from the catalog or an inline schema.
     \code{name}: text.
     \code{path}: text.
     \code{description}: text or named list.
@@ -129,11 +129,12 @@ error of the class that is named here.
     \code{missingValues}: several: any value or any value.
     \code{formats}: named list.
     \code{encoding}: "windows-1252".
+    \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
     \code{mapping}: named list.
     \code{statement}: named list.
     Roles: admin.
     Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.bad_folder}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.bad_mapping}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}, \code{data.rehearsal_schema}.}
-  \item{\code{node$data$extend(name, path = NULL, capacity = NULL, disjoint = NULL, replace = NULL, reason = NULL, mapping = NULL, stream = NULL, accept = NULL, credentials = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL)}}{Add a delivery to a dataset, or replace the files of deliveries.
+  \item{\code{node$data$extend(name, path = NULL, capacity = NULL, disjoint = NULL, replace = NULL, reason = NULL, mapping = NULL, stream = NULL, accept = NULL, credentials = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL)}}{Add a delivery to a dataset, or replace the files of deliveries.
     \code{name}: text.
     \code{path}: text.
     \code{capacity}: whole number.
@@ -150,6 +151,7 @@ error of the class that is named here.
     \code{missingValues}: several: any value or any value.
     \code{formats}: named list.
     \code{encoding}: "windows-1252".
+    \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
     Roles: admin.
     Errors: \code{data.not_found}, \code{data.cannot_extend}, \code{data.nothing_new}, \code{data.known_records}, \code{data.not_disjoint}, \code{data.no_delivery}, \code{data.bad_mapping}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.changed}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unlikely_values}, \code{data.over_capacity}, \code{data.needs_stream}, \code{data.several_budgets}, \code{budget.delegated}.}
   \item{\code{node$data$list()}}{List this organization's datasets.

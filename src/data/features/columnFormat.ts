@@ -43,6 +43,12 @@ export const columnFormatSchema = z.strictObject({
 });
 export type ColumnFormat = z.infer<typeof columnFormatSchema>;
 
+export const layoutSchema = z
+	.array(z.enum(["row-names", "trailing-separator", "literal-quotes"]))
+	.max(3)
+	.describe("How to read a text file whose lines can be read in two ways.");
+export type StatedLayout = z.infer<typeof layoutSchema>;
+
 /**
  * The formats that an operator declares for a file: defaults for all columns, and overrides by name under
  * `formats`.
@@ -53,6 +59,7 @@ export const statedFormatsSchema = columnFormatSchema.extend({
 		.literal("windows-1252")
 		.optional()
 		.describe("Encoding of a text file whose bytes leave it in doubt."),
+	layout: layoutSchema.optional(),
 });
 export type StatedFormats = z.infer<typeof statedFormatsSchema>;
 

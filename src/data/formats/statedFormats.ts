@@ -48,7 +48,7 @@ export function formatsIn({ label, features }: DatasetSchema): StatedFormats {
  * Missing-value codes accumulate.
  */
 export function overriding(earlier: StatedFormats, later: StatedFormats): StatedFormats {
-	const { decimal, dateFormat, encoding = earlier.encoding } = later;
+	const { decimal, dateFormat, encoding = earlier.encoding, layout = earlier.layout } = later;
 	const formats = new Map<string, ColumnFormat>();
 	for (const [name, format] of Object.entries(earlier.formats ?? {}))
 		formats.set(
@@ -62,6 +62,7 @@ export function overriding(earlier: StatedFormats, later: StatedFormats): Stated
 	return {
 		...merged(earlier, later),
 		...(encoding && { encoding }),
+		...(layout && { layout }),
 		...(formats.size === 0 ? {} : { formats: Object.fromEntries(formats) }),
 	};
 }

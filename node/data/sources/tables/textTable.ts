@@ -39,7 +39,7 @@ export function textColumns(format: TextFormat): Pick<TableColumn, "name" | "isR
 export function textTable(format: TextFormat, { path, copy, plain = new Set() }: TextTableOptions): Table {
 	const cells = Array.from({ length: format.cells }, (_, place) => ({
 		sqlName: `c${place}`,
-		type: plain.has(place) && !format.unquotesCells ? "DOUBLE" : "VARCHAR",
+		type: plain.has(place) ? "DOUBLE" : "VARCHAR",
 	}));
 	const columns = textColumns(format).map((column, place) => ({ ...column, ...cells[place]! }));
 	const types = cells.map(({ sqlName: name, type }) => `${sqlText(name)}: ${sqlText(type)}`);
@@ -53,11 +53,9 @@ export function textTable(format: TextFormat, { path, copy, plain = new Set() }:
 	const blank = columns.map(({ sqlName: name, type }) =>
 		type === "VARCHAR" ? `coalesce(trim(${sqlName(name)}, ' \t'), '') = ''` : `${sqlName(name)} IS NULL`,
 	);
-	const rows =
-		format.blankRows === "none" ? read : `(SELECT * FROM ${read} WHERE NOT (${blank.join(" AND ")}))`;
 	return {
 		name: `Data file ${path}`,
-		from: format.unquotesCells ? `(SELECT ${cells.map(unquotedSql).join(", ")} FROM ${rows})` : rows,
+		from: format.blankRows === "none" ? read : `(SELECT * FROM ${read} WHERE NOT (${blank.join(" AND ")}))`,
 		columns,
 		// Release 0.1 did not scan its texts.
 		records: format.bytes === 0 ? undefined : format.records,
@@ -67,12 +65,6 @@ export function textTable(format: TextFormat, { path, copy, plain = new Set() }:
 		warnings: textWarnings(format),
 		explain: (error) => explained(path, error),
 	};
-}
-
-/** Reads a quoted cell as the engine does, so that a stray quote in one record does not change the others. */
-function unquotedSql({ sqlName: name }: Pick<TableColumn, "sqlName">): string {
-	const inner = `replace(trim(${name}, ' ')[2:-2], '""', '"')`;
-	return `CASE WHEN regexp_full_match(${name}, ' ?"([^"]|"")*" *') THEN ${inner} ELSE ${name} END AS ${name}`;
 }
 
 function asCopied(format: TextFormat): TextFormat & { readonly linesAreRows: boolean } {

@@ -1688,6 +1688,7 @@ class TrainOpenFile(TypedDict):
     stream: NotRequired[bool]
     decimal: NotRequired[Literal["point", "comma"]]
     encoding: NotRequired[Literal["windows-1252"]]
+    layout: NotRequired[List[Literal["row-names", "trailing-separator", "literal-quotes"]]]
     sheet: NotRequired[str]
 
 
@@ -2727,21 +2728,21 @@ class KeysMethods(Group):
 
 
 class DataMethods(Group):
-    def add(self, *, name: str, path: str, description: str | dict[str, Any], stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: Literal["windows-1252"] | None = None, mapping: dict[str, Any] | None = None, statement: DataAddStatement | None = None) -> DatasetDetail:
+    def add(self, *, name: str, path: str, description: str | dict[str, Any], stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: Literal["windows-1252"] | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, statement: DataAddStatement | None = None) -> DatasetDetail:
         """Register a dataset, with a schema from the catalog or an inline schema.
 
         Roles: admin.
         Errors: data.exists, data.unreadable, data.bad_description, data.unknown_description, data.cannot_stream, data.bad_address, data.wrong_format, data.choose_sheet, data.bad_folder, data.past_limit, data.no_header, data.wrong_columns, data.not_numeric, data.unlikely_values, data.ambiguous_numbers, data.ambiguous_dates, data.bad_format, data.bad_mapping, data.over_capacity, data.several_budgets, data.bad_budget_choice, data.rehearsal_schema.
         """
-        return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "mapping": mapping, "statement": statement})
+        return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "statement": statement})
 
-    def extend(self, *, name: str, path: str | None = None, capacity: int | None = None, disjoint: bool | None = None, replace: DataExtendReplace | None = None, reason: str | None = None, mapping: dict[str, Any] | None = None, stream: bool | None = None, accept: bool | None = None, credentials: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: Literal["windows-1252"] | None = None) -> DataExtendResult:
+    def extend(self, *, name: str, path: str | None = None, capacity: int | None = None, disjoint: bool | None = None, replace: DataExtendReplace | None = None, reason: str | None = None, mapping: dict[str, Any] | None = None, stream: bool | None = None, accept: bool | None = None, credentials: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: Literal["windows-1252"] | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None) -> DataExtendResult:
         """Add a delivery to a dataset, or replace the files of deliveries.
 
         Roles: admin.
         Errors: data.not_found, data.cannot_extend, data.nothing_new, data.known_records, data.not_disjoint, data.no_delivery, data.bad_mapping, data.ambiguous_numbers, data.ambiguous_dates, data.changed, data.unreadable, data.wrong_columns, data.unlikely_values, data.over_capacity, data.needs_stream, data.several_budgets, budget.delegated.
         """
-        return self._call("data.extend", {"name": name, "path": path, "capacity": capacity, "disjoint": disjoint, "replace": replace, "reason": reason, "mapping": mapping, "stream": stream, "accept": accept, "credentials": credentials, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding})
+        return self._call("data.extend", {"name": name, "path": path, "capacity": capacity, "disjoint": disjoint, "replace": replace, "reason": reason, "mapping": mapping, "stream": stream, "accept": accept, "credentials": credentials, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout})
 
     def list(self) -> DataListResult:
         """List this organization's datasets.

@@ -33,6 +33,11 @@ describe("JSON keys without a schema", () => {
 		await expect(headerOf(withLoad(50, { id: 1 }), { person: "id" })).rejects.toThrow("20 persons");
 	});
 
+	it("count every person who fills them in any row", async () => {
+		const visits = [...withLoad(20), ...patients, ...patients, ...patients];
+		expect(await headerOf(visits, { person: "id" })).toContain("viral_load");
+	});
+
 	it("may be rare if the operator names them", async () => {
 		expect(await headerOf(withLoad(1), { ignore: ["viral_load"] })).toContain("viral_load");
 	});

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { lookInto } from "../../../../node/data/describing/fileLook.ts";
 import { BlanksToTabs, withTabs } from "../../../../node/data/files/blankSeparated.ts";
-import { textFormat } from "../../../../node/data/files/textFormat.ts";
+import { statedAs, textFormat } from "../../../../node/data/files/textFormat.ts";
 import { linesOfRecords } from "../../../../node/data/files/textStructure.ts";
 import { unlabelled } from "../../../../src/data/columnOrder.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
@@ -194,12 +194,16 @@ describe("row names", () => {
 		);
 	});
 
-	it("are settled by a separator at either end of the header", async () => {
-		const records = "20\t1.5\tno\t\n31\t2.5\tyes\t\n";
-		const namesUnder = async (header: string) =>
-			(await tableIn(saved(`${header}\n${records}`), { description: patients })).names;
-		expect(await namesUnder("age\tdose\till\t")).toEqual(NAMES);
-		expect(await namesUnder("\tage\tdose\till")).toEqual(["column 1", ...NAMES]);
+	it.each([
+		["trailing-separator", NAMES],
+		["row-names", ["column 1", ...NAMES]],
+	] as const)("are settled by --layout %s", async (trait, names) => {
+		const path = saved("age\tdose\till\n20\t1.5\tno\t\n31\t2.5\tyes\t\n");
+		const format = await textFormat({ path, gzip: false }, { description: patients, layout: [trait] });
+		expect(format.columns).toEqual(names);
+		expect(await textFormat({ path, gzip: false }, { description: patients, ...statedAs(format) })).toEqual(
+			format,
+		);
 	});
 
 	it("are not decided by one record with a quoted first cell", async () => {
@@ -232,18 +236,23 @@ describe("quotes", () => {
 		},
 	);
 
-	it("that are stray in one record change no other between tabs", async () => {
-		const cells = ['"icu"', '"a ""b"""', '""', ' "a"', '"a" ', '  "a"', 'a"b', '2"', '" a "', '"é"', '""""'];
-		const others = Object.fromEntries(cells.entries());
-		const { rows } = await tableIn(notes("\t", { ...others, 49: '"fine" he says' }));
-		expect(rows.slice(0, 49)).toEqual((await tableIn(notes("\t", others))).rows.slice(0, 49));
-	});
+	it.each(['"icu"', '"a ""b"""', '""', ' "a"', '"a" '])(
+		"that are stray beside %j need --layout",
+		async (cell) => {
+			for (const stray of ['"fine" he says', '"dizzy'])
+				await expect(tableIn(notes("\t", { 3: cell, 49: stray }))).rejects.toMatchObject(
+					refusal("data.malformed", /line 51 .* --layout literal-quotes/),
+				);
+		},
+	);
 
-	it("that are stray leave quoted numbers readable", async () => {
-		const path = unread(saved('age\tnote\n"20"\twell\n31\t"fine" he says\n'));
-		const description = schemaOf({ age: NUMBER }, { ignore: ["note"] });
-		const { location } = await surveyed(path, description);
-		expect([...(await recordsIn(location as never, description)).features]).toEqual([20, 31]);
+	it("are ordinary characters with --layout literal-quotes, whether or not one is stray", async () => {
+		for (const last of ["well", '"fine" he says']) {
+			const file = { path: notes("\t", { 3: '"icu"', 49: last }), gzip: false };
+			const format = await textFormat(file, { layout: ["literal-quotes"] });
+			expect(format).toMatchObject({ literalQuotes: true, records: 50 });
+			expect(await textFormat(file, statedAs(format))).toEqual(format);
+		}
 	});
 
 	it.each([",", ";", "|", " "])("that swallow records between %j are refused by line", async (separator) => {

@@ -289,6 +289,25 @@ describe("a delivery", () => {
 		expect(await cellsOf(name)).toEqual([54, 61, 54, 61, 47, 70]);
 	});
 
+	it("does not read a replacement with the decimal mark that was stated for another file", async () => {
+		const { name } = await add(
+			await file("id,cost\na,1.5\n"),
+			schema({ cost: number(9999) }, { ignore: ["id"] }),
+		);
+		await extend(name, "id;cost\nb;2,125\nc;3,250\n", { decimal: "comma" });
+		await extend(name, "id,cost\nb,2.125\nc,3.375\n", { replace: { first: 2, last: 2 } });
+		expect(await cellsOf(name)).toEqual([1.5, 2.125, 3.375]);
+	});
+
+	it("keeps a stated layout for later deliveries", async () => {
+		const description = schema({ cost: number(99) }, { ignore: ["id"] });
+		const { name } = await add(await file("id\tcost\na\t1\t\nb\t2\t\n"), description, {
+			layout: ["trailing-separator"],
+		});
+		await extend(name, "id\tcost\nc\t3\t\nd\t4\t\n");
+		expect(await cellsOf(name)).toEqual([1, 2, 3, 4]);
+	});
+
 	it("names an inherited mapping in a refusal", async () => {
 		const mapping = { cost: "fee" };
 		const description = schema({ age: number(99), cost: number(99) });
