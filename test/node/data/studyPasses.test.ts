@@ -101,7 +101,9 @@ describe("a study of a folder", { tags: "slow" }, () => {
 		expect(cox).not.toHaveProperty("concordance");
 		const nearly = (_: string, value: unknown) =>
 			typeof value === "number" ? expect.closeTo(value, 9) : value;
-		expect([curves, table]).toEqual(JSON.parse(JSON.stringify((await answersTo(spec)).slice(2)), nearly));
+		const inMemory = (await answersTo(spec)).slice(2);
+		expect(inMemory[0]).toMatchObject({ curves: [{ records: 235 }, { records: 148 }] });
+		expect([curves, table]).toEqual(JSON.parse(JSON.stringify(inMemory), nearly));
 	});
 
 	it("clusters errors by persons whose rows are in several files", { tags: "slow" }, async () => {
