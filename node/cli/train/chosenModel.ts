@@ -44,7 +44,9 @@ function modelsToTry(schema: DatasetSchema, flags: Flags): ChosenModel[] {
 	if (!networkFormats.some((held) => held === format))
 		return [{ model: { kind: "explainable_boosting" }, reason: `--format ${format} holds only tree models` }];
 
-	if (curveCount(schema) > MAX_CURVES)
+	// Columns without names are mostly pixels, for which the linear model is tuned.
+	const { features } = schema;
+	if (("count" in features ? features.count : curveCount(schema)) > MAX_CURVES)
 		return [
 			{ model: linearModel(schema), reason: `the dataset has more than ${MAX_CURVES} numbers and dates` },
 		];

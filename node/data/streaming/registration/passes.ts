@@ -6,7 +6,6 @@ import { grouped, shardTasks } from "../shards.ts";
 import { answer, eachAnswer, type Mapper, sumOfAnswers } from "../slots.ts";
 import type { StreamedSet, SurveyedSet } from "../streamTasks.ts";
 import type { SurveyTotals } from "./surveyTotals.ts";
-import { runRegistrationTask } from "./tasks.ts";
 
 export function examiningPasses(set: StreamedSet, mapper: Mapper): ExaminingPasses {
 	return {
@@ -47,6 +46,8 @@ export function rereading(set: StreamedSet, key: Uint8Array, mapper: Mapper): Re
 	return async (lookups) => {
 		const task = { kind: "lookUp", set, key, lookups } as const;
 		if (set.location.kind === "folder") return sumOfAnswers(mapper, shardTasks(task, mapper.executor));
+		// Imported here, because the daemon's main thread uses this file and must not load the engine.
+		const { runRegistrationTask } = await import("./tasks.ts");
 		return answer(await runRegistrationTask(task, mapper.signal), "sums").sums;
 	};
 }
