@@ -19,7 +19,7 @@ export function askTraining(form: Form, dataset: Dataset, members: readonly Memb
 	form.group("Training");
 	const task = askTask(form, dataset);
 	const { models, hint } =
-		"heldBy" in features ? { models: ["trainer"], hint: "" } : modelsFor(task, members);
+		"heldBy" in features ? { models: ["trainer"], hint: "" } : modelsFor(task, members, "count" in features);
 	const kind = form.choose({ key: "model.kind", label: "Model", hint }, optionsOf(models));
 	if (kind === "trainer")
 		form.ask("text", {
@@ -91,12 +91,12 @@ function askTask(form: Form, dataset: Dataset): Task {
 }
 
 /** Returns the models that can predict the label. The first is the one that `althing train` chooses. */
-function modelsFor({ label, features }: Task, members: readonly Member[]) {
+function modelsFor({ label, features }: Task, members: readonly Member[], isPositional: boolean) {
 	const isBinary = label?.kind === "yes-no" || (label?.kind === "category" && label.levels.length === 2);
 	const linear = label?.kind === "number" ? "linear_regression" : "softmax_regression";
 	const others = [linear, ...(isBinary ? ["logistic_regression"] : []), "multilayer_perceptron", ...TREES];
 
-	if (curvedAmong(features).length > MAX_CURVES)
+	if ((isPositional ? features : curvedAmong(features)).length > MAX_CURVES)
 		return { models: others, hint: `An additive model takes at most ${MAX_CURVES} numbers and dates.` };
 	const outdated = tooOldFor("additive-model", members);
 	if (outdated)
