@@ -7,6 +7,10 @@ export const SEPARATORS = [",", ";", "\t", "|"];
 const MAX_SAMPLE_ROWS = 20_000;
 /** The share of rows that must have the same number of cells when blanks separate them. */
 const MIN_BLANK_SHARE = 0.9;
+/** The share of records, rounded up, whose number of cells does not count against a separator. */
+const MAX_FAULTY_SHARE = 0.01;
+/** Equals no character. */
+const NO_QUOTE = "";
 
 export interface TextSample {
 	readonly path: string;
@@ -15,12 +19,16 @@ export interface TextSample {
 	readonly isWhole: boolean;
 	/** The separator, if it is already known. */
 	readonly separator?: string | undefined;
+	/** Whether quotes between tabs are ordinary characters, if that is already known. */
+	readonly literalQuotes?: boolean | undefined;
 }
 
 export interface SeparatedSample {
 	readonly separator: string;
 	/** The rows were read with a tab for each run of blanks. */
 	readonly blankSeparated?: true;
+	/** Each line was read as one row. */
+	readonly literalQuotes?: true;
 	readonly rows: readonly (readonly string[])[];
 }
 
@@ -34,32 +42,67 @@ interface Choice extends SeparatedSample {
 
 /** Splits a sample with the separator that yields the most known names, or else the most even rows. */
 export function separated(
-	{ text: sample, isWhole, separator: known }: TextSample,
+	{ text: sample, isWhole, separator: known, literalQuotes }: TextSample,
 	names: ReadonlySet<string>,
 ): SeparatedSample {
-	const choiceOf = (text: string, separator: string): Choice => {
-		const rows = rowsOf(text, separator, isWhole, MAX_SAMPLE_ROWS);
+	const split = (text: string, separator: string, quote?: string): Choice => {
+		const rows = rowsOf(text, separator, isWhole, MAX_SAMPLE_ROWS, quote);
 		const known = Math.max(0, ...rows.slice(0, MAX_ROWS_ABOVE).map((row) => knownNames(row, names)));
 		const { width, share } = commonWidth(rows);
 		return { separator, rows, known, share: width > 1 ? share : 0, width };
 	};
+	const choiceOf = (separator: string): Choice => {
+		const literal = (): Choice => ({ ...split(sample, separator, NO_QUOTE), literalQuotes: true });
+		if (separator === "\t" && literalQuotes) return literal();
+		const quoted = split(sample, separator);
+		const isOpen = separator === "\t" && literalQuotes === undefined && sample.includes('"');
+		return isOpen ? withoutSwallowing(quoted, literal()) : quoted;
+	};
+
 	// Excel declares the separator on a line of its own.
 	const stated = known ?? /^\ufeff?"?sep=(.)"?[\r\n]/i.exec(sample)?.[1];
-	if (stated !== undefined) return choiceOf(sample, stated);
+	if (stated !== undefined) return choiceOf(stated);
 	// All absent separators give the same single column, so only the first is tried.
 	const absent = SEPARATORS.filter((separator) => !sample.includes(separator)).slice(1);
 	const best = SEPARATORS.filter((separator) => !absent.includes(separator))
-		.map((separator) => choiceOf(sample, separator))
+		.map(choiceOf)
 		.reduce(better);
 	if (!sample.includes(" ") || (best.known > 0 && best.known === names.size)) return best;
-	const blanks: Choice = { ...choiceOf(withTabs(sample), "\t"), blankSeparated: true };
+	const blanks: Choice = { ...split(withTabs(sample), "\t"), blankSeparated: true };
 	return prefersBlanks(blanks, best) ? blanks : best;
+}
+
+/** One record's stray quote can swallow the rest of a sample, which then says nothing about the other records. */
+function withoutSwallowing(quoted: Choice, literal: Choice): Choice {
+	const isAsGood = literal.known >= quoted.known && literal.share >= quoted.share;
+	return isAsGood && literal.rows.length > quoted.rows.length ? literal : quoted;
 }
 
 function better(best: Choice, other: Choice): Choice {
 	if (other.known !== best.known) return other.known > best.known ? other : best;
-	if (other.share !== best.share) return other.share > best.share ? other : best;
+	for (const scoreOf of [evenness, numberTenths]) {
+		const lead = scoreOf(other) - scoreOf(best);
+		if (lead !== 0) return lead > 0 ? other : best;
+	}
 	return other.width > best.width ? other : best;
+}
+
+/**
+ * Returns the share of rows with the common number of cells, and forgives a few faulty records. Those must get the file
+ * refused, and not have it split at a comma that every line happens to have.
+ */
+function evenness({ rows, width, share }: Choice): number {
+	if (share === 0) return 0;
+	const filled = rows.filter((row) => !isBlank(row));
+	const below = filled.slice(filled.findIndex((row) => row.length === width));
+	const faulty = below.filter((row) => row.length !== width).length;
+	return faulty <= Math.ceil(MAX_FAULTY_SHARE * below.length) ? below.length / filled.length : share;
+}
+
+/** Returns the tenths of the first rows' cells that are numbers. Split at its commas, `1,5;2,5` has fewer. */
+function numberTenths({ rows, share }: Choice): number {
+	const cells = share === 0 ? [] : rows.slice(0, 2 * MAX_ROWS_ABOVE).flat();
+	return Math.round((10 * cells.filter(isNumberLike).length) / Math.max(1, cells.length));
 }
 
 /**
@@ -82,6 +125,7 @@ export function rowsOf(
 	separator: string,
 	isWhole: boolean,
 	maxRows = Number.POSITIVE_INFINITY,
+	quote = '"',
 ): string[][] {
 	const rows: string[][] = [];
 	let row: string[] = [];
@@ -94,10 +138,10 @@ export function rowsOf(
 	for (let i = text.startsWith("\ufeff") ? 1 : 0; i < text.length && rows.length < maxRows; i++) {
 		const letter = text[i]!;
 		if (quoted) {
-			if (letter !== '"') cell += letter;
-			else if (text[i + 1] === '"') cell += text[++i];
+			if (letter !== quote) cell += letter;
+			else if (text[i + 1] === quote) cell += text[++i];
 			else quoted = false;
-		} else if (letter === '"' && cell.trim() === "") {
+		} else if (letter === quote && cell.trim() === "") {
 			quoted = true;
 			cell = "";
 		} else if (letter === separator) endCell();

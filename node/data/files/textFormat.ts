@@ -79,15 +79,25 @@ export async function textFormat(
 ): Promise<TextFormat> {
 	const { path, gzip, sheet } = file;
 	const { guessed, ...sample } = await sampleOf(file);
-	const layout = layoutOf({ path, ...sample, separator: sheet && "," }, description, given, traits);
-	const { separator, blankSeparated, headerRow, header, cells, names } = layout;
-	const hasQuotedCells = /^\ufeff?"/.test(sample.text.split(/\r\n?|\n/, headerRow + 1)[headerRow] ?? "");
-	const checked = await checkText(
-		{ ...file, blankSeparated, stated: encoding, hasLiteralQuotes: traits.includes("literal-quotes") },
+	const layoutFor = (separator: string | undefined, literalQuotes: boolean | undefined) =>
+		layoutOf({ path, ...sample, separator, literalQuotes }, description, given, traits);
+	const isLiteral = traits.includes("literal-quotes");
+	const first = layoutFor(sheet && ",", isLiteral || undefined);
+	const { separator, blankSeparated } = first;
+
+	const headerLine = sample.text.split(/\r\n?|\n/, first.headerRow + 1)[first.headerRow] ?? "";
+	const { layout, ...checked } = await checkText(
+		{ ...file, blankSeparated, stated: encoding },
 		guessed,
-		layout,
-		hasQuotedCells,
+		first,
+		{
+			isLiteral,
+			hasQuotedHeader: /^\ufeff?"/.test(headerLine),
+			layoutWith: (literalQuotes) => layoutFor(separator, literalQuotes),
+		},
 	);
+
+	const { headerRow, header, cells, names } = layout;
 	const { bytes, records, isFilled, oneLineEnd, blankRows } = checked.structure;
 	if (records === 0) throw empty(path);
 	const width = Math.max(isFilled.lastIndexOf(1) + 1, lastFilled(names));
@@ -97,7 +107,7 @@ export async function textFormat(
 	const optional = {
 		sheet,
 		blankSeparated,
-		literalQuotes: checked.literalQuotes,
+		literalQuotes: layout.literalQuotes,
 		header,
 		rowNames: (names[0] === "" && width > 1) || undefined,
 		emptyColumns: emptyColumns.length > 0 ? emptyColumns : undefined,

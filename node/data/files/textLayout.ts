@@ -61,7 +61,7 @@ export function layoutOf(
 	const { path, text, isWhole } = sample;
 	const names = new Set(description === undefined ? [] : columnsNamed(description).map(caseless));
 	requireFirstLineEnd(sample);
-	const { rows, separator, blankSeparated } = separated(sample, names);
+	const { rows, separator, blankSeparated, literalQuotes } = separated(sample, names);
 	if (rows.every(isBlank)) throw isWhole ? empty(path) : lineTooLong(path, rows.length + 1);
 	if (commonWidth(rows).width > MAX_COLUMNS) throw tooManyColumns(path);
 	const isOrdered = description?.columnOrder !== undefined;
@@ -69,7 +69,7 @@ export function layoutOf(
 		line === undefined
 			? (namedHeader(rows, names, isOrdered) ?? unnamedHeader(rows, description, columns))
 			: givenHeader(path, rows, line);
-	const found = { separator, ...(blankSeparated ? { blankSeparated } : {}) };
+	const found = { separator, blankSeparated, literalQuotes };
 	if (headerRow === undefined) return { ...found, ...withoutHeader(path, rows, description) };
 	const records = rows.slice(headerRow + 1).filter((row) => !isBlank(row));
 	const header = rows[headerRow]!.slice(
@@ -206,7 +206,7 @@ function lacksRowNames(
 	if (!isQuoted && !isUnquoted) return false;
 
 	const filled = records.filter((row) => lastFilled(row) > header.length).length;
-	if (filled > (isQuoted ? 0 : records.length / 2)) return true;
+	if (filled > records.length / 2 || (isQuoted && filled > 1)) return true;
 	throw new AlthingError(
 		"data.no_header",
 		`Data file ${path} has one more cell in each record than in its header, and the last is mostly empty. If the first cell holds row names, pass --layout row-names. If the lines end with a separator, pass --layout trailing-separator.`,

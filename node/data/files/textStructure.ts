@@ -9,11 +9,17 @@ import { malformed, swallowedRecords, twoEncodings, twoQuotings } from "./textFa
 import type { TextLayout } from "./textLayout.ts";
 import { type ScannedLayout, TextScan, type TextStructure } from "./textScan.ts";
 
-/** A text, with the encoding and the quoting that the operator has declared. */
-type StatedText = PackedText & {
-	readonly stated?: Encoding | undefined;
-	readonly hasLiteralQuotes?: boolean;
-};
+/** A text, with the encoding that the operator has declared. */
+type StatedText = PackedText & { readonly stated?: Encoding | undefined };
+
+export interface Quoting {
+	/** The operator has declared the quotes ordinary characters. */
+	readonly isLiteral: boolean;
+	/** The writer quotes cells, and so leaves no quote unescaped. */
+	readonly hasQuotedHeader: boolean;
+	/** Infers the layout of a tab-separated text again, with its quoting known. */
+	layoutWith(literalQuotes: boolean): TextLayout;
+}
 
 const QUOTED_CELL = /(?:^|\t) *"[^"\r\n]*(?:""[^"\r\n]*)*"[ \t]*?(?:\t|$)/m;
 
@@ -25,7 +31,8 @@ interface Scanned {
 export interface CheckedText extends Scanned {
 	/** Lines that open a quoted cell which may have swallowed records. */
 	readonly doubtfulLines: readonly number[];
-	readonly literalQuotes?: true;
+	/** Inferred with the quoting that the whole text has. */
+	readonly layout: TextLayout;
 }
 
 /**
@@ -33,31 +40,33 @@ export interface CheckedText extends Scanned {
  * programs add it. If the quotes in such a file are inconsistent and every line is complete without them,
  * they are treated as ordinary characters. If that would change a cell that is quoted correctly, the operator must say
  * so, because one record's stray quote must not change how the others are read.
- * @param hasQuotedCells whether the writer quotes cells, and so leaves no quote unescaped
+ * @param layout inferred from the first rows, which may not show the quoting
  * @throws AlthingError `data.malformed`, `data.past_limit`, `data.unreadable`
  */
 export async function checkText(
 	text: StatedText,
 	guessed: Encoding,
 	layout: TextLayout,
-	hasQuotedCells: boolean,
+	quoting: Quoting,
 ): Promise<CheckedText> {
 	const isTabbed = layout.separator === "\t" && !text.blankSeparated;
-	const scanLiterally = async () => {
-		const literal = await scan(text, guessed, { ...layout, literalQuotes: true });
-		return { ...literal, doubtfulLines: [], literalQuotes: true } as const;
+	const scanLiterally = async (): Promise<CheckedText> => {
+		const literal = layout.literalQuotes ? layout : quoting.layoutWith(true);
+		return { ...(await scan(text, guessed, literal)), doubtfulLines: [], layout: literal };
 	};
-	if (isTabbed && text.hasLiteralQuotes) {
+	if (isTabbed && quoting.isLiteral) {
 		const literal = await scanLiterally();
 		if (literal.structure.faults.length === 0) return literal;
 		throw malformed(text.path, literal.structure.faults, layout.header !== "none");
 	}
 
-	const scanned = await scan(text, guessed, { ...layout, linesAreRows: text.sheet !== undefined });
+	const linesAreRows = text.sheet !== undefined;
+	const scanned = await scan(text, guessed, { ...layout, literalQuotes: undefined, linesAreRows });
 	const { faults, spans } = scanned.structure;
 	const isJudged = faults.length === 0;
 	const { swallowing, doubtful } = await judgeSpans(text, scanned.encoding, layout, isJudged ? spans : []);
-	if (isTabbed && !hasQuotedCells && (faults.length > 0 || swallowing !== undefined || doubtful.length > 0)) {
+	const isSuspect = faults.length > 0 || swallowing !== undefined || doubtful.length > 0;
+	if (isTabbed && !quoting.hasQuotedHeader && isSuspect) {
 		const literal = await scanLiterally();
 		if (literal.structure.faults.length === 0) {
 			if (await hasQuotedCell(text, literal.encoding))
@@ -65,9 +74,11 @@ export async function checkText(
 			return literal;
 		}
 	}
+
+	if (layout.literalQuotes) return checkText(text, guessed, quoting.layoutWith(false), quoting);
 	if (faults.length > 0) throw malformed(text.path, faults, layout.header !== "none");
 	if (swallowing !== undefined) throw swallowedRecords(text.path, swallowing);
-	return { ...scanned, doubtfulLines: doubtful };
+	return { ...scanned, doubtfulLines: doubtful, layout };
 }
 
 /** Whether quotes enclose some cell of a tab-separated text, whose lines are within the limit. */
