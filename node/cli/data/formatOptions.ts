@@ -37,11 +37,15 @@ export function encodingOption(): Option {
 }
 
 export function layoutOption(): Option {
-	const about = "how to read a text file whose lines can be read in two ways";
-	return new Option("--layout <traits...>", about).choices([
+	const about = "how to read a text file whose lines can be read in two ways; repeatable";
+	const option = new Option("--layout <trait>", about).choices([
 		"row-names",
 		"trailing-separator",
 		"literal-quotes",
+	]);
+	const parseChoice = option.parseArg!;
+	return option.argParser((text, before: readonly string[] | undefined) => [
+		...new Set(repeated(parseChoice(text, text), before)),
 	]);
 }
 
