@@ -20,7 +20,8 @@ export function requireLikely(description: DatasetSchema, summary: DataSummary):
 
 /** Returns the exact counts and the warnings. */
 export function reportOf(found: DataSummary): { summary: Summary; warnings: string[] } {
-	const { rows, columns, persons, unseenClasses, nonRecords = [], repetitions = [], warnings = [] } = found;
+	const { rows, columns, persons, unseenClasses, nonRecords = [], repetitions = [] } = found;
+	const { fileWarnings = [], warnings = [] } = found;
 	const doubts = doubtful(found).map(
 		(doubt) => `${doubt}, so nothing can be learned from it. Check the column's unit and the schema.`,
 	);
@@ -35,7 +36,14 @@ export function reportOf(found: DataSummary): { summary: Summary; warnings: stri
 			...(persons && { persons }),
 			unseenClasses: [...unseenClasses],
 			...(rowWarnings.length > 0 && { rowWarnings }),
+			...(fileWarnings.length > 0 && { fileWarnings: [...fileWarnings] }),
 		},
-		warnings: [...doubts, ...manyCells(found), ...rowWarnings.map(({ message }) => message), ...warnings],
+		warnings: [
+			...doubts,
+			...manyCells(found),
+			...rowWarnings.map(({ message }) => message),
+			...fileWarnings,
+			...warnings,
+		],
 	};
 }

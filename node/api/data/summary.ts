@@ -37,5 +37,7 @@ export const summary = z.object({
 			}),
 		)
 		.optional(),
+	/** The warnings about files of a folder that have many empty, unlisted or out-of-bounds cells. */
+	fileWarnings: z.array(z.string()).optional(),
 });
 export type Summary = z.infer<typeof summary>;

@@ -24,6 +24,7 @@ export function lossWarnings(estimate: Estimate, registered: Pick<DatasetDetail,
 	return [
 		...leftOut(estimate),
 		...outside(estimate, registered),
+		...(registered.summary?.fileWarnings ?? []),
 		...misread(estimate),
 		...lostLabels(estimate),
 		...guessedLabel(estimate),

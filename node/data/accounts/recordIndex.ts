@@ -24,11 +24,9 @@ import { equalRowsIn, hasIds } from "../splitWarnings.ts";
 import type { DataStreams } from "../streaming/streams.ts";
 import type { StreamedSet, Surveyed } from "../streaming/streamTasks.ts";
 import type { Match } from "./budgetChoice.ts";
+import { compareRows, type Sketched } from "./comparison.ts";
 import { sharedIdColumn } from "./sharedIds.ts";
 import { type SketchedRecords, SketchStore } from "./sketchStore.ts";
-
-/** The number of sketches held in memory at a time. */
-const BATCH = 32;
 
 export interface RecordIndexOptions {
 	readonly store: Store;
@@ -60,8 +58,6 @@ export interface Related extends SketchedRecords {
 	/** For the same dataset: a column whose ids occur in both. */
 	readonly sharedId: string | undefined;
 }
-
-type Sketched = SketchedRecords & { readonly sketch: Sketch };
 
 export class RecordIndex {
 	readonly #options: RecordIndexOptions;
@@ -134,8 +130,9 @@ export class RecordIndex {
 			if (isKnown) note(dataset, account);
 			return !isKnown;
 		};
-		for await (const [{ dataset, account }, relation] of this.#compared(added, sketch, isOpen)) {
+		for await (const { earlier, relation } of this.#compared(added, sketch, isOpen)) {
 			if (relation === "distinct") continue;
+			const { dataset, account } = earlier;
 			// A source that still has all its earlier rows has grown, however common they are.
 			if (relation === "overlaps" || atSource.some(({ name }) => name === dataset)) note(dataset, account);
 			else if (relation === "lostIds") alike.push({ dataset, account, isAlike: true });
@@ -166,14 +163,17 @@ export class RecordIndex {
 		};
 		const related: Related[] = [];
 		const isIdentified = hasIds(added.description, added.description.ignore);
-		for await (const [{ sketch: other, ...records }, relation] of this.#compared(added, sketch)) {
+		for await (const { earlier, relation, readings } of this.#compared(added, sketch)) {
+			const { sketch: other, ...records } = earlier;
 			const equalImages = equalImagesIn(other, sketch);
 			// A few pictures that many records use can make tables overlap, but not reach this share of the records.
 			const smaller = Math.min(rowsIn(records), rowsIn(recordsOf(added)));
 			const isSame = hasSameRecords(records, added) || equalImages >= MIN_OVERLAP * smaller;
 			const rows = isSame ? "same" : sharesImages(other, sketch) ? "overlaps" : relation;
 			const isOwn = records.dataset === added.name;
-			const equalRows = isOwn ? Math.max(equalImages, equalRowsIn(other, sketch, isIdentified)) : 0;
+			const equalRows = isOwn
+				? Math.max(equalImages, ...readings.map((reading) => equalRowsIn(other, reading, isIdentified)))
+				: 0;
 			const sharedId = isOwn ? sharedIdColumn(await this.key(), added, [other, sketch]) : undefined;
 			related.push({ ...records, rows, persons: personsIn(other), equalRows, sharedId });
 		}
@@ -182,18 +182,14 @@ export class RecordIndex {
 
 	/** Yields each wanted sketch, and how the rows of a new dataset relate to it. */
 	async *#compared(added: RegisteredDataset, sketch: Sketch, isWanted = (_: Sketched) => true) {
-		const { streams, sourceOf } = this.#options;
+		const { streams, sourceOf, registered, grown } = this.#options;
 		const set = trainerOf(added) === undefined ? sourceOf(added) : undefined;
-		const task = { key: await this.key(), added: await this.#withFiles(added, sketch), set };
-		const compare = async (batch: readonly Sketched[]) => {
-			const found = await streams.overlapping({ ...task, earlier: batch.map((one) => one.sketch) });
-			return batch.map((one, i) => [one, found[i]!] as const);
-		};
-
-		const batch: Sketched[] = [];
-		for await (const earlier of this.#sketches.all())
-			if (isWanted(earlier) && batch.push(earlier) === BATCH) yield* await compare(batch.splice(0));
-		if (batch.length > 0) yield* await compare(batch);
+		const locations = new Map([...registered(), ...grown()].map((one) => [one.name, locationOf(one)]));
+		yield* compareRows({ added: await this.#withFiles(added, sketch), set }, this.#sketches.all(), isWanted, {
+			streams,
+			key: await this.key(),
+			locationOf: (name) => locations.get(name),
+		});
 	}
 
 	/** Finds the versions of datasets, current or replaced, that share person ids with a sketch. */
@@ -292,7 +288,7 @@ export class RecordIndex {
 			...("columns" in location && { columns: location.columns }),
 		};
 		const surveyed = await streams
-			.survey({ ...set, location: source, split: "raw", sketchKey, known })
+			.survey({ ...set, location: source, split: "raw", sketchKey, known, notation: format })
 			.catch((error: unknown) => {
 				if (hasCode(error, "data.pass_ended")) throw error;
 			});

@@ -5,11 +5,15 @@ import type { Extension } from "../../api/data/deliveries.ts";
 import type { Delivery } from "../delivery.ts";
 import type { RegisteredDataset } from "../registered.ts";
 import { isAddress } from "../sources/address.ts";
+import { FolderLayout } from "../sources/folders/layout.ts";
 import { isFolder, listFolder } from "../sources/folders/listing.ts";
 import { objectChecker } from "../sources/folders/probe.ts";
 import { locate } from "../sources/locate.ts";
 import type { FolderFile, StreamSettings, UnreadFile } from "../sources/location.ts";
 import { deliveriesIn, filesOf } from "./joined.ts";
+
+const KNOWN_FILE =
+	"It has this file already. Pass --replace to read it again, or --sheet for another sheet of a workbook.";
 
 export interface NewFiles {
 	readonly location: UnreadFile;
@@ -53,7 +57,8 @@ export async function newFiles(
 	const kept = deliveries.filter((one) => !replaced.some(({ first }) => first === one.first));
 	const byPath = (some: readonly Delivery[]) => Map.groupBy(some.flatMap(filesOf), (file) => file.path);
 	const [known, reread] = [byPath(kept), byPath(replaced)];
-	const all = (await isFolder(located.path)) ? await listFolder(located, settings) : [located];
+	const layout = new FolderLayout(located.path);
+	const all = (await isFolder(located.path)) ? await listFolder(located, settings, layout) : [located];
 	const listed = all.map((file) => file.path);
 	// A known workbook gives another sheet only if it is named itself, or read again.
 	const open = listed.filter(
@@ -64,7 +69,7 @@ export async function newFiles(
 	const isOtherSheet = (file: FolderFile) =>
 		sheet !== undefined && (sheetOf(file) ?? sheet).toLowerCase() !== sheet.toLowerCase();
 	const fresh = new Set(open.filter((file) => known.get(file)?.every(isOtherSheet) ?? true));
-	if (fresh.size === 0) throw nothingNew(name, known.has(path));
+	if (fresh.size === 0) throw nothingNew(name, known.has(path) ? KNOWN_FILE : layout.skippedWarning());
 	return { location: { ...located, sheet }, except: listed.filter((file) => !fresh.has(file)) };
 }
 
@@ -72,10 +77,7 @@ function sheetOf({ format }: FolderFile): string | undefined {
 	return format?.sheet?.name;
 }
 
-export function nothingNew(name: string, isKnown = false): AlthingError {
-	const advice = isKnown
-		? "It has this file already. Pass --replace to read it again, or --sheet for another sheet of a workbook."
-		: "Check the path.";
+export function nothingNew(name: string, advice = "Check the path."): AlthingError {
 	return new AlthingError(
 		"data.nothing_new",
 		`No new file with records was found for dataset ${name}. ${advice}`,

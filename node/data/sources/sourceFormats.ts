@@ -14,8 +14,8 @@ import { needsCopy } from "../files/textBytes.ts";
 import { CellCounts } from "./columns/cellCounts.ts";
 import { describedColumns, rowNamesWarning } from "./engine/rowNames.ts";
 import { labelColumn } from "./engine/table.ts";
-import { inOneNotation } from "./folders/notation.ts";
 import { type StreamedLocation, textFormatsOf } from "./location.ts";
+import { inOneNotation } from "./notation.ts";
 
 /** Returns how strongly this kind of source implies that the point in 1.234 is a decimal mark. */
 export function pointConventionOf(location: StreamedLocation): Convention {

@@ -25,6 +25,7 @@ import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSp
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import type { IdScreen } from "../describing/repeatedIds.ts";
+import type { LegacyNotation } from "../files/legacyRawCode.ts";
 import type { SamplePart } from "../overlap/bottomK.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import type { Lookup } from "../overlap/lookup.ts";
@@ -62,6 +63,8 @@ export interface SurveyedSet extends StreamedSet {
 	readonly stated?: StatedFormats | undefined;
 	/** The stored formats of a registered dataset, which are not detected again. */
 	readonly known?: Pick<FileLocation, "formats" | "texts" | "columns">;
+	/** The stored notation of a known file. Another release may infer another. */
+	readonly notation?: LegacyNotation | undefined;
 	/** For a delivery: how the dataset's earlier files are read. */
 	readonly earlier?: EarlierReading | undefined;
 }

@@ -33,6 +33,7 @@ import type { CellCounts } from "../sources/columns/cellCounts.ts";
 import { SharedEngine } from "../sources/engine/lockedEngine.ts";
 import { digestOf, versionOf } from "../sources/fileDigest.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
+import { inNotation } from "../sources/notation.ts";
 import { examined, limitsOf } from "../sources/openLocation.ts";
 import { hasIds, repeatedFileWarnings, repeatedKeyWarning, wholeColumns } from "../splitWarnings.ts";
 import { reading } from "./cohortSet.ts";
@@ -50,7 +51,7 @@ import type { Surveyed, SurveyedSet } from "./streamTasks.ts";
  * @throws AlthingError `data.*` with everything that is wrong with the records; `data.pass_ended`
  */
 export async function surveySet(
-	{ except, earlier, ...set }: SurveyedSet,
+	{ except, earlier, notation, ...set }: SurveyedSet,
 	signal: AbortSignal,
 	executor?: MapExecutor,
 ): Promise<Surveyed> {
@@ -69,7 +70,7 @@ export async function surveySet(
 	try {
 		if (known !== undefined) {
 			const found = given.kind === "file" ? await recognized(given, description) : given;
-			return await surveyOf({ ...found, ...known });
+			return await surveyOf({ ...(notation ? inNotation(found, notation) : found), ...known });
 		}
 
 		let early: Surveyed | undefined;
@@ -168,6 +169,7 @@ async function surveyAt(
 	// The file must not have changed while it was counted.
 	await requireUnchanged(location);
 	const nameOf = source.texts?.files?.nameOf;
+	const fileWarnings = nameOf ? manyCellsInFiles(summary, records.files, nameOf) : [];
 	const surveyed: Surveyed = {
 		location: { ...location, ...(files && { files }), ...(digest && version && { digest, version }) },
 		columns: source.columns,
@@ -176,7 +178,8 @@ async function surveyAt(
 		fingerprint: `${cellColumns}/${summary.rows}/${found.fingerprint}`,
 		trainingRows: summary.rows - counted.heldOutRows,
 		summary: {
-			...withWarnings(summary, nameOf ? manyCellsInFiles(summary, records.files, nameOf) : []),
+			...summary,
+			...(fileWarnings.length > 0 && { fileWarnings }),
 			...(byPerson && { persons: byPerson.summary }),
 			...(repetitions.length > 0 && { repetitions }),
 		},

@@ -42,6 +42,8 @@ export interface DataSummary {
 	readonly unseenClasses: readonly string[];
 	readonly nonRecords?: readonly NonRecordFinding[];
 	readonly repetitions?: readonly RowWarning[];
+	/** Names the files of a folder that have many empty, unlisted or out-of-bounds cells. */
+	readonly fileWarnings?: readonly string[];
 	/** Readings that the operator should check. */
 	readonly warnings?: readonly string[];
 }

@@ -2,7 +2,10 @@
  * Tells data files from what Spark, Hive, Arrow and DuckDB write beside them, by their names. A table with a
  * transaction log keeps files with deleted and uncommitted records, so it is refused.
  */
+import { extname, join } from "node:path";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { shortList } from "../../../../src/data/shortList.ts";
+import { fileName } from "./shownPaths.ts";
 
 /** The manifest is stored as one value, and every pass checks all its files. */
 const MAX_FILES = 10_000;
@@ -35,7 +38,7 @@ export interface ListedFile {
 /** Judges the entries of one folder as they are listed. Its methods throw AlthingError `data.bad_folder`. */
 export class FolderLayout {
 	/** The paths within the folder that are skipped for their leading underscore. */
-	readonly underscored = new Set<string>();
+	readonly #underscored = new Set<string>();
 	readonly #folder: string;
 	readonly #files = new Map<string, ListedFile>();
 	/** The Databricks write in each subfolder. */
@@ -54,7 +57,7 @@ export class FolderLayout {
 			if (id !== undefined) this.#noteWrite(names.slice(0, depth).join("/"), id, stage === "committed");
 			if (!MARKER.test(name)) return true;
 
-			if (name.startsWith("_")) this.underscored.add(names.slice(0, depth + 1).join("/"));
+			if (name.startsWith("_")) this.#underscored.add(names.slice(0, depth + 1).join("/"));
 			return false;
 		});
 	}
@@ -75,6 +78,17 @@ export class FolderLayout {
 		if ([...this.#writes.values()].some(({ isCommitted }) => !isCommitted)) throw this.#unfinished();
 		const rank = ({ path }: ListedFile) => path.replaceAll("/", "\0");
 		return [...this.#files.values()].sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
+	}
+
+	/** Names the files that were skipped for their leading underscore, but end like the added ones. */
+	skippedWarning(): string | undefined {
+		const endingOf = (path: string) => extname(path).toLowerCase();
+		const endings = new Set(Array.from(this.#files.keys(), endingOf));
+		const skipped = [...this.#underscored]
+			.filter((path) => endingOf(path) !== "" && endings.has(endingOf(path)))
+			.map((path) => fileName(this.#folder, join(this.#folder, path)));
+		if (skipped.length === 0) return undefined;
+		return `Files whose names begin with _ are left out: ${shortList(skipped.sort())}. If they hold records, rename them.`;
 	}
 
 	#noteWrite(subfolder: string, id: string, isCommitted: boolean): void {

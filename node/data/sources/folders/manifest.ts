@@ -1,6 +1,5 @@
 /** Builds the manifest of a new folder, and checks that its files form one table. */
 
-import { extname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
@@ -109,6 +108,8 @@ export async function manifestOf(
 				`${shown} has no column name in common with the files before it. Give each file the same header`,
 			);
 
+		if (description === undefined && file.kind === "json") requireOneSpelling(folder, shown, found, columns);
+
 		// A schema that counts its features would take any columns, in the first file's order.
 		features ??= found.features.map(caseless);
 		const other = found.features.find((name, place) => features![place] !== caseless(name));
@@ -148,20 +149,31 @@ export async function manifestOf(
 	if (encodeCanonical(location as Encodable).length > MAX_MANIFEST_BYTES)
 		throw badFolder(folder, "the list of its files is too long to store. Merge them, or shorten their paths");
 
-	const endingOf = (path: string) => extname(path).toLowerCase();
-	const endings = new Set(paths.map(({ path }) => endingOf(path)).filter((ending) => ending !== ""));
-	const skipped = [...layout.underscored]
-		.filter((path) => endings.has(endingOf(path)))
-		.map((path) => fileName(folder, join(folder, path)));
 	const further = doubts.length - MAX_FILE_WARNINGS;
 	const warnings = doubts.slice(0, MAX_FILE_WARNINGS);
 	if (further > 0) warnings.push(`Further warnings about single files: ${further}.`);
 	if (empty.length > 0) warnings.push(`Files that have no records are left out: ${shortList(empty)}.`);
-	if (skipped.length > 0)
-		warnings.push(
-			`Files whose names begin with _ are left out: ${shortList(skipped.sort())}. If they hold records, rename them.`,
-		);
+	const skipped = layout.skippedWarning();
+	if (skipped !== undefined) warnings.push(skipped);
 	return { location: { ...location, ...(mapping && { mapping }) }, columns: columns.all, warnings };
+}
+
+/** Without a schema, the first spelling of a key would become its public name, and one record may be its only source. */
+function requireOneSpelling(
+	folder: string,
+	shown: string,
+	{ columns }: Examined,
+	common: CommonColumns,
+): void {
+	const { all } = common;
+	for (const [i, place] of placesIn(columns, all).entries()) {
+		const [own, earlier] = [columns[place]?.name, all[i]!.name];
+		if (own === undefined || own === earlier) continue;
+		throw badFolder(
+			folder,
+			`${shown} has the key "${own}", which the files before it spell "${earlier}". Spell it in one way, or pass a --schema`,
+		);
+	}
 }
 
 function dialectOf({ kind, format }: FolderFile): unknown[] {

@@ -412,6 +412,7 @@ class DatasetDetailSummary(TypedDict):
     persons: NotRequired[DatasetDetailSummaryPersons]
     unseenClasses: List[str]
     rowWarnings: NotRequired[List[DatasetDetailSummaryRowWarnings]]
+    fileWarnings: NotRequired[List[str]]
 
 
 class DatasetDetail(TypedDict):

@@ -1,9 +1,11 @@
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { planFile } from "../../../../node/cli/train/filePlan.ts";
 import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
 import { refusal, scratch } from "../../data/files/tables.ts";
 
-const { saved } = scratch();
+const { folder, saved } = scratch();
 const patients = Array.from({ length: 3000 }, (_, i) => ({ id: i + 1, age: 20 + (i % 60), ill: i % 2 }));
 const withLoad = (rows: number, more = {}) =>
 	patients.map((row, i) => (i < rows ? { ...row, ...more, viral_load: 4000 } : row));
@@ -36,6 +38,15 @@ describe("JSON keys without a schema", () => {
 	it("count every person who fills them in any row", async () => {
 		const visits = [...withLoad(20), ...patients, ...patients, ...patients];
 		expect(await headerOf(visits, { person: "id" })).toContain("viral_load");
+	});
+
+	it.each(["age", "AGE", " age"])("of a folder must be spelled alike: %j", async (key) => {
+		const path = mkdtempSync(join(folder, "parts-"));
+		for (const [i, records] of [[{ id: 0, [key]: 40, ill: 1 }], patients].entries())
+			writeFileSync(join(path, `${i}.json`), JSON.stringify(records));
+		const header = withUndescribedFile({ path }, {}, async (file) => file.header);
+		if (key === "age") expect(await header).toEqual(["age", "id", "ill"]);
+		else await expect(header).rejects.toMatchObject(refusal("data.bad_folder", /1\.json has the key "age"/));
 	});
 
 	it("may be rare if the operator names them", async () => {

@@ -45,3 +45,10 @@ it.each([
 	const registered = { summary: await survey.summary([], undefined) };
 	expect(lossWarnings(estimate as never, registered as never)).toEqual([expect.stringContaining(text)]);
 });
+
+it("passes on the warnings about single files", () => {
+	const estimate = { plan: { declared: new Map() }, tallies: { columns: new Map() } };
+	const schema = { label: { kind: "none" }, features: { columns: [] } };
+	const summary = { columns: [], fileWarnings: ["Many cells of single files are empty."] };
+	expect(lossWarnings({ ...estimate, schema } as never, { summary } as never)).toEqual(summary.fileWarnings);
+});

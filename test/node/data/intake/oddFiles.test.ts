@@ -154,6 +154,14 @@ describe("a file that is left out", () => {
 		]);
 	});
 
+	it("is named if it is the only new one", async () => {
+		const files = { "08.csv": ages() };
+		const name = `folder-${count}`;
+		await warningsOf(files, AGE);
+		await site.write(`${name}/_09.csv`, ages());
+		await expect(site.extend(name)).rejects.toThrow(/No new file .* begin with _ are left out: _09\.csv\./);
+	});
+
 	it("is named if it has no records, without its partition's value", async () => {
 		const files = { "ward=a/1.csv": "", "ward=b/1.csv": ages(), "ward=c/1.csv": "id,age\n" };
 		expect(await warningsOf(files, AGE, {}, { ignore: ["id", "ward"] })).toEqual([

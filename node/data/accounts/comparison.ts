@@ -1,0 +1,113 @@
+/** Compares the rows of a new dataset with the stored sketches. */
+import type { LegacyNotation } from "../files/legacyRawCode.ts";
+import { pairedBy } from "../overlap/columnPairs.ts";
+import type { Relation } from "../overlap/evidence.ts";
+import type { Sketch } from "../overlap/sketch.ts";
+import type { StreamedLocation } from "../sources/location.ts";
+import { inNotation, otherNotations } from "../sources/notation.ts";
+import type { DataStreams } from "../streaming/streams.ts";
+import type { StreamedSet } from "../streaming/streamTasks.ts";
+import type { SketchedRecords } from "./sketchStore.ts";
+
+/** The number of sketches held in memory at a time. */
+const BATCH = 32;
+
+export type Sketched = SketchedRecords & { readonly sketch: Sketch };
+
+export interface AddedRows {
+	readonly added: Sketch;
+	/** Undefined for a trainer's records, which cannot be read again. */
+	readonly set: StreamedSet | undefined;
+}
+
+export interface ComparisonContext {
+	readonly streams: Pick<DataStreams, "overlapping" | "survey">;
+	/** The node's secret 32-byte key for sketches. */
+	readonly key: Uint8Array;
+	/** Returns where the records under a dataset name were read. */
+	locationOf(dataset: string): StreamedLocation | undefined;
+}
+
+export interface Compared {
+	readonly earlier: Sketched;
+	relation: Relation;
+	/** The sketches of the new dataset that it was compared with. */
+	readonly readings: Sketch[];
+}
+
+/**
+ * Yields how the new rows relate to each earlier sketch.
+ *
+ * A sketch holds raw codes, which depend on a notation that a single cell can tip: `1.234` is 1234 beside one note
+ * `3,4`. So that this opens no second budget, a text is also read in the notation of each table with its columns.
+ * @throws AlthingError `data.*` if the new dataset has to be read again and cannot be
+ */
+export async function* compareRows(
+	rows: AddedRows,
+	sketches: AsyncIterable<Sketched>,
+	isWanted: (earlier: Sketched) => boolean,
+	context: ComparisonContext,
+): AsyncIterable<Compared> {
+	const reread = new Map<string, AddedRows>();
+	const batch: Sketched[] = [];
+	for await (const earlier of sketches)
+		if (isWanted(earlier) && batch.push(earlier) === BATCH)
+			yield* await compareBatch(rows, batch.splice(0), reread, context);
+	if (batch.length > 0) yield* await compareBatch(rows, batch, reread, context);
+}
+
+/** @param reread the new rows in each notation that has been needed so far */
+async function compareBatch(
+	rows: AddedRows,
+	batch: readonly Sketched[],
+	reread: Map<string, AddedRows>,
+	context: ComparisonContext,
+): Promise<Compared[]> {
+	const { streams, key, locationOf } = context;
+	const compare = async (reading: AddedRows, some: readonly Compared[]) => {
+		const found = await streams.overlapping({
+			...reading,
+			key,
+			earlier: some.map((one) => one.earlier.sketch),
+		});
+		for (const [i, one] of some.entries()) {
+			one.readings.push(reading.added);
+			if (one.relation === "distinct" || found[i] === "overlaps") one.relation = found[i]!;
+		}
+	};
+
+	const all = batch.map((earlier): Compared => ({ earlier, relation: "distinct", readings: [] }));
+	await compare(rows, all);
+
+	const { added, set } = rows;
+	if (set === undefined || set.location.kind === "file") return all;
+	const { location } = set;
+	const retries = all
+		.filter(({ earlier, relation }) => relation !== "overlaps" && sharesColumns(earlier.sketch, added))
+		.flatMap((one) =>
+			otherNotations(location, locationOf(one.earlier.dataset)).map((notation) => ({ one, notation })),
+		);
+	for (const [name, some] of Map.groupBy(retries, ({ notation }) => JSON.stringify(notation))) {
+		if (!reread.has(name)) reread.set(name, await readIn({ ...set, location }, some[0]!.notation, context));
+		await compare(
+			reread.get(name)!,
+			some.map(({ one }) => one),
+		);
+	}
+	return all;
+}
+
+function sharesColumns(one: Sketch, other: Sketch): boolean {
+	return 2 * pairedBy(one, other, "name").length >= Math.min(one.columns.length, other.columns.length);
+}
+
+async function readIn(
+	registered: StreamedSet & { readonly location: StreamedLocation },
+	notation: LegacyNotation,
+	{ streams, key }: ComparisonContext,
+): Promise<AddedRows> {
+	// The engine parses plain numbers with the notation's mark, so all cells are read as texts.
+	const set = { ...registered, location: { ...inNotation(registered.location, notation), texts: undefined } };
+	const { sketch } = await streams.survey({ ...set, split: "raw", sketchKey: key, known: {} });
+	return { added: sketch!, set };
+}
