@@ -1,6 +1,7 @@
 /** Registered datasets. */
 
 import { z } from "zod";
+import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
 import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import { count, jsonObject, shortName, time } from "../common.ts";
@@ -54,7 +55,14 @@ export const datasetDetail = dataset.extend({
 	/** Oldest first. Absent if the dataset never grew. Only the operator sees their formats and mappings. */
 	deliveries: z.array(deliveryView.extend({ formats, mapping: jsonObject.optional() })).optional(),
 	/** The formats that the operator declared, for all columns and, under `formats`, per column. */
-	stated: columnFormat.extend({ formats: z.record(z.string(), columnFormat).optional() }).optional(),
+	stated: columnFormat
+		.extend({
+			formats: z.record(z.string(), columnFormat).optional(),
+			/** Shown only to the operator, as is `layout`. */
+			encoding: statedFormatsSchema.shape.encoding,
+			layout: statedFormatsSchema.shape.layout,
+		})
+		.optional(),
 	/** The format used to read each column. Shown only to the operator. */
 	formats,
 	/** Whether the source is read through a mapping of its own names, units and codes to the schema. */

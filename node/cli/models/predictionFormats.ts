@@ -63,14 +63,16 @@ function registeredFormats(
 	isRegistered: boolean,
 	mapping: Mapping | undefined,
 ): StatedFormats {
-	const { formats: stated = {}, ...common } = dataset.stated ?? {};
+	const { formats: stated = {}, encoding, layout, ...common } = dataset.stated ?? {};
 	const found = isRegistered ? dataset.formats : undefined;
 	const columns: [string, ColumnFormat][] =
 		found?.map(({ column, ...format }) => [column, format]) ?? Object.entries(stated);
 	const label = schema.label.kind === "none" ? undefined : caseless(fileNamer(mapping)(schema.label.column));
 	// A derived feature may read the label's column. `withRows` drops the formats that such a model does not need.
 	const isRead = (column: string) => schema.derivation !== undefined || caseless(column) !== label;
-	return { ...common, formats: Object.fromEntries(columns.filter(([column]) => isRead(column))) };
+	const formats = Object.fromEntries(columns.filter(([column]) => isRead(column)));
+	// Another program may have written another file, whose columns the dataset's layout would shift.
+	return { ...common, ...(isRegistered && { encoding, layout }), formats };
 }
 
 /** Returns the job's dataset, or undefined if this node has the model but not the dataset. */

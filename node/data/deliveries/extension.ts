@@ -23,7 +23,7 @@ import { type ReadDelivery, readDelivery } from "./deliveryReading.ts";
 import { withDelivery } from "./deliveryStore.ts";
 import { deliveriesIn, digestsOf, filesOf, joined, joinedLocation, latestOf } from "./joined.ts";
 import { correctionWarnings, knownRecords, notDisjoint, sharedByHand, withoutIds } from "./knownRecords.ts";
-import { changedDeliveries, newFiles, nothingNew } from "./newFiles.ts";
+import { changedDeliveries, isUnder, newFiles, nothingNew } from "./newFiles.ts";
 
 export interface ExtensionContext {
 	/** With all its deliveries. */
@@ -120,14 +120,15 @@ async function draftDelivery(extension: Extension, context: ExtensionContext): P
 	return { ...read, change, delivery, kept, replaced };
 }
 
-/** Whether an extension names only the files of the deliveries that it replaces, and they are unchanged. */
+/** Whether an extension names files of the deliveries that it replaces, and they are unchanged. */
 async function hasSameFiles(
 	{ path }: Extension,
 	replaced: readonly Delivery[],
 	{ confirm, settings }: ExtensionContext,
 ): Promise<boolean> {
 	const named = path === undefined || isAddress(path) ? path : resolve(path);
-	if (named !== undefined && replaced.some(({ location }) => location.path !== named)) return false;
+	if (named !== undefined && !replaced.flatMap(filesOf).some((file) => isUnder(file.path, named)))
+		return false;
 	return (await changedDeliveries(replaced, confirm, settings)).length === 0;
 }
 

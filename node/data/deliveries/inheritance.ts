@@ -1,7 +1,7 @@
 /** Decides which mapping and formats a delivery takes over from the dataset and its other deliveries. */
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { ColumnFormat, StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { ColumnFormat, DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";
 import { fileSchema, renamer } from "../../../src/data/mapping/fileSchema.ts";
@@ -64,12 +64,15 @@ export function readingOf(extension: Extension, { dataset, kept, replaced, isRer
 	if (codes.length > 0)
 		notes.push(`Missing-value codes carry over from earlier deliveries: ${shortList([...new Set(codes)])}.`);
 
-	const formats = kept.toReversed().flatMap(({ location }) => {
+	const decidedFor = ({ location }: Delivery) => {
 		const nameOf = renamedFrom(location.mapping);
 		return (location.formats ?? []).flatMap((one) =>
 			(one.decimal ?? one.dateFormat) ? { ...one, column: nameOf(one.column) } : [],
 		);
-	});
+	};
+	if (isReread) requireOneFormat(dataset.name, replaced.flatMap(decidedFor), own);
+	// A corrected file is compared with the one that it replaces first.
+	const formats = [...kept, ...replaced].toReversed().flatMap(decidedFor);
 	return {
 		mapping,
 		inherited,
@@ -80,13 +83,27 @@ export function readingOf(extension: Extension, { dataset, kept, replaced, isRer
 	};
 }
 
+/** Merged files are read in one format, which would change how some of them were read. */
+function requireOneFormat(name: string, decided: DecidedFormats, stated: StatedFormats): void {
+	const ofColumns = renamed(stated, caseless).formats!;
+	for (const [column, formats] of Map.groupBy(decided, (one) => caseless(one.column)))
+		for (const key of ["decimal", "dateFormat"] as const) {
+			const isStated = (stated[key] ?? ofColumns[column]?.[key]) !== undefined;
+			if (isStated || new Set(formats.flatMap((one) => one[key] ?? [])).size < 2) continue;
+			throw new AlthingError(
+				"data.cannot_extend",
+				`The replaced deliveries write column "${formats[0]!.column}" in different formats, which \`althing data show ${name}\` lists. Nothing was replaced. Write all records in one format, or state it if they have one.`,
+				{ name },
+			);
+		}
+}
+
 /**
  * Returns what was stated for replaced deliveries, with what is stated now. New codes take the place of a column's old
  * ones, so that a wrong one can be withdrawn. For other files, or deliveries that disagree, only the codes stay.
  */
 function restated(replaced: readonly StatedFormats[], now: StatedFormats, isReread: boolean): StatedFormats {
-	const areAlike = isReread && replaced.every((one) => isDeepStrictEqual(one, replaced[0]));
-	const old = (areAlike ? replaced : replaced.map(codesIn)).reduce(overriding, {});
+	const old = (isReread ? agreedIn(replaced) : replaced.map(codesIn)).reduce(overriding, {});
 	const given = renamed(now, caseless).formats!;
 	const left = edited(old, (format, name) =>
 		(name === undefined ? now : given[caseless(name)])?.missingValues
@@ -94,6 +111,15 @@ function restated(replaced: readonly StatedFormats[], now: StatedFormats, isRere
 			: format,
 	);
 	return overriding(left, now);
+}
+
+function agreedIn(stated: readonly StatedFormats[]): readonly StatedFormats[] {
+	const withoutCodes = stated.map(({ encoding, layout, ...one }) => {
+		const { formats = {}, ...common } = edited(one, ({ decimal, dateFormat }) => ({ decimal, dateFormat }));
+		const columns = Object.entries(formats).filter(([, format]) => format.decimal ?? format.dateFormat);
+		return { encoding, layout, common, columns: new Map(columns) };
+	});
+	return withoutCodes.every((one) => isDeepStrictEqual(one, withoutCodes[0])) ? stated : stated.map(codesIn);
 }
 
 function codesIn(stated: StatedFormats): StatedFormats {

@@ -105,6 +105,6 @@ export async function changedDeliveries(
 	return changed;
 }
 
-function isUnder(path: string, folder: string): boolean {
+export function isUnder(path: string, folder: string): boolean {
 	return `${path}/`.startsWith(folder.endsWith("/") ? folder : `${folder}/`);
 }

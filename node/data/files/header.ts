@@ -78,7 +78,7 @@ export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | u
 	// A title fills few cells. The first full row is the header, or a record below a header with gaps.
 	const { width } = commonWidth(rows);
 	const filled = (row: readonly string[]) => row.filter((cell) => cell.trim() !== "").length;
-	const fullWidth = Math.min(width, Math.max(...rows.map(lastFilled)));
+	const fullWidth = Math.min(width, usualReach(rows));
 	const full = first.findIndex((row) => filled(row) >= fullWidth);
 	if (full < 0) return undefined;
 	const isHeader = (place: number) => {
@@ -93,6 +93,13 @@ export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | u
 		above.findLast(isHeader) ??
 		above.findLast((place) => hasTextAboveNumbers(first[place]!, rows.slice(place + 1)))
 	);
+}
+
+/** Returns the last column that a tenth of the rows, and at least two, reach. A record with a surplus cell is no header. */
+function usualReach(rows: Rows): number {
+	const reaches = rows.map(lastFilled).filter((reach) => reach > 0);
+	reaches.sort((a, b) => b - a);
+	return reaches[Math.max(1, Math.floor(reaches.length / 10))] ?? reaches[0] ?? 0;
 }
 
 /** Whether the columns of quantities all continue in a row, as with `Ann,1950-03-01` or `Ann,NA`. */

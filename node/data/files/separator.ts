@@ -80,10 +80,11 @@ function withoutSwallowing(quoted: Choice, literal: Choice): Choice {
 
 function better(best: Choice, other: Choice): Choice {
 	if (other.known !== best.known) return other.known > best.known ? other : best;
-	for (const scoreOf of [evenness, numberTenths]) {
-		const lead = scoreOf(other) - scoreOf(best);
-		if (lead !== 0) return lead > 0 ? other : best;
-	}
+	const lead = evenness(other) - evenness(best);
+	if (lead !== 0) return lead > 0 ? other : best;
+	// Cells often hold a comma, but seldom another separator in every line. The comma is tried first.
+	if (best.separator === "," && other.share > 0)
+		return digitsInNumbers(best) > digitsInNumbers(other) ? best : other;
 	return other.width > best.width ? other : best;
 }
 
@@ -99,10 +100,10 @@ function evenness({ rows, width, share }: Choice): number {
 	return faulty <= Math.ceil(MAX_FAULTY_SHARE * below.length) ? below.length / filled.length : share;
 }
 
-/** Returns the tenths of the first rows' cells that are numbers. Split at its commas, `1,5;2,5` has fewer. */
-function numberTenths({ rows, share }: Choice): number {
-	const cells = share === 0 ? [] : rows.slice(0, 2 * MAX_ROWS_ABOVE).flat();
-	return Math.round((10 * cells.filter(isNumberLike).length) / Math.max(1, cells.length));
+/** Returns how many digits the median row has in cells that are numbers. Split at its commas, `1,5;2,5` has two of four. */
+function digitsInNumbers({ rows }: Choice): number {
+	const counts = rows.map((row) => row.filter(isNumberLike).join("").replace(/\D/g, "").length);
+	return counts.sort((a, b) => a - b)[counts.length >> 1] ?? 0;
 }
 
 /**

@@ -85,7 +85,7 @@ function verdictOn(
 		.map((cells) => cells.slice(0, Math.max(layout.cells, lastFilled(cells))));
 	// A note may hold a separator, so half of the lines are enough.
 	const whole = others.filter((cells) => cells.length === layout.cells);
-	if (first.length < layout.cells || others.length === 0 || 2 * whole.length < others.length) return "cell";
+	if (others.length === 0 || 2 * whole.length < others.length) return "cell";
 	const records = [first, ...layout.records.slice(0, COMPARED_RECORDS)];
 	const opening = first.findIndex((cell) => cell.startsWith('"'));
 	// The first and last lines of a real cell have part of a record too, so every other column must fit.
@@ -93,7 +93,10 @@ function verdictOn(
 		cells.length === layout.cells &&
 		cells.every((cell, place) => place === opening || fits[place]!(cell)) &&
 		looksLikeRecord(cells, records);
-	return 2 * [first, ...whole].filter(isRecord).length > others.length + 1 ? "records" : "doubtful";
+	const found = [first, ...whole].filter(isRecord).length;
+	if (2 * found > others.length + 1) return "records";
+	// A short first line begins a real cell, or is a record that was cut off. Only the lines below can tell.
+	return first.length < layout.cells && found === 0 ? "cell" : "doubtful";
 }
 
 /** Parses a line in isolation. A quote counts only if it closes at the end of a cell on the same line. */

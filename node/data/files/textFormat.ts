@@ -136,7 +136,8 @@ export function statedAs({
 	header,
 	literalQuotes,
 }: TextFormat): Pick<StatedFormats, "layout" | "encoding"> {
-	const layout: StatedLayout = [header === "short" ? "row-names" : "trailing-separator"];
+	const layout: StatedLayout = ["trailing-separator"];
+	if (header === "short") layout.push("row-names");
 	if (literalQuotes) layout.push("literal-quotes");
 	return { layout, ...(encoding === "windows-1252" && { encoding }) };
 }

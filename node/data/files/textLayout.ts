@@ -50,7 +50,7 @@ export interface GivenHeader {
 export const NAME_THE_HEADER = "If the first line holds the column names, pass --header-line 1.";
 
 /**
- * @throws AlthingError `data.empty`, `data.no_header`, `data.past_limit`
+ * @throws AlthingError `data.empty`, `data.no_header`, `data.malformed`, `data.past_limit`
  */
 export function layoutOf(
 	sample: TextSample,
@@ -76,8 +76,9 @@ export function layoutOf(
 		isNumpyHeader(rows[headerRow]!, commonWidth(records).width) ? 1 : 0,
 	).map(columnName);
 	if (header.length > MAX_COLUMNS) throw tooManyColumns(path);
+	const surplus = commonWidth(records).width - header.length;
 	const isShort = traits.includes("row-names")
-		? commonWidth(records).width === header.length + 1
+		? surplus === 1 || (surplus === 2 && traits.includes("trailing-separator"))
 		: !traits.includes("trailing-separator") && lacksRowNames(header, records, { path, text, ...found });
 	const cells = header.length + Number(isShort);
 	return {
@@ -183,7 +184,7 @@ function withoutHeader(
  * decimal commas, also add a cell to every record, so the first cells must look like R's: distinct, and quoted,
  * numbered or followed by a tab. Lines that end with a separator have such a cell too. Between the two readings lies a
  * refusal, so that no record can shift the columns of the others.
- * @throws AlthingError `data.no_header`
+ * @throws AlthingError `data.malformed`
  */
 function lacksRowNames(
 	header: readonly string[],
@@ -208,7 +209,7 @@ function lacksRowNames(
 	const filled = records.filter((row) => lastFilled(row) > header.length).length;
 	if (filled > records.length / 2 || (isQuoted && filled > 1)) return true;
 	throw new AlthingError(
-		"data.no_header",
+		"data.malformed",
 		`Data file ${path} has one more cell in each record than in its header, and the last is mostly empty. If the first cell holds row names, pass --layout row-names. If the lines end with a separator, pass --layout trailing-separator.`,
 		{ path },
 	);

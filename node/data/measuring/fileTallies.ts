@@ -4,6 +4,7 @@
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
+import { positionalName } from "../../../src/data/columnOrder.ts";
 import type { SourceTexts } from "../../../src/data/columns.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
@@ -110,7 +111,8 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 	if (isJson) header.sort();
 	const rare = isJson ? await rareColumns(texts, rows, drawn?.personOf) : [];
 	// Unnamed columns at the end are listed whether or not a record fills them.
-	for (let place = header.length; place < (format?.cells ?? 0); place++) header.push(`column ${place + 1}`);
+	for (let place = header.length; place < (format?.cells ?? 0); place++)
+		header.push(format!.header === "none" ? positionalName(place) : `column ${place + 1}`);
 
 	const tally = async (plan: MeasuringPlan): Promise<FileTallies> => {
 		if (plan.person !== file.person)

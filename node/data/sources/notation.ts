@@ -5,11 +5,28 @@ import type { TextFormat } from "../files/textFormat.ts";
 import { type FileLocation, type FolderLocation, type StreamedLocation, textFormatsOf } from "./location.ts";
 
 /**
+ * Returns a location whose notation has the decimal mark of the schema's columns, if they have one. Unlike the vote of
+ * the first cells, no single record decides that mark.
+ * @param isFrozen whether a legacy split hashes the raw codes, so that the vote must stand
+ */
+export function withNotation(
+	location: StreamedLocation,
+	formats: DecidedFormats,
+	isFrozen = false,
+): StreamedLocation {
+	const voted = location.kind === "folder" ? inOneNotation(location, formats) : location;
+	const [format] = textFormatsOf(voted);
+	const marks = new Set(formats.flatMap(({ decimal }) => decimal ?? []));
+	if (isFrozen || format === undefined || format.sheet !== undefined || marks.size !== 1) return voted;
+	return inNotation(voted, { ...format, decimal: marks.has("comma") ? "," : "." });
+}
+
+/**
  * Gives a cell the same raw code in every file, also in one whose own cells do not reveal the notation. A few cells such
  * as `3,4` in a small file must not turn all other fractions into texts, which would hide them from overlap detection.
  * @param formats of the schema's columns, decided over all files
  */
-export function inOneNotation(folder: FolderLocation, formats: DecidedFormats): FolderLocation {
+function inOneNotation(folder: FolderLocation, formats: DecidedFormats): FolderLocation {
 	const rows = { ".": 0, ",": 0 };
 	for (const { format, records } of folder.files) rows[format?.decimal ?? "."] += records;
 	const isConfirmed = rows[","] > 0 && formats.some(({ decimal }) => decimal === "comma");

@@ -81,6 +81,7 @@ export async function surveySet(
 		// The split of release 0.1 takes a second pass, which would count every cell again.
 		const { location, warnings } = await examined(given, description, settings, {
 			...how,
+			hasLegacySplit: isLegacySplit(set.split),
 			...(set.split !== "scaled" && { earlyPass }),
 		});
 		const surveyed =

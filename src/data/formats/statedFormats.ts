@@ -48,7 +48,8 @@ export function formatsIn({ label, features }: DatasetSchema): StatedFormats {
  * Missing-value codes accumulate.
  */
 export function overriding(earlier: StatedFormats, later: StatedFormats): StatedFormats {
-	const { decimal, dateFormat, encoding = earlier.encoding, layout = earlier.layout } = later;
+	const { decimal, dateFormat, encoding = earlier.encoding } = later;
+	const layout = mergedLayout(earlier.layout, later.layout);
 	const formats = new Map<string, ColumnFormat>();
 	for (const [name, format] of Object.entries(earlier.formats ?? {}))
 		formats.set(
@@ -65,6 +66,16 @@ export function overriding(earlier: StatedFormats, later: StatedFormats): Stated
 		...(layout && { layout }),
 		...(formats.size === 0 ? {} : { formats: Object.fromEntries(formats) }),
 	};
+}
+
+/** The quoting and the meaning of a surplus cell are stated independently. */
+function mergedLayout(
+	earlier: StatedFormats["layout"],
+	later: StatedFormats["layout"],
+): StatedFormats["layout"] {
+	if (earlier === undefined || later === undefined) return later ?? earlier;
+	const isQuoting = (trait: string) => trait === "literal-quotes";
+	return [...new Set([...(later.every(isQuoting) ? earlier : earlier.filter(isQuoting)), ...later])];
 }
 
 /** Merges formats, omitting undefined properties, which the store rejects. */

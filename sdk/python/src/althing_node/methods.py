@@ -375,6 +375,8 @@ class DatasetDetailStated(TypedDict):
     dateFormat: NotRequired[Literal["dmy", "mdy", "ymd"]]
     missingValues: NotRequired[List[str]]
     formats: NotRequired[dict[str, DatasetDetailStatedFormatsValue]]
+    encoding: NotRequired[Literal["windows-1252"]]
+    layout: NotRequired[List[Literal["row-names", "trailing-separator", "literal-quotes"]]]
 
 
 class DatasetDetailSummaryColumnsWhere(TypedDict):

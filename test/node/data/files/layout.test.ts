@@ -190,7 +190,7 @@ describe("row names", () => {
 		["one shifted record", "age\tdose\till\n20\t1.5\tno\t\n31\t2.5\tyes\t\n17\t\t0.5\tno\n"],
 	])("are not guessed from %s", async (_, content) => {
 		await expect(tableIn(saved(content), { description: patients })).rejects.toMatchObject(
-			refusal("data.no_header", /one more cell/),
+			refusal("data.malformed", /one more cell/),
 		);
 	});
 

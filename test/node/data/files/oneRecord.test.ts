@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type TextFormat, textFormat } from "../../../../node/data/files/textFormat.ts";
+import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
 import { NUMBER, refusal, schemaOf, scratch } from "./tables.ts";
 
 const { saved } = scratch();
@@ -62,13 +63,51 @@ it("splits decimal commas without a header at their semicolons, with or without 
 		expect(await formatOf(all, {}, ";")).toMatchObject({ separator: ";", cells: 3, records: 400 });
 });
 
+const lines = (line: (i: number) => string) => Array.from({ length: 400 }, (_, i) => [line(i)]);
+
+it.each([
+	["a comma in a name", [["id;sex;ward;weight, kg"], ...lines((i) => `P${i};F;Ward A;${i},5`)], ";", 4],
+	["no header", lines((i) => `P${i};F;Ward A;${i},5`), ";", 4],
+	["one whole number", [...lines((i) => `P${i};F;Ward A;${i},5`), ["P;F;Ward A;70"]], ";", 4],
+	["commas in texts", lines((i) => `Doe${i}, Jo;W${i % 3}`), ";", 2],
+	["one text without a comma", [["Madonna;W1"], ...lines((i) => `Doe${i}, Jo;W${i % 3}`)], ";", 2],
+	["a list in each record", lines((i) => `${i},a|b,${i % 2}`), ",", 3],
+])("finds the separator beside %s", async (_, rows, separator, cells) => {
+	expect(await formatOf(rows)).toMatchObject({ separator, cells });
+});
+
+it("takes no record with a surplus cell for the header", async () => {
+	const rows = lines((i) => `N${i};W${i % 3};${20 + (i % 60)};no;`).toSpliced(30, 0, ["Doe; Jane;W1;47;yes"]);
+	const { columns, records } = await formatOf([["name;ward;age;ill;"], ...rows]);
+	expect([columns.slice(0, 4), records]).toEqual([["name", "ward", "age", "ill"], 401]);
+});
+
+it("names a headerless file's last column alike whether or not a record fills it", async () => {
+	const rows = lines((i) => `${i},${20 + (i % 60)},${i % 2},`);
+	for (const all of [rows, [...rows, ["999,44,1,died"]]]) {
+		const header = await withUndescribedFile(
+			{ path: saved(all.join("\n")) },
+			{},
+			async (file) => file.header,
+		);
+		expect(header).toEqual(["V1", "V2", "V3", "V4"]);
+	}
+});
+
+it("refuses a record that is cut off within a quote which a later one closes", async () => {
+	const rows = lines((i) => `${i},${i === 300 ? 'cut 5"' : "ok"},${20 + (i % 60)},${i % 9}`);
+	await expect(
+		formatOf([["id,note,age,dose"], ...rows.toSpliced(9, 0, ['999,"dizzy, then'])]),
+	).rejects.toMatchObject(refusal("data.malformed", /line 11 opens a cell that closes in line 303/));
+});
+
 it("needs two filled last cells to find quoted row names", async () => {
 	const rows = (filled: number) => [
 		["age", "dose"],
 		...records(9).map(([name], i) => [`"${name}"`, 20, i < filled ? 1 : ""]),
 	];
 	await expect(formatOf(rows(1), {}, ",")).rejects.toMatchObject(
-		refusal("data.no_header", /--layout row-names/),
+		refusal("data.malformed", /--layout row-names/),
 	);
 	expect((await formatOf(rows(2), {}, ",")).header).toBe("short");
 });

@@ -5,22 +5,15 @@ import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 import { Site } from "../deliveries/site.ts";
 
 const COLUMNS = ["a", "b", "c", "d"];
-const description = {
-	name: "doses",
-	label: { kind: "none" },
-	features: {
-		scale: "unit",
-		columns: Object.fromEntries(COLUMNS.map((name) => [name, { kind: "number", bounds: [0, 10] }])),
-	},
-	ignore: ["note"],
-};
+const slow = { tags: "slow" };
 
-function records(seed: number, count = 400) {
+function records(seed: number) {
 	const random = seededRandomForTests(seed);
-	return Array.from({ length: count }, () => ["well", ...COLUMNS.map(() => (1 + 8 * random()).toFixed(3))]);
+	return Array.from({ length: 400 }, () => ["well", ...COLUMNS.map(() => (1 + 8 * random()).toFixed(3))]);
 }
-const known = records(1);
 const withNote = (rows: string[][], note: string) => rows.with(0, rows[0]!.with(0, note));
+const known = records(1);
+const tipped = withNote(known, '"3,4"');
 
 let site: Site;
 beforeEach(async () => {
@@ -29,74 +22,91 @@ beforeEach(async () => {
 });
 afterEach(() => site.end());
 
-const saved = (name: string, rows: string[][], separator = ",") =>
-	site.write(name, [["note", ...COLUMNS], ...rows].map((row) => row.join(separator)).join("\n"));
-const add = (name: string, path: string) => site.add(name, { path, description });
+const saved = (name: string, rows: string[][], separator = ",", names = COLUMNS) =>
+	site.write(name, [["note", ...names], ...rows].map((row) => row.join(separator)).join("\n"));
 const accountOf = (name: string) => site.budgets.ledger.account(name)?.id;
 
-describe("known records", { tags: "slow" }, () => {
-	const tipped = withNote(known, '"3,4"');
+function add(name: string, path: string, names = COLUMNS) {
+	const columns = Object.fromEntries(names.map((one) => [one, { kind: "number", bounds: [0, 10] }]));
+	const features = { scale: "unit", columns };
+	return site.add(name, { path, description: { name, label: { kind: "none" }, features, ignore: ["note"] } });
+}
 
-	it.each([
-		["new", known, tipped],
-		["earlier", tipped, known],
-	])("share their budget if a note tips the %s file", async (_, earlier, added) => {
-		await add("first", await saved("first.csv", earlier));
-		await add("second", await saved("second.csv", added));
-		expect(accountOf("second")).toBe("first");
+/** The split of an earlier release keeps the notation that the first cells vote for. */
+async function addAsBefore(name: string, path: string) {
+	const { streams } = site.datasets;
+	const survey = streams.survey.bind(streams);
+	const spy = vi.spyOn(streams, "survey").mockImplementation((set) => survey({ ...set, split: "raw" }));
+	await add(name, path);
+	spy.mockRestore();
+	expect(site.datasets.require(name).inMemory).toMatchObject({ format: { decimal: "," } });
+}
+
+describe.each([
+	["this", add],
+	["an earlier", addAsBefore],
+])("records that %s release read beside a note 3,4", slow, (_, addTipped) => {
+	beforeEach(async () => addTipped("first", await saved("first.csv", tipped)));
+
+	it("share their budget as a file and as a folder", async () => {
+		await add("file", await saved("second.csv", known));
+		await saved("parts/1.csv", known.slice(0, 100));
+		await add("folder", dirname(await saved("parts/2.csv", known.slice(100, 200))));
+		expect(["file", "folder"].map(accountOf)).toEqual(["first", "first"]);
 	});
 
-	it("share their budget as a folder", async () => {
+	it("are refused as a delivery", async () => {
+		const path = await saved("again.csv", known);
+		await expect(site.extend("first", { path })).rejects.toMatchObject({ code: "data.known_records" });
+	});
+});
+
+describe("known records share their budget", slow, () => {
+	it("as JSON", async () => {
 		await add("first", await saved("first.csv", tipped));
-		await saved("parts/1.csv", known.slice(0, 200));
-		await add("second", dirname(await saved("parts/2.csv", known.slice(200))));
+		const lines = known.map(([note, ...cells]) => ({
+			note,
+			...Object.fromEntries(cells.map((cell, i) => [COLUMNS[i], Number(cell)])),
+		}));
+		await add("second", await site.write("second.json", JSON.stringify(lines)));
 		expect(accountOf("second")).toBe("first");
 	});
 
-	it("share their budget after an unclosed quote between tabs", async () => {
+	it("under other column names, after their dataset's name was used again", async () => {
+		const names = ["w", "x", "y", "z"];
+		await add("first", await saved("first.csv", tipped));
+		await site.datasets.remove({ name: "first" });
+		await add("first", await saved("other.csv", records(3)));
+		await add("second", await saved("second.csv", known, ",", names), names);
+		expect(accountOf("second")).toBe("first");
+	});
+
+	it("after an unclosed quote between tabs", async () => {
 		const german = known.map((row) => row.map((cell) => `${cell.replace(".", ",")}0`));
 		await add("first", await saved("first.tsv", german, "\t"));
 		await add("second", await saved("second.tsv", withNote(german, '"dizzy'), "\t"));
 		expect(accountOf("second")).toBe("first");
 	});
-
-	it("are refused as a delivery", async () => {
-		await add("first", await saved("first.csv", known));
-		await expect(
-			site.datasets.extend({ name: "first", path: await saved("again.csv", tipped) }),
-		).rejects.toMatchObject({
-			code: "data.known_records",
-		});
-	});
 });
 
-it("other records get their own budget, and a second pass only in another notation", {
-	tags: "slow",
-}, async () => {
+it("other records get their own budget, and a second pass only in another notation", slow, async () => {
 	await add("first", await saved("first.csv", known));
 	const survey = vi.spyOn(site.datasets.streams, "survey");
 	await add("second", await saved("second.csv", records(2)));
 	expect(survey).toHaveBeenCalledTimes(1);
 
-	await add("third", await saved("third.csv", withNote(records(3), '"3,4"')));
+	await add("third", await saved("third.csv", withNote(records(3), "13/01/2020")));
 	expect(survey).toHaveBeenCalledTimes(3);
 	expect(["second", "third"].map(accountOf)).toEqual(["second", "third"]);
 });
 
-it("a known file is read again in its stored notation", { tags: "slow" }, async () => {
-	const path = await saved("first.csv", withNote(known, '"3,4"'));
+it("a known file is read again in its stored notation", slow, async () => {
+	const path = await saved("first.csv", tipped);
 	await add("first", path);
 	const dataset = site.datasets.require("first");
-	const set = { ...site.datasets.source(dataset), location: { kind: "file", path } as const };
+	const set = { ...site.datasets.source(dataset), location: { kind: "file", path }, split: "raw" } as const;
 	const contentIn = async (decimal: "." | ",") =>
-		(
-			await site.datasets.streams.survey({
-				...set,
-				split: "raw",
-				known: { formats: [] },
-				notation: { decimal },
-			})
-		).content;
-	expect(await contentIn(",")).toBe(dataset.content);
-	expect(await contentIn(".")).not.toBe(dataset.content);
+		(await site.datasets.streams.survey({ ...set, known: { formats: [] }, notation: { decimal } })).content;
+	expect(await contentIn(".")).toBe(dataset.content);
+	expect(await contentIn(",")).not.toBe(dataset.content);
 });

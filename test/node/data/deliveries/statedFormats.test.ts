@@ -1,0 +1,85 @@
+/** No delivery changes its date order or its quoting in silence. */
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { textFormatsOf } from "../../../../node/data/sources/location.ts";
+import { Site } from "./site.ts";
+
+let site: Site;
+beforeEach(async () => {
+	site = new Site();
+	await site.start();
+});
+afterEach(() => site.end());
+
+const columns = {
+	seen: { kind: "date", bounds: ["2020-01-01", "2020-12-31"] },
+	x: { kind: "number", bounds: [0, 1000] },
+};
+const description = {
+	name: "visits",
+	label: { kind: "none" },
+	features: { scale: "unit", columns },
+	ignore: ["id"],
+};
+
+/** With at most 12 days, the dates read in both orders. */
+function table(first: number, days = 12) {
+	const line = (i: number) =>
+		`p${first + i},${1 + (i % days)}.${1 + (i % 5)}.2020,${((first + i) * 37) % 997}\n`;
+	return `id,seen,x\n${Array.from({ length: 100 }, (_, i) => line(i)).join("")}`;
+}
+const locations = () => site.datasets.require("visits").deliveries!.map(({ location }) => location);
+const orders = () =>
+	locations().map(({ formats }) => formats!.find(({ column }) => column === "seen")!.dateFormat);
+
+describe("a stated date order", { tags: "slow" }, () => {
+	const second = { first: 2, last: 2 };
+	let path: string;
+	beforeEach(async () => {
+		await site.write("visits/jan.csv", table(0, 28));
+		await site.add("visits", { description });
+		path = await site.write("visits/feb.csv", table(1000));
+		await site.extend("visits", { path, dateFormat: "mdy" });
+	});
+
+	it("stays if its file is named and read again", async () => {
+		await site.extend("visits", { path, replace: second });
+		expect(orders()).toEqual(["dmy", "mdy"]);
+	});
+
+	it("stays if deliveries with other codes are merged", async () => {
+		await site.write("visits/mar.csv", table(2000));
+		await site.extend("visits", { dateFormat: "mdy", missingValues: ["-99"] });
+		await site.extend("visits", { replace: { first: 2, last: 3 } });
+		expect(orders()).toEqual(["dmy", "mdy"]);
+	});
+
+	it("must be stated again for a corrected file", async () => {
+		await site.write("visits/feb.csv", table(1001));
+		await expect(site.extend("visits", { replace: second })).rejects.toThrow("--date-format");
+		await site.extend("visits", { replace: second, dateFormat: "mdy" });
+		expect(orders()).toEqual(["dmy", "mdy"]);
+	});
+
+	it("is not merged with another", async () => {
+		await expect(site.extend("visits", { replace: { first: 1, last: 2 } })).rejects.toThrow(
+			'column "seen" in different formats',
+		);
+	});
+});
+
+it("keeps the dataset's literal quotes beside a delivery's own --layout", { tags: "slow" }, async () => {
+	const tsv = (first: number, end = "") =>
+		table(first, 28)
+			.replaceAll(",", "\t")
+			.replace(/^p(\d+)(.*)$/gm, `"p$1"$2${end}`);
+	await site.add("visits", {
+		path: await site.write("jan.tsv", tsv(0)),
+		description,
+		layout: ["literal-quotes"],
+	});
+	await site.extend("visits", {
+		path: await site.write("feb.tsv", tsv(1000, "\t")),
+		layout: ["trailing-separator"],
+	});
+	expect(locations().map((one) => textFormatsOf(one)[0]!.literalQuotes)).toEqual([true, true]);
+});
