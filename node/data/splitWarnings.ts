@@ -5,7 +5,12 @@ import { shortList } from "../../src/data/shortList.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import type { RowWarning } from "../../src/data/survey/recordSurvey.ts";
 import type { RepeatedKeys } from "../../src/data/survey/repeatedKeys.ts";
-import { COUNTED_TWICE, type FileSamples, repetitionsAmong } from "../../src/data/survey/repeatedRecords.ts";
+import {
+	COUNTED_TWICE,
+	copiesAmong,
+	type FileSamples,
+	repetitionsAmong,
+} from "../../src/data/survey/repeatedRecords.ts";
 import { isIdentifierName } from "./describing/identifiers.ts";
 import { personAdvice } from "./describing/repeatedIds.ts";
 import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
@@ -65,6 +70,17 @@ export function repeatedFileWarnings(
 	);
 	if (files.length === 0) return [];
 	const message = `Files repeat records of earlier files: ${shortList(files)}. ${COUNTED_TWICE} Export the table to an empty folder.`;
+	return [{ kind: "repeatedRecords", message }];
+}
+
+/**
+ * Warns of more identical rows than chance explains, wherever they are.
+ * @param repeatedRows the split's exact count. The sketch alone would take the times of one day, and long ids, for equal.
+ */
+export function copiedRowWarnings({ counts, threshold }: Sketch, repeatedRows: number): RowWarning[] {
+	const copies = (copiesAmong(counts) * DIGEST_RANGE) / threshold;
+	if (copies === 0 || 2 * repeatedRows < copies) return [];
+	const message = `${repeatedRows} rows repeat an earlier one in every column, as when an export is appended twice. ${COUNTED_TWICE} Remove the copies.`;
 	return [{ kind: "repeatedRecords", message }];
 }
 

@@ -48,7 +48,8 @@ export interface DescribeOptions extends DeclaringFlags {
 
 /**
  * Returns the draft schema and the paths in it that are left to fill. Also writes it to `output`, if given. On a terminal, it then
- * asks for the purpose and legal basis. They do not belong in the public schema, so they become `addFlags` for `data add`.
+ * asks for the purpose and legal basis. Neither those nor the flags for reading the file belong in the public schema, so
+ * they become `addFlags` for `data add`.
  * @throws AlthingError `data.*`, `usage.no_such_column`, `usage.invalid`, `usage.file_exists`, and as `declaredColumns`
  */
 export async function describeFile(
@@ -120,7 +121,9 @@ export async function describeFile(
 	const grounds =
 		isTerminal && output !== undefined ? await askingOnTerminal((ask) => askGrounds(ask, {}), "skip") : {};
 	const addFlags = [
-		...(options.credentials ? ["--credentials", options.credentials] : []),
+		...(["credentials", "sheet", "decimal", "encoding", "layout"] as const).flatMap((flag) =>
+			[options[flag] ?? []].flat().flatMap((value) => [`--${flag}`, value]),
+		),
 		...groundsArguments(grounds),
 	]
 		.map((word) => ` ${quoted(word)}`)

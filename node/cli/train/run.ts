@@ -167,14 +167,15 @@ export function rowWarnings({ summary }: DatasetDetail): string[] {
 
 /**
  * Warns of totals and repeated records before the training is paid for, because they weaken its guarantee. At a terminal,
- * the operator must agree to go on.
+ * the operator must agree to go on. Odd files of a folder are named too.
  * @throws AlthingError `train.cancelled`
  */
 export async function confirmRows({ out }: Run, { summary }: DatasetDetail): Promise<void> {
 	const doubts = (summary?.rowWarnings ?? []).filter(
 		({ kind }) => kind === "totals" || kind === "repeatedRecords",
 	);
-	for (const { message } of doubts) out.note(`warning: ${printable(message)}`);
+	for (const message of [...(summary?.fileWarnings ?? []), ...doubts.map((one) => one.message)])
+		out.note(`warning: ${printable(message)}`);
 	if (doubts.length === 0 || !isInteractive(out)) return;
 
 	const answer = await askingOnTerminal((ask) => ask("Train on these rows anyway? [y/N] "), "cancel");

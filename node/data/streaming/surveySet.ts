@@ -35,7 +35,13 @@ import { digestOf, versionOf } from "../sources/fileDigest.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
 import { inNotation } from "../sources/notation.ts";
 import { examined, limitsOf } from "../sources/openLocation.ts";
-import { hasIds, repeatedFileWarnings, repeatedKeyWarning, wholeColumns } from "../splitWarnings.ts";
+import {
+	copiedRowWarnings,
+	hasIds,
+	repeatedFileWarnings,
+	repeatedKeyWarning,
+	wholeColumns,
+} from "../splitWarnings.ts";
 import { reading } from "./cohortSet.ts";
 import { splitIn } from "./jobRecords.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
@@ -164,6 +170,9 @@ async function surveyAt(
 				hasIds(local, wholeColumns(location, source.cellColumns)),
 			),
 		);
+	const sketched = sketch?.finish();
+	if (sketched && totals.ids && !repetitions.some(({ kind }) => kind === "repeatedRecords"))
+		repetitions.unshift(...copiedRowWarnings(sketched, found.repeatedRows));
 	const isNewFile = "sizeBytes" in location && set.known === undefined;
 	const version = isNewFile && (await versionOf(location));
 	const digest = isNewFile && (await digestOf(location, signal));
@@ -184,7 +193,7 @@ async function surveyAt(
 			...(byPerson && { persons: byPerson.summary }),
 			...(repetitions.length > 0 && { repetitions }),
 		},
-		sketch: sketch && { ...sketch.finish(), ...(personSketch && { persons: personSketch.finish() }) },
+		sketch: sketched && { ...sketched, ...(personSketch && { persons: personSketch.finish() }) },
 	};
 	return withImages(surveyed, set, source, signal);
 }

@@ -2,6 +2,7 @@
  * Resolves each column's format, and collects warnings for the operator. If a single record could switch a
  * column between two interpretations, the file is rejected (see formatChoice.ts).
  */
+import { DECIMAL_MARKS } from "../features/numberTexts.ts";
 import { type Convention, chooseFormat, FIRM_PROOF, pooledObjections, type Witness } from "./formatChoice.ts";
 import { DateEvidence, type FormatEvidence } from "./formatEvidence.ts";
 import { type FormatFinding, isRefusal } from "./formatFindings.ts";
@@ -41,7 +42,7 @@ export function answerer(
 		const answer = inferred(question, pooled, pooledByValues, convention);
 		return question.column.as === undefined
 			? withoutSchema(question, answer, pooled)
-			: withCentury(question, besideEarlier(question, answer));
+			: withCentury(question, besideEarlier(question, answer, convention));
 	};
 }
 
@@ -73,14 +74,16 @@ function inferred(
  * Refuses to read a delivery otherwise than earlier ones, unless its own cells prove the change. Their format is not simply
  * adopted, because one of their records may have decided it.
  */
-function besideEarlier({ evidence, earlier }: Question, answer: Answer): Answer {
+function besideEarlier({ key, evidence, earlier }: Question, answer: Answer, convention: Convention): Answer {
 	const { format = earlier, findings } = answer;
 	if (earlier < 0 || format === earlier || findings.some(isRefusal)) return answer;
 
 	const proofs = evidence.against[earlier]!;
 	if (evidence.differ(format, earlier) && proofs.weight < FIRM_PROOF)
 		return { format, findings: [{ kind: "unlike earlier", records: evidence.ambiguous }] };
-	return proofs.count === 0
+	// The numbers of JSON and of a workbook have a point, whatever the earlier files had.
+	const isExpected = key === "decimal" && convention === "firm" && DECIMAL_MARKS[format] === "point";
+	return proofs.count === 0 || isExpected
 		? answer
 		: { format, findings: [...findings, { kind: "changed", records: proofs }] };
 }

@@ -18,15 +18,15 @@ const MAX_EMPTY_SHARE = 0.05;
 const SAMPLED_ROWS = 256;
 const USUAL_SHARE = 0.6;
 
+const AGAIN = "and register the data again, a delivery with --replace.";
 const FINDINGS = {
 	totals: {
 		what: "Some rows look like totals, subtotals or means of other rows",
-		advice:
-			"A total distorts results and holds other people's values, which weakens their privacy. Remove such rows and register the data again.",
+		advice: `A total distorts results and holds other people's values, which weakens their privacy. Remove such rows ${AGAIN}`,
 	},
 	notes: {
 		what: "Some rows at the start or end of a file look like notes, because they have no value for the schema",
-		advice: "Remove any notes and register the data again.",
+		advice: `Remove any notes ${AGAIN}`,
 	},
 };
 

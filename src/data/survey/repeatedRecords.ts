@@ -23,6 +23,9 @@ export const COUNTED_TWICE =
 /** About this many rows of a folder are compared. */
 const SAMPLED_ROWS = 2 ** 18;
 
+/** On the square root of a count, whose standard deviation is 1/2. */
+const COPY_MARGIN = 1.75;
+
 const pairsAmong = (rows: number) => (rows * (rows - 1)) / 2;
 const total = (counts: Iterable<number>) => [...counts].reduce((sum, count) => sum + count, 0);
 
@@ -93,6 +96,23 @@ function areCopied(
  */
 function maxPairsByChance(one: number, other: number): number {
 	return (Math.sqrt(2 * (Math.sqrt(one) + 1) * (Math.sqrt(other) + 1)) + 2) ** 2;
+}
+
+/**
+ * Returns how many sampled rows are copies within one table, as when an export is appended twice, or 0 if chance explains
+ * them. The counts of independent rows follow a mixture of Poisson laws, so by the Cauchy-Schwarz inequality the numbers
+ * f(k) of rows that occur k times satisfy k f(k)^2 <= (k + 1) f(k - 1) f(k + 1).
+ * @param counts how often each sampled distinct row occurs
+ */
+export function copiesAmong(counts: Float64Array): number {
+	const occurring = (times: number) => counts.filter((count) => count === times).length;
+	const upper = (times: number) => Math.sqrt(occurring(times)) + COPY_MARGIN;
+	const copies = [2, 3].map((times) => {
+		const least = Math.max(0, Math.sqrt(occurring(times)) - COPY_MARGIN) ** 2;
+		const byChance = Math.sqrt((times + 1) / times) * upper(times - 1) * upper(times + 1);
+		return least > byChance ? (times - 1) * occurring(times) : 0;
+	});
+	return total(copies);
 }
 
 /** Samples the rows of each file of a folder by a hash of their canonical cells. */

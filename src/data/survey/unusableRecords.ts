@@ -24,7 +24,12 @@ export function unusable(
 	});
 	const [first] = problems;
 	if (first === undefined) return undefined;
+
 	const advice = [...new Set(problems.flatMap((problem) => problem.advice))];
+	const places = columns.flatMap(
+		({ unreadable, where }) => (unreadable > 0 && unreadable < rows ? where?.unreadable : undefined) ?? [],
+	);
+	if (places.length > 1 && new Set(places).size === 1) advice.unshift(NO_RECORDS);
 	return new AlthingError(
 		first.code,
 		`${source} does not fit schema "${name}". ${problems.map(({ what }) => what).join("; ")}. ${advice.join(" ")}`,
@@ -42,12 +47,13 @@ const MEANT = { number: "numbers", date: "dates", "yes-no": "yes or no" } as con
 
 const CORRECTION = {
 	number: "Replace such cells with numbers, including results beyond a detection limit.",
-	date: "Write dates as 1980-12-31, or state their order with --date-format. Serial numbers of a spreadsheet, such as 29586, are not dates: give their cells a date format and export again.",
+	date: "Write dates as 1980-12-31, or state their order with --date-format. Serial numbers of a spreadsheet, such as 29586, are not dates: give their cells a date format and export again. Nor are the timestamps of pandas' to_json: pass date_format='iso'.",
 	"yes-no": "List the column's words under `yes` and `no`.",
 } as const;
 const AS_MISSING =
 	"To count them as missing instead, give the column `unreadable: missing`, or list their codes under `missingValues`; both need a value under `missing`.";
 const AS_TEXTS = "Declare text columns as categories, or list them under `ignore`.";
+const NO_RECORDS = "The same rows are at fault in each column. If they repeat the header, remove them.";
 const FILL = "Fill in the missing cells, or give the column a public value for them with `missing`.";
 
 function problemOf(

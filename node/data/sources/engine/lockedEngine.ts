@@ -3,8 +3,8 @@
  * only extensions that the operator installed, writes nothing, and has its configuration locked. It runs only
  * the statements built in node/data, never text from a job or a peer, so the sandbox is defense in depth.
  */
-import { isAbsolute } from "node:path";
 import { type DuckDBConnection, DuckDBInstance } from "@duckdb/node-api";
+import { isOnS3 } from "../s3/endpoint.ts";
 import { sqlList } from "./sql.ts";
 
 export interface EngineLimits {
@@ -66,7 +66,7 @@ export class SharedEngine {
 	#engine: ReturnType<typeof openLockedEngine> | undefined;
 
 	constructor(files: readonly { readonly path: string }[], limits: EngineLimits) {
-		this.#paths = new Set(files.map(({ path }) => path).filter(isAbsolute));
+		this.#paths = new Set(files.map(({ path }) => path).filter((path) => !isOnS3(path)));
 		this.#limits = limits;
 	}
 

@@ -1,5 +1,6 @@
 /** Builds the manifest of a new folder, and checks that its files form one table. */
 
+import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
@@ -65,6 +66,7 @@ export interface Manifest {
 const MAX_FILE_WARNINGS = 10;
 /** A stored value has at most 16 MiB, and also holds the schema and the digests of each file's records. */
 const MAX_MANIFEST_BYTES = 15 * 2 ** 20;
+const DOCUMENT = /readme|licen[cs]e|\.(?:txt|md|log|pdf|docx?|html?|ya?ml)$/i;
 const BLANK_ROWS =
 	"Rows that have only empty cells are left out, although their partition has values. If they are records, export the table as Parquet.";
 
@@ -207,7 +209,12 @@ export async function examinedFiles(
 				} catch (error) {
 					// A Parquet file without bytes was cut short.
 					if (!hasCode(error, "data.empty") || /\.parquet$/i.test(listed.path))
-						throw withoutValues(error, unread.path, listed.path, first + found.length);
+						throw withoutValues(
+							asDocument(error, listed.path),
+							unread.path,
+							listed.path,
+							first + found.length,
+						);
 					found.push(undefined);
 				}
 			}
@@ -216,6 +223,15 @@ export async function examinedFiles(
 		await shared.close();
 	}
 	return found;
+}
+
+function asDocument(error: unknown, path: string): unknown {
+	if (!(error instanceof AlthingError) || !DOCUMENT.test(basename(path))) return error;
+	return new AlthingError(
+		error.code,
+		`${error.message} If it holds no records, move it out of the folder.`,
+		error.facts,
+	);
 }
 
 /** Reads the footers of a batch, each with its file's version beforehand. Returns none unless all are sound Parquet. */

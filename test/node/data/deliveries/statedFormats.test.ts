@@ -83,3 +83,18 @@ it("keeps the dataset's literal quotes beside a delivery's own --layout", { tags
 	});
 	expect(locations().map((one) => textFormatsOf(one)[0]!.literalQuotes)).toEqual([true, true]);
 });
+
+it("warns of a point after decimal commas in a text, but not in JSON", { tags: "slow" }, async () => {
+	const rows = (first: number) =>
+		Array.from({ length: 50 }, (_, i) => ({ id: `p${first + i}`, seen: "2020-03-04", x: first + i + 0.5 }));
+	const text = (first: number, mark: string) =>
+		["id;seen;x", ...rows(first).map((row) => Object.values(row).join(";").replace(".", mark))].join("\n");
+	await site.add("visits", { path: await site.write("1.csv", text(0, ",")), description });
+	const json = await site.extend("visits", { path: await site.write("2.json", JSON.stringify(rows(100))) });
+	await site.extend("visits", { path: await site.write("3.csv", text(200, ",")) });
+	const csv = await site.extend("visits", { path: await site.write("4.csv", text(300, ".")) });
+	expect([json.warnings, csv.warnings]).toEqual([
+		[],
+		[expect.stringContaining("unlike in earlier deliveries")],
+	]);
+});

@@ -1,5 +1,6 @@
 /** One file of a folder that differs from the others is named. */
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 import { Site } from "../deliveries/site.ts";
 import { numbers } from "../deliveries/visits.ts";
 import { shareReaders } from "../sharedReaders.ts";
@@ -168,4 +169,52 @@ describe("a file that is left out", () => {
 			"Files that have no records are left out: ward=*/1.csv (file 1), ward=*/1.csv (file 3).",
 		]);
 	});
+});
+
+describe("copies within one file", () => {
+	const AGE = { age: { kind: "number", bounds: [0, 120] } };
+	const ages = (rows: number) => numbers(0, rows).map((i) => `${(i * 7) % 90}`);
+	const appended = (text: string, rows: number, times = 1) =>
+		text +
+		`${text
+			.split("\n")
+			.slice(1, rows + 1)
+			.join("\n")}\n`.repeat(times);
+
+	it.each([
+		[600, 1, 600],
+		[600, 2, 1200],
+		[150, 1, 150],
+	])("are counted if %i of 600 rows are appended %i times", async (rows, times, copies) => {
+		expect(await warningsOf({ "1.csv": appended(table("age", ages(600)), rows, times) }, AGE)).toContainEqual(
+			expect.stringMatching(`^${copies} rows repeat an earlier one .* count twice`),
+		);
+	});
+
+	it("are not what chance makes of a table without ids", async () => {
+		const random = seededRandomForTests(1);
+		const rows = numbers(0, 2000).map(() => `${Math.floor(12_000 * random()) / 100}\n`);
+		expect(await warningsOf({ "1.csv": `age\n${rows.join("")}` }, AGE)).toEqual([]);
+	});
+
+	it("are not two times of one day", async () => {
+		const days = numbers(0, 300).map((i) => new Date(Date.UTC(2020, 0, 1 + i)).toISOString().slice(0, 10));
+		const rows = days.flatMap((day, i) => [`${day} 08:00,${i % 90}\n`, `${day} 20:00,${i % 90}\n`]);
+		expect(await warningsOf({ "1.csv": `at,age\n${rows.join("")}` }, AGE, {}, { ignore: ["at"] })).toEqual(
+			[],
+		);
+	});
+});
+
+describe("a refusal", () => {
+	const NUMBERS = { age: { kind: "number", bounds: [0, 120] }, dose: { kind: "number", bounds: [0, 9] } };
+	const doses = () => table("age,dose", ["30,1", "40,2"]);
+
+	it("tells a repeated header", () =>
+		expect(warningsOf({ "1.csv": doses() + doses() }, NUMBERS)).rejects.toThrow("If they repeat the header"));
+
+	it("tells a document from a table", () =>
+		expect(warningsOf({ "1.csv": doses(), "README.txt": "About\nthe export\n" }, NUMBERS)).rejects.toThrow(
+			/README\.txt.* move it out/i,
+		));
 });
