@@ -4,7 +4,7 @@ import { pairedBy } from "../overlap/columnPairs.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import type { StreamedLocation } from "../sources/location.ts";
-import { inNotation, otherNotations } from "../sources/notation.ts";
+import { asTextsIn, inColumnsNotation, otherNotations } from "../sources/notation.ts";
 import type { DataStreams } from "../streaming/streams.ts";
 import type { StreamedSet } from "../streaming/streamTasks.ts";
 import type { SketchedRecords } from "./sketchStore.ts";
@@ -38,8 +38,9 @@ export interface Compared {
 /**
  * Yields how the new rows relate to each earlier sketch.
  *
- * A sketch holds raw codes, which depend on a notation that a single cell can tip: `1.234` is 1234 beside one note
- * `3,4`. So that this opens no second budget, a text is also read in the notation of each table with its columns.
+ * A sketch holds raw codes, which depend on a notation. One cell can tip its date order, and in earlier releases its
+ * decimal mark: `1.234` was 1234 beside one note `3,4`. So that this opens no second budget, a text is also read as those
+ * releases would, and in the notation of each table with like columns.
  * @throws AlthingError `data.*` if the new dataset has to be read again and cannot be
  */
 export async function* compareRows(
@@ -77,16 +78,25 @@ async function compareBatch(
 	};
 
 	const all = batch.map((earlier): Compared => ({ earlier, relation: "distinct", readings: [] }));
-	await compare(rows, all);
-
 	const { added, set } = rows;
-	if (set === undefined || set.location.kind === "file") return all;
-	const { location } = set;
+	if (set === undefined || set.location.kind === "file") {
+		await compare(rows, all);
+		return all;
+	}
+	const { location: voted } = set;
+	const location = inColumnsNotation(voted) ?? voted;
+	await compare({ added, set: { ...set, location } }, all);
+
 	const retries = all
-		.filter(({ earlier, relation }) => relation !== "overlaps" && sharesColumns(earlier.sketch, added))
-		.flatMap((one) =>
-			otherNotations(location, locationOf(one.earlier.dataset)).map((notation) => ({ one, notation })),
-		);
+		.filter(({ relation }) => relation !== "overlaps")
+		.flatMap((one) => {
+			const { dataset, sketch } = one.earlier;
+			const sources = [voted, hasLikeColumns(sketch, added) ? locationOf(dataset) : undefined];
+			return otherNotations(
+				location,
+				sources.filter((source) => source !== undefined),
+			).map((notation) => ({ one, notation }));
+		});
 	for (const [name, some] of Map.groupBy(retries, ({ notation }) => JSON.stringify(notation))) {
 		if (!reread.has(name)) reread.set(name, await readIn({ ...set, location }, some[0]!.notation, context));
 		await compare(
@@ -97,8 +107,10 @@ async function compareBatch(
 	return all;
 }
 
-function sharesColumns(one: Sketch, other: Sketch): boolean {
-	return 2 * pairedBy(one, other, "name").length >= Math.min(one.columns.length, other.columns.length);
+/** Whether two tables have as many columns, or half of their names in common. */
+function hasLikeColumns(one: Sketch, other: Sketch): boolean {
+	const widths = [one.columns.length, other.columns.length];
+	return widths[0] === widths[1] || 2 * pairedBy(one, other, "name").length >= Math.min(...widths);
 }
 
 async function readIn(
@@ -106,8 +118,7 @@ async function readIn(
 	notation: LegacyNotation,
 	{ streams, key }: ComparisonContext,
 ): Promise<AddedRows> {
-	// The engine parses plain numbers with the notation's mark, so all cells are read as texts.
-	const set = { ...registered, location: { ...inNotation(registered.location, notation), texts: undefined } };
+	const set = { ...registered, location: asTextsIn(registered.location, notation) };
 	const { sketch } = await streams.survey({ ...set, split: "raw", sketchKey: key, known: {} });
 	return { added: sketch!, set };
 }

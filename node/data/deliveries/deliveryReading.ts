@@ -45,7 +45,7 @@ export async function readDelivery(
 ): Promise<ReadDelivery> {
 	const { description, splitKey } = dataset;
 	const { capacity } = extension;
-	const { mapping, inherited, notes, own, ...reading } = readingOf(extension, {
+	const { mapping, inherited, notes, own, requireOneFormat, ...reading } = readingOf(extension, {
 		dataset,
 		kept,
 		replaced,
@@ -61,6 +61,7 @@ export async function readDelivery(
 	try {
 		first = await survey(kind);
 		requireSameColumns(dataset, first);
+		requireOneFormat(first.location.formats ?? []);
 		if (extension.accept !== true) requireLikely(description, first.summary);
 	} catch (error) {
 		if (inherited === undefined || !(error instanceof AlthingError) || !OF_MAPPING.test(error.code))

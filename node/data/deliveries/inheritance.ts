@@ -25,6 +25,7 @@ export interface Predecessors {
 /**
  * Returns a delivery's mapping and formats, and what it is compared with. All name the columns as its files do.
  * `own` is the part of `stated` that it stores, and `inherited` says where its mapping comes from.
+ * `requireOneFormat` checks the formats that its survey finds, and throws `data.cannot_extend`.
  * @throws AlthingError `data.bad_mapping`
  */
 export function readingOf(extension: Extension, { dataset, kept, replaced, isReread }: Predecessors) {
@@ -70,7 +71,6 @@ export function readingOf(extension: Extension, { dataset, kept, replaced, isRer
 			(one.decimal ?? one.dateFormat) ? { ...one, column: nameOf(one.column) } : [],
 		);
 	};
-	if (isReread) requireOneFormat(dataset.name, replaced.flatMap(decidedFor), own);
 	// A corrected file is compared with the one that it replaces first.
 	const formats = [...kept, ...replaced].toReversed().flatMap(decidedFor);
 	return {
@@ -79,20 +79,32 @@ export function readingOf(extension: Extension, { dataset, kept, replaced, isRer
 		notes,
 		own,
 		stated,
+		requireOneFormat: (found: DecidedFormats) =>
+			requireOneFormat(dataset.name, replaced.flatMap(decidedFor), found, own),
 		earlier: { location: (kept.at(-1) ?? latest).location, formats },
 	};
 }
 
-/** Merged files are read in one format, which would change how some of them were read. */
-function requireOneFormat(name: string, decided: DecidedFormats, stated: StatedFormats): void {
+/**
+ * Merged files are read in one format, which would change how some of them were read.
+ * @param decided for the replaced deliveries
+ * @param found for the new files
+ */
+function requireOneFormat(
+	name: string,
+	decided: DecidedFormats,
+	found: DecidedFormats,
+	stated: StatedFormats,
+): void {
 	const ofColumns = renamed(stated, caseless).formats!;
 	for (const [column, formats] of Map.groupBy(decided, (one) => caseless(one.column)))
 		for (const key of ["decimal", "dateFormat"] as const) {
 			const isStated = (stated[key] ?? ofColumns[column]?.[key]) !== undefined;
-			if (isStated || new Set(formats.flatMap((one) => one[key] ?? [])).size < 2) continue;
+			const isNeeded = found.some((one) => caseless(one.column) === column && one[key] !== undefined);
+			if (isStated || !isNeeded || new Set(formats.flatMap((one) => one[key] ?? [])).size < 2) continue;
 			throw new AlthingError(
 				"data.cannot_extend",
-				`The replaced deliveries write column "${formats[0]!.column}" in different formats, which \`althing data show ${name}\` lists. Nothing was replaced. Write all records in one format, or state it if they have one.`,
+				`The replaced deliveries write column "${formats[0]!.column}" in different formats, which \`althing data show ${name}\` lists. Nothing was replaced. Write all records in one format, and state it with --${key === "decimal" ? key : "date-format"}.`,
 				{ name },
 			);
 		}

@@ -9,6 +9,8 @@ export const MAX_ROWS_ABOVE = 50;
 const MIN_CATEGORY_RECORDS = 20;
 /** A column holds categories if at most this share of its cells occur once. */
 const MAX_UNIQUE_SHARE = 0.02;
+/** At most this share of records has a surplus cell. */
+const MAX_STRAY_SHARE = 0.1;
 /** Words that records have in place of a value, besides those that are read as missing. */
 const PLACEHOLDER = /^(?:unk(?:nown)?|missing|refused|declined|pending|inf(?:inity)?|not .+)$/i;
 
@@ -78,7 +80,7 @@ export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | u
 	// A title fills few cells. The first full row is the header, or a record below a header with gaps.
 	const { width } = commonWidth(rows);
 	const filled = (row: readonly string[]) => row.filter((cell) => cell.trim() !== "").length;
-	const fullWidth = Math.min(width, usualReach(rows));
+	const fullWidth = Math.min(width, reachOf(rows));
 	const full = first.findIndex((row) => filled(row) >= fullWidth);
 	if (full < 0) return undefined;
 	const isHeader = (place: number) => {
@@ -95,11 +97,15 @@ export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | u
 	);
 }
 
-/** Returns the last column that a tenth of the rows, and at least two, reach. A record with a surplus cell is no header. */
-function usualReach(rows: Rows): number {
-	const reaches = rows.map(lastFilled).filter((reach) => reach > 0);
-	reaches.sort((a, b) => b - a);
-	return reaches[Math.max(1, Math.floor(reaches.length / 10))] ?? reaches[0] ?? 0;
+/** Returns the last filled column, unless only a few records reach it: one with a surplus cell must not become the header. */
+function reachOf(rows: Rows): number {
+	const reach = Math.max(...rows.map(lastFilled));
+	const { longest = [], others = [] } = Object.groupBy(rows, (row) =>
+		lastFilled(row) === reach ? "longest" : "others",
+	);
+	const areStrays =
+		longest.length <= MAX_STRAY_SHARE * others.length && longest.every((row) => row.some(isNumberLike));
+	return areStrays ? Math.max(...others.map(lastFilled)) : reach;
 }
 
 /** Whether the columns of quantities all continue in a row, as with `Ann,1950-03-01` or `Ann,NA`. */

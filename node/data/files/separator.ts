@@ -82,18 +82,17 @@ function better(best: Choice, other: Choice): Choice {
 	if (other.known !== best.known) return other.known > best.known ? other : best;
 	const lead = evenness(other) - evenness(best);
 	if (lead !== 0) return lead > 0 ? other : best;
-	// Cells often hold a comma, but seldom another separator in every line. The comma is tried first.
-	if (best.separator === "," && other.share > 0)
-		return digitsInNumbers(best) > digitsInNumbers(other) ? best : other;
-	return other.width > best.width ? other : best;
+	// The comma is tried first. It may be a decimal mark, and is the likelier one to occur within texts.
+	if (best.separator !== "," || other.share === 0) return other.width > best.width ? other : best;
+	return (digitsInNumbers(other) - digitsInNumbers(best) || other.width - best.width) >= 0 ? other : best;
 }
 
 /**
  * Returns the share of rows with the common number of cells, and forgives a few faulty records. Those must get the file
  * refused, and not have it split at a comma that every line happens to have.
  */
-function evenness({ rows, width, share }: Choice): number {
-	if (share === 0) return 0;
+function evenness({ separator, rows, width, share }: Choice): number {
+	if (share === 0 || separator === ",") return share;
 	const filled = rows.filter((row) => !isBlank(row));
 	const below = filled.slice(filled.findIndex((row) => row.length === width));
 	const faulty = below.filter((row) => row.length !== width).length;
@@ -102,7 +101,8 @@ function evenness({ rows, width, share }: Choice): number {
 
 /** Returns how many digits the median row has in cells that are numbers. Split at its commas, `1,5;2,5` has two of four. */
 function digitsInNumbers({ rows }: Choice): number {
-	const counts = rows.map((row) => row.filter(isNumberLike).join("").replace(/\D/g, "").length);
+	const isNumber = (cell: string) => isNumberLike(cell) && cell.indexOf(",") === cell.lastIndexOf(",");
+	const counts = rows.map((row) => row.filter(isNumber).join("").replace(/\D/g, "").length);
 	return counts.sort((a, b) => a - b)[counts.length >> 1] ?? 0;
 }
 

@@ -5,20 +5,20 @@ import type { TextFormat } from "../files/textFormat.ts";
 import { type FileLocation, type FolderLocation, type StreamedLocation, textFormatsOf } from "./location.ts";
 
 /**
- * Returns a location whose notation has the decimal mark of the schema's columns, if they have one. Unlike the vote of
- * the first cells, no single record decides that mark.
- * @param isFrozen whether a legacy split hashes the raw codes, so that the vote must stand
+ * Returns the location to sketch, if its first cells vote for another decimal mark than its schema's columns have. One
+ * cell can tip that vote, but not the columns' mark. Stored digests and splits keep the vote.
  */
-export function withNotation(
-	location: StreamedLocation,
-	formats: DecidedFormats,
-	isFrozen = false,
-): StreamedLocation {
-	const voted = location.kind === "folder" ? inOneNotation(location, formats) : location;
-	const [format] = textFormatsOf(voted);
-	const marks = new Set(formats.flatMap(({ decimal }) => decimal ?? []));
-	if (isFrozen || format === undefined || format.sheet !== undefined || marks.size !== 1) return voted;
-	return inNotation(voted, { ...format, decimal: marks.has("comma") ? "," : "." });
+export function inColumnsNotation(location: StreamedLocation): StreamedLocation | undefined {
+	const [format] = textFormatsOf(location);
+	const marks = new Set(location.formats?.flatMap(({ decimal }) => decimal ?? []));
+	if (format === undefined || format.sheet !== undefined || marks.size !== 1) return undefined;
+	const decimal = marks.has("comma") ? "," : ".";
+	return decimal === format.decimal ? undefined : asTextsIn(location, { ...format, decimal });
+}
+
+/** Returns a location that is read in another notation. The engine would parse plain numbers with its mark. */
+export function asTextsIn(location: StreamedLocation, notation: LegacyNotation): StreamedLocation {
+	return "path" in location ? { ...inNotation(location, notation), texts: undefined } : location;
 }
 
 /**
@@ -26,7 +26,7 @@ export function withNotation(
  * as `3,4` in a small file must not turn all other fractions into texts, which would hide them from overlap detection.
  * @param formats of the schema's columns, decided over all files
  */
-function inOneNotation(folder: FolderLocation, formats: DecidedFormats): FolderLocation {
+export function inOneNotation(folder: FolderLocation, formats: DecidedFormats): FolderLocation {
 	const rows = { ".": 0, ",": 0 };
 	for (const { format, records } of folder.files) rows[format?.decimal ?? "."] += records;
 	const isConfirmed = rows[","] > 0 && formats.some(({ decimal }) => decimal === "comma");
@@ -48,16 +48,17 @@ export function inNotation<Location extends StreamedLocation>(
 	return location.kind === "csv" ? { ...location, ...noted<FileLocation>(location) } : location;
 }
 
-/** Returns the distinct notations of earlier files that new text files do not have. Typed sources have a point. */
+/** Returns the distinct notations of other sources that new text files do not have. Typed sources have a point. */
 export function otherNotations(
 	added: StreamedLocation,
-	earlier: StreamedLocation | undefined,
+	others: readonly StreamedLocation[],
 ): LegacyNotation[] {
 	const [own] = textFormatsOf(added);
-	if (own === undefined || earlier === undefined) return [];
+	if (own === undefined) return [];
 
-	const texts = textFormatsOf(earlier);
-	const notations: LegacyNotation[] = texts.length > 0 ? texts : [{ ...own, decimal: "." }];
+	const notations = others
+		.map(textFormatsOf)
+		.flatMap((texts): LegacyNotation[] => (texts.length > 0 ? texts : [{ ...own, decimal: "." }]));
 	const nameOf = ({ decimal, slashDates }: LegacyNotation) => `${decimal}${slashDates}`;
 	const byName = new Map(
 		notations.map((one) => [nameOf(one), { decimal: one.decimal, slashDates: one.slashDates }]),

@@ -129,8 +129,6 @@ interface Examining extends Pick<Opening, "signal" | "shared"> {
 	readonly earlier?: EarlierReading | undefined;
 	readonly passes?: ExaminingPasses | undefined;
 	readonly earlyPass?: EarlyPass | undefined;
-	/** Whether the records keep a split that depends on their raw codes. */
-	readonly hasLegacySplit?: boolean;
 }
 
 /**
@@ -144,7 +142,7 @@ export async function examined(
 	settings: StreamSettings,
 	{ stated = statedOf(unread), ...how }: Examining = {},
 ): ReturnType<typeof withFormats> {
-	const { signal, shared, passes, earlier, earlyPass, hasLegacySplit } = how;
+	const { signal, shared, passes, earlier, earlyPass } = how;
 	const listed: Parts =
 		unread.kind === "file"
 			? await partsOf({ ...unread, stated }, description, settings, how)
@@ -155,7 +153,7 @@ export async function examined(
 	const source = await openLocation(found, description, settings, { raw: false, signal, shared });
 	const gather = found.kind === "folder" ? passes?.gather(found) : undefined;
 	const { location, warnings } = await withFormats(found, source, fileSchema(description, found.mapping), {
-		...{ stated, signal, gather, earlyPass, hasLegacySplit },
+		...{ stated, signal, gather, earlyPass },
 		earlier: earlier?.formats,
 	}).finally(() => source.close());
 	return { location, warnings: [...ofFiles, ...warnings] };

@@ -15,7 +15,7 @@ import { CellCounts } from "./columns/cellCounts.ts";
 import { describedColumns, rowNamesWarning } from "./engine/rowNames.ts";
 import { labelColumn } from "./engine/table.ts";
 import { type StreamedLocation, textFormatsOf } from "./location.ts";
-import { withNotation } from "./notation.ts";
+import { inOneNotation } from "./notation.ts";
 
 /** Returns how strongly this kind of source implies that the point in 1.234 is a decimal mark. */
 export function pointConventionOf(location: StreamedLocation): Convention {
@@ -32,7 +32,6 @@ interface Deciding extends Pick<FormatRequest, "stated" | "gather" | "earlier"> 
 	readonly signal: AbortSignal | undefined;
 	/** A pass that the caller needs anyway. If the first records show the right formats, they need no pass of their own. */
 	readonly earlyPass?: EarlyPass | undefined;
-	readonly hasLegacySplit?: boolean | undefined;
 }
 
 /**
@@ -44,7 +43,7 @@ export async function withFormats(
 	given: StreamedLocation,
 	source: RecordSource,
 	description: DatasetSchema,
-	{ stated, signal, earlyPass, hasLegacySplit, ...more }: Deciding,
+	{ stated, signal, earlyPass, ...more }: Deciding,
 ): Promise<{ readonly location: StreamedLocation; readonly warnings: readonly string[] }> {
 	const { name, texts } = source;
 	if (texts === undefined) return { location: given, warnings: [] };
@@ -68,10 +67,7 @@ export async function withFormats(
 		const counts = new CellCounts(places, source.records!);
 		try {
 			const guess = await decideFormats({ ...request, texts: firstChunkOf(request.texts) });
-			await earlyPass!(
-				{ ...withNotation(given, guess.formats, hasLegacySplit), formats: guess.formats },
-				counts,
-			);
+			await earlyPass!({ ...given, formats: guess.formats }, counts);
 			yield counts.groups();
 		} catch (error) {
 			// The guess may be the cause. Any other fault shows again, in its turn.
@@ -92,7 +88,7 @@ export async function withFormats(
 		...described.flatMap(({ place }) => texts.columns[place]!.warning ?? []),
 		...decided.warnings,
 	];
-	const location = withNotation(given, formats, hasLegacySplit);
+	const location = given.kind === "folder" ? inOneNotation(given, formats) : given;
 	const dialects = textFormatsOf(location);
 	const [format] = dialects;
 	// Blank rows are left out after their cells are parsed, so the evidence has not seen them.

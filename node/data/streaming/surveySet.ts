@@ -33,7 +33,7 @@ import type { CellCounts } from "../sources/columns/cellCounts.ts";
 import { SharedEngine } from "../sources/engine/lockedEngine.ts";
 import { digestOf, versionOf } from "../sources/fileDigest.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
-import { inNotation } from "../sources/notation.ts";
+import { inColumnsNotation, inNotation } from "../sources/notation.ts";
 import { examined, limitsOf } from "../sources/openLocation.ts";
 import {
 	copiedRowWarnings,
@@ -87,14 +87,15 @@ export async function surveySet(
 		// The split of release 0.1 takes a second pass, which would count every cell again.
 		const { location, warnings } = await examined(given, description, settings, {
 			...how,
-			hasLegacySplit: isLegacySplit(set.split),
 			...(set.split !== "scaled" && { earlyPass }),
 		});
 		const surveyed =
 			early !== undefined && isDeepStrictEqual(early.location.formats, location.formats)
 				? { ...early, location: { ...early.location, ...location } }
 				: await surveyOf(location);
-		return { ...surveyed, summary: withWarnings(surveyed.summary, warnings) };
+		const toSketch = set.sketchKey && inColumnsNotation(location);
+		const { sketch } = toSketch ? await surveyOf(toSketch) : surveyed;
+		return { ...surveyed, sketch, summary: withWarnings(surveyed.summary, warnings) };
 	} finally {
 		await shared.close();
 	}

@@ -64,6 +64,10 @@ describe("a stated date order", { tags: "slow" }, () => {
 		await expect(site.extend("visits", { replace: { first: 1, last: 2 } })).rejects.toThrow(
 			'column "seen" in different formats',
 		);
+		const merged = await site.write("all.csv", table(0, 28) + table(1000).replace(/^.*\n/, ""));
+		await expect(site.extend("visits", { path: merged, replace: { first: 1, last: 2 } })).rejects.toThrow(
+			"--date-format",
+		);
 	});
 });
 

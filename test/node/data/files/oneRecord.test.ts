@@ -71,6 +71,15 @@ it.each([
 	["one whole number", [...lines((i) => `P${i};F;Ward A;${i},5`), ["P;F;Ward A;70"]], ";", 4],
 	["commas in texts", lines((i) => `Doe${i}, Jo;W${i % 3}`), ";", 2],
 	["one text without a comma", [["Madonna;W1"], ...lines((i) => `Doe${i}, Jo;W${i % 3}`)], ";", 2],
+	["a title with a comma", [["Ward 4, May"], ["id;age;kg"], ...lines((i) => `${i};44;${i},5`)], ";", 3],
+	[
+		"a title with a comma above tabs",
+		[["May 3, 2024"], ["name\tage"], ...lines((i) => `Kurz, Ann\t${i}`)],
+		"\t",
+		2,
+	],
+	["pairs of numbers", lines((i) => `${i},0|1,150,0`), ",", 4],
+	["a list among words", lines((i) => `f,red;big,north,${i % 2 ? "yes" : "no"}`), ",", 4],
 	["a list in each record", lines((i) => `${i},a|b,${i % 2}`), ",", 3],
 ])("finds the separator beside %s", async (_, rows, separator, cells) => {
 	expect(await formatOf(rows)).toMatchObject({ separator, cells });
@@ -80,6 +89,14 @@ it("takes no record with a surplus cell for the header", async () => {
 	const rows = lines((i) => `N${i};W${i % 3};${20 + (i % 60)};no;`).toSpliced(30, 0, ["Doe; Jane;W1;47;yes"]);
 	const { columns, records } = await formatOf([["name;ward;age;ill;"], ...rows]);
 	expect([columns.slice(0, 4), records]).toEqual([["name", "ward", "age", "ill"], 401]);
+});
+
+it.each([0, 1, 20, 60])("takes no title for the header above a last column with %i cells", async (filled) => {
+	const rows = lines((i) => `${20 + (i % 60)},${"fm"[i % 2]},${i < filled ? "call back" : ""}`);
+	expect(await formatOf([["Exported by,LabSys,"], ["age,sex,note"], ...rows])).toMatchObject({
+		headerRow: 1,
+		records: 400,
+	});
 });
 
 it("names a headerless file's last column alike whether or not a record fills it", async () => {

@@ -26,20 +26,27 @@ const saved = (name: string, rows: string[][], separator = ",", names = COLUMNS)
 	site.write(name, [["note", ...names], ...rows].map((row) => row.join(separator)).join("\n"));
 const accountOf = (name: string) => site.budgets.ledger.account(name)?.id;
 
-function add(name: string, path: string, names = COLUMNS) {
+function add(name: string, path: string, names = COLUMNS, more = {}) {
 	const columns = Object.fromEntries(names.map((one) => [one, { kind: "number", bounds: [0, 10] }]));
 	const features = { scale: "unit", columns };
-	return site.add(name, { path, description: { name, label: { kind: "none" }, features, ignore: ["note"] } });
+	return site.add(name, {
+		path,
+		...more,
+		description: { name, label: { kind: "none" }, features, ignore: ["note"] },
+	});
 }
 
-/** The split of an earlier release keeps the notation that the first cells vote for. */
-async function addAsBefore(name: string, path: string) {
+/** Earlier releases sketched a file in the notation that its first cells vote for, as a known one still is. */
+async function addAsBefore(name: string, path: string, more = {}) {
 	const { streams } = site.datasets;
 	const survey = streams.survey.bind(streams);
-	const spy = vi.spyOn(streams, "survey").mockImplementation((set) => survey({ ...set, split: "raw" }));
-	await add(name, path);
+	const spy = vi.spyOn(streams, "survey").mockImplementation(async (set) => {
+		const surveyed = await survey(set);
+		const { sketch } = await survey({ ...set, location: surveyed.location, known: {} });
+		return { ...surveyed, sketch };
+	});
+	await add(name, path, COLUMNS, more);
 	spy.mockRestore();
-	expect(site.datasets.require(name).inMemory).toMatchObject({ format: { decimal: "," } });
 }
 
 describe.each([
@@ -81,6 +88,25 @@ describe("known records share their budget", slow, () => {
 		expect(accountOf("second")).toBe("first");
 	});
 
+	it("under other column names, if an earlier release took their decimal commas for groups", async () => {
+		const names = ["w", "x", "y", "z"];
+		const german = known.map((row) => row.map((cell) => cell.replace(".", ",")));
+		const stated = { formats: Object.fromEntries(COLUMNS.map((one) => [one, { decimal: "comma" }])) };
+		await addAsBefore("first", await saved("first.csv", german, ";"), stated);
+		await site.datasets.remove({ name: "first" });
+		await add(
+			"first",
+			await saved(
+				"other.csv",
+				records(3).map((row) => row.map((cell) => `${cell.replace(".", ",")}0`)),
+				";",
+			),
+		);
+		const formats = Object.fromEntries(names.map((one) => [one, { decimal: "comma" }]));
+		await add("second", await saved("second.csv", german.slice(1), ";", names), names, { formats });
+		expect(accountOf("second")).toBe("first");
+	});
+
 	it("after an unclosed quote between tabs", async () => {
 		const german = known.map((row) => row.map((cell) => `${cell.replace(".", ",")}0`));
 		await add("first", await saved("first.tsv", german, "\t"));
@@ -107,6 +133,6 @@ it("a known file is read again in its stored notation", slow, async () => {
 	const set = { ...site.datasets.source(dataset), location: { kind: "file", path }, split: "raw" } as const;
 	const contentIn = async (decimal: "." | ",") =>
 		(await site.datasets.streams.survey({ ...set, known: { formats: [] }, notation: { decimal } })).content;
-	expect(await contentIn(".")).toBe(dataset.content);
-	expect(await contentIn(",")).not.toBe(dataset.content);
+	expect(await contentIn(",")).toBe(dataset.content);
+	expect(await contentIn(".")).not.toBe(dataset.content);
 });
