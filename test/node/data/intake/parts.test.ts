@@ -295,7 +295,9 @@ describe("a delivery", () => {
 			schema({ cost: number(9999) }, { ignore: ["id"] }),
 		);
 		await extend(name, "id;cost\nb;2,125\nc;3,250\n", { decimal: "comma" });
-		await extend(name, "id,cost\nb,2.125\nc,3.375\n", { replace: { first: 2, last: 2 } });
+		const [corrected, replace] = ["id,cost\nb,2.125\nc,3.375\n", { first: 2, last: 2 }];
+		await expect(extend(name, corrected, { replace })).rejects.toThrow("--decimal");
+		await extend(name, corrected, { replace, decimal: "point" });
 		expect(await cellsOf(name)).toEqual([1.5, 2.125, 3.375]);
 	});
 
