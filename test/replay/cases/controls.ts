@@ -79,7 +79,8 @@ const onCohort = {
 
 const withSpare = merged(onCohort, {
 	technique: "federated_learning",
-	training: { rounds: 2 },
+	// The survivors differ only in a round that selects node 0, and the draws differ between checkouts.
+	training: { rounds: 5 },
 	selection: { strategy: "uniform", size: 2 },
 });
 
