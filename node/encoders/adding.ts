@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import { MAX_PIXELS, MIN_PIXELS } from "../../src/data/features/embeddedColumns.ts";
+import { weightFilesOf, withWeightsInside } from "./externalWeights.ts";
 import { type Graph, openGraph } from "./graph.ts";
 import { imageEncoder } from "./imageEncoder.ts";
 import {
@@ -90,6 +91,10 @@ async function copyOf(recipeFile: Buffer, read: ModelFiles): Promise<Made> {
 		const bytes = await read(file);
 		if (bytes === undefined || sha256Hex(bytes) !== digest)
 			throw new Error(`Its ${file} is missing or has changed. Copy the folder again.`);
+		if (file === MODEL_FILE && weightFilesOf(bytes).length > 0)
+			throw new Error(
+				"Its weights are in other files, which its hash does not cover. Add the original model.",
+			);
 		files.set(file, bytes);
 	}
 	return { recipe, files };
@@ -100,11 +105,7 @@ async function derived(read: ModelFiles, pixels: number | undefined): Promise<Ma
 	const tokenizer = preprocessor ? undefined : await read(TOKENIZER_FILE);
 	if (!preprocessor && !tokenizer)
 		throw new Error(`It has neither ${TOKENIZER_FILE} nor ${PREPROCESSOR_FILE}. Check the name.`);
-	const model = (await read(`onnx/${MODEL_FILE}`)) ?? (await read(MODEL_FILE));
-	if (model === undefined)
-		throw new Error(
-			`It has no ${MODEL_FILE}. Convert it with \`optimum-cli export onnx --task feature-extraction --model NAME FOLDER\`, and add that folder.`,
-		);
+	const model = await readModel(read);
 
 	const files = new Map([[MODEL_FILE, model]]);
 	if (tokenizer) {
@@ -121,6 +122,17 @@ async function derived(read: ModelFiles, pixels: number | undefined): Promise<Ma
 	} finally {
 		await graph.close();
 	}
+}
+
+/** Returns the model as one file, so that its hash covers all of its weights. */
+async function readModel(read: ModelFiles): Promise<Buffer> {
+	for (const folder of ["onnx/", ""]) {
+		const model = await read(folder + MODEL_FILE);
+		if (model !== undefined) return withWeightsInside(model, (location) => read(folder + location));
+	}
+	throw new Error(
+		`It has no ${MODEL_FILE}. Convert it with \`optimum-cli export onnx --task feature-extraction --model NAME FOLDER\`, and add that folder.`,
+	);
 }
 
 async function textRules(graph: Graph, files: EncoderFiles) {

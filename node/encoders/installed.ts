@@ -7,6 +7,7 @@ import { defineDataFile } from "../api/restoreRules.ts";
 import { createFolder, putInPlace, removeDurably, settleTree } from "../store/durableFiles.ts";
 import {
 	type EncoderFiles,
+	MODEL_FILE,
 	RECIPE_FILE,
 	type Recipe,
 	recipeBytes,
@@ -60,6 +61,14 @@ export async function readEncoder(
 	const files = new Map([[RECIPE_FILE, bytes]]);
 	for (const [file, digest] of Object.entries(recipe.files))
 		files.set(file, await verifiedFile(folder, pinned, file, digest));
+
+	const { weightFilesOf } = await import("./externalWeights.ts");
+	if (weightFilesOf(files.get(MODEL_FILE) as Buffer).length > 0)
+		throw new AlthingError(
+			"encoder.damaged",
+			`The encoder ${name} was added without its weights, which its hash does not cover. Remove it with \`althing encoder rm\`, add it again, and put its new hash in the schema.`,
+			{ name, path: join(folder, sha256, MODEL_FILE) },
+		);
 	return { recipe, files };
 }
 
