@@ -1,6 +1,5 @@
 /** A disk that keeps only what was synced: a file's bytes once the file was, and a name once its folder was. */
 import fs from "node:fs";
-import { open } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { onTestFinished, vi } from "vitest";
@@ -12,7 +11,7 @@ type Synced = Buffer | ReadonlyMap<string, { readonly inode: number; readonly is
 export type Remains = (to: string) => string;
 
 /**
- * Watches the syncs below `root` until the test ends. Native code goes unseen, so LevelDB's files are always lost.
+ * Watches the syncs below `root` until the test ends. Call it before a file is opened for synced writes. Native code goes unseen, so LevelDB's files are always lost.
  * @returns what remains after each sync so far. The last entry is a power cut now.
  */
 export async function watchSyncs(root: string): Promise<Remains[]> {
@@ -35,14 +34,23 @@ export async function watchSyncs(root: string): Promise<Remains[]> {
 	}
 
 	function afterSync(descriptor: number): void {
-		note(`/proc/self/fd/${descriptor}`);
+		const { ino } = fs.fstatSync(descriptor);
+		const path = pathsBelow(root).find((one) => fs.lstatSync(one, { throwIfNoEntry: false })?.ino === ino);
+		if (path !== undefined) note(path);
 		const now = new Map(synced);
 		moments.push((to) => writeOut(now, { inode: top, isFolder: true }, to));
 	}
 
-	for (const name of ["", ...fs.readdirSync(root, { recursive: true, encoding: "utf8" })])
-		note(join(root, name));
+	for (const path of pathsBelow(root)) note(path);
 	afterSync(held[0]!);
+
+	const { open } = fs.promises;
+	const syncingEachWrite = new WeakSet<object>();
+	vi.spyOn(fs.promises, "open").mockImplementation(async (path, flags, mode) => {
+		const opened = await open(path, flags, mode);
+		if (typeof flags === "number" && (flags & fs.constants.O_DSYNC) !== 0) syncingEachWrite.add(opened);
+		return opened;
+	});
 
 	const handle = await open("/dev/null");
 	const prototype = Object.getPrototypeOf(handle);
@@ -51,7 +59,7 @@ export async function watchSyncs(root: string): Promise<Remains[]> {
 		const original = prototype[name];
 		vi.spyOn(prototype, name).mockImplementation(async function (this: { fd: number }, ...args) {
 			const result = await original.apply(this, args);
-			if (name !== "write" || syncsEachWrite(this.fd)) afterSync(this.fd);
+			if (name !== "write" || syncingEachWrite.has(this)) afterSync(this.fd);
 			return result;
 		});
 	}
@@ -69,10 +77,8 @@ export async function watchSyncs(root: string): Promise<Remains[]> {
 	return moments;
 }
 
-function syncsEachWrite(descriptor: number): boolean {
-	const [, flags = "0"] =
-		/flags:\s*(\d+)/.exec(fs.readFileSync(`/proc/self/fdinfo/${descriptor}`, "utf8")) ?? [];
-	return (Number.parseInt(flags, 8) & fs.constants.O_DSYNC) !== 0;
+function pathsBelow(root: string): string[] {
+	return ["", ...fs.readdirSync(root, { recursive: true, encoding: "utf8" })].map((name) => join(root, name));
 }
 
 function writeOut(
