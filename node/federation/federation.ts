@@ -6,6 +6,7 @@
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { peersOf } from "../../protocols/federation/charter/ticket.ts";
 import {
 	type Charter,
 	CharterChain,
@@ -269,7 +270,7 @@ export class Federation {
 		const options = this.#options;
 		const ticket = used?.federationId === federationId ? used : undefined;
 		const addresses = this.#chain === undefined ? (ticket?.addresses ?? []) : [];
-		return await createLibp2pNetwork({
+		const network = await createLibp2pNetwork({
 			...options.network,
 			bootstrap: [...options.network.bootstrap, ...addresses],
 			relay: { ...options.network.relay, use: relaysOf(options.network.relay?.use, ticket) },
@@ -281,6 +282,15 @@ export class Federation {
 			softwareVersion: options.software,
 			charterVersion: () => this.#chain?.head.version ?? 0,
 		});
+
+		// The ticket's addresses are all that is left if the address book was reset, or emptied by an earlier build.
+		if (ticket !== undefined && this.#chain !== undefined)
+			for (const peer of peersOf(ticket))
+				network.learn(
+					peer,
+					ticket.addresses.filter((address) => address.endsWith(`/p2p/${peer}`)),
+				);
+		return network;
 	}
 
 	/** Runs the membership protocol on the federation's network. */

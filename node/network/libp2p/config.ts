@@ -26,7 +26,6 @@ import { TCP_IDLE_MS, transport } from "./transports/transports.ts";
 import type { FederationNames } from "./wire/names.ts";
 
 const MiB = 1024 * 1024;
-const DAY_MS = 24 * 3600 * 1000;
 const GOSSIP_BEAT_SECONDS = 5;
 const PREFIX = "althing";
 
@@ -104,10 +103,10 @@ export async function createNode(
 		streamMuxers: [multiplexer()],
 		connectionGater: gate.connectionGater(),
 		peerStore: {
-			// The default of one hour would lose the addresses of moved members after a night offline,
-			// and the DHT does not answer queries about a forgotten peer.
-			maxAddressAge: 7 * DAY_MS,
-			maxPeerAge: 30 * DAY_MS,
+			// libp2p counts from an address's first sighting, so any limit ends up parting members that restart together.
+			// A peer's next connection replaces its addresses, and peerRecords.ts bounds what strangers can store.
+			maxAddressAge: Number.POSITIVE_INFINITY,
+			maxPeerAge: Number.POSITIVE_INFINITY,
 		},
 		// The monitor aborts busy links on the first late ping (js-libp2p #3463, #3504; 2 of 2 transfers of 100
 		// MB under load). Our heartbeat treats any byte as a sign of life.

@@ -14,6 +14,7 @@ import { MemoryDatastore } from "datastore-core/memory";
 import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { createNode, openProtocols, privateKeyOf } from "./config.ts";
 import { openAddressBook } from "./discovery/addressBook.ts";
+import { MemberAddresses } from "./discovery/memberAddresses.ts";
 import { PeerRecords } from "./discovery/peerRecords.ts";
 import { Libp2pNetwork } from "./network.ts";
 import { DEFAULT_LIMITS, type NetworkOptions } from "./options.ts";
@@ -51,6 +52,7 @@ export async function createLibp2pNetwork(given: NetworkOptions): Promise<Libp2p
 		await store?.close();
 	};
 	const isMember = (peer: string): boolean => peer === self || options.membership.classify(peer) === "member";
+	const datastore = new PeerRecords(store ?? new MemoryDatastore(), isMember, names.provider);
 	try {
 		const node = await createNode(options, {
 			privateKey: privateKeyOf(options.identitySeed),
@@ -59,9 +61,9 @@ export async function createLibp2pNetwork(given: NetworkOptions): Promise<Libp2p
 			gate: network.gate,
 			relays: network.relays,
 			failures: network.failures,
-			datastore: new PeerRecords(store ?? new MemoryDatastore(), isMember, names.provider),
+			datastore,
 		});
-		await network.start(node, closeStore);
+		await network.start(node, new MemberAddresses(node.peerStore, datastore), closeStore);
 	} catch (error) {
 		await closeStore();
 		throw error;

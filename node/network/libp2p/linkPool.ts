@@ -22,7 +22,7 @@ interface Deps
 	extends Pick<NetworkOptions, "membership" | "log">,
 		Pick<LinkDeps, "limits" | "protocol" | "hello" | "nowMs"> {
 	readonly self: PeerId;
-	readonly dialer: Pick<Dialer, "dial">;
+	readonly dialer: Pick<Dialer, "dial" | "remember">;
 	readonly failures: LinkFailures;
 	readonly versions: PeerVersions;
 	readonly gate: { linked(peer: PeerId): void };
@@ -155,6 +155,8 @@ export class LinkPool {
 		for (const peer of new Set([...present, ...this.#known.keys()])) {
 			this.linkIfMember(peer);
 			const before = this.#known.get(peer);
+			// A link that was opened for a request to join stays open.
+			if (before !== "member" && this.#links.has(peer) && members.includes(peer)) this.#remember(peer);
 			// While an invitation is open, a relay counts as a candidate too.
 			const hadRights = before === "member" || (before === "candidate" && !relays.carries(peer));
 			if (hadRights && membership.classify(peer) === "stranger") this.cut(peer, "network.expelled");
@@ -204,13 +206,16 @@ export class LinkPool {
 		failures.linked(peer);
 		versions.heard(peer, link.remote);
 		log.info({ peer, charterVersion: link.remote.charterVersion }, "peer linked");
-		// Connection pruning spares tagged peers. KEEP_ALIVE would enable libp2p's own reconnection.
-		void this.#node?.peerStore
-			.merge(connection.remotePeer, { tags: { "althing-member": { value: 100 } } })
-			.catch(() => {});
+		this.#remember(peer);
 		gate.linked(peer);
 		this.#notifyObservers(peer, true);
 		return link;
+	}
+
+	#remember(peer: PeerId): void {
+		this.#deps.dialer.remember(peer).catch((error: unknown) => {
+			if (this.#isRunning) this.#deps.log.warn({ peer, error: String(error) }, "address not stored");
+		});
 	}
 
 	async #dial(peer: PeerId): Promise<Connection> {

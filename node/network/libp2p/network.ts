@@ -18,6 +18,7 @@ import { listenError, reachabilityNotes } from "./discovery/addresses.ts";
 import { Dialer } from "./discovery/dialer.ts";
 import { type Discovered, Discovery } from "./discovery/discovery.ts";
 import { LinkFailures } from "./discovery/linkFailures.ts";
+import type { MemberAddresses } from "./discovery/memberAddresses.ts";
 import { MemberSearch } from "./discovery/memberSearch.ts";
 import { pushChanges } from "./discovery/selfUpdates.ts";
 import { Gate } from "./gate.ts";
@@ -75,6 +76,7 @@ export class Libp2pNetwork implements Network {
 	readonly #closers: (() => void | Promise<void>)[] = [];
 	readonly #nowMs = (): number => performance.now();
 	#node: Node | undefined;
+	#book: MemberAddresses | undefined;
 	#gossip: Gossip | undefined;
 	#discovery: Discovery | undefined;
 	#search: MemberSearch | undefined;
@@ -179,6 +181,7 @@ export class Libp2pNetwork implements Network {
 			limits,
 			relays: this.relays,
 			node: () => this.#started().node,
+			book: () => this.#started().book,
 		});
 		this.#links = new LinkPool({
 			self,
@@ -206,8 +209,9 @@ export class Libp2pNetwork implements Network {
 	}
 
 	/** Starts listening and dialing. Rejects with `network.port_taken`, which names the port. */
-	async start(node: Node, closeStore: () => Promise<void>): Promise<void> {
+	async start(node: Node, book: MemberAddresses, closeStore: () => Promise<void>): Promise<void> {
 		this.#node = node;
+		this.#book = book;
 		this.#closers.push(closeStore);
 		this.#gossip = new Gossip({
 			self: this.self,
@@ -382,11 +386,11 @@ export class Libp2pNetwork implements Network {
 		return [...new Set(connections.map(({ encryption }) => encryption ?? "none"))].sort();
 	}
 
-	#started(): { node: Node; gossip: Gossip; discovery: Discovery } {
-		if (this.#node === undefined || this.#gossip === undefined || this.#discovery === undefined) {
+	#started(): { node: Node; book: MemberAddresses; gossip: Gossip; discovery: Discovery } {
+		if (!this.#node || !this.#book || !this.#gossip || !this.#discovery) {
 			throw new AlthingError("network.not_started", "The network has not been started.");
 		}
-		return { node: this.#node, gossip: this.#gossip, discovery: this.#discovery };
+		return { node: this.#node, book: this.#book, gossip: this.#gossip, discovery: this.#discovery };
 	}
 
 	#hello(): Hello {

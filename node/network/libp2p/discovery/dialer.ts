@@ -1,6 +1,5 @@
 /** Knows the addresses of peers and opens connections to them. */
 import type { Connection } from "@libp2p/interface";
-import { peerIdFromString } from "@libp2p/peer-id";
 import type { Multiaddr } from "@multiformats/multiaddr";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { unreachable } from "../links/link.ts";
@@ -8,6 +7,7 @@ import type { Node } from "../node.ts";
 import type { NetworkLimits, NetworkOptions } from "../options.ts";
 import { parseAddress, withPeer } from "./addresses.ts";
 import { dialInTurn } from "./dialing.ts";
+import type { MemberAddresses } from "./memberAddresses.ts";
 
 const MAX_LEARNED_PEERS = 1_000;
 const MAX_LEARNED_ADDRESSES = 16;
@@ -26,6 +26,7 @@ interface DialerDeps extends Pick<NetworkOptions, "membership" | "bootstrap"> {
 	};
 	/** Returns the libp2p node, which exists once the network has started. */
 	readonly node: () => Node;
+	readonly book: () => MemberAddresses;
 }
 
 /** Dials peers at the addresses from the charter, node.yaml, tickets, the DHT and the address book. */
@@ -89,10 +90,7 @@ export class Dialer {
 		const timeoutMs = patient ? PATIENT_DIAL_MS : ADDRESS_DIAL_MS;
 		const { layeredDialMs } = this.#deps.limits;
 		const dial = dialInTurn(node, addresses, { timeoutMs, layeredDialMs, signal: met.signal }).then(
-			({ connection, address }) => {
-				this.#reachedAt.set(peer, address.toString());
-				return connection;
-			},
+			(reached) => this.#noteAddress(reached),
 		);
 		// An inbound connection aborts the dial, which is not an error.
 		dial.catch(() => {});
@@ -117,7 +115,9 @@ export class Dialer {
 			const node = this.#deps.node();
 			if (node.getPeers().every((peer) => isOnlyRelay(peer.toString()))) {
 				const options = { timeoutMs: PATIENT_DIAL_MS, layeredDialMs, signal: new AbortController().signal };
-				await Promise.allSettled(addresses.map((address) => dialInTurn(node, [address], options)));
+				await Promise.allSettled(
+					addresses.map(async (address) => this.#noteAddress(await dialInTurn(node, [address], options))),
+				);
 			}
 			if (this.#stopped) return;
 			pauseMs = Math.min(pauseMs * 2, redialCapMs);
@@ -127,18 +127,31 @@ export class Dialer {
 		if (addresses.length > 0) void attempt();
 	}
 
+	/** Writes a linked member's addresses to the address book. */
+	remember(peer: PeerId): Promise<void> {
+		return this.#deps.book().keep(peer, this.#reachedAt.get(peer));
+	}
+
 	stop(): void {
 		this.#stopped = true;
 		clearTimeout(this.#bootstrapTimer);
 	}
 
+	#noteAddress({ connection, address }: { connection: Connection; address: Multiaddr }): Connection {
+		// libp2p answers a dial with an inbound connection if there is one, which says nothing about the address.
+		if (connection.direction === "outbound")
+			this.#reachedAt.set(connection.remotePeer.toString(), address.toString());
+		return connection;
+	}
+
 	/** Returns the addresses to dial, starting with the last one that worked. */
 	async #candidates(peer: PeerId): Promise<Multiaddr[]> {
-		const { peerStore } = this.#deps.node();
-		const known = [this.#reachedAt.get(peer) ?? [], this.addressesOf(peer)].flat();
-		const booked = await peerStore.get(peerIdFromString(peer)).catch(() => undefined);
-		const remembered = (booked?.addresses ?? []).slice(0, MAX_LEARNED_ADDRESSES);
-		for (const { multiaddr } of remembered) known.push(multiaddr.toString());
+		const { working, announced } = await this.#deps.book().read(peer);
+		const known = [
+			this.#reachedAt.get(peer) ?? working,
+			this.addressesOf(peer),
+			announced.slice(0, MAX_LEARNED_ADDRESSES),
+		].flat();
 		const routes = this.#deps.relays.routesTo(peer, known);
 		return parseAll([...new Set(routes.map((address) => withPeer(address, peer)))]);
 	}

@@ -9,6 +9,11 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 /** The total cache size for non-members' records, each of which is below 10 KiB. */
 const STRANGERS_BYTES = 4 * 1024 * 1024;
 
+/** Returns the key of the last address at which this node reached a peer. */
+export function workingAddressKey(peer: PeerId): Key {
+	return new Key(`/working/${peer}`);
+}
+
 /**
  * Routes libp2p's records. Members' addresses and one DHT provider record per member go to the address book.
  * Records of non-members stay in a bounded in-memory cache or are dropped.
@@ -75,6 +80,7 @@ export class PeerRecords extends BaseDatastore {
 			const peer = peerIdFromCID(CID.parse(id, base32)).toString();
 			return this.#isMember(peer) ? "book" : "memory";
 		}
+		if (area === "working") return this.#isMember(id) ? "book" : "nowhere";
 		if (area !== "dht") return "memory";
 		return name.startsWith(this.#providers) && this.#isMember(name.slice(this.#providers.length))
 			? "book"
