@@ -58,6 +58,12 @@ function installedNode() {
 	}
 }
 
+/** Runs before the program is loaded, because code that V8 has already compiled would keep the fault. */
+async function avoidCompilerFault() {
+	const module = await import(isCheckout ? "../node/lifecycle/compilerFault.ts" : "../dist/compilerFault.js");
+	module.avoidCompilerFault();
+}
+
 /**
  * Runs the CLI. In a checkout, it runs from the sources.
  * @param script URL of the file that was invoked
@@ -67,6 +73,7 @@ export async function startCommand(script, args) {
 	requireSupportedSystem();
 	await requireNewNode(script);
 	sizeThreadPool(args);
+	await avoidCompilerFault();
 	useCompileCache(dirname(import.meta.dirname));
 	const { main } = await import(isCheckout ? "../node/cli/main.ts" : "../dist/althing.js");
 	return main(args, launchTestnet);
@@ -76,6 +83,7 @@ export async function startCommand(script, args) {
 export async function startTestnet(script, args) {
 	requireSupportedSystem();
 	await requireNewNode(script);
+	await avoidCompilerFault();
 	return launchTestnet(args);
 }
 

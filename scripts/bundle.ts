@@ -26,6 +26,7 @@ const SCRIPTS = [
 
 const ENTRIES = {
 	althing: "node/cli/main.ts",
+	compilerFault: "node/lifecycle/compilerFault.ts",
 	index: "node/index.ts",
 	testnet: "testnet/launch.ts",
 	...Object.fromEntries(SCRIPTS.map((path) => [basename(path, ".ts"), path])),

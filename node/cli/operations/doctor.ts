@@ -8,6 +8,7 @@ import { loadConfig } from "../../config/loadConfig.ts";
 import type { NodeConfig } from "../../config/schema.ts";
 import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";
+import { hasCompilerFault } from "../../lifecycle/compilerFault.ts";
 import { hasRunBefore } from "../../lifecycle/dataDirectory.ts";
 import { certificateChecks, proxyChecks } from "../../outbound/checks.ts";
 import { Connector } from "../../outbound/connector.ts";
@@ -23,8 +24,9 @@ const MIN_DISK_BYTES = LOW_DISK_BYTES / 16;
 
 export async function examine(session: Session): Promise<DoctorReport> {
 	const { dataDirectory } = session;
+	const workaround = hasCompilerFault() ? ", with a faulty optimization switched off" : "";
 	const checks: Check[] = [
-		{ name: "runtime", state: "ok", detail: `Node.js ${process.versions.node}` },
+		{ name: "runtime", state: "ok", detail: `Node.js ${process.versions.node}${workaround}` },
 		await secretPath("data directory", dataDirectory),
 		await secretPath("keys", join(dataDirectory, KEYSTORE_FILE)),
 		await configuration(join(dataDirectory, CONFIG_FILE)),
