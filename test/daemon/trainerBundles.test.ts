@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { stringify } from "yaml";
 import { readCodeFolder } from "../../node/cli/jobs/codeFolder.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
+import { findPython } from "../python.ts";
 import { digitsJob, digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 600_000;
@@ -15,6 +16,7 @@ const PACKAGES = [
 	process.env.ALTHING_FLOWER_PACKAGES ?? [],
 	process.env.ALTHING_PYTHON_PACKAGES ?? [],
 ].flat();
+const PYTHON = findPython();
 const FLOWER_APP = join(import.meta.dirname, "../../examples/flower-sklearn");
 const NAME = "digits-trainer";
 const SCHEMA = {
@@ -83,6 +85,7 @@ describe("code that travels with a job", { timeout: TEST_MS }, () => {
 			await writeFile(records, digitsSlice(index, 4));
 			const bundles = {
 				records: { [NAME]: records, flower: records },
+				python: PYTHON.program,
 				readOnly: PACKAGES,
 				environment: { PYTHONPATH: PACKAGES.join(delimiter), OMP_NUM_THREADS: 1 },
 			};

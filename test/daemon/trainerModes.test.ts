@@ -1,14 +1,13 @@
 /** Organizations' own trainers where the node takes the steps: with noise at the site, and with records that raise. */
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { findPython } from "../python.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 90_000;
-/** Debian's, which has numpy where python3-torch is installed. */
-const PYTHON = process.env.ALTHING_PYTHON ?? "/usr/bin/python3";
-const HAS_NUMPY = spawnSync(PYTHON, ["-c", "import numpy"]).status === 0;
+const { program: PYTHON, hasNumpy: HAS_NUMPY } = findPython();
 const CODE = join(import.meta.dirname, "fixtures/digits-trainer");
 const SDK = join(import.meta.dirname, "../../sdk/python/src");
 const NAME = "digits-trainer";

@@ -28,9 +28,8 @@ const ENV = {
 	RAY_USAGE_STATS_ENABLED: "0",
 	RAY_DEDUP_LOGS: "0",
 };
-/** The torchrun of PyTorch 1.13 fails on Python 3.11 without the last two options. */
 const TORCHRUN =
-	"-m torch.distributed.run --nproc_per_node=2 --master_addr=127.0.0.1 --max_restarts=1 --monitor_interval=1 --redirects=1 --tee=1";
+	"-m torch.distributed.run --nproc_per_node=2 --master_addr=127.0.0.1 --max_restarts=1 --monitor_interval=1";
 const ON_LOCAL_RAY = `
 import ray, runpy, sys
 ray.init("local", num_cpus=2, include_dashboard=False, object_store_memory=10**8, _node_ip_address="127.0.0.1")

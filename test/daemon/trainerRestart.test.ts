@@ -1,13 +1,13 @@
 /** A job continues by itself when a trainer that was interrupted in mid-round is back. */
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { findPython } from "../python.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 120_000;
-const PYTHON = process.env.ALTHING_PYTHON ?? "/usr/bin/python3";
-const HAS_NUMPY = spawnSync(PYTHON, ["-c", "import numpy"]).status === 0;
+const { program: PYTHON, hasNumpy: HAS_NUMPY } = findPython();
 const CODE = join(import.meta.dirname, "fixtures/digits-trainer");
 const SDK = join(import.meta.dirname, "../../sdk/python/src");
 const NAME = "digits-trainer";

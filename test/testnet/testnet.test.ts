@@ -1,6 +1,6 @@
 /** The whole testnet as a person runs it: five real processes, kills and returns, one model at the end. */
 
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
@@ -12,15 +12,13 @@ import { builtProgram } from "../../scripts/builtPackage.ts";
 import { createReporter } from "../../testnet/reporter.ts";
 import { type Outcome, saySummary } from "../../testnet/summary.ts";
 import { missingLines, stepsOf } from "../daemon/tutorials/tutorial.ts";
+import { findPython } from "../python.ts";
 
 const EXECUTABLE = builtProgram("testnet.mjs");
 const TIMEOUT_MS = 150_000;
 const TRAINER = join(import.meta.dirname, "../daemon/fixtures/digits-trainer");
 const SDK = join(import.meta.dirname, "../../sdk/python/src");
-/** That has numpy: Debian's, where another one comes first. */
-const PYTHON = ["python3", "/usr/bin/python3"].find(
-	(path) => spawnSync(path, ["-c", "import numpy"]).status === 0,
-);
+const PYTHON = findPython();
 
 interface TestnetEvent {
 	readonly event: string;
@@ -127,10 +125,10 @@ describe("the testnet", () => {
 		TIMEOUT_MS,
 	);
 
-	test.runIf(PYTHON !== undefined)(
+	test.runIf(PYTHON.hasNumpy)(
 		"trains a model of the user's own, by a script beside each node",
 		async () => {
-			const command = ["--", PYTHON!, "train.py", "digits-8x8.csv"];
+			const command = ["--", PYTHON.program, "train.py", "digits-8x8.csv"];
 			const options = ["--nodes", "3", "--rounds", "8", "--epsilon", "20", "--directory", directory];
 			const { events, exitCode, stderr } = await testnet([...options, "--trainer", TRAINER, ...command]);
 			const summary = named(events, events.some(({ event }) => event === "failed") ? "failed" : "summary");

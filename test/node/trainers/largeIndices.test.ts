@@ -1,15 +1,14 @@
 /** Records that float32 cannot number, from the sampler to a Python trainer. heldRecords.test.ts splits that many. */
-import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { batchOfExamples } from "../../../src/data/batches/exampleBatches.ts";
 import { poissonSample } from "../../../src/data/batches/poissonSampling.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
 import { featureOfIndex } from "../../../src/techniques/training/local/recordIndices.ts";
+import { findPython } from "../../python.ts";
 import { openBench } from "../../replay/trainers/trainerBench.ts";
 
-const PYTHON = process.env.ALTHING_PYTHON ?? "/usr/bin/python3";
-const HAS_NUMPY = spawnSync(PYTHON, ["-c", "import numpy"]).status === 0;
+const { program: PYTHON, hasNumpy: HAS_NUMPY } = findPython();
 const SDK = join(import.meta.dirname, "../../../sdk/python/src");
 const [BEYOND, RATE] = [400_000, 0.01];
 /** Prints the indices from 2^24 on that were sampled. It reads no record, so it attaches only a few. */

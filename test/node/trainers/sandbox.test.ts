@@ -1,9 +1,9 @@
 /** Approved code runs in real processes under bubblewrap. */
 import { once } from "node:events";
-import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir, totalmem } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { Caller } from "../../../node/api/call.ts";
@@ -17,8 +17,10 @@ import { MAX_WAITING_PER_MEMBER } from "../../../node/trainers/bundleVersions.ts
 import { requireClipping, requireSame } from "../../../node/trainers/requirements.ts";
 import { TrainerLog } from "../../../node/trainers/trainerLog.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { findPython } from "../../python.ts";
 
 const SDK = join(import.meta.dirname, "../../../sdk/python/src");
+const PYTHON = findPython();
 const OFFICER = { tokenId: "1", tokenName: "ann", role: "privacy_officer" } as Caller;
 /** Attaches, and answers each request with what its `run` evaluates to, or with the error. */
 const OBEDIENT = `
@@ -52,6 +54,7 @@ let bundles: Bundles;
 async function open(settings: object = {}, largestBytes = 2 ** 20): Promise<Bundles> {
 	const config = bundlesConfig.parse({
 		records: { ward: join(base, "records/ward.csv"), lab: join(base, "records/lab.csv") },
+		python: PYTHON.program,
 		readOnly: [SDK],
 		environment: { PYTHONPATH: SDK },
 		scratchMiB: 2,
@@ -116,11 +119,9 @@ function container({
 	records = "--ro-bind",
 	scratch = 2 ** 20,
 }) {
-	const system = ["/usr", "/bin", "/lib", "/lib64", "/etc/alternatives", SDK].flatMap((path) => [
-		"--ro-bind-try",
-		path,
-		path,
-	]);
+	const system = ["/usr", "/bin", "/lib", "/lib64", "/etc/alternatives", SDK, ...PYTHON.prefixes].flatMap(
+		(path) => ["--ro-bind-try", path, path],
+	);
 	return {
 		container: [
 			["bwrap", ...unshare, "--die-with-parent", "--cap-drop", "ALL", "--proc", "/proc", "--dev", "/dev"],
@@ -157,7 +158,10 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		const run = await started("one");
 
 		expect(await run("open(os.environ['ALTHING_RECORDS']).read()")).toBe("records/ward.csv");
-		expect(await run("[name for name in os.listdir() if os.path.isfile(name)]")).toEqual(["ward.csv"]);
+		// LLVM's OpenMP, which numpy may load, registers itself in shared memory.
+		expect(
+			await run("[name for name in os.listdir() if os.path.isfile(name) and 'KMP' not in name]"),
+		).toEqual(["ward.csv"]);
 		for (const path of ["node", "node/admin.token", "secrets/passphrase", "records/lab.csv"])
 			expect(await run(`os.stat("${join(base, path)}").st_size`)).toBe("ENOENT");
 		expect(await run("os.path.exists('/althing/../../admin.token')")).toBe(false);
@@ -397,8 +401,8 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 
 		// An environment whose root is above the data directory.
 		await mkdir(join(base, "bin"));
-		await symlink("/usr/bin/python3", join(base, "bin/python"));
-		await writeFile(join(base, "pyvenv.cfg"), "home = /usr/bin\n");
+		await symlink(PYTHON.program, join(base, "bin/python"));
+		await writeFile(join(base, "pyvenv.cfg"), `home = ${dirname(await realpath(PYTHON.program))}\n`);
 		await expect(receive({ python: join(base, "bin/python") })).rejects.toThrow(
 			/environment.*lies in the data dir/,
 		);
