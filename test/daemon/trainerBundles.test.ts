@@ -106,6 +106,20 @@ describe("code that travels with a job", { timeout: TEST_MS }, () => {
 	}, TEST_MS);
 	afterAll(() => fleet?.end());
 
+	it("takes a table along only if --include names it", async () => {
+		const withTable = join(fleet.base, "with-table");
+		await mkdir(withTable);
+		for (const name of ["train.py", "a.csv", "b.csv"]) await writeFile(join(withTable, name), "");
+		const run = (...more: string[]) =>
+			althing(fleet.node(3), "job", "submit", join(folder, "job.yaml"), ...more);
+
+		expect((await run("--code", withTable)).text).toContain("add --include a.csv --include b.csv");
+		expect((await run("--code", withTable, "--include", "a.csv", "--include", "b.csv")).text).toMatch(
+			/a.csv +0\nb.csv +0\n/,
+		);
+		expect((await run("--include", "a.csv")).text).toContain("Add --code FOLDER");
+	});
+
 	it("runs once a person at each organization has approved it, the submitter's too", async () => {
 		const own = fleet.node(0);
 		const first = await althing(own, "job", "submit", join(folder, "job.yaml"), "--code", folder);

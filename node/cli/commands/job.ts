@@ -2,12 +2,12 @@
 
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { hasCode } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { awaitedText } from "../../../src/jobs/awaitedText.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { BundleFile } from "../../api/jobs/trainers.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { parsePositive } from "../common/arguments.ts";
+import { parsePositive, repeated } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
@@ -28,7 +28,7 @@ const TRIAL_SECONDS = 5;
 export function registerJob(program: Command, bind: Bind): void {
 	const job = program.command("job").description("submit, approve and monitor jobs");
 
-	bind<{ acceptKeys?: boolean; code?: string; wait?: boolean }>(
+	bind<{ acceptKeys?: boolean; code?: string; include?: string[]; wait?: boolean }>(
 		job
 			.command("submit <file>")
 			.description(
@@ -38,16 +38,23 @@ export function registerJob(program: Command, bind: Bind): void {
 				"--code <folder>",
 				"send the trainer's code with the job; each organization approves a new version",
 			)
+			.option(
+				"--include <path>",
+				"with --code, also send this file of the folder, which Git ignores or which looks like records; repeatable",
+				repeated,
+			)
 			.option("--wait", "then follow the job to its end, and say whom it waits for")
 			.option(...ACCEPT_KEYS),
-		async (session, [file = ""], { acceptKeys, code, wait }) => {
+		async (session, [file = ""], { acceptKeys, code, include, wait }) => {
+			if (include !== undefined && code === undefined)
+				throw new AlthingError("usage.invalid", "--include names a file of the code. Add --code FOLDER.");
 			const { client, out } = session;
 			const { jobFileWarning, readOpenJobFile } = await import("../jobs/jobFile.ts");
 			const spec = await readOpenJobFile(file, client);
 			const warning = jobFileWarning(spec);
 			if (warning !== undefined) out.note(`warning: ${warning}`);
 			if (code === undefined) await reviewKeys(session, { spec }, acceptKeys);
-			const files = code === undefined ? undefined : await listedCode(code, out);
+			const files = code === undefined ? undefined : await listedCode(code, include, out);
 			const submitted = await (await client()).call("job.submit", { spec, code: files });
 			for (const notice of submitted.notices ?? []) out.note(`warning: ${notice}`);
 			const held = out.json ? undefined : await heldHere(await client(), submitted);
@@ -272,9 +279,9 @@ async function heldHere(
 }
 
 /** Reads a folder of code, and shows the submitter which files it has. */
-async function listedCode(folder: string, out: Output): Promise<BundleFile[]> {
+async function listedCode(folder: string, include: string[] | undefined, out: Output): Promise<BundleFile[]> {
 	const { codeFolderText, readCodeFolder } = await import("../jobs/codeFolder.ts");
-	const code = await readCodeFolder(folder);
+	const code = await readCodeFolder(folder, include);
 	out.note(codeFolderText(code));
 	return [...code.files];
 }

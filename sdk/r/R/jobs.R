@@ -19,16 +19,29 @@ read_job <- function(path) {
 
 #' Read the code that travels with a job
 #'
-#' Lists the files in a message. Leaves out hidden files, `__pycache__`, `venv` and `job.yaml`.
+#' Leaves out what Git ignores, hidden files, `__pycache__`, `venv` and `job.yaml`. Lists in messages what it read and
+#' what it left out. A file that looks like records is an error, unless `include` names it.
 #'
 #' @param folder A Python trainer's folder, as for `althing job submit --code`.
+#' @param include Paths in the folder to send even if Git ignores them or they look like records.
 #' @return A list to pass to `node$job$submit(spec = ..., code = ...)`.
 #' @export
-read_code <- function(folder) {
+read_code <- function(folder, include = character()) {
   if (!dir.exists(folder)) stop(folder, " is not a folder.")
-  paths <- code_paths(folder, "")
+  named <- sub("^(\\./)+", "", as.character(include))
+  is_sent <- code_paths(folder, "", read_ignore_rules(folder), FALSE, named)
+  paths <- as.character(names(is_sent)[is_sent])
+  left_out <- names(is_sent)[!is_sent]
+
+  for (path in setdiff(named, paths)) {
+    stop("`include` names ", path, ", which is no file that can be sent. Give the path from the code's folder to a file that is not hidden.")
+  }
+  if ("train.py" %in% left_out) stop("Git ignores train.py. Change that rule, or pass include = \"train.py\".")
+  # Before the size, which records often exceed.
+  refuse_records(paths[is_named_like_records(paths)], named)
   sizes <- file.size(file.path(folder, paths))
   if (sum(sizes) > 512 * 1024) stop("The code is larger than 512 KiB. Keep data out of its folder.")
+
   files <- Map(function(path, size) {
     # An empty file is not opened, because a pipe has that size too.
     bytes <- if (size == 0) raw() else readBin(file.path(folder, path), "raw", size)
@@ -36,15 +49,34 @@ read_code <- function(folder) {
     Encoding(text) <- "UTF-8"
     list(path = path, text = text)
   }, paths, sizes)
+  refuse_records(paths[vapply(files, function(file) looks_like_records(file$path, file$text), TRUE)], named)
+
   message("Every member can read these files: ", paste(paths, collapse = ", "))
+  if (length(left_out) > 0) message("Left out: ", paste(left_out, collapse = ", "))
   unname(files)
 }
 
-code_paths <- function(folder, below) {
-  paths <- paste0(below, list.files(file.path(folder, below)), recycle0 = TRUE)
-  paths <- paths[!grepl("(^|/)(__pycache__|venv)$|^job\\.yaml$", paths)]
-  as.character(unlist(lapply(paths, function(path) {
-    if (nzchar(Sys.readlink(file.path(folder, path)))) stop(path, " is a link. Replace it with a copy.")
-    if (dir.exists(file.path(folder, path))) code_paths(folder, paste0(path, "/")) else path
+# Returns whether each path is sent, named by the path.
+code_paths <- function(folder, below, rules, is_in_ignored, named) {
+  entries <- sort(list.files(file.path(folder, below), all.files = TRUE, no.. = TRUE), method = "radix")
+  c(logical(), unlist(lapply(entries, function(name) {
+    path <- paste0(below, name)
+    is_link <- nzchar(Sys.readlink(file.path(folder, path)))
+    is_folder <- !is_link && dir.exists(file.path(folder, path))
+    ignored <- is_in_ignored || is_ignored(rules, name, is_folder)
+    is_wanted <- any(named == path | startsWith(named, paste0(path, "/")))
+    if (grepl("(^|/)(\\.[^/]*|__pycache__|venv)$|^job\\.yaml$", path) || (ignored && !is_wanted)) return(stats::setNames(FALSE, path))
+    if (is_link) stop(path, " is a link. Replace it with a copy.")
+    if (is_folder) code_paths(folder, paste0(path, "/"), enter_folder(rules, name), ignored, named) else stats::setNames(TRUE, path)
   })))
+}
+
+refuse_records <- function(paths, named) {
+  unnamed <- setdiff(paths, named)
+  if (length(unnamed) == 0) return(invisible())
+  stop(
+    "Every member could read what looks like records in ", paste(unnamed, collapse = ", "), ". Move records out of the folder, ",
+    "or list them in .gitignore. To send public data, pass include = ", deparse1(c(named, unnamed)), ".",
+    call. = FALSE
+  )
 }

@@ -4,14 +4,17 @@
 \alias{read_code}
 \title{Read the code that travels with a job}
 \usage{
-read_code(folder)
+read_code(folder, include = character())
 }
 \arguments{
 \item{folder}{A Python trainer's folder, as for \code{althing job submit --code}.}
+
+\item{include}{Paths in the folder to send even if Git ignores them or they look like records.}
 }
 \value{
 A list to pass to \code{node$job$submit(spec = ..., code = ...)}.
 }
 \description{
-Lists the files in a message. Leaves out hidden files, \verb{__pycache__}, \code{venv} and \code{job.yaml}.
+Leaves out what Git ignores, hidden files, \verb{__pycache__}, \code{venv} and \code{job.yaml}. Lists in messages what it read and
+what it left out. A file that looks like records is an error, unless \code{include} names it.
 }

@@ -1,0 +1,66 @@
+# Recognizes files that look like records, as the command line does. It prevents accidents, and errs toward asking.
+
+RECORD_NAME <- "\\.(csv|tsv|tab|psv|jsonl|ndjson|arff|libsvm|svmlight|hl7|vcf|fasta|fastq)$"
+# Lines that are no rows: Python, requirements, settings, and Markdown tables without a number.
+CODE_LINE <- r"{^(import|from|def|class|return|-) |^\|(?!(.*\|)? *[\d.-]*\d *\|)|^[\w.-]+(\[[\w, -]*\])?(\(|: | *(=|[<>~!]=| [<>]|[<>]\d|; *(python|sys|platform|os)_))}"
+QUOTED_CELL <- r"{(?<![^\n,;|\t ])("[^"]*")+(?![^\r\n,;|\t ])}"
+NUMBER_CELL <- r"{(?<![^ \t])[-+]?\.?\d(?:[\d.:/eE+-]*\d)?(?![^ \t])}"
+JSON_LINE <- r"{^(\{.*\}|\[.*,.*\]),?$}"
+SQL_ROWS <- r"{(?im)^(insert into [^;]{1,2000}?values\s*\(\s*['\d]|copy .* from stdin)}"
+# The first key of an item in a YAML list.
+YAML_ITEM <- r"{(?m)^ *- +\w+:(?= )}"
+XML_ITEM <- r"{<[\w:]+}"
+# How often an item must recur to be a record, and how many lines tell a table from prose.
+MANY_ITEMS <- 5
+# The fewest values of a table inside a JSON document. Means and deviations of three colors stay below it.
+TABLE_CELLS <- 8
+
+is_named_like_records <- function(paths) grepl(RECORD_NAME, paths, ignore.case = TRUE)
+
+looks_like_records <- function(path, text) {
+  # No rule reads other characters, and R matches long texts quickly only if they are ASCII.
+  text <- trimws(iconv(sub("^\ufeff", "", text), "UTF-8", "ASCII", sub = "?"))
+  # A notebook's outputs often show rows.
+  if (endsWith(path, ".ipynb")) return(grepl('"output_type"', text, fixed = TRUE))
+
+  if (grepl("^[[{]", text) && jsonlite::validate(text)) return(has_table(jsonlite::parse_json(text), 2))
+  if (grepl(SQL_ROWS, text, perl = TRUE)) return(TRUE)
+  items <- find_all(if (startsWith(text, "<")) XML_ITEM else YAML_ITEM, text)
+  count_commonest(items) >= MANY_ITEMS || has_rows(text)
+}
+
+# Whether two lines in three have the same number of separators, or of numbers, or are JSON.
+has_rows <- function(text) {
+  is_most <- function(count, lines) count >= 2 && 3 * count >= 2 * length(lines)
+  plain <- split_lines(text)
+  if (is_most(sum(grepl(JSON_LINE, plain, perl = TRUE)), plain)) return(TRUE)
+
+  lines <- split_lines(gsub(QUOTED_CELL, "q", text, perl = TRUE))
+  # A line's only separator, at its end, closes an item or a statement.
+  rows <- sub("^([^,;]*)[,;]$", "\\1_", lines[!grepl(CODE_LINE, lines, perl = TRUE)], perl = TRUE)
+  if (length(lines) < MANY_ITEMS) rows <- gsub("[,;] (?=[A-Za-z])", "_", rows, perl = TRUE)
+  for (mark in c(",", ";", "\t", "\\|", NUMBER_CELL)) {
+    counts <- vapply(gregexpr(mark, rows, perl = TRUE), function(found) sum(found > 0), 0)
+    if (is_most(count_commonest(counts[counts > 0]), lines)) return(TRUE)
+  }
+  FALSE
+}
+
+# `objects` is how many objects make an array a table, even if their keys differ.
+has_table <- function(value, objects) {
+  members <- Filter(is.list, value)
+  is_object <- function(one) !is.null(names(one))
+  if (!is_object(value) && sum(vapply(members, is_object, TRUE)) >= objects) return(TRUE)
+
+  wide <- members[lengths(members) >= 2]
+  shapes <- vapply(wide, function(one) paste(if (is_object(one)) names(one) else seq_along(one) - 1, collapse = "\n"), "")
+  for (widths in split(lengths(wide), shapes)) if (length(widths) >= 2 && sum(widths) >= TABLE_CELLS) return(TRUE)
+  any(vapply(members, has_table, TRUE, MANY_ITEMS))
+}
+
+split_lines <- function(text) {
+  lines <- gsub("^[ \t]+| +$", "", strsplit(chartr("\r", "\n", text), "\n", fixed = TRUE)[[1]], perl = TRUE)
+  lines[nzchar(lines) & !startsWith(lines, "#")]
+}
+
+count_commonest <- function(values) max(0, table(values))
