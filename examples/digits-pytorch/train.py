@@ -1,15 +1,19 @@
 """Classifies handwritten digits with a small convolutional network."""
 
+import zlib
+
 import althing_node.torch as althing
 import pandas
 import torch
 from torch import nn
-from torch.utils.data import DataLoader, TensorDataset, random_split
+from torch.utils.data import TensorDataset
 
 table = pandas.read_csv("digits-8x8.csv")
 digits = torch.tensor(table.pop("digit").values)
 images = torch.tensor(table.values / 16, dtype=torch.float32).view(-1, 1, 8, 8)
-records, test_set = random_split(TensorDataset(images, digits), [0.8, 0.2], torch.Generator().manual_seed(0))
+# Each record decides its own side. A split by position would let one record move others, and void the guarantee.
+is_test = torch.tensor([zlib.crc32(image.tobytes()) % 5 == 0 for image in images.numpy()])
+records = TensorDataset(images[~is_test], digits[~is_test])
 
 model = nn.Sequential(
     nn.Conv2d(1, 16, 3, padding=1), nn.Tanh(), nn.MaxPool2d(2),
@@ -31,5 +35,5 @@ def correct(model, batch):
 model = althing.train("digits-pytorch", model, records, losses, correct=correct)
 
 model.eval()
-x, y = next(iter(DataLoader(test_set, len(test_set))))
+x, y = images[is_test], digits[is_test]
 print(f"{(model(x).argmax(1) == y).float().mean():.1%} accuracy on {len(y)} test digits")

@@ -1,14 +1,18 @@
 """Detects spam from word and character frequencies."""
 
+import zlib
+
 import althing_node.sklearn as althing
 import numpy
 import pandas
 from sklearn.linear_model import LogisticRegression
-from sklearn.model_selection import train_test_split
 
 table = pandas.read_csv("spambase.csv")
 kinds = table.pop("type")
-X, X_test, y, y_test = train_test_split(numpy.log1p(table), kinds, test_size=0.2)
+features = numpy.log1p(table.astype(float))
+# Each record decides its own side. A split by position would let one record move others, and void the guarantee.
+is_test = numpy.array([zlib.crc32(row.tobytes()) % 5 == 0 for row in table.to_numpy(float)])
+X, X_test, y, y_test = features[~is_test], features[is_test], kinds[~is_test], kinds[is_test]
 
 model = LogisticRegression(max_iter=1000)
 althing.train("mail-sklearn", model, X, y, classes=["nonspam", "spam"])

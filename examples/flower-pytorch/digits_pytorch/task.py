@@ -1,5 +1,7 @@
 """A small convolutional network for 8x8 digits, with its training loop."""
 
+import zlib
+
 import numpy
 import torch
 from torch import nn
@@ -15,11 +17,11 @@ def network() -> nn.Module:
 
 
 def load_data(path: str) -> tuple[Records, Records]:
-    """Reads 64 pixels and the digit from each row. The first fifth is the test set."""
+    """Reads 64 pixels and the digit from each row. A hash of its pixels puts one row in five in the test set."""
     table = torch.from_numpy(numpy.loadtxt(path, numpy.float32, delimiter=",", skiprows=1))
     images, digits = table[:, :64].reshape(-1, 1, 8, 8) / 16, table[:, 64].long()
-    split = len(table) // 5
-    return (images[split:], digits[split:]), (images[:split], digits[:split])
+    is_test = torch.tensor([zlib.crc32(image.tobytes()) % 5 == 0 for image in images.numpy()])
+    return (images[~is_test], digits[~is_test]), (images[is_test], digits[is_test])
 
 
 def train(model: nn.Module, records: Records, epochs: int, learning_rate: float) -> float:

@@ -1,5 +1,6 @@
 """Logistic regression for 8x8 digits."""
 
+import zlib
 from typing import Any
 
 import numpy
@@ -19,8 +20,8 @@ def model_with(parameters: list[Any], **settings: Any) -> LogisticRegression:
 
 
 def load_data(path: str) -> tuple[Records, Records]:
-    """Reads 64 pixels and the digit from each row. The first fifth is the test set."""
+    """Reads 64 pixels and the digit from each row. A hash of its pixels puts one row in five in the test set."""
     table = numpy.loadtxt(path, delimiter=",", skiprows=1)
     pixels, digits = table[:, :64] / 16, table[:, 64].astype(int)
-    split = len(table) // 5
-    return (pixels[split:], digits[split:]), (pixels[:split], digits[:split])
+    is_test = numpy.array([zlib.crc32(row.tobytes()) % 5 == 0 for row in pixels])
+    return (pixels[~is_test], digits[~is_test]), (pixels[is_test], digits[is_test])
