@@ -1,8 +1,10 @@
 """Predictions, tests and plots of a study, against R's. scripts/sdkStudyAnswers.ts writes methods.json.gz."""
 
 import copy
+import datetime
 import gzip
 import json
+import pickle
 import unittest
 from importlib.util import find_spec
 from pathlib import Path
@@ -46,6 +48,36 @@ class TestFits(unittest.TestCase):
 
 @needs_pandas
 class TestKinds(unittest.TestCase):
+    def test_selects_a_sites_coefficient_by_either_name(self) -> None:
+        fit, name = STUDY["odds"], "site()Bergen"
+        peer = next(one["peer"] for one in JOB["participants"] if one["organization"] == "Bergen")
+        term = f"site(){peer}"
+        answer = next(one for one in JOB["answer"]["analyses"] if one.get("name") == "odds")
+        known = next(one for one in answer["coefficients"] if one["term"] == term)
+
+        series = {"estimate": fit.params, "standardError": fit.bse, "statistic": fit.tvalues, "pValue": fit.pvalues}
+        series |= {"lower": fit.conf_int()[0], "upper": pickle.loads(pickle.dumps(fit.conf_int()))[1]}
+        for key, values in series.items():
+            for one in (term, name):
+                self.assertIn(one, values)
+                found = [values[one], values.get(one), values.loc[one], values.at[one], values[[one]].iloc[0]]
+                found += [values.reindex([one])[one], values.iloc[1:][one], (values * 1)[one], fit.frame().loc[one, key]]
+                self.assertEqual(found, [known[key]] * len(found))
+            self.assertEqual(len(values), len(answer["coefficients"]))
+            self.assertNotIn(name, values.drop(term))
+            self.assertRaises(KeyError, values.__getitem__, f"site(){peer[:-1]}")
+
+        self.assertEqual(fit.conf_int(0.1).loc[term, 0], fit.conf_int(0.1).loc[name, 0])
+        covariance = fit.cov_params()
+        found = [covariance.loc[term, term], covariance[term][name], covariance.loc[[term], [term]].iloc[0, 0]]
+        assert_allclose(found, known["standardError"] ** 2)
+        by_name, by_peer = (fit.predict({**NEW, "site": site}) for site in ("Bergen", peer))
+        assert_allclose(by_peer, by_name)
+
+    def test_refuses_durations_by_name(self) -> None:
+        rows = {"age": [datetime.timedelta(days=18_000)], "tgrade": ["I"]}
+        self.assertRaisesRegex(ValueError, "'age' holds durations", STUDY["size"].predict, rows)
+
     def test_names_sites(self) -> None:
         self.assertIn("site()Bergen", STUDY["odds"].params)
         self.assertEqual(STUDY["pooled"].frame()["site"][:3].tolist(), ["Aarhus", "Bergen", "Cork"])

@@ -9,7 +9,8 @@
 #' `withheld` says why. A private survival fit is piecewise exponential.
 #'
 #' @param object,x From [study_glm()] or [study_coxph()], or an element of [althing_study()].
-#' @param parm The names or positions of coefficients. The default is all.
+#' @param parm The names or positions of coefficients. The default is all. Here and in subscripts, a coefficient of `site()`
+#'   may be named with the organization or with its peer id.
 #' @param level,conf.level The confidence level.
 #' @param conf.int Whether to add `conf.low` and `conf.high`.
 #' @param exponentiate Whether estimates and intervals are odds, rate or hazard ratios. As in broom, `std.error` stays on
@@ -31,13 +32,13 @@ FIT_TITLES <- c(
   common_baseline = "Cox model with a common baseline", piecewise_exponential = "Piecewise exponential model"
 )
 
-study_fit_of <- function(answer, spec) {
+study_fit_of <- function(answer, spec, sites) {
   rows <- frame_of(answer$coefficients, c(term = "term", withheld = "withheld"), c(estimate = "estimate", df = "degreesOfFreedom"))
   covariance <- unlist(lapply(answer$covariance, function(row) lapply(row, `%||%`, NA_real_)))
   fit <- list(
-    coefficients = stats::setNames(rows$estimate, rows$term),
-    vcov = matrix(as.numeric(covariance), nrow(rows), byrow = TRUE, dimnames = list(rows$term, rows$term)),
-    withheld = stats::setNames(rows$withheld, rows$term),
+    coefficients = by_site(stats::setNames(rows$estimate, rows$term), sites),
+    vcov = by_site(matrix(as.numeric(covariance), nrow(rows), byrow = TRUE, dimnames = list(rows$term, rows$term)), sites),
+    withheld = by_site(stats::setNames(rows$withheld, rows$term), sites),
     # Of Student's t, which at infinity is the normal distribution. After imputation, each coefficient has its own.
     df = if (anyNA(rows$df)) answer[["degreesOfFreedom"]] %||% Inf else rows$df,
     references = frame_of(answer$references, c(column = "column", level = "level")),
@@ -74,8 +75,9 @@ vcov.althing_fit <- function(object, ...) object$vcov
 confint.althing_fit <- function(object, parm, level = 0.95, ...) {
   if (!is.numeric(level) || !isTRUE(level > 0 & level < 1)) stop("The confidence level must be between 0 and 1.", call. = FALSE)
   tails <- c(1 - level, 1 + level) / 2
-  ends <- object$coefficients + (sqrt(diag(object$vcov)) * stats::qt(tails[2], object$df)) %o% c(-1, 1)
+  ends <- plain_terms(object$coefficients) + (sqrt(diag(plain_terms(object$vcov))) * stats::qt(tails[2], object$df)) %o% c(-1, 1)
   dimnames(ends) <- list(names(object$coefficients), paste(format(100 * tails, trim = TRUE, scientific = FALSE, digits = 3), "%"))
+  ends <- by_site(ends, object$site_names)
   if (missing(parm)) ends else ends[parm, , drop = FALSE]
 }
 
@@ -109,7 +111,7 @@ tidy.althing_fit <- function(x, conf.int = FALSE, conf.level = 0.95, exponentiat
     term = names(x$coefficients), estimate = scale(table[, 1]), std.error = table[, 2], statistic = table[, 3],
     p.value = table[, 4]
   )
-  if (conf.int) rows[c("conf.low", "conf.high")] <- as.data.frame(scale(confint(x, level = conf.level)))
+  if (conf.int) rows[c("conf.low", "conf.high")] <- as.data.frame(scale(plain_terms(confint(x, level = conf.level))))
   rows
 }
 
@@ -140,14 +142,14 @@ as.data.frame.althing_fit <- function(x, ..., conf.level = 0.95, exponentiate = 
 summary.althing_fit <- function(object, conf.level = 0.95, ...) {
   ratios <- if (!is.null(object$ratio)) exp(cbind(object$coefficients, confint(object, level = conf.level)))
   if (!is.null(ratios)) colnames(ratios)[1] <- paste(object$ratio, "ratio")
-  table <- wald_table(object$coefficients, object$vcov, object$df)
-  structure(list(fit = object, coefficients = table, ratios = ratios), class = "summary.althing_fit")
+  table <- by_site(wald_table(object$coefficients, object$vcov, object$df), object$site_names)
+  structure(list(fit = object, coefficients = table, ratios = by_site(ratios, object$site_names)), class = "summary.althing_fit")
 }
 
 #' @export
 print.althing_fit <- function(x, digits = max(3L, getOption("digits") - 3L), ...) {
   print_title(x)
-  print(format(x$coefficients, digits = digits), quote = FALSE)
+  print(format(plain_terms(x$coefficients), digits = digits), quote = FALSE)
   print_footer(x, c(model_notes(x), withheld_notes(x)))
   invisible(x)
 }
@@ -156,7 +158,7 @@ print.althing_fit <- function(x, digits = max(3L, getOption("digits") - 3L), ...
 print.summary.althing_fit <- function(x, digits = max(3L, getOption("digits") - 3L), ...) {
   fit <- x$fit
   print_title(fit)
-  stats::printCoefmat(x$coefficients, digits = digits, ...)
+  stats::printCoefmat(plain_terms(x$coefficients), digits = digits, ...)
   for (table in Filter(Negate(is.null), list(x$ratios, fit$balance, fit$groups))) {
     cat("\n")
     print(table, digits = digits)

@@ -51,6 +51,7 @@ plot.althing_cumulative_incidence <- function(x, ...) {
 #' @rdname study_plots
 #' @export
 plot.althing_meta_analysis <- function(x, term = NULL, ...) {
+  term <- named_sites(term, x$site_names)
   rows <- x$rows[x$rows$term == (term %||% c(setdiff(x$rows$term, "(Intercept)"), "(Intercept)")[1]), ]
   if (nrow(rows) == 0) stop("`term` must be one of ", printable(toString(unique(x$rows$term))), ".", call. = FALSE)
   # One site's estimate has nothing to be pooled with.

@@ -33,19 +33,28 @@ predict.althing_fit <- function(object, newdata, type = c("link", "response", "l
   if (is.null(predictor)) stop(unsupported_by_fit("predictions, because it has strata(site()) or"))
   isLink <- match.arg(type) %in% c("link", "lp") || is.null(object[["ratio"]])
 
-  rows <- model_rows(predictor, as.data.frame(newdata))
+  rows <- model_rows(predictor, with_named_sites(newdata, object$site_names))
   if (!is.null(reference)) {
-    base <- model_rows(predictor, as.data.frame(reference))
+    base <- model_rows(predictor, with_named_sites(reference, object$site_names))
     if (nrow(base) != 1) stop("`reference` must have one row.", call. = FALSE)
     rows <- sweep(rows, 2, base[1, ])
   }
 
   x <- rows[, -1, drop = FALSE]
-  link <- rows[, 1] + drop(x %*% object$coefficients)
+  link <- rows[, 1] + drop(x %*% plain_terms(object$coefficients))
   isProbability <- !isLink && object$ratio == "odds" && is.null(reference)
   fit <- if (isLink) link else if (isProbability) stats::plogis(link) else exp(link)
   slope <- if (isLink) 1 else if (isProbability) stats::dlogis(link) else fit
   if (se.fit) list(fit = fit, se.fit = slope * sqrt(rowSums((x %*% object$vcov) * x))) else fit
+}
+
+# Replaces the peer ids in the column of sites, as in the fit's levels.
+with_named_sites <- function(data, sites) {
+  data <- as.data.frame(data)
+  for (name in intersect(c("site", "site()"), names(data))) {
+    data[[name]] <- named_sites(if (is.factor(data[[name]])) as.character(data[[name]]) else data[[name]], sites)
+  }
+  data
 }
 
 unsupported_by_fit <- function(lack) {
@@ -76,6 +85,12 @@ column_values <- function(data, name, levels) {
   if (name == "site()" && !name %in% names(data)) name <- "site"
   values <- data[[name]]
   if (is.null(values)) stop("`newdata` has no column \"", printable(name), "\".", call. = FALSE)
+  if (is_duration(values)) {
+    stop(
+      "\"", printable(name), "\" holds durations. Pass numbers in the unit of the dataset's schema, such as ",
+      "as.numeric(x, units = \"days\").", call. = FALSE
+    )
+  }
   if (is.null(levels)) {
     if (is.numeric(values) || is.logical(values) || inherits(values, "Date")) return(as.numeric(values))
     stop("\"", printable(name), "\" must hold numbers or dates.", call. = FALSE)

@@ -4,6 +4,7 @@
 study_of <- function(detail) {
   answer <- with_site_names(detail$answer, detail[["participants"]])
   about <- list(job = detail$id, organizations = answer$organizations, promise = detail[["promise"]], labels = detail$spec[["labels"]])
+  about$site_names <- site_names(detail[["participants"]])
   about$coverage <- detail[["coverage"]]
   sections <- unclass(detail$presentation$result$sections) %||% list(NULL)
   specs <- lapply(detail$spec$analyses, c, list(cohort = detail$spec$data))
@@ -18,17 +19,21 @@ study_of <- function(detail) {
   structure(results, class = "althing_study", job = detail$id)
 }
 
-# Replaces peer ids with the organizations' names. A shared name gets the end of the id.
-with_site_names <- function(answer, participants) {
+with_site_names <- function(answer, participants) rapply(answer, named_sites, how = "replace", sites = site_names(participants))
+
+# The organizations' names by peer id. A shared name gets the end of the id.
+site_names <- function(participants) {
   sites <- frame_of(participants, c(peer = "peer", name = "organization"))
   isShared <- sites$name %in% sites$name[duplicated(sites$name)]
   sites$name[isShared] <- paste0(sites$name, " (", substring(sites$peer, nchar(sites$peer) - 5), ")")[isShared]
-  named <- function(value) {
-    if (!is.character(value)) return(value)
-    for (site in seq_len(nrow(sites))) value[] <- gsub(sites$peer[site], printable(sites$name[site]), value, fixed = TRUE)
-    value
-  }
-  rapply(answer, named, how = "replace")
+  stats::setNames(printable(sites$name), sites$peer)
+}
+
+# Replaces the peer ids in texts.
+named_sites <- function(value, sites) {
+  if (!is.character(value)) return(value)
+  for (peer in names(sites)) value[] <- gsub(peer, sites[[peer]], value, fixed = TRUE)
+  value
 }
 
 warn_of_analysis <- function(result, prefix) {
@@ -52,7 +57,7 @@ analysis_result <- function(answer, spec, section, about) {
     table_one = result(table_one_of(answer)),
     kaplan_meier = result(kaplan_meier_of(answer)),
     cumulative_incidence = result(incidence_of(answer)),
-    glm = , cox = , propensity = result(study_fit_of(answer, spec), "fit"),
+    glm = , cox = , propensity = result(study_fit_of(answer, spec, about$site_names), "fit"),
     meta_analysis = result(list(rows = stacked(lapply(answer$pooled, pooled_rows)))),
     validation = result(list(rows = performance_rows(answer))),
     # A newer node may know other kinds. Its tables are all that can be read of them.

@@ -39,7 +39,8 @@ glance.althing_fit(x, ...)
 
 \item{...}{Not used.}
 
-\item{parm}{The names or positions of coefficients. The default is all.}
+\item{parm}{The names or positions of coefficients. The default is all. Here and in subscripts, a coefficient of \code{site()}
+may be named with the organization or with its peer id.}
 
 \item{level, conf.level}{The confidence level.}
 

@@ -47,6 +47,33 @@ test_that("each coefficient of an imputed fit has its own degrees of freedom", {
   expect_equal(coef(summary(fit))[, 4], 2 * pt(-abs(coef(summary(fit))[, 3]), c(3, 30)))
 })
 
+test_that("either name selects a site's coefficient", {
+  fit <- study$odds
+  name <- "site()Bergen"
+  peer <- names(which(fit$site_names == "Bergen"))
+  term <- paste0("site()", peer)
+  answer <- Find(function(one) identical(one$name, "odds"), job$answer$analyses)
+  known <- Find(function(one) one$term == term, answer$coefficients)
+  for (one in c(term, name)) {
+    estimates <- c(coef(fit)[one], coef(fit)[[one]], coef(fit)[-1][one], log(exp(coef(fit))[one]), coef(summary(fit))[one, 1])
+    expect_equal(unname(estimates), rep(known$estimate, 5))
+    errors <- c(sqrt(vcov(fit)[one, one]), sqrt(vcov(fit)[, one][[one]]), sqrt(diag(vcov(fit)))[[one]])
+    expect_equal(errors, rep(known$standardError, 3))
+    expect_equal(c(confint(fit, one), unname(confint(fit)[one, ])), rep(c(known$lower, known$upper), 2))
+    expect_equal(dim(summary(fit)$ratios[one, , drop = FALSE]), c(1, 3))
+  }
+  expect_true(is.na(coef(fit)["site()nobody"]))
+  expect_error(confint(fit, "site()nobody"), "out of bounds")
+  expect_identical(coef(fit)[1], c(`(Intercept)` = answer$coefficients[[1]]$estimate))
+  expect_false(any(grepl("attr", capture.output(coef(fit), vcov(fit), confint(fit), summary(fit), fit))))
+  expect_equal(dim(data.frame(coef(fit), confint(fit))), c(length(answer$coefficients), 3))
+  expect_equal(predict(fit, transform(new, site = peer)), predict(fit, transform(new, site = "Bergen")))
+})
+
+test_that("a duration is refused by name in a prediction", {
+  expect_error(predict(study$size, data.frame(age = as.difftime(50, units = "days"), tgrade = "I")), '"age" holds durations')
+})
+
 test_that("sites have names, and every kind has rows", {
   expect_true("site()Bergen" %in% names(coef(study$odds)))
   expect_identical(as.data.frame(study$pooled)$site[1:5], c("Aarhus", "Bergen", "Cork", NA, NA))

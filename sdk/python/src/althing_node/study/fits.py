@@ -16,11 +16,14 @@ if TYPE_CHECKING:
 
 
 class Fit(Analysis):
-    """A fitted model. Coefficients are on the columns' own scale, and their errors include any privacy noise."""
+    """A fitted model. Coefficients are on the columns' own scale, and their errors include any privacy noise.
+
+    A coefficient of `site()` shows the organization's name. Its name in `Study.answer`, with the peer ID, also selects it.
+    """
 
     def frame(self) -> pandas.DataFrame:
         """Returns a row for each term, with its 95% interval and its odds, rate or hazard ratio."""
-        return super().frame().set_index("term")
+        return self._by_site(super().frame().set_index("term"))
 
     @property
     def params(self) -> pandas.Series[float]:
@@ -62,7 +65,7 @@ class Fit(Analysis):
     def cov_params(self) -> pandas.DataFrame:
         """Returns the covariance matrix of the coefficients."""
         terms = [one["term"] for one in self.answer["coefficients"]]
-        return data_frame(self.answer["covariance"], index=terms, columns=terms, dtype=float)
+        return self._by_site(data_frame(self.answer["covariance"], index=terms, columns=terms, dtype=float))
 
     def predict(
         self,
@@ -92,7 +95,7 @@ class Fit(Analysis):
         require("notebook", "pandas")
         from .predictions import predictions
 
-        predicted = predictions(self.answer, newdata, reference, type == "link")
+        predicted = predictions(self.answer, newdata, reference, type == "link", self.job._sites)
         return predicted if se_fit else predicted["fit"]
 
     def anova(self) -> pandas.DataFrame:
@@ -217,4 +220,4 @@ class Propensity(Fit):
     @property
     def balance(self) -> pandas.DataFrame:
         """Each term's standardized mean difference, treated minus control, `before` and `after` weighting."""
-        return data_frame(self.answer["balance"], columns=["term", "before", "after"]).set_index("term")
+        return self._by_site(data_frame(self.answer["balance"], columns=["term", "before", "after"]).set_index("term"))

@@ -8,7 +8,9 @@ from typing import Any
 import numpy
 import pandas
 
+from ..durations import holds_durations
 from ..errors import printable
+from .rows import with_site_names
 
 # The names that numpy has for the functions of formulas. No other function is looked up.
 FUNCTIONS = {
@@ -21,12 +23,14 @@ FUNCTIONS = {
 DECIDING = {"&": False, "|": True}
 
 
-def predictions(answer: Mapping[str, Any], newdata: Any, reference: Any, is_link: bool) -> pandas.DataFrame:
+def predictions(
+    answer: Mapping[str, Any], newdata: Any, reference: Any, is_link: bool, sites: Mapping[str, str]
+) -> pandas.DataFrame:
     """Returns the columns `fit` and `se_fit`, as `Fit.predict` describes them."""
-    data = pandas.DataFrame(newdata)
+    data = _with_names(pandas.DataFrame(newdata), sites)
     rows = _model_rows(answer["predictor"], data)
     if reference is not None:
-        rows = rows - _model_rows(answer["predictor"], pandas.DataFrame([reference]))
+        rows = rows - _model_rows(answer["predictor"], _with_names(pandas.DataFrame([reference]), sites))
 
     estimates = numpy.array([one["estimate"] for one in answer["coefficients"]], dtype=float)
     x = rows[:, 1:]
@@ -40,6 +44,11 @@ def predictions(answer: Mapping[str, Any], newdata: Any, reference: Any, is_link
         fit = numpy.exp(fit)
         errors = errors * fit
     return pandas.DataFrame({"fit": fit, "se_fit": errors}, index=data.index)
+
+
+def _with_names(data: pandas.DataFrame, sites: Mapping[str, str]) -> pandas.DataFrame:
+    """Replaces the peer IDs in the column of sites, as in the fit's levels."""
+    return data.assign(**{name: with_site_names(list(data[name]), sites) for name in ("site", "site()") if name in data})
 
 
 def _model_rows(predictor: Mapping[str, Any], data: pandas.DataFrame) -> Any:
@@ -70,6 +79,11 @@ def _column(data: pandas.DataFrame, name: str, levels: Sequence[str] | None) -> 
     if name not in data:
         raise ValueError(f"The data have no column {name!r}.")
     values = data[name]
+    if holds_durations(values):
+        raise ValueError(
+            f"{name!r} holds durations. Pass numbers in the unit of the dataset's schema, such as "
+            "`column / pandas.Timedelta(days=1)` for days."
+        )
     if levels is None:
         if pandas.api.types.is_datetime64_any_dtype(values):
             values = (values - pandas.Timestamp(0)).dt.days

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Sequence
 
 from ..extras import require
 from . import plots
-from .rows import ESTIMATE, Answer, analysis_rows, curve_rows, labeled_curves, number, numbers
+from .rows import ESTIMATE, Answer, analysis_rows, curve_rows, labeled_curves, number, numbers, with_site_names
 from .summary import Summary
 
 if TYPE_CHECKING:
@@ -59,6 +59,16 @@ class Analysis:
         """The tables of `summary()` by their titles, such as the cohort flow. Their cells are rounded text."""
         return {one["title"]: data_frame(one["rows"], columns=one["columns"]) for one in self._summary.tables}
 
+    def _by_site(self, frame: pandas.DataFrame) -> pandas.DataFrame:
+        """Lets peer IDs select the rows and columns whose labels name organizations."""
+        from .site_index import site_index
+
+        sites = self.job._sites
+        for axis, labels in enumerate(frame.axes):
+            if any(name in str(label) for label in labels for name in sites.values()):
+                frame = frame.set_axis(site_index(labels, sites, labels.name), axis=axis)
+        return frame
+
     def report(self, path: str | os.PathLike[str]) -> Path:
         """Writes the report of the whole study, as `Study.report` does."""
         return self.job.report(path)
@@ -100,7 +110,7 @@ class KaplanMeier(Curves):
             {"group": curve["group"], **numbers(curve, ("records", "events")), **numbers(curve["median"], ESTIMATE)}
             for curve in self.answer["curves"]
         ]
-        return data_frame(rows).set_index("group")
+        return self._by_site(data_frame(rows).set_index("group"))
 
     @property
     def log_rank(self) -> Answer | None:
@@ -120,7 +130,7 @@ class MetaAnalysis(Analysis):
     def plot(self, term: str | None = None, ax: Any = None) -> Any:
         """Draws the forest plot of a coefficient, by default the first after the intercept, and returns matplotlib's axes."""
         terms = {one["term"]: one for one in self.answer["pooled"]}
-        pooled = terms[term or min(terms, key=lambda name: name == "(Intercept)")]
+        pooled = terms[with_site_names(term, self.job._sites) or min(terms, key=lambda name: name == "(Intercept)")]
         rows = [(one["site"], one) for one in sorted(pooled["sites"], key=lambda one: one["site"])]
         if len(rows) > 1:
             rows += [(f"{model} effects", pooled[model]) for model in ("fixed", "random")]

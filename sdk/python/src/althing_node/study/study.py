@@ -45,6 +45,7 @@ class Study:
         self.is_private = self._promise is not None
         self._labels: Answer = job.get("spec", {}).get("labels", {})
         names = {one["peer"]: one["organization"] for one in job.get("participants", ())}
+        self._sites = names
         self._analyses = with_site_names(self.answer["analyses"], names)
 
     def __len__(self) -> int:
