@@ -4,6 +4,7 @@
  */
 
 import { AlthingError } from "../../crypto/error.ts";
+import type { TimeUnit } from "./features/durations.ts";
 import type { Embeddings } from "./features/embeddedColumns.ts";
 import { FeatureEncoder, scaledLabel } from "./features/featureEncoder.ts";
 import { requireFeatureCount } from "./features/sourceColumns.ts";
@@ -84,6 +85,8 @@ export interface SourceTexts {
 		readonly isRowNames?: boolean | undefined;
 		/** In a delivery: the column's name in the split and the sketches if it differs, or null if they leave it out. */
 		readonly hashedAs?: string | null | undefined;
+		/** Set for a column of durations: the unit in which the source stores them. */
+		readonly storedUnit?: TimeUnit | undefined;
 		/** A warning to show the operator if the column is read. */
 		readonly warning?: string | undefined;
 	}[];

@@ -1,14 +1,16 @@
 /** Infers a schema from the records themselves, without noise. It is for rehearsal only (src/data/rehearsalSchema.ts). */
 import { AlthingError } from "../../crypto/error.ts";
-import { type ColumnLook, lookOf } from "../../node/data/describing/fileLook.ts";
+import { missingCodesBeside, valuesAmong } from "../../node/data/describing/distinctValues.ts";
+import { type ColumnLook, lookNotices, lookOf, readerOf } from "../../node/data/describing/fileLook.ts";
 import { namesOnlyRole } from "../../node/data/describing/repeatedIds.ts";
-import { isNone } from "../../node/data/measuring/columnTally.ts";
 import { cellOf } from "../../node/models/cells.ts";
-import { categoryIndex, categoryKey } from "../../src/data/features/categories.ts";
+import { categoryIndex } from "../../src/data/features/categories.ts";
 import { ANY_DATE, ANY_NUMBER, codeOf, isMissingWord } from "../../src/data/features/cellCodes.ts";
+import { DEFAULT_TIME_UNIT } from "../../src/data/features/durations.ts";
 import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { REHEARSAL_SCHEMA } from "../../src/data/rehearsalSchema.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../src/data/schema.ts";
+import { shortList } from "../../src/data/shortList.ts";
 import type { Notify, Table } from "./table.ts";
 
 /** Each category is a model input, and noise drowns the rare ones. */
@@ -23,9 +25,9 @@ export interface Roles {
 	readonly key?: string | undefined;
 }
 
-interface Look extends ColumnLook {
+export interface Look extends ColumnLook {
 	/** The column's categories in the user's order, if the user declared them. */
-	readonly declared?: readonly string[];
+	readonly declared?: readonly string[] | undefined;
 }
 
 /**
@@ -38,7 +40,12 @@ export function declaredLook(name: string, cells: readonly string[], declared: r
 	if ([...counts.keys()].some((text) => indexOf(text) < 0 && !isMissingWord(text)))
 		throw unusable(`Column "${name}" has a value that --categories-file does not list. Add it.`);
 
-	const { hasGaps, isRepeatedId } = lookOf(name, counts);
+	const look = lookOf(name, counts);
+	const { hasGaps, isRepeatedId } = look;
+	// A word such as "n/a" turns a data frame's measurements into texts.
+	const isQuantity = look.isMeasured || look.kind === "date";
+	if (isQuantity && counts.size > MAX_CATEGORIES && declared.some(isMissingWord)) return look;
+
 	const isIds = counts.size > MAX_CATEGORIES && (isRepeatedId || isMostlyRare(cells.filter(Boolean)));
 	const kind = isIds ? "names" : "category";
 	return { name, kind, hasGaps, isMeasured: false, declared, ...(isRepeatedId && { isRepeatedId }) };
@@ -52,6 +59,7 @@ export function lookAt(name: string, files: readonly (readonly string[])[], noti
 	const cells = files.flat();
 	const counts = countsOf(cells);
 	const look = lookOf(name, counts);
+	if (look.hasStrays) notify(strayNotice(look, cells));
 	if (look.isRepeatedId || (look.kind !== "category" && look.kind !== "names")) return look;
 
 	// Each file may have its own decimal mark and date format.
@@ -59,7 +67,9 @@ export function lookAt(name: string, files: readonly (readonly string[])[], noti
 	const kind = (["number", "date"] as const).find(
 		(one) => own.length > 1 && own.every(({ kind }) => kind === one),
 	);
-	if (kind !== undefined) return { ...look, kind, isMeasured: own.some(({ isMeasured }) => isMeasured) };
+	const hasLongCodes = kind === "number" && [...counts.keys()].some((text) => /^\d{16,}$/.test(text));
+	if (kind !== undefined && !hasLongCodes)
+		return { ...look, kind, isMeasured: own.some(({ isMeasured }) => isMeasured) };
 
 	const present = cells.filter((cell) => !isMissingWord(cell));
 	const others = new Map([...counts].filter(([text]) => /^[-+.,]?\d[^\p{L}]*$/u.test(text)));
@@ -68,8 +78,15 @@ export function lookAt(name: string, files: readonly (readonly string[])[], noti
 		return isMostlyRare(present) ? { ...look, kind: "names" } : look;
 	const rest = lookOf(name, others);
 	if (rest.kind !== "date" && !rest.isMeasured) return look;
-	notify(`Column "${name}" has ${strays} cells that are not a ${rest.kind}. They count as missing.`);
+	notify(strayNotice(rest, present));
 	return rest;
+}
+
+function strayNotice(look: ColumnLook, cells: readonly string[]): string {
+	const read = readerOf(look, [...new Set(cells)]);
+	const strays = cells.filter((cell) => read(cell) === Number.POSITIVE_INFINITY);
+	const texts = shortList(commonestFirst(strays).map((text) => JSON.stringify(text)));
+	return `Column "${look.name}" has ${strays.length} cells that are not a ${look.kind}. They count as missing: ${texts}.`;
 }
 
 /**
@@ -97,13 +114,36 @@ export function anyValueOf({ name, kind }: ColumnLook): FeatureColumn | undefine
 	return { name, kind, bounds, missing: bounds[0], unreadable: "missing" };
 }
 
-/** Whether a cell of a label or a site column has no value. */
-export function isBlank(cell: string): boolean {
-	return isMissingWord(cell) && !isNone(cell);
+/**
+ * Empties the cells that have no value, and gives each category or answer one spelling. It names all that this loses.
+ * @param files the column's cells in each file
+ */
+export function settleCells(
+	look: Look,
+	files: readonly (readonly string[])[],
+	notify: Notify,
+): readonly (readonly string[])[] {
+	const { kind, declared } = look;
+	const texts = commonestFirst(files.flat());
+	const values = declared ?? valuesAmong(texts);
+	for (const notice of lookNotices(look, texts, values)) notify(notice);
+	if (kind === "names") return files;
+
+	const read = readerOf(look, texts, values);
+	const spellings = Map.groupBy(texts, (text) => read(text));
+	const settled = new Map(
+		texts.map((text) => {
+			const code = read(text);
+			if (Number.isNaN(code)) return [text, ""];
+			if (kind === "category") return [text, values[code] ?? text];
+			return [text, kind === "yes-no" ? spellings.get(code)![0]! : text];
+		}),
+	);
+	return files.map((cells) => cells.map((cell) => settled.get(cell)!));
 }
 
 /**
- * @param table with numbers and dates in one format, and a label in every row
+ * @param table with settled cells, numbers and dates in one format, and a label in every row
  * @param looks of the label and of every column that may become a feature
  * @throws AlthingError `usage.invalid` if the label or all features are unusable
  */
@@ -140,7 +180,7 @@ export function inferredSchema(
 
 function featureOf(look: Look, cells: readonly string[], notify: Notify): FeatureColumn | undefined {
 	const { name, kind, words, declared } = look;
-	const hasGaps = cells.some(isMissingWord);
+	const hasGaps = cells.includes("");
 	if (kind === "number" || kind === "date") {
 		const column = kind === "date" ? ANY_DATE : ANY_NUMBER;
 		const values = valuesOf(column, cells);
@@ -149,12 +189,13 @@ function featureOf(look: Look, cells: readonly string[], notify: Notify): Featur
 		const missing = cellOf(column, values[values.length >> 1]!);
 		return {
 			...{ name, kind, bounds: bounds.map((bound) => cellOf(column, bound)) },
+			...(look.isDuration && { unit: DEFAULT_TIME_UNIT }),
 			...(hasGaps && { missing }),
 		} as FeatureColumn;
 	}
 
-	const values = categoriesOf(cells, declared);
-	if (kind === "names" || values.length + Number(cells.some(isBlank)) < 2) return undefined;
+	const values = categoriesOf(cells);
+	if (kind === "names" || values.length + Number(hasGaps) < 2) return undefined;
 	if (kind === "yes-no")
 		return {
 			name,
@@ -168,11 +209,17 @@ function featureOf(look: Look, cells: readonly string[], notify: Notify): Featur
 		notify(
 			`Column "${name}" has ${values.length} values. All but the ${MAX_CATEGORIES} commonest count as one.`,
 		);
-	return { name, kind: "category", values: ordered(listed, declared) };
+	const missingValues = missingCodesBeside(listed);
+	return {
+		name,
+		kind: "category",
+		values: ordered(listed, declared),
+		...(missingValues.length > 0 && { missingValues }),
+	};
 }
 
 function labelOf({ name: column, kind, isMeasured, declared }: Look, cells: readonly string[]) {
-	const classes = categoriesOf(cells, declared);
+	const classes = categoriesOf(cells);
 	if (classes.length < 2) throw unusable(`The label "${column}" needs at least two different values.`);
 	if (isMeasured) return { kind: "number", column, bounds: roundBounds(valuesOf(ANY_NUMBER, cells)) };
 	if (kind === "names" || kind === "date" || classes.length > MAX_CATEGORIES)
@@ -196,22 +243,13 @@ function roundBounds(values: Float64Array): [number, number] {
 	];
 }
 
-/** Returns one spelling of each category that occurs, the commonest category first. */
-function categoriesOf(cells: readonly string[], declared?: readonly string[]): string[] {
-	if (declared !== undefined) {
-		const indexOf = categoryIndex(declared);
-		const counts = countsOf(cells.flatMap((cell) => declared[indexOf(cell)] ?? []));
-		return [...counts].sort(([, a], [, b]) => b - a).map(([text]) => text);
-	}
+/** Returns the categories that occur, the commonest first. */
+function categoriesOf(cells: readonly string[]): string[] {
+	return commonestFirst(cells).filter(Boolean);
+}
 
-	const found = new Map<string, { readonly text: string; count: number }>();
-	for (const [text, count] of [...countsOf(cells)].sort(([, a], [, b]) => b - a)) {
-		if (isBlank(text)) continue;
-		const same = found.get(categoryKey(text)) ?? { text, count: 0 };
-		same.count += count;
-		found.set(categoryKey(text), same);
-	}
-	return [...found.values()].sort((a, b) => b.count - a.count).map(({ text }) => text);
+function commonestFirst(cells: readonly string[]): string[] {
+	return [...countsOf(cells)].sort(([, a], [, b]) => b - a).map(([text]) => text);
 }
 
 function ordered(categories: readonly string[], declared: readonly string[] | undefined): string[] {

@@ -2,8 +2,9 @@
 import { parse } from "node:path";
 import { printable } from "../../node/cli/common/text.ts";
 import { statedByFlags } from "../../node/cli/data/formatOptions.ts";
+import { durationLook } from "../../node/data/describing/fileLook.ts";
+import { durationNotice } from "../../node/data/sources/durationUnits.ts";
 import { readableColumns } from "../../src/data/derivation/compile.ts";
-import { categoryKey } from "../../src/data/features/categories.ts";
 import { requirePlainColumns } from "../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { normalText } from "../../src/data/features/text.ts";
@@ -13,17 +14,20 @@ import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { organizationName } from "../names.ts";
 import { DEFAULT_NODES, MAX_NODES, MIN_NODES, type OwnDataOptions } from "../options.ts";
 import { readCategories } from "./declaredCategories.ts";
+import { durationUnit, requireOnlyDurations } from "./durations.ts";
 import {
 	anyValueOf,
 	declaredLook,
 	inferredSchema,
 	inOrder,
-	isBlank,
+	type Look,
 	lookAt,
+	settleCells,
 	unusable,
 	withoutDoubtfulId,
 } from "./inferredSchema.ts";
 import {
+	type FileTable,
 	inOneFormat,
 	MAX_CELLS,
 	type Notify,
@@ -122,13 +126,15 @@ async function readFiles(
 	if (given !== undefined) requireNamedColumns(given);
 	const stated = overriding(given ? formatsIn(given) : {}, await statedByFlags(options));
 	const categories = await readCategories(options.categoriesFile);
-	const read: Table[] = [];
+	const found: FileTable[] = [];
 	let cellsLeft = MAX_CELLS;
 	for (const path of files) {
-		const table = await readTable({ path, sheet, stated }, cellsLeft, notify);
-		cellsLeft -= table.size * rowCount(table);
-		read.push(table);
+		const unitOf = (column: string) => durationUnit(given, column, path);
+		const one = await readTable({ path, sheet, stated, unitOf }, cellsLeft, notify);
+		cellsLeft -= one.table.size * rowCount(one.table);
+		found.push(one);
 	}
+	const read = found.map(({ table }) => table);
 
 	const label = mayLackLabel && !read[0]!.has(options.label ?? "") ? undefined : options.label;
 	const roles = [label, person, key, siteColumn].filter((name) => name !== undefined);
@@ -144,8 +150,17 @@ async function readFiles(
 		notify(`Left out, because some files lack them: ${[...all.difference(new Set(common))].join(", ")}.`);
 
 	const candidates = common.filter((name) => name === label || ![...roles, ...ignore].includes(name));
+	const durations = [...(given ? usedColumns(given) : candidates)].filter((name) =>
+		found.some((one) => one.durations.has(name)),
+	);
+	for (const name of durations) {
+		if (given === undefined) requireOnlyDurations(name, found, files);
+		notify(durationNotice(name, durationUnit(given, name, files[0]!)));
+	}
+
 	const looks = (given ? [] : candidates).map((name) => {
 		const cells = read.map((table) => table.get(name)!);
+		if (durations.includes(name)) return durationLook(name, cells.flat().includes(""));
 		const declared = categories.get(name);
 		if (declared) return declaredLook(name, cells.flat(), declared);
 		const look = lookAt(name, cells, notify);
@@ -155,9 +170,21 @@ async function readFiles(
 		if (isRepeatedId && person === undefined)
 			notify(`Column "${name}" seems to identify persons with several rows. If so, pass --person ${name}.`);
 	const typed = given ? readableColumns(given) : looks.flatMap((look) => anyValueOf(look) ?? []);
+	const sites: Look[] = [siteColumn].flatMap((name) =>
+		name === undefined
+			? []
+			: { name, kind: "category", hasGaps: false, isMeasured: false, declared: categories.get(name) },
+	);
+	const settled = [...looks, ...sites].map((look) => {
+		const cells = read.map((table) => table.get(look.name)!);
+		return [look.name, settleCells(look, cells, notify)] as const;
+	});
+
 	const tables: Table[] = [];
 	for (const [at, path] of files.entries()) {
-		const table = await inOneFormat(read[at]!, { path, sheet, stated }, typed, notify);
+		const cells = new Map([...read[at]!, ...settled.map(([name, ofFiles]) => [name, ofFiles[at]!] as const)]);
+		const unread = typed.filter(({ name }) => !found[at]!.durations.has(name));
+		const table = await inOneFormat(cells, { path, sheet, stated }, unread, notify);
 		tables.push(withValuesIn(table, [label, siteColumn], path, notify));
 	}
 
@@ -189,7 +216,7 @@ function withValuesIn(
 ): Table {
 	let table = whole;
 	for (const name of names.filter((one) => one !== undefined)) {
-		const rows = table.get(name)!.flatMap((cell, row) => (isBlank(cell) ? [] : row));
+		const rows = table.get(name)!.flatMap((cell, row) => (cell === "" ? [] : row));
 		const left = rowCount(table) - rows.length;
 		if (left > 0) notify(`Left out ${left} of the records in ${path}, because "${name}" has no value there.`);
 		table = rowsAt(table, rows);
@@ -209,7 +236,7 @@ function rowsBySite(
 	{ siteColumn, nodes }: OwnDataOptions,
 	notify: Notify,
 ): (readonly [name: string, rows: number[]])[] {
-	const groups = [...Map.groupBy(cells.keys(), (row) => categoryKey(cells[row]!)).values()];
+	const groups = [...Map.groupBy(cells.keys(), (row) => cells[row]!).values()];
 	const found = `Column "${siteColumn}" names ${groups.length} ${groups.length === 1 ? "site" : "sites"}`;
 	if (groups.length < (nodes ?? MIN_NODES)) throw unusable(`${found}, but ${nodes ?? MIN_NODES} are needed.`);
 	if (groups.length > (nodes ?? MAX_NODES) && nodes === undefined)

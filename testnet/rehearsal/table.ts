@@ -2,36 +2,56 @@
 import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
-import { UNDESCRIBED_READING, undescribed, withTexts } from "../../node/data/describing/undescribed.ts";
+import { groupsOf, isMissingMark, mergeNotices } from "../../node/data/describing/distinctValues.ts";
+import {
+	durationsIn,
+	UNDESCRIBED_READING,
+	undescribed,
+	withTexts,
+} from "../../node/data/describing/undescribed.ts";
 import { examined } from "../../node/data/sources/openLocation.ts";
 import { cellOf } from "../../node/models/cells.ts";
+import type { SourceTexts } from "../../src/data/columns.ts";
 import { codeOf, missingCodeTest } from "../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
+import { DEFAULT_TIME_UNIT, secondsIn, type TimeUnit } from "../../src/data/features/durations.ts";
 import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { normalText } from "../../src/data/features/text.ts";
 
 /** The cells of each column, by its name. A missing cell is empty. */
 export type Table = ReadonlyMap<string, readonly string[]>;
 
+export interface FileTable {
+	readonly table: Table;
+	/** The columns whose durations have become numbers. */
+	readonly durations: ReadonlySet<string>;
+}
+
 /** A file or folder, and how to read it. */
 export interface Source {
 	readonly path: string;
 	readonly sheet?: string | undefined;
 	readonly stated: StatedFormats;
+	/** The unit in which a column of durations is read. The default is days. */
+	readonly unitOf?: (column: string) => TimeUnit;
 }
 
 export type Notify = (notice: string) => void;
 
 /** The whole table is held as text, and the baselines train on it in one thread. */
 export const MAX_CELLS = 10_000_000;
+/** A column with as many distinct cells holds no categories, so blanks around its cells are not worth a notice. */
+const MAX_COMPARED_CELLS = 1000;
+/** A duration in seconds, as in ISO 8601. The SDKs write those of a data frame like this. */
+const SECONDS = /^-?PT\d+(?:\.\d+)?S$/;
 
 /**
  * Reads all columns but row names.
  * @param maxCells the most cells that may be read
  * @throws AlthingError `data.*`, or `usage.invalid` past the limit
  */
-export async function readTable(source: Source, maxCells: number, notify: Notify): Promise<Table> {
-	const { path, sheet, stated } = source;
+export async function readTable(source: Source, maxCells: number, notify: Notify): Promise<FileTable> {
+	const { path, sheet, stated, unitOf = () => DEFAULT_TIME_UNIT } = source;
 	const found = await undescribed({ path: resolve(path), sheet, stated }, UNDESCRIBED_READING);
 	for (const warning of found.warnings) notify(warning);
 	const read = [...found.columns.entries()].filter(
@@ -47,14 +67,39 @@ export async function readTable(source: Source, maxCells: number, notify: Notify
 	const cells = read.map((): string[] => []);
 	const isCode = read.map(([, { name }]) => {
 		const missingValues = [...(stated.missingValues ?? []), ...(stated.formats?.[name]?.missingValues ?? [])];
-		return missingCodeTest({ name, kind: "category", values: [] }, { missingValues });
+		// The code NA must not take the value Na with it.
+		const values = missingValues.some(isMissingMark) && !missingValues.includes("Na") ? ["Na"] : [];
+		return missingCodeTest({ name, kind: "category", values }, { missingValues });
 	});
-	await withTexts(found, UNDESCRIBED_READING, async (texts) => {
+	const spellings = read.map(() => new Set<string>());
+	const readCells = async (texts: SourceTexts) => {
 		for await (const chunk of texts.chunks(read.map(([place]) => place)))
 			for (const [at, column] of chunk.entries())
-				for (const text of column.map(normalText)) cells[at]!.push(isCode[at]!(text, undefined) ? "" : text);
-	});
-	return new Map(read.map(([, { name }], at) => [normalText(name), cells[at]!]));
+				for (const cell of column) {
+					const text = normalText(cell);
+					cells[at]!.push(isCode[at]!(text, undefined) ? "" : text);
+					if (spellings[at]!.size < MAX_COMPARED_CELLS && text !== "") spellings[at]!.add(cell);
+				}
+	};
+	await withTexts(found, UNDESCRIBED_READING, readCells, (name) => unitOf(normalText(name)));
+
+	for (const [at, [, { name }]] of read.entries()) {
+		const merged = spellings[at]!.size < MAX_COMPARED_CELLS ? groupsOf([...spellings[at]!], normalText) : [];
+		for (const notice of mergeNotices(name, merged)) notify(notice);
+	}
+
+	const table = new Map(read.map(([, { name }], at) => [normalText(name), cells[at]!]));
+	const durations = new Set(durationsIn(found.columns).map(normalText));
+	for (const [name, own] of table) {
+		if (!own.some(Boolean) || !own.every((cell) => cell === "" || SECONDS.test(cell))) continue;
+		const unit = unitOf(name);
+		table.set(
+			name,
+			own.map((cell) => cell && String(secondsIn(unit, Number(cell.replace(/[PTS]/g, ""))))),
+		);
+		durations.add(name);
+	}
+	return { table, durations };
 }
 
 /**

@@ -43,7 +43,9 @@ const columnFormat = z.object({
 	dateFormat: z.enum(["dmy", "mdy", "ymd"]).optional(),
 	missingValues: z.array(z.string()).optional(),
 });
-const formats = z.array(columnFormat.extend({ column: z.string() })).optional();
+const formats = z
+	.array(columnFormat.extend({ column: z.string(), durationUnit: z.string().optional() }))
+	.optional();
 
 export const datasetDetail = dataset.extend({
 	/** True during the first read. The dataset is not registered yet, and its counts are missing. */

@@ -2,9 +2,10 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { MIDDLE } from "../../../src/data/features/middles.ts";
 import { normalText } from "../../../src/data/features/text.ts";
+import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import { type ColumnLook, type FileLook, valuesIn } from "../../data/describing/fileLook.ts";
-import { isCodeName } from "../../data/describing/identifiers.ts";
-import { type ColumnChoice, unitIn } from "../../data/describing/proposal.ts";
+import { namesCodes } from "../../data/describing/identifiers.ts";
+import { type ColumnChoice, draftedUnit } from "../../data/describing/proposal.ts";
 import { rowsOf } from "../../data/files/separator.ts";
 import { badDeclaration, declarationsOf, noColumn, parseBounds } from "./declarations.ts";
 
@@ -23,8 +24,6 @@ export interface DeclaringFlags {
 
 /** A rarer category is more likely to point to a person, and too rare for a private model to learn. */
 export const MIN_COPIED_ROWS = 10;
-
-const CODE_NAME = /(?:^|[^a-z])(?:code|zip|zipcode|postcode)$/i;
 
 /** Returns the names in `--copy-categories`. A name with a comma is quoted as in CSV. */
 export function copiedColumns({ copyCategories = [] }: DeclaringFlags): string[] {
@@ -73,10 +72,10 @@ export function declaredColumns(
 
 /** Every column accepts empty cells, because another member's file may have some where this one has none. */
 export function draftedColumn(look: ColumnLook, declared: Partial<ColumnChoice> = {}): ColumnChoice {
-	const isCode = look.kind === "number" && (isCodeName(look.name) || CODE_NAME.test(look.name));
+	const isCode = look.kind === "number" && namesCodes(look.name);
 	const { kind = isCode ? "category" : look.kind } = declared;
 	const missing = kind === "yes-no" ? "no" : MIDDLE;
-	return { ...look, unit: unitIn(look.name), missing, ...declared, kind };
+	return { ...look, unit: draftedUnit(look), missing, ...declared, kind };
 }
 
 function defaultBoundsOf({ defaultBounds }: DeclaringFlags): ColumnChoice["bounds"] {
@@ -98,5 +97,6 @@ function copiedValues(look: ColumnLook, cells: ReadonlyMap<string, number>, isLa
 		const lack = isLabel ? "fewer than two classes" : `no value in ${MIN_COPIED_ROWS} or more rows`;
 		throw badDeclaration(look.name, `the file has ${lack}. List them with --categories`);
 	}
-	return values;
+	// A label has no `missingValues`, so an unlisted NA would be read as its class Na.
+	return isLabel ? [...values, ...missingCodesBeside(values).filter((code) => cells.has(code))] : values;
 }

@@ -5,9 +5,11 @@ import { basename } from "node:path";
 import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { StatedLayout } from "../../../src/data/features/columnFormat.ts";
+import { DEFAULT_TIME_UNIT, timeUnitIn } from "../../../src/data/features/durations.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
-import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
+import { type FileLook, lookInto, lookNotices } from "../../data/describing/fileLook.ts";
 import {
+	type ColumnChoice,
 	copiedNote,
 	labelChoice,
 	openIn,
@@ -16,10 +18,11 @@ import {
 } from "../../data/describing/proposal.ts";
 import { repeatedIdWarning } from "../../data/describing/repeatedIds.ts";
 import { NAME_THE_HEADER } from "../../data/files/textLayout.ts";
+import { durationNotice } from "../../data/sources/durationUnits.ts";
 import { locate } from "../../data/sources/locate.ts";
 import type { Output } from "../common/output.ts";
 import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
-import { quoted } from "../common/text.ts";
+import { printable, quoted } from "../common/text.ts";
 import {
 	copiedColumns,
 	type DeclaringFlags,
@@ -45,6 +48,9 @@ export interface DescribeOptions extends DeclaringFlags {
 	readonly force?: true;
 	readonly embedded?: readonly EmbeddedColumn[];
 }
+
+const NO_LABEL =
+	"The draft has no label, so each training job names the column to predict. To draft one, pass --label COLUMN.";
 
 /**
  * Returns the draft schema and the paths in it that are left to fill. Also writes it to `output`, if given. On a terminal, it then
@@ -107,6 +113,14 @@ export async function describeFile(
 		);
 	if (choice.person === undefined)
 		for (const look of looks) if (look.isRepeatedId) out.note(`warning: ${repeatedIdWarning(look.name)}`);
+	for (const notice of draftNotices(choice, cells)) out.note(`warning: ${printable(notice)}`);
+	for (const { name } of looks.filter(({ isDuration }) => isDuration)) {
+		const drafted = choice.columns.find((column) => column.name === name && name !== choice.label.column);
+		const unit = timeUnitIn(drafted?.unit) ?? DEFAULT_TIME_UNIT;
+		if (drafted?.kind !== "names") out.note(printable(`${durationNotice(name, unit)} So are its bounds.`));
+	}
+	if (choice.label.kind === "none") out.note(NO_LABEL);
+
 	const text = proposalText({
 		...choice,
 		embedded,
@@ -142,6 +156,22 @@ export async function describeFile(
 			columns: looks.map((look) => declared.get(look.name) ?? draftedColumn(look)),
 		};
 	}
+}
+
+/** Says which of the inspected cells the draft takes for missing, or for one value. */
+function draftNotices({ label, person, columns }: SchemaChoice, cells: FileLook["cells"]): string[] {
+	const features = columns.filter(({ name }) => name !== label.column && name !== person);
+	const predicted: Pick<ColumnChoice, "name" | "kind" | "values">[] =
+		label.kind === "none"
+			? []
+			: [
+					label.kind === "class"
+						? { name: label.column, kind: "category", values: label.classes }
+						: { name: label.column, kind: "number" },
+				];
+	return [...features, ...predicted].flatMap((column) =>
+		lookNotices(column, cells.get(column.name)!.keys(), column.values),
+	);
 }
 
 function lookAt(path: string, options: DescribeOptions): Promise<FileLook> {

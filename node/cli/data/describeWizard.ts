@@ -1,7 +1,12 @@
 /** Prompts for a dataset's schema, column by column. */
 
 import type { ColumnLook } from "../../data/describing/fileLook.ts";
-import { type ColumnChoice, labelChoice, type SchemaChoice, unitIn } from "../../data/describing/proposal.ts";
+import {
+	type ColumnChoice,
+	draftedUnit,
+	labelChoice,
+	type SchemaChoice,
+} from "../../data/describing/proposal.ts";
 import { type Ask, until } from "../common/prompt.ts";
 import { draftedColumn } from "./declaredColumns.ts";
 
@@ -67,9 +72,12 @@ async function labelColumnOf(looks: readonly ColumnLook[], ask: Ask): Promise<st
 	return column;
 }
 
-async function labelOf({ name: column, isMeasured }: ColumnLook, ask: Ask): Promise<SchemaChoice["label"]> {
+async function labelOf(
+	{ name: column, isMeasured, isDuration }: ColumnLook,
+	ask: Ask,
+): Promise<SchemaChoice["label"]> {
 	if (isMeasured) {
-		const bounds = await boundsOf(ask, `${column}: minimum and maximum`);
+		const bounds = await boundsOf(ask, `${column}: minimum and maximum${isDuration ? " in days" : ""}`);
 		return { kind: "number", column, bounds };
 	}
 	const classes = await textsOf(ask, `${column}: all classes as written in the files, separated by commas: `);
@@ -80,7 +88,8 @@ async function labelOf({ name: column, isMeasured }: ColumnLook, ask: Ask): Prom
 	};
 }
 
-async function columnOf({ name, kind, hasGaps, words }: ColumnLook, ask: Ask): Promise<ColumnChoice> {
+async function columnOf(look: ColumnLook, ask: Ask): Promise<ColumnChoice> {
+	const { name, kind, hasGaps, words } = look;
 	const likely = kind === "names" ? "ignore" : kind;
 	const chosen = await until(ask, `\n${name}: ${KINDS.join(", ")}? [${likely}] `, (answer) =>
 		KINDS.find((one) => one === (answer || likely)),
@@ -90,7 +99,7 @@ async function columnOf({ name, kind, hasGaps, words }: ColumnLook, ask: Ask): P
 	if (chosen === "category")
 		return { ...column, values: await textsOf(ask, "  public list of categories, separated by commas: ") };
 	if (chosen === "number") {
-		const known = unitIn(name);
+		const known = draftedUnit(look);
 		const unit = (await ask(`  unit? [${known ?? "none"}] `)).trim() || known;
 		const bounds = await boundsOf(ask, "  minimum and maximum");
 		return { ...column, unit, bounds, missing: await missingOf(ask, hasGaps, Number, Number.isFinite) };

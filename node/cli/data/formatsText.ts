@@ -3,13 +3,15 @@ import type { DatasetDetail } from "../../api/data/datasets.ts";
 import { table } from "../common/text.ts";
 
 export function formatsText(formats: NonNullable<DatasetDetail["formats"]>): string {
+	const hasDurations = formats.some(({ durationUnit }) => durationUnit !== undefined);
 	const cells = table(
-		["COLUMN", "DECIMAL MARK", "DATE ORDER", "CODES FOR MISSING"],
-		formats.map(({ column, decimal, dateFormat, missingValues }) => [
+		["COLUMN", "DECIMAL MARK", "DATE ORDER", "CODES FOR MISSING", ...(hasDurations ? ["DURATIONS IN"] : [])],
+		formats.map(({ column, decimal, dateFormat, missingValues, durationUnit }) => [
 			column,
 			decimal,
 			dateFormat,
 			missingValues?.join(", "),
+			...(hasDurations ? [durationUnit] : []),
 		]),
 		"No formats.",
 	);

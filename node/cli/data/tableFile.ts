@@ -13,6 +13,8 @@ export interface RowsOptions {
 	readonly sheet?: string | undefined;
 	readonly stated?: StatedFormats | undefined;
 	readonly mapping?: Mapping | undefined;
+	/** Set if the file is that of the model's dataset. */
+	readonly isRegistered?: boolean | undefined;
 	/** Receives warnings for the operator about how the file was read. */
 	readonly warn?: ((warning: string) => void) | undefined;
 }
@@ -26,13 +28,14 @@ export async function tableOpener(
 	path: string,
 	folder: string,
 	description: DatasetSchema,
-	{ sheet, stated, mapping, warn }: RowsOptions,
+	{ sheet, stated, mapping, isRegistered, warn }: RowsOptions,
 ): Promise<() => Promise<RecordSource>> {
 	const settings = { ...READING, copiesFolder: folder };
 	const { location, warnings } = await examined(
 		{ kind: "file", path, sheet, stated, mapping },
 		description,
 		settings,
+		{ isRegistered },
 	);
 	for (const warning of warnings) warn?.(warning);
 	return () => openLocation(location, description, settings);

@@ -27,7 +27,7 @@ export async function predictionFormats(
 	path: string,
 	flags: InputFlags,
 	warn: (warning: string) => void,
-): Promise<Pick<RowsOptions, "stated" | "mapping">> {
+): Promise<Pick<RowsOptions, "stated" | "mapping" | "isRegistered">> {
 	const given = await statedByFlags(flags);
 	const registered = registeredSchemaOf(schema);
 	if (typeof flags.mapping === "string")
@@ -43,7 +43,11 @@ export async function predictionFormats(
 		warn(
 			`The file is read through the mapping of dataset ${dataset.name}. If it already has the schema's names, units and codes, pass --no-mapping.`,
 		);
-	return { stated: overriding(registeredFormats(dataset, schema, isRegistered, mapping), given), mapping };
+	return {
+		stated: overriding(registeredFormats(dataset, schema, isRegistered, mapping), given),
+		mapping,
+		isRegistered,
+	};
 }
 
 /** Without the mapping, a file in other units but with the schema's names would be misread in silence. */

@@ -147,9 +147,10 @@ function noFeatures(): AlthingError {
  */
 function requireUsable(plan: MeasuringPlan, tallies: FileTallies): void {
 	const { label } = plan;
-	const { allRows, missingLabels, readable, labelKinds: kinds } = tallies;
+	const { allRows, missingLabels, readable, wholeLabel } = tallies;
+	const kinds = wholeLabel?.kinds;
 	const rows = allRows - missingLabels;
-	if (label !== undefined && rows === 0)
+	if (label !== undefined && rows + (wholeLabel?.doubtfulCells ?? 0) === 0)
 		throw new AlthingError(
 			"data.missing_label",
 			`Label "${label}" is missing in every record. Choose another --label. If a word such as NA is a class, list all classes with --categories.`,

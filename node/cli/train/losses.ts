@@ -3,12 +3,16 @@
  * must never reach a job, a model or its card.
  */
 
+import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
+import { missingCodesBeside, readingNotices } from "../../data/describing/distinctValues.ts";
+import { readerOf } from "../../data/describing/fileLook.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import { MAX_NUMERIC_CLASSES } from "../../data/measuring/findings.ts";
+import { labelFeatureOf } from "../../data/measuring/measuredSchema.ts";
 import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 
 interface Estimate {
@@ -26,6 +30,7 @@ export function lossWarnings(estimate: Estimate, registered: Pick<DatasetDetail,
 		...outside(estimate, registered),
 		...(registered.summary?.fileWarnings ?? []),
 		...misread(estimate),
+		...lostSpellings(estimate),
 		...lostLabels(estimate),
 		...guessedLabel(estimate),
 	];
@@ -129,17 +134,36 @@ function misread({ plan, tallies, schema }: Estimate): string[] {
 	return warnings;
 }
 
+/** Names the words that count as missing, and the spellings that count as one value. */
+export function lostSpellings({
+	tallies,
+	schema: { features, label },
+}: Pick<Estimate, "tallies" | "schema">): string[] {
+	const missingValues = missingCodesBeside(label.kind === "class" ? label.classes : []);
+	const predicted = label.kind === "none" ? [] : [{ ...labelFeatureOf(label), missingValues }];
+	return [...columnsOf(features), ...predicted].flatMap((column) => {
+		const { name, kind } = column;
+		const format = tallies.formats.find((one) => one.column === name);
+		const spellings = tallies.columns.get(name)?.spellings ?? [];
+		const read =
+			kind === "number" || kind === "date" ? readerOf({ name, kind }, spellings) : codeOf(column, format);
+		return readingNotices(name, kind, spellings, read);
+	});
+}
+
 function lostLabels({ plan, tallies, schema: { label }, isLabelOptional }: Estimate): string[] {
 	const atLeast = atLeastIn(plan);
 	const warnings: string[] = [];
-	if (tallies.missingLabels > 0)
+	const classes = label.kind === "class" ? label.classes : [];
+	const missing = tallies.wholeLabel?.missingBeside(classes) ?? tallies.missingLabels;
+	if (missing > 0)
 		warnings.push(
-			`Label "${plan.label}" is missing in ${tallies.missingLabels} of ${tallies.allRows} records, which are left out. The model card shows that labels may be missing, but not how many.${label.kind === "class" ? " If a word such as NA is a class, list all classes with --categories." : ""}`,
+			`Label "${plan.label}" is missing in ${missing} of ${tallies.allRows} records, which are left out. The model card shows that labels may be missing, but not how many.${label.kind === "class" ? " If a word such as NA is a class, list all classes with --categories." : ""}`,
 		);
 	if (label.kind !== "class") return warnings;
 	const tally = tallies.columns.get(label.column);
 	if (tally === undefined) return warnings;
-	const unselected = tallies.rows - tally.kinds.missing - tally.countOf(label.classes);
+	const unselected = tallies.rows - tally.missingBeside(label.classes) - tally.countOf(label.classes);
 	const fate = isLabelOptional ? "are left out" : `count as "${label.otherwise}"`;
 	if (unselected > 0)
 		warnings.push(

@@ -9,11 +9,13 @@ import { columnsOf, type FeatureColumn } from "../../../src/data/features/featur
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isFraction } from "../../../src/techniques/training/job/additiveChoice.ts";
 import type { JsonObject } from "../../api/common.ts";
+import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import { type FileTallies, withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { type Findings, measureColumns, rehearseColumns } from "../../data/measuring/findings.ts";
 import {
 	MAX_CATEGORIES,
 	schemaOf,
+	withDurationUnit,
 	withLabelAsFeature,
 	withNamedClassesOnly,
 } from "../../data/measuring/measuredSchema.ts";
@@ -99,7 +101,10 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 					output: options.output,
 					isLabelOptional,
 				});
-			const registered = isLabelOptional ? withLabelAsFeature(measured) : measured;
+			const registered = withDurationUnit(
+				isLabelOptional ? withLabelAsFeature(measured) : measured,
+				tallies.durations,
+			);
 			const trained = withCohort(registered, options, refusal);
 			const schema = before.measurement === undefined ? trained : anonymous(trained);
 			countQuery(schema, shares.sizeEpsilon);
@@ -145,7 +150,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		...(decimal === undefined ? {} : { decimal }),
 		...(options.encoding && { encoding: options.encoding }),
 		...(options.layout && { layout: options.layout }),
-		formats: formatsFor(schema, tallies),
+		formats: formatsFor(schema, tallies, measured.label),
 	});
 	await confirmRows(run, added);
 	if (!isMeasured) await beforeUse();
@@ -203,11 +208,12 @@ function anonymous({ name, label, person, features }: DatasetSchema): DatasetSch
 /** Returns the formats used to measure the schema's columns, so that registration reads them the same way. */
 function formatsFor(
 	{ label, features }: DatasetSchema,
-	{ formats }: FileTallies,
+	{ formats, wholeLabel }: FileTallies,
+	predicted: DatasetSchema["label"],
 ): Record<string, ColumnFormat> {
 	const kinds = new Map<string, string>(columnsOf(features).map(({ name, kind }) => [name, kind]));
 	if (label.kind !== "none") kinds.set(label.column, label.kind);
-	return Object.fromEntries(
+	const stated: Record<string, ColumnFormat> = Object.fromEntries(
 		formats.flatMap(({ column, decimal, dateFormat, missingValues }) => {
 			const kind = kinds.get(column);
 			const format = {
@@ -218,4 +224,10 @@ function formatsFor(
 			return kind === undefined ? [] : [[column, format]];
 		}),
 	);
+
+	// A schema's label has no `missingValues`.
+	if (predicted.kind !== "class" || wholeLabel === undefined) return stated;
+	const codes = missingCodesBeside(predicted.classes);
+	const missingValues = [...new Set([...(stated[predicted.column]?.missingValues ?? []), ...codes])];
+	return codes.length === 0 ? stated : { ...stated, [predicted.column]: { missingValues } };
 }

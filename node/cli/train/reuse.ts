@@ -4,8 +4,9 @@ import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
 import { labelName } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { columnsOf, isLenient } from "../../../src/data/features/featureColumns.ts";
+import { columnsOf, type FeatureColumn, isLenient } from "../../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { overriding } from "../../../src/data/formats/statedFormats.ts";
@@ -121,7 +122,7 @@ export function fitsFlags(schema: DatasetSchema, options: TrainOptions): boolean
 	const isDeclared = ([name, declaration]: [string, Declaration]) => {
 		const asLabel = labelOf(name, declaration);
 		if (name === label) return isDeepStrictEqual(schema.label, asLabel);
-		const feature = columns.find((column) => column.name === name);
+		const feature = withoutDays(columns.find((column) => column.name === name));
 		if (isDeepStrictEqual(feature, featureOf(name, declaration))) return true;
 		return (
 			asLabel !== undefined && asLabel.kind !== "none" && isDeepStrictEqual(feature, labelFeatureOf(asLabel))
@@ -139,6 +140,13 @@ export function fitsFlags(schema: DatasetSchema, options: TrainOptions): boolean
 		if (isCohortError(error) && isReplaceable) return false;
 		throw error;
 	}
+}
+
+/** A flag's bounds of durations are in days, which the schema states. */
+function withoutDays(column: FeatureColumn | undefined): FeatureColumn | undefined {
+	if (column?.kind !== "number" || column.unit !== DEFAULT_TIME_UNIT) return column;
+	const { unit: _, ...rest } = column;
+	return rest;
 }
 
 /**

@@ -8,8 +8,10 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { MIDDLE } from "../../../src/data/features/middles.ts";
+import { isDoubtfulWord, valuesAmong } from "../../data/describing/distinctValues.ts";
 import { isCodeName, isIdentifierName } from "../../data/describing/identifiers.ts";
 import { type ColumnChoice, FILL, labelChoice, proposalText } from "../../data/describing/proposal.ts";
 import { isYesOrNo, PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
@@ -79,7 +81,7 @@ function isLabelFound(
 	const label = labelOf(name, declared.get(name), expected.get(name));
 	if (label?.kind !== "class" || declared.has(name)) return label !== undefined;
 	const tally = columns.get(name)!;
-	const labelled = rows - tally.kinds.missing;
+	const labelled = rows - tally.missingBeside(label.classes);
 	const unnamed = labelled - tally.countOf(label.classes);
 	// Merging would give the highest counts the label of the most frequent one.
 	if (isCount(tally)) return false;
@@ -106,7 +108,8 @@ export function undeclaredColumns({ label }: MeasuringPlan, { columns }: FileTal
 		if (date > text) return [{ name, kind: "date" }];
 		const answers = tally.countOf(PUBLIC_WORDS.filter(isYesOrNo));
 		const filled = number + date + text;
-		const isYesNo = answers > 0 && filled - answers <= MAX_OTHER_ANSWERS * filled;
+		const hasValueWord = valuesAmong(tally.spellings).some(isDoubtfulWord);
+		const isYesNo = answers > 0 && !hasValueWord && filled - answers <= MAX_OTHER_ANSWERS * filled;
 		return [{ name, kind: isYesNo ? "yes-no" : "category" }];
 	});
 }
@@ -270,6 +273,7 @@ function templateOf(
 			hasGaps: true,
 			missing,
 			isLenient: true,
+			unit: tallies.durations.includes(column) ? DEFAULT_TIME_UNIT : undefined,
 			...given,
 		};
 	});

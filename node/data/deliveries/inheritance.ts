@@ -68,7 +68,7 @@ export function readingOf(extension: Extension, { dataset, kept, replaced, isRer
 	const decidedFor = ({ location }: Delivery) => {
 		const nameOf = renamedFrom(location.mapping);
 		return (location.formats ?? []).flatMap((one) =>
-			(one.decimal ?? one.dateFormat) ? { ...one, column: nameOf(one.column) } : [],
+			(one.decimal ?? one.dateFormat ?? one.durationUnit) ? { ...one, column: nameOf(one.column) } : [],
 		);
 	};
 	// A corrected file is compared with the one that it replaces first.

@@ -3,7 +3,13 @@
  * categories: a schema is public, so those must come from public knowledge and not from the records.
  */
 import type { SourceTexts } from "../../../src/data/columns.ts";
-import { ANY_NUMBER, codeOf } from "../../../src/data/features/cellCodes.ts";
+import {
+	ANY_DATE,
+	ANY_NUMBER,
+	type CellCode,
+	codeOf,
+	isMissingWord,
+} from "../../../src/data/features/cellCodes.ts";
 import { DATE_ORDERS, dateParts } from "../../../src/data/features/dateTexts.ts";
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { DECIMAL_MARKS, type DecimalMark } from "../../../src/data/features/numberTexts.ts";
@@ -15,7 +21,15 @@ import { type StreamSettings, textFormatsOf, type UnreadFile } from "../sources/
 import { examiningOptions } from "../sources/openLocation.ts";
 import type { FileAccess } from "../sources/remoteSettings.ts";
 import { type Partition, partitionOf } from "../sources/tables/partitions.ts";
-import { isIdentifierName } from "./identifiers.ts";
+import {
+	answerReader,
+	areAnswers,
+	groupsOf,
+	missingCodesBeside,
+	readingNotices,
+	valuesAmong,
+} from "./distinctValues.ts";
+import { isIdentifierName, namesCodes } from "./identifiers.ts";
 import { WORDS } from "./publicWords.ts";
 import { isRepeatedId } from "./repeatedIds.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed, withTexts } from "./undescribed.ts";
@@ -34,6 +48,8 @@ export interface ColumnLook {
 	readonly isRepeatedId?: true;
 	/** Set for numbers or dates among which a few cells are other texts. */
 	readonly hasStrays?: true;
+	/** Set for a column that the source stores as durations. */
+	readonly isDuration?: true;
 }
 
 export interface FileLook {
@@ -58,7 +74,6 @@ const FEWEST_NAMED = 20;
 const STRAY_SHARE = 0.01;
 /** A column whose values are copied is read to its end, unless it has more distinct cells. */
 const MAX_COPIED_CELLS = 100_000;
-const YES_NO: FeatureColumn = { name: "", kind: "yes-no" };
 
 /**
  * Infers each column's kind from the first records of a file, or of several files of a folder.
@@ -94,10 +109,11 @@ export async function lookInto(
 	);
 	const whole = copied.length === 0 ? [] : await allCellsOf(file, copied, settings);
 	for (const [name, counts] of whole) byName.set(name, counts);
-	const looks = columns.flatMap(({ name, isRowNames }): ColumnLook | [] => {
+	const looks = columns.flatMap(({ name, isRowNames, storedUnit }): ColumnLook | [] => {
 		if (isRowNames) return [];
-		const look = lookOf(name, byName.get(name)!, decimal);
-		const isUnusable = partial.includes(name) || byName.get(name)!.size > MAX_COPIED_CELLS;
+		const counts = byName.get(name)!;
+		const look = storedUnit ? durationLook(name, counts.has("")) : lookOf(name, counts, decimal);
+		const isUnusable = partial.includes(name) || counts.size > MAX_COPIED_CELLS;
 		return isUnusable ? { name, kind: "names", hasGaps: true, isMeasured: false } : look;
 	});
 	const ofColumns = columns.flatMap(({ name, isRowNames, warning }) =>
@@ -112,6 +128,11 @@ export async function lookInto(
 		hasHeader,
 		warnings: [...found.warnings, ...lacked, ...ofColumns, ...strays],
 	};
+}
+
+/** Durations are a quantity, however few different ones there are. */
+export function durationLook(name: string, hasGaps: boolean): ColumnLook {
+	return { name, kind: "number", hasGaps, isMeasured: true, isDuration: true };
 }
 
 function strayWarning({ name, kind }: ColumnLook): string {
@@ -178,11 +199,9 @@ async function countCells(
  * @param cells the count of each distinct cell
  */
 export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal?: DecimalMark): ColumnLook {
-	const answer = codeOf(YES_NO);
-	const present = [...cells].filter(([text]) => !Number.isNaN(answer(text)));
+	const present = [...cells].filter(([text]) => !isMissingWord(normalText(text)));
 	const texts = present.map(([text]) => text);
 	const records = present.reduce((sum, [, count]) => sum + count, 0);
-	const readsAll = (code: (text: string) => number) => texts.every((text) => Number.isFinite(code(text)));
 	const look = { name, hasGaps: present.length < cells.size, isMeasured: false };
 	if (texts.length === 0) return { ...look, kind: "category" };
 	if (isRepeatedId(name, cells)) return { ...look, kind: "names", isRepeatedId: true };
@@ -192,13 +211,16 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 		records >= FEWEST_NAMED &&
 		(isIdentifierName(name) || /(?:^|[^a-z])(?:id|key|nr|no|number)$/i.test(name));
 	if (isKey) return { ...look, kind: "names" };
-	// Files may spell the answers differently, whereas more than two single letters are codes.
-	const mayBeAnswers = texts.length <= 2 || texts.some((text) => /\w{2}/.test(text));
+	const plain = distinctTexts(texts);
+	// A word such as `none` is a third answer, or the second value beside one number.
+	const hasValueWord = valuesAmong(distinctTexts(cells.keys())).some(isMissingWord);
 	// A column of only zeros or only ones may as well be a count.
-	const isConstant = texts.length === 1 && /\d/.test(texts[0]!);
-	if (mayBeAnswers && !isConstant && readsAll(answer)) return { ...look, kind: "yes-no" };
-	const words = wordsIn(texts);
+	const isConstant = plain.length === 1 && /\d/.test(plain[0]!);
+	if (hasValueWord && plain.length === 1) return { ...look, kind: "category" };
+	if (!hasValueWord && !isConstant && areAnswers(plain)) return { ...look, kind: "yes-no" };
+	const words = hasValueWord ? undefined : wordsIn(texts);
 	if (words !== undefined) return { ...look, kind: "yes-no", words };
+
 	const marks = decimal === undefined ? DECIMAL_MARKS : [decimal];
 	const readers = [
 		...marks.map((mark) => ({ kind: "number", read: codeOf(ANY_NUMBER, { decimal: mark }) }) as const),
@@ -220,22 +242,74 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 		const isMeasured =
 			kind === "number" &&
 			(texts.length > MAX_CLASSES || texts.some((text) => !Number.isInteger(read(text))));
-		return { ...look, kind, isMeasured, ...(strays > 0 && { hasStrays: true }) };
+		if (kind === "date" || !areCodes(name, plain, read))
+			return { ...look, kind, isMeasured, ...(strays > 0 && { hasStrays: true }) };
 	}
 	const isNames = records >= FEWEST_NAMED && texts.length > records / 2;
 	return isNames ? { ...look, kind: "names" } : { ...look, kind: "category" };
 }
 
+/**
+ * Whether numbers are codes, which a column of numbers would merge: `250.1` and `250.10`, `01` and `1`, or integers with
+ * more digits than a float64 keeps. Among many measurements, such spellings are one value, and `4.0` always is `4`.
+ */
+function areCodes(name: string, texts: readonly string[], read: CellCode): boolean {
+	const isLong = (text: string) => /^\d+$/.test(text) && !Number.isSafeInteger(Number(text));
+	const numbers = texts.filter((text) => Number.isFinite(read(text)));
+	const spellings = new Set(numbers.map((text) => text.replace(/[.,]0+$/, "")));
+	const merged = groupsOf([...spellings], read).flat();
+	if (merged.some(isLong)) return true;
+	return (texts.length <= MAX_CLASSES || namesCodes(name)) && (merged.length > 0 || texts.some(isLong));
+}
+
+export function distinctTexts(cells: Iterable<string>): string[] {
+	return [...new Set(Array.from(cells, normalText))];
+}
+
+/**
+ * Builds the reader of a column's cells, before its bounds and its format are known.
+ * @param values the categories, if it has them
+ */
+export function readerOf(
+	{ name, kind, words }: Pick<ColumnLook, "name" | "kind" | "words">,
+	texts: readonly string[],
+	values: readonly string[] = valuesAmong(texts),
+): CellCode {
+	if (kind === "yes-no")
+		return words ? codeOf({ name, kind, yes: [words.yes], no: [words.no] }) : answerReader();
+	if (kind !== "number" && kind !== "date")
+		return codeOf({ name, kind: "category", values: [...values], missingValues: missingCodesBeside(values) });
+
+	const readers =
+		kind === "number"
+			? DECIMAL_MARKS.map((decimal) => codeOf(ANY_NUMBER, { decimal }))
+			: DATE_ORDERS.map((dateFormat) => codeOf(ANY_DATE, { dateFormat }));
+	const readable = readers.map((read) => texts.filter((text) => Number.isFinite(read(text))).length);
+	return readers[readable.indexOf(Math.max(...readable))]!;
+}
+
+/** Says what a column of this kind takes for missing or for one value. See {@link readingNotices}. */
+export function lookNotices(
+	look: Pick<ColumnLook, "name" | "kind" | "words">,
+	cells: Iterable<string>,
+	values?: readonly string[],
+): string[] {
+	if (look.kind === "names") return [];
+	const texts = distinctTexts(cells);
+	return readingNotices(look.name, look.kind, texts, readerOf(look, texts, values));
+}
+
 /** Returns the values in at least `minRows` cells, in an order that does not tell their counts. */
 export function valuesIn(cells: ReadonlyMap<string, number>, minRows: number): string[] {
-	const answer = codeOf(YES_NO);
 	const counts = new Map<string, number>();
-	// "none" reads as missing unless it is listed, and among categories it is usually an answer.
 	for (const [text, count] of cells)
-		if (!Number.isNaN(answer(text)) || /^none$/i.test(normalText(text)))
-			counts.set(normalText(text), count + (counts.get(normalText(text)) ?? 0));
+		counts.set(normalText(text), count + (counts.get(normalText(text)) ?? 0));
+
 	const { compare } = new Intl.Collator("en", { numeric: true });
-	return [...counts].flatMap(([value, count]) => (count >= minRows ? [value] : [])).sort(compare);
+	// The collator takes `01` and `1` for equal, which would leave them in the order of the records.
+	return valuesAmong([...counts.keys()].sort())
+		.filter((value) => counts.get(value)! >= minRows)
+		.sort(compare);
 }
 
 /** Returns the column's yes and no words as spelled in the file, if they form a known pair. */

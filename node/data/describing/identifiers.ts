@@ -19,6 +19,11 @@ export function isRecordKeyName(name: string): boolean {
 	return RECORD_KEY.test(name);
 }
 
+/** Whether a column name says that its numbers are codes, as `ward_id` and `zip` do. */
+export function namesCodes(name: string): boolean {
+	return isCodeName(name) || /(?:^|[^a-z])(?:code|zip|zipcode|postcode)$/i.test(name);
+}
+
 /**
  * Whether a column name, such as `ward_id`, suggests codes. Codes may be categories but are never quantities.
  */

@@ -1,8 +1,10 @@
 /** Generates a schema template with placeholders for the user to fill in. */
 
 import { Document, isMap, isPair, isScalar, isSeq, visit } from "yaml";
+import { DEFAULT_TIME_UNIT, timeUnitIn } from "../../../src/data/features/durations.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import { MIDDLE } from "../../../src/data/features/middles.ts";
+import { missingCodesBeside } from "./distinctValues.ts";
 import type { ColumnLook } from "./fileLook.ts";
 
 /** The placeholder that the user must replace. A schema that contains it is invalid. */
@@ -167,8 +169,10 @@ function described({
 			return { kind, bounds: bounds ?? [FILL, FILL], ...gaps };
 		case "yes-no":
 			return { kind, ...(words === undefined ? {} : { yes: [words.yes], no: [words.no] }), ...gaps };
-		default:
-			return { kind: "category", values: values ?? FILL };
+		default: {
+			const missingValues = missingCodesBeside(values ?? []);
+			return { kind: "category", values: values ?? FILL, ...(missingValues.length > 0 && { missingValues }) };
+		}
 	}
 }
 
@@ -209,6 +213,15 @@ const UNITS = [
 export function unitIn(name: string): string | undefined {
 	const last = /(?:[_ ]|[([])([^\s_()[\]]+)[)\]]?$/.exec(name.trim())?.[1];
 	return last !== undefined && UNITS.includes(last.toLowerCase()) ? last : undefined;
+}
+
+/** Returns the unit to draft for a column. Durations need one of time. */
+export function draftedUnit({
+	name,
+	isDuration,
+}: Pick<ColumnLook, "name" | "isDuration">): string | undefined {
+	const unit = unitIn(name);
+	return isDuration && timeUnitIn(unit) === undefined ? DEFAULT_TIME_UNIT : unit;
 }
 
 const LABELS = /^(?:label|target|class|outcome|result|diagnosis|y)$/i;

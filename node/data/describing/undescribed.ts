@@ -1,7 +1,9 @@
 /** Opens a file or folder that has no schema yet, with the checks and the readers that registration uses. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { SourceTexts } from "../../../src/data/columns.ts";
+import { DEFAULT_TIME_UNIT, type TimeUnit } from "../../../src/data/features/durations.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { withUnits } from "../sources/durationUnits.ts";
 import { inspected } from "../sources/fileSource.ts";
 import { isFolder } from "../sources/folders/listing.ts";
 import { type Examiner, type Manifest, manifestOf } from "../sources/folders/manifest.ts";
@@ -63,11 +65,21 @@ function ofFolder({ location, columns, warnings }: Manifest): Undescribed {
 	return { location, columns, partial, records, warnings };
 }
 
-/** Opens all cells as text for the duration of `use`. @throws AlthingError `data.*` */
+/** Returns the names of the columns that hold durations. */
+export function durationsIn(columns: SourceTexts["columns"]): string[] {
+	return columns.flatMap(({ name, storedUnit }) => (storedUnit === undefined ? [] : name));
+}
+
+/**
+ * Opens all cells as text for the duration of `use`.
+ * @param unitOf the unit in which a column of durations is read
+ * @throws AlthingError `data.*`
+ */
 export async function withTexts<T>(
 	{ location, columns }: Pick<Undescribed, "location" | "columns">,
 	settings: StreamSettings,
 	use: (texts: SourceTexts, source: string) => Promise<T>,
+	unitOf: (column: string) => TimeUnit = () => DEFAULT_TIME_UNIT,
 ): Promise<T> {
 	const ignoringAll: DatasetSchema = {
 		name: "undescribed",
@@ -75,6 +87,8 @@ export async function withTexts<T>(
 		features: { count: 0, bounds: [0, 1], scale: "none" },
 		ignore: columns.map(({ name }) => name),
 	};
-	const source = await openLocation(location, ignoringAll, settings);
+	const units = new Map(durationsIn(columns).map((name) => [name, unitOf(name)]));
+	const formats = units.size === 0 ? location.formats : withUnits(location.formats ?? [], units);
+	const source = await openLocation({ ...location, formats }, ignoringAll, settings);
 	return use(source.texts!, source.name).finally(() => source.close());
 }

@@ -13,6 +13,7 @@ import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { SparseHistogram } from "../../../src/privacy/mechanisms/partitionSelection.ts";
 import { DATE_EDGES, NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
+import { isDoubtfulWord, isMissingMark, isNone } from "../describing/distinctValues.ts";
 import { PUBLIC_WORDS } from "../describing/publicWords.ts";
 import { FrequentValues } from "./frequentValues.ts";
 
@@ -44,6 +45,8 @@ interface Meaning {
 	readonly value: number;
 	/** The index among the range cells for numbers and dates, or -1 for text. */
 	readonly cell: number;
+	/** Set for a word such as `-`, which is missing unless the schema lists it. */
+	readonly isDoubtful?: true;
 }
 
 export interface TallyOptions {
@@ -62,11 +65,14 @@ export class ColumnTally {
 	 * completes at most one pair.
 	 */
 	consecutivePairs = 0;
+	/** The missing cells that hold a word such as `-`. They are counted as values too, so that a schema can list them. */
+	doubtfulCells = 0;
 	readonly #options: TallyOptions;
 	readonly #cells = new Array<number>(RANGE_CELLS).fill(0);
 	readonly #words = new Map(PUBLIC_WORDS.map((word) => [word, 0]));
 	readonly #keys = new FrequentValues();
 	readonly #meanings = new Map<string, Meaning>();
+	readonly #missingWords = new Set<string>();
 	readonly #number: CellCode;
 	readonly #day: CellCode;
 	readonly #isCode: ReturnType<typeof missingCodeTest>;
@@ -77,12 +83,15 @@ export class ColumnTally {
 		const { missingValues: _codes, ...notation } = options.format;
 		this.#number = codeOf(ANY_NUMBER, notation);
 		this.#day = codeOf(ANY_DATE, options.format);
-		this.#isCode = missingCodeTest(ANY_NUMBER, options.format);
+		// The code NA would also match the value Na, and is missing anyway.
+		const missingValues = options.format.missingValues?.filter((code) => !isMissingMark(code));
+		this.#isCode = missingCodeTest(ANY_NUMBER, { missingValues });
 	}
 
 	add(cell: string): void {
 		const meaning = this.#meaningOf(cell);
 		this.kinds[meaning.kind]++;
+		if (meaning.isDoubtful) this.doubtfulCells++;
 		if (meaning.kind === "number" && Number.isInteger(meaning.value)) this.#addWhole(meaning);
 		if (meaning.cell >= 0) this.#cells[meaning.cell]!++;
 		if (this.#isValue(meaning)) this.#addValue(meaning.text);
@@ -117,7 +126,19 @@ export class ColumnTally {
 		);
 	}
 
-	#isValue({ kind, text }: Meaning): boolean {
+	/** Returns the number of cells that have no value if a schema lists these. */
+	missingBeside(values: readonly string[]): number {
+		const kept = values.filter(isDoubtfulWord).map((word) => this.#keys.counts.get(word) ?? 0);
+		return kept.reduce((left, count) => left - count, this.kinds.missing);
+	}
+
+	/** The first {@link MAX_REMEMBERED} distinct cells, and every word for a missing value. */
+	get spellings(): string[] {
+		return [...new Set([...Array.from(this.#meanings.keys(), normalText), ...this.#missingWords])];
+	}
+
+	#isValue({ kind, text, isDoubtful }: Meaning): boolean {
+		if (isDoubtful) return true;
 		return (
 			kind !== "missing" && (kind === "text" || this.#options.asValues) && text.length <= MAX_VALUE_LENGTH
 		);
@@ -145,6 +166,7 @@ export class ColumnTally {
 		const known = this.#meanings.get(cell);
 		if (known !== undefined) return known;
 		const meaning = this.#read(normalText(cell));
+		if (isMissingWord(meaning.text)) this.#missingWords.add(meaning.text);
 		if (this.#meanings.size < MAX_REMEMBERED) this.#meanings.set(cell, meaning);
 		return meaning;
 	}
@@ -152,7 +174,7 @@ export class ColumnTally {
 	#read(cell: string): Meaning {
 		const text = cell.replace(ZERO_FRACTION, "");
 		const missing = { kind: "missing", text, value: Number.NaN, cell: -1 } as const;
-		// "none" is as often an answer as a missing value.
+		if (isDoubtfulWord(cell) && !this.#isCode(cell, undefined)) return { ...missing, isDoubtful: true };
 		if (isMissingWord(cell) && !isNone(cell)) return missing;
 		if (!MAY_BE_NUMBER_OR_DATE.test(cell))
 			return this.#isCode(cell, undefined) ? missing : { ...missing, kind: "text" };
@@ -174,13 +196,6 @@ export class ColumnTally {
 			cell: FIRST_DATE_CELL + cellOf(DATE_EDGES, (edge) => edge <= day),
 		};
 	}
-}
-
-/**
- * Whether a text is "none", which counts as a value but does not turn a numeric column into a text column.
- */
-export function isNone(text: string): boolean {
-	return text.toLowerCase() === "none";
 }
 
 /**

@@ -8,18 +8,21 @@ import { positionalName } from "../../../src/data/columnOrder.ts";
 import type { SourceTexts } from "../../../src/data/columns.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
 import type { FormatColumn } from "../../../src/data/formats/statedFormats.ts";
 import { roundedCount } from "../../../src/data/roundedCount.ts";
 import { isIdentifierName } from "../describing/identifiers.ts";
 import {
+	durationsIn,
 	type NamedFile,
 	UNDESCRIBED_READING,
 	type Undescribed,
 	undescribed,
 	withTexts,
 } from "../describing/undescribed.ts";
+import { durationNotice } from "../sources/durationUnits.ts";
 import { textFormatsOf } from "../sources/location.ts";
 import { pointConventionOf } from "../sources/sourceFormats.ts";
 import { ColumnTally } from "./columnTally.ts";
@@ -33,14 +36,16 @@ export interface FileTallies {
 	readonly columns: ReadonlyMap<string, ColumnTally>;
 	/** The number of rows in the file. Registration validates them all, and so do the next three. */
 	readonly allRows: number;
-	/** The cells of an undeclared label, by kind. */
-	readonly labelKinds: ColumnTally["kinds"] | undefined;
+	/** The histogram of an undeclared label. */
+	readonly wholeLabel: ColumnTally | undefined;
 	/** The number of rows whose label is missing. */
 	readonly missingLabels: number;
 	/** For each column with declared bounds or values, the number of cells that hold such a value. */
 	readonly readable: ReadonlyMap<string, number>;
 	/** The formats that registration needs to read the cells the same way. */
 	readonly formats: DecidedFormats;
+	/** The columns of durations, which are tallied in days. */
+	readonly durations: readonly string[];
 	readonly warnings: readonly string[];
 }
 
@@ -174,15 +179,22 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 		});
 		await pass(new Map(again), drawn?.isDrawn);
 		const ofColumns = texts.columns.flatMap(({ name, warning }) => (readers.has(name) && warning) || []);
+		const durations = durationsIn(texts.columns).filter((name) => readers.has(name));
 		return {
 			rows,
 			columns,
 			allRows,
-			labelKinds: everyLabel?.kinds,
+			wholeLabel: everyLabel,
 			missingLabels: everyLabel?.kinds.missing ?? missingLabels,
 			readable,
 			formats: toRestate,
-			warnings: [...file.warnings, ...ofColumns, ...warnings],
+			durations,
+			warnings: [
+				...file.warnings,
+				...ofColumns,
+				...warnings,
+				...durations.map((name) => durationNotice(name, DEFAULT_TIME_UNIT)),
+			],
 		};
 	};
 	return { header, partial, rare, publicRows, tally };

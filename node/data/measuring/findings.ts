@@ -17,8 +17,9 @@ import {
 	selectPartitions,
 } from "../../../src/privacy/mechanisms/partitionSelection.ts";
 import { CLEARLY_FILLED, NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
+import { isDoubtfulWord, isNone, valuesAmong } from "../describing/distinctValues.ts";
 import { counterpartOf, PUBLIC_WORDS } from "../describing/publicWords.ts";
-import { type ColumnTally, FIRST_DATE_CELL, isNone, RANGE_CELLS } from "./columnTally.ts";
+import { type ColumnTally, FIRST_DATE_CELL, RANGE_CELLS } from "./columnTally.ts";
 import type { FileTallies } from "./fileTallies.ts";
 import { type Declaration, LABEL_IN_SECOND_PASS, type MeasuringPlan, sigmaOf } from "./measuringPlan.ts";
 import {
@@ -143,8 +144,8 @@ function findingsBy(plan: MeasuringPlan, tallies: FileTallies, release: Release)
 
 	const surveys = columns.map(({ name, findsBounds, surveyShare }): Survey | undefined => {
 		if (!findsBounds) return undefined;
-		const { ranges, kinds } = tallies.columns.get(name)!;
-		const { counts, sigma } = releaseCells([...ranges, kinds.text], surveyShare);
+		const { ranges, kinds, doubtfulCells } = tallies.columns.get(name)!;
+		const { counts, sigma } = releaseCells([...ranges, kinds.text + doubtfulCells], surveyShare);
 		return {
 			ranges: { counts: counts.slice(0, RANGE_CELLS), sigma },
 			texts: counts.at(-1)!,
@@ -245,7 +246,7 @@ function dateCells({ ranges: { counts, sigma } }: Survey): NoisyCells {
 function featureFinding({ survey, values, pairs }: Measured): Finding {
 	if (survey === undefined) return categories(values);
 	const [numbers, dates] = [numberBulk(numberCells(survey)), dateBulk(dateCells(survey))];
-	const texts = total(values.filter(([value]) => !isNone(value)));
+	const texts = total(values.filter(([value]) => !isNone(value) && !isDoubtfulWord(value)));
 	if (numbers !== undefined && numbers.count >= Math.max(texts, dates?.count ?? 0)) {
 		const isRowNumber =
 			pairs !== undefined &&
@@ -271,7 +272,8 @@ function labelFinding({ survey, values, valueSigma }: Measured, wanted: Measurin
 		count - total(found) >
 		CLEARLY_UNEXPLAINED * Math.sqrt(surveyCells * cells.sigma ** 2 + found.length * valueSigma ** 2);
 	const numeric = values.filter(([value]) => /^[+-]?[\d.,]*\d(?:e[+-]?\d+)?$/i.test(value));
-	if (numbers === undefined || numbers.count < total(values) - total(numeric))
+	const plain = values.filter(([value]) => !isDoubtfulWord(value));
+	if (numbers === undefined || numbers.count < total(plain) - total(numeric))
 		return classes(values, leaves(values, survey.texts, 1));
 
 	const hasRareNumbers = leaves(numeric, numbers.count, numbers.filledCells);
@@ -334,7 +336,7 @@ function selectedValues({ cells, keys }: SparseHistogram, sigma: number): Counte
 }
 
 function categories(counted: Counted): Declaration {
-	const values = counted.map(([value]) => value);
+	const values = valuesAmong(counted.map(([value]) => value));
 	if (values.length === 0) return { kind: "ignored" };
 	const counterpart = values.length === 1 ? counterpartOf(values[0]!) : undefined;
 	return { kind: "category", values: counterpart === undefined ? values : [...values, counterpart] };

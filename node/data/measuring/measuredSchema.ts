@@ -3,11 +3,13 @@
  * record.
  */
 
+import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn, isLenient } from "../../../src/data/features/featureColumns.ts";
 import { middleOf } from "../../../src/data/features/middles.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { curvedAmong, MAX_CURVES } from "../../../src/techniques/training/job/additiveChoice.ts";
+import { missingCodesBeside } from "../describing/distinctValues.ts";
 import { isYesOrNo } from "../describing/publicWords.ts";
 import type { Finding, Findings } from "./findings.ts";
 import type { Declaration, MeasuringPlan } from "./measuringPlan.ts";
@@ -40,7 +42,11 @@ export function schemaOf(
 		const found = findings.get(column);
 		const kept =
 			found?.kind === "category" ? { ...found, values: found.values.slice(0, maxCategories) } : found;
-		return featureOf(column, declared.get(column) ?? kept) ?? [];
+		const feature = featureOf(column, declared.get(column) ?? kept);
+		// Members that declare the same categories must get the same schema from every version.
+		const codes =
+			feature?.kind === "category" && !declared.has(column) ? missingCodesBeside(feature.values) : [];
+		return feature === undefined ? [] : { ...feature, ...(codes.length > 0 && { missingValues: codes }) };
 	});
 	// Loose bounds keep a count's hidden tail, but only flags with their own bounds let a wide table have the default model.
 	const isWide = curvedAmong(loose).length > MAX_CURVES;
@@ -79,6 +85,16 @@ export function withLabelAsFeature(schema: DatasetSchema): DatasetSchema {
 	if (label.kind === "none") return schema;
 	const columns = [...columnsOf(features), labelFeatureOf(label)];
 	return { ...schema, label: { kind: "none" }, features: { scale: features.scale, columns } };
+}
+
+/** States the unit in which durations were measured, so that every member reads them in it. */
+export function withDurationUnit(schema: DatasetSchema, durations: readonly string[]): DatasetSchema {
+	const columns = columnsOf(schema.features).map((column) =>
+		column.kind === "number" && durations.includes(column.name)
+			? { ...column, unit: DEFAULT_TIME_UNIT }
+			: column,
+	);
+	return { ...schema, features: { scale: schema.features.scale, columns } };
 }
 
 /** Classes keep their names even if they are yes and no. A number refuses texts, as it does as a label. */

@@ -14,7 +14,7 @@ import { TextColumn } from "./columns/textColumn.ts";
 import { withTimestamps } from "./columns/timestampCodes.ts";
 import { sqlName } from "./engine/sql.ts";
 import type { Table } from "./engine/table.ts";
-import { isNumeric, textSql } from "./engine/tableTexts.ts";
+import { isNumeric, textSql, valueTextSql } from "./engine/tableTexts.ts";
 
 /** One SQL expression to fetch, its decoder, and the buffers for its codes. */
 export interface Asked {
@@ -34,8 +34,8 @@ interface WantedText {
 /** Collects the codes needed from each column, so that it is fetched once. */
 export class ColumnPlan {
 	readonly #table: Table;
-	/** The decoders of numeric columns by index, and of text columns by SQL expression. */
-	readonly #numbers = new Map<number, { readonly codes: NumberCode[]; readonly rooms: number[] }>();
+	/** The decoders of numeric and of text columns, by SQL expression. */
+	readonly #numbers = new Map<string, { readonly codes: NumberCode[]; readonly rooms: number[] }>();
 	readonly #texts = new Map<string, WantedText>();
 	readonly #codes: ColumnCodes;
 	rooms = 0;
@@ -47,9 +47,9 @@ export class ColumnPlan {
 
 	/** @returns the index of the buffer for a schema column's codes */
 	code(place: number, as: FeatureColumn): number {
-		const { name, type } = this.#table.columns[place]!;
-		if (as.kind === "number" && this.#isNumeric(place))
-			return this.#number(place, this.#codes.ofNumbers(name, as, type));
+		const { name, type, lengthSql } = this.#table.columns[place]!;
+		if (as.kind === "number" && (lengthSql !== undefined || this.#isNumeric(place)))
+			return this.#number(place, this.#codes.ofNumbers(name, as, type), lengthSql);
 		const codeOf = (read: ReadColumn) => this.#codes.ofTexts(name, read);
 		return this.text(place, type === "BOOLEAN" ? booleanCodeOf(as, codeOf) : codeOf(as));
 	}
@@ -71,14 +71,13 @@ export class ColumnPlan {
 
 	/** @returns the index of the buffer for any code of a column's texts */
 	text(place: number, code: CellCode): number {
-		return this.#text(textSql(this.#table.columns[place]!), code);
+		return this.#text(valueTextSql(this.#table.columns[place]!), code);
 	}
 
 	asked(): Asked[] {
-		const column = (place: number) => this.#table.columns[place]!;
 		return [
-			...[...this.#numbers].map(([place, { codes, rooms }]) => ({
-				sql: `coalesce(CAST(${sqlName(column(place).sqlName)} AS DOUBLE), 'NaN'::DOUBLE)`,
+			...[...this.#numbers].map(([cell, { codes, rooms }]) => ({
+				sql: `coalesce(CAST(${cell} AS DOUBLE), 'NaN'::DOUBLE)`,
 				reader: new NumberColumn(codes),
 				into: rooms,
 			})),
@@ -95,9 +94,9 @@ export class ColumnPlan {
 		return isNumeric(this.#table.columns[place]!);
 	}
 
-	#number(place: number, code: NumberCode): number {
-		const wanted = this.#numbers.get(place) ?? { codes: [], rooms: [] };
-		this.#numbers.set(place, wanted);
+	#number(place: number, code: NumberCode, sql = sqlName(this.#table.columns[place]!.sqlName)): number {
+		const wanted = this.#numbers.get(sql) ?? { codes: [], rooms: [] };
+		this.#numbers.set(sql, wanted);
 		wanted.codes.push(code);
 		wanted.rooms.push(this.rooms);
 		return this.rooms++;

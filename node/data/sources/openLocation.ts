@@ -10,7 +10,7 @@ import { fileSchema, renamer } from "../../../src/data/mapping/fileSchema.ts";
 import { mappedSource } from "../../../src/data/mapping/mappedSource.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
 import type { SchemaOfFile } from "./embeddedSource.ts";
-import { CommonColumns, type ExpectedColumn } from "./engine/alignment.ts";
+import { type CommonColumn, CommonColumns, type ExpectedColumn } from "./engine/alignment.ts";
 import type { SharedEngine } from "./engine/lockedEngine.ts";
 import { isFolder } from "./folders/listing.ts";
 import type { Examiner } from "./folders/manifest.ts";
@@ -127,6 +127,8 @@ interface Examining extends Pick<Opening, "signal" | "shared"> {
 	readonly except?: readonly string[] | undefined;
 	/** For a delivery: how the dataset's earlier files are read. */
 	readonly earlier?: EarlierReading | undefined;
+	/** Set if the file is that of a registered dataset with this schema. */
+	readonly isRegistered?: boolean | undefined;
 	readonly passes?: ExaminingPasses | undefined;
 	readonly earlyPass?: EarlyPass | undefined;
 }
@@ -142,19 +144,19 @@ export async function examined(
 	settings: StreamSettings,
 	{ stated = statedOf(unread), ...how }: Examining = {},
 ): ReturnType<typeof withFormats> {
-	const { signal, shared, passes, earlier, earlyPass } = how;
+	const { signal, shared, passes, earlier, earlyPass, isRegistered } = how;
 	const listed: Parts =
 		unread.kind === "file"
 			? await partsOf({ ...unread, stated }, description, settings, how)
 			: { location: unread };
-	const { location: found, warnings: ofFiles = [] } = listed;
+	const { location: found, warnings: ofFiles = [], storedUnits = [] } = listed;
 	if (found.kind === "idx") return { location: found, warnings: [] };
 
 	const source = await openLocation(found, description, settings, { raw: false, signal, shared });
 	const gather = found.kind === "folder" ? passes?.gather(found) : undefined;
 	const { location, warnings } = await withFormats(found, source, fileSchema(description, found.mapping), {
-		...{ stated, signal, gather, earlyPass },
-		earlier: earlier?.formats,
+		...{ stated, signal, gather, earlyPass, isRegistered },
+		earlier: earlier && [...earlier.formats, ...storedUnits],
 	}).finally(() => source.close());
 	return { location, warnings: [...ofFiles, ...warnings] };
 }
@@ -162,6 +164,8 @@ export async function examined(
 interface Parts {
 	readonly location: StreamedLocation;
 	readonly warnings?: readonly string[];
+	/** For a delivery: the units in which the earlier files store durations, which apply if their formats name none. */
+	readonly storedUnits?: DecidedFormats;
 }
 
 /** Recognizes a file, or each file of a folder, and matches their columns. */
@@ -172,17 +176,22 @@ async function partsOf(
 	{ signal, except, earlier, passes }: Examining,
 ): Promise<Parts> {
 	const options = examiningOptions(settings, signal);
-	const expected = earlier && (await expectedColumns(earlier, unread, description, settings));
+	const before = earlier && (await expectedColumns(earlier, unread, description, settings));
+	const expected = before?.map(({ storedUnit: _, ...column }) => column);
+	const storedUnits = (before ?? []).flatMap(({ name, storedUnit }) =>
+		storedUnit ? { column: name, durationUnit: storedUnit } : [],
+	);
 	if (await isFolder(unread.path)) {
 		const { manifestOf } = await import("./folders/manifest.ts");
-		return manifestOf(unread, description, options, { except, expected, examine: passes?.examine });
+		const how = { except, expected, examine: passes?.examine };
+		return { ...(await manifestOf(unread, description, options, how)), storedUnits };
 	}
 
 	const location = await recognized(unread, description);
 	if (expected === undefined || location.kind === "idx") return { location };
 	const columns = new CommonColumns(expected);
 	columns.add((await (await import("./fileSource.ts")).inspected(location, options)).columns);
-	return { location: { ...location, ...columns.field } };
+	return { location: { ...location, ...columns.field }, storedUnits };
 }
 
 /** Returns a dataset's columns under the names that new files have for them, or undefined if its files are gone. */
@@ -191,7 +200,7 @@ async function expectedColumns(
 	{ mapping }: UnreadFile,
 	description: DatasetSchema,
 	settings: StreamSettings,
-): Promise<ExpectedColumn[] | undefined> {
+): Promise<(ExpectedColumn & Pick<CommonColumn, "storedUnit">)[] | undefined> {
 	const first = location.kind === "folder" ? { ...location, files: location.files.slice(0, 1) } : location;
 	const source = await openLocation(first, description, settings).catch((error: unknown) => {
 		if (!hasCode(error, "data.changed")) throw error;
@@ -199,10 +208,10 @@ async function expectedColumns(
 	await source?.close();
 
 	const renamed = renamer(description, location.mapping, mapping);
-	return source?.texts?.columns.flatMap(({ name: before, isRowNames, hashedAs = before }) => {
+	return source?.texts?.columns.flatMap(({ name: before, isRowNames, storedUnit, hashedAs = before }) => {
 		const name = renamed(before);
 		if (hashedAs === null) return [];
-		return { name, ...(isRowNames && { isRowNames }), ...(hashedAs !== name && { hashedAs }) };
+		return { name, storedUnit, ...(isRowNames && { isRowNames }), ...(hashedAs !== name && { hashedAs }) };
 	});
 }
 

@@ -12,6 +12,7 @@ import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.t
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { needsCopy } from "../files/textBytes.ts";
 import { CellCounts } from "./columns/cellCounts.ts";
+import { type DurationRequest, withDurationUnits } from "./durationUnits.ts";
 import { describedColumns, rowNamesWarning } from "./engine/rowNames.ts";
 import { labelColumn } from "./engine/table.ts";
 import { type StreamedLocation, textFormatsOf } from "./location.ts";
@@ -28,7 +29,9 @@ export function pointConventionOf(location: StreamedLocation): Convention {
 /** Reads all records once, under guessed formats. */
 export type EarlyPass = (guessed: StreamedLocation, counts: CellCounts) => Promise<void>;
 
-interface Deciding extends Pick<FormatRequest, "stated" | "gather" | "earlier"> {
+interface Deciding
+	extends Pick<FormatRequest, "stated" | "gather" | "earlier">,
+		Pick<DurationRequest, "isRegistered"> {
 	readonly signal: AbortSignal | undefined;
 	/** A pass that the caller needs anyway. If the first records show the right formats, they need no pass of their own. */
 	readonly earlyPass?: EarlyPass | undefined;
@@ -37,13 +40,13 @@ interface Deciding extends Pick<FormatRequest, "stated" | "gather" | "earlier"> 
 /**
  * @param source the location's source, with all columns of a text file opened as text
  * @returns the location with its formats, and warnings for the operator
- * @throws AlthingError `data.pass_ended`, and the errors of {@link decideFormats}
+ * @throws AlthingError `data.pass_ended`, and the errors of {@link decideFormats} and {@link withDurationUnits}
  */
 export async function withFormats(
 	given: StreamedLocation,
 	source: RecordSource,
 	description: DatasetSchema,
-	{ stated, signal, earlyPass, ...more }: Deciding,
+	{ stated, signal, earlyPass, isRegistered, ...more }: Deciding,
 ): Promise<{ readonly location: StreamedLocation; readonly warnings: readonly string[] }> {
 	const { name, texts } = source;
 	if (texts === undefined) return { location: given, warnings: [] };
@@ -62,12 +65,20 @@ export async function withFormats(
 		stated: overriding(formatsIn(description), stated),
 		pointConvention: pointConventionOf(given),
 	};
+	const withDurations = (formats: DecidedFormats) =>
+		withDurationUnits(formats, {
+			...{ source: name, columns: texts.columns, features, mapping: given.mapping, isRegistered },
+			label: label && { place: label.place, as: description.label },
+			earlier: more.earlier,
+		});
+	const { warnings: ofDurations } = withDurations([]);
+
 	const { groups } = request.texts;
 	async function* countedEarly(places: readonly number[]) {
 		const counts = new CellCounts(places, source.records!);
 		try {
 			const guess = await decideFormats({ ...request, texts: firstChunkOf(request.texts) });
-			await earlyPass!({ ...given, formats: guess.formats }, counts);
+			await earlyPass!({ ...given, formats: withDurations(guess.formats).formats }, counts);
 			yield counts.groups();
 		} catch (error) {
 			// The guess may be the cause. Any other fault shows again, in its turn.
@@ -77,9 +88,10 @@ export async function withFormats(
 	}
 	// A second reader would take the disk space of a second copy, or of a second download.
 	const isEarly = groups && earlyPass && "path" in given && !textFormatsOf(given).some(needsCopy);
-	const { formats, plain, ...decided } = await decideFormats(
+	const { plain, ...decided } = await decideFormats(
 		isEarly ? { ...request, texts: { ...request.texts, groups: countedEarly } } : request,
 	);
+	const { formats } = withDurations(decided.formats);
 	await requireOneMark(name, texts, formats);
 	const absent = (("columns" in given && given.columns) || []).filter(({ isAbsent }) => isAbsent);
 	const warnings = [
@@ -87,6 +99,7 @@ export async function withFormats(
 		...ignoredRowNames.filter((one) => !absent.some(({ name }) => name === one)).map(rowNamesWarning),
 		...described.flatMap(({ place }) => texts.columns[place]!.warning ?? []),
 		...decided.warnings,
+		...ofDurations,
 	];
 	const location = given.kind === "folder" ? inOneNotation(given, formats) : given;
 	const dialects = textFormatsOf(location);

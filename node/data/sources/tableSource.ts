@@ -29,7 +29,7 @@ import { engineChunks } from "./engine/engineChunks.ts";
 import type { LockedEngine } from "./engine/lockedEngine.ts";
 import { describedColumns } from "./engine/rowNames.ts";
 import { sqlText } from "./engine/sql.ts";
-import { inOrderOfNames, labelColumn, type Table } from "./engine/table.ts";
+import { inOrderOfNames, labelColumn, type Table, withLengths } from "./engine/table.ts";
 import { isNumeric, tableTexts, textSql } from "./engine/tableTexts.ts";
 
 const ENGINE_CHUNK_ROWS = bindings.vector_size();
@@ -74,10 +74,11 @@ export class TableSource implements RecordSource {
 	/** @throws AlthingError `data.wrong_columns` and the like: see sourceColumns */
 	constructor(
 		engine: LockedEngine,
-		table: Table,
+		stored: Table,
 		description: DatasetSchema,
 		{ raw, cells = false, keysOnly = false, counts, formats }: TableSourceOptions,
 	) {
+		const table = withLengths(stored, formats);
 		const described = describedColumns(description, table.columns, table.name);
 		const keys = described.keys.map(({ place }) => textSql(table.columns[place]!));
 		const { features, label } = keysOnly ? { features: [], label: undefined } : described;

@@ -1,11 +1,14 @@
 TESTNET_POLL_SECONDS <- 0.1
+# What a node takes for missing in a file, unless the schema lists it (src/data/features/cellCodes.ts).
+MISSING_WORDS <- c("na", "n/a", "#n/a", "#nv", "nan", "null", "none", "nil", "(null)", "\\n", "-", "--", ".", "?")
 
 #' Turn a data frame into a federation on this machine
 #'
 #' Starts one node for each site, with its share of the records, by running `althing testnet --keep`. Every node approves
 #' every job. `close()` or the end of R stops the nodes and removes the copies of the records.
 #'
-#' @param data A data frame, or a named list with one for each site. Factors keep the order of their levels.
+#' @param data A data frame, or a named list with one for each site. Factors keep the order of their levels. Durations
+#'   become numbers in the schema's unit, or else in days.
 #' @param site_column The column that names each record's site. Without it, one data frame is split at random.
 #' @param label The column that models predict. Studies and queries need none.
 #' @param nodes The number of sites, 5 by default. With `site_column`, the smallest sites are merged.
@@ -74,18 +77,40 @@ frames_of <- function(data) {
 # Writes one file for each data frame. The testnet names a site after its file.
 write_frames <- function(frames, folder) {
   paths <- file.path(folder, paste0(gsub("/", "-", names(frames), fixed = TRUE), ".csv"))
-  Map(function(frame, path) utils::write.csv(frame, path, row.names = FALSE, na = "", fileEncoding = "UTF-8"), frames, paths)
+  for (site in seq_along(frames)) {
+    frame <- as.data.frame(frames[[site]])
+    frame[] <- Map(spelled_column, frame, names(frame))
+    utils::write.csv(frame, paths[site], row.names = FALSE, na = "", fileEncoding = "UTF-8")
+  }
   paths
 }
 
-# Writes the levels of factors, and of texts that a CSV file would turn into numbers. They are merged as by rbind().
+# A difftime or hms, or a duration or period of the package lubridate.
+is_duration <- function(column) inherits(column, c("difftime", "Duration", "Period"))
+
+# write.csv() would drop the unit of a duration, and all but 15 digits of a long code.
+spelled_column <- function(column, name) {
+  if (is_duration(column)) {
+    seconds <- if (inherits(column, "difftime")) as.numeric(column, units = "secs") else as.numeric(column)
+    return(ifelse(is.finite(seconds), sprintf("%sPT%.6fS", ifelse(seconds < 0, "-", ""), abs(seconds)), NA))
+  }
+  if ((is.character(column) || is.factor(column)) && any(trimws(column) == "", na.rm = TRUE)) {
+    message("In column \"", printable(name), "\", empty texts count as missing.")
+  }
+  isLong <- is.double(column) && !is.object(column) && is.null(dim(column)) &&
+    any(abs(column) >= 1e15, na.rm = TRUE) && all(column == round(column), na.rm = TRUE)
+  if (isLong) ifelse(is.na(column), NA, sprintf("%.0f", column)) else column
+}
+
+# Writes the levels of factors, and of texts that a CSV file would turn into numbers or gaps. They are merged as by rbind().
 write_categories <- function(frames, folder) {
   levels_of <- function(name) {
     columns <- lapply(frames, `[[`, name)
     is_factor <- any(vapply(columns, is.factor, TRUE))
     if (!is_factor && !all(vapply(columns, is.character, TRUE))) return(NULL)
     texts <- sort(setdiff(unlist(lapply(columns, as.character)), c(NA, "")))
-    if (!is_factor && anyNA(suppressWarnings(as.numeric(texts)))) return(NULL)
+    has_word <- any(tolower(trimws(texts)) %in% MISSING_WORDS)
+    if (!is_factor && !has_word && anyNA(suppressWarnings(as.numeric(texts)))) return(NULL)
     setdiff(c(unlist(lapply(columns, levels)), texts), NA)
   }
   categories <- Filter(length, sapply(unique(unlist(lapply(frames, names))), levels_of, simplify = FALSE))

@@ -17,7 +17,8 @@ althing_testnet(
 )
 }
 \arguments{
-\item{data}{A data frame, or a named list with one for each site. Factors keep the order of their levels.}
+\item{data}{A data frame, or a named list with one for each site. Factors keep the order of their levels. Durations
+become numbers in the schema's unit, or else in days.}
 
 \item{site_column}{The column that names each record's site. Without it, one data frame is split at random.}
 

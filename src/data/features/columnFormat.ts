@@ -4,6 +4,7 @@
  */
 import { z } from "zod";
 import { DATE_ORDERS } from "./dateTexts.ts";
+import { TIME_UNITS } from "./durations.ts";
 import { DECIMAL_MARKS } from "./numberTexts.ts";
 import { normalizedText } from "./text.ts";
 
@@ -65,6 +66,11 @@ export type StatedFormats = z.infer<typeof statedFormatsSchema>;
 
 /** The formats that a source is read with, by the names of its columns. Columns that need none are left out. */
 export const decidedFormatsSchema = z.array(
-	columnFormatSchema.extend({ column: z.string(), missingValues: z.array(z.string()).optional() }),
+	columnFormatSchema.extend({
+		column: z.string(),
+		missingValues: z.array(z.string()).optional(),
+		/** For durations. Without it, they are the numbers that the source stores. */
+		durationUnit: z.enum(TIME_UNITS).optional(),
+	}),
 );
 export type DecidedFormats = z.infer<typeof decidedFormatsSchema>;

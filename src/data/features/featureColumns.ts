@@ -45,7 +45,12 @@ const numberColumn = z.strictObject({
 	bounds: boundsSchema.describe(
 		"Public minimum and maximum, in the column's unit. Values outside them are clamped.",
 	),
-	unit: z.string().min(1).max(64).optional().describe("Unit for display, such as kg or years."),
+	unit: z
+		.string()
+		.min(1)
+		.max(64)
+		.optional()
+		.describe("Unit, such as kg or years. Durations in a file are converted to it."),
 	decimal: decimalSchema.optional(),
 	missing: z.number().optional().describe(MISSING),
 	missingValues,

@@ -9,6 +9,8 @@ frame = pandas.DataFrame({"site": ["a", "b", "c"] * 100, "age": random.uniform(2
 frame["weight"] = 60 + 0.2 * frame.age + random.normal(size=300)
 frame["stage"] = pandas.Categorical(random.integers(1, 4, 300), categories=[3, 9, 1, 2])
 frame["band"] = pandas.cut(frame.age.where(frame.age > 25), [25, 50, 100])
+frame["region"] = random.choice(["NA", "EU", "-", None], 300)
+frame["stay"] = pandas.to_timedelta(random.integers(1, 500, 300), unit="h")
 
 try:
     althing.start_testnet(frame, site_column="hospital")
@@ -24,6 +26,13 @@ numpy.testing.assert_allclose(fit.params["age"], numpy.polyfit(frame.age, frame.
 means = frame.groupby("stage", observed=True).weight.mean()
 fit = federation.glm("weight ~ stage", data="records", family="gaussian")
 numpy.testing.assert_allclose(list(fit.params), [means[3], means[1] - means[3], means[2] - means[3]], rtol=1e-5)
+
+fit = federation.glm("weight ~ stay", data="records", family="gaussian")
+days = frame.stay / pandas.Timedelta(days=1)
+numpy.testing.assert_allclose(fit.params["stay"], numpy.polyfit(days, frame.weight, 1)[0], rtol=1e-4)
+
+fit = federation.glm("weight ~ region", data="records", family="gaussian")
+assert (list(fit.params.index), fit.dropped) == (["(Intercept)", "regionEU", "regionNA"], frame.region.isna().sum())
 
 # One site flags this study, which leaves out its oldest patient.
 federation.glm("weight ~ age", data="records", family="gaussian", where=f"age < {frame.age.nlargest(2).mean()}")

@@ -187,7 +187,7 @@ describe("the user's records", () => {
 
 	it("are refused past the limit on cells", async () => {
 		const source = { path: messy, stated: {} };
-		expect(rowCount(await readTable(source, 800, () => undefined))).toBe(100);
+		expect(rowCount((await readTable(source, 800, () => undefined)).table)).toBe(100);
 		await expect(readTable(source, 799, () => undefined)).rejects.toThrow("takes at most");
 	});
 

@@ -3,6 +3,7 @@
  * order, so that a record has the same cells, and the same side of the split, in whichever file it is.
  */
 import { z } from "zod";
+import { TIME_UNITS } from "../../../../src/data/features/durations.ts";
 import { caseless, normalText } from "../../../../src/data/features/text.ts";
 import { sqlName } from "./sql.ts";
 import type { Table } from "./table.ts";
@@ -13,6 +14,8 @@ export const commonColumnSchema = z.strictObject({
 	holds: z.enum(["texts", "numbers", "dates"]),
 	isRowNames: z.boolean().optional(),
 	warning: z.string().optional(),
+	/** Set if some file holds durations in it: the unit in which the first such file stores them. */
+	storedUnit: z.enum(TIME_UNITS).optional(),
 	/** Set if some file lacks it. */
 	isPartial: z.boolean().optional(),
 	/** Set if all files of a delivery lack it. */
@@ -78,7 +81,13 @@ export class CommonColumns {
 			const { holds = found.holds, warning = found.warning, isRowNames = found.isRowNames } = column;
 			this.#isUniform &&= holds === found.holds && (this.#files === 0 || column.warning === found.warning);
 			this.#isUniform &&= !isRowNames === !found.isRowNames;
-			const optional = { ...(warning && { warning }), ...(isRowNames && { isRowNames }) };
+			this.#isUniform &&= this.#files === 0 || column.storedUnit === found.storedUnit;
+			const { storedUnit = found.storedUnit } = column;
+			const optional = {
+				...(warning && { warning }),
+				...(isRowNames && { isRowNames }),
+				...(storedUnit && { storedUnit }),
+			};
 			columns[i] = { ...column, holds: holds === found.holds ? holds : "texts", ...optional };
 			this.#counts[i] = (this.#counts[i] ?? 0) + 1;
 		}

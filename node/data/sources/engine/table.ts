@@ -2,6 +2,8 @@
 import type { AlthingError } from "../../../../crypto/error.ts";
 import type { SourceTexts } from "../../../../src/data/columns.ts";
 import { ANY_NUMBER, type ReadColumn } from "../../../../src/data/features/cellCodes.ts";
+import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
+import { type TimeUnit, timeRatio } from "../../../../src/data/features/durations.ts";
 import { caseless, normalText } from "../../../../src/data/features/text.ts";
 import type { LineFinder } from "../../../../src/data/recordTally.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
@@ -22,6 +24,10 @@ export interface TableColumn {
 	readonly isRowNames?: boolean | undefined;
 	/** For a zoned timestamp, the SQL expression of its local time. */
 	readonly localSql?: string;
+	/** For durations, the SQL expression of their length in a unit. */
+	readonly duration?: { readonly sql: string; readonly unit: TimeUnit };
+	/** For durations, the SQL expression of their length in the unit that the dataset's formats name. */
+	readonly lengthSql?: string;
 	/** A warning for the operator, shown if the column is read. */
 	readonly warning?: string | undefined;
 	/** Set if the file lacks this column of its dataset, which is then empty. */
@@ -29,6 +35,7 @@ export interface TableColumn {
 	/** What the dataset's files hold in it, and its name in their hashes: see alignment.ts. */
 	readonly holds?: SourceTexts["columns"][number]["holds"];
 	readonly hashedAs?: string | null | undefined;
+	readonly storedUnit?: TimeUnit | undefined;
 }
 
 export interface Table {
@@ -56,6 +63,17 @@ export interface Table {
 	readonly notation: LegacyNotation;
 	/** Converts a DuckDB error, whose own message may quote a record. */
 	readonly explain: (error: unknown) => AlthingError;
+}
+
+/** Gives each column of durations its `lengthSql`, if the formats name a unit for it. */
+export function withLengths(table: Table, formats: DecidedFormats = []): Table {
+	const columns = table.columns.map((column) => {
+		const unit = column.duration && formats.find((one) => one.column === column.name)?.durationUnit;
+		if (column.duration === undefined || unit === undefined) return column;
+		const { times, over } = timeRatio(column.duration.unit, unit);
+		return { ...column, lengthSql: `(CAST(${column.duration.sql} AS DOUBLE) * ${times} / ${over})` };
+	});
+	return { ...table, columns };
 }
 
 /** Returns the column definition by which the label is parsed. */

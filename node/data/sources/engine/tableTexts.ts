@@ -27,6 +27,13 @@ export function textSql({
 	return `coalesce(${type === "VARCHAR" ? localSql : `CAST(${localSql} AS VARCHAR)`}, '')`;
 }
 
+/** Like {@link textSql}, but with durations in their unit. The split, the sketches and ids keep the stored cells. */
+export function valueTextSql(column: TableColumn): string {
+	const { lengthSql } = column;
+	if (lengthSql === undefined) return textSql(column);
+	return `coalesce(regexp_replace(CAST(${lengthSql} AS VARCHAR), '\\.0$', ''), '')`;
+}
+
 /** Returns a decoder that makes few strings: a short cell gets the one that it had before. */
 function sparingDecoder(columns: number, hasStandIns: boolean): typeof wholeText {
 	const dictionary = new CellDictionary(columns);
@@ -43,7 +50,7 @@ function sparingDecoder(columns: number, hasStandIns: boolean): typeof wholeText
 
 function groupsIn(engine: LockedEngine, table: Table, places: readonly number[]): AsyncIterable<CellGroup[]> {
 	const names = places.map((place) => `t${place}`);
-	const texts = places.map((place) => `${textSql(table.columns[place]!)} AS t${place}`);
+	const texts = places.map((place) => `${valueTextSql(table.columns[place]!)} AS t${place}`);
 	const from = `(SELECT ${texts.join()} FROM ${table.from}) GROUP BY GROUPING SETS (${names.join()})`;
 	const place = `CASE ${places.map((place) => `WHEN t${place} IS NOT NULL THEN '${place}'`).join(" ")} END`;
 	const select = [place, `coalesce(${names.join()})`, "CAST(count(*) AS VARCHAR)"];
@@ -62,9 +69,16 @@ export function tableTexts(engine: LockedEngine, table: Table): SourceTexts {
 			isRowNames: column.isRowNames,
 			warning: column.warning,
 			hashedAs: column.hashedAs,
+			...((column.storedUnit ?? column.duration) && {
+				storedUnit: column.storedUnit ?? column.duration?.unit,
+			}),
 			holds:
 				column.holds ??
-				(isNumeric(column) ? "numbers" : /^(?:DATE|TIMESTAMP)/.test(column.type) ? "dates" : "texts"),
+				(isNumeric(column) || column.duration
+					? "numbers"
+					: /^(?:DATE|TIMESTAMP)/.test(column.type)
+						? "dates"
+						: "texts"),
 		})),
 		warnings: table.warnings,
 		linesOf: table.linesOf,
@@ -72,7 +86,7 @@ export function tableTexts(engine: LockedEngine, table: Table): SourceTexts {
 		groups:
 			(table.records ?? 0) < MIN_GROUPED_RECORDS ? undefined : (places) => groupsIn(engine, table, places),
 		chunks(places, withStandIns) {
-			const selected = places.map((place) => textSql(table.columns[place]!));
+			const selected = places.map((place) => valueTextSql(table.columns[place]!));
 			const decoders = places.map((place) =>
 				withStandIns ? sparingDecoder(places.length, withStandIns.has(place)) : wholeText,
 			);

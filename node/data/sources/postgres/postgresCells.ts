@@ -3,6 +3,7 @@
  * export.
  */
 import type { ReadColumn } from "../../../../src/data/features/cellCodes.ts";
+import { secondsIn, type TimeUnit } from "../../../../src/data/features/durations.ts";
 import { legacyRawCodeOf } from "../../files/legacyRawCode.ts";
 import { booleanCodeOf } from "../columns/booleanCells.ts";
 import type { ColumnCodes } from "../columns/columnCodes.ts";
@@ -45,8 +46,13 @@ export function cellCodeOf(
 	column: PostgresColumn,
 	as: ReadColumn,
 	codes: ColumnCodes,
+	durationUnit?: TimeUnit,
 ): (cell: Cell) => number {
 	const { name, type, holds } = column;
+	if (type === "interval" && durationUnit !== undefined) {
+		const code = codes.ofTexts(name, as);
+		return (cell) => code(cell === null ? "" : lengthText(cell, durationUnit));
+	}
 	if (as.kind === "number" && holds === "numbers") {
 		const code = codes.ofNumbers(name, as, "DOUBLE");
 		return (cell) => code(numberOf(cell));
@@ -54,6 +60,21 @@ export function cellCodeOf(
 	const codeOf = (read: ReadColumn) => codes.ofTexts(name, read);
 	const code = type === "boolean" ? booleanCodeOf(as, codeOf) : codeOf(as);
 	return (cell) => code(textOf(column, cell));
+}
+
+/** An interval in Postgres's default style, such as `1 year 2 mons -3 days +04:05:06.5`. */
+const INTERVAL =
+	/^(?:([+-]?\d+) years? ?)?(?:([+-]?\d+) mons? ?)?(?:([+-]?\d+) days? ?)?(?:([+-]?)(\d+):(\d\d):([\d.]+))?$/;
+
+/** Counts a month as 30 days, as `extract(epoch FROM ...)` does. An interval in another style stays unreadable. */
+function lengthText(interval: string, unit: TimeUnit): string {
+	const parts = INTERVAL.exec(interval);
+	if (parts === null) return interval;
+	const [years = 0, months = 0, days = 0, , hours = 0, minutes = 0, seconds = 0] = parts
+		.slice(1)
+		.map((part) => Number(part ?? 0));
+	const time = (parts[4] === "-" ? -1 : 1) * (3600 * hours + 60 * minutes + seconds);
+	return String(secondsIn(unit, 86_400 * (365.25 * years + 30 * months + days) + time));
 }
 
 /** FROZEN, like files/legacyRawCode.ts, because stored splits depend on it. Booleans are 0 and 1. */

@@ -4,6 +4,7 @@ import type { Socket } from "node:net";
 import type pg from "pg";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ColumnChunk, RecordSource, SourceTexts } from "../../../../src/data/columns.ts";
+import type { ReadColumn } from "../../../../src/data/features/cellCodes.ts";
 import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
 import { digestColumn } from "../../../../src/data/features/embeddedCells.ts";
 import { BETWEEN_KEY_COLUMNS } from "../../../../src/data/features/keyColumns.ts";
@@ -130,18 +131,22 @@ class PostgresSource implements RecordSource {
 		this.columns = wanted.features.map((column) => column.name);
 		this.#opened = opened;
 		const codes = columnCodes(opened.formats, NOTATION);
-		this.#features = wanted.features.map(({ place, as }) => cellCodeOf(columns[place]!, as, codes));
-		this.#label = cellCodeOf(columns[wanted.label?.place ?? 0]!, labelColumn(description), codes);
+		const codeAt = (place: number, as: ReadColumn) => {
+			const format = opened.formats?.find(({ column }) => column === columns[place]!.name);
+			return cellCodeOf(columns[place]!, as, codes, format?.durationUnit);
+		};
+		this.#features = wanted.features.map(({ place, as }) => codeAt(place, as));
+		this.#label = codeAt(wanted.label?.place ?? 0, labelColumn(description));
 		this.#digests = wanted.features.map(({ place, as }) => {
 			const digested = digestColumn(as);
 			return digested && cellCodeOf(columns[place]!, digested, codes);
 		});
 		this.#raw = columns.map(legacyRawCellCode);
 		this.texts = {
-			columns: columns.map(({ name, holds, isZoned, isRowNames }) => ({
+			columns: columns.map(({ name, type, holds, isZoned, isRowNames }) => ({
 				name,
 				isRowNames,
-				holds,
+				...(type === "interval" ? { holds: "numbers", storedUnit: "seconds" } : { holds }),
 				warning: isZoned ? zoneWarning(name, opened.zone) : undefined,
 			})),
 			chunks: (places) => this.#pass((rows) => places.map((place) => this.#textsAt(place, rows))),

@@ -4,7 +4,9 @@ import type { LockedEngine } from "../engine/lockedEngine.ts";
 import { markingRowNames } from "../engine/rowNames.ts";
 import { sqlList, sqlText } from "../engine/sql.ts";
 import type { Table, TableColumn } from "../engine/table.ts";
-import { withLocalTimes, zonesIn } from "./parquetZones.ts";
+import { markingDuration } from "./parquetDurations.ts";
+import { notesIn } from "./parquetNotes.ts";
+import { withLocalTimes } from "./parquetZones.ts";
 
 /** Folders that are named like `year=2024` add no columns. */
 export const NO_PATH_COLUMNS = "hive_partitioning = false";
@@ -84,7 +86,7 @@ export async function footersOf(
 }
 
 /**
- * Returns each file's columns. Files with the same schema and time zones get the same array.
+ * Returns each file's columns. Files with the same schema, time zones and units of durations get the same array.
  * @throws the engine's own errors
  */
 export async function layoutsOf(
@@ -107,10 +109,14 @@ export async function layoutsOf(
 	for (const [i, location] of locations.entries()) {
 		const [int96, schema] = schemas[i]![0] as [string[] | null, string];
 		const mayHaveZones = int96 !== null || schema.includes("WITH TIME ZONE");
-		const zones = await zonesIn(new Map(mayHaveZones ? (metadata[i] as [string, string][]) : []));
-		const key = JSON.stringify([schema, ...zones]);
+		const notes = await notesIn(new Map(metadata[i] as [string, string][]));
+		const zones = new Map(mayHaveZones ? [...notes].map(([name, { zone }]) => [name, zone]) : []);
+		const durations = [...notes].filter(([, { durationUnit }]) => durationUnit !== undefined);
+		const key = JSON.stringify([schema, [...zones], durations]);
 		if (!distinct.has(key)) {
-			const columns = (await columnsOf(engine, recordsSql(location))).map(markingRowNames);
+			const columns = (await columnsOf(engine, recordsSql(location)))
+				.map(markingRowNames)
+				.map((column) => markingDuration(column, notes.get(column.name)));
 			distinct.set(key, await withLocalTimes(engine, columns, zones, new Set(int96)));
 		}
 		layouts.push(distinct.get(key)!);

@@ -1,5 +1,4 @@
 /** Parquet stores a zoned timestamp in UTC. Its zone is in the metadata that Arrow or pandas adds. */
-import { z } from "zod";
 import type { LockedEngine } from "../engine/lockedEngine.ts";
 import { sqlName, sqlText } from "../engine/sql.ts";
 import type { TableColumn } from "../engine/table.ts";
@@ -7,15 +6,8 @@ import type { TableColumn } from "../engine/table.ts";
 const ZONED = "TIMESTAMP WITH TIME ZONE";
 const OFFSET = /^(?:UTC)?([+-])(\d\d):?(\d\d)?$/;
 
-const pandasSchema = z.object({
-	columns: z.array(
-		z.object({ field_name: z.unknown(), metadata: z.object({ timezone: z.string().nullish() }).nullish() }),
-	),
-});
-
 /** The engine's time zones. Listing them takes longer than reading a small file. */
 let knownZones: ReadonlySet<unknown> | undefined;
-let arrow: Promise<typeof import("@uwdata/flechette")> | undefined;
 
 /**
  * Gives each zoned column its local time, which is what a CSV export of the same data frame holds.
@@ -48,28 +40,4 @@ export async function withLocalTimes(
 			warning: `The file names no known time zone for column "${column.name}", so its days are taken in UTC. If they were recorded in another zone, export the column as dates or as local times.`,
 		};
 	});
-}
-
-/**
- * Returns each column's time zone by column name, empty for a column without one. Unparsable metadata yields
- * no zones.
- */
-export async function zonesIn(metadata: ReadonlyMap<string, string>): Promise<Map<unknown, string>> {
-	const [schema, pandas] = [metadata.get("ARROW:schema"), metadata.get("pandas")];
-	try {
-		if (schema !== undefined) return await arrowZones(schema);
-		if (pandas === undefined) return new Map();
-		const { columns } = pandasSchema.parse(JSON.parse(pandas));
-		return new Map(columns.map(({ field_name: name, metadata: about }) => [name, about?.timezone ?? ""]));
-	} catch {
-		return new Map();
-	}
-}
-
-/** @param schema an Arrow IPC schema message, in base64 */
-async function arrowZones(schema: string): Promise<Map<string, string>> {
-	arrow ??= import("@uwdata/flechette");
-	const { tableFromIPC } = await arrow;
-	const { fields } = tableFromIPC(new Uint8Array(Buffer.from(schema, "base64"))).schema;
-	return new Map(fields.map(({ name, type }) => [name, ("timezone" in type && type.timezone) || ""]));
 }

@@ -8,6 +8,7 @@ import numpy
 import pandas
 
 from .cells import cell_reader, words_of
+from .durations import holds_durations, in_schema_unit
 
 
 def read_columns(columns: Sequence[dict[str, Any]], records: pandas.DataFrame) -> dict[str, numpy.ndarray]:
@@ -42,6 +43,8 @@ def _usable(column: dict[str, Any], codes: numpy.ndarray) -> numpy.ndarray:
 
 
 def _texts(column: dict[str, Any], cells: pandas.Series) -> pandas.Series:
+    if holds_durations(cells):
+        cells = pandas.Series(in_schema_unit(column, cells))
     # pandas reads whole numbers with a gap among them as floats: 1.0 is the file's 1.
     typed = cells if column["kind"] == "number" else cells.convert_dtypes()
     texts = typed.astype("string").fillna("")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 import os
 import re
 import shlex
@@ -15,7 +16,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, cast
 
+from .cells import MISSING_WORDS
 from .connection import Node, connect
+from .durations import holds_durations, seconds_of
 from .errors import AlthingError, printable
 
 _NUMBER = re.compile(r"[-+]?\d*\.?\d+")
@@ -70,7 +73,8 @@ def start_testnet(
 
     Args:
         data: a pandas data frame, or a dictionary with one for each site. Indexes are left out.
-            Categorical columns keep the order of their categories.
+            Categorical columns keep the order of their categories. Durations become numbers in the schema's unit, or
+            else in days.
         site_column: the column that names each record's site. Without it, one frame is split at random.
         label: the column that models predict. Studies and queries need none.
         nodes: the number of sites, 5 by default. With `site_column`, the smallest sites are merged.
@@ -127,18 +131,30 @@ def _write_frames(frames: Mapping[Any, Any], folder: Path) -> list[Path]:
         spelled = frame.copy(deep=False)
         for name in frame.select_dtypes("category"):
             spelled[name] = frame[name].cat.rename_categories(str)
+        for at, (name, column) in enumerate(frame.items()):
+            if holds_durations(column):
+                spelled.isetitem(at, [_duration_text(seconds) for seconds in seconds_of(column)])
+            elif column.dtype.kind not in "biufM" and any(isinstance(one, str) and not one.strip() for one in column):
+                print(printable(f'In column "{name}", empty texts count as missing.'), file=sys.stderr)
         spelled.to_csv(path, index=False)
     return paths
 
 
+def _duration_text(seconds: float) -> str:
+    """Writes a duration as in ISO 8601, which the testnet converts to one unit."""
+    return "" if math.isnan(seconds) else f"{'-' if seconds < 0 else ''}PT{abs(seconds):.9f}S"
+
+
 def _categories_of(frames: Sequence[Any]) -> dict[str, list[str]]:
-    """Returns the categories of categorical columns, and of texts that a CSV file would turn into numbers."""
+    """Returns the categories of categorical columns, and of texts that a CSV file would turn into numbers or gaps."""
     categories = {}
     for name in dict.fromkeys(name for frame in frames for name in frame):
         columns = [frame[name] for frame in frames if name in frame]
         declared = [str(one) for column in columns if column.dtype == "category" for one in column.cat.categories]
         values = {value for column in columns for value in column.dropna().unique()} - {""}
-        if declared or (values and all(isinstance(value, str) and _NUMBER.fullmatch(value) for value in values)):
+        texts = [value.strip() for value in values if isinstance(value, str) and value.strip()]
+        are_digits = texts and len(texts) == len(values) and all(map(_NUMBER.fullmatch, texts))
+        if declared or are_digits or any(text.lower() in MISSING_WORDS for text in texts):
             categories[str(name)] = list(dict.fromkeys([*declared, *sorted(map(str, values))]))
     return categories
 
