@@ -70,10 +70,10 @@ export class TrainAccounts implements TrainService {
 
 	async open({ dataset, file }: Params<"open">): ReturnType<TrainService["open"]> {
 		if (file !== undefined) {
-			const { path, header, label, person, decimal, encoding, layout, sheet, stream } = file;
+			const { path, header, label, person, decimal, encoding, layout, mapping, sheet, stream } = file;
 			const only = label ?? header.find((name) => name !== person && !isIdentifierName(name));
 			const description = headerSchema(dataset, header, { only, person });
-			const reading = { name: dataset, path, description, decimal, encoding, layout, sheet, stream };
+			const reading = { name: dataset, path, description, decimal, encoding, layout, mapping, sheet, stream };
 			this.#reserved.set(dataset, await this.#options.datasets.reserve(reading));
 		}
 		const opened = await this.#unchanged(dataset);

@@ -15,6 +15,7 @@ import { deliveryBalance } from "../budget/accountView.ts";
 import { exactSizes, publicSizes } from "./publicSize.ts";
 import { locationOf, mappingOf, type RegisteredDataset, trainerOf } from "./registered.ts";
 import { reportOf } from "./report.ts";
+import { fileFormatsOf } from "./sources/fileFormats.ts";
 import type { StreamedLocation } from "./sources/location.ts";
 
 /** Returns the summary view. The RPC layer uses `capacity` to derive the sizes that a data scientist sees. */
@@ -60,11 +61,16 @@ export function detailOf(
 ): DatasetDetail {
 	const { summary, jobs, isForDataScientist = false, reading = false } = about;
 	const { label, key, person } = dataset.description;
-	const readingOf = ({ formats, mapping }: Pick<StreamedLocation, "formats" | "mapping"> = {}) =>
-		about.isForOperator && {
+	const readingOf = (location: StreamedLocation | undefined) => {
+		if (location === undefined || !about.isForOperator) return {};
+		const { formats, mapping } = location;
+		const fileFormats = fileFormatsOf(location);
+		return {
 			...(formats?.length && { formats }),
+			...(fileFormats.length > 0 && { fileFormats }),
 			...(mapping && { mapping: mapping as JsonObject }),
 		};
+	};
 	const deliveries = about.deliveries?.map((view, i) => ({
 		...view,
 		...readingOf(dataset.deliveries![i]!.location),

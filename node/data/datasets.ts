@@ -278,6 +278,7 @@ export class Datasets implements DataService {
 			| "decimal"
 			| "encoding"
 			| "layout"
+			| "mapping"
 			| "sheet"
 			| "stream"
 			| keyof BudgetOverride

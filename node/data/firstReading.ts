@@ -12,7 +12,8 @@ import type { HeldSurvey } from "../trainers/attachedJobs.ts";
 import { type HeldSplit, type HeldUnit, heldSplitName, heldSplitOf } from "../trainers/heldRecords.ts";
 import { personSketchOfDigests } from "./overlap/personSketch.ts";
 import { type Sketch, sketchOfDigests } from "./overlap/sketch.ts";
-import type { RegisteredDataset } from "./registered.ts";
+import { locationOf, type RegisteredDataset } from "./registered.ts";
+import { type EarlierReading, readingAt } from "./sources/earlierReading.ts";
 import { type StreamSettings, textFormatsOf } from "./sources/location.ts";
 import {
 	type DatasetVersion,
@@ -96,8 +97,20 @@ export async function readTable(
 ): Promise<ReadDataset & { readonly summary: DataSummary }> {
 	const { name, path, description, stated } = unread;
 	const declared = { ...unread, isMapped: location.mapping !== undefined };
+	const before = registered().find((other) => other.name === name);
+	const reading = earlierReading(registered().find((other) => other.path === path) ?? before);
 	const survey = (splitKey: Uint8Array, split: SplitKind) =>
-		streams.survey({ location, description, splitKey, split, settings, sketchKey, stated, seeksImages });
+		streams.survey({
+			location,
+			description,
+			splitKey,
+			split,
+			settings,
+			sketchKey,
+			stated,
+			seeksImages,
+			earlier: reading,
+		});
 	const splitLike = async (earlier: RegisteredDataset | undefined) => {
 		const { splitKey } = earlier ?? unread;
 		const surveyed = await survey(splitKey, nextSplit(earlier, declared));
@@ -106,7 +119,6 @@ export async function readTable(
 			surveyed.split === "raw" && splitName("raw", unread, surveyed.splitColumnsDigest) !== earlier?.split;
 		return isLost ? await survey(splitKey, newSplit(unread)) : surveyed;
 	};
-	const before = registered().find((other) => other.name === name);
 	const first = await splitLike(before);
 	const { twin, earlier: byRecords } = twinOf({ ...first, name, path }, [...registered(), ...copiable()]);
 	const byPersons = samePersonsAs(name, await withSamePersons(first.sketch!), registered());
@@ -138,6 +150,12 @@ export async function readTable(
 		twin,
 		summary: withWarnings(surveyed.summary, splitWarnings(dataset, sketch, earlier)),
 	};
+}
+
+/** A file that is registered again, or a new export under the same name, inherits the formats that it leaves open. */
+function earlierReading(dataset: RegisteredDataset | undefined): EarlierReading | undefined {
+	const location = dataset && locationOf(dataset);
+	return location && readingAt(location);
 }
 
 /**

@@ -29,11 +29,22 @@ export function encodingOf(start: Buffer): Encoding {
 const UTF8_LETTER =
 	/[\xc2-\xdf][\x80-\xbf]|(?:\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f])[\x80-\xbf]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf]{2}/;
 
+/**
+ * The end of a word in Windows-1252 that is also UTF-8: a letter such as ß or É, and closing punctuation. The letters
+ * that begin Latin ones and punctuation in UTF-8 are left out.
+ */
+const LOOKALIKE =
+	/(?<=[A-Za-z\xc0-\xff])(?:[\xc6-\xcd\xd1-\xdf]|[\xe0\xe1\xe7-\xee]\xa0)[\x85\x91-\x94\x96\x97\x99\xa0\xab\xae\xbb]/g;
+
 /** What the bytes of a whole text say of its encoding, wherever its chunks end. */
 export class EncodingSigns {
 	/** Whether it has a UTF-8 sequence of several bytes, which is rare in any other encoding. */
 	hasLetters = false;
+	/** Whether it has other such sequences, which Windows-1252 has by chance, as in `„groß“`. */
+	hasLookalikes = false;
 	#hasOthers = false;
+	/** The byte before the next ones, as Latin-1. */
+	#before = "";
 	#cut: Buffer = Buffer.alloc(0);
 
 	add(chunk: Buffer): void {
@@ -50,10 +61,16 @@ export class EncodingSigns {
 	}
 
 	#check(bytes: Buffer): void {
+		const before = this.#before;
+		if (bytes.length > 0) this.#before = bytes.toString("latin1", bytes.length - 1).replace(/[^A-Za-z]/, "");
 		if (isAscii(bytes)) return;
-		const isValid = isUtf8(bytes);
-		this.#hasOthers ||= !isValid;
-		this.hasLetters ||= isValid || UTF8_LETTER.test(bytes.toString("latin1"));
+		this.#hasOthers ||= !isUtf8(bytes);
+		if (this.hasLetters) return;
+
+		const text = before + bytes.toString("latin1");
+		if (!UTF8_LETTER.test(text)) return;
+		if (UTF8_LETTER.test(text.replace(LOOKALIKE, " "))) this.hasLetters = true;
+		else this.hasLookalikes = true;
 	}
 }
 

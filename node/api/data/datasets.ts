@@ -6,6 +6,7 @@ import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import { count, jsonObject, shortName, time } from "../common.ts";
 import { deliveryView, type Extended, type Extension } from "./deliveries.ts";
+import { fileFormat } from "./fileFormat.ts";
 import { summary } from "./summary.ts";
 
 export const dataset = z.object({
@@ -46,6 +47,7 @@ const columnFormat = z.object({
 const formats = z
 	.array(columnFormat.extend({ column: z.string(), durationUnit: z.string().optional() }))
 	.optional();
+const fileFormats = z.array(fileFormat).optional();
 
 export const datasetDetail = dataset.extend({
 	/** True during the first read. The dataset is not registered yet, and its counts are missing. */
@@ -55,7 +57,9 @@ export const datasetDetail = dataset.extend({
 	records: jsonObject.optional(),
 	jobs: z.array(z.string()),
 	/** Oldest first. Absent if the dataset never grew. Only the operator sees their formats and mappings. */
-	deliveries: z.array(deliveryView.extend({ formats, mapping: jsonObject.optional() })).optional(),
+	deliveries: z
+		.array(deliveryView.extend({ formats, fileFormats, mapping: jsonObject.optional() }))
+		.optional(),
 	/** The formats that the operator declared, for all columns and, under `formats`, per column. */
 	stated: columnFormat
 		.extend({
@@ -67,6 +71,8 @@ export const datasetDetail = dataset.extend({
 		.optional(),
 	/** The format used to read each column. Shown only to the operator. */
 	formats,
+	/** The distinct formats of its text files. Shown only to the operator. */
+	fileFormats,
 	/** Whether the source is read through a mapping of its own names, units and codes to the schema. */
 	mapped: z.boolean().optional(),
 	/** That mapping. Shown only to the operator. */

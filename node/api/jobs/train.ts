@@ -19,6 +19,8 @@ export const trainOpenRequest = z.strictObject({
 			decimal: z.enum(["point", "comma"]).optional(),
 			encoding: z.literal("windows-1252").optional(),
 			layout: layoutSchema.optional(),
+			/** Columns that `header` leaves out. */
+			mapping: z.strictObject({ ignore: z.array(z.string()).min(1) }).optional(),
 			sheet: z.string().min(1).max(256).optional(),
 		})
 		.optional(),

@@ -1,5 +1,6 @@
-/** The formats in which the node reads the cells of a dataset's file. */
+/** The formats in which the node reads a dataset's files and their cells. */
 import type { DatasetDetail } from "../../api/data/datasets.ts";
+import type { FileFormat } from "../../api/data/fileFormat.ts";
 import { table } from "../common/text.ts";
 
 export function formatsText(formats: NonNullable<DatasetDetail["formats"]>): string {
@@ -16,4 +17,36 @@ export function formatsText(formats: NonNullable<DatasetDetail["formats"]>): str
 		"No formats.",
 	);
 	return `How the node reads the file (set with --decimal, --date-format and --missing-values):\n${cells}`;
+}
+
+const SEPARATOR_NAMES: Readonly<Record<string, string>> = {
+	",": "commas",
+	";": "semicolons",
+	"\t": "tabs",
+	"|": "pipes",
+	" ": "blanks",
+};
+const ENCODING_NAMES = {
+	"utf-8": "UTF-8",
+	"utf-16le": "UTF-16",
+	"utf-16be": "UTF-16",
+	"windows-1252": "Windows-1252",
+} as const;
+
+/** Returns one line for each format. */
+export function fileFormatsText(formats: readonly FileFormat[]): string {
+	return formats.map((format) => `File format: ${traitsOf(format).join(", ")}.`).join("\n");
+}
+
+function traitsOf({ encoding, separator, headerLine, layout }: FileFormat): string[] {
+	const header = headerLine === undefined ? "no header" : `header in line ${headerLine}`;
+	if (encoding === undefined || separator === undefined) return ["worksheet", header];
+	return [
+		ENCODING_NAMES[encoding],
+		`separated by ${SEPARATOR_NAMES[separator] ?? JSON.stringify(separator)}`,
+		header,
+		...(layout.includes("row-names") ? ["row names without a header cell"] : []),
+		...(layout.includes("trailing-separator") ? ["records end with a separator"] : []),
+		layout.includes("literal-quotes") ? "quotes are ordinary characters" : "quotes enclose cells",
+	];
 }

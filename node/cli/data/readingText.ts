@@ -2,10 +2,10 @@
 import { isDeepStrictEqual } from "node:util";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
-import { formatsText } from "./formatsText.ts";
+import { fileFormatsText, formatsText } from "./formatsText.ts";
 import { mappingText } from "./mappingText.ts";
 
-type Reading = Pick<DatasetDetail, "mapping" | "formats">;
+type Reading = Pick<DatasetDetail, "mapping" | "formats" | "fileFormats">;
 
 /** Consecutive deliveries that are read alike share one paragraph. */
 export function readingTexts(set: Reading & Pick<DatasetDetail, "deliveries">): string[] {
@@ -23,6 +23,10 @@ export function readingTexts(set: Reading & Pick<DatasetDetail, "deliveries">): 
 	);
 }
 
-function textsOf({ mapping, formats }: Reading): string[] {
-	return [...(mapping ? [mappingText(mapping)] : []), ...(formats ? [formatsText(formats)] : [])];
+function textsOf({ mapping, formats, fileFormats }: Reading): string[] {
+	return [
+		...(fileFormats ? [fileFormatsText(fileFormats)] : []),
+		...(mapping ? [mappingText(mapping)] : []),
+		...(formats ? [formatsText(formats)] : []),
+	];
 }

@@ -2,9 +2,8 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { shortList } from "../../../src/data/shortList.ts";
 import { isIdentifierName } from "../../data/describing/identifiers.ts";
-import { type FileTallies, MIN_KEY_ROWS, type UndescribedFile } from "../../data/measuring/fileTallies.ts";
+import type { FileTallies, UndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { rehearseColumns } from "../../data/measuring/findings.ts";
 import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../../data/measuring/measuredSchema.ts";
 import {
@@ -37,6 +36,8 @@ interface Planned {
 	 * whether any label is missing, which every model card lists as not protected.
 	 */
 	readonly isLabelOptional: boolean;
+	/** The rare JSON keys that no flag names. The plan lacks them, because every name in a schema is public. */
+	readonly hidden: readonly string[];
 }
 
 /**
@@ -44,12 +45,11 @@ interface Planned {
  * @throws AlthingError `train.*`, `data.*`, `expression.*`
  */
 export async function planFile({ options, out }: Run, name: string, file: UndescribedFile): Promise<Planned> {
-	const { header, publicRows } = file;
+	const { publicRows } = file;
 	const { person, output } = options;
 	const label = fileLabel(options);
-	if (label !== undefined && !header.includes(label)) throw noColumn(label, header);
-	const declared = declarationsOf(options, header);
-	// Ignoring it unasked would let one record, in a file of its own, decide which columns the model has.
+	if (label !== undefined && !file.header.includes(label)) throw noColumn(label, file.header);
+	const declared = declarationsOf(options, file.header);
 	const lacked = file.partial.find(
 		(name) => declared.get(name)?.kind !== "ignored" && !isIdentifierName(name),
 	);
@@ -59,11 +59,11 @@ export async function planFile({ options, out }: Run, name: string, file: Undesc
 			`Some files of the folder lack the column "${lacked}". Add it to them, or leave it out with --ignore.`,
 			{ column: lacked },
 		);
-	const named = namedColumns(header, options);
-	const rare = file.rare.filter(
+	const named = namedColumns(file.header, options);
+	const hidden = file.rare.filter(
 		(key) => !declared.has(key) && !named.has(key) && key !== label && key !== person,
 	);
-	if (rare.length > 0) throw rareKeys(rare, person);
+	const header = file.header.filter((column) => !hidden.includes(column));
 	requireFeatures(
 		header.filter((column) => column !== person),
 		label,
@@ -92,7 +92,7 @@ export async function planFile({ options, out }: Run, name: string, file: Undesc
 				throw noFeatures();
 			const expected = schemaOf(name, plan, findings);
 			requireCohort(expected && isLabelOptional ? withLabelAsFeature(expected) : expected, options);
-			return { plan, tallies, isLabelOptional };
+			return { plan, tallies, isLabelOptional, hidden };
 		}
 		const isTerminal = process.stdin.isTTY === true && process.stderr.isTTY === true && !out.json;
 		if (!isTerminal) throw await tooFewRecords(name, plan, tallies, { open, output, isLabelOptional });
@@ -171,12 +171,4 @@ function requireUsable(plan: MeasuringPlan, tallies: FileTallies): void {
 			`Label "${label}" is not a number in ${rows - kinds.number} of ${allRows} records. Correct or remove them, or list all classes with --categories.`,
 			{ column: label },
 		);
-}
-
-function rareKeys(keys: readonly string[], person: string | undefined): AlthingError {
-	return new AlthingError(
-		"train.no_column",
-		`Fewer than ${MIN_KEY_ROWS} ${person === undefined ? "records" : "persons"} have a value for these JSON keys: ${shortList(keys)}. The schema lists every key and is shared, so their names could reveal a record. Remove them from the file, or pass --ignore if the names are public.`,
-		{ column: keys[0]! },
-	);
 }

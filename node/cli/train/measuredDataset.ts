@@ -9,6 +9,7 @@ import { columnsOf, type FeatureColumn } from "../../../src/data/features/featur
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isFraction } from "../../../src/techniques/training/job/additiveChoice.ts";
 import type { JsonObject } from "../../api/common.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import { type FileTallies, withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { type Findings, measureColumns, rehearseColumns } from "../../data/measuring/findings.ts";
@@ -23,6 +24,7 @@ import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { addDataset } from "../data/addDataset.ts";
 import { fileLabel, isCohortError, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
+import { hiddenKeysWarning, inheritanceFrom, measuredLayout, showFormat } from "./fileFormat.ts";
 import { LUCKY_SIGMAS, planFile } from "./filePlan.ts";
 import { allowanceOf } from "./ledgerFit.ts";
 import { lossWarnings } from "./losses.ts";
@@ -44,28 +46,42 @@ const CATEGORY_LIMITS = [MAX_CATEGORIES, 100, 10, 1];
 
 /**
  * @param beforeUse called once, before the log records any use of the records
+ * @param registration the latest of the same file, whose format is inherited
  * @throws AlthingError `train.no_column`, `train.bad_declaration`, `train.too_few_records`, `data.*`, and the node's refusals
  */
-export async function addMeasured(run: Run, name: string, beforeUse: () => Promise<void>): Promise<Prepared> {
+export async function addMeasured(
+	run: Run,
+	name: string,
+	beforeUse: () => Promise<void>,
+	registration?: DatasetDetail,
+): Promise<Prepared> {
 	const { client, out, path, options } = run;
 	const { person, decimal, sheet, headerLine } = options;
 	const columns = [fileLabel(options), person].filter((column) => column !== undefined);
-	const { plan, tallies, isLabelOptional } = await withUndescribedFile(
-		{ path, sheet, person, given: { columns, line: headerLine } },
+	const { plan, tallies, isLabelOptional, hidden, fileFormats } = await withUndescribedFile(
+		{ path, sheet, person, given: { columns, line: headerLine }, ...inheritanceFrom(registration) },
 		options,
-		(file) => planFile(run, name, file),
+		async (file) => ({ ...(await planFile(run, name, file)), fileFormats: file.fileFormats }),
 	);
+	showFormat(run, fileFormats, plan.header);
+	if (hidden.length > 0) run.warnings.push(hiddenKeysWarning(hidden, person));
+
 	const { label } = plan;
+	const reading = {
+		...(sheet === undefined ? {} : { sheet }),
+		...(decimal === undefined ? {} : { decimal }),
+		...(options.encoding && { encoding: options.encoding }),
+		...measuredLayout(fileFormats, options.layout),
+		// Unlike a schema's `ignore`, a mapping stays at this node.
+		...(hidden.length > 0 && { mapping: { ignore: [...hidden] } }),
+	};
 	const file = {
 		path,
 		header: [...plan.header],
 		...(label === undefined ? {} : { label }),
 		...(person === undefined ? {} : { person }),
 		...(options.stream && { stream: true }),
-		...(sheet === undefined ? {} : { sheet }),
-		...(decimal === undefined ? {} : { decimal }),
-		...(options.encoding && { encoding: options.encoding }),
-		...(options.layout && { layout: options.layout }),
+		...reading,
 	};
 	const { publicTrainingRows, filter, warnings } = await client.call(
 		"train.open",
@@ -146,10 +162,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		description,
 		stream: prepared.stream,
 		accept: true,
-		...(sheet === undefined ? {} : { sheet }),
-		...(decimal === undefined ? {} : { decimal }),
-		...(options.encoding && { encoding: options.encoding }),
-		...(options.layout && { layout: options.layout }),
+		...reading,
 		formats: formatsFor(schema, tallies, measured.label),
 	});
 	await confirmRows(run, added);

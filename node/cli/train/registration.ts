@@ -18,6 +18,7 @@ import { withEmbeddingProgress } from "../data/passProgress.ts";
 import { completeGrounds, givenGrounds } from "../data/statement/completion.ts";
 import { fileLabel, omittedLabelWarnings, reusedSchema, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
+import { showFormat } from "./fileFormat.ts";
 import { requireImages } from "./imageCheck.ts";
 import { allowanceOf } from "./ledgerFit.ts";
 import { addMeasured } from "./measuredDataset.ts";
@@ -68,6 +69,7 @@ export async function prepare(asked: Run): Promise<Prepared> {
 			...measuredClassWarnings(schema, options),
 			...rowWarnings(detail),
 		);
+		showFormat(run, detail.fileFormats);
 		await confirmRows(run, detail);
 		const reused = await opened(run, detail, schema);
 		await stateGrounds(reused.dataset);
@@ -85,7 +87,7 @@ export async function prepare(asked: Run): Promise<Prepared> {
 			client,
 			out,
 			name,
-			addMeasured(run, name, () => stateGrounds(name)),
+			addMeasured(run, name, () => stateGrounds(name), registrations[0]?.detail),
 		);
 	}
 	const added = await withEmbeddingProgress(
@@ -148,6 +150,7 @@ async function addDescribed(
 			...(options.sheet === undefined ? {} : { sheet: options.sheet }),
 		});
 		run.warnings.push(...(added.warnings ?? []));
+		showFormat(run, added.fileFormats);
 		await confirmRows(run, added);
 		return opened(run, added, datasetSchemaShape.parse(added.records));
 	};

@@ -12,6 +12,8 @@ import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import { mappingFrom } from "../declarations.ts";
 import type { Delivery } from "../delivery.ts";
 import { mappingOf, type RegisteredDataset } from "../registered.ts";
+import { type EarlierReading, inheritedFormatAt } from "../sources/earlierReading.ts";
+import { dialectOf } from "../sources/location.ts";
 
 export interface Predecessors {
 	readonly dataset: RegisteredDataset;
@@ -68,11 +70,15 @@ export function readingOf(extension: Extension, { dataset, kept, replaced, isRer
 	const decidedFor = ({ location }: Delivery) => {
 		const nameOf = renamedFrom(location.mapping);
 		return (location.formats ?? []).flatMap((one) =>
-			(one.decimal ?? one.dateFormat ?? one.durationUnit) ? { ...one, column: nameOf(one.column) } : [],
+			(one.decimal ?? one.dateFormat ?? one.durationUnit)
+				? { ...one, column: nameOf(one.column), dialect: dialectOf(location) }
+				: [],
 		);
 	};
 	// A corrected file is compared with the one that it replaces first.
-	const formats = [...kept, ...replaced].toReversed().flatMap(decidedFor);
+	const formats = [replaced, kept].flatMap((some) =>
+		inheritedIfAgreed(some.toReversed().flatMap(decidedFor)),
+	);
 	return {
 		mapping,
 		inherited,
@@ -81,8 +87,25 @@ export function readingOf(extension: Extension, { dataset, kept, replaced, isRer
 		stated,
 		requireOneFormat: (found: DecidedFormats) =>
 			requireOneFormat(dataset.name, replaced.flatMap(decidedFor), found, own),
-		earlier: { location: (kept.at(-1) ?? latest).location, formats },
+		earlier: {
+			location: (kept.at(-1) ?? latest).location,
+			text: inheritedFormatAt(latest.location),
+			formats,
+		},
 	};
+}
+
+/** If deliveries differ in a column's format, new files could have either, and inherit none. */
+function inheritedIfAgreed(formats: EarlierReading["formats"]): EarlierReading["formats"] {
+	const byColumn = Map.groupBy(formats, ({ column }) => caseless(column));
+	return [...byColumn.values()].map((all) => {
+		const latest = all[0]!;
+		const isAgreed = all.every(
+			({ dialect, decimal, dateFormat }) =>
+				dialect !== latest.dialect || (decimal === latest.decimal && dateFormat === latest.dateFormat),
+		);
+		return isAgreed ? latest : { ...latest, dialect: undefined };
+	});
 }
 
 /**

@@ -16,7 +16,10 @@ import {
 } from "../sources/location.ts";
 import { examiningOptions, openLocation } from "../sources/openLocation.ts";
 
-export type NamedFile = Pick<UnreadFile, "path" | "sheet" | "credentialsFile" | "given" | "stated">;
+export type NamedFile = Pick<
+	UnreadFile,
+	"path" | "sheet" | "credentialsFile" | "given" | "stated" | "inherited"
+>;
 
 export interface Undescribed<Location = FileLocation | FolderLocation> {
 	readonly location: Location;

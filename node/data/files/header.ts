@@ -9,10 +9,14 @@ export const MAX_ROWS_ABOVE = 50;
 const MIN_CATEGORY_RECORDS = 20;
 /** A column holds categories if at most this share of its cells occur once. */
 const MAX_UNIQUE_SHARE = 0.02;
-/** At most this share of records has a surplus cell. */
+/** At most this share of rows has a surplus cell, or repeats the header. */
 const MAX_STRAY_SHARE = 0.1;
 /** Words that records have in place of a value, besides those that are read as missing. */
 const PLACEHOLDER = /^(?:unk(?:nown)?|missing|refused|declined|pending|inf(?:inity)?|not .+)$/i;
+const CENSORED = /^[<>≤≥~]=? ?[\d.,]+$/;
+const WITH_UNIT = /^[\d.,]+ ?(?:%|\p{L}{1,2}|(?:years?|months?|days?|lbs))$/u;
+const NAME_WORD = /name|(?:\b|_)(?:id|code|date|address|text|notes?|type|label)(?:\b|_)/i;
+const MIN_PROSE_WORDS = 5;
 
 /** Normalizes a header cell. Spreadsheet headers often contain line breaks to fit their columns. */
 export function columnName(cell: string): string {
@@ -85,12 +89,26 @@ export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | u
 	if (full < 0) return undefined;
 	const isHeader = (place: number) => {
 		const [row, below] = [rows[place]!, rows.slice(place + 1)];
-		const isUnlikeRecord = !looksLikeRecord(row, below) && !hasOnlyValuesAboveQuantities(row, below);
+		const isUnlikeRecord =
+			!looksLikeRecord(row, below) &&
+			!isFrequentRecord(row, below) &&
+			!hasOnlyValuesAboveQuantities(row, below) &&
+			!hasOnlyTextsOfRecords(row, below, given);
 		return isNumbered(row) || isUnlikeRecord || hasMostlyNames(row, below, given);
 	};
-	if (isHeader(full)) return full;
 	// Records with gaps may come between the header and the first full row.
 	const above = [...first.keys()].slice(0, full).filter((place) => filled(first[place]!) * 2 >= width);
+	const isNamed = (place: number) => knownNames(first[place]!, given) > 0;
+	const isTable = (place: number) =>
+		isHeader(place) && hasTextAboveNumbers(first[place]!, rows.slice(place + 1));
+	// A record without numbers can pass for a header too. It is none if a header and its records precede it.
+	const isPreceded = above.some(
+		(place) =>
+			isTable(place) &&
+			((isNamed(place) && (!isNamed(full) || looksLikeRecord(first[full]!, rows.slice(full + 1)))) ||
+				(place + 1 < full && first.slice(place + 1, full).every((row) => hasNumbersOfRecords(row, rows)))),
+	);
+	if (!isPreceded && isHeader(full)) return full;
 	return (
 		above.findLast(isHeader) ??
 		above.findLast((place) => hasTextAboveNumbers(first[place]!, rows.slice(place + 1)))
@@ -108,13 +126,63 @@ function reachOf(rows: Rows): number {
 	return areStrays ? Math.max(...others.map(lastFilled)) : reach;
 }
 
+/** Whether a row recurs more often than the header of joined files does, and has no text above numbers. */
+function isFrequentRecord(row: readonly string[], below: Rows): boolean {
+	const filled = below.filter((other) => !isBlank(other)).length;
+	const copies = filled - otherRows(row, below).length;
+	return copies > MAX_STRAY_SHARE * filled && !hasTextAboveNumbers(row, below);
+}
+
 /** Whether the columns of quantities all continue in a row, as with `Ann,1950-03-01` or `Ann,NA`. */
 function hasOnlyValuesAboveQuantities(row: readonly string[], below: Rows): boolean {
 	const others = otherRows(row, below);
-	const cells = row.filter(
-		(cell, place) => cell.trim() !== "" && holdsQuantities(others.map((other) => other[place]?.trim() ?? "")),
-	);
-	return cells.length > 0 && cells.every((cell) => isQuantity(cell.trim()) || isMissingWord(cell.trim()));
+	const cells = row
+		.map((cell, place) => ({ cell: cell.trim(), column: others.map((other) => other[place]?.trim() ?? "") }))
+		.filter(({ cell, column }) => cell !== "" && holdsQuantities(column));
+	const isValue = ({ cell, column }: (typeof cells)[number]) => {
+		if (!isQuantity(cell)) return isMissingWord(cell);
+		// Above plain numbers, `2019-01`, `1st visit` and `15-64` are names.
+		const isPlain = column.every((other) => isNumberLike(other) || isMissingWord(other));
+		if (/\d(?:st|nd|rd|th)\b|_/.test(cell) && !column.some((other) => /\p{L}/u.test(other))) return false;
+		return !isPlain || CENSORED.test(cell) || (cells.length === 1 && WITH_UNIT.test(cell));
+	};
+	return cells.length > 0 && cells.every(isValue);
+}
+
+/**
+ * Whether nothing in a row speaks for a header, and some text is written like those below it, as `Ann Smith` or
+ * `P-0017` are.
+ */
+function hasOnlyTextsOfRecords(row: readonly string[], below: Rows, given: ReadonlySet<string>): boolean {
+	const others = otherRows(row, below);
+	const cells = row.map((text, place) => {
+		const [cell, column] = [text.trim(), others.map((other) => other[place]?.trim() ?? "")];
+		return { cell, column, sign: signOf(cell, column, given) };
+	});
+	const isName = ({ cell, sign }: (typeof cells)[number]) =>
+		sign === "given name" || sign?.startsWith("above") || (NAME_WORD.test(cell) && shapeOf(cell) !== "prose");
+	if (cells.some(isName)) return false;
+
+	return cells.some(({ cell, column, sign }) => {
+		if (sign !== "free text" || !/[\s\d@]/.test(cell) || cell.endsWith("?")) return false;
+		const shape = shapeOf(cell);
+		return 2 * column.filter((other) => shapeOf(other) === shape).length > column.length;
+	});
+}
+
+/** Reduces a text to its kinds of characters. All prose has one shape. */
+function shapeOf(text: string): string {
+	if (text.split(/\s+/, MIN_PROSE_WORDS).length === MIN_PROSE_WORDS) return "prose";
+	return text
+		.replace(/\p{Lu}+/gu, "A")
+		.replace(/[\p{Ll}\p{Lo}]+/gu, "a")
+		.replace(/\d+/g, "9");
+}
+
+/** Whether a row has a number wherever most rows do, and there is such a place. */
+function hasNumbersOfRecords(row: readonly string[], rows: Rows): boolean {
+	const cells = row.filter((_, place) => holdsNumbers(rows, place));
+	return cells.some(isNumberLike) && cells.every((cell) => isNumberLike(cell) || isMissingWord(cell.trim()));
 }
 
 function holdsQuantities(column: readonly string[]): boolean {
@@ -146,7 +214,7 @@ function hasMostlyNames(row: readonly string[], below: Rows, given: ReadonlySet<
 	const names = strong + (isRepeated ? 0 : count("above categories"));
 	const values = count("value");
 	const isGiven = count("given value") > 0;
-	if (isGiven && values === 0) return true;
+	if (isGiven && values === 0) return !hasOnlyTextsOfRecords(row, below, given);
 
 	// One odd cell, such as the code V08 among numbers, is common in a record.
 	if (names < 2 && !isGiven) return false;
@@ -211,7 +279,7 @@ function isNumbered(row: readonly string[]): boolean {
 	return (first === 0 || first === 1) && cells.every((cell, place) => cell.trim() === String(place + first));
 }
 
-export function holdsNumbers(rows: Rows, place: number): boolean {
+function holdsNumbers(rows: Rows, place: number): boolean {
 	return rows.filter((row) => isNumberLike(row[place] ?? "")).length * 2 >= rows.length;
 }
 
@@ -241,4 +309,24 @@ export function hasTextAboveNumbers(row: readonly string[], below: Rows): boolea
 			(cell, place) => !isNumberLike(cell) && !isMissingWord(cell.trim()) && holdsNumbers(others, place),
 		)
 	);
+}
+
+export type CellTest = (cell: string) => boolean;
+
+/**
+ * Returns a test for whether a cell fits a column of these records: a number among numbers, a known category,
+ * and no prose among words.
+ */
+export function cellTestOf(records: Rows, place: number): CellTest {
+	const cells = records.map((record) => record[place] ?? "");
+	const texts = new Set(cells.map((cell) => cell.trim()));
+	const hasNumbers = holdsNumbers(records, place);
+	const hasCategories = 2 * texts.size <= cells.length;
+	const hasBlanks = cells.some((cell) => /\s/.test(cell));
+	return (cell) => {
+		const text = cell.trim();
+		if (texts.has(text) || isMissingWord(text)) return true;
+		if (hasNumbers) return isNumberLike(text);
+		return !hasCategories && (hasBlanks || !/\s/.test(cell));
+	};
 }

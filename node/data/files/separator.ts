@@ -32,6 +32,8 @@ export interface SeparatedSample {
 	readonly rows: readonly (readonly string[])[];
 }
 
+type Misfits = (rows: SeparatedSample["rows"]) => number;
+
 interface Choice extends SeparatedSample {
 	/** The largest number of schema column names found in one row. */
 	readonly known: number;
@@ -40,10 +42,14 @@ interface Choice extends SeparatedSample {
 	readonly share: number;
 }
 
-/** Splits a sample with the separator that yields the most known names, or else the most even rows. */
+/**
+ * Splits a sample with the separator that yields the most known names, or else the most even rows.
+ * @param misfits how badly rows fit the schema, which decides between equally even ones
+ */
 export function separated(
 	{ text: sample, isWhole, separator: known, literalQuotes }: TextSample,
 	names: ReadonlySet<string>,
+	misfits: Misfits,
 ): SeparatedSample {
 	const split = (text: string, separator: string, quote?: string): Choice => {
 		const rows = rowsOf(text, separator, isWhole, MAX_SAMPLE_ROWS, quote);
@@ -66,21 +72,22 @@ export function separated(
 	const absent = SEPARATORS.filter((separator) => !sample.includes(separator)).slice(1);
 	const best = SEPARATORS.filter((separator) => !absent.includes(separator))
 		.map(choiceOf)
-		.reduce(better);
+		.reduce((one, other) => better(one, other, misfits));
 	if (!sample.includes(" ") || (best.known > 0 && best.known === names.size)) return best;
 	const blanks: Choice = { ...split(withTabs(sample), "\t"), blankSeparated: true };
 	return prefersBlanks(blanks, best) ? blanks : best;
 }
 
-/** One record's stray quote can swallow the rest of a sample, which then says nothing about the other records. */
+/** A stray quote can swallow the rest of a sample, which then shows neither its separator nor its header. */
 function withoutSwallowing(quoted: Choice, literal: Choice): Choice {
 	const isAsGood = literal.known >= quoted.known && literal.share >= quoted.share;
 	return isAsGood && literal.rows.length > quoted.rows.length ? literal : quoted;
 }
 
-function better(best: Choice, other: Choice): Choice {
+function better(best: Choice, other: Choice, misfits: Misfits): Choice {
 	if (other.known !== best.known) return other.known > best.known ? other : best;
-	const lead = evenness(other) - evenness(best);
+	const isOpen = best.known === 0 && other.share > 0;
+	const lead = evenness(other) - evenness(best) || (isOpen ? misfits(best.rows) - misfits(other.rows) : 0);
 	if (lead !== 0) return lead > 0 ? other : best;
 	// The comma is tried first. It may be a decimal mark, and is the likelier one to occur within texts.
 	if (best.separator !== "," || other.share === 0) return other.width > best.width ? other : best;
@@ -94,9 +101,14 @@ function better(best: Choice, other: Choice): Choice {
 function evenness({ separator, rows, width, share }: Choice): number {
 	if (share === 0 || separator === ",") return share;
 	const filled = rows.filter((row) => !isBlank(row));
-	const below = filled.slice(filled.findIndex((row) => row.length === width));
+	const first = filled.findIndex((row) => row.length === width);
+	const below = filled.slice(first);
+	// A header may lack a cell for the row names, or the records' last separator.
+	const header = Number(width > 2 && filled[first - 1]?.length === width - 1);
 	const faulty = below.filter((row) => row.length !== width).length;
-	return faulty <= Math.ceil(MAX_FAULTY_SHARE * below.length) ? below.length / filled.length : share;
+	return faulty <= Math.ceil(MAX_FAULTY_SHARE * below.length)
+		? (header + below.length) / filled.length
+		: share;
 }
 
 /** Returns how many digits the median row has in cells that are numbers. Split at its commas, `1,5;2,5` has two of four. */

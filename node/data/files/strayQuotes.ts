@@ -4,9 +4,8 @@
  */
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
 import type { Encoding } from "../../../src/data/textEncoding.ts";
-import { holdsNumbers, isNumberLike, lastFilled, looksLikeRecord } from "./header.ts";
+import { type CellTest, cellTestOf, lastFilled, looksLikeRecord } from "./header.ts";
 import { inUtf8, type PackedText } from "./textBytes.ts";
 import type { TextLayout } from "./textLayout.ts";
 import type { TextStructure } from "./textScan.ts";
@@ -50,26 +49,6 @@ export async function judgeSpans(
 		input.destroy();
 	}
 	return { doubtful };
-}
-
-type CellTest = (cell: string) => boolean;
-
-/**
- * Returns a test for whether a cell fits a column of these records: a number among numbers, a known category,
- * and no prose among words.
- */
-function cellTestOf(records: TextLayout["records"], place: number): CellTest {
-	const cells = records.map((record) => record[place] ?? "");
-	const texts = new Set(cells.map((cell) => cell.trim()));
-	const hasNumbers = holdsNumbers(records, place);
-	const hasCategories = 2 * texts.size <= cells.length;
-	const hasBlanks = cells.some((cell) => /\s/.test(cell));
-	return (cell) => {
-		const text = cell.trim();
-		if (texts.has(text) || isMissingWord(text)) return true;
-		if (hasNumbers) return isNumberLike(text);
-		return !hasCategories && (hasBlanks || !/\s/.test(cell));
-	};
 }
 
 /** @param fits one for each column */

@@ -37,7 +37,7 @@ export function swallowedRecords(path: string, [first, last]: readonly [number, 
 export function twoQuotings(path: string, line: number): AlthingError {
 	return notWellFormed(
 		path,
-		`quotes enclose some cells, but line ${line} seems to have a stray one. Correct it, or pass --layout literal-quotes to read all quotes as ordinary characters`,
+		`quotes enclose some of its values, but line ${line} seems to have a stray one. Correct it, or pass --layout literal-quotes to read all quotes as ordinary characters`,
 		line,
 	);
 }

@@ -30,6 +30,8 @@ export const textFormatSchema = z.strictObject({
 	headerRow: z.int().gte(0),
 	/** `none`: the names come from the schema. `short`: the header has no cell for the row names. */
 	header: z.enum(["none", "short"]).optional(),
+	/** The records end with a separator that the header lacks. Set only if the operator or the first cells raised the question. */
+	trailingSeparator: z.literal(true).optional(),
 	/** The header leaves the first column unnamed. */
 	rowNames: z.literal(true).optional(),
 	/** The indices of columns that have neither a name nor a value, such as margins and spacers. */
@@ -52,6 +54,11 @@ export const textFormatSchema = z.strictObject({
 });
 export type TextFormat = z.infer<typeof textFormatSchema>;
 
+export type InheritedFormat = Pick<
+	TextFormat,
+	"separator" | "encoding" | "header" | "trailingSeparator" | "literalQuotes"
+>;
+
 export interface TextExpectation {
 	/** The schema. Its column names identify the header, or name the columns of a headerless file. */
 	readonly description?: DatasetSchema | undefined;
@@ -61,6 +68,8 @@ export interface TextExpectation {
 	readonly decimal?: "." | "," | undefined;
 	readonly encoding?: Encoding | undefined;
 	readonly layout?: StatedLayout | undefined;
+	/** The format of the dataset's earlier files. It settles what a file with the same separator leaves open. */
+	readonly inherited?: InheritedFormat | undefined;
 }
 
 /** The sample size for detecting the header, separator and notation. */
@@ -75,23 +84,25 @@ const NAMED_LINES = 5;
  */
 export async function textFormat(
 	file: PackedText,
-	{ description, given, decimal, encoding, layout: traits = [] }: TextExpectation = {},
+	{ description, given, decimal, encoding, layout: traits = [], inherited }: TextExpectation = {},
 ): Promise<TextFormat> {
 	const { path, gzip, sheet } = file;
 	const { guessed, ...sample } = await sampleOf(file);
 	const layoutFor = (separator: string | undefined, literalQuotes: boolean | undefined) =>
-		layoutOf({ path, ...sample, separator, literalQuotes }, description, given, traits);
+		layoutOf({ path, ...sample, separator, literalQuotes }, description, given, traits, inherited);
 	const isLiteral = traits.includes("literal-quotes");
 	const first = layoutFor(sheet && ",", isLiteral || undefined);
 	const { separator, blankSeparated } = first;
 
 	const headerLine = sample.text.split(/\r\n?|\n/, first.headerRow + 1)[first.headerRow] ?? "";
 	const { layout, ...checked } = await checkText(
-		{ ...file, blankSeparated, stated: encoding },
+		{ ...file, blankSeparated, stated: encoding, earlier: inherited?.encoding },
 		guessed,
 		first,
 		{
 			isLiteral,
+			wasLiteral: inherited?.literalQuotes === true,
+			description,
 			hasQuotedHeader: /^\ufeff?"/.test(headerLine),
 			layoutWith: (literalQuotes) => layoutFor(separator, literalQuotes),
 		},
@@ -109,6 +120,7 @@ export async function textFormat(
 		blankSeparated,
 		literalQuotes: layout.literalQuotes,
 		header,
+		trailingSeparator: layout.trailingSeparator,
 		rowNames: (names[0] === "" && width > 1) || undefined,
 		emptyColumns: emptyColumns.length > 0 ? emptyColumns : undefined,
 		recordsAbove: recordsAbove(layout) || undefined,

@@ -27,17 +27,25 @@ import {
 	namedHeader,
 } from "./header.ts";
 import { lineTooLong, MAX_COLUMNS, tooManyColumns } from "./limits.ts";
+import { fitOf, typedColumn } from "./schemaFit.ts";
 import { SEPARATORS, type SeparatedSample, separated, type TextSample } from "./separator.ts";
+import { type Surplus, surplusOf } from "./surplusCell.ts";
 import type { ScannedLayout } from "./textScan.ts";
 
 export interface TextLayout extends ScannedLayout {
 	/** The name of each cell, or an empty string if the header has none for it. */
 	readonly names: readonly string[];
+	/** The records have an empty surplus cell, and not row names. */
+	readonly trailingSeparator?: true;
 	/** The records of the sample. */
 	readonly records: SeparatedSample["rows"];
 	/** Rows above the header with as many cells as a record. */
 	readonly fullRowsAbove: SeparatedSample["rows"];
 }
+
+type EarlierLayout = Pick<ScannedLayout, "separator" | "header"> & {
+	readonly trailingSeparator?: true | undefined;
+};
 
 /** What the user has said about the header of a file without a schema. */
 export interface GivenHeader {
@@ -50,6 +58,8 @@ export interface GivenHeader {
 export const NAME_THE_HEADER = "If the first line holds the column names, pass --header-line 1.";
 
 /**
+ * @param traits what the operator has stated
+ * @param inherited the layout of the dataset's earlier files
  * @throws AlthingError `data.empty`, `data.no_header`, `data.malformed`, `data.past_limit`
  */
 export function layoutOf(
@@ -57,11 +67,14 @@ export function layoutOf(
 	description: DatasetSchema | undefined,
 	{ columns = [], line }: GivenHeader = {},
 	traits: StatedLayout = [],
+	inherited?: EarlierLayout,
 ): TextLayout {
 	const { path, text, isWhole } = sample;
 	const names = new Set(description === undefined ? [] : columnsNamed(description).map(caseless));
 	requireFirstLineEnd(sample);
-	const { rows, separator, blankSeparated, literalQuotes } = separated(sample, names);
+	const { rows, separator, blankSeparated, literalQuotes } = separated(sample, names, (cells) =>
+		headerlessMisfits(cells, description),
+	);
 	if (rows.every(isBlank)) throw isWhole ? empty(path) : lineTooLong(path, rows.length + 1);
 	if (commonWidth(rows).width > MAX_COLUMNS) throw tooManyColumns(path);
 	const isOrdered = description?.columnOrder !== undefined;
@@ -77,19 +90,38 @@ export function layoutOf(
 	).map(columnName);
 	if (header.length > MAX_COLUMNS) throw tooManyColumns(path);
 	const surplus = commonWidth(records).width - header.length;
-	const isShort = traits.includes("row-names")
-		? surplus === 1 || (surplus === 2 && traits.includes("trailing-separator"))
-		: !traits.includes("trailing-separator") && lacksRowNames(header, records, { path, text, ...found });
+	const earlier = inherited?.separator === separator ? surplusIn(inherited) : undefined;
+	const reading = traits.includes("row-names")
+		? statedRowNames(surplus, traits)
+		: traits.includes("trailing-separator")
+			? statedTrailing(surplus)
+			: surplusOf(header, records, { path, text, ...found, description, earlier });
+	const isShort = reading === "row-names";
 	const cells = header.length + Number(isShort);
 	return {
 		...found,
 		headerRow,
 		...(isShort ? { header: "short" } : {}),
+		...(reading === "trailing-separator" && { trailingSeparator: true }),
 		cells,
 		names: isShort ? ["", ...header] : header,
 		records,
 		fullRowsAbove: rows.slice(0, headerRow).filter((row) => cells > 1 && lastFilled(row) === cells),
 	};
+}
+
+export function surplusIn({ header, trailingSeparator }: EarlierLayout): Surplus | undefined {
+	return header === "short" ? "row-names" : trailingSeparator && "trailing-separator";
+}
+
+/** @param surplus the cells that a record has more than the header */
+function statedRowNames(surplus: number, traits: StatedLayout): Surplus | undefined {
+	const fits = surplus === 1 || (surplus === 2 && traits.includes("trailing-separator"));
+	return fits ? "row-names" : undefined;
+}
+
+function statedTrailing(surplus: number): Surplus | undefined {
+	return surplus === 1 ? "trailing-separator" : undefined;
 }
 
 /** Rejects an oversized first line before any work is done on its cells. */
@@ -142,6 +174,23 @@ function unnamedHeader(
 	return !isComment(rows[row]!) && hasTextAboveNumbers(rows[row]!, rows.slice(row + 1)) ? row : undefined;
 }
 
+/** Returns the share of cells that do not fit the schema if the rows have no header, and 1 if their number does not. */
+function headerlessMisfits(rows: SeparatedSample["rows"], description: DatasetSchema | undefined): number {
+	if (description === undefined) return 0;
+	const names =
+		headerlessNames(description, commonWidth(rows).width) ??
+		headerlessNames(description, Math.max(...rows.map(lastFilled)));
+	if (names === undefined) return 1;
+
+	const first = rows.slice(0, MAX_ROWS_ABOVE);
+	const invalid = names.map((name, place) => {
+		const column = typedColumn(description, name);
+		const cells = first.map((row) => row[place] ?? "");
+		return column === undefined ? 0 : fitOf(column, cells).invalid;
+	});
+	return invalid.reduce((sum, count) => sum + count, 0) / (first.length * names.length);
+}
+
 /** NumPy's savetxt writes the header as a comment, so its `#` is one cell too many. */
 function isNumpyHeader(row: readonly string[], width: number): boolean {
 	return row[0] === "#" && row.length === width + 1;
@@ -177,42 +226,6 @@ function withoutHeader(
 		);
 	const padded = Array.from({ length: Math.max(cells, names.length) }, (_, place) => names[place] ?? "");
 	return { headerRow, header: "none", cells: padded.length, names: padded, records, fullRowsAbove: [] };
-}
-
-/**
- * Whether the header has no cell for the row names, as R's write.table writes it. Separators within cells, such as
- * decimal commas, also add a cell to every record, so the first cells must look like R's: distinct, and quoted,
- * numbered or followed by a tab. Lines that end with a separator have such a cell too. Between the two readings lies a
- * refusal, so that no record can shift the columns of the others.
- * @throws AlthingError `data.malformed`
- */
-function lacksRowNames(
-	header: readonly string[],
-	records: SeparatedSample["rows"],
-	{
-		path,
-		text,
-		separator,
-		blankSeparated,
-	}: Pick<TextLayout, "separator" | "blankSeparated"> & Pick<TextSample, "path" | "text">,
-): boolean {
-	if (records.length === 0 || !records.every((row) => row.length === header.length + 1)) return false;
-	const first = records.map(([cell = ""]) => cell.trim());
-	if (first.includes("") || new Set(first).size < first.length) return false;
-	const quoted = new Set(Array.from(text.matchAll(/[\r\n]"([^"]*)/g), ([, cell]) => cell!.trim()));
-	const isQuoted = first.every((cell) => quoted.has(cell.split('"')[0]!.trim()));
-	const isUnquoted = blankSeparated
-		? first.every((cell, row) => cell === String(row + 1))
-		: separator === "\t";
-	if (!isQuoted && !isUnquoted) return false;
-
-	const filled = records.filter((row) => lastFilled(row) > header.length).length;
-	if (filled > records.length / 2 || (isQuoted && filled > 1)) return true;
-	throw new AlthingError(
-		"data.malformed",
-		`Data file ${path} has one more cell in each record than in its header, and the last is mostly empty. If the first cell holds row names, pass --layout row-names. If the lines end with a separator, pass --layout trailing-separator.`,
-		{ path },
-	);
 }
 
 function unclearHeader(path: string, description: DatasetSchema | undefined): AlthingError {

@@ -2,26 +2,37 @@
  * Full scans of a delimited text file that determine its encoding, its faults and the line number of each
  * record.
  */
+import { caseless } from "../../../src/data/features/text.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { type Encoding, EncodingSigns } from "../../../src/data/textEncoding.ts";
+import { fitOf, typedColumn } from "./schemaFit.ts";
 import { judgeSpans } from "./strayQuotes.ts";
 import { inUtf8, type PackedText } from "./textBytes.ts";
 import { malformed, swallowedRecords, twoEncodings, twoQuotings } from "./textFaults.ts";
 import type { TextLayout } from "./textLayout.ts";
 import { type ScannedLayout, TextScan, type TextStructure } from "./textScan.ts";
 
-/** A text, with the encoding that the operator has declared. */
-type StatedText = PackedText & { readonly stated?: Encoding | undefined };
+/** A text, with the encoding that the operator has declared, and that of the dataset's earlier files. */
+type StatedText = PackedText & {
+	readonly stated?: Encoding | undefined;
+	readonly earlier?: Encoding | undefined;
+};
 
 export interface Quoting {
 	/** The operator has declared the quotes ordinary characters. */
 	readonly isLiteral: boolean;
+	/** They were in the dataset's earlier files. */
+	readonly wasLiteral: boolean;
+	readonly description: DatasetSchema | undefined;
 	/** The writer quotes cells, and so leaves no quote unescaped. */
 	readonly hasQuotedHeader: boolean;
 	/** Infers the layout of a tab-separated text again, with its quoting known. */
 	layoutWith(literalQuotes: boolean): TextLayout;
 }
 
-const QUOTED_CELL = /(?:^|\t) *"[^"\r\n]*(?:""[^"\r\n]*)*"[ \t]*?(?:\t|$)/m;
+const QUOTED_CELL = /^"[^"]*(?:""[^"]*)*"$/;
+/** Fewer may all be quotations, even if their column has nothing else. */
+const MIN_QUOTED_CELLS = 3;
 
 interface Scanned {
 	readonly structure: TextStructure;
@@ -38,8 +49,7 @@ export interface CheckedText extends Scanned {
 /**
  * Checks the whole text. The TSV format has no quoting (IANA, text/tab-separated-values), although many
  * programs add it. If the quotes in such a file are inconsistent and every line is complete without them,
- * they are treated as ordinary characters. If that would change a cell that is quoted correctly, the operator must say
- * so, because one record's stray quote must not change how the others are read.
+ * they are treated as ordinary characters. If that would leave quotes around values, the operator must say so.
  * @param layout inferred from the first rows, which may not show the quoting
  * @throws AlthingError `data.malformed`, `data.past_limit`, `data.unreadable`
  */
@@ -66,12 +76,11 @@ export async function checkText(
 	const isJudged = faults.length === 0;
 	const { swallowing, doubtful } = await judgeSpans(text, scanned.encoding, layout, isJudged ? spans : []);
 	const isSuspect = faults.length > 0 || swallowing !== undefined || doubtful.length > 0;
-	if (isTabbed && !quoting.hasQuotedHeader && isSuspect) {
+	if (isTabbed && !quoting.hasQuotedHeader && (isSuspect || (quoting.wasLiteral && spans.length === 0))) {
 		const literal = await scanLiterally();
 		if (literal.structure.faults.length === 0) {
-			if (await hasQuotedCell(text, literal.encoding))
-				throw twoQuotings(text.path, faults[0]?.lines[0] ?? spans[0]![0]);
-			return literal;
+			if (!quotesValues(literal.layout, quoting.description)) return literal;
+			if (isSuspect) throw twoQuotings(text.path, faults[0]?.lines[0] ?? spans[0]![0]);
 		}
 	}
 
@@ -81,16 +90,24 @@ export async function checkText(
 	return { ...scanned, doubtfulLines: doubtful, layout };
 }
 
-/** Whether quotes enclose some cell of a tab-separated text, whose lines are within the limit. */
-async function hasQuotedCell(text: PackedText, encoding: Encoding): Promise<boolean> {
-	let rest = "";
-	for await (const chunk of inUtf8(text, encoding)) {
-		const lines = rest + chunk.toString("latin1");
-		const end = Math.max(lines.lastIndexOf("\n"), lines.lastIndexOf("\r")) + 1;
-		if (QUOTED_CELL.test(lines.slice(0, end))) return true;
-		rest = lines.slice(end);
-	}
-	return QUOTED_CELL.test(rest);
+/**
+ * Whether the text's writer quotes cells, so that ordinary quotes would spoil values. A quotation in a note is no sign
+ * of that, and the quotes of a column that the schema ignores do no harm.
+ * Takes the layout in which quotes are ordinary characters.
+ */
+function quotesValues({ names, records }: TextLayout, description: DatasetSchema | undefined): boolean {
+	const ignored = new Set(description?.ignore?.map(caseless));
+	return names.some((name, place) => {
+		if (ignored.has(caseless(name))) return false;
+		const cells = records.map((row) => row[place]?.trim() ?? "").filter((cell) => cell !== "");
+		const contents = cells.filter((cell) => QUOTED_CELL.test(cell)).map((cell) => cell.slice(1, -1));
+		if (contents.length === 0) return false;
+
+		const column = typedColumn(description, name);
+		const isCustom = contents.length >= MIN_QUOTED_CELLS && 2 * contents.length > cells.length;
+		const hasEscapes = contents.some((content) => content.includes('""'));
+		return isCustom || hasEscapes || (column !== undefined && fitOf(column, contents).valid > 0);
+	});
 }
 
 /** Also determines the encoding, because the first non-ASCII character may come late in the file. */
@@ -106,13 +123,15 @@ async function scan(text: StatedText, guessed: Encoding, layout: ScannedLayout):
 	return { structure: structure.end(), encoding: isWide ? guessed : chosenEncoding(text, signs) };
 }
 
-/**
- * No bytes of one record or person may change how another's are read. So a text with signs of both encodings is refused,
- * and a stated encoding can only refuse a text, but never yield to it.
- */
-function chosenEncoding({ path, sheet, stated }: StatedText, signs: EncodingSigns): Encoding {
+/** A text with letters in both encodings is refused, because either one would garble some. */
+function chosenEncoding({ path, sheet, stated, earlier }: StatedText, signs: EncodingSigns): Encoding {
 	const isUtf8 = signs.end();
-	if (sheet !== undefined || !signs.hasLetters) return isUtf8 ? "utf-8" : "windows-1252";
+	if (sheet !== undefined) return isUtf8 ? "utf-8" : "windows-1252";
+	if (!signs.hasLetters) {
+		const isKnown = signs.hasLookalikes && (stated ?? earlier) === "windows-1252";
+		return isUtf8 && !isKnown ? "utf-8" : "windows-1252";
+	}
+
 	if (isUtf8 === (stated !== undefined)) throw twoEncodings(path, isUtf8);
 	return stated ?? "utf-8";
 }

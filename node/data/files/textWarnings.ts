@@ -8,7 +8,7 @@ import type { TextFormat } from "./textFormat.ts";
 const MAX_NAMED = 12;
 
 export function textWarnings(format: TextFormat): string[] {
-	const { sheet, header, headerRow, literalQuotes, doubtfulLines, recordsAbove } = format;
+	const { sheet, header, headerRow, literalQuotes, trailingSeparator, doubtfulLines, recordsAbove } = format;
 	return [
 		sheet?.isFound &&
 			`The workbook has several sheets with data. Only "${sheet.name}" has the schema's columns, so it is the one read. Choose another with --sheet NAME.`,
@@ -16,8 +16,9 @@ export function textWarnings(format: TextFormat): string[] {
 		header === "none" && headerlessWarning(format),
 		recordsAbove !== undefined &&
 			`The header is in line ${headerRow + 1}, and the lines above it are skipped. Records they may hold: ${recordsAbove}. Move the header above them to read them.`,
-		literalQuotes &&
-			"The file's quotes do not enclose cells, so they are read as ordinary characters, and every line as one record.",
+		trailingSeparator &&
+			"The records end with a separator that the header lacks. If their first cell is a row name instead, the columns are shifted: pass --layout row-names.",
+		literalQuotes && "The file's quotes are read as ordinary characters, and every line as one record.",
 		doubtfulLines !== undefined &&
 			`Quoted cells span several lines that each have a record's number of cells (first in line ${doubtfulLines.join(", ")}). Each is read as one cell. If the quotes are stray ones, records are missing: remove them.`,
 	].filter((warning) => typeof warning === "string");

@@ -10,9 +10,10 @@ import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
+import { decideFormats, type EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
 import type { FormatColumn } from "../../../src/data/formats/statedFormats.ts";
 import { roundedCount } from "../../../src/data/roundedCount.ts";
+import type { FileFormat } from "../../api/data/fileFormat.ts";
 import { isIdentifierName } from "../describing/identifiers.ts";
 import {
 	durationsIn,
@@ -23,11 +24,12 @@ import {
 	withTexts,
 } from "../describing/undescribed.ts";
 import { durationNotice } from "../sources/durationUnits.ts";
+import { fileFormatsOf } from "../sources/fileFormats.ts";
 import { textFormatsOf } from "../sources/location.ts";
 import { pointConventionOf } from "../sources/sourceFormats.ts";
 import { ColumnTally } from "./columnTally.ts";
 import type { MeasuringPlan } from "./measuringPlan.ts";
-import { oneRowOfEach, withDrawnRows } from "./personRows.ts";
+import { oneRowOfEach } from "./personRows.ts";
 
 export interface FileTallies {
 	/** The number of rows that were tallied: all of them, or one of each person. */
@@ -51,9 +53,11 @@ export interface FileTallies {
 
 export interface UndescribedFile {
 	readonly header: readonly string[];
+	/** The distinct formats of its text files. */
+	readonly fileFormats: readonly FileFormat[];
 	/** The columns that some file of a folder lacks. */
 	readonly partial: readonly string[];
-	/** The JSON keys that so few records or persons fill that their names are not public. */
+	/** The JSON keys that so few records or persons fill that their names could reveal them. */
 	readonly rare: readonly string[];
 	/** The number of records, or of persons, rounded up to two digits. */
 	readonly publicRows: number;
@@ -70,13 +74,14 @@ type CellReader = (cell: string, isDrawn: boolean) => void;
  * @throws AlthingError `data.*` if the file cannot be read
  */
 export async function withUndescribedFile<T>(
-	file: NamedFile & { readonly person?: string | undefined },
+	file: NamedFile & Partial<Pick<OpenedFile, "person" | "earlier">>,
 	stated: StatedFormats,
 	use: (file: UndescribedFile) => Promise<T>,
 ): Promise<T> {
-	const found = await undescribed({ ...file, stated }, UNDESCRIBED_READING);
+	const { earlier, ...named } = file;
+	const found = await undescribed({ ...named, stated }, UNDESCRIBED_READING);
 	return withTexts(found, UNDESCRIBED_READING, async (texts, source) =>
-		use(await tallier({ ...found, texts, source, stated, person: file.person })),
+		use(await tallier({ ...found, texts, source, stated, person: file.person, earlier })),
 	);
 }
 
@@ -86,6 +91,8 @@ interface OpenedFile extends Undescribed {
 	readonly source: string;
 	readonly stated: StatedFormats;
 	readonly person: string | undefined;
+	/** The formats of an earlier registration of the file. */
+	readonly earlier: readonly EarlierFormat[] | undefined;
 }
 
 async function tallier(file: OpenedFile): Promise<UndescribedFile> {
@@ -128,7 +135,7 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 		const { formats, toRestate, warnings } = await decideFormats({
 			source,
 			texts,
-			...(drawn && { person: drawn.column, oneRowEach: withDrawnRows(texts, drawn) }),
+			earlier: file.earlier,
 			columns: texts.columns.flatMap(({ name }, place) => formatColumn(plan, name, place) ?? []),
 			stated,
 			pointConvention: pointConventionOf(location),
@@ -139,7 +146,7 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 		const readers = new Map<string, CellReader>();
 		let everyLabel: ColumnTally | undefined;
 		let missingLabels = 0;
-		for (const name of header) {
+		for (const name of plan.header) {
 			const declared = plan.declared.get(name);
 			if (declared === undefined) {
 				const findsBounds = plan.columns.some((column) => column.name === name && column.findsBounds);
@@ -197,7 +204,7 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 			],
 		};
 	};
-	return { header, partial, rare, publicRows, tally };
+	return { header, fileFormats: fileFormatsOf(location), partial, rare, publicRows, tally };
 }
 
 /** The records or persons that must fill a JSON key, unless the operator names it. */
@@ -233,12 +240,13 @@ function requireOneSpelling(source: string, label: string | undefined, cells: Re
 	);
 }
 
-/** Returns undefined for an omitted column. Only public inputs determine which columns are omitted. */
+/** Returns undefined for an omitted column. */
 function formatColumn(
-	{ declared, label }: MeasuringPlan,
+	{ header, declared, label }: MeasuringPlan,
 	name: string,
 	place: number,
 ): FormatColumn | undefined {
+	if (!header.includes(name)) return undefined;
 	const known = declared.get(name);
 	if (known === undefined)
 		return name !== label && isIdentifierName(name) ? undefined : { place, name, as: undefined };

@@ -9,7 +9,6 @@ import { PERSON_WORDS, personHashes } from "../../../src/data/persons/personIds.
 import { personOrder } from "../../../src/data/persons/personOrder.ts";
 
 export interface DrawnRows {
-	readonly column: { readonly place: number; readonly name: string };
 	readonly persons: number;
 	/** For each row in the order of the file, 1 if it was drawn. */
 	readonly isDrawn: Uint8Array;
@@ -52,19 +51,5 @@ export async function oneRowOfEach(
 	const personOf = new Uint32Array(rows);
 	for (let one = 0; one < persons; one++)
 		for (let at = personStarts[one]!; at < personStarts[one + 1]!; at++) personOf[order[at]!] = one;
-	return { column: { place, name: person }, persons, isDrawn, personOf };
-}
-
-/** Returns the texts with every row empty that was not drawn, so that no person weighs more than another. */
-export function withDrawnRows(texts: SourceTexts, { isDrawn }: DrawnRows): SourceTexts {
-	return {
-		columns: texts.columns,
-		async *chunks(...asked) {
-			let first = 0;
-			for await (const chunk of texts.chunks(...asked)) {
-				yield chunk.map((cells) => cells.map((cell, row) => (isDrawn[first + row] === 1 ? cell : "")));
-				first += chunk[0]!.length;
-			}
-		},
-	};
+	return { persons, isDrawn, personOf };
 }

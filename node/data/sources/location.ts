@@ -110,6 +110,15 @@ export function textFormatsOf(location: StreamedLocation): TextFormat[] {
 	return files.flatMap(({ format }) => format ?? []);
 }
 
+/** Names the kind of file and its separator. Files of different programs may mean different numbers by 2.117. */
+export function dialectOf(location: StreamedLocation | FolderFile): string {
+	const { kind, format } = {
+		format: undefined,
+		...(location.kind === "folder" ? location.files[0]! : location),
+	};
+	return JSON.stringify([kind, format?.sheet === undefined, format?.separator, format?.blankSeparated]);
+}
+
 /** Returns a location with the versions that a later one has for the same files. Nothing else is taken from that. */
 export function withVersions<Location extends StreamedLocation | UnreadFile>(
 	location: Location,
@@ -143,6 +152,8 @@ export interface UnreadFile {
 	readonly sheet?: string | undefined;
 	/** Identifies the header of a file without a schema. */
 	readonly given?: TextExpectation["given"];
+	/** The format of the dataset's earlier text files. */
+	readonly inherited?: TextExpectation["inherited"];
 }
 
 /** Resource limits for reading, from the node's configuration. */
@@ -170,7 +181,7 @@ export interface StreamSettings {
  * @throws AlthingError `data.*`: see fileKind, findSheet, textFormat and countJsonRecords
  */
 export async function recognized(
-	{ path, decimal, sheet: name, mapping, given, stated }: Omit<UnreadFile, "kind">,
+	{ path, decimal, sheet: name, mapping, given, stated, inherited }: Omit<UnreadFile, "kind">,
 	shared?: DatasetSchema,
 ): Promise<FileLocation> {
 	const { kind, gzip } = await fileKind(path);
@@ -198,7 +209,7 @@ export async function recognized(
 			: undefined;
 	const format = await textFormat(
 		{ path, gzip, sheet },
-		{ description, given, decimal, encoding: stated?.encoding, layout: stated?.layout },
+		{ description, given, decimal, encoding: stated?.encoding, layout: stated?.layout, inherited },
 	);
 	if (format.header === "none" && shared && mapping && leavesOrderOpen(shared, mapping))
 		throw new AlthingError(

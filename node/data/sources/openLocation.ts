@@ -3,12 +3,13 @@
 import { hasCode } from "../../../crypto/error.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { cohortSource, type RegisteredSplit } from "../../../src/data/derivation/cohortSource.ts";
-import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import type { EvidenceGatherer } from "../../../src/data/formats/decideFormats.ts";
 import { fileSchema, renamer } from "../../../src/data/mapping/fileSchema.ts";
 import { mappedSource } from "../../../src/data/mapping/mappedSource.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
+import type { EarlierReading } from "./earlierReading.ts";
 import type { SchemaOfFile } from "./embeddedSource.ts";
 import { type CommonColumn, CommonColumns, type ExpectedColumn } from "./engine/alignment.ts";
 import type { SharedEngine } from "./engine/lockedEngine.ts";
@@ -114,18 +115,11 @@ export interface ExaminingPasses {
 	readonly gather: (folder: FolderLocation) => EvidenceGatherer;
 }
 
-export interface EarlierReading {
-	/** The latest delivery's. */
-	readonly location: FileLocation | FolderLocation;
-	/** The latest format of each column, by its name in the new files. */
-	readonly formats: DecidedFormats;
-}
-
 interface Examining extends Pick<Opening, "signal" | "shared"> {
 	readonly stated?: StatedFormats | undefined;
 	/** The paths of a folder's files to leave out. */
 	readonly except?: readonly string[] | undefined;
-	/** For a delivery: how the dataset's earlier files are read. */
+	/** How the dataset's earlier files are read. */
 	readonly earlier?: EarlierReading | undefined;
 	/** Set if the file is that of a registered dataset with this schema. */
 	readonly isRegistered?: boolean | undefined;
@@ -147,7 +141,7 @@ export async function examined(
 	const { signal, shared, passes, earlier, earlyPass, isRegistered } = how;
 	const listed: Parts =
 		unread.kind === "file"
-			? await partsOf({ ...unread, stated }, description, settings, how)
+			? await partsOf({ ...unread, stated, inherited: earlier?.text }, description, settings, how)
 			: { location: unread };
 	const { location: found, warnings: ofFiles = [], storedUnits = [] } = listed;
 	if (found.kind === "idx") return { location: found, warnings: [] };
@@ -156,7 +150,7 @@ export async function examined(
 	const gather = found.kind === "folder" ? passes?.gather(found) : undefined;
 	const { location, warnings } = await withFormats(found, source, fileSchema(description, found.mapping), {
 		...{ stated, signal, gather, earlyPass, isRegistered },
-		earlier: earlier && [...earlier.formats, ...storedUnits],
+		earlier: earlier && { ...earlier, formats: [...earlier.formats, ...storedUnits] },
 	}).finally(() => source.close());
 	return { location, warnings: [...ofFiles, ...warnings] };
 }
@@ -176,7 +170,8 @@ async function partsOf(
 	{ signal, except, earlier, passes }: Examining,
 ): Promise<Parts> {
 	const options = examiningOptions(settings, signal);
-	const before = earlier && (await expectedColumns(earlier, unread, description, settings));
+	const before =
+		earlier?.location && (await expectedColumns(earlier.location, unread, description, settings));
 	const expected = before?.map(({ storedUnit: _, ...column }) => column);
 	const storedUnits = (before ?? []).flatMap(({ name, storedUnit }) =>
 		storedUnit ? { column: name, durationUnit: storedUnit } : [],
@@ -196,7 +191,7 @@ async function partsOf(
 
 /** Returns a dataset's columns under the names that new files have for them, or undefined if its files are gone. */
 async function expectedColumns(
-	{ location }: EarlierReading,
+	location: FileLocation | FolderLocation,
 	{ mapping }: UnreadFile,
 	description: DatasetSchema,
 	settings: StreamSettings,

@@ -13,6 +13,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { needsCopy } from "../files/textBytes.ts";
 import { CellCounts } from "./columns/cellCounts.ts";
 import { type DurationRequest, withDurationUnits } from "./durationUnits.ts";
+import { type EarlierReading, earlierFormatsFor } from "./earlierReading.ts";
 import { describedColumns, rowNamesWarning } from "./engine/rowNames.ts";
 import { labelColumn } from "./engine/table.ts";
 import { type StreamedLocation, textFormatsOf } from "./location.ts";
@@ -29,9 +30,8 @@ export function pointConventionOf(location: StreamedLocation): Convention {
 /** Reads all records once, under guessed formats. */
 export type EarlyPass = (guessed: StreamedLocation, counts: CellCounts) => Promise<void>;
 
-interface Deciding
-	extends Pick<FormatRequest, "stated" | "gather" | "earlier">,
-		Pick<DurationRequest, "isRegistered"> {
+interface Deciding extends Pick<FormatRequest, "stated" | "gather">, Pick<DurationRequest, "isRegistered"> {
+	readonly earlier?: EarlierReading | undefined;
 	readonly signal: AbortSignal | undefined;
 	/** A pass that the caller needs anyway. If the first records show the right formats, they need no pass of their own. */
 	readonly earlyPass?: EarlyPass | undefined;
@@ -46,30 +46,31 @@ export async function withFormats(
 	given: StreamedLocation,
 	source: RecordSource,
 	description: DatasetSchema,
-	{ stated, signal, earlyPass, isRegistered, ...more }: Deciding,
+	{ stated, signal, earlyPass, isRegistered, gather, earlier }: Deciding,
 ): Promise<{ readonly location: StreamedLocation; readonly warnings: readonly string[] }> {
 	const { name, texts } = source;
 	if (texts === undefined) return { location: given, warnings: [] };
 	const header = texts.columns.map((column) => column.name);
-	const { features, label, person, ignoredRowNames } = describedColumns(description, texts.columns, name);
+	const { features, label, ignoredRowNames } = describedColumns(description, texts.columns, name);
 	const described = [
 		...features,
 		...(label === undefined ? [] : [{ ...label, as: labelColumn(description) }]),
 	];
+	const pointConvention = pointConventionOf(given);
 	const request = {
 		source: name,
 		texts: textsUntil(source, signal),
-		...more,
-		person,
+		gather,
+		earlier: earlier && earlierFormatsFor(given, earlier, pointConvention === "firm"),
 		columns: described.map(({ place, as }) => ({ place, as, name: header[place]! })),
 		stated: overriding(formatsIn(description), stated),
-		pointConvention: pointConventionOf(given),
+		pointConvention,
 	};
 	const withDurations = (formats: DecidedFormats) =>
 		withDurationUnits(formats, {
 			...{ source: name, columns: texts.columns, features, mapping: given.mapping, isRegistered },
 			label: label && { place: label.place, as: description.label },
-			earlier: more.earlier,
+			earlier: earlier?.location && earlier.formats,
 		});
 	const { warnings: ofDurations } = withDurations([]);
 

@@ -30,11 +30,11 @@ import type { SamplePart } from "../overlap/bottomK.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import type { Lookup } from "../overlap/lookup.ts";
 import type { Sketch, SketchPart } from "../overlap/sketch.ts";
+import type { EarlierReading } from "../sources/earlierReading.ts";
 import type { StoredEmbeddings } from "../sources/embeddingFile.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
 import type { Examined, FileRun } from "../sources/folders/manifest.ts";
 import type { FileLocation, StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
-import type { EarlierReading } from "../sources/openLocation.ts";
 import type { EmbeddingRequest } from "./embeddingPass.ts";
 import type { StreamedRecords } from "./jobRecords.ts";
 
@@ -65,7 +65,7 @@ export interface SurveyedSet extends StreamedSet {
 	readonly known?: Pick<FileLocation, "formats" | "texts" | "columns">;
 	/** The stored notation of a known file. Another release may infer another. */
 	readonly notation?: LegacyNotation | undefined;
-	/** For a delivery: how the dataset's earlier files are read. */
+	/** How the dataset's earlier files are read. */
 	readonly earlier?: EarlierReading | undefined;
 }
 

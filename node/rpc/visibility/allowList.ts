@@ -89,8 +89,9 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 
 	"data.list": `datasets{ ${DATASET} }`,
 	"data.show": `${DATASET} reading columns{ name kind } *records jobs
-		deliveries{ first last addedAt capacity accounts disjoint epsilonSpent epsilonRemaining delta -formats -mapping }
-		stated{ ${FORMAT} *formats -encoding -layout } mapped warnings -formats -mapping -summary`,
+		deliveries{ first last addedAt capacity accounts disjoint epsilonSpent epsilonRemaining delta
+			-formats -fileFormats -mapping }
+		stated{ ${FORMAT} *formats -encoding -layout } mapped warnings -formats -fileFormats -mapping -summary`,
 	"data.passes": "~passes",
 	"data.offers": `members{ ${MEMBER} self known connected } datasets{ name reference{ ${MEMBER} self }
 		parts{ part value } holders{ ${MEMBER} self published warning unit ${DIFFERENCES} *schema } }`,

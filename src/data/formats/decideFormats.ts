@@ -6,14 +6,14 @@ import { DATE_ORDERS } from "../features/dateTexts.ts";
 import { isLenient } from "../features/featureColumns.ts";
 import { DECIMAL_MARKS, type DecimalMark } from "../features/numberTexts.ts";
 import { caseless } from "../features/text.ts";
-import { personKey } from "../persons/personHash.ts";
-import { personHashes } from "../persons/personIds.ts";
 import { type FileAlone, FilesAlone } from "./filesAlone.ts";
 import { answerer, type Question } from "./formatAnswers.ts";
 import type { Convention } from "./formatChoice.ts";
 import { DateEvidence, type EvidencePart, NumberEvidence, type Totals } from "./formatEvidence.ts";
 import { type FormatFinding, reportFindings } from "./formatFindings.ts";
 import { type FormatColumn, formatsByColumn, mayHold } from "./statedFormats.ts";
+
+export type EarlierFormat = DecidedFormats[number] & Partial<Pick<Question, "isInherited" | "isCompared">>;
 
 export interface FormatRequest {
 	/** Names the source in messages. */
@@ -22,19 +22,15 @@ export interface FormatRequest {
 	/** The columns to inspect. Ignored columns do not affect the decision. */
 	readonly columns: readonly FormatColumn[];
 	readonly stated: StatedFormats;
-	/** The person column, if the evidence is to be counted in persons. */
-	readonly person?: { readonly place: number; readonly name: string } | undefined;
-	/** Without a schema: one row of each person, which shows whether a column has more values or more texts. */
-	readonly oneRowEach?: SourceTexts | undefined;
-	/** The formats of the dataset's earlier deliveries. */
-	readonly earlier?: DecidedFormats | undefined;
+	/** The formats of the dataset's earlier files. */
+	readonly earlier?: readonly EarlierFormat[] | undefined;
 	/** How strongly the file type implies that the point in 1.234 is a decimal mark. */
 	readonly pointConvention: Convention;
 	/** Reads the cells instead of `texts`. */
 	readonly gather?: EvidenceGatherer | undefined;
 }
 
-export type EvidenceRequest = Pick<FormatRequest, "source" | "columns" | "stated" | "person" | "earlier"> &
+export type EvidenceRequest = Pick<FormatRequest, "source" | "columns" | "stated" | "earlier"> &
 	Partial<Pick<FormatRequest, "pointConvention">>;
 
 export interface ShardEvidence {
@@ -72,17 +68,13 @@ const FORMATS: Readonly<Record<Question["key"], readonly string[]>> = {
  * @throws AlthingError as {@link reportFindings} and {@link formatsByColumn}, and any read error
  */
 export async function decideFormats(request: FormatRequest): Promise<FormatDecision> {
-	const { texts, gather, oneRowEach, ...asked } = request;
+	const { texts, gather, ...asked } = request;
 	const { source, columns, pointConvention } = asked;
 	const stated = formatsByColumn(request.stated, columns);
 	const inquiry = new Inquiry(texts, asked);
 	const { questions } = inquiry;
 	if (gather === undefined) await inquiry.read();
 	else if (questions.length > 0) await gather(asked, merging(inquiry));
-
-	const sampled = oneRowEach && (await evidenceIn(oneRowEach, { ...asked, person: undefined }));
-	for (const [i, { values, valuesWithoutFormat, texts: others }] of sampled?.parts.entries() ?? [])
-		Object.assign(questions[i]!.evidence, { values, valuesWithoutFormat, texts: others });
 
 	const formats = new Map(columns.map((column, i) => [column, stated[i]!]));
 	const toRestate = new Map(formats);
@@ -96,11 +88,13 @@ export async function decideFormats(request: FormatRequest): Promise<FormatDecis
 			const format = FORMATS[key][index ?? -1];
 			if (format !== undefined) formats.set(column, { ...formats.get(column), [key]: format });
 			findings.push(...found.map((finding) => ({ ...finding, column: column.name, key, format })));
-			if (found.length > 0) toRestate.set(column, formats.get(column)!);
+			const { ambiguous: records, against } = question.evidence;
+			const isUnshown = records.count > 0 && against.every(({ count }) => count === 0);
+			if (found.length > 0 || isUnshown) toRestate.set(column, formats.get(column)!);
 
-			const isReported = index === undefined || found.some(({ kind }) => kind === "other columns");
+			const isReported =
+				index === undefined || found.some(({ kind }) => kind === "other columns" || kind === "inherited");
 			const files = isReported ? undefined : inquiry.alone.lacking(question, index);
-			const { ambiguous: records } = question.evidence;
 			if (files) findings.push({ kind: "other files", column: column.name, key, format, records, files });
 		}
 	}
@@ -140,9 +134,8 @@ function listed(formats: ReadonlyMap<FormatColumn, ColumnFormat>): DecidedFormat
 	);
 }
 
-/** The distinct cells and ids that a pass remembers, at about 70 bytes each. */
+/** The distinct cells that a pass remembers, at about 70 bytes each. */
 const MAX_REMEMBERED = 2 ** 18;
-const MAX_REMEMBERED_IDS = 2 ** 15;
 const MAX_GROUPED_COLUMNS = 16;
 /** The longest cells of a column that is grouped. */
 const GROUPED_LENGTHS = { decimal: 6, dateFormat: 11 };
@@ -153,11 +146,6 @@ class Inquiry {
 	readonly alone: FilesAlone;
 	readonly #texts: SourceTexts;
 	readonly #request: EvidenceRequest;
-	/** The person cells of the current chunk. */
-	#ids: readonly string[] = [];
-	#before = 0;
-	/** The persons of ids that were seen. */
-	readonly #persons = new Map<string, string>();
 
 	constructor(texts: SourceTexts, request: EvidenceRequest) {
 		this.#texts = texts;
@@ -176,39 +164,25 @@ class Inquiry {
 				FORMATS[key].indexOf(format[key] ?? ""),
 				FORMATS[key].indexOf(before?.[key] ?? ""),
 			];
-			return { column, key, evidence, stated, earlier, isLenient: as === undefined || isLenient(as) };
+			const { isInherited = false, isCompared = false } = before ?? {};
+			const inheritance = { earlier, isInherited, isCompared };
+			return { column, key, evidence, stated, ...inheritance, isLenient: as === undefined || isLenient(as) };
 		};
-		const personOf = this.#request.person && ((record: number) => this.#personOf(record));
 		// Typed numbers can be dates of eight digits.
 		const hasDates = as?.kind === "date" ? holds !== "dates" : as === undefined && holds === "texts";
 		return [
 			...(mayHold(as, "number") && holds === "texts"
-				? [question("decimal", new NumberEvidence(as, format, personOf))]
+				? [question("decimal", new NumberEvidence(as, format))]
 				: []),
 			...(hasDates
-				? [question("dateFormat", new DateEvidence(as?.kind === "date" ? as : undefined, format, personOf))]
+				? [question("dateFormat", new DateEvidence(as?.kind === "date" ? as : undefined, format))]
 				: []),
 		];
-	}
-
-	/** `17` and `017` are one person. */
-	#personOf(record: number): string {
-		const { source, person } = this.#request;
-		const id = this.#ids[record - this.#before - 1]!;
-		const known = this.#persons.get(id);
-		if (known !== undefined) return known;
-
-		const type = this.#texts.columns[person!.place]!.holds === "numbers" ? "number" : "text";
-		const found = personKey(personHashes([id], { source, name: person!.name, type }, record - 1));
-		// The copy does not keep the chunk alive.
-		if (this.#persons.size < MAX_REMEMBERED_IDS) this.#persons.set(Buffer.from(id).toString(), found);
-		return found;
 	}
 
 	/** @returns the number of records read */
 	async read(): Promise<number> {
 		const { questions } = this;
-		const { person } = this.#request;
 		const asked = [...new Set(questions.map(({ column }) => column.place))];
 		if (asked.length === 0) return 0;
 
@@ -219,25 +193,26 @@ class Inquiry {
 			if (!evidence.takesStandIns) withStandIns.delete(column.place);
 		}
 		const grouped = await this.#grouped(asked);
-		for await (const chunk of this.#texts.chunks(person ? [...asked, person.place] : asked, withStandIns)) {
-			this.#ids = chunk.at(-1)!;
+		let before = 0;
+		for await (const chunk of this.#texts.chunks(asked, withStandIns)) {
 			for (const { column, evidence } of questions) {
 				const cells = chunk[indexOf.get(column.place)!]!;
-				for (let row = 0; row < cells.length; row++) evidence.add(cells[row]!, this.#before + row + 1);
+				for (let row = 0; row < cells.length; row++) evidence.add(cells[row]!, before + row + 1);
 			}
-			this.#before += this.#ids.length;
-			this.alone.add(this.#ids.length);
+			const rows = chunk[0]!.length;
+			before += rows;
+			this.alone.add(rows);
 			if (!grouped || !questions.every(({ evidence }, i) => evidence.needsOnlyCounts(grouped.totals[i]!)))
 				continue;
 			for (const [i, { evidence }] of questions.entries()) evidence.takeCounts(grouped.totals[i]!);
 			return grouped.rows;
 		}
-		return this.#before;
+		return before;
 	}
 
 	/**
 	 * Lets the source count the distinct cells, if the first ones are so short that there can be only few. The pass over
-	 * the records then ends as soon as it has the places and persons that the evidence keeps.
+	 * the records then ends as soon as it has the places that the evidence keeps.
 	 */
 	async #grouped(places: readonly number[]): Promise<{ totals: Totals[]; rows: number } | undefined> {
 		const { questions } = this;

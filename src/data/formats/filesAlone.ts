@@ -1,6 +1,6 @@
 /**
  * Finds the files of a folder that take a format from the other files. The folder is not refused, because daily files
- * often cannot show the order of their dates, and no file gets its own format, because its few records would decide it.
+ * often cannot show the order of their dates.
  */
 import type { SourceFiles } from "../columns.ts";
 import { shortList } from "../shortList.ts";
@@ -70,7 +70,7 @@ export class FilesAlone {
 			isLenient,
 			isAmbiguous: ambiguous > 0,
 			evidence: {
-				against: against.map((weight) => ({ weight })),
+				against: against.map((count) => ({ count })),
 				open: { count: open },
 				hasConventional: ambiguous > open,
 				differ: (one, other) => one !== other,

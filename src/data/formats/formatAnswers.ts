@@ -1,7 +1,4 @@
-/**
- * Resolves each column's format, and collects warnings for the operator. If a single record could switch a
- * column between two interpretations, the file is rejected (see formatChoice.ts).
- */
+/** Resolves each column's format, and collects warnings for the operator. */
 import { DECIMAL_MARKS } from "../features/numberTexts.ts";
 import { type Convention, chooseFormat, FIRM_PROOF, pooledObjections, type Witness } from "./formatChoice.ts";
 import { DateEvidence, type FormatEvidence } from "./formatEvidence.ts";
@@ -15,8 +12,12 @@ export interface Question extends Witness {
 	readonly key: FormatFinding["key"];
 	/** Index of the format that is stated; -1 for none. */
 	readonly stated: number;
-	/** Index of the format of earlier deliveries; -1 for none. */
+	/** Index of the format of the dataset's earlier files; -1 for none. */
 	readonly earlier: number;
+	/** Whether that format is taken if the cells show none. */
+	readonly isInherited: boolean;
+	/** Whether the earlier files stay in the dataset, so that another format needs proof. */
+	readonly isCompared: boolean;
 }
 
 type Finding = Pick<FormatFinding, "kind" | "records">;
@@ -37,12 +38,14 @@ export function answerer(
 	const open = questions.filter(({ stated }) => stated < 0);
 	const pooled = pooledObjections(open);
 	const pooledByValues = pooledObjections(open.filter((question) => !hasTextsAmongNumbers(question)));
+	const hasChanged = open.some(({ evidence, earlier }) => evidence.against[earlier]?.count);
 	return (question) => {
 		if (question.stated >= 0) return withCentury(question, asStated(question, convention));
-		const answer = inferred(question, pooled, pooledByValues, convention);
+		const own = inferred(question, pooled, pooledByValues, convention);
+		const answer = (!hasChanged && inherited(question, own)) || besideEarlier(question, own, convention);
 		return question.column.as === undefined
 			? withoutSchema(question, answer, pooled)
-			: withCentury(question, besideEarlier(question, answer, convention));
+			: withCentury(question, answer);
 	};
 }
 
@@ -61,7 +64,7 @@ function inferred(
 	if (choice.kind === "mixed") return { format, findings: [{ kind: "mixed", records: against[format]! }] };
 	if (choice.basis === undefined) return { format, findings: [] };
 	if (choice.basis === "one record") {
-		const records = against.find(({ weight }, other) => weight === 1 && evidence.differ(format, other))!;
+		const records = against.find(({ count }, other) => count === 1 && evidence.differ(format, other))!;
 		return { format, findings: [{ kind: choice.basis, records }] };
 	}
 	// Codes such as 401.9 among other texts prove nothing about numbers elsewhere.
@@ -70,16 +73,26 @@ function inferred(
 	return isShown ? { format, findings: [{ kind: choice.basis, records: ambiguous }] } : ambiguity(question);
 }
 
-/**
- * Refuses to read a delivery otherwise than earlier ones, unless its own cells prove the change. Their format is not simply
- * adopted, because one of their records may have decided it.
- */
-function besideEarlier({ key, evidence, earlier }: Question, answer: Answer, convention: Convention): Answer {
+/** Returns the earlier format, if the file's cells would otherwise be refused as ambiguous or read by convention. */
+function inherited(
+	{ evidence, earlier, isInherited }: Question,
+	{ format, findings }: Answer,
+): Answer | undefined {
+	if (earlier < 0 || !isInherited || evidence.ambiguous.count === 0) return undefined;
+	const isOpen = format === undefined || (findings.length === 0 && evidence.differ(format, earlier));
+	return isOpen
+		? { format: earlier, findings: [{ kind: "inherited", records: evidence.ambiguous }] }
+		: undefined;
+}
+
+/** Refuses to read a delivery otherwise than earlier ones, unless its own cells prove the change. */
+function besideEarlier(question: Question, answer: Answer, convention: Convention): Answer {
+	const { key, evidence, earlier, isCompared } = question;
 	const { format = earlier, findings } = answer;
-	if (earlier < 0 || format === earlier || findings.some(isRefusal)) return answer;
+	if (earlier < 0 || !isCompared || format === earlier || findings.some(isRefusal)) return answer;
 
 	const proofs = evidence.against[earlier]!;
-	if (evidence.differ(format, earlier) && proofs.weight < FIRM_PROOF)
+	if (evidence.differ(format, earlier) && proofs.count < FIRM_PROOF)
 		return { format, findings: [{ kind: "unlike earlier", records: evidence.ambiguous }] };
 	// The numbers of JSON and of a workbook have a point, whatever the earlier files had.
 	const isExpected = key === "decimal" && convention === "firm" && DECIMAL_MARKS[format] === "point";
@@ -101,13 +114,10 @@ function withoutSchema(question: Question, answer: Answer, pooled: readonly numb
 	const { key, evidence } = question;
 	const { texts, values, open } = evidence;
 	if (texts > values) return NO_FORMAT;
-	const changed = evidence.changedBy[answer.format ?? -1];
-	if (texts === values && changed?.count) return { findings: [{ kind: "half texts", records: changed }] };
-	if (key === "decimal" || open.count === 0) return answer;
+	if (key === "decimal" || answer.findings.some(({ kind }) => kind === "inherited")) return answer;
 	const [againstDayFirst = 0, againstMonthFirst = 0] = pooled;
-	const proofs = Math.max(againstDayFirst, againstMonthFirst);
-	if (proofs === 1) return { findings: [{ kind: "unproven", records: open }] };
-	const staysText = proofs === 0 && open.weight > 1 && evidence.valuesWithoutFormat === 0;
+	const staysText =
+		againstDayFirst + againstMonthFirst === 0 && open.count > 1 && evidence.valuesWithoutFormat === 0;
 	return staysText ? { findings: [{ kind: "read as text", records: open }] } : answer;
 }
 
@@ -121,8 +131,7 @@ function asStated(question: Question, convention: Convention): Answer {
 	// JSON and workbooks write their typed numbers with a point, whatever their texts have.
 	if (key === "decimal" && convention === "firm" && stated !== 0) {
 		const records = against[0]!.count > 0 ? against[0]! : open;
-		// One person may be in both.
-		const commas = new Set([...against[0]!.persons, ...open.persons]).size || against[0]!.count + open.count;
+		const commas = against[0]!.count + open.count;
 		if (commas === 0)
 			return { format: 0, findings: ambiguous.count > 0 ? [{ kind: "typed", records: ambiguous }] : [] };
 		if (commas === 1 && (evidence.hasConventional || against[1]!.count > 0))

@@ -1,16 +1,11 @@
 /**
  * Chooses a column's format from the evidence in the whole file, or determines that no format can be chosen.
- *
- * If a file is accepted both with and without some record, all its other records are read the same way in
- * both cases. A choice may therefore depend on a single record only if the file without that record would be
- * refused or read identically. If the source names a person, the same holds for all rows of one person, which count as one
- * record here.
  */
 import type { FormatEvidence } from "./formatEvidence.ts";
 
 export interface Witness {
 	readonly evidence: Pick<FormatEvidence, "hasConventional" | "differ"> & {
-		readonly against: readonly { readonly weight: number }[];
+		readonly against: readonly { readonly count: number }[];
 		readonly open: { readonly count: number };
 	};
 	/** Cells that do not fit the column's format count as missing. */
@@ -34,14 +29,14 @@ export type FormatChoice =
 	/** No format reads all cells; `format` reads the most. */
 	| { readonly kind: "mixed"; readonly format: number };
 
-/** The number of records needed to rule out a format even after any one of them is removed. */
+/** The records that outweigh a convention, other columns or earlier deliveries. One alone may be a typing error. */
 export const FIRM_PROOF = 2;
 /** A lenient column may have one stray cell per this many cells that confirm its format. */
 const PROOFS_PER_STRAY = 10;
 
 /** For each format, the records that rule it out, not counting the stray cells of a lenient column. */
 function objections({ evidence, isLenient }: Witness): number[] {
-	const counts = evidence.against.map(({ weight }) => weight);
+	const counts = evidence.against.map(({ count }) => count);
 	const [least = 0, next = 0] = counts.toSorted((a, b) => a - b);
 	const hasStrays = isLenient && least * PROOFS_PER_STRAY <= next;
 	return counts.map((count) => (hasStrays && count === least ? 0 : count));

@@ -16,45 +16,9 @@ import { ANY_FRACTION, ANY_WHOLE } from "./standIns.ts";
 
 /** The evidence of some consecutive records, as plain data. */
 export interface EvidencePart extends Pick<FormatEvidence, "values" | "valuesWithoutFormat" | "texts"> {
-	readonly tallies: readonly (Tallied & Partial<Pick<Testimony, "persons">>)[];
+	readonly tallies: readonly Tallied[];
 	readonly differences: readonly number[];
 	readonly isPlain?: NumberEvidence["isPlain"];
-}
-
-/** More persons than this are not told apart. Even a thousand with stray cells are then outweighed. */
-const MAX_PERSONS = 10_000;
-
-/** Returns an identifier of a record's person. */
-export type PersonFinder = (record: number) => string;
-
-/** Records that can decide a format. All rows of a person weigh as one, because epsilon covers them together. */
-export class Testimony extends RecordTally {
-	readonly persons = new Set<string>();
-	readonly #personOf: PersonFinder | undefined;
-
-	constructor(personOf: PersonFinder | undefined) {
-		super();
-		this.#personOf = personOf;
-	}
-
-	/** The number of persons, or of records if the source names no person. */
-	get weight(): number {
-		return this.persons.size || this.count;
-	}
-
-	override add(record: number): void {
-		super.add(record);
-		if (this.lacksPersons) this.persons.add(this.#personOf!(record));
-	}
-
-	get lacksPersons(): boolean {
-		return this.#personOf !== undefined && this.persons.size < MAX_PERSONS;
-	}
-
-	override merge(part: EvidencePart["tallies"][number], before: number): void {
-		super.merge(part, before);
-		for (const person of part.persons ?? []) if (this.persons.size < MAX_PERSONS) this.persons.add(person);
-	}
 }
 
 /** What a cell counts as, in bits: one for each of its evidence's tallies, and the following. */
@@ -69,15 +33,13 @@ const MAX_REMEMBERED_LENGTH = 12;
 /** Each format is an index into {@link DECIMAL_MARKS} or {@link DATE_ORDERS}. The first is the conventional one. */
 export abstract class FormatEvidence {
 	/** For each format, the records that rule it out: it cannot read them, and another format can. */
-	readonly against: readonly Testimony[];
+	readonly against: readonly RecordTally[];
 	/** Records that two formats read differently. */
 	readonly ambiguous = new RecordTally();
 	/**
 	 * The ambiguous records that no convention resolves: 1,234 and 03/04/1980, but not 1.234 and 03.04.1980.
 	 */
-	readonly open: Testimony;
-	/** For each format, the records whose value differs from their value without a format. */
-	readonly changedBy: readonly RecordTally[];
+	readonly open = new RecordTally();
 	/**
 	 * The number of records that some format can read, that can also be read without a format, and that hold
 	 * other text.
@@ -94,10 +56,8 @@ export abstract class FormatEvidence {
 	/** For each format, a bit for each format that reads some record differently. */
 	readonly #differences: number[];
 
-	constructor(formats: number, personOf: PersonFinder | undefined) {
-		this.against = Array.from({ length: formats }, () => new Testimony(personOf));
-		this.open = new Testimony(personOf);
-		this.changedBy = Array.from({ length: formats }, () => new RecordTally());
+	constructor(formats: number) {
+		this.against = Array.from({ length: formats }, () => new RecordTally());
 		this.#differences = new Array<number>(formats).fill(0);
 	}
 
@@ -123,12 +83,11 @@ export abstract class FormatEvidence {
 			if ((finding >> bit) & 1) totals.set(1 << bit, (totals.get(1 << bit) ?? 0) + rows);
 	}
 
-	/** Whether further records can only raise counts: every tally has its first records and its persons. */
+	/** Whether further records can only raise counts: every tally has its first records. */
 	needsOnlyCounts(totals: Totals): boolean {
-		return this.tallies().every((tally, i) => {
-			const lacksPersons = tally instanceof Testimony && tally.lacksPersons;
-			return tally.count === (totals.get(1 << i) ?? 0) || (tally.count > tally.first.length && !lacksPersons);
-		});
+		return this.tallies().every(
+			({ count, first }, i) => count === (totals.get(1 << i) ?? 0) || count > first.length,
+		);
 	}
 
 	takeCounts(totals: Totals): void {
@@ -158,7 +117,7 @@ export abstract class FormatEvidence {
 	}
 
 	protected tallies(): RecordTally[] {
-		return [...this.against, ...this.changedBy, this.ambiguous, this.open];
+		return [...this.against, this.ambiguous, this.open];
 	}
 
 	/** A repeated cell may only have the same effects again. */
@@ -184,7 +143,6 @@ export abstract class FormatEvidence {
 		let finding = withoutFormat === undefined ? VALUE : PLAIN_VALUE;
 		for (const [format, value] of values.entries()) {
 			if (value === undefined) finding |= this.bitOf(this.against[format]!);
-			if (value !== withoutFormat) finding |= this.bitOf(this.changedBy[format]!);
 			for (const [other, otherValue] of values.entries()) {
 				if (value === undefined || otherValue === undefined || value === otherValue) continue;
 				this.#differences[format]! |= 1 << other;
@@ -212,8 +170,8 @@ export class NumberEvidence extends FormatEvidence {
 	#ofFraction: Finding | undefined;
 	readonly #isCode: ReturnType<typeof missingCodeTest> | undefined;
 
-	constructor(column: FeatureColumn = ANY_NUMBER, format: ColumnFormat = {}, personOf?: PersonFinder) {
-		super(DECIMAL_MARKS.length, personOf);
+	constructor(column: FeatureColumn = ANY_NUMBER, format: ColumnFormat = {}) {
+		super(DECIMAL_MARKS.length);
 		if (missingCodesOf(column, format).length > 0) this.#isCode = missingCodeTest(column, format);
 		else this.takesStandIns = true;
 	}
@@ -279,12 +237,8 @@ export class DateEvidence extends FormatEvidence {
 	 * @param column undefined for a column without a schema, where two-digit years and eight-digit numbers are
 	 *   not read as dates
 	 */
-	constructor(
-		column: Extract<FeatureColumn, { kind: "date" }> | undefined,
-		format: ColumnFormat,
-		personOf?: PersonFinder,
-	) {
-		super(DATE_ORDERS.length, personOf);
+	constructor(column: Extract<FeatureColumn, { kind: "date" }> | undefined, format: ColumnFormat) {
+		super(DATE_ORDERS.length);
 		this.#bounds = column && dayBounds(column);
 		this.#isCode = missingCodeTest(column ?? ANY_DATE, format);
 	}

@@ -2,15 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { type LineFinder, placeNamer, type RecordTally } from "../recordTally.ts";
 
-const REFUSALS = [
-	"ambiguous",
-	"unproven",
-	"half texts",
-	"mixed",
-	"not as stated",
-	"no century",
-	"unlike earlier",
-] as const;
+const REFUSALS = ["ambiguous", "mixed", "not as stated", "no century", "unlike earlier"] as const;
 type Warning =
 	| "one record"
 	| "other columns"
@@ -18,6 +10,7 @@ type Warning =
 	| "typed"
 	| "missing century"
 	| "changed"
+	| "inherited"
 	| "other files";
 
 export interface FormatFinding {
@@ -72,10 +65,6 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 			return `Column "${column}" has ${cells} ${ambiguity} (${places}).`;
 		case "read as text":
 			return `Column "${column}" is read as text: it has ${cells} ${ambiguity} (${places}).`;
-		case "unproven":
-			return `Column "${column}" has ${cells} whose format only one record shows (${places}).`;
-		case "half texts":
-			return `Column "${column}" has as many other texts as ${cells} (${places}).`;
 		case "typed":
 			return `Column "${column}" is read with ${name} despite the stated comma: none of its numbers has a comma, and this kind of file stores numbers with a point (${places}).`;
 		case "missing century":
@@ -91,7 +80,9 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 		case "changed":
 			return `Column "${column}" has ${cells} with ${name}, unlike in earlier deliveries (${places}).`;
 		case "one record":
-			return `Column "${column}" is read as ${cells} with ${name}, which only ${records.count === 1 ? places : `one person's rows (${places})`} show${records.count === 1 ? "s" : ""}.`;
+			return `Column "${column}" is read as ${cells} with ${name}, which only ${places} shows.`;
+		case "inherited":
+			return `Column "${column}" is read as ${cells} with ${name}, as in the dataset's earlier files; its own cells do not show it (${places}).`;
 		case "other files":
 			return `Column "${column}" is read as ${cells} with ${name}, as in the other files; its cells in ${places} do not show it.`;
 		case "other columns":

@@ -11,19 +11,19 @@ const ROWS = 200_000;
 const engine = await openLockedEngine([], { threads: 1, memoryMiB: 256 });
 afterAll(() => engine.close());
 
-function textsWith(dose: string, id = "i"): SourceTexts {
+function textsWith(dose: string): SourceTexts {
 	const date = "strftime(DATE '2020-01-01' + (i * 7 % 900)::INT, '%d/%m/%y')";
 	return tableTexts(engine, {
 		name: "The table",
-		from: `(SELECT ${dose} AS dose, if(i % 9 = 0, NULL, ${date}) AS seen, 'P' || ${id} AS id FROM range(${ROWS}) t(i))`,
-		columns: ["dose", "seen", "id"].map((name) => ({ name, sqlName: name, type: "VARCHAR" })),
+		from: `(SELECT ${dose} AS dose, if(i % 9 = 0, NULL, ${date}) AS seen FROM range(${ROWS}) t(i))`,
+		columns: ["dose", "seen"].map((name) => ({ name, sqlName: name, type: "VARCHAR" })),
 		records: ROWS,
 		notation: { decimal: "." },
 		explain: (error) => error as AlthingError,
 	});
 }
 
-async function evidenceOf(texts: SourceTexts, hasPersons: boolean) {
+async function evidenceOf(texts: SourceTexts) {
 	let rowsRead = 0;
 	async function* chunks(...asked: Parameters<SourceTexts["chunks"]>) {
 		for await (const chunk of texts.chunks(...asked)) {
@@ -35,24 +35,19 @@ async function evidenceOf(texts: SourceTexts, hasPersons: boolean) {
 		{ place: 0, name: "dose", as: ANY_NUMBER },
 		{ place: 1, name: "seen", as: ANY_DATE },
 	];
-	const person = hasPersons ? { place: 2, name: "id" } : undefined;
-	const { rows, parts } = await evidenceIn({ ...texts, chunks }, { source: "", columns, stated: {}, person });
-	const found = JSON.stringify([rows, parts], (_, value) =>
-		value instanceof Set ? [...value].join() : value,
-	);
+	const { rows, parts } = await evidenceIn({ ...texts, chunks }, { source: "", columns, stated: {} });
+	const found = JSON.stringify([rows, parts]);
 	return { found, isWhole: rowsRead >= ROWS };
 }
 
 const DOSES = "['1.5', '12', 'NA', '1.250', 'x'][1 + i % 5]";
 
 it.each([
-	["ordinary cells", textsWith(DOSES), false, false],
-	["a stray cell at the end", textsWith(`if(i = ${ROWS - 1}, '1,5', ${DOSES})`), false, true],
-	["many persons", textsWith(DOSES), true, false],
-	["a second person at the end", textsWith(DOSES, `(i = ${ROWS - 5})::INT`), true, true],
-])("is the same for %s", { tags: "slow" }, async (_, texts, hasPersons, isWhole) => {
-	const { found } = await evidenceOf({ ...texts, groups: undefined }, hasPersons);
-	expect(await evidenceOf(texts, hasPersons)).toEqual({ found, isWhole });
+	["ordinary cells", textsWith(DOSES), false],
+	["a stray cell at the end", textsWith(`if(i = ${ROWS - 1}, '1,5', ${DOSES})`), true],
+])("is the same for %s", { tags: "slow" }, async (_, texts, isWhole) => {
+	const { found } = await evidenceOf({ ...texts, groups: undefined });
+	expect(await evidenceOf(texts)).toEqual({ found, isWhole });
 });
 
 it("reads all cells if the groups exceed the memory, but not after a cancellation", async () => {
@@ -64,10 +59,8 @@ it("reads all cells if the groups exceed the memory, but not after a cancellatio
 			throw error;
 		},
 	});
-	const { found } = await evidenceOf(texts, false);
+	const { found } = await evidenceOf(texts);
 	const exhausted = failing(new AlthingError("data.streaming_memory", "Exhausted."));
-	expect(await evidenceOf(exhausted, false)).toEqual({ found, isWhole: true });
-	await expect(evidenceOf(failing(new AlthingError("data.pass_ended", "Ended.")), false)).rejects.toThrow(
-		"Ended.",
-	);
+	expect(await evidenceOf(exhausted)).toEqual({ found, isWhole: true });
+	await expect(evidenceOf(failing(new AlthingError("data.pass_ended", "Ended.")))).rejects.toThrow("Ended.");
 });

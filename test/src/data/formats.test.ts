@@ -1,7 +1,6 @@
 /** How the formats of columns are decided, and when a file is refused instead. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
 import { ANY_DATE, ANY_NUMBER, codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
@@ -198,10 +197,11 @@ describe("a column without a schema", () => {
 		});
 	});
 
-	it("needs two records that show the order", async () => {
-		const cells = ["03/04/1980", "03/04/1980", "25/12/1980"];
-		await expect(read(undefined, [cells])).rejects.toThrow(/only one record.*--date-format/);
-		expect((await read(undefined, [[...cells, "25/12/1980"]])).values[0]![0]).toBe(3745);
+	it("takes the order that one record shows, with a warning", async () => {
+		expect(await read(undefined, [["03/04/1980", "03/04/1980", "25/12/1980"]])).toEqual({
+			values: [[3745, 3745, 4011]],
+			warnings: [expect.stringMatching(/day first, which only record 3 shows/)],
+		});
 	});
 
 	it.each([["1,200"], ["0,5", "0.5"], ["03/04/1980 called"], ["25/12/1980", "12/25/1980"]])(
@@ -211,68 +211,9 @@ describe("a column without a schema", () => {
 		},
 	);
 
-	it("is refused where one text more would change how its numbers are read", async () => {
-		await expect(read(undefined, [["0,5", "2,5", "a", "b"]])).rejects.toThrow(/as many other texts/);
+	it("keeps its numbers beside as many texts", async () => {
+		expect((await read(undefined, [["0,5", "2,5", "a", "b"]])).values).toEqual([[0.5, 2.5, TEXT, TEXT]]);
 		expect((await read(undefined, [["0.5", "2.5", "a", "b"]])).values).toEqual([[0.5, 2.5, TEXT, TEXT]]);
-	});
-});
-
-describe("a file with one record more", () => {
-	const NUMBERS = ["7", "", "x", "1,200", "1.200", "1,200", "1.200", "0,5", "0.5", "1,200.5"];
-	const DATES = [
-		"",
-		"1980-04-03",
-		"03/04/1980",
-		"03.04.1980",
-		"25/12/1980",
-		"12/25/1980",
-		"03/04/05",
-		"25/12/05",
-	];
-
-	it.each([
-		["numbers", NUMBER, NUMBERS],
-		["lenient numbers", LENIENT, NUMBERS],
-		["dates", DATE, DATES],
-		["numbers without a schema", undefined, NUMBERS],
-		["dates without a century", ANY_DATE, DATES],
-		["dates without a schema", undefined, [...DATES.slice(0, 6), "03/04/1980", "01/01/1980", "x", "x"]],
-	])("is refused, or its other records are read the same: %s", { tags: "slow" }, async (_, as, texts) => {
-		const record = fc.array(fc.constantFrom(...texts), { minLength: 2, maxLength: 2 });
-		const repeated = fc.tuple(record, fc.constantFrom(1, 1, 2, 10));
-		const options = fc.constantFrom<Options>(
-			{ convention: "none" },
-			{ convention: "weak" },
-			{ convention: "firm" },
-			{ convention: "firm", stated: { decimal: "comma" } },
-		);
-		let compared = 0;
-		const valuesOf = (records: string[][], options: Options) =>
-			read(
-				as,
-				[0, 1].map((place) => records.map((cells) => cells[place]!)),
-				options,
-			).then(
-				({ values }) => values,
-				(error: unknown) => (error instanceof AlthingError ? undefined : Promise.reject(error)),
-			);
-		await fc.assert(
-			fc.asyncProperty(
-				fc.array(repeated, { minLength: 1, maxLength: 3 }),
-				record,
-				options,
-				async (runs, added, options) => {
-					const records = runs.flatMap(([cells, count]) => Array<string[]>(count).fill(cells));
-					const before = await valuesOf(records, options);
-					const after = await valuesOf([...records, added], options);
-					if (before === undefined || after === undefined) return;
-					compared++;
-					expect(after.map((values) => values.slice(0, -1))).toEqual(before);
-				},
-			),
-			{ seed: 28, numRuns: 1500 },
-		);
-		expect(compared).toBeGreaterThan(100);
 	});
 });
 

@@ -17,7 +17,7 @@ import { SharedEngine } from "../engine/lockedEngine.ts";
 import { describedColumns } from "../engine/rowNames.ts";
 import { digestOf, versionOf } from "../fileDigest.ts";
 import { type FileOptions, inspected } from "../fileSource.ts";
-import { type FolderFile, type FolderLocation, recognized, type UnreadFile } from "../location.ts";
+import { dialectOf, type FolderFile, type FolderLocation, recognized, type UnreadFile } from "../location.ts";
 import { footersOf } from "../tables/parquetTable.ts";
 import { partitionOf } from "../tables/partitions.ts";
 import { FolderLayout } from "./layout.ts";
@@ -96,8 +96,7 @@ export async function manifestOf(
 		if (!found?.file.records) return void empty.push(fileName(folder, paths[listed]!.path, listed));
 		const { file } = found;
 		const shown = shownFile(folder, file.path, listed);
-		// Files of different programs may mean different numbers by 2.117.
-		if (!isDeepStrictEqual(dialectOf(file), dialectOf(files[0] ?? file)))
+		if (dialectOf(file) !== dialectOf(files[0] ?? file))
 			throw badFolder(
 				folder,
 				`${shown} differs from the files before it in its file format or separator. Move it out, and add it with \`althing data extend\``,
@@ -109,8 +108,6 @@ export async function manifestOf(
 				folder,
 				`${shown} has no column name in common with the files before it. Give each file the same header`,
 			);
-
-		if (description === undefined && file.kind === "json") requireOneSpelling(folder, shown, found, columns);
 
 		// A schema that counts its features would take any columns, in the first file's order.
 		features ??= found.features.map(caseless);
@@ -158,28 +155,6 @@ export async function manifestOf(
 	const skipped = layout.skippedWarning();
 	if (skipped !== undefined) warnings.push(skipped);
 	return { location: { ...location, ...(mapping && { mapping }) }, columns: columns.all, warnings };
-}
-
-/** Without a schema, the first spelling of a key would become its public name, and one record may be its only source. */
-function requireOneSpelling(
-	folder: string,
-	shown: string,
-	{ columns }: Examined,
-	common: CommonColumns,
-): void {
-	const { all } = common;
-	for (const [i, place] of placesIn(columns, all).entries()) {
-		const [own, earlier] = [columns[place]?.name, all[i]!.name];
-		if (own === undefined || own === earlier) continue;
-		throw badFolder(
-			folder,
-			`${shown} has the key "${own}", which the files before it spell "${earlier}". Spell it in one way, or pass a --schema`,
-		);
-	}
-}
-
-function dialectOf({ kind, format }: FolderFile): unknown[] {
-	return [kind, format?.sheet === undefined, format?.separator, format?.blankSeparated];
 }
 
 /**

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { planFile } from "../../../../node/cli/train/filePlan.ts";
 import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
-import { refusal, scratch } from "../../data/files/tables.ts";
+import { scratch } from "../../data/files/tables.ts";
 
 const { folder, saved } = scratch();
 const patients = Array.from({ length: 3000 }, (_, i) => ({ id: i + 1, age: 20 + (i % 60), ill: i % 2 }));
@@ -24,15 +24,13 @@ describe("JSON keys without a schema", () => {
 		expect(await headerOf([{ ill: 1, id: 0 }, ...patients])).toEqual(await headerOf(patients));
 	});
 
-	it("are refused below 20 records", async () => {
-		await expect(headerOf(withLoad(19))).rejects.toMatchObject(
-			refusal("train.no_column", /keys: viral_load\./),
-		);
+	it("are left out of the schema below 20 records", async () => {
+		expect(await headerOf(withLoad(19))).toEqual(["age", "id", "ill"]);
 		expect(await headerOf(withLoad(20))).toContain("viral_load");
 	});
 
-	it("are refused if one person fills them in many rows", async () => {
-		await expect(headerOf(withLoad(50, { id: 1 }), { person: "id" })).rejects.toThrow("20 persons");
+	it("are left out if one person fills them in many rows", async () => {
+		expect(await headerOf(withLoad(50, { id: 1 }), { person: "id" })).toEqual(["age", "id", "ill"]);
 	});
 
 	it("count every person who fills them in any row", async () => {
@@ -40,13 +38,12 @@ describe("JSON keys without a schema", () => {
 		expect(await headerOf(visits, { person: "id" })).toContain("viral_load");
 	});
 
-	it.each(["age", "AGE", " age"])("of a folder must be spelled alike: %j", async (key) => {
+	it.each(["AGE", " age"])("of a folder may be spelled in two ways: %j", async (key) => {
 		const path = mkdtempSync(join(folder, "parts-"));
 		for (const [i, records] of [[{ id: 0, [key]: 40, ill: 1 }], patients].entries())
 			writeFileSync(join(path, `${i}.json`), JSON.stringify(records));
-		const header = withUndescribedFile({ path }, {}, async (file) => file.header);
-		if (key === "age") expect(await header).toEqual(["age", "id", "ill"]);
-		else await expect(header).rejects.toMatchObject(refusal("data.bad_folder", /1\.json has the key "age"/));
+		const header = await withUndescribedFile({ path }, {}, async (file) => file.header);
+		expect(header.map((name) => name.trim().toLowerCase())).toEqual(["age", "id", "ill"]);
 	});
 
 	it("may be rare if the operator names them", async () => {

@@ -124,6 +124,19 @@ it.each<[string, string, Partial<TrainOptions>]>([
 	expect(stated).toEqual([{ purpose: "Research" }]);
 });
 
+it("keeps a rare JSON key out of the schema, and in the node's own mapping", TEST, async () => {
+	const path = join(folder, "rare.json");
+	const rows = Array.from({ length: 3000 }, (_, i) => ({ age: 20 + (i % 40), y: i % 2 ? "yes" : "no" }));
+	await writeFile(path, JSON.stringify([{ ...rows[0], "call Ann": 1 }, ...rows]));
+	const add = (params: object) => Promise.reject(new AlthingError("data.seen", JSON.stringify(params)));
+
+	const { message } = await trainWith({ "data.add": add }, undefined, {}, path).catch((error) => error);
+
+	const { description, mapping } = JSON.parse(message.split("\n")[0]);
+	expect(JSON.stringify(description)).not.toContain("Ann");
+	expect(mapping).toEqual({ ignore: ["call Ann"] });
+});
+
 it("reads a file with a given schema in passes where it does not fit the memory limit", TEST, async () => {
 	let isStreamed = false;
 	const answers: Answers = {

@@ -1,5 +1,6 @@
 /** No delivery changes its date order or its quoting in silence. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { fileFormatsText } from "../../../../node/cli/data/formatsText.ts";
 import { textFormatsOf } from "../../../../node/data/sources/location.ts";
 import { Site } from "./site.ts";
 
@@ -53,11 +54,15 @@ describe("a stated date order", { tags: "slow" }, () => {
 		expect(orders()).toEqual(["dmy", "mdy"]);
 	});
 
-	it("must be stated again for a corrected file", async () => {
+	it("is inherited by a corrected file", async () => {
 		await site.write("visits/feb.csv", table(1001));
-		await expect(site.extend("visits", { replace: second })).rejects.toThrow("--date-format");
-		await site.extend("visits", { replace: second, dateFormat: "mdy" });
+		await site.extend("visits", { replace: second });
 		expect(orders()).toEqual(["dmy", "mdy"]);
+	});
+
+	it("is asked for once deliveries differ", async () => {
+		await site.write("visits/mar.csv", table(2000));
+		await expect(site.extend("visits", {})).rejects.toThrow("--date-format");
 	});
 
 	it("is not merged with another", async () => {
@@ -101,4 +106,36 @@ it("warns of a point after decimal commas in a text, but not in JSON", { tags: "
 		[],
 		[expect.stringContaining("unlike in earlier deliveries")],
 	]);
+});
+
+describe("a stored format", { tags: "slow" }, () => {
+	const tsv = (first: number, note: string) =>
+		table(first, 28)
+			.replaceAll(",", "\t")
+			.replace(`p${first + 3}\t`, `${note}\t`);
+
+	it("is shown to the operator, and gives its literal quotes to a delivery", async () => {
+		const path = await site.write("jan.tsv", tsv(0, '"p3'));
+		const { fileFormats } = await site.datasets.add({ name: "visits", path, description });
+		await site.extend("visits", { path: await site.write("feb.tsv", tsv(1000, '"p"')) });
+
+		expect(fileFormats).toEqual([
+			{ encoding: "utf-8", separator: "\t", headerLine: 1, layout: ["literal-quotes"] },
+		]);
+		expect(fileFormatsText(fileFormats!)).toBe(
+			"File format: UTF-8, separated by tabs, header in line 1, quotes are ordinary characters.",
+		);
+		expect(locations().map((one) => textFormatsOf(one)[0]!.literalQuotes)).toEqual([true, true]);
+	});
+
+	it("is inherited by a repeated registration, unless a flag replaces it", async () => {
+		const path = await site.write("jan.csv", table(0));
+		const orderOf = async (name: string, stated = {}) =>
+			(await site.datasets.add({ name, path, description, ...stated })).formats![0]!.dateFormat;
+
+		expect(await orderOf("visits", { dateFormat: "mdy" })).toBe("mdy");
+		await site.datasets.remove({ name: "visits" });
+		expect(await orderOf("again")).toBe("mdy");
+		expect(await orderOf("other", { dateFormat: "dmy" })).toBe("dmy");
+	});
 });

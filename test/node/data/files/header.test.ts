@@ -166,3 +166,47 @@ describe("the first record of a file without a header", () => {
 		expect(layout(table("smoker,dead", "never,alive"), [], schema).records).toHaveLength(RECORDS + 1);
 	});
 });
+
+describe("names that begin with a digit", () => {
+	it.each(["name,2019-01,2019-02", "name,1st visit,2nd visit", "name,0-14,15-64", "name,6 months,12 months"])(
+		"are a header above plain numbers: %s",
+		(header) => expect(layout(table("name,age,weight", header)).names.join()).toBe(header),
+	);
+
+	it.each(["Ann,>89", "Ann,70 years"])("are not taken from the record %s", (first) => {
+		expect(() => layout(table("name,age", first))).toThrow(/no clear header/);
+	});
+});
+
+describe("a record without numbers", () => {
+	const text = (first: string, line: (row: number) => string) =>
+		[first, ...Array.from({ length: RECORDS }, (_, row) => line(row))].join("\n");
+	const visit = (row: number) => `N${row},W${row % 3},${20 + row},`;
+
+	it("is no header below a header and its records, although it fills more columns", () => {
+		const { names } = layout(text("name,ward,age,\nBo,W1,30,\nAnn,icu,old,moved", visit));
+		expect(names).toEqual(["name", "ward", "age", ""]);
+	});
+
+	it("is no header right below one that has the label", () => {
+		const { names } = layout(text("name,ward,age,\nAnn,icu,old,moved", visit), ["ward"]);
+		expect(names).toEqual(["name", "ward", "age", ""]);
+	});
+
+	it.each<[string, (row: number) => string, string[]]>([
+		["P-9999,Ann Smith", (row) => `P-${row},Bo M${"a".repeat(row + 1)}`, []],
+		[
+			"spam,Call Ann Smith on her mobile",
+			(row) => `${row % 4 ? "ham" : "spam"},See you at gate ${row}`,
+			["spam"],
+		],
+		["flu", (row) => (row % 2 ? "flu" : "gout"), []],
+	])("is no header if it is written like the others: %s", (first, line, given) => {
+		expect(layout(text(first, line), given)).toMatchObject({ header: "none", headerRow: 0 });
+	});
+
+	it("differs from a header of several words", () => {
+		const { names } = layout(text("Study Code,Full Name", (row) => `P-${row},Bo M${"a".repeat(row + 1)}`));
+		expect(names).toEqual(["Study Code", "Full Name"]);
+	});
+});

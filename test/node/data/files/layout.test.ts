@@ -185,16 +185,6 @@ describe("row names", () => {
 	});
 
 	it.each([
-		["R's empty last column", '"age"\t"dose"\t"ill"\n"1"\t20\t1.5\t\n"2"\t31\t2.5\t\n'],
-		["lines that end with a tab", "age\tdose\till\n20\t1.5\tno\t\n31\t2.5\tyes\t\n"],
-		["one shifted record", "age\tdose\till\n20\t1.5\tno\t\n31\t2.5\tyes\t\n17\t\t0.5\tno\n"],
-	])("are not guessed from %s", async (_, content) => {
-		await expect(tableIn(saved(content), { description: patients })).rejects.toMatchObject(
-			refusal("data.malformed", /one more cell/),
-		);
-	});
-
-	it.each([
 		["trailing-separator", NAMES],
 		["row-names", ["column 1", ...NAMES]],
 	] as const)("are settled by --layout %s", async (trait, names) => {
@@ -236,15 +226,27 @@ describe("quotes", () => {
 		},
 	);
 
-	it.each(['"icu"', '"a ""b"""', '""', ' "a"', '"a" '])(
-		"that are stray beside %j need --layout",
-		async (cell) => {
-			for (const stray of ['"fine" he says', '"dizzy'])
-				await expect(tableIn(notes("\t", { 3: cell, 49: stray }))).rejects.toMatchObject(
-					refusal("data.malformed", /line 51 .* --layout literal-quotes/),
-				);
-		},
-	);
+	it.each(['"icu"', '""', ' "a"', '"a" '])("that are stray leave %j as it is", async (cell) => {
+		const { rows } = await tableIn(notes("\t", { 3: cell, 49: '"fine" he says' }));
+		expect([rows.length, rows[3], rows[49]]).toEqual([50, ["23", cell], ["69", '"fine" he says']]);
+	});
+
+	it.each([
+		["an escaped quote", { 3: '"a ""b"""' }, undefined],
+		[
+			"a listed value",
+			{ 3: '"icu"' },
+			schemaOf({ age: NUMBER, note: { kind: "category", values: ["icu"] } }),
+		],
+		["most of a column", Object.fromEntries(Array.from({ length: 26 }, (_, i) => [i, '"icu"'])), undefined],
+	])("that are stray need --layout if others enclose %s", async (_, cells, description) => {
+		const path = notes("\t", { ...cells, 49: '"fine" he says' });
+		await expect(tableIn(path, description && { description })).rejects.toMatchObject(
+			refusal("data.malformed", /line 51 .* --layout literal-quotes/),
+		);
+		const ignoring = schemaOf({ age: NUMBER }, { ignore: ["note"] });
+		expect((await tableIn(path, { description: ignoring })).rows).toHaveLength(50);
+	});
 
 	it("are ordinary characters with --layout literal-quotes, whether or not one is stray", async () => {
 		for (const last of ["well", '"fine" he says']) {

@@ -11,7 +11,7 @@ const { folder, saved } = scratch();
 const lenient = { ...NUMBER, unreadable: "missing" };
 const description = schemaOf({ age: lenient, dose: lenient });
 const text = (name: (row: number) => string) =>
-	`age\tdose\n${Array.from({ length: 30 }, (_, i) => `${name(i)}${20 + i}\t${i % 7}\t\n`).join("")}`;
+	`age\tdose\n${Array.from({ length: 30 }, (_, i) => `${name(i)}${1 + i}\t${i % 7}\t\n`).join("")}`;
 const predicted = (path: string, stated = {}) =>
 	withRows(path, description, { stated }, async (rows) => (await Array.fromAsync(rows.blocks())).flat());
 
@@ -36,7 +36,7 @@ describe.each([
 		[["row-names", "trailing-separator"], (row: number) => `r${row}\t`],
 	])("is read with %j", async (layout, name) => {
 		const rows = await predicted(save(text(name)), { layout });
-		expect([rows.length, rows[1]]).toEqual([30, [21, 1]]);
+		expect([rows.length, rows[1]]).toEqual([30, [2, 1]]);
 	});
 });
 

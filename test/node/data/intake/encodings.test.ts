@@ -1,4 +1,4 @@
-/** No record's bytes decide how the others are decoded. */
+/** A text has one encoding, wherever its letters are. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,8 +34,16 @@ it("reads one encoding, wherever its letters are", async () => {
 });
 
 it("takes the operator's word, unless all of the text is UTF-8", async () => {
-	const quoted = latin1("1,\x84gro\xdf\x93\n");
-	await expect(encodingOf([quoted])).rejects.toMatchObject({ code: "data.malformed" });
-	expect(await encodingOf([quoted], "windows-1252")).toBe("windows-1252");
+	const mixed = latin1("1,Ä Ã©\n");
+	await expect(encodingOf([mixed])).rejects.toMatchObject({ code: "data.malformed" });
+	expect(await encodingOf([mixed], "windows-1252")).toBe("windows-1252");
+	expect(await encodingOf([latin1("1,gro\xdf\x85\n")], "windows-1252")).toBe("windows-1252");
 	await expect(encodingOf([utf8("3,café\n")], "windows-1252")).rejects.toThrow("is in UTF-8");
 });
+
+it.each(["\x84gro\xdf\x93", "\xab\xa0caf\xe9\xa0\xbb"])(
+	"takes no end of a word for UTF-8: %j",
+	async (word) => {
+		expect(await encodingOf([latin1("1,Pädiatrie\n"), FILLER, latin1(`3,${word}\n`)])).toBe("windows-1252");
+	},
+);

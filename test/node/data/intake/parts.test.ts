@@ -411,22 +411,18 @@ describe("a delivery", () => {
 	});
 
 	it.each([
-		["cost", number(10_000), '"1.107,5"', "2.117", "2.5", { decimal: "comma" }, 2117],
-		[
-			"seen",
-			SEEN,
-			"01.25.2024",
-			"02.03.2024",
-			"25.01.2024",
-			{ dateFormat: "mdy" },
-			Date.UTC(2024, 1, 3) / 864e5,
-		],
-	] as const)("changes no format in silence: %s", async (column, kind, first, open, proof, stated, value) => {
-		const text = (cell: string) => lines(`id,${column}`, 3, () => `g${count++},${cell}`);
-		const { name } = await add(await file(text(first)), schema({ [column]: kind }));
-		await expect(extend(name, text(open))).rejects.toThrow(/unlike in earlier deliveries.*--d/);
-		await extend(name, text(open), stated);
-		expect((await cellsOf(name)).at(-1)).toBe(value);
-		expect((await extend(name, text(proof))).warnings.join()).toContain("unlike in earlier deliveries");
-	});
+		["cost", number(10_000), '"1.107,5"', "2.117", "2.5", 2117],
+		["seen", SEEN, "01.25.2024", "02.03.2024", "25.01.2024", Date.UTC(2024, 1, 3) / 864e5],
+	] as const)(
+		"inherits a format, and changes none in silence: %s",
+		async (column, kind, first, open, proof, value) => {
+			const text = (cell: string) => lines(`id,${column}`, 3, () => `g${count++},${cell}`);
+			const { name } = await add(await file(text(first)), schema({ [column]: kind }));
+			expect((await extend(name, text(open))).warnings.join()).toMatch(
+				/as in the dataset's earlier files.*--d/,
+			);
+			expect((await cellsOf(name)).at(-1)).toBe(value);
+			expect((await extend(name, text(proof))).warnings.join()).toContain("unlike in earlier deliveries");
+		},
+	);
 });

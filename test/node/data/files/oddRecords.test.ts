@@ -1,7 +1,5 @@
-/** One record may get a text file refused, but never changes how the other records are read. */
-import fc from "fast-check";
+/** A stray quote, an odd cell or a title does not get the other records misread. */
 import { describe, expect, it } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
 import { type TextFormat, textFormat } from "../../../../node/data/files/textFormat.ts";
 import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
 import { NUMBER, refusal, schemaOf, scratch } from "./tables.ts";
@@ -118,34 +116,16 @@ it("refuses a record that is cut off within a quote which a later one closes", a
 	).rejects.toMatchObject(refusal("data.malformed", /line 11 opens a cell that closes in line 303/));
 });
 
-it("needs two filled last cells to find quoted row names", async () => {
-	const rows = (filled: number) => [
-		["age", "dose"],
-		...records(9).map(([name], i) => [`"${name}"`, 20, i < filled ? 1 : ""]),
-	];
-	await expect(formatOf(rows(1), {}, ",")).rejects.toMatchObject(
-		refusal("data.malformed", /--layout row-names/),
-	);
-	expect((await formatOf(rows(2), {}, ",")).header).toBe("short");
+it("finds tabs beside a comma in every line, if the records end with a tab", async () => {
+	const rows = records(40).map((row) => [...row, ""]);
+	expect(await formatOf([HEADER, ...rows])).toMatchObject({ separator: "\t", columns: HEADER });
 });
 
-it.each(["\t", ";", "|"])("no added line changes the columns between %j", async (separator) => {
-	const rows = records(40);
-	const cell = fc.oneof(
-		fc.constantFrom(...rows[20]!),
-		fc.string({ unit: fc.constantFrom(...'""a1,;| #'), maxLength: 4 }),
-	);
-	const line = fc.array(cell, { minLength: 4, maxLength: 4 });
-	const property = fc.asyncProperty(line, fc.nat(3), fc.boolean(), async (added, at, hasSchema) => {
-		const expectation = hasSchema ? { description } : {};
-		const format = await formatOf([HEADER, ...rows.toSpliced(at, 0, added)], expectation, separator).catch(
-			(error) => {
-				expect(error).toBeInstanceOf(AlthingError);
-			},
-		);
-		if (format === undefined) return;
-		expect(format).toMatchObject({ separator, headerRow: 0, columns: HEADER, decimal: "," });
-		expect(format.records).toBeGreaterThanOrEqual(rows.length);
-	});
-	await fc.assert(property, { seed: 1, numRuns: 200 });
+it.each([
+	[",", { colors: ["red;big"], ward: ["W1"] }, "red;big,W1"],
+	[";", { name: ["Doe,Jo"], ward: ["W1"] }, "Doe,Jo;W1"],
+])("splits even lines without a header at the %j that fits the schema", async (separator, lists, line) => {
+	const columns = Object.entries(lists).map(([name, values]) => [name, { kind: "category", values }]);
+	const expectation = { description: schemaOf(Object.fromEntries(columns)) };
+	expect(await formatOf([[line], [line], [line]], expectation)).toMatchObject({ separator, records: 3 });
 });

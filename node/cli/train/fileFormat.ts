@@ -1,0 +1,57 @@
+/** The format of the file that `althing train` reads: what it inherits, and what its owner is shown. */
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
+import { shortList } from "../../../src/data/shortList.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
+import type { FileFormat } from "../../api/data/fileFormat.ts";
+import type { InheritedFormat } from "../../data/files/textFormat.ts";
+import { MIN_KEY_ROWS } from "../../data/measuring/fileTallies.ts";
+import { printable } from "../common/text.ts";
+import { fileFormatsText } from "../data/formatsText.ts";
+import type { Run } from "./run.ts";
+
+const MAX_SHOWN_NAMES = 40;
+
+/** Shows how the file is read, before anything is charged. @param header the names that were found without a schema */
+export function showFormat(
+	{ out }: Run,
+	formats: readonly FileFormat[] | undefined,
+	header?: readonly string[],
+): void {
+	if (formats?.length) out.note(fileFormatsText(formats));
+	if (header !== undefined)
+		out.note(`Column names, which are public: ${printable(shortList(header, MAX_SHOWN_NAMES))}.`);
+}
+
+/** Returns what a new schema for a file takes over from the file's latest registration. */
+export function inheritanceFrom(registration: DatasetDetail | undefined): {
+	readonly inherited?: InheritedFormat;
+	readonly earlier?: readonly EarlierFormat[];
+} {
+	const { formats = [], fileFormats = [] } = registration ?? {};
+	const { separator, encoding, layout = [] } = fileFormats.at(-1) ?? {};
+	if (separator === undefined || encoding === undefined) return {};
+
+	const inherited: InheritedFormat = {
+		separator,
+		encoding,
+		...(layout.includes("row-names") && { header: "short" }),
+		...(layout.includes("trailing-separator") && { trailingSeparator: true }),
+		...(layout.includes("literal-quotes") && { literalQuotes: true }),
+	};
+	return { inherited, earlier: formats.map((format) => ({ ...format, isInherited: true })) };
+}
+
+/** Returns the layout to state, so that the node reads the file as it was measured, whatever schema it gets. */
+export function measuredLayout(
+	formats: readonly FileFormat[],
+	stated: StatedFormats["layout"] = [],
+): Pick<StatedFormats, "layout"> {
+	const shared = formats[0]?.layout.filter((trait) => formats.every(({ layout }) => layout.includes(trait)));
+	const layout = [...new Set([...stated, ...(shared ?? [])])];
+	return layout.length === 0 ? {} : { layout };
+}
+
+export function hiddenKeysWarning(keys: readonly string[], person: string | undefined): string {
+	return `Fewer than ${MIN_KEY_ROWS} ${person === undefined ? "records" : "persons"} have a value for these JSON keys: ${shortList(keys)}. They are left out, and the schema does not list them, because their names could reveal a record. To use one, declare it with --bounds or --categories.`;
+}

@@ -1,0 +1,45 @@
+/** Tests cells against a schema, to tell which of two readings of a text the schema was written for. */
+import { isMissingWord, missingCodeTest, valueReader } from "../../../src/data/features/cellCodes.ts";
+import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
+import { DATE_ORDERS } from "../../../src/data/features/dateTexts.ts";
+import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
+import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
+import { DECIMAL_MARKS } from "../../../src/data/features/numberTexts.ts";
+import { caseless, normalText } from "../../../src/data/features/text.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+
+export interface Fit {
+	/** The cells that are listed or within the bounds, under some decimal mark or date order. */
+	readonly valid: number;
+	/** The cells that are neither valid nor missing. */
+	readonly invalid: number;
+}
+
+/** Returns the schema's column of a name, unless any text is valid in it. */
+export function typedColumn(schema: DatasetSchema | undefined, name: string): FeatureColumn | undefined {
+	if (schema === undefined) return undefined;
+	const { features, label } = schema;
+	const columns: FeatureColumn[] = columnsOf(features).filter((column) => !isEmbedded(column));
+	if (label.kind === "number") columns.push({ ...label, name: label.column });
+	if (label.kind === "class") columns.push({ kind: "category", name: label.column, values: label.classes });
+	return columns.find((column) => caseless(column.name) === caseless(name));
+}
+
+export function fitOf(column: FeatureColumn, cells: readonly string[]): Fit {
+	const readers = formatsOf(column).map((format) => valueReader(column, format));
+	const isCode = missingCodeTest(column, {});
+	const [least, most] = column.kind === "number" ? column.bounds : [-Infinity, Infinity];
+
+	let [valid, invalid] = [0, 0];
+	for (const text of cells.map(normalText)) {
+		const values = readers.map((read) => read(text));
+		if (values.some((value) => value !== undefined && value >= least && value <= most)) valid++;
+		else if (!isMissingWord(text) && !isCode(text, values[0])) invalid++;
+	}
+	return { valid, invalid };
+}
+
+function formatsOf({ kind }: FeatureColumn): ColumnFormat[] {
+	if (kind === "number") return DECIMAL_MARKS.map((decimal) => ({ decimal }));
+	return kind === "date" ? DATE_ORDERS.map((dateFormat) => ({ dateFormat })) : [{}];
+}

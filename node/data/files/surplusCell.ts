@@ -1,0 +1,120 @@
+/**
+ * Explains records that have one more cell than their header. Either the header has no cell for the row names, as R's
+ * write.table writes it, or the lines end with a separator. The two readings differ by a shift of all columns.
+ */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { isCodeName, isIdentifierName } from "../describing/identifiers.ts";
+import { cellTestOf, isNumberLike, lastFilled } from "./header.ts";
+import { fitOf, typedColumn } from "./schemaFit.ts";
+import type { SeparatedSample, TextSample } from "./separator.ts";
+import type { ScannedLayout } from "./textScan.ts";
+
+export type Surplus = "row-names" | "trailing-separator";
+
+type Rows = SeparatedSample["rows"];
+
+interface Setting
+	extends Pick<TextSample, "path" | "text">,
+		Pick<ScannedLayout, "separator" | "blankSeparated"> {
+	readonly description: DatasetSchema | undefined;
+	/** The reading of the dataset's earlier files. */
+	readonly earlier: Surplus | undefined;
+}
+
+/** The number of records that are tested against the schema. */
+const TESTED_RECORDS = 200;
+/** Names of a column that may well count the records, besides those of identifiers. */
+const COUNTER = /(?:^|[^a-z])(?:n|nr|no|num|number|obs|seq|case|record|patient|subject|participant)\.?$/i;
+
+/**
+ * Separators within cells, such as decimal commas, also add a cell to every record, so the first cells must look like
+ * R's: distinct, and quoted, numbered or followed by a tab.
+ * @returns undefined if the records have no surplus cell that could be a row name
+ * @throws AlthingError `data.malformed` if both readings are plausible
+ */
+export function surplusOf(header: readonly string[], records: Rows, setting: Setting): Surplus | undefined {
+	const { path, text, separator, blankSeparated, description, earlier } = setting;
+	if (records.length === 0 || !records.every((row) => row.length === header.length + 1)) return undefined;
+	const first = records.map(([cell = ""]) => cell.trim());
+	if (first.includes("") || new Set(first).size < first.length) return undefined;
+
+	const quoted = new Set(Array.from(text.matchAll(/[\r\n]"([^"]*)/g), ([, cell]) => cell!.trim()));
+	const isQuoted = first.every((cell) => quoted.has(cell.split('"')[0]!.trim()));
+	const isNumbered = first.every((cell, row) => cell === String(row + 1));
+	if (!isQuoted && !(blankSeparated ? isNumbered : separator === "\t")) return undefined;
+
+	const filled = records.filter((row) => lastFilled(row) > header.length);
+	if (2 * filled.length > records.length) return "row-names";
+
+	const [name = ""] = header;
+	const isIdName = isIdentifierName(name) || isCodeName(name) || COUNTER.test(name);
+	const isUnread = description !== undefined && typedColumn(description, name) === undefined;
+	const mayBeFirst = isIdName || isUnread || (!first.every(isNumberLike) && /name|code|key/i.test(name));
+	const isLikeR =
+		(isNumbered && !mayBeFirst) ||
+		(isQuoted && (isNumbered || !mayBeFirst) && hasQuotingOfR(text, name, separator));
+	const fitting = fittingReading(header, records.slice(0, TESTED_RECORDS), description);
+	const signs = new Set([fitting, earlier].filter((sign) => sign !== undefined));
+
+	if (filled.length === 0) {
+		// A column without any value is rare, so row names need more than a schema that fits them better.
+		if (!signs.has("row-names") && (signs.size > 0 || !isLikeR)) return "trailing-separator";
+		if (!signs.has("trailing-separator") && (earlier ?? (isLikeR ? fitting : undefined))) return "row-names";
+	} else if (!signs.has("trailing-separator")) {
+		// Without row names, the filled records have a stray separator.
+		const hasRowNames = isLikeR || (filled.length > 1 && isQuoted) || areInPlace(filled, records, isIdName);
+		if (signs.size > 0 || hasRowNames) return "row-names";
+	}
+	throw new AlthingError(
+		"data.malformed",
+		`Data file ${path} has one more cell in each record than in its header, and the last is mostly empty. If the first cell holds row names, pass --layout row-names. If the lines end with a separator, pass --layout trailing-separator.`,
+		{ path },
+	);
+}
+
+/** R quotes its header, its row names and other texts, but no number. */
+function hasQuotingOfR(text: string, firstName: string, separator: string): boolean {
+	const lines = text.split(/[\r\n]+/, TESTED_RECORDS);
+	return text.includes(`"${firstName}"`) && lines.some((line) => line.split(separator).some(isNumberLike));
+}
+
+/** Returns the reading under which at least half a column's worth of cells more fit the schema. */
+function fittingReading(
+	header: readonly string[],
+	records: Rows,
+	description: DatasetSchema | undefined,
+): Surplus | undefined {
+	let lead = 0;
+	for (const [place, name] of header.entries()) {
+		const column = typedColumn(description, name);
+		if (column === undefined) continue;
+		const fitAt = (at: number) =>
+			fitOf(
+				column,
+				records.map((row) => row[at]!),
+			);
+		const [inPlace, shifted] = [fitAt(place), fitAt(place + 1)];
+		// The last column is nearly empty if it is shifted, and wide bounds would take any number in its stead.
+		if (place === header.length - 1) lead += column.kind === "number" ? 0 : inPlace.valid;
+		if (inPlace.valid + shifted.valid > 0) lead += shifted.invalid - inPlace.invalid;
+	}
+	if (2 * Math.abs(lead) < records.length) return undefined;
+	return lead > 0 ? "trailing-separator" : "row-names";
+}
+
+/** Whether the records that fill the last cell are otherwise like the others, and not shifted by a stray separator. */
+function areInPlace(filled: Rows, records: Rows, isIdName: boolean): boolean {
+	// Below a header that begins with an id, row names would be followed by ids.
+	const secondCells = new Set(records.map((row) => row[1]));
+	if (isIdName && filled.length === 1 && secondCells.size < records.length) return false;
+
+	const last = records[0]!.length - 1;
+	const others = records.filter((row) => lastFilled(row) <= last);
+	const fits = Array.from({ length: last }, (_, place) => cellTestOf(others, place));
+	const endsInProse = others.some((row) => /\S\s+\S/.test(row[last - 1]!));
+	const isInPlace = (row: readonly string[]) =>
+		fits.every((isLike, place) => isLike(row[place]!)) &&
+		(!fits[last - 1]!(row[last]!) || (filled.length > 1 && !endsInProse));
+	return 2 * filled.filter(isInPlace).length > filled.length;
+}

@@ -1,0 +1,64 @@
+/** Records with one more cell than their header have row names, or end with a separator. */
+import { expect, it } from "vitest";
+import { type TextExpectation, textFormat } from "../../../../node/data/files/textFormat.ts";
+import { refusal, schemaOf, scratch, tableIn } from "./tables.ts";
+
+const { saved } = scratch();
+const AGE = { kind: "number", bounds: [18, 110] };
+const ages = schemaOf({ age: AGE }, { ignore: ["id", "note"] });
+const age = (row: number) => 20 + (row % 40);
+const table = (header: string, line: (row: number) => string) =>
+	saved(`${header}\n${Array.from({ length: 100 }, (_, row) => `${line(row)}\n`).join("")}`);
+const columnsOf = async (path: string, expectation: TextExpectation = {}) =>
+	(await textFormat({ path, gzip: false }, expectation)).columns.join();
+const ASKED = refusal("data.malformed", /one more cell.*--layout row-names.*--layout trailing-separator/);
+
+it("reads records that end with a tab, and says so", async () => {
+	const path = table("id\tage\tnote", (i) => `${1000 + i}\t${age(i)}\twell\t`);
+	const { names, rows, warnings } = await tableIn(path, { description: ages });
+	expect([names, rows.length, rows[1]]).toEqual([["id", "age", "note"], 100, ["1001", "21", "well"]]);
+	expect(warnings).toEqual([expect.stringMatching(/end with a separator.*--layout row-names/)]);
+});
+
+it.each<[string, string, (row: number) => string]>([
+	["ids that count from 1", "id\tage\tnote", (i) => `${i + 1}\t${age(i)}\twell\t`],
+	["codes", "id\tage\tnote", (i) => `P-${i}\t${age(i)}\twell\t`],
+	["quoted codes", '"id","age","note"', (i) => `"P-${i}",${age(i)},"well",`],
+	["quotes around all cells", '"id";"age";"note"', (i) => `"${i + 1}";"${age(i)}";"well";`],
+])("finds a trailing separator after %s", async (_, header, line) => {
+	const path = table(header, line);
+	expect([await columnsOf(path), await columnsOf(path, { description: ages })]).toEqual([
+		"id,age,note",
+		"id,age,note",
+	]);
+});
+
+it.each<[string, string, (row: number) => string]>([
+	["R's quotes", '"age"\t"note"', (i) => `"${i + 1}"\t${age(i)}\t${i === 5 ? '"moved"' : ""}`],
+	["row numbers", "age\tnote", (i) => `${i + 1}\t${age(i)}\t${i === 5 ? "moved" : ""}`],
+	["names", "age\tnote", (i) => `gene${i}\t${age(i)}\t${i % 10 === 5 ? "moved" : ""}`],
+])("finds row names before a sparse last column by %s", async (_, header, line) => {
+	expect(await columnsOf(table(header, line))).toBe("column 1,age,note");
+});
+
+it("asks about R's empty last column, unless the schema or an earlier file settles it", async () => {
+	const path = table('"age"\t"note"', (i) => `"${i + 1}"\t${age(i)}\t`);
+	const adults = schemaOf({ age: { kind: "number", bounds: [20, 60] } }, { ignore: ["note"] });
+	const earlier = { separator: "\t", encoding: "utf-8", header: "short" } as const;
+
+	await expect(columnsOf(path)).rejects.toMatchObject(ASKED);
+	await expect(columnsOf(path, { description: ages })).rejects.toMatchObject(ASKED);
+	await expect(columnsOf(path, { inherited: { ...earlier, separator: "," } })).rejects.toMatchObject(ASKED);
+	expect(await columnsOf(path, { description: adults })).toBe("column 1,age,note");
+	expect(await columnsOf(path, { inherited: earlier })).toBe("column 1,age,note");
+});
+
+it("asks if only the shifted columns fit the schema", async () => {
+	const path = table("age\tnote", (i) => `gene${i}\t${age(i)}\t`);
+	await expect(columnsOf(path, { description: ages })).rejects.toMatchObject(ASKED);
+});
+
+it.each([undefined, ages])("takes no stray tab in a note for a sign of row names", async (description) => {
+	const path = table("id\tage\tnote", (i) => `${i + 1}\t${age(i)}\twell\t${i === 7 ? "since noon" : ""}`);
+	await expect(columnsOf(path, { description })).rejects.toMatchObject(ASKED);
+});
