@@ -348,6 +348,7 @@ class DatasetDetailDeliveriesFormats(TypedDict):
     dateFormat: NotRequired[Literal["dmy", "mdy", "ymd"]]
     missingValues: NotRequired[List[str]]
     column: str
+    durationUnit: NotRequired[str]
 
 
 class DatasetDetailDeliveries(TypedDict):
