@@ -168,11 +168,15 @@ rows_of <- function(design, rows) c(list(x = design$x[rows, , drop = FALSE]), la
 
 # The design of `data`, evaluated together with the public `reference$points`; NULL if that fails or changes their
 # `reference$design`. A term such as as.integer(factor(ward)) then sees every level, whichever records there are.
+# The points stand before and after the data, which exposes a term that follows a row's position, as seeded noise does.
 design_beside <- function(model, reference, data) {
-  design <- tryCatch(design_of(model, rbind(reference$points, data, make.row.names = FALSE)), error = function(error) NULL)
+  together <- rbind(reference$points, data, reference$points, make.row.names = FALSE)
+  design <- tryCatch(design_of(model, together), error = function(error) NULL)
   if (is.null(design) || !identical(colnames(design$x), colnames(reference$design$x))) return(NULL)
-  public <- seq_len(nrow(reference$points))
-  if (isTRUE(all.equal(rows_of(design, public), reference$design, check.attributes = FALSE))) rows_of(design, -public)
+  before <- seq_len(nrow(reference$points))
+  after <- before + length(before) + nrow(data)
+  isKept <- function(public) isTRUE(all.equal(rows_of(design, public), reference$design, check.attributes = FALSE))
+  if (isKept(before) && isKept(after)) rows_of(design, -c(before, after))
 }
 
 # A column such as x - mean(x) would have one record move all others' values: no privacy could be guaranteed.
@@ -183,8 +187,8 @@ require_separate <- function(model, public, design) {
   isSame <- function(rows) !is.null(design_beside(model, reference, public[rows, , drop = FALSE]))
   if (all(vapply(others, isSame, NA))) return()
   stop(
-    "A term of the formula depends on all records together, as x - mean(x) and cut(x, 3) do. Use public constants ",
-    "instead, or scale(), poly() or splines::ns(), which are computed from the bounds."
+    "A term of the formula depends on all records together, as x - mean(x) and cut(x, 3) do, or on their order, as ",
+    "random numbers do. Use public constants instead, or scale(), poly() or splines::ns(), which are computed from the bounds."
   )
 }
 

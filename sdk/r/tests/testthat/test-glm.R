@@ -81,6 +81,27 @@ test_that("what is not public, or depends on other records, is refused", {
   expect_error(glm_model(pressure ~ ., gaussian(), bounds), "Name the variables")
 })
 
+test_that("a term that follows a seed and a record's position is refused", {
+  jittered <- function(x) {
+    set.seed(1)
+    x + runif(length(x))
+  }
+  expect_error(glm_model(pressure ~ jittered(age), gaussian(), bounds), "their order")
+  expect_error(glm_model(pressure ~ I(age + runif(length(age))), gaussian(), bounds), "their order")
+  expect_error(glm_model(pressure ~ cumsum(age), gaussian(), bounds), "their order")
+})
+
+test_that("the fit has the metrics that were evaluated", {
+  model <- glm_model(died ~ age, binomial(), bounds, levels)
+  trainer <- glm_trainer(model, patients)
+  trainer$update(1:900, 1, 50, 0.5, silent)
+  fit <- suppressWarnings(fit_of(model, trainer$read(), "job", list()))
+  chances <- unname(predict(fit, patients, type = "response"))
+  ofLabels <- ifelse(as.integer(factor(patients$died)) == 2, chances, 1 - chances)
+  evaluated <- trainer$evaluate(1:900, 99, silent)
+  expect_equal(c(evaluated$lossSum, evaluated$correct), c(-sum(log(ofLabels)), sum(ofLabels > 0.5)))
+})
+
 test_that("a record with a rare level, or one that fails, changes no other record's gradient", {
   records <- data.frame(y = rep(c(1, 1, 0), 100), ward = c(rep(c("b", "c"), 149), "b", "a"), x = 1:300 / 301)
   moved <- function(formula) {
