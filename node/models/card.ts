@@ -164,11 +164,17 @@ function startLimits({ model }: ModelSpec): string[] {
 	];
 }
 
+const BUFFERS_LIMIT =
+	"The model includes the mean of the organizations' buffers, such as the running statistics of batch normalization. No norm bound limits one organization's part in them.";
+
 function trainerLimits(spec: ModelSpec): string[] {
 	const { model, privacy } = spec;
 	if (model.kind !== "trainer") return [];
 	if (privacy.mechanism === "none" || privacy.unit === "client")
-		return [`Each organization trained with its own process, running code ${model.code}.`];
+		return [
+			`Each organization trained with its own process, running code ${model.code}.`,
+			...(model.buffers === undefined ? [] : [BUFFERS_LIMIT]),
+		];
 	return [
 		`Each organization computed gradients with its own process, running code ${model.code}. Epsilon holds only if that code clips each ${unitIn(spec)}'s gradient individually. Every node tests this on some of its records before its first private round, and does not take part if the test fails.`,
 	];

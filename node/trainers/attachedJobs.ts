@@ -8,6 +8,7 @@ import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { LocalJob } from "../../src/jobs/localJob.ts";
 import type { JobCode } from "../../src/jobs/traits.ts";
+import { buffersNeed } from "../../src/techniques/training/job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
 import { withFineTuning } from "../../src/techniques/training/job/untunedJob.ts";
@@ -17,7 +18,7 @@ import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPl
 import type { Logger } from "../logging/logger.ts";
 import type { Approvals } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
-import type { Attachments, RoundOfJob } from "./attachments.ts";
+import { type Attachments, type RoundOfJob, type Starts, startingParameters } from "./attachments.ts";
 import type { Bundles } from "./bundles.ts";
 import { withStrategy } from "./flowerApp.ts";
 import { FlowerRecords } from "./flowerRecords.ts";
@@ -56,7 +57,7 @@ export interface HeldDataset {
 type TrainerModel = Extract<ModelChoice, { kind: "trainer" }>;
 
 /** What a bundle's process stated when it attached. */
-interface Submitted {
+interface Submitted extends Starts {
 	readonly attached: Attached;
 	readonly model: TrainerModel;
 	readonly parameters: Float32Array;
@@ -163,15 +164,17 @@ export class AttachedJobs {
 	): TrainerModel | undefined {
 		const brought = attachments.brought(name);
 		if (brought === undefined) return undefined;
-		const { layout, base, flower } = brought.attached;
-		const tensors = layout.map(([tensor, shape]): [string, number[]] => [tensor, [...shape]]);
+		const { layout, buffers, base, flower } = brought.attached;
+		const copied = (tensors: Attached["layout"]) =>
+			tensors.map(([tensor, shape]): [string, number[]] => [tensor, [...shape]]);
 		return {
 			kind: "trainer",
 			name,
 			code,
 			base,
 			start: brought.start,
-			layout: tensors,
+			layout: copied(layout),
+			...(buffers && { buffers: copied(buffers) }),
 			...(flower && { flower: flower.configs }),
 		};
 	}
@@ -203,7 +206,12 @@ export class AttachedJobs {
 
 		return this.bundles.inspect(version, (attached, sandbox) => {
 			const model = { ...this.modelOf(name, code, sandbox)!, bundle: true as const };
-			const submitted = { attached, model, parameters: sandbox.parametersOf(name, attached) };
+			const submitted = {
+				...sandbox.brought(name)!,
+				attached,
+				model,
+				parameters: sandbox.parametersOf(name, attached),
+			};
 			this.#submitted.set(name, submitted);
 			this.#noteRecords(version, attached);
 			return submitted;
@@ -219,8 +227,8 @@ export class AttachedJobs {
 
 	/** Looks up a trainer's initial parameters by hash, so that a job can start from them. */
 	startWith(hash: string): Float32Array | undefined {
-		const submitted = [...this.#submitted.values()].find(({ model }) => model.start === hash);
-		return submitted?.parameters ?? this.#attachments.startWith(hash);
+		const submitted = [...this.#submitted.values()].map((one) => startingParameters(one, hash));
+		return submitted.find((parameters) => parameters !== undefined) ?? this.#attachments.startWith(hash);
 	}
 
 	/**
@@ -269,13 +277,20 @@ export class AttachedJobs {
 		if (!trainer.success) return job;
 		const { name } = trainer.data;
 		const version = brought ?? this.bundles.latest(name);
-		const stated =
-			version === undefined
-				? { attached: await this.#attachments.require(name), model: this.modelOf(name) }
-				: await this.#bundled(version);
-		const named = { ...job, model: stated.model };
+		const stated = version === undefined ? await this.#attachedModel(name) : await this.#bundled(version);
+
+		// Admission refuses such a job if the model cannot do without its buffers.
+		const { buffers: _, ...trainable } = { ...stated.model, start: stated.startWithoutBuffers };
+		const named = { ...job, model: buffersNeed(job) === undefined ? stated.model : trainable };
 		const { flower, learningRateFactors } = stated.attached;
 		return flower === undefined ? withFineTuning(named, learningRateFactors) : withStrategy(named, flower);
+	}
+
+	async #attachedModel(name: string): Promise<Omit<Submitted, "parameters">> {
+		await this.#attachments.require(name);
+		const [brought, model] = [this.#attachments.brought(name), this.modelOf(name)];
+		// The process may have left meanwhile.
+		return brought && model ? { ...brought, model } : await this.#attachedModel(name);
 	}
 
 	/** Returns the reason why this node cannot train the job, if there is one. */

@@ -24,6 +24,8 @@ export interface Attached {
 	readonly session: string;
 	/** Names and shapes of the trainable parameters. */
 	readonly layout: readonly (readonly [string, readonly number[]])[];
+	/** Names and shapes of the buffers that training changes. Their values follow the parameters. */
+	readonly buffers?: Attached["layout"] | undefined;
 	/** The hash of the frozen parameters and buffers. */
 	readonly base: string;
 	/** The same hash as jobs from earlier releases state it. New jobs never use it. */

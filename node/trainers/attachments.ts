@@ -16,6 +16,7 @@ import {
 	tensorsSchema,
 } from "../../src/learning/model.ts";
 import { metricName } from "../../src/techniques/training/evaluation/namedMetrics.ts";
+import { buffersSchema } from "../../src/techniques/training/job/bufferChoice.ts";
 import { learningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { Logger } from "../logging/logger.ts";
@@ -39,6 +40,7 @@ const attachSchema = z.strictObject({
 		`this node uses trainer protocol version ${PROTOCOL}; install the Python package of the same release`,
 	),
 	layout: tensorsSchema,
+	buffers: buffersSchema,
 	base: hashSchema,
 	formerBase: z.union([hashSchema, z.array(hashSchema).max(8)]).optional(),
 	/** What each digest stands for. Earlier SDKs state no unit. */
@@ -62,6 +64,12 @@ export interface RoundOfJob {
 	readonly participants: number;
 }
 
+/** The hashes of a process's initial parameters, for a job with its buffers and for one without. */
+export interface Starts {
+	readonly start: string;
+	readonly startWithoutBuffers: string;
+}
+
 type AskOfRound = ReturnType<Attachment["beginRound"]>;
 
 export class Attachments implements TrainerRequests {
@@ -74,7 +82,7 @@ export class Attachments implements TrainerRequests {
 	readonly #arrivals = new Map<string, PromiseWithResolvers<void>>();
 	/** Each process's initial parameters, kept until it works on a job, and their hashes. */
 	readonly #parameters = new WeakMap<Attached, Float32Array>();
-	readonly #starts = new WeakMap<Attached, string>();
+	readonly #starts = new WeakMap<Attached, Starts>();
 
 	/** @param directory the node's data directory */
 	constructor(
@@ -166,11 +174,11 @@ export class Attachments implements TrainerRequests {
 		let back: Promise<Attached> | undefined;
 		return async (message) => {
 			back ??= this.forRound(name, round);
-			const { records, base, layout } = await back;
+			const { records, base, layout, buffers } = await back;
 			if (
 				records.equals(expected.records) &&
 				base === expected.base &&
-				isDeepStrictEqual(layout, expected.layout)
+				isDeepStrictEqual([layout, buffers], [expected.layout, expected.buffers])
 			)
 				return ask(message);
 			throw new AlthingError(
@@ -202,15 +210,15 @@ export class Attachments implements TrainerRequests {
 	}
 
 	/**
-	 * Returns the attachment and the hash of its initial parameters, or undefined if no process is attached.
+	 * Returns the attachment and the hashes of its initial parameters, or undefined if no process is attached.
 	 */
-	brought(name: string): { readonly attached: Attached; readonly start: string } | undefined {
+	brought(name: string): ({ readonly attached: Attached } & Starts) | undefined {
 		const attached = this.#attachments.get(name)?.attached;
-		return attached === undefined ? undefined : { attached, start: this.#startOf(attached) };
+		return attached === undefined ? undefined : { attached, ...this.#startsOf(attached) };
 	}
 
 	/**
-	 * Returns a process's initial parameters.
+	 * Returns a process's initial parameters, followed by its buffers.
 	 * @throws AlthingError `trainer.busy` once it works on a job
 	 */
 	parametersOf(name: string, attached: Attached): Float32Array {
@@ -222,23 +230,26 @@ export class Attachments implements TrainerRequests {
 
 	/** Looks up an attached process's initial parameters by hash, so that a job can start from them. */
 	startWith(hash: string): Float32Array | undefined {
-		for (const { attached } of this.#attachments.values())
-			if (attached !== undefined && this.#startOf(attached) === hash) return this.#parameters.get(attached);
+		for (const { attached } of this.#attachments.values()) {
+			const parameters = attached && this.#parameters.get(attached);
+			const start =
+				parameters && startingParameters({ attached, parameters, ...this.#startsOf(attached) }, hash);
+			if (start !== undefined) return start;
+		}
 		return undefined;
 	}
 
 	/** Drops the initial parameters once a job has its own copy, to avoid holding a large model twice. */
 	release(attached: Attached): void {
-		this.#startOf(attached);
+		this.#startsOf(attached);
 		this.#parameters.delete(attached);
 	}
 
-	#startOf(attached: Attached): string {
-		const parameters = this.#parameters.get(attached);
-		const start =
-			this.#starts.get(attached) ?? toHex(parametersHash(modelOf(attached), parameters as Float32Array));
-		this.#starts.set(attached, start);
-		return start;
+	#startsOf(attached: Attached): Starts {
+		const starts =
+			this.#starts.get(attached) ?? hashStarts(attached, this.#parameters.get(attached) as Float32Array);
+		this.#starts.set(attached, starts);
+		return starts;
 	}
 
 	// --- what processes ask for ---------------------------------------------------------------
@@ -293,6 +304,32 @@ export class Attachments implements TrainerRequests {
 	}
 }
 
-function modelOf({ layout }: Pick<Attached, "layout">): Model {
-	return parseModel({ inputs: 0, layers: [], tensors: layout, task: "regression" });
+/** Returns a process's initial parameters if they have this hash, with their buffers or without. */
+export function startingParameters(
+	brought: Starts & { readonly attached: Attached; readonly parameters: Float32Array },
+	hash: string,
+): Float32Array | undefined {
+	if (hash === brought.start) return brought.parameters;
+	return hash === brought.startWithoutBuffers
+		? withoutBuffers(brought.attached, brought.parameters)
+		: undefined;
+}
+
+/** Returns the trainable part of a process's initial parameters. */
+export function withoutBuffers({ layout, buffers }: Attached, parameters: Float32Array): Float32Array {
+	return buffers === undefined ? parameters : parameters.slice(0, parameterCount(modelOf({ layout })));
+}
+
+function hashStarts(attached: Attached, parameters: Float32Array): Starts {
+	const start = toHex(parametersHash(modelOf(attached), parameters));
+	if (attached.buffers === undefined) return { start, startWithoutBuffers: start };
+	const trainable = parametersHash(
+		modelOf({ layout: attached.layout }),
+		withoutBuffers(attached, parameters),
+	);
+	return { start, startWithoutBuffers: toHex(trainable) };
+}
+
+function modelOf({ layout, buffers = [] }: Pick<Attached, "layout" | "buffers">): Model {
+	return parseModel({ inputs: 0, layers: [], tensors: [...layout, ...buffers], task: "regression" });
 }

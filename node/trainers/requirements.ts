@@ -1,7 +1,9 @@
 /** What a job or a dataset requires of an attached process, checked before the process is given any records. */
 
+import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../crypto/error.ts";
 import { privacyUnitOf } from "../../src/data/schema.ts";
+import { buffersNeed } from "../../src/techniques/training/job/bufferChoice.ts";
 import { flowerOf, OWNS_ITS_LOOP } from "../../src/techniques/training/job/flowerChoice.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { clipsExamples, personBounds } from "../../src/techniques/training/job/privacyChoice.ts";
@@ -36,7 +38,33 @@ export function otherKindError(spec: ResolvedJobSpec, attached: Attached): Althi
 		);
 	if (attached.flower !== undefined)
 		return new AlthingError("trainer.other_trainer", `the job lacks model.flower, but ${OWNS_ITS_LOOP}`);
-	return otherUnitError(requiredUnit(spec), attached.records) ?? otherMetricsError(spec, attached);
+	return (
+		otherUnitError(requiredUnit(spec), attached.records) ??
+		otherMetricsError(spec, attached) ??
+		otherBuffersError(spec, attached)
+	);
+}
+
+/** A job that left out buffers which the records shape would evaluate and export a model without them. */
+function otherBuffersError(
+	spec: ResolvedJobSpec,
+	{ buffers, unclipped }: Attached,
+): AlthingError | undefined {
+	const refusal = (why: string) => new AlthingError("trainer.other_layout", why);
+	const wanted = spec.model.kind === "trainer" ? spec.model.buffers : undefined;
+	if (wanted !== undefined)
+		return isDeepStrictEqual(wanted, buffers)
+			? undefined
+			: refusal(
+					"the job averages other buffers than this node's trainer has; build the same model in the same mode, with the Python package of this release",
+				);
+
+	// The buffers of a model that clips follow from its parameters. With DP-SGD, any other is refused for not clipping.
+	if (buffers === undefined || unclipped === undefined || clipsExamples(spec.privacy)) return undefined;
+	const need = buffersNeed(spec) ?? "model.buffers, which a node of this release fills in";
+	return refusal(
+		`the trainer's model learns buffers from the records, such as the statistics of batch normalization. To average them, the job needs ${need}. Otherwise use GroupNorm or LayerNorm, or keep pretrained statistics with \`model.eval()\``,
+	);
 }
 
 function otherMetricsError(

@@ -18,7 +18,7 @@ import type { BundleFile, CodeRequest, TrainerService, TrainerView } from "../ap
 import { Approvals, type ApprovedTrainer } from "./approvals.ts";
 import { AttachedJobs, type AttachedJobsOptions } from "./attachedJobs.ts";
 import type { Attached } from "./attachment.ts";
-import { Attachments } from "./attachments.ts";
+import { Attachments, withoutBuffers } from "./attachments.ts";
 import { bundleOf } from "./bundle.ts";
 import { Bundles, type BundlesOptions, notApproved } from "./bundles.ts";
 import { MAX_HELD_BYTES } from "./heldRecords.ts";
@@ -121,7 +121,7 @@ export class Trainers implements TrainerService {
 	async #check(name: string, attached: Attached, attachments: Attachments): Promise<Influence> {
 		if (attachments === this.#attachments) await this.#approvals.requireSameCode(name);
 		requireClipping(attached, attachments);
-		const parameters = attachments.parametersOf(name, attached);
+		const parameters = withoutBuffers(attached, attachments.parametersOf(name, attached));
 		const numbers = Uint32Array.from(
 			{ length: Math.min(TESTED_RECORDS, attached.records.count) },
 			(_, record) => record,

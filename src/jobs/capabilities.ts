@@ -36,6 +36,10 @@ export const JOB_CAPABILITIES = {
 		avoid: "set training.serverLearningRate, and leave out training.learningRateFactors",
 	},
 	"named-metrics": { what: "a trainer's own metrics", avoid: "leave out training.metrics" },
+	"trainer-buffers": {
+		what: "a trainer's buffers, such as the statistics of batch normalization",
+		avoid: "use GroupNorm or LayerNorm",
+	},
 	"flower-apps": { what: "a Flower app" },
 	bundles: { what: "code that travels with it", avoid: "have each organization run `althing trainer add`" },
 	// It also covers the charter's `jobDefaults`.

@@ -110,8 +110,9 @@ export class SteadyDescent {
 
 	async step(batch: Batch): Promise<void> {
 		try {
-			const { sum } = await this.#trainer.gradientSum(this.#parameters, batch);
+			const { sum, buffers } = await this.#trainer.gradientSum(this.#parameters, batch);
 			this.#descent.step(sum, batch.rows);
+			if (buffers !== undefined) this.#parameters.set(buffers, sum.length - buffers.length);
 			// A float32 sum comes from an attached trainer, which releases it itself.
 			if (sum instanceof Float64Array) discard(sum);
 		} catch (error) {

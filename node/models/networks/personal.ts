@@ -4,6 +4,7 @@ import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts"
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
 import { parameterCount } from "../../../src/learning/model.ts";
 import { hasNoisedLayers } from "../../../src/techniques/training/disclosure.ts";
+import { bufferCount } from "../../../src/techniques/training/job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { clustersOf, keepsOwnLayers } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import { sharedParametersOf } from "../../../src/techniques/training/job/sharedParameters.ts";
@@ -34,7 +35,7 @@ export function personalModelOf(
 ): PersonalModel | undefined {
 	const { personalization } = spec;
 	const model = modelOf(spec);
-	const shared = sharedParametersOf(model, personalization);
+	const shared = sharedParametersOf(model, personalization, bufferCount(spec));
 	const plan = {
 		shared,
 		parameterCount: parameterCount(model),

@@ -10,6 +10,8 @@ export interface GradientSum {
 	readonly lossSum: number;
 	/** The examples of the batch, whether they contributed or not. */
 	readonly examples: number;
+	/** For a model whose last parameters are buffers, such as running means: their values after this batch. */
+	readonly buffers?: Float32Array;
 }
 
 export interface ClippedGradientSum extends GradientSum {

@@ -22,6 +22,7 @@ import { qualityShapeOf } from "./evaluation/finalEvaluation.ts";
 import { namedMetricsOf } from "./evaluation/namedMetrics.ts";
 import { isAdditive } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
+import { bufferCount } from "./job/bufferChoice.ts";
 import { flowerOf, OWNS_ITS_LOOP } from "./job/flowerChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { clipsExamples, personBounds } from "./job/privacyChoice.ts";
@@ -221,7 +222,11 @@ function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
 	const perModel = personalization?.method === "clustered" ? " that chose each model" : "";
 	const steps = training.algorithm === "fednova" ? " and of local steps" : "";
 	return [
-		aggregated("aggregate", `the global model and ${updateText(spec)}${recordsText(spec)}`, privacy),
+		aggregated(
+			"aggregate",
+			`the global model and ${updateText(spec)}${buffersText(spec)}${recordsText(spec)}`,
+			privacy,
+		),
 		...(usesAllRecords(spec)
 			? []
 			: [
@@ -264,6 +269,11 @@ function updateText(spec: ResolvedJobSpec): string {
 			? measured(spec)
 			: "the update of each round";
 	return `${update}, ${summed}${perModel}${isExact ? "; a participant can subtract its own part" : ""}`;
+}
+
+function buffersText(spec: ResolvedJobSpec): string {
+	if (bufferCount(spec) === 0) return "";
+	return `; also the model's buffers in each round, such as the means and variances of a layer's inputs, with their weights, ${summedOver(spec.aggregation)} in pieces of a few bits`;
 }
 
 function recordsText(spec: ResolvedJobSpec): string {

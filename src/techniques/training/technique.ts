@@ -29,6 +29,7 @@ import { flowerRing } from "./flower/flowerRound.ts";
 import type { GossipPlan } from "./gossip/gossipPlan.ts";
 import { isAdditive, scheduleOf } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS, withDefaultCalibration } from "./job/automaticChoice.ts";
+import { bufferCount } from "./job/bufferChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
 import { flowerOf, OWNS_ITS_LOOP } from "./job/flowerChoice.ts";
 import { gossipDegree } from "./job/gossipChoice.ts";
@@ -89,6 +90,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 			"large-test-sets": spec.training.testRecordsPerSite !== undefined,
 			"learning-rate-factors": spec.training.learningRateFactors !== undefined,
 			"named-metrics": spec.training.metrics !== undefined,
+			"trainer-buffers": bufferCount(spec) > 0,
 			"wide-sums": spec.training.testRecordsPerSite === MAXIMUM_ROOM,
 			"tight-noise": "tightNoise" in spec.privacy,
 		}),

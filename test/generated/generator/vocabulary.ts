@@ -26,7 +26,7 @@ export const COUNTRIES = ["de", "fr"];
 
 /** Never generated: the node fills in the schema, and the others need an imported model or an attached trainer. */
 export const LEFT_OUT =
-	/^(data\.description|model\.(start|bundle|code|base|layout|flower)|training\.(metrics|learningRateFactors))$/;
+	/^(data\.description|model\.(start|bundle|code|base|layout|buffers|flower)|training\.(metrics|learningRateFactors))$/;
 /** Always drawn, because their defaults take too long or are often refused. */
 export const ALWAYS =
 	/^(training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;

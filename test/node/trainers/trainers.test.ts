@@ -336,6 +336,49 @@ describe("an organization's trainers", () => {
 		await expect(contribute(jobOf())).rejects.toThrow("no record-level privacy");
 	});
 
+	describe("with buffers", () => {
+		const buffers = [["mean", [1]]];
+		const attach = (more = {}) =>
+			attachments.attach("ward", {
+				facts: { ...facts, buffers, ...more },
+				arrays: { ...arrays(), parameters: Float32Array.of(1, 2, 3, 4) },
+			});
+		const CLIENTS = { mechanism: "distributed_gaussian", unit: "client", epsilon: 8, delta: 1e-6 };
+
+		it("bring them to a job without noise alone", async () => {
+			await attach();
+			const modelFor = async (privacy: object) =>
+				(await jobs.named({ model: { kind: "trainer", name: "ward" }, privacy })).model as { start: string };
+			const [plain, noised] = [await modelFor({ mechanism: "none" }), await modelFor({ epsilon: 4 })];
+			expect(plain).toMatchObject({ buffers });
+			expect(noised).not.toHaveProperty("buffers");
+			expect(jobs.startWith(plain.start)).toEqual(Float32Array.of(1, 2, 3, 4));
+			expect(jobs.startWith(noised.start)).toEqual(Float32Array.of(1, 2, 3));
+		});
+
+		it("get no records of a job that would lose what the buffers learn", async () => {
+			await attach({ unclipped: "it normalizes over the batch" });
+			const training = { expectedBatch: undefined };
+			await expect(contribute(jobOf({ privacy: CLIENTS, training }))).rejects.toThrow(
+				"privacy.mechanism none",
+			);
+			await expect(contribute(jobOf({ privacy: { mechanism: "none" }, training }))).rejects.toThrow(
+				"needs model.buffers",
+			);
+			await expect(contribute(jobOf())).rejects.toMatchObject({ code: "trainer.not_clipped" });
+		});
+
+		it("are required of every process in a job that has them", async () => {
+			await attachments.attach("ward", { facts, arrays: arrays() });
+			const job = jobOf({
+				privacy: { mechanism: "none" },
+				training: { expectedBatch: undefined },
+				model: { buffers },
+			});
+			await expect(contribute(job)).rejects.toThrow("other buffers");
+		});
+	});
+
 	it("hold a Flower app to the charter's minimum by the examples that it reports", async () => {
 		const flower = { configs: { runConfig: {}, trainConfig: {} }, job: { training: {}, aggregation: {} } };
 		const session = await attachments.attach("ward", { facts: { ...facts, flower }, arrays: arrays() });

@@ -2,6 +2,7 @@
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { allFinite } from "../../../learning/finite.ts";
 import { float32FromBytes } from "../../../learning/littleEndian.ts";
+import { bufferCount } from "../job/bufferChoice.ts";
 import { mixingRadius } from "../job/gossipChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
@@ -44,7 +45,7 @@ export function exchange(
 		parameters: float32FromBytes(bytes),
 	}));
 	const sound = models.filter(({ parameters }) => allFinite(parameters));
-	const { parameters, distances } = mix(own, sound, mixingRadius(spec));
+	const { parameters, distances } = mix(own, sound, mixingRadius(spec), bufferCount(spec));
 	return {
 		state: encodeGlobalState({ ...before, parameters }),
 		rejected: models.filter((one) => !sound.includes(one)).map(({ peer }) => peer),

@@ -14,6 +14,7 @@ import { checkSpecification, readSpecification } from "../../../jobs/specificati
 import { metricsContradiction } from "../evaluation/namedMetrics.ts";
 import { clientMomentumOf, robustnessContradiction, weighsAlike } from "../robustness/robustnessChoice.ts";
 import { automaticContradiction } from "./automaticChoice.ts";
+import { buffersContradiction } from "./bufferChoice.ts";
 import { cohortTreeContradiction } from "./cohortTreeChoice.ts";
 import { compressionContradiction } from "./compressionChoice.ts";
 import { robustnessGap, robustnessOf, sharedContradiction, withRobustness } from "./defaultRobustness.ts";
@@ -72,6 +73,7 @@ export function validated(spec: JobSpec, where: string): JobSpec {
 	const alike = privacy.mechanism !== "none" || weighsAlike({ robustness });
 	const contradicts =
 		flowerContradiction(spec) ??
+		buffersContradiction(spec) ??
 		gossipContradiction(spec) ??
 		trainingContradiction(training) ??
 		statisticsContradiction(spec) ??

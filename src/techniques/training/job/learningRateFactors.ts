@@ -12,8 +12,14 @@ export const learningRateFactors = z
 
 export type LearningRateFactors = NonNullable<z.infer<typeof learningRateFactors>>;
 
+type Tensors = readonly (readonly [string, number[]])[];
+
 interface Job {
-	readonly model: { readonly kind: string; readonly layout?: readonly (readonly [string, number[]])[] };
+	readonly model: {
+		readonly kind: string;
+		readonly layout?: Tensors;
+		readonly buffers?: Tensors | undefined;
+	};
 	readonly training: {
 		readonly learningRateFactors?: LearningRateFactors | undefined;
 		readonly optimizer: string;
@@ -36,5 +42,6 @@ export function factorsContradiction({ model, training }: Job): string | undefin
 export function rateFactorsOf({ model, training }: Job): RateFactor[] | undefined {
 	if (training.learningRateFactors === undefined) return undefined;
 	const factors = new Map(Object.entries(training.learningRateFactors));
-	return model.layout?.map(([name, shape]) => ({ length: sizeOf(shape), factor: factors.get(name) ?? 1 }));
+	const tensors = model.layout?.concat(model.buffers ?? []);
+	return tensors?.map(([name, shape]) => ({ length: sizeOf(shape), factor: factors.get(name) ?? 1 }));
 }

@@ -21,6 +21,7 @@ import {
 } from "../../../learning/model.ts";
 import { TREE_KINDS } from "../../../learning/treeKinds.ts";
 import { additiveLayers, curveCount, MAX_CURVES } from "./additiveChoice.ts";
+import { buffersSchema } from "./bufferChoice.ts";
 import { flowerSchema } from "./flowerConfig.ts";
 import { impliedImage, impliedSequence } from "./inputShape.ts";
 
@@ -145,8 +146,11 @@ const networks = [
 		layout: tensorsSchema.describe(
 			"The names and shapes of the trainable parameters, in order. These are exchanged.",
 		),
-		base: hash.describe("The hash of the frozen parameters and buffers, which are not exchanged."),
-		start: hash.describe("The hash of the initial parameters."),
+		buffers: buffersSchema,
+		base: hash.describe(
+			"The hash of the frozen parameters, which are not exchanged, and of the initial buffers.",
+		),
+		start: hash.describe("The hash of the initial parameters, followed by any `buffers`."),
 		flower: flowerSchema
 			.optional()
 			.describe(
@@ -230,7 +234,7 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 			return parseModel({
 				inputs,
 				layers: [],
-				tensors: choice.layout,
+				tensors: [...choice.layout, ...(choice.buffers ?? [])],
 				task: classes === 0 ? "regression" : "multiclass",
 			});
 		case "additive":

@@ -1,8 +1,8 @@
 /**
- * The parameters of a model that are aggregated. The rest are personal layers that each participant keeps.
+ * The parameters of a model that an update covers. The rest are personal layers that each participant keeps, and buffers.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
-import { type Model, type ParameterSlot, parameterLayout } from "../../../learning/model.ts";
+import { type Model, type ParameterSlot, parameterCount, parameterLayout } from "../../../learning/model.ts";
 import type { Vector } from "../../../privacy/values.ts";
 import type { Personalization } from "../job/personalizationChoice.ts";
 
@@ -17,11 +17,17 @@ export interface SharedParameters {
 }
 
 /**
- * Returns all parameters of a model except its personal layers.
+ * Returns all parameters of a model except its personal layers and its buffers.
+ * @param buffers the number of values in the buffers, which come last
  * @throws AlthingError `job.model_mismatch` if the method would leave nothing personal or nothing shared
  */
-export function sharedParametersOf(model: Model, personalization: Personalization): SharedParameters {
-	const slots = parameterLayout(model);
+export function sharedParametersOf(
+	model: Model,
+	personalization: Personalization,
+	buffers = 0,
+): SharedParameters {
+	const of = parameterCount(model);
+	const slots = parameterLayout(model).filter(({ offset }) => offset < of - buffers);
 	const own = ownSlots(slots, personalization);
 	const ranges: [number, number][] = [];
 	for (const slot of slots) {
@@ -37,7 +43,7 @@ export function sharedParametersOf(model: Model, personalization: Personalizatio
 			"personalization.ownLayers leaves no layer to share, because the model has no more layers with parameters. Lower it.",
 		);
 	}
-	return { count, of: slots.at(-1)!.offset + slots.at(-1)!.length, ranges };
+	return { count, of, ranges };
 }
 
 function ownSlots(slots: readonly ParameterSlot[], personalization: Personalization): Set<ParameterSlot> {

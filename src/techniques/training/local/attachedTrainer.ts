@@ -23,6 +23,7 @@ import { normOf, valuesOf } from "../../../privacy/values.ts";
 import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
 import { type NamedMetric, namedMetricsOf } from "../evaluation/namedMetrics.ts";
 import type { FlowerReply, FlowerRequest } from "../flower/flowerRound.ts";
+import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clipsExamples, personBounds } from "../job/privacyChoice.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
@@ -78,12 +79,16 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	readonly backend = "own trainer";
 	readonly #name: string;
 	readonly #model: Model;
+	/** The number of values at the end of the parameters that are buffers. */
+	readonly #bufferCount: number;
 	readonly #protectsRecords: boolean;
 	readonly #hidesFailures: boolean;
 	/** Signals to the process that it must keep running even if every record fails. */
 	readonly #privateFacts: TrainerMessage["facts"];
 	/** Part of every request, so that the clipping is tested as it is used. */
 	readonly #personFacts: TrainerMessage["facts"];
+	/** Without noise, an evaluation in which every record fails is an error, and keeps the script's seeds. */
+	readonly #evaluationFacts: TrainerMessage["facts"];
 	readonly #gradientFacts: TrainerMessage["facts"];
 	readonly #appendFacts: Pick<AskedClipping, "append">;
 	/** L2 bound of a sum that is appended without noise. */
@@ -107,10 +112,12 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		this.#model = model;
 		this.#named = namedMetricsOf(training);
 		this.parameterCount = parameterCount(model);
+		this.#bufferCount = bufferCount({ model: choice });
 		this.#records = indicesOf({ features: trainingRecords.features.subarray(0, TESTED_RECORDS) });
 		this.#protectsRecords = clipsExamples(privacy);
 		this.#hidesFailures = hidesFailures(privacy);
 		this.#privateFacts = this.#protectsRecords ? { private: true } : {};
+		this.#evaluationFacts = { kind: "evaluate", private: privacy.mechanism !== "none" };
 		const person = personBounds(privacy);
 		this.#personFacts = person === undefined ? {} : { rowsPerPerson: person.rowsPerPerson };
 		const isExact =
@@ -178,7 +185,12 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		return await this.#guarded<GradientSum>(async () => {
 			const arrays = { parameters, records: indicesOf(batch) };
 			const answer = await this.#ask({ facts: this.#gradientFacts, arrays });
-			return { sum: this.#vectorIn(answer, this.#maxSumNorm), lossSum: 0, examples };
+			const sum = this.#vectorIn(answer, this.#maxSumNorm);
+			if (this.#bufferCount === 0) return { sum, lossSum: 0, examples };
+
+			// Buffers have no gradient. Their place holds the values that the pass has left.
+			const buffers = sum.slice(-this.#bufferCount);
+			return { sum: sum.fill(0, -this.#bufferCount), lossSum: 0, examples, buffers };
 		}, nothing);
 	}
 
@@ -217,7 +229,10 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		return await this.#guarded<NamedEvaluation>(
 			async () => {
 				const arrays = { parameters, records: indicesOf(batch) };
-				const answer = await this.#ask({ facts: { kind: "evaluate", bound: lossBound, ...asked }, arrays });
+				const answer = await this.#ask({
+					facts: { ...this.#evaluationFacts, bound: lossBound, ...asked },
+					arrays,
+				});
 				const lossSum = countIn(answer, "lossSum", examples * lossBound);
 				const sums = asked && {
 					namedSums: named.map(({ name }) => countIn(answer, `sum:${name}`, examples)),

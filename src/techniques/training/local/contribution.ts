@@ -33,6 +33,7 @@ import { evaluatesCurve, noiseLevelOf } from "../plan/plan.ts";
 import { rootDataOf } from "../plan/rootData.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { METRICS, type RoundNoise, splitShareOf } from "../plan/trainingPlan.ts";
+import { putBuffers } from "../release/bufferMeans.ts";
 import { encodePublicPart } from "../release/clearUpdate.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import { errorOf } from "../release/labelUnit.ts";
@@ -165,7 +166,7 @@ export class LocalTrainer {
 			compression === undefined ? undefined : roundCompression(compression, state.compression, round);
 		const own = memory.own ?? INITIAL_LOCAL_STATE;
 		const site = { ...this.#site, compression: compressed, unsent: memory.unsent, own, streamed, noise };
-		const { update, weights, ...rest } = await this.#update(site, round, state, memory);
+		const { update, weights, buffers, ...rest } = await this.#update(site, round, state, memory);
 		const evaluates = round % evaluateEveryRounds === 0;
 		const hasMetrics = evaluatesCurve(this.#spec, this.#plan, round);
 		const metrics = hasMetrics
@@ -196,6 +197,7 @@ export class LocalTrainer {
 			encode(values, { ...encoding, scale: 1 });
 		}
 		putMetrics(this.#plan, metrics, weights, noise, this.#evaluationNoise(sizes, hasMetrics), vector);
+		if (buffers !== undefined) putBuffers(this.#plan, buffers, vector);
 		const { heldOut } = this.#data;
 		const vectors =
 			split === undefined || mechanism === "none"
@@ -268,16 +270,17 @@ export class LocalTrainer {
 			streamed,
 			noise,
 		};
-		const { update, weights } = await this.#siteUpdate(site, round, state);
+		const { update, weights, buffers } = await this.#siteUpdate(site, round, state);
 		// Without privacy, the update is scaled by the participant's weight. Gossip averages equally, so undo
 		// that.
 		const share = (weights[0] ?? 0) / aggregation.updateNormBound;
 		const step = training.serverLearningRate / (share === 0 ? 1 : share);
-		const parameters = new Float32Array(state.parameters.length);
+		const parameters = state.parameters.slice();
 		forEachBlock(update, (block, from) => {
 			for (let i = 0; i < block.length; i++)
 				parameters[from + i] = state.parameters[from + i]! - step * block[i]!;
 		});
+		if (buffers !== undefined) parameters.set(buffers.values, update.length);
 		if (round % training.evaluateEveryRounds !== 0) return { parameters, metrics: {} };
 		const { model } = this.#plan;
 		const { lossSum, correct, examples } = await this.evaluate(round, state, INITIAL_LOCAL_STATE, streamed);
@@ -310,7 +313,9 @@ export class LocalTrainer {
 		round: number,
 		state: GlobalState,
 		{ history, momentum }: Memory,
-	): Promise<Omit<Contribution, "vector" | "draws" | "level"> & Pick<LocalUpdate, "update" | "weights">> {
+	): Promise<
+		Omit<Contribution, "vector" | "draws" | "level"> & Pick<LocalUpdate, "update" | "weights" | "buffers">
+	> {
 		const { correlation, whole: layout } = this.#plan;
 		const { privacy } = this.#spec;
 		const { own } = site;
@@ -321,7 +326,7 @@ export class LocalTrainer {
 			const { values, participations, history: next } = combine(correlation, history, round, whole(update));
 			return { participations, history: next, ...rest, update: valuesOf(values) };
 		}
-		const { unsent, weights, own: after, ...sent } = await this.#siteUpdate(site, round, state);
+		const { unsent, weights, buffers, own: after, ...sent } = await this.#siteUpdate(site, round, state);
 		const {
 			update,
 			weight,
@@ -335,6 +340,7 @@ export class LocalTrainer {
 			update,
 			weights,
 			own: after,
+			...(buffers && { buffers }),
 			...(unsent === undefined ? {} : { unsent }),
 		};
 	}

@@ -16,10 +16,11 @@ import {
 	trainLocally,
 } from "../../../learning/localTraining.ts";
 import { trainByProximalModels } from "../../../learning/proximalTraining.ts";
-import type { Trainer } from "../../../learning/trainer.ts";
+import type { GradientSum, Trainer } from "../../../learning/trainer.ts";
 import { whole as allOf, mapped, type Values, type Vector, valuesOf } from "../../../privacy/values.ts";
+import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { clusterPhase } from "../job/personalizationChoice.ts";
+import { clusterPhase, keepsOwnLayers } from "../job/personalizationChoice.ts";
 import { movingMask, placeShared, takeShared, withOwn } from "../job/sharedParameters.ts";
 import { localStepsOf } from "../job/trainingChoice.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
@@ -52,6 +53,8 @@ export interface LocalSteps {
 	readonly cluster: number;
 	/** For FedNova, the number of steps that the direction was divided by. Otherwise 0. */
 	readonly steps: number;
+	/** The model's buffers after the steps, if the job has any. */
+	readonly buffers?: Float32Array | undefined;
 	/** @param factor the factor in [0, 1] that scales the direction before aggregation */
 	keep(factor: number): LocalState;
 }
@@ -85,7 +88,7 @@ export async function modelHere(
 		cluster = losses.indexOf(Math.min(...losses));
 	}
 	const common = models[cluster]!;
-	const hasOwn = plan.shared.count < plan.parameterCount && own.parameters !== undefined;
+	const hasOwn = keepsOwnLayers(spec.personalization) && own.parameters !== undefined;
 	return { cluster, common, parameters: hasOwn ? withOwn(plan.shared, common, own.parameters!) : common };
 }
 
@@ -137,11 +140,11 @@ export async function runLocalSteps(
 		return await measuredLosses(site, state, own);
 	const here = await modelHere(site, round, state, own);
 	if (training.algorithm === "fedsgd") {
-		const { sum, examples } =
+		const { sum, examples, buffers }: GradientSum =
 			site.streamed?.gradient ?? (await trainer.gradientSum(here.parameters, site.train));
 		if (!allFinite(sum)) throw new AlthingError("learning.not_finite", "The gradient is not finite.");
 		const mean = mapped(valuesOf(sum), (value) => value / examples);
-		return ofOneModel(site, here, own, mean);
+		return { ...ofOneModel(site, here, own, mean), buffers };
 	}
 	const rule = localStepsOf(training, round, here.common);
 	if (personalization?.method === "pfedme") {
@@ -158,15 +161,18 @@ export async function runLocalSteps(
 			plan,
 			site.random,
 		);
-		return ofOneModel(site, here, { ...own, parameters: personal }, negative(delta));
+		const buffers = buffersAfter(site, { start: here.common, update: { delta } });
+		return { ...ofOneModel(site, here, { ...own, parameters: personal }, negative(delta)), buffers };
 	}
 	if (training.algorithm === "scaffold") return await controlledSteps(site, state, own, here, rule, train);
 	const trained = await localUpdate(site, here, rule, train);
 	const after = keptLayers(site, own, trained);
-	if (training.algorithm !== "fednova") return ofOneModel(site, here, after, negative(trained.update.delta));
+	const buffers = buffersAfter(site, trained);
+	if (training.algorithm !== "fednova")
+		return { ...ofOneModel(site, here, after, negative(trained.update.delta)), buffers };
 	const steps = accumulatedSteps(trained.update.steps, rule);
 	const each = mapped(valuesOf(trained.update.delta), (value) => -value / steps);
-	return { ...ofOneModel(site, here, after, each), steps };
+	return { ...ofOneModel(site, here, after, each), steps, buffers };
 }
 
 /**
@@ -287,6 +293,7 @@ async function controlledSteps(
 		direction: valuesOf(direction),
 		cluster: 0,
 		steps: 0,
+		buffers: buffersAfter(site, trained),
 		keep: (factor) => ({
 			...after,
 			controlVariate: variate.map((value, i) => value + factor * change[i]!),
@@ -306,8 +313,16 @@ function controls({ shared }: Pick<TrainingPlan, "shared">, state: GlobalState, 
 }
 
 /** Returns the local state with the trained personal layers, if the job has any. */
-function keptLayers({ plan }: LocalContext, own: LocalState, { start, update }: LocallyTrained): LocalState {
-	return plan.shared.count < plan.parameterCount ? { ...own, parameters: moved(start, update.delta) } : own;
+function keptLayers({ spec }: LocalContext, own: LocalState, { start, update }: LocallyTrained): LocalState {
+	return keepsOwnLayers(spec.personalization) ? { ...own, parameters: moved(start, update.delta) } : own;
+}
+
+function buffersAfter(
+	{ spec }: LocalContext,
+	{ start, update }: { readonly start: Float32Array; readonly update: Pick<LocalUpdate, "delta"> },
+): Float32Array | undefined {
+	const count = bufferCount(spec);
+	return count === 0 ? undefined : moved(start.subarray(-count), update.delta.subarray(-count));
 }
 
 /** Wraps steps whose local state does not depend on how the vector is clipped. */

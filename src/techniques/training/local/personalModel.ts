@@ -165,7 +165,7 @@ async function evaluated(
 			: { loss, accuracy: score };
 	};
 	// With personal layers or clusters, there is no single complete global model to compare with.
-	const whole = plan.whole.clusters === 1 && plan.shared.count === plan.parameterCount;
+	const whole = plan.whole.clusters === 1 && !keepsOwnLayers(spec.personalization);
 	const evaluation: PersonalEvaluation = {
 		rounds,
 		records: heldOut.rows,

@@ -21,12 +21,13 @@ import { expectedBatchOf } from "../plan/declaredBatch.ts";
 import { fitsPublicBatch, maxSampleSize } from "../plan/recordReach.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { MAX_STEPS } from "../plan/updateLayout.ts";
+import type { LocalBuffers } from "../release/bufferMeans.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import { siteNormBound } from "../release/robustUpdate.ts";
 import type { RoundCompression } from "../release/roundCompression.ts";
 import { clientMomentumOf, weighsAlike } from "../robustness/robustnessChoice.ts";
 import type { LocalState } from "./localState.ts";
-import { type LocalContext, plainSteps, runLocalSteps } from "./localSteps.ts";
+import { type LocalContext, type LocalSteps, plainSteps, runLocalSteps } from "./localSteps.ts";
 
 /** Weights are record counts capped at this value, so that no participant dominates without bound. */
 const WEIGHT_CAP = 100_000;
@@ -55,6 +56,8 @@ export interface LocalUpdate {
 	readonly own: LocalState;
 	/** With error feedback, the remainder that is not sent. */
 	readonly unsent?: Float32Array;
+	/** Present if the job has buffers, and this participant has trained. */
+	readonly buffers?: LocalBuffers;
 }
 
 /** The noise of local DP-SGD steps. */
@@ -244,7 +247,7 @@ export async function unprotectedUpdate(
 	const claimed = Math.min(rows, largest) / largest;
 	// Under a norm bound, the weight is applied together with the bound (robustUpdate.ts).
 	const share = weighsAlike(spec) ? 1 : claimed;
-	const { direction, cluster, steps, keep } =
+	const { direction, cluster, steps, buffers, keep }: LocalSteps =
 		(await automaticMean(site, state, round)) ??
 		(await runLocalSteps(site, round, state, own, plainSteps(site)));
 	const { sent, ...rest } = split(site, direction);
@@ -255,7 +258,9 @@ export async function unprotectedUpdate(
 	const weight = (bounded === undefined ? share : claimed) * spec.aggregation.updateNormBound;
 	weights[cluster] = weight;
 	if (layout.steps !== undefined) weights[layout.steps] = (weight * steps) / MAX_STEPS;
-	return { update, weights, own: keep(factor), ...rest };
+	const records = bounded === undefined && weighsAlike(spec) ? 1 : Math.min(rows, largest);
+	const learned = buffers && { buffers: { values: buffers, cluster, weight: records } };
+	return { update, weights, own: keep(factor), ...learned, ...rest };
 }
 
 /** Returns the automatic optimizer's mean over a sample, as the outcome of one local step; undefined with another optimizer. */

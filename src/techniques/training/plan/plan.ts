@@ -20,12 +20,14 @@ import { FINAL_RING } from "../evaluation/finalEvaluation.ts";
 import { LOSS_BOUND } from "../evaluation/metrics.ts";
 import { isAdditive } from "../job/additiveChoice.ts";
 import { isAutomatic } from "../job/automaticChoice.ts";
+import { bufferCount } from "../job/bufferChoice.ts";
 import { jobSpecHash, type ResolvedJobSpec } from "../job/jobSpec.ts";
 import { modelFor } from "../job/modelChoice.ts";
 import { levelOf } from "../job/noiseSchedule.ts";
 import type { SharedNoise } from "../job/privacyChoice.ts";
 import { sharedParametersOf } from "../job/sharedParameters.ts";
 import { usesAllRecords } from "../job/statisticsChoice.ts";
+import { withBufferSection } from "../release/bufferMeans.ts";
 import { sharedChoiceOf, validatesInputs } from "../robustness/robustnessChoice.ts";
 import { type AllocationState, levelIn } from "./adaptiveNoise.ts";
 import { boundedWeightOf } from "./boundedWeight.ts";
@@ -70,7 +72,8 @@ const recentPlans = new Map<string, TrainingPlan>();
 function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	const model = modelOf(spec);
 	const { privacy, training } = spec;
-	const shared = sharedParametersOf(model, spec.personalization);
+	const buffers = bufferCount(spec);
+	const shared = sharedParametersOf(model, spec.personalization, buffers);
 	const additive = isAdditive(spec) ? planAdditive(spec.data.description, training.rounds) : undefined;
 	const columns = isAutomatic(spec) && !additive ? columnsOfSchema(spec.data.description) : undefined;
 	const whole = updateLayoutOf(spec, shared.count, { columns, additive });
@@ -101,6 +104,8 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	requireValidatable(spec, who);
 	requireReputable(spec, who);
 	const plan = { ...planNoise(outline, spec, who), ...(usesAllRecords(spec) ? { evaluations: 0 } : {}) };
+	// Gossip mixes whole models, with their buffers.
+	if (buffers > 0 && training.schedule !== "gossip") return withBufferSection(plan, buffers);
 	if (choice === undefined) return plan;
 	// One circuit serves all rounds, so it needs room for the final evaluation's vector too.
 	const figures = Math.max(plan.length, plan.final === undefined ? 0 : FINAL_RING.length);

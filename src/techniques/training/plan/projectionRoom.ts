@@ -1,5 +1,6 @@
 /** Checks that a job's updates are long enough for the projections that `reputation` reveals (robustness/leakageBound.ts). */
 import { AlthingError } from "../../../../crypto/error.ts";
+import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { modelFor } from "../job/modelChoice.ts";
 import { sharedParametersOf } from "../job/sharedParameters.ts";
@@ -14,7 +15,7 @@ export function requireProjectionRoom(spec: ResolvedJobSpec): void {
 	const mode = spec.robustness?.mode;
 	if (mode !== "reputation" || spec.privacy.mechanism !== "none") return;
 	const model = modelFor(spec.model, spec.data.description, spec.data.set);
-	const { count } = sharedParametersOf(model, spec.personalization);
+	const { count } = sharedParametersOf(model, spec.personalization, bufferCount(spec));
 	if (count >= MIN_PROJECTED_COORDINATES) return;
 	throw new AlthingError(
 		"job.invalid",

@@ -17,6 +17,7 @@ import {
 import { namedMetricsOf } from "../evaluation/namedMetrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { SharedParameters } from "../job/sharedParameters.ts";
+import type { BufferPlan } from "../release/bufferMeans.ts";
 import type { NoiseAllocation } from "./adaptiveNoise.ts";
 import { type CompressionPlan, coordinatesPerMetric, type MetricPlan } from "./compressionPlan.ts";
 import type { PlannedBatch } from "./declaredBatch.ts";
@@ -26,7 +27,7 @@ import type { UpdateLayout } from "./updateLayout.ts";
 
 /**
  * The aggregated vector: [ update, possibly compressed | count of unclipped gradients (adaptive clipping
- * only) | test loss, correct predictions, test records | weights ].
+ * only) | test loss, correct predictions, test records | weights | buffers ].
  */
 interface VectorLayout {
 	/**
@@ -76,6 +77,8 @@ export interface TrainingPlan extends PlannedBatch {
 	/** The layout of an update before compression. */
 	readonly whole: UpdateLayout;
 	readonly layout: VectorLayout;
+	/** Present if the vector carries a trainer's buffers. */
+	readonly buffers?: BufferPlan;
 	/**
 	 * With `plaintext` or `secret_sharing`, the number of values that each participant sends outside the
 	 * vector, which then has no update.

@@ -124,7 +124,7 @@ const APART = 2 ** -7;
 
 function apart(
 	base: Float32Array,
-	{ model }: TrainingPlan,
+	{ model, buffers }: TrainingPlan,
 	fields: readonly (string | Uint8Array)[],
 	cluster: number,
 ): Float32Array {
@@ -132,6 +132,8 @@ function apart(
 		model,
 		hashFields("althing/initial-model/1", ...fields, `cluster ${cluster}`),
 	);
+	// A small variance must not become negative.
+	other.fill(0, other.length - (buffers?.count ?? 0));
 	return base.map((value, i) => value + APART * other[i]!);
 }
 

@@ -27,7 +27,7 @@ export function putMetrics(
 		const repeated = new Float64Array(METRICS * copies);
 		for (let i = 0; i < METRICS; i++) repeated.fill(metrics[i]!, i * copies, (i + 1) * copies);
 		noise.encode(repeated, encoding, mechanism, vector.subarray(layout.metrics, layout.weight));
-		encodeToRing(weights, encoding, "none", vector.subarray(layout.weight));
+		encodeToRing(weights, encoding, "none", vector.subarray(layout.weight, layout.weight + weights.length));
 		return;
 	}
 	const whole = new Uint32Array(METRICS + weights.length);
@@ -82,7 +82,10 @@ export function takeMetrics(
 ): { readonly metrics: Float64Array; readonly weights: Float64Array } {
 	if (figures.kind === "copies") {
 		const { copies } = figures;
-		const values = decode(fromRing(sum.subarray(layout.metrics), encoding.modulusBits), encoding);
+		const values = decode(
+			fromRing(sum.subarray(layout.metrics, layout.weight + weights), encoding.modulusBits),
+			encoding,
+		);
 		const metrics = new Float64Array(METRICS);
 		for (let i = 0; i < METRICS; i++) {
 			for (let copy = 0; copy < copies; copy++) metrics[i]! += values[i * copies + copy]!;

@@ -27,6 +27,7 @@ import { splitShareOf, type TrainingPlan } from "../plan/trainingPlan.ts";
 import { LOSS_UNIT, MAX_STEPS, variateUnit } from "../plan/updateLayout.ts";
 import { clearChoiceOf, validatesInputs } from "../robustness/robustnessChoice.ts";
 import { withAppendedSum } from "./appendedSums.ts";
+import { setBufferMeans } from "./bufferMeans.ts";
 import { robustMean } from "./clearUpdate.ts";
 import { curvePoint } from "./curve.ts";
 import type { GlobalState } from "./globalState.ts";
@@ -81,6 +82,7 @@ export function applyRelease(input: Release): {
 		(appendsSums(spec)
 			? { ...state, parameters: withAppendedSum(spec, plan, state.parameters, estimate) }
 			: stateAfter(spec, plan, phase, state, update, inPlace));
+	setBufferMeans(plan, sum, parameters, phase === "joint");
 	const { rounds } = spec.training;
 	const noise = plan.noise[noiseLevelOf(plan, round, rounds, state)]!;
 	const { metrics, loss } = curvePoint(spec, plan, noise, { round, figures, survivors });
