@@ -60,13 +60,13 @@ def linear(*more: nn.Module) -> nn.Sequential:
 
 def train(node: Callable[[Ask], object], leader: int = 0, **given: Any) -> Any:
     def serve(*_: Any, answers: Any, **__: Any) -> None:
-        def ask(kind: str, records: Any = (), **facts: Any) -> dict[str, Any]:
-            said, arrays = answers.answer({"kind": kind, **facts}, {"parameters": START, "records": numpy.array(records, numpy.uint32)})
+        def ask(kind: str, records: Any = (), parameters: Any = START, **facts: Any) -> dict[str, Any]:
+            said, arrays = answers.answer({"kind": kind, **facts}, {"parameters": parameters, "records": numpy.array(records, numpy.uint32)})
             return {**said, **arrays}
 
         assert RANK == leader
-        node(ask)
-        ask("finished")
+        trained = node(ask)
+        ask("finished", parameters=trained if isinstance(trained, numpy.ndarray) else START)
 
     with mock.patch.multiple(training, serve=serve, local_node=lambda _: "node" if RANK >= leader else None):
         return training.train(**{"name": "ranks", "model": linear(), "records": dataset(), "losses": cross_entropy, **given})
@@ -146,6 +146,20 @@ class Core(Case):
 
         train(node, model=linear(nn.BatchNorm1d(2, affine=False)))
 
+    def test_every_rank_draws_fresh_numbers_after_a_seed(self) -> None:
+        drawn = []
+
+        def losses(model: Any, batch: Any) -> torch.Tensor:
+            drawn.append(torch.rand(2).tolist())
+            return cross_entropy(model, batch)
+
+        last = []
+        for _ in range(2):
+            torch.manual_seed(0)
+            train(lambda ask: ask("clippedSum", range(ROWS), norm=NORM), losses=losses)
+            last.append(drawn[-1])
+        self.assertNotEqual(*last)
+
     def test_sharded_records_are_refused(self) -> None:
         self.refused("trainer.ranks_differ", "records", records=dataset(INPUTS[RANK::3], LABELS[RANK::3]))
 
@@ -208,7 +222,8 @@ class Thorough(Case):
 
     def test_all_get_the_running_means_of_local_epochs(self) -> None:
         model = linear(nn.BatchNorm1d(2, affine=False, momentum=1))
-        train(lambda ask: ask("update", range(ROWS), epochs=1, batch=ROWS, learningRate=0.5), model=model)
+        start = numpy.concatenate([START, [0, 0, 1, 1, 0]], dtype=numpy.float32)
+        train(lambda ask: start + ask("update", range(ROWS), start, epochs=1, batch=ROWS, learningRate=0.5)["values"], model=model)
         close(model[1].running_mean, numpy.log(SCORES).mean(0))
 
     def test_a_failing_record_counts_as_zero_and_the_leader_logs_it(self) -> None:

@@ -17,7 +17,7 @@ class Numbers:
 
     def __init__(self, bad=(), bad_in_loop=()):
         self.bad, self.bad_in_loop = list(bad), list(bad_in_loop)
-        self.weights = numpy.zeros(1)
+        self.weights, self.loops = numpy.zeros(1), 0
 
     def read(self):
         return self.weights
@@ -34,6 +34,7 @@ class Numbers:
         return self.gradient_sum(records), len(records)
 
     def update(self, records, epochs, batch, learning_rate):
+        self.loops += 1
         for record in records:
             self.weights -= epochs * self.gradient_sum(numpy.array([record]))
             if record in self.bad_in_loop:
@@ -52,13 +53,13 @@ def ask(answers, kind, records=range(10), **more):
 
 class TestIsolation(unittest.TestCase):
     def test_other_records_count_in_every_kind_of_request_and_the_log_quotes_none(self):
-        answers = Answers(Numbers(bad=[3], bad_in_loop=[7]))
+        answers = Answers(Numbers(bad=[3]))
         with self.assertLogs("althing_node", "WARNING") as logged:
             self.assertEqual(ask(answers, "clippedSum"), {"values": [42], "within": 9, "failed": 1})
             self.assertEqual(ask(answers, "gradientSum"), {"values": [42], "failed": 1})
             self.assertEqual(ask(answers, "evaluate"), {"lossSum": 42, "correct": 9, "failed": 1})
-            self.assertEqual(ask(answers, "update"), {"values": [-70], "steps": 16, "failed": 2})
-        self.assertEqual(len(logged.output), 2)
+            self.assertEqual(ask(answers, "update"), {"values": [-84], "steps": 18, "failed": 1})
+        self.assertEqual(len(logged.output), 1)
         self.assertRegex(logged.output[0], r"index 3 \(ValueError at .*test_isolation.py:\d+\)")
         self.assertNotIn(SECRET, "".join(logged.output))
 
@@ -67,8 +68,45 @@ class TestIsolation(unittest.TestCase):
         for kind in ("clippedSum", "gradientSum", "update"):
             with self.assertLogs("althing_node", "ERROR"):
                 self.assertEqual(ask(answers, kind, private=True)["values"], [0])
+        # Earlier nodes do not say whether an evaluation is private.
+        for facts in ({"private": True}, {}):
+            with self.assertLogs("althing_node", "ERROR"):
+                self.assertEqual(ask(answers, "evaluate", **facts), {"lossSum": 0, "correct": 0, "failed": 10})
 
-    def test_ends_without_privacy_only_if_no_record_has_ever_worked(self):
+    def test_raises_the_error_of_a_loop_that_has_worked_before_and_does_not_run_it_again(self):
+        model = Numbers()
+        answers = Answers(model)
+        ask(answers, "update")
+        model.bad_in_loop = [7]
+        with self.assertRaisesRegex(ValueError, SECRET):
+            ask(answers, "update")
+        self.assertEqual(model.loops, 2)
+
+    def test_runs_a_loop_once_a_round_when_it_is_known_that_records_fail(self):
+        model = Numbers(bad=[3])
+        answers = Answers(model)
+        with self.assertLogs("althing_node"):
+            self.assertEqual([ask(answers, "update")["values"] for _ in range(3)], [[-84]] * 3)
+        self.assertEqual(model.loops, 4)
+
+    def test_a_private_loop_that_fails_changes_nothing_and_logs_its_frames(self):
+        model = Numbers(bad_in_loop=[7])
+        with self.assertLogs("althing_node", "ERROR") as logged:
+            self.assertEqual(ask(Answers(model), "update", private=True), {"values": [0], "steps": 0, "failed": 10})
+        self.assertEqual(model.loops, 1)
+        self.assertRegex(logged.output[0], r"(?s)in update.*ValueError$")
+        self.assertNotIn(SECRET, "".join(logged.output))
+
+    def test_raises_without_privacy_when_records_that_have_worked_fail(self):
+        for kind in ("gradientSum", "evaluate", "update"):
+            model = Numbers()
+            answers = Answers(model)
+            ask(answers, kind, private=False)
+            model.bad = range(10)
+            with self.assertRaisesRegex(ValueError, SECRET):
+                ask(answers, kind, private=False)
+
+    def test_a_batch_of_only_failing_records_counts_as_zero_if_others_work(self):
         answers = Answers(Numbers(bad=[3]))
         with self.assertLogs("althing_node", "ERROR"):
             with self.assertRaises(ValueError):

@@ -148,6 +148,26 @@ class TestSklearn(unittest.TestCase):
         self.assertLess(means[0], 0.7)
         self.assertEqual(means[-1], fitted.score(inputs, labels))
 
+    def test_the_estimator_and_the_export_have_the_metrics_that_were_evaluated(self):
+        inputs, values = records()
+        labels = numpy.array(["home", "ward", "icu"])[numpy.digitize(values, [-1, 1])]
+        found = {}
+
+        def serve(name, model, digests, directory):
+            model.update(ALL, 2, 20, 0.1)
+            model.write(exported := model.read())
+            found.update(exported=exported, evaluated=model.evaluate(ALL, 99))
+
+        with mock.patch.object(sklearn, "serve", serve):
+            for estimator in (linear_model.LogisticRegression(), neural_network.MLPClassifier((3,))):
+                fitted = sklearn.train("ward", estimator, inputs, labels, classes=["ward", "home", "icu"])
+                chances = fitted.predict_proba(inputs)[ALL, numpy.searchsorted(fitted.classes_, labels)]
+                numpy.testing.assert_allclose(found["evaluated"], [-numpy.log(chances).sum(), 60 * fitted.score(inputs, labels)])
+            fitted = sklearn.train("ward", linear_model.Ridge(), inputs, values, bounds=(-8, 10))
+        # The export predicts the label scaled to the range from -1 to 1.
+        numpy.testing.assert_allclose(1 + 9 * (inputs @ found["exported"][:4] + found["exported"][4]), fitted.predict(inputs))
+        self.assertAlmostEqual(found["evaluated"][0], (((fitted.predict(inputs) - values) / 9) ** 2).sum())
+
     def test_fits_regressors(self):
         inputs, values = records()
         for kind in (linear_model.LinearRegression, linear_model.Ridge, linear_model.SGDRegressor):

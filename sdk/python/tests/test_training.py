@@ -223,6 +223,15 @@ class TestTraining(unittest.TestCase):
             TorchModel(nn.utils.spectral_norm(nn.Linear(6, 2)), data(), losses)
         self.assertFalse([one for one in caught if "register_buffer" in str(one.message)])
 
+    def test_warns_of_a_subset_unless_it_has_all_records(self):
+        part, _ = torch.utils.data.random_split(data(), [9, 3])
+        for records in (part, part + data()):
+            with self.assertWarnsRegex(UserWarning, "`Subset`.* hash of the record"):
+                TorchModel(nn.Linear(6, 2), records, losses)
+        with warnings.catch_warnings():
+            warnings.filterwarnings("error", ".*Subset")
+            TorchModel(nn.Linear(6, 2), torch.utils.data.Subset(data(), range(12)), losses)
+
     def test_leaves_a_sum_alone_that_somebody_has(self):
         trained = TorchModel(nn.Linear(6, 2), data(), losses)
         first = trained.gradient_sum(ALL)[2:]
@@ -308,9 +317,8 @@ class TestTraining(unittest.TestCase):
 
     def test_batch_normalization_is_for_jobs_without_record_level_privacy(self):
         model = nn.Sequential(nn.Linear(6, 4), nn.BatchNorm1d(4), nn.Linear(4, 2))
-        with self.assertWarnsRegex(UserWarning, "1 .*GroupNorm") as told:
+        with self.assertWarnsRegex(UserWarning, "1 .*GroupNorm"):
             trained = TorchModel(model, data(), losses, batch=11)
-        self.assertRegex(str(told.warnings[1].message), "1: running means .* not exchanged")
         with self.assertRaisesRegex(TypeError, "GroupNorm"):
             trained.clipped_sum(ALL, 1)
         with self.assertWarns(UserWarning), self.assertRaisesRegex(TypeError, "reduction"):

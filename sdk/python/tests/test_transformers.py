@@ -1,11 +1,14 @@
 """A Hugging Face trainer in a node's jobs. Needs transformers."""
 
+import copy
 import tempfile
 import unittest
 import warnings
 from unittest import mock
 
 import numpy
+from althing_node.answers import Answers
+from test_export import train_and_load
 
 try:
     import torch
@@ -119,6 +122,33 @@ class TestTransformers(unittest.TestCase):
         self.assertIs(trainer.args, args)
         self.assertEqual(len(trainer.train_dataset), 12)
         self.assertFalse(all(torch.equal(*pair) for pair in zip(before, model.parameters())))
+
+    def test_dropout_is_fresh_although_the_trainer_sets_a_seed(self):
+        model, sums = BertForSequenceClassification(BertConfig(num_labels=2, **SMALL)), []
+
+        def work(asked, digests):
+            request = {"parameters": asked.read(), "records": numpy.arange(12)}
+            sums.append(Answers(asked).answer({"kind": "clippedSum", "norm": 1}, request)[1]["values"])
+
+        for _ in range(2):
+            self.assertEqual(self.served(self.trainer(model, lambda text: text[0] % 2), work).global_step, 1)
+        self.assertGreater(numpy.abs(sums[0] - sums[1]).max(), 1e-4)
+
+    def test_the_exported_adapter_has_the_loss_that_was_evaluated(self):
+        from peft import LoraConfig, get_peft_model
+
+        model = get_peft_model(BertForSequenceClassification(BertConfig(**SMALL)), LoraConfig(task_type="SEQ_CLS", r=2))
+        fresh, trainer = copy.deepcopy(model), self.trainer(model, lambda text: text[0] % 2)
+
+        def work(asked, digests):
+            batch = padded(trainer.train_dataset)
+            before = 12 * fresh.eval()(**batch).loss.item()
+            with mock.patch("test_export.ALL", numpy.arange(12)):
+                evaluated, loaded = train_and_load(self, asked, fresh)
+            self.assertAlmostEqual(evaluated["lossSum"], 12 * loaded(**batch).loss.item(), 4)
+            self.assertNotAlmostEqual(evaluated["lossSum"], before, 4)
+
+        self.served(trainer, work)
 
     def test_asks_for_the_loss_that_it_cannot_know(self):
         class Weighted(Trainer):

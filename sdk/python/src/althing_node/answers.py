@@ -3,26 +3,34 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import math
-from typing import TYPE_CHECKING, Any, Callable
+import traceback
+from typing import TYPE_CHECKING, Any, Callable, Iterator, TypeVar
 
 import numpy
 
+from .generators import Generators
 from .isolation import FailedRecords, NotFinite, computable, describe
 from .persons import Persons
+from .step_seeds import StepSeeds
 
 if TYPE_CHECKING:
     from .trainer import Model
 
+T = TypeVar("T")
 Facts = dict[str, Any]
 Arrays = dict[str, numpy.ndarray]
+
+_log = logging.getLogger("althing_node")
 
 
 class Answers:
     """Answers requests with a :class:`althing_node.trainer.Model`.
 
     A model that isolates failing records itself has a `FailedRecords` as its attribute `failed`. One that keeps state
-    between calls has a context manager `stateless`, which undoes it.
+    between calls has two context managers: `stateless` undoes what happens inside it, and `as_exported` sets aside what
+    has happened before. One that counts its calls leaves out those inside its context manager `trying`.
 
     Args:
         persons: if the model's records are persons, the object from which it takes their rows.
@@ -34,8 +42,14 @@ class Answers:
         own = getattr(model, "failed", None)
         self._isolates = isinstance(own, FailedRecords)
         self._failed = own if isinstance(own, FailedRecords) else FailedRecords()
-        # Kinds of request in which some record has been computed.
-        self._working: set[str] = set()
+        self._initial_buffers = numpy.array(getattr(model, "read_buffers")()) if getattr(model, "buffer_layout", ()) else None
+        # Two records of the last request in which any could be computed.
+        self._working = numpy.zeros(0, numpy.int64)
+        self._has_failing_records = False
+        # Whether the open request's job averages the buffers.
+        self._has_buffers = False
+        self._generators: Generators | None = None
+        self._step_seeds: dict[str, StepSeeds] = {}
 
     def try_out(self, records: int) -> str | None:
         """Tests the model before attaching. Returns the reason, if any, why it is unfit for record-level privacy.
@@ -62,26 +76,36 @@ class Answers:
         """Answers one request. Empties `arrays`, so that the memory of a large model's parameters is freed early.
 
         Raises:
-            Exception: a record's error, in a job without record-level privacy in which no record has ever succeeded.
+            Exception: in a job without record-level privacy, an error that no particular record causes.
         """
-        kind = facts["kind"]
         records = arrays.pop("records", numpy.zeros(0, numpy.uint32)).astype(numpy.int64)
         said, values = self._compute(facts, arrays, records)
-        error = self._failed.first_error
-        failed = self._failed.report(len(records), None if self._persons is None else self._persons.first_rows)
-        if failed < len(records):
-            self._working.add(kind)
-        elif error is not None and kind in ("gradientSum", "update") and kind not in self._working and not facts.get("private"):
+        error, working = self._failed.first_error, records[~numpy.isin(records, list(self._failed.indices))]
+        if len(working) > 0:
+            self._working = numpy.resize(working, 2)
+        elif error is not None and _may_raise(facts) and (facts["kind"] == "update" or not self._computes_others(facts)):
+            self._failed.clear()
             raise error
+        failed = self._failed.report(len(records), None if self._persons is None else self._persons.first_rows)
         return ({**said, "failed": failed} if failed else said), values
 
     def require_ready(self) -> None:
         """Called while no request is open. Raises if none could be answered any more."""
 
+    def _computes_others(self, facts: Facts) -> bool:
+        """After all records of a request have failed: whether earlier ones still work, so that the code is not at fault."""
+        failed, error = self._failed.indices, self._failed.first_error
+        self._failed.clear()
+        self._compute(facts, {"parameters": self._read(self._has_buffers)}, self._working)
+        computes = len(self._working) > 0 and self._failed.first_error is None
+        self._failed.indices, self._failed.first_error = failed, error
+        return computes
+
     def _compute(self, facts: Facts, arrays: Arrays, records: numpy.ndarray) -> tuple[Facts, Arrays]:
         model, kind = self._model, facts["kind"]
         parameters = arrays.pop("parameters")
-        model.write(parameters)
+        self._has_buffers = len(parameters) > self._size
+        self._write(parameters)
         if kind != "update":
             del parameters
         # Sums that are compared must not differ by chance, such as dropout.
@@ -89,23 +113,75 @@ class Answers:
         if self._persons is not None:
             self._persons.begin(facts.get("rowsPerPerson"), is_steady=facts.get("steady", False))
         stateless = getattr(model, "stateless", contextlib.nullcontext) if is_protected(facts) else contextlib.nullcontext
-        said: Facts = {}
-        values: Arrays = {}
+        if kind in ("gradientSum", "update") and facts.get("private") and not facts.get("steady"):
+            self._reseed()
         match kind:
-            case "clippedSum":
-                values["values"], said["within"] = self._clipped_sum(records, facts["norm"], facts.get("norms", {}))
+            case "clippedSum" | "evaluate":
+                with getattr(model, "as_exported", contextlib.nullcontext)():
+                    return self._bounded_sums(facts, records)
             case "gradientSum":
                 with stateless():
-                    values["values"], _ = self._sum(records, lambda part: (model.gradient_sum(part), 0))
+                    values, _ = self._sum(records, lambda part: (model.gradient_sum(part), 0))
+                    return {}, {"values": self._with_buffers(values, self._has_buffers)}
             case "update":
                 with stateless():
-                    said["steps"] = self._update(records, parameters, facts)
-                values["values"] = model.read() - parameters
-            case "evaluate":
-                parts = list(self._failed.bisect(records, lambda part: _finite(model.evaluate(part, facts["bound"]))))
-                said = {"lossSum": sum(float(loss) for loss, _ in parts), "correct": sum(float(right) for _, right in parts)}
-                said |= {f"sum:{metric['name']}": self._metric_sum(records, **metric) for metric in facts.get("metrics", [])}
-        return said, values
+                    steps = self._update(records, parameters, facts)
+                    return {"steps": steps}, {"values": self._read(self._has_buffers) - parameters}
+        return {}, {}
+
+    def _write(self, parameters: numpy.ndarray) -> None:
+        """Sets the parameters, and the buffers that follow them. A job without buffers has the initial ones."""
+        write_buffers = getattr(self._model, "write_buffers", lambda values: None)
+        if self._initial_buffers is not None:
+            write_buffers(self._initial_buffers)
+        self._model.write(parameters[: self._size])
+        if len(parameters) > self._size:
+            write_buffers(parameters[self._size :])
+
+    def _read(self, has_buffers: bool) -> numpy.ndarray:
+        return self._with_buffers(self._model.read(), has_buffers)
+
+    def _with_buffers(self, values: numpy.ndarray, has_buffers: bool) -> numpy.ndarray:
+        return numpy.concatenate([values, getattr(self._model, "read_buffers")()]) if has_buffers else values
+
+    def _bounded_sums(self, facts: Facts, records: numpy.ndarray) -> tuple[Facts, Arrays]:
+        """A clipped sum or an evaluation. If it may be released with noise, its random numbers are secret."""
+
+        def compute(chosen: numpy.ndarray, is_alone: bool = False) -> tuple[Facts, Arrays]:
+            if facts["kind"] == "evaluate":
+                return self._evaluation(chosen, facts["bound"], facts.get("metrics", []), is_alone), {}
+            values, within = self._clipped_sum(chosen, facts["norm"], facts.get("norms", {}), is_alone)
+            return {"within": within}, {"values": values}
+
+        if facts.get("steady") or facts.get("private") is False or len(records) == 0:
+            return compute(records)
+        code = repr([facts["kind"], [metric["name"] for metric in facts.get("metrics", [])]])
+        seeds = self._step_seeds.get(code)
+        if seeds is None:
+            with getattr(self._model, "trying", contextlib.nullcontext)():
+                seeds = StepSeeds(int(records.max()) + 1, compute)
+            # The trial may have created some.
+            self._generators = None
+            self._failed.clear()
+            # One record does not show which seeds are constant.
+            if records.max() > 0:
+                self._step_seeds[code] = seeds
+        self._reseed()
+        with seeds.replaced():
+            return compute(records, seeds.needs_single_records)
+
+    def _reseed(self) -> None:
+        self._generators = self._generators or Generators()
+        self._generators.reseed()
+
+    def _evaluation(self, records: numpy.ndarray, bound: float, metrics: list[Facts], is_alone: bool) -> Facts:
+        parts = list(self._parts(records, lambda part: _finite(self._model.evaluate(part, bound)), is_alone))
+        said = {"lossSum": sum(float(loss) for loss, _ in parts), "correct": sum(float(right) for _, right in parts)}
+        return said | {f"sum:{metric['name']}": self._metric_sum(records, **metric) for metric in metrics}
+
+    def _parts(self, records: numpy.ndarray, compute: Callable[[numpy.ndarray], T], is_alone: bool) -> Iterator[T]:
+        for chosen in records[:, None] if is_alone else [records]:
+            yield from self._failed.bisect(chosen, compute)
 
     def _metric_sum(self, records: numpy.ndarray, name: str, low: float, high: float) -> float:
         """Adds up each record's place between the bounds, from 0 to 1. Records are measured alone, so they cannot mix."""
@@ -115,23 +191,25 @@ class Answers:
             value = float(measure(int(record[0])))
             return 0.0 if math.isnan(value) else min(1.0, max(0.0, (value - low) / (high - low)))
 
-        return math.fsum(found for record in records[:, None] for found in self._failed.bisect(record, place))
+        return math.fsum(self._parts(records, place, True))
 
-    def _clipped_sum(self, records: numpy.ndarray, norm: float, norms: dict[str, float]) -> tuple[numpy.ndarray, int]:
+    def _clipped_sum(self, records: numpy.ndarray, norm: float, norms: dict[str, float], is_alone: bool) -> tuple[numpy.ndarray, int]:
         def compute(part: numpy.ndarray) -> tuple[numpy.ndarray, int]:
             if len(norms) > 1:
                 return _finite(getattr(self._model, "clipped_sum_by_layer")(part, norms)), 0
             values, within = self._model.clipped_sum(part, norm)
             return _finite(values), int(within)
 
-        return self._sum(records, compute)
+        return self._sum(records, compute, is_alone)
 
-    def _sum(self, records: numpy.ndarray, compute: Callable[[numpy.ndarray], tuple[numpy.ndarray, int]]) -> tuple[numpy.ndarray, int]:
+    def _sum(
+        self, records: numpy.ndarray, compute: Callable[[numpy.ndarray], tuple[numpy.ndarray, int]], is_alone: bool = False
+    ) -> tuple[numpy.ndarray, int]:
         """Adds up the vectors and the counts of all records that can be computed."""
-        if self._isolates:
+        if self._isolates and not is_alone:
             return compute(records)
         total, count = numpy.zeros(self._size), 0
-        for values, counted in self._failed.bisect(records, compute):
+        for values, counted in self._parts(records, compute, is_alone):
             if numpy.size(values) != self._size:
                 raise ValueError(f"The model returned a sum of {numpy.size(values)} values, and its layout has {self._size}.")
             total += numpy.ravel(values)
@@ -139,26 +217,53 @@ class Answers:
         return total, count
 
     def _update(self, records: numpy.ndarray, parameters: numpy.ndarray, facts: Facts) -> int:
-        """Runs the model's own loop; if that raises, again from `parameters` without the failing records."""
-        model = self._model
+        """Runs the model's own loop. In a job with record-level privacy, a loop that fails leaves `parameters` as they are.
 
-        def train(part: numpy.ndarray, epochs: int = 1) -> int:
-            model.write(parameters)
-            return model.update(part, epochs, facts["batch"], facts["learningRate"])
+        Raises:
+            Exception: the loop's error in any other job, unless leaving out some records avoids it.
+        """
+        try:
+            return self._train(records, parameters, facts)
+        except Exception as error:
+            if _may_raise(facts):
+                self._failed.clear()
+                raise
+            # The message may quote a record.
+            frames = "".join(traceback.format_tb(error.__traceback__))
+            _log.error("The training loop failed, so the personal model does not learn in this round:\n%s%s", frames, type(error).__name__)
+            for record in records.tolist():
+                self._failed.add(record, error)
+            self._write(parameters)
+            return 0
 
-        # Gradients find most failing records, and cost less than the loop.
-        for probe in (model.gradient_sum, train):
-            try:
-                return train(records, facts["epochs"])
-            except Exception:
-                pass
-            for _ in self._failed.bisect(records, probe):
-                pass
-            records = records[~numpy.isin(records, list(self._failed.indices))]
-            if len(records) == 0:
-                model.write(parameters)
-                return 0
-        return train(records, facts["epochs"])
+    def _train(self, records: numpy.ndarray, parameters: numpy.ndarray, facts: Facts) -> int:
+        """Gradients find the failing records. The loop cannot: it has an optimizer's state, and may take minutes."""
+
+        def train(chosen: numpy.ndarray) -> int:
+            self._write(parameters)
+            return self._model.update(chosen, facts["epochs"], facts["batch"], facts["learningRate"])
+
+        def computable_records() -> numpy.ndarray:
+            self._write(parameters)
+            self._sum(records, lambda part: (self._model.gradient_sum(part), 0))
+            return records[~numpy.isin(records, list(self._failed.indices))]
+
+        if self._has_failing_records:
+            usable = computable_records()
+            return train(usable if len(usable) > 0 else records)
+        try:
+            return train(records)
+        except Exception:
+            usable = computable_records()
+            if len(usable) in (0, len(records)):
+                raise
+        self._has_failing_records = True
+        return train(usable)
+
+
+def _may_raise(facts: Facts) -> bool:
+    """Whether an error may end the process, which other participants would see. Earlier nodes do not say so of an evaluation."""
+    return not facts.get("private", facts["kind"] not in ("gradientSum", "update"))
 
 
 def is_protected(facts: Facts) -> bool:

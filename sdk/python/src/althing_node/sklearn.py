@@ -46,7 +46,7 @@ def train(
 
     Args:
         X: a numeric array, data frame or sparse matrix. Scale columns by public constants, not by statistics of the
-            records.
+            records. Pass all rows, because the node holds out a test set.
         classes: for classifiers, the public list of classes, in the same order at every organization and in the
             schema. A class may have no local records.
         bounds: for regressors, the label's public bounds, as in the schema.
@@ -113,7 +113,7 @@ def train(
 
 def _refusal(kind: str) -> str:
     if kind == "Pipeline":
-        return "Pass the last step of the pipeline, and X transformed by the earlier steps with parameters that all organizations share."
+        return "Pass the last step of the pipeline, and X transformed with public constants. A step that is fitted on the records, such as a StandardScaler, breaks the privacy guarantee."
     known = ", ".join([*CLASSIFIERS, *REGRESSORS])
     return f"{kind} is not supported. Federated training averages parameters, which trees, neighbors and kernels lack. Use one of {known}, or `althing_node.torch`."
 
@@ -134,7 +134,7 @@ def _numbers(X: Any) -> Any:
         if columns is not None:
             texts = [str(name) for name, kind in columns.items() if kind.kind not in "biuf"]
             if texts:
-                raise ValueError(f"Columns {', '.join(texts)} are not numbers. Encode them in the same way at every organization.")
+                raise ValueError(f"Columns {', '.join(texts)} are not numbers. Encode them with a public list of values, the same at every organization.")
             X = X.to_numpy(float, na_value=numpy.nan)
         try:
             values = inputs = numpy.asarray(X, float)
@@ -143,7 +143,7 @@ def _numbers(X: Any) -> Any:
     if inputs.ndim != 2:
         raise ValueError(f"X must have rows and columns; it has {inputs.ndim} dimensions.")
     if not numpy.isfinite(values).all():
-        raise ValueError("X has missing or infinite values. Impute them with constants that all organizations share.")
+        raise ValueError("X has missing or infinite values. Impute them with public constants, not with statistics of the records.")
     return inputs
 
 

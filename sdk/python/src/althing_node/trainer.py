@@ -49,7 +49,11 @@ class Model(Protocol):
 
     If a method raises, or returns a clipped sum or evaluation that is not finite, it is called again on halves of
     the records until the failing ones are found. Those count as zero. Methods must therefore keep no state between
-    calls.
+    calls. `update` is not halved: it is called once more without the records for which `gradient_sum` fails. In a job
+    without record-level privacy, `serve` raises any error that no particular record causes.
+
+    Before each private request, `serve` reseeds all generators of `random`, NumPy and PyTorch. Seed any others from
+    `secrets`.
 
     If `serve` is given `Persons`, each record is a person, whose gradient, loss and accuracy are the means over
     `persons.rows_of(...)`. The mean gradient is clipped once.
@@ -60,6 +64,8 @@ class Model(Protocol):
     - `unclipped` is a sentence that explains why the model's layers mix records. The node then accepts the model
     only for jobs without record-level privacy. The text must not depend on the records.
     - `learning_rate_factors` maps the names of pretrained tensors to factors up to 1 on the node's default rate.
+    - `buffer_layout` has the names and shapes of values that training sets without gradients, such as running means.
+    `read_buffers()` and `write_buffers(values)` exchange them as one vector. Jobs without noise average and export them.
     - `metrics` maps names to functions from one record's index to a number, for jobs with `training.metrics`. Each
     value is clamped to the job's bounds. NaN and a failure count as the lower bound.
     """
@@ -126,7 +132,8 @@ def serve(
     Raises:
         AlthingError: the node refused this process (`trainer.bad_token`, `trainer.changed`, `trainer.replaced`), or
             was not running at startup (`node.unreachable`).
-        Exception: the model's error, if it fails to evaluate every record tested before attaching.
+        Exception: the model's error, if it fails to evaluate every record tested before attaching, or if it
+            is at fault in a job without record-level privacy.
     """
     persons = digests if isinstance(digests, Persons) else None
     records = words_of(digests.digests if isinstance(digests, Persons) else digests)
@@ -150,6 +157,9 @@ def serve(
         said["flower"] = flower
     # Jobs may start from these, and not from any that were trained on the records since.
     brought = {"digests": records, "parameters": numpy.array(model.read())}
+    if buffers := getattr(model, "buffer_layout", ()):
+        said["buffers"] = [[key, list(shape)] for key, shape in buffers]
+        brought["parameters"] = numpy.concatenate([brought["parameters"], getattr(model, "read_buffers")()])
     if shapes is not None:
         brought["shapes"] = numpy.asarray(shapes, numpy.uint32)
     answers = answers or Answers(model, persons)

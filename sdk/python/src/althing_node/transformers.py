@@ -140,6 +140,7 @@ class _TrainerModel(TorchModel):
         _set_learning_rate(trainer, learning_rate)
         try:
             _use(trainer, _for_round(args, epochs, batch, learning_rate), Subset(everything, self._items_of(records).tolist()))
+            self._local.is_trained = True
             with self._keeping_statistics():
                 steps = trainer.train().global_step
         finally:
@@ -153,6 +154,13 @@ class _TrainerModel(TorchModel):
             figures = {"eval_loss": loss / len(records), "eval_accuracy": correct / len(records)}
             self._history.append({**figures, "step": self._steps})
         return loss, correct
+
+    @contextlib.contextmanager
+    def trying(self) -> Iterator[None]:
+        """Calls inside it are no steps or evaluations of the job."""
+        steps, history = self._steps, list(self._history)
+        yield
+        self._steps, self._history = steps, history
 
     def finish(self, seconds: float) -> TrainOutput:
         """Leaves the trainer in the state that `trainer.train()` would."""

@@ -82,7 +82,8 @@ class FlowerClient(Answers):
         reply = self._app(Message(content, dst_node_id=self._node.node_id, message_type=kind), self._context(facts))
         if reply.has_error():
             raise AlthingError(
-                f"The app answered a {kind} message with error {reply.error.code}.", code="trainer.failed"
+                f"The app answered a {kind} message with error {reply.error.code}: {reply.error.reason}",
+                code="trainer.failed",
             )
 
         metrics = dict(_only(reply.content.metric_records, "MetricRecord"))

@@ -6,5 +6,6 @@ require("torch", "torch")
 
 from .models import build_model, load_model
 from .training import train
+from .weights import load_weights
 
-__all__ = ["build_model", "load_model", "train"]
+__all__ = ["build_model", "load_model", "load_weights", "train"]

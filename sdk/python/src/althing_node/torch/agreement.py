@@ -25,7 +25,7 @@ _COMMUNICATING = {"DistributedDataParallel", "FullyShardedDataParallel", "FSDPMo
 _ADDRESS_OR_DEVICE = re.compile(r"0x[0-9a-fA-F]+|cuda:\d+|GPU \d+")
 _REMEDIES = {
     "models": "Build the same model on every rank, and load or seed its frozen parameters, buffers and other tensors.",
-    "records": "Pass the whole dataset in the same order on every rank: do not shard it, and seed any random split.",
+    "records": "Pass the whole dataset in the same order on every rank: do not shard or split it, because the node holds out a test set.",
     "persons": "Pass the same `persons` on every rank.",
 }
 
@@ -49,7 +49,7 @@ def require_same(
     own = {
         "records": _hash_of(*hashes),
         "persons": None if persons is None else _hash_of(persons.digests, persons.owners),
-        "models": (layers, tensors, [str(one.dtype) for one in model.parameters()], trained.layout, trained.base, trained.unclipped is None),
+        "models": (layers, tensors, [str(one.dtype) for one in model.parameters()], trained.layout, trained.buffer_layout, trained.base, trained.unclipped is None),
     }
     with ranks.together():
         held = ranks.gather(own)

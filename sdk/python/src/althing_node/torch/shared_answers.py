@@ -50,8 +50,8 @@ class SharedAnswers(Answers):
                 request = self._ranks.broadcast(None, self._leader)
                 if request is None:
                     return
-                facts, count, self._buffers_may_differ = request
-                arrays, records = {"parameters": numpy.empty(self._size, numpy.float32)}, numpy.empty(count, numpy.int64)
+                facts, size, count, self._buffers_may_differ = request
+                arrays, records = {"parameters": numpy.empty(size, numpy.float32)}, numpy.empty(count, numpy.int64)
                 self._take_from_leader(arrays["parameters"], records)
             self._compute_share(facts, arrays, records)
             self._failed.clear()
@@ -62,13 +62,14 @@ class SharedAnswers(Answers):
 
     def _compute(self, facts: Facts, arrays: Arrays, records: numpy.ndarray) -> tuple[Facts, Arrays]:
         changes_buffers = facts["kind"] in ("gradientSum", "update") and not is_protected(facts)
-        # Neither local epochs nor batches whose records mix are a sum over records.
-        if facts["kind"] == "update" or (self._mixes_records and facts["kind"] != "finished"):
+        returns_buffers = facts["kind"] == "gradientSum" and len(arrays["parameters"]) > self._size
+        # Neither local epochs, buffers nor batches whose records mix are a sum over records.
+        if facts["kind"] == "update" or returns_buffers or (self._mixes_records and facts["kind"] != "finished"):
             self._buffers_may_differ |= changes_buffers
             return super()._compute(facts, arrays, records)
         arrays["parameters"] = numpy.require(arrays["parameters"], numpy.float32, ["C", "W"])
         with self._ranks.together():
-            self._ranks.broadcast((facts, len(records), self._buffers_may_differ), self._leader)
+            self._ranks.broadcast((facts, len(arrays["parameters"]), len(records), self._buffers_may_differ), self._leader)
             self._take_from_leader(arrays["parameters"], records)
         self._buffers_may_differ = changes_buffers
         return self._compute_share(facts, arrays, records)

@@ -13,13 +13,14 @@ from typing import Any, Callable, Iterable, Iterator, Mapping, Sequence
 import numpy
 import torch
 from torch import nn
-from torch.utils.data import DataLoader, Dataset, Subset
+from torch.utils.data import ConcatDataset, DataLoader, Dataset, Subset
 
 from ..isolation import computable
 from ..persons import Persons, persons_in
 from ..trainer import local_node, serve
 from .agreement import require_plain, require_same
 from .batches import Batches, Collate, PersonBatches, in_parts
+from .buffers import LearnedBuffers, LocalState, has_statistics
 from .clipping import ClippedSum, Losses, one_loss_each, totals_for
 from .digests import record_hashes, state_bytes_of
 from .evaluation import Evaluation, Metric
@@ -61,8 +62,10 @@ def train(
     Args:
         name: the trainer's name, as given to `althing trainer add`.
         model: the model, already on its training device. Batches are moved there. Batch normalization that is in
-            evaluation mode stays in it, and keeps its statistics.
-        records: a sized dataset. Without `persons`, epsilon protects one item.
+            evaluation mode stays in it, and keeps its statistics. Other statistics are averaged, which needs a job
+            without noise.
+        records: a sized dataset. Without `persons`, epsilon protects one item. Pass all records, because the node holds
+            out a test set.
         losses: `losses(model, batch)` returns one loss per record. Batches are collated as by a `DataLoader`.
         persons: the ID of each item's person, or the name of the column that holds it. Epsilon then protects all items
             of a person together. The schema must name a `person`.
@@ -87,7 +90,8 @@ def train(
         TypeError: `losses` does not return one loss per record.
         ValueError: a person ID is missing or invalid.
         Exception: the error from the dataset, the model, `losses` or `correct`, if it fails for every record tested
-            before attaching. Otherwise, a failing record counts as zero and is logged.
+            before attaching. In a job without record-level privacy, also any error that no particular record causes.
+            Otherwise, a failing record counts as zero and is logged.
     """
 
     def adapt() -> tuple[TorchModel, Persons | None]:
@@ -161,7 +165,7 @@ class TorchModel:
         self._person_batches = None if persons is None else PersonBatches(self._batches_of, persons)
         self.failed = self._batches_of.failed
         # Of a model that trains, layers that do not: normalization with what it has learned before.
-        self._still = [layer for layer in model.modules() if not layer.training and (model.training or _has_statistics(layer))]
+        self._still = [layer for layer in model.modules() if not layer.training and (model.training or has_statistics(layer))]
         self._is_steady = False
         self._set_mode(training=True)
         # Whether it can be trained in private is said before anybody waits; and PyTorch has loaded what it needs.
@@ -189,9 +193,19 @@ class TorchModel:
         self._evaluation = Evaluation(model, losses, correct, trial, count, written, self.unclipped is not None)
         initial.restore()
         self._set_mode(training=True)
+        self._buffers = LearnedBuffers(model, losses, trial, count)
+        self.buffer_layout = self._buffers.layout
         self._frozen_written = [one for one in written if not one.requires_grad]
         self._spectral_norms = SpectralNorms(model)
-        self._tell_of_buffers()
+        self._local = LocalState(model, self._buffers, self._frozen_written, has_own_loop=epoch is not None)
+        if self.unclipped is None:
+            _warn_of_subset(records)
+        if self.unclipped is None and self._spectral_norms:
+            warnings.warn(
+                "A job with noise exports no vectors of spectral normalization, because they follow from the weights. "
+                "Load its file with `althing_node.torch.load_weights`, which computes them.",
+                stacklevel=3,
+            )
 
     def read(self) -> numpy.ndarray:
         values = numpy.empty(sum(one.numel() for one in self._parameters), numpy.float32)
@@ -209,16 +223,27 @@ class TorchModel:
             self._set_mode(training=True)
             self._spectral_norms.update()
 
+    def read_buffers(self) -> numpy.ndarray:
+        return self._buffers.read()
+
+    def write_buffers(self, values: numpy.ndarray) -> None:
+        self._buffers.write(values)
+
+    def as_exported(self) -> contextlib.AbstractContextManager[None]:
+        """Inside, the model has only what the job has of it, and nothing else that training has changed here."""
+        return self._local.set_aside()
+
     @contextlib.contextmanager
     def stateless(self) -> Iterator[None]:
         """On exit, discards all state derived from the records except the trainable parameters, which each request
         overwrites.
         """
-        state = ModelState(self._model, self._frozen_written)
+        state, was_trained = ModelState(self._model, self._local.frozen), self._local.is_trained
         try:
             yield
         finally:
             state.restore()
+            self._local.is_trained = was_trained
 
     def steady(self, on: bool) -> None:
         self._is_steady = self._batches_of.is_steady = on
@@ -241,6 +266,7 @@ class TorchModel:
 
     def gradient_sum(self, records: numpy.ndarray) -> numpy.ndarray:
         self._set_mode(training=not self._is_steady)
+        self._local.is_trained = True
         totals = self._sums.zeros()
         for gradients in self._gradients(records, self._batch):
             for total, gradient in zip(totals, gradients):
@@ -253,6 +279,7 @@ class TorchModel:
 
     def update(self, records: numpy.ndarray, epochs: int, batch: int, learning_rate: float) -> int:
         self._set_mode(training=True)
+        self._local.is_trained = True
         if self._epoch is not None:
             records = self._items_of(records)
         for _ in range(epochs if len(records) > 0 else 0):
@@ -261,6 +288,7 @@ class TorchModel:
             else:
                 with self._keeping_statistics():
                     self._epoch(self._model, self._batches(records, batch, shuffle=True))
+                self._local.require_frozen()
         return epochs * -(-len(records) // batch)
 
     def evaluate(self, records: numpy.ndarray, bound: float) -> tuple[float, float]:
@@ -321,26 +349,28 @@ class TorchModel:
         Statistics that it learned there would make each record's gradient in a private job depend on all other records.
         """
         with contextlib.ExitStack() as undo:
-            for layer in filter(_has_statistics, self._still):
+            for layer in filter(has_statistics, self._still):
                 undo.callback(ModelState(layer, layer.buffers()).restore)
                 # TorchScript takes no hooks, so its statistics are only restored.
                 if not isinstance(layer, torch.jit.ScriptModule):
                     undo.enter_context(layer.register_forward_pre_hook(_switch_to_evaluation))
             yield
 
-    def _tell_of_buffers(self) -> None:
-        """What a site has learned beside the parameters is its own."""
-        own = [name for name, layer in self._model.named_modules() if layer.training and _has_statistics(layer)]
-        if own:
-            warnings.warn(
-                f"{', '.join(own)}: running means and variances are not exchanged. The model that `train` returns has this "
-                "organization's local statistics, and the job's global model has none.",
-                stacklevel=3,
-            )
 
-
-def _has_statistics(layer: nn.Module) -> bool:
-    return getattr(layer, "running_mean", None) is not None
+def _warn_of_subset(records: Any) -> None:
+    """`random_split` and slices choose by position, so one more row in the file changes which others are in the set."""
+    if isinstance(records, ConcatDataset):
+        for part in records.datasets:
+            _warn_of_subset(part)
+    elif isinstance(records, Subset) and len(records) < len(records.dataset):  # type: ignore[arg-type]
+        warnings.warn(
+            "The dataset is a `Subset`. If it was chosen by position, as by `random_split` or a slice, one row can change "
+            "many of its records, and epsilon does not hold for the rows. Pass all records, because the node holds out a "
+            "test set, or choose each one by a hash of the record or person.",
+            stacklevel=4,
+        )
+    elif isinstance(records, Subset):
+        _warn_of_subset(records.dataset)
 
 
 def _switch_to_evaluation(layer: nn.Module, _inputs: object) -> None:

@@ -1,0 +1,187 @@
+"""No random number of a private request follows a known seed and a record's position."""
+
+import itertools
+import random
+import sys
+import unittest
+import warnings
+from unittest import mock
+
+import numpy
+from althing_node.answers import Answers
+from althing_node.generators import seed_generator
+from numpy.random import default_rng
+
+try:
+    import torch
+    from althing_node.torch.training import TorchModel
+    from torch import nn
+except ImportError:
+    torch = None
+
+ROWS = 12
+
+
+class Drawing:
+    """A model whose gradient and loss of a record are `draw(records)`, from 0 to 1."""
+
+    layout = (("weights", [1]),)
+
+    def __init__(self, draw):
+        self.draw = draw
+
+    def read(self):
+        return numpy.zeros(1)
+
+    def write(self, parameters):
+        pass
+
+    def clipped_sum(self, records, norm):
+        return self.gradient_sum(records), 0
+
+    def gradient_sum(self, records):
+        return numpy.array([numpy.sum(self.draw(records))], float)
+
+    def evaluate(self, records, bound):
+        return self.gradient_sum(records)[0], 0
+
+
+def ask(model, kind="clippedSum", **more):
+    facts = {"kind": kind, "norm": 1, "bound": 9, **more}
+    said, arrays = Answers(model).answer(facts, {"parameters": model.read(), "records": numpy.arange(ROWS)})
+    return numpy.array(arrays.get("values", said.get("lossSum")))
+
+
+def each(draw):
+    return lambda records: [draw(int(record)) for record in records]
+
+
+def seeded(seed, draw):
+    return lambda index: (seed(index), draw())[1]
+
+
+class TestPlainTrainers(unittest.TestCase):
+    def assert_fresh(self, build):
+        for kind in ("clippedSum", "evaluate"):
+            self.assertNotEqual(ask(Drawing(build()), kind), ask(Drawing(build()), kind))
+
+    def test_global_generators_are_reseeded(self):
+        for module in (random, numpy.random):
+            self.assert_fresh(lambda module=module: (module.seed(0), each(lambda _: module.random()))[1])
+
+    def test_generators_of_the_script_are_reseeded(self):
+        for create in (random.Random, numpy.random.RandomState, default_rng):
+            self.assert_fresh(lambda create=create: each(lambda _, own=create(0): own.random()))  # noqa: B008
+
+    def test_a_generator_that_the_first_step_creates_is_reseeded(self):
+        def build():
+            held = []
+            return each(lambda _: (held or held.append(default_rng(0)) or held)[0].random())
+
+        self.assert_fresh(build)
+
+    def test_a_seed_that_follows_the_index_is_replaced(self):
+        for draw in (
+            seeded(random.seed, random.random),
+            seeded(lambda index: numpy.random.seed(index), numpy.random.random),
+            lambda index: random.Random(index).random(),
+            lambda index: default_rng([7, index]).random(),
+            lambda index: numpy.random.RandomState(seed=index).random(),
+            lambda index: numpy.random.Generator(numpy.random.PCG64(index)).random(),
+        ):
+            with self.assertWarnsRegex(UserWarning, "varying seed"):
+                self.assert_fresh(lambda draw=draw: each(draw))
+        self.assertIs(default_rng, numpy.random._generator.default_rng)
+        self.assertIsNone(sys.getprofile())
+
+    def test_a_seed_that_follows_a_counter_is_replaced(self):
+        def build():
+            steps = itertools.count()
+            return lambda records: default_rng(next(steps)).random(len(records))
+
+        with self.assertWarnsRegex(UserWarning, "varying seed"):
+            self.assert_fresh(build)
+
+    def test_equal_seeds_still_give_equal_numbers(self):
+        model = Drawing(each(lambda index: default_rng(index).random() - default_rng(index).random()))
+        with self.assertWarns(UserWarning):
+            self.assertEqual(ask(model), 0)
+
+    def test_a_constant_seed_is_kept_and_no_record_has_a_position(self):
+        model = Drawing(lambda records: default_rng(3).random(len(records)))
+        for kind in ("clippedSum", "evaluate"):
+            with self.assertWarnsRegex(UserWarning, "constant seed"):
+                numpy.testing.assert_allclose(ask(model, kind), ROWS * default_rng(3).random())
+
+    def test_a_job_without_noise_keeps_the_scripts_seed(self):
+        for kind, facts in (("gradientSum", {}), ("evaluate", {"private": False})):
+            numpy.random.seed(0)
+            found = ask(Drawing(lambda records: numpy.random.random(len(records))), kind, **facts)
+            numpy.testing.assert_allclose(found, numpy.random.RandomState(0).random(ROWS).sum())
+
+
+@unittest.skipIf(torch is None, "PyTorch is not installed")
+@mock.patch("althing_node.torch.independence.MAX_SAMPLES", 3)
+class TestTorch(unittest.TestCase):
+    def setUp(self):
+        quiet = warnings.catch_warnings()
+        quiet.__enter__()
+        self.addCleanup(quiet.__exit__)
+        warnings.simplefilter("ignore")
+
+    def trained(self, dropout=0.0, before_batch=lambda: None, noise=lambda index: 0):
+        torch.manual_seed(0)
+        inputs, labels = torch.randn(ROWS, 6), torch.arange(ROWS) % 2
+        model = nn.Sequential(nn.Linear(6, 16), nn.Dropout(dropout), nn.Linear(16, 2))
+
+        class Records:
+            def __len__(self):
+                return len(inputs)
+
+            def __getitem__(self, index):
+                return inputs[index] + noise(index), labels[index]
+
+        def losses(model, batch):
+            before_batch()
+            return nn.functional.cross_entropy(model(batch[0]), batch[1], reduction="none")
+
+        return TorchModel(model, Records(), losses)
+
+    def assert_fresh(self, build, kind="clippedSum"):
+        self.assertGreater(numpy.abs(ask(build(), kind) - ask(build(), kind)).max(), 1e-5)
+
+    def test_dropout_is_fresh_after_a_seed(self):
+        self.assert_fresh(lambda: self.trained(dropout=0.5))
+
+    def test_augmentation_by_a_generator_of_the_script_is_fresh(self):
+        def build():
+            held = {"generator": torch.Generator().manual_seed(1)}
+            return self.trained(noise=lambda _: torch.randn(6, **held))
+
+        self.assert_fresh(build)
+
+    def test_augmentation_that_is_seeded_by_the_index_is_fresh(self):
+        def noise(index):
+            return torch.randn(6, generator=torch.Generator().manual_seed(index))
+
+        self.assert_fresh(lambda: self.trained(noise=noise), "evaluate")
+        self.assert_fresh(lambda: self.trained(noise=seeded(torch.manual_seed, lambda: torch.randn(6))))
+
+    def test_a_model_whose_dropout_follows_a_seed_in_each_batch_is_refused(self):
+        self.assertIn("other records", self.trained(dropout=0.5, before_batch=lambda: torch.manual_seed(5)).unclipped)
+
+    def test_a_seed_for_each_step_is_replaced(self):
+        def build():
+            steps = itertools.count()
+            return self.trained(dropout=0.5, before_batch=lambda: torch.manual_seed(next(steps)))
+
+        self.assert_fresh(build)
+
+    def test_the_generator_depends_on_more_than_the_32_bits_of_a_seed(self):
+        def drawn(last):
+            generator = torch.Generator()
+            seed_generator(generator, bytes([1] * 31 + [last]))
+            return torch.rand(10_000, generator=generator)
+
+        self.assertTrue(torch.equal(drawn(0), drawn(0)))
+        self.assertAlmostEqual((drawn(0) - drawn(1)).abs().mean().item(), 1 / 3, delta=0.02)
