@@ -61,7 +61,8 @@ class TestKinds(unittest.TestCase):
             for one in (term, name):
                 self.assertIn(one, values)
                 found = [values[one], values.get(one), values.loc[one], values.at[one], values[[one]].iloc[0]]
-                found += [values.reindex([one])[one], values.iloc[1:][one], (values * 1)[one], fit.frame().loc[one, key]]
+                found += [values.reindex([one])[one], values.iloc[1:][one], (values * 1)[one]]
+                found += [fit.frame().loc[one, key]]
                 self.assertEqual(found, [known[key]] * len(found))
             self.assertEqual(len(values), len(answer["coefficients"]))
             self.assertNotIn(name, values.drop(term))

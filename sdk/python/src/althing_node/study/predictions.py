@@ -48,7 +48,8 @@ def predictions(
 
 def _with_names(data: pandas.DataFrame, sites: Mapping[str, str]) -> pandas.DataFrame:
     """Replaces the peer IDs in the column of sites, as in the fit's levels."""
-    return data.assign(**{name: with_site_names(list(data[name]), sites) for name in ("site", "site()") if name in data})
+    names = [name for name in ("site", "site()") if name in data]
+    return data.assign(**{name: with_site_names(list(data[name]), sites) for name in names})
 
 
 def _model_rows(predictor: Mapping[str, Any], data: pandas.DataFrame) -> Any:
