@@ -7,6 +7,7 @@ import { catalog } from "../../../src/data/catalog.ts";
 import { readableColumns } from "../../../src/data/derivation/compile.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
+import { ignoredBy, mappingShape } from "../../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Dataset } from "../../api/data/datasets.ts";
@@ -59,14 +60,18 @@ export async function prepare(asked: Run): Promise<Prepared> {
 	const mapped = await mappingFor(options, given);
 	for (const { detail, schema } of registrations) {
 		if (mapped.mapping !== undefined && !isDeepStrictEqual(detail.mapping, mapped.mapping)) continue;
+		// The flags may name columns that only the mapping lists.
+		const omitted = ignoredBy(mappingShape.parse(detail.mapping ?? {}));
+		const ofFile =
+			omitted.length === 0 ? schema : { ...schema, ignore: [...(schema.ignore ?? []), ...omitted] };
 		const fits =
 			given === undefined
-				? fitsFlags(schema, options)
+				? fitsFlags(ofFile, options)
 				: isDeepStrictEqual(schema, wanted && sharedSchema(wanted));
 		if (!fits) continue;
 		run.warnings.push(
 			...reuseWarnings(detail, schema, options),
-			...measuredClassWarnings(schema, options),
+			...measuredClassWarnings(ofFile, options),
 			...rowWarnings(detail),
 		);
 		showFormat(run, detail.fileFormats);

@@ -19,8 +19,10 @@ export interface FormatRequest {
 	/** Names the source in messages. */
 	readonly source: string;
 	readonly texts: SourceTexts;
-	/** The columns to inspect. Ignored columns do not affect the decision. */
+	/** The columns to inspect. */
 	readonly columns: readonly FormatColumn[];
+	/** Ignored columns that may show the order of the others' dates. They get no format themselves. */
+	readonly witnesses?: readonly FormatColumn[] | undefined;
 	readonly stated: StatedFormats;
 	/** The formats of the dataset's earlier files. */
 	readonly earlier?: readonly EarlierFormat[] | undefined;
@@ -30,7 +32,7 @@ export interface FormatRequest {
 	readonly gather?: EvidenceGatherer | undefined;
 }
 
-export type EvidenceRequest = Pick<FormatRequest, "source" | "columns" | "stated" | "earlier"> &
+export type EvidenceRequest = Pick<FormatRequest, "source" | "columns" | "witnesses" | "stated" | "earlier"> &
 	Partial<Pick<FormatRequest, "pointConvention">>;
 
 export interface ShardEvidence {
@@ -82,7 +84,7 @@ export async function decideFormats(request: FormatRequest): Promise<FormatDecis
 	for (const key of ["decimal", "dateFormat"] as const) {
 		const asked = questions.filter((question) => question.key === key);
 		const answer = answerer(asked, key === "decimal" ? pointConvention : "firm");
-		for (const question of asked) {
+		for (const question of asked.filter(({ column }) => formats.has(column))) {
 			const { column } = question;
 			const { format: index, findings: found } = answer(question);
 			const format = FORMATS[key][index ?? -1];
@@ -151,7 +153,12 @@ class Inquiry {
 		this.#texts = texts;
 		this.#request = request;
 		const formats = formatsByColumn(request.stated, request.columns);
-		this.questions = request.columns.flatMap((column, i) => this.#questionsOf(column, formats[i]!));
+		const ofWitnesses = (request.witnesses ?? []).flatMap((column) => this.#questionsOf(column, {}));
+		this.questions = [
+			...request.columns.flatMap((column, i) => this.#questionsOf(column, formats[i]!)),
+			// Codes such as 401.9 would pass for proof of a decimal mark.
+			...ofWitnesses.filter(({ key }) => key === "dateFormat"),
+		];
 		this.alone = new FilesAlone(this.questions, texts.files, request.pointConvention ?? "none");
 	}
 

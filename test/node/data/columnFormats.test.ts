@@ -52,6 +52,13 @@ describe("an ignored column", () => {
 		]);
 	});
 
+	it("shows the order of dates that no described one does", async () => {
+		const text = (...codes: string[]) =>
+			`code,day,value\n${codes.map((code) => `${code},04/01/1980,3\n`).join("")}`;
+		expect(await registered(file(text("12/25/2020")), visits)).toEqual([3743, 3]);
+		await expect(registered(file(text("12/25/2020", "25/12/2020")), visits)).rejects.toThrow("--date-format");
+	});
+
 	it("does not outvote a described one", async () => {
 		expect(await registered(file("code;value\n401.9;0,850\n250.1;\n"))).toEqual([0.85, Number.NaN]);
 		expect(await registered(file('code,value\n"1,4",21.5\n"2,5",\n'))).toEqual([21.5, Number.NaN]);

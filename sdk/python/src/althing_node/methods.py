@@ -351,6 +351,13 @@ class DatasetDetailDeliveriesFormats(TypedDict):
     durationUnit: NotRequired[str]
 
 
+class DatasetDetailDeliveriesFileFormats(TypedDict):
+    encoding: NotRequired[Literal["utf-8", "utf-16le", "utf-16be", "windows-1252"]]
+    separator: NotRequired[str]
+    headerLine: NotRequired[int]
+    layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]]
+
+
 class DatasetDetailDeliveries(TypedDict):
     first: int
     last: int
@@ -362,6 +369,7 @@ class DatasetDetailDeliveries(TypedDict):
     epsilonRemaining: float
     delta: NotRequired[float]
     formats: NotRequired[List[DatasetDetailDeliveriesFormats]]
+    fileFormats: NotRequired[List[DatasetDetailDeliveriesFileFormats]]
     mapping: NotRequired[dict[str, Any]]
 
 
@@ -440,6 +448,7 @@ class DatasetDetail(TypedDict):
     deliveries: NotRequired[List[DatasetDetailDeliveries]]
     stated: NotRequired[DatasetDetailStated]
     formats: NotRequired[List[DatasetDetailDeliveriesFormats]]
+    fileFormats: NotRequired[List[DatasetDetailDeliveriesFileFormats]]
     mapped: NotRequired[bool]
     mapping: NotRequired[dict[str, Any]]
     warnings: NotRequired[List[str]]
@@ -1684,6 +1693,10 @@ class LocalRelease(TypedDict):
     deliveries: NotRequired[DataExtendReplace]
 
 
+class TrainOpenFileMapping(TypedDict):
+    ignore: List[str]
+
+
 class TrainOpenFile(TypedDict):
     path: str
     header: List[str]
@@ -1693,6 +1706,7 @@ class TrainOpenFile(TypedDict):
     decimal: NotRequired[Literal["point", "comma"]]
     encoding: NotRequired[Literal["windows-1252"]]
     layout: NotRequired[List[Literal["row-names", "trailing-separator", "literal-quotes"]]]
+    mapping: NotRequired[TrainOpenFileMapping]
     sheet: NotRequired[str]
 
 

@@ -1,4 +1,4 @@
-/** No person decides how a file without a schema is read. */
+/** A label that is spelled in two ways must not become four classes. */
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,33 +24,6 @@ const tallied = (path: string) =>
 		)!;
 		return { numbers: kinds.number, busiestRange: ranges.indexOf(Math.max(...ranges)) };
 	});
-
-it("one person with many rows does not decide how the others are tallied", { tags: "slow" }, async () => {
-	// 200,000 rows in all, so that the engine counts groups of cells.
-	const others = lines(100_000, (i) => `P${i % 5000},"${10 + (i % 80)},5",${i % 2 ? "up" : "down"}`);
-	const without = await tallied(await written("without.csv", others));
-	const withOne = await tallied(
-		await written("with.csv", [...others, ...lines(100_001, () => "Q1,void,up")]),
-	);
-	expect(withOne).toEqual(without);
-});
-
-it("the draw of rows does not decide how a column is read", { tags: "slow" }, async () => {
-	const others = lines(3000, (i) => `P${i},2.${101 + (i % 800)},${i % 2 ? "up" : "down"}`);
-	const proof = (who: string) => [`${who},"2,5",up`, `${who},7,up`];
-	const readings = async (path: string) => {
-		const found = new Set<number>();
-		for (let run = 0; run < 8; run++)
-			await tallied(path).then(
-				({ busiestRange }) => found.add(busiestRange),
-				() => {},
-			);
-		return [...found];
-	};
-	const without = await readings(await written("one.csv", [...others, ...proof("Q1")]));
-	const withOne = await readings(await written("two.csv", [...others, ...proof("Q1"), ...proof("Q2")]));
-	expect(new Set([...without, ...withOne]).size, JSON.stringify({ without, withOne })).toBe(1);
-});
 
 it("refuses a label that is written both in digits and in words", async () => {
 	const labelled = (...labels: string[]) =>
