@@ -44,6 +44,7 @@ export const JOB_CAPABILITIES = {
 	bundles: { what: "code that travels with it", avoid: "have each organization run `althing trainer add`" },
 	// It also covers the charter's `jobDefaults`.
 	waiting: { what: "the keys waitFor and expires", avoid: "leave out waitFor and expires" },
+	"settled-imputation": { what: "imputation that sweeps until it settles", avoid: "leave out `impute`" },
 } as const satisfies Record<string, JobFeature>;
 
 export type JobCapability = keyof typeof JOB_CAPABILITIES;

@@ -12,10 +12,20 @@ import type { Technique } from "../../jobs/technique.ts";
 import { guaranteeOf, type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { exp } from "../../statistics/elementary.ts";
 import { studyDisclosure } from "./disclosure.ts";
+import { OUTDATED } from "./imputation/outdated.ts";
 import { kindOf, studyContradiction, studyOf } from "./job/analyses.ts";
 import { analysisTitle } from "./job/analysisText.ts";
 import { isReleased } from "./job/released.ts";
-import { boundsOf, REVISION, type ResolvedStudyJob, type StudyJob, studyJobSchema } from "./job/studyJob.ts";
+import {
+	boundsOf,
+	hasFixedSweeps,
+	IMPUTING_REVISION,
+	imputingAnalyses,
+	REVISION,
+	type ResolvedStudyJob,
+	type StudyJob,
+	studyJobSchema,
+} from "./job/studyJob.ts";
 import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
 import { presentStudy } from "./presentation/presentStudy.ts";
 import { NOISE_TAIL } from "./rounds/noisePlan.ts";
@@ -44,6 +54,7 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 			studies: true,
 			"large-studies": (sumBits ?? contributionTimeoutMs) !== undefined,
 			"revised-studies": revision !== undefined,
+			"settled-imputation": revision === IMPUTING_REVISION,
 		}),
 	disclosure: studyDisclosure,
 	present: presentStudy,
@@ -54,7 +65,7 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	plan: planStudy,
 	jobPlan: studyJobPlan,
 	foresee,
-	unfit: schemaMismatch,
+	unfit: (spec, own) => (hasFixedSweeps(spec) ? OUTDATED : schemaMismatch(spec, own)),
 	workerTasks: async (cache) => (await import("./workerTasks.ts")).studyWorkerTasks(cache),
 };
 
@@ -68,7 +79,7 @@ function proposed(
 	const isRevised = allSupport("revised-studies") || !isReleased(spec);
 	return {
 		...spec,
-		...(isRevised && { revision: REVISION }),
+		...(isRevised && { revision: imputingAnalyses(spec) > 0 ? IMPUTING_REVISION : REVISION }),
 		// An exact study declares no sizes to plan by, and in 32 bits its precise sums reveal a second total.
 		...(spec.privacy.mechanism === "none" && { aggregation: { ...spec.aggregation, sumBits: WIDE_BITS } }),
 	};

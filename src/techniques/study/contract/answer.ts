@@ -97,6 +97,8 @@ export interface Coefficient extends Estimate {
 export interface Imputation {
 	readonly copies: number;
 	readonly sweeps: number;
+	/** Whether the sweeps settled before their limit. Absent before revision 3, which made five and did not check. */
+	readonly hasSettled?: boolean;
 	/** Whether each organization has its own intercept in the imputation models, as it has in the analysis. */
 	readonly adjustsForSites?: boolean;
 	/** The imputed columns, each with its number of missing values. */

@@ -47,6 +47,10 @@ export interface StudySetting {
 	readonly smallestCell: number;
 	/** False if the job has no `revision`. It must then take the sums of release 0.3, which may be running it too. */
 	readonly isRevised: boolean;
+	/** True if the job imputes and was signed before revision 3. It keeps its plan and statement, but cannot run. */
+	readonly hasFixedSweeps?: boolean;
+	/** The number of the study's analyses that impute. They share the room in its state. The default is 1. */
+	readonly imputingAnalyses?: number;
 	/** The knots that earlier sums have placed, with the boundary knots, by the text of a formula's `ns()`. */
 	readonly knots?: ReadonlyMap<string, readonly number[]>;
 }

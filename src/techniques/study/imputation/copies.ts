@@ -4,30 +4,39 @@ import { dot } from "../../../statistics/matrices.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import { Draws } from "./draws.ts";
+import { GappyNumber, standardizer } from "./gappyNumber.ts";
 import { expit, type Intercept, ownIntercept } from "./ownIntercept.ts";
 import { type Survey, type Variable, withColumns } from "./survey.ts";
 
-/** An imputed number is that of one of this many records with the closest predictions, as in mice. */
-const NEIGHBORS = 5;
-/** With fewer donors, in all or for each gap, their own scatter would go unaccounted. */
-const [MIN_DONORS, MIN_DONORS_PER_GAP] = [20, 1 / 3];
-const MAX_TRIES = 1000;
 /** The intercept, the outcome, the cumulative hazard and the offset. Those that a model lacks are 0. */
 const OUTCOME_PREDICTORS = 4;
+/** The products of the imputed values with those predictors, and with themselves. */
+export const GAP_SUMS = OUTCOME_PREDICTORS + 1;
 
-/** A copy's regression of one variable on the others. */
+/** A copy's regression of one variable on the others' predictors. */
 export interface Regression {
-	/** One for a number. A category has one for each level but the last: that level against the later ones. */
-	readonly drawn: readonly Float64Array[];
-	readonly fitted: readonly Float64Array[];
-	/** The drawn standard deviation of a number's residuals. */
+	readonly drawn: Float64Array;
+	readonly fitted: Float64Array;
+	/** The drawn standard deviation of a number's residuals, or 1 for a category. */
 	readonly deviation: number;
 }
 
 /** One step of the chain, which imputes a variable anew in every copy. */
 export interface Link {
 	readonly variable: number;
-	readonly regressions: readonly Regression[];
+	/** By copy and model. A number has one model, and a category one for each level but the last, against the later ones. */
+	readonly regressions: readonly (readonly Regression[])[];
+}
+
+/** A variable in the frame's rows. */
+interface Column {
+	/** The index of its first predictor. */
+	readonly start: number;
+	readonly values: Float64Array;
+	/** The rows without a value. */
+	readonly gaps: Uint32Array;
+	/** Present for a number that has gaps here. */
+	readonly number: GappyNumber | undefined;
 }
 
 export function predictorCount(widths: readonly number[]): number {
@@ -43,12 +52,14 @@ export class Copies {
 	readonly #table: StudyTable;
 	readonly #frame: Frame;
 	readonly #width: number;
-	/** For each variable: its first predictor, its value in each of the frame's rows, and the rows without one. */
-	readonly #columns: readonly { start: number; values: Float64Array; gaps: Uint32Array }[];
+	readonly #columns: readonly Column[];
 	/** Shape [rows, predictors], centered and scaled. The gaps hold the values of one copy at a time. */
 	readonly #predictors: Float64Array;
-	/** By copy, variable and gap. */
-	readonly #imputed: Float64Array[][];
+	/**
+	 * By copy, variable and gap. A variable is absent until its first link, and until then it is no predictor, so the
+	 * chain starts from values that already agree with the outcome.
+	 */
+	readonly #imputed: (Float64Array | undefined)[][];
 	readonly #draws: Draws;
 	#linksTaken = 0;
 
@@ -58,16 +69,17 @@ export class Copies {
 		this.#table = eligible(table);
 		this.#frame = pool.frameOf(table);
 		this.#width = predictorCount(variables.map(widthOf));
-		this.#columns = variables.map(({ column }, at) => {
-			const all = table.values(column.name);
+		this.#columns = variables.map((variable, at) => {
+			const all = table.values(variable.column.name);
 			const values = Float64Array.from(this.#frame.sourceRows, (row) => all[row]!);
 			const gaps = Uint32Array.from(values.keys()).filter((row) => Number.isNaN(values[row]));
-			return { start: predictorCount(variables.slice(0, at).map(widthOf)), values, gaps };
+			const number = gaps.length > 0 && !variable.levels ? new GappyNumber(variable, values) : undefined;
+			return { start: predictorCount(variables.slice(0, at).map(widthOf)), values, gaps, number };
 		});
 
 		this.#predictors = outcomePredictors(survey, this.#frame, this.#width);
-		for (const [at, { values }] of this.#columns.entries())
-			for (let row = 0; row < values.length; row++) this.#encode(at, row, values[row]!);
+		const rows = Uint32Array.from(this.#frame.sourceRows.keys());
+		for (const [at, { values }] of this.#columns.entries()) this.#encode(at, rows, values);
 
 		// Each block of a streamed dataset needs draws of its own. Missing values have no fixed bits.
 		const content = this.#predictors.map((value) => value || 0);
@@ -78,16 +90,15 @@ export class Copies {
 		);
 		this.#draws = new Draws(key);
 		this.#imputed = Array.from({ length: copies }, () =>
-			variables.map((variable, at) =>
-				Float64Array.from(this.#columns[at]!.gaps, () => this.#first(variable)),
-			),
+			variables.map(({ missing }) => (missing === 0 ? new Float64Array(0) : undefined)),
 		);
 	}
 
 	/** Takes the links that are new since the last call. */
 	follow(chain: readonly Link[]): this {
 		for (const { variable, regressions } of chain.slice(this.#linksTaken))
-			for (const [copy, regression] of regressions.entries()) this.#impute(copy, variable, regression);
+			for (const [copy, models] of regressions.entries())
+				this.#imputed[copy]![variable] = this.#drawValues(copy, variable, models);
 		this.#linksTaken = chain.length;
 		return this;
 	}
@@ -101,20 +112,39 @@ export class Copies {
 		at: number,
 		visit: (model: number, others: Float64Array, y: number) => void,
 	): void {
-		const { values } = this.#columns[at]!;
-		const { levels, mean, spread } = this.#survey.variables[at]!;
+		const { start, values } = this.#columns[at]!;
+		const { levels } = this.#survey.variables[at]!;
 		const othersOf = this.#reader(copy, at);
 		for (let row = 0; row < values.length; row++) {
 			const value = values[row]!;
 			if (Number.isNaN(value)) continue;
 			const others = othersOf(row);
-			if (levels === undefined) visit(0, others, (value - mean) / (spread || 1));
+			if (levels === undefined) visit(0, others, this.#predictors[row * this.#width + start]!);
 			else {
 				const own = levels.findIndex(({ code }) => code === value);
 				for (let model = 0; model <= own && model < levels.length - 1; model++)
 					visit(model, others, Number(model === own));
 			}
 		}
+	}
+
+	/** Returns {@link GAP_SUMS} sums over the variable's gaps for each of its predictors, or none before it is imputed. */
+	gapSums(copy: number, at: number): Float64Array[] {
+		const { start, gaps } = this.#columns[at]!;
+		const imputed = this.#imputed[copy]![at];
+		if (imputed === undefined) return [];
+
+		this.#encode(at, gaps, imputed);
+		return Array.from({ length: widthOf(this.#survey.variables[at]!) }, (_, level) => {
+			const sums = new Float64Array(GAP_SUMS);
+			for (const row of gaps) {
+				const value = this.#predictors[row * this.#width + start + level]!;
+				for (let j = 0; j < OUTCOME_PREDICTORS; j++)
+					sums[j]! += value * this.#predictors[row * this.#width + j]!;
+				sums[OUTCOME_PREDICTORS]! += value * value;
+			}
+			return sums;
+		});
 	}
 
 	/** Returns this participant's intercept in each of a variable's models, or none if the analysis has no such effect. */
@@ -133,71 +163,72 @@ export class Copies {
 		const columns = this.#survey.variables.map(({ column: { name } }, at) => {
 			const { gaps } = this.#columns[at]!;
 			const values = gaps.length === 0 ? this.#table.values(name) : this.#table.values(name).slice();
-			for (const [gap, row] of gaps.entries())
-				values[this.#frame.sourceRows[row]!] = this.#imputed[copy]![at]![gap]!;
+			for (const [gap, value] of this.#imputed[copy]![at]!.entries())
+				values[this.#frame.sourceRows[gaps[gap]!]!] = value;
 			return [name, values] as const;
 		});
 		return withColumns(this.#table, new Map(columns));
 	}
 
-	/** Returns a function from a row to its predictors in this copy, with 0 for those of the variable itself. */
+	/** Returns a function from a row to the other variables' predictors in this copy. */
 	#reader(copy: number, at: number): (row: number) => Float64Array {
-		for (const [other, { gaps }] of this.#columns.entries())
-			for (let gap = 0; gap < gaps.length; gap++)
-				this.#encode(other, gaps[gap]!, this.#imputed[copy]![other]![gap]!);
+		const sources = Array.from({ length: OUTCOME_PREDICTORS }, (_, j) => j);
+		for (const [other, { start, gaps }] of this.#columns.entries()) {
+			if (other === at) continue;
+			const imputed = this.#imputed[copy]![other];
+			if (imputed) this.#encode(other, gaps, imputed);
+			for (let j = 0; j < widthOf(this.#survey.variables[other]!); j++)
+				sources.push(imputed ? start + j : -1);
+		}
 
-		const { start } = this.#columns[at]!;
-		const end = start + widthOf(this.#survey.variables[at]!);
-		const others = new Float64Array(this.#width);
+		const [predictors, width] = [this.#predictors, this.#width];
+		const others = new Float64Array(sources.length);
 		return (row) => {
-			for (let j = 0; j < others.length; j++) others[j] = this.#predictors[row * others.length + j]!;
-			return others.fill(0, start, end);
+			for (let j = 0; j < others.length; j++)
+				if (sources[j]! >= 0) others[j] = predictors[row * width + sources[j]!]!;
+			return others;
 		};
 	}
 
-	#encode(at: number, row: number, value: number): void {
-		const { levels, mean, spread } = this.#survey.variables[at]!;
-		const first = row * this.#width + this.#columns[at]!.start;
-		if (levels === undefined) this.#predictors[first] = (value - mean) / (spread || 1);
-		else
-			for (let level = 0; level < levels.length - 1; level++)
-				this.#predictors[first + level] = Number(value === levels[level]!.code) - levels[level]!.share;
-	}
-
-	/** Draws a starting value from the variable's own distribution. */
-	#first(variable: Variable): number {
-		if (variable.levels === undefined) return this.#normalValue(variable, 0, 1);
-		let rest = this.#draws.uniform();
-		for (const { code, share } of variable.levels) {
-			rest -= share;
-			if (rest < 0) return code;
-		}
-		return variable.levels[0]!.code;
-	}
-
-	#impute(copy: number, at: number, regression: Regression): void {
-		const { values, gaps } = this.#columns[at]!;
-		if (gaps.length === 0) return;
+	/** Writes the predictors of a variable's values, one for each of the rows. */
+	#encode(at: number, rows: Uint32Array, values: Float64Array): void {
 		const variable = this.#survey.variables[at]!;
 		const { levels } = variable;
-		const { deviation } = regression;
-		const fitted = levels ? [] : this.#withIntercepts(copy, at, regression.fitted, 0);
-		const drawn = this.#withIntercepts(copy, at, regression.drawn, deviation);
-		const othersOf = this.#reader(copy, at);
-		const hasDonors = values.length - gaps.length >= Math.max(MIN_DONORS, MIN_DONORS_PER_GAP * gaps.length);
-		const donors =
-			hasDonors && !levels ? donorsOf(values, (row) => dot(othersOf(row), fitted[0]!)) : undefined;
+		const standardize = standardizer(variable).to;
+		const [predictors, width, { start }] = [this.#predictors, this.#width, this.#columns[at]!];
+		for (let i = 0; i < rows.length; i++) {
+			const first = rows[i]! * width + start;
+			if (levels === undefined) predictors[first] = standardize(values[i]!);
+			else
+				for (let level = 0; level < levels.length - 1; level++)
+					predictors[first + level] = Number(values[i] === levels[level]!.code) - levels[level]!.share;
+		}
+	}
 
-		this.#imputed[copy]![at] = Float64Array.from(gaps, (row) => {
-			const others = othersOf(row);
-			if (levels !== undefined) {
-				const level = drawn.findIndex((beta) => this.#draws.uniform() < expit(dot(others, beta)));
-				return levels.at(level)!.code;
-			}
-			const prediction = dot(others, drawn[0]!);
-			return donors
-				? matched(donors, prediction, this.#draws)
-				: this.#normalValue(variable, prediction, deviation);
+	/** Returns a value for each of a variable's gaps. */
+	#drawValues(copy: number, at: number, models: readonly Regression[]): Float64Array {
+		const { gaps, number } = this.#columns[at]!;
+		if (gaps.length === 0) return new Float64Array(0);
+		const { deviation } = models[0]!;
+		const withIntercepts = (key: "fitted" | "drawn", spread: number) =>
+			this.#withIntercepts(
+				copy,
+				at,
+				models.map((model) => model[key]),
+				spread,
+			);
+		const drawn = withIntercepts("drawn", deviation);
+		const othersOf = this.#reader(copy, at);
+
+		if (number) {
+			const [fitted, own] = [withIntercepts("fitted", 0)[0]!, drawn[0]!];
+			const draw = number.sampler((row) => dot(othersOf(row), fitted), deviation, this.#draws);
+			return new Float64Array(gaps.length).map((_, gap) => draw(dot(othersOf(gaps[gap]!), own)));
+		}
+		const levels = this.#survey.variables[at]!.levels!;
+		return new Float64Array(gaps.length).map((_, gap) => {
+			const others = othersOf(gaps[gap]!);
+			return levels.at(drawn.findIndex((beta) => this.#draws.uniform() < expit(dot(others, beta))))!.code;
 		});
 	}
 
@@ -207,19 +238,6 @@ export class Copies {
 			({ value, precision }) => value + (deviation * this.#draws.normal()) / Math.sqrt(precision),
 		);
 		return models.map((beta, model) => beta.with(0, beta[0]! + (own[model] ?? 0)));
-	}
-
-	/** Draws from a normal distribution on the scale of the predictors, truncated to the values that the column can have. */
-	#normalValue(variable: Variable, center: number, deviation: number): number {
-		const { column, mean, spread, isWhole, isPositive } = variable;
-		const [least, largest] = "bounds" in column ? column.bounds : [0, 1];
-		const rounded = (value: number) => (isWhole ? Math.round(value) : value);
-		for (let tries = 0; tries < MAX_TRIES; tries++) {
-			const value = rounded(mean + spread * (center + deviation * this.#draws.normal()));
-			if (value >= least && value <= largest && (value > 0 || !isPositive)) return value;
-		}
-		// The prediction is far outside the column's range.
-		return rounded(mean);
 	}
 }
 
@@ -247,45 +265,4 @@ function cumulativeHazards({ rows, time, y }: Frame): Float64Array {
 		for (let at = first; at < end; at++) hazards[order[at]!] = hazard;
 	}
 	return hazards;
-}
-
-/** The observed values, in ascending order of their predictions. */
-interface Donors {
-	readonly predictions: Float64Array;
-	readonly values: Float64Array;
-}
-
-function donorsOf(values: Float64Array, predict: (row: number) => number): Donors {
-	const predictions = values.map((value, row) => (Number.isNaN(value) ? value : predict(row)));
-	const order = Uint32Array.from(values.keys())
-		.filter((row) => !Number.isNaN(values[row]))
-		.sort((a, b) => predictions[a]! - predictions[b]!);
-	return {
-		predictions: Float64Array.from(order, (row) => predictions[row]!),
-		values: Float64Array.from(order, (row) => values[row]!),
-	};
-}
-
-/** Predictive mean matching (Little, 1988). Donors with equal predictions are equally likely. */
-function matched({ predictions, values }: Donors, prediction: number, draws: Draws): number {
-	let above = countWhile(predictions, (one) => one < prediction);
-	let below = above - 1;
-	let chosen = 0;
-	for (let rank = draws.index(NEIGHBORS); rank >= 0; rank--) {
-		const isBelow =
-			prediction - (predictions[below] ?? -Infinity) < (predictions[above] ?? Infinity) - prediction;
-		chosen = isBelow ? predictions[below--]! : predictions[above++]!;
-	}
-	const first = countWhile(predictions, (one) => one < chosen);
-	return values[first + draws.index(countWhile(predictions, (one) => one <= chosen) - first)]!;
-}
-
-function countWhile(ascending: Float64Array, holds: (value: number) => boolean): number {
-	let [low, high] = [0, ascending.length];
-	while (low < high) {
-		const middle = (low + high) >>> 1;
-		if (holds(ascending[middle]!)) low = middle + 1;
-		else high = middle;
-	}
-	return low;
 }

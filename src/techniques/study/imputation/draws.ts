@@ -4,7 +4,6 @@
  */
 import { type Cipheriv, createCipheriv } from "node:crypto";
 import { log } from "../../../statistics/elementary.ts";
-import { normalQuantile } from "../../../statistics/normal.ts";
 
 const BLOCK_BYTES = 1024;
 
@@ -33,8 +32,13 @@ export class Draws {
 		return Math.floor(this.uniform() * count);
 	}
 
+	/** The polar method of Marsaglia and Bray (1964). */
 	normal(): number {
-		return normalQuantile(this.uniform());
+		for (;;) {
+			const [x, y] = [2 * this.uniform() - 1, 2 * this.uniform() - 1];
+			const square = x * x + y * y;
+			if (square < 1) return x * Math.sqrt((-2 * log(square)) / square);
+		}
 	}
 
 	/** Marsaglia and Tsang (2000). @param degrees at least 2 */

@@ -2,6 +2,7 @@
 import { z } from "zod";
 
 const DEFAULT_COPIES = 20;
+export const [MIN_SWEEPS, DEFAULT_MAX_SWEEPS, MAX_SWEEPS] = [5, 100, 1000];
 
 export const imputeKey = z
 	.union([
@@ -13,6 +14,14 @@ export const imputeKey = z
 				.max(50)
 				.optional()
 				.describe("Further columns that help to predict the missing values."),
+			maxSweeps: z
+				.int()
+				.min(MIN_SWEEPS)
+				.max(MAX_SWEEPS)
+				.optional()
+				.describe(
+					"The most sweeps over the incomplete columns. The imputation stops once it has settled, and warns if it reaches this limit first. The default is 100, or fewer if their sums would add more than 32 MiB to the study's state.",
+				),
 		}),
 	])
 	.describe(
@@ -26,6 +35,6 @@ export interface Imputing {
 /** Returns undefined if the analysis uses complete records. */
 export function imputingOf({ impute }: Imputing) {
 	if (!impute) return undefined;
-	const { copies = DEFAULT_COPIES, auxiliary = [] } = impute === true ? {} : impute;
-	return { copies, auxiliary };
+	const { copies = DEFAULT_COPIES, auxiliary = [], maxSweeps } = impute === true ? {} : impute;
+	return { copies, auxiliary, maxSweeps };
 }

@@ -2,7 +2,6 @@
 
 import type { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { needsOf } from "../cohort/needs.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { CoxFit, GlmFit } from "../contract/answer.ts";
@@ -13,8 +12,10 @@ import { columnOf, findColumn, groupingOf } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
 import type { Design, DesignOptions } from "../formula/types.ts";
-import { chainLength, completedCopies, maxChainSums, SWEEPS } from "./chain.ts";
-import { type Imputing, imputeKey, imputingOf } from "./imputeKey.ts";
+import { type Completed, completedCopies } from "./chain.ts";
+import { DEFAULT_MAX_SWEEPS, type Imputing, imputeKey, imputingOf } from "./imputeKey.ts";
+import { chainLength, fixedLimits, limitsOf } from "./limits.ts";
+import { OUTDATED } from "./outdated.ts";
 import { pooledTable } from "./rubin.ts";
 import {
 	MAX_SURVEY_SUMS,
@@ -24,6 +25,7 @@ import {
 	surveyLength,
 	withPlaceholders,
 } from "./survey.ts";
+import { curvedTermWarnings, NOTHING_IMPUTED, unsettledWarnings } from "./warnings.ts";
 
 type AnyFit = GlmFit | CoxFit;
 
@@ -39,6 +41,14 @@ const REVEALED = [
 	"all sums of the fit once for each imputed copy; the copies differ only in the incomplete records, so comparing them can reveal those records' other values, more easily if they are few",
 	"whether an organization streams records that name persons",
 ];
+
+/** Since revision 3. The statement of an earlier study stays as it was approved. */
+function revealedBySweeps(maxSweeps = DEFAULT_MAX_SWEEPS): string[] {
+	return [
+		`those sums of products for each imputed copy in each of up to ${maxSweeps} sweeps, on the scale of the model's logarithms and square roots; they differ only in the records that have one column and lack another, however few, so comparing them can reveal those records' other values, more easily with more sweeps`,
+		"for each copy, sweep and imputed column, sums over the records that lack it: of the imputed values, their squares, and their products with the outcome, the cumulative hazard and the offset",
+	];
+}
 
 /** @param designOf throws for a model that cannot be imputed */
 export function withImputation<Spec extends AnalysisSpec, Result extends AnyFit>(
@@ -62,14 +72,18 @@ export function withImputation<Spec extends AnalysisSpec, Result extends AnyFit>
 		},
 		exact(spec, setting) {
 			const fit = kind.exact(spec, setting);
-			const copies = imputingOf(spec)?.copies;
-			return copies ? imputedFit(fit, subjectOf(spec, designOf(spec, setting), setting), copies) : fit;
+			const imputing = imputingOf(spec);
+			return imputing ? imputedFit(fit, subjectOf(spec, designOf(spec, setting), setting), imputing) : fit;
 		},
 		private(spec, setting, bounds) {
 			if (!spec.impute) return kind.private!(spec, setting, bounds);
 			throw invalid("A differentially private study cannot impute. Remove `impute`, or use exact mode.");
 		},
-		reveals: (spec, setting) => [...kind.reveals(spec, setting), ...(spec.impute ? REVEALED : [])],
+		reveals(spec, setting) {
+			const imputing = imputingOf(spec);
+			const bySweeps = setting.hasFixedSweeps ? [] : revealedBySweeps(imputing?.maxSweeps);
+			return [...kind.reveals(spec, setting), ...(imputing ? REVEALED.toSpliced(2, 0, ...bySweeps) : [])];
+		},
 	};
 }
 
@@ -132,30 +146,37 @@ function adjustsForSites(spec: AnalysisSpec & { readonly baseline?: string }, de
 function imputedFit<Result extends AnyFit>(
 	fit: ExactAnalysis<Result>,
 	subject: Subject,
-	copies: number,
+	{ copies, maxSweeps }: NonNullable<ReturnType<typeof imputingOf>>,
 ): ExactAnalysis<Result> {
+	const { columns, setting } = subject;
+	const maxLength = Math.max(surveyLength(subject), chainLength(columns, copies), copies * fit.maxLength);
+	const limits = setting.hasFixedSweeps
+		? fixedLimits(columns)
+		: limitsOf(columns, maxSweeps, maxLength * (setting.imputingAnalyses ?? 1));
 	return {
 		// A copy's fit may wait while another one counts.
-		maxSums: MAX_SURVEY_SUMS + maxChainSums(subject.columns) + Math.ceil(1.25 * fit.maxSums),
-		maxLength: Math.max(surveyLength(subject), chainLength(subject.columns, copies), copies * fit.maxLength),
+		maxSums: MAX_SURVEY_SUMS + limits.maxSums + Math.ceil(1.25 * fit.maxSums),
+		maxLength,
 		*steps(): Steps<ExactSum, Result> {
 			const surveyed = yield* survey(subject);
 			if (surveyed.variables.every(({ missing }) => missing === 0)) {
 				const complete = yield* overView(fit.steps(), surveyed.eligible);
 				return { ...complete, warnings: [...complete.warnings, ...surveyed.warnings, NOTHING_IMPUTED] };
 			}
-			const views = yield* completedCopies(surveyed, copies);
-			return pooledFit(yield* together(views.map((view) => overView(fit.steps(), view))), surveyed);
+			if (setting.hasFixedSweeps) throw new AlthingError(OUTDATED.code, OUTDATED.reason);
+
+			const completed = yield* completedCopies(surveyed, copies, limits);
+			const fits = yield* together(completed.views.map((view) => overView(fit.steps(), view)));
+			return pooledFit(fits, surveyed, completed);
 		},
 	};
 }
 
-const NOTHING_IMPUTED: AnswerWarning = {
-	code: "study.not_imputed",
-	message: "No value was imputed, so this is the fit of the complete records.",
-};
-
-function pooledFit<Result extends AnyFit>(fits: readonly Result[], surveyed: Survey): Result {
+function pooledFit<Result extends AnyFit>(
+	fits: readonly Result[],
+	surveyed: Survey,
+	completed: Completed,
+): Result {
 	const { variables, adjustsForSites, warnings } = surveyed;
 	const first = fits[0]!;
 	const shapeOf = ({ records, coefficients }: Result) =>
@@ -175,7 +196,18 @@ function pooledFit<Result extends AnyFit>(fits: readonly Result[], surveyed: Sur
 	return {
 		...Object.fromEntries(Object.entries(first).filter(([field]) => SHARED_FIELDS.includes(field))),
 		...pooledTable(fits, completeDegrees),
-		imputation: { copies: fits.length, sweeps: SWEEPS, adjustsForSites, columns },
-		warnings: [...distinct.values(), ...warnings],
+		imputation: {
+			copies: fits.length,
+			sweeps: completed.sweeps,
+			hasSettled: completed.unsettled.length === 0,
+			adjustsForSites,
+			columns,
+		},
+		warnings: [
+			...unsettledWarnings(completed),
+			...curvedTermWarnings(surveyed),
+			...distinct.values(),
+			...warnings,
+		],
 	} as unknown as Result;
 }

@@ -12,6 +12,7 @@ import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/
 import type { Moments } from "../regression/moments.ts";
 import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import { censored } from "../survival/timeGrid.ts";
+import { type Scale, scaleOf } from "./scale.ts";
 
 /** The guards of different columns count at different times. */
 export const MAX_SURVEY_SUMS = 1 + 2 * MAX_GUARD_SUMS;
@@ -35,11 +36,12 @@ export interface Variable extends Moments {
 	/** The numbers of rows with a value, and without. */
 	readonly observed: number;
 	readonly missing: number;
-	/** For a category, a yes-no column or a factor, the levels that occur, with their shares. */
+	/** For a category, a yes-no column, a factor or a number with two adjacent integer values, the levels that occur, with their shares. */
 	readonly levels?: readonly { readonly code: number; readonly share: number }[];
-	/** Whether all values are integers, and whether all are above 0. Imputed ones then are too. */
+	/** Whether all values are integers, and whether all are above 0. */
 	readonly isWhole: boolean;
 	readonly isPositive: boolean;
+	readonly scale: Scale;
 }
 
 export interface Survey extends Pick<Subject, "adjustsForSites"> {
@@ -50,6 +52,8 @@ export interface Survey extends Pick<Subject, "adjustsForSites"> {
 	readonly hasBothStatuses: boolean;
 	/** Returns the table without the values of rows that enter no fit. */
 	readonly eligible: View;
+	/** The sums that it took beyond {@link MAX_SURVEY_SUMS}. There is at most one for each column. */
+	readonly recounts: number;
 	readonly warnings: readonly AnswerWarning[];
 }
 
@@ -69,9 +73,7 @@ export function surveyLength({ design, setting, columns }: Subject): number {
 /** @throws AlthingError `study.unsupported`, and as {@link guard} */
 export function* survey(subject: Subject): Steps<ExactSum, Survey> {
 	const { design, setting, horizon, columns } = subject;
-	const gaps = yield* countGaps(subject);
-	// The copies differ in the imputed rows alone, so a few of them would stand out.
-	const few = columns.filter((_, at) => isSmall(gaps[at]!, setting.smallestCell));
+	const { few, recounts } = yield* findFewGaps(subject);
 	const filled = cachedView((table) => withPlaceholders(table, columns, [...subject.required, ...few]));
 	const eligible = cachedView((table) => withRowsOf(table, design.frame(filled(table))));
 
@@ -82,16 +84,37 @@ export function* survey(subject: Subject): Steps<ExactSum, Survey> {
 	])) as [Guarded, ...Guarded[]];
 
 	return {
-		variables: columns.map((column, at) => variableOf(column, guarded[at]!, pool.records)),
+		variables: columns.map((column, at) => ({
+			...variableOf(column, guarded[at]!, pool.records),
+			scale: scaleOf(column.name, design),
+		})),
 		pool: { ...pool, frameOf: (table) => censored(pool.frameOf(filled(eligible(table))), horizon) },
 		hasBothStatuses: pool.extra.every((units) => units >= setting.smallestCell),
 		adjustsForSites: subject.adjustsForSites,
 		eligible,
+		recounts,
 		warnings: few.map(({ name }) => ({
 			code: "study.not_imputed",
 			message: `Fewer than ${setting.smallestCell} records or persons lack "${name}". Imputing it could reveal them, so they were dropped.`,
 		})),
 	};
+}
+
+/**
+ * Finds the columns that few units lack. The copies differ in the imputed rows alone, so those units would stand out.
+ * Dropping them can leave few gaps in another column, so the gaps are then counted again.
+ */
+function* findFewGaps(subject: Subject): Steps<ExactSum, { few: StudyColumn[]; recounts: number }> {
+	const { columns, required, setting } = subject;
+	const few: StudyColumn[] = [];
+	for (let recounts = 0; ; recounts++) {
+		const gaps = yield* countGaps({ ...subject, required: [...required, ...few] });
+		const found = columns.filter(
+			(column, at) => !few.includes(column) && isSmall(gaps[at]!, setting.smallestCell),
+		);
+		few.push(...found);
+		if (found.length === 0 || gaps.every((units) => units < setting.smallestCell)) return { few, recounts };
+	}
 }
 
 /** Counts the units that lack each column, among the rows that have an outcome. */
@@ -189,7 +212,11 @@ function guardOne(column: StudyColumn, setting: StudySetting): Steps<ExactSum, G
 	);
 }
 
-function variableOf(column: StudyColumn, { design, terms, records, extra }: Guarded, all: number): Variable {
+function variableOf(
+	column: StudyColumn,
+	{ design, terms, records, extra }: Guarded,
+	all: number,
+): Omit<Variable, "scale"> {
 	const counted = {
 		column,
 		observed: records,
@@ -197,7 +224,19 @@ function variableOf(column: StudyColumn, { design, terms, records, extra }: Guar
 		isWhole: extra[0] === 0,
 		isPositive: extra[1] === 0,
 	};
-	if (!levelCodes(column)) return { ...counted, mean: terms[0]!.mean, spread: terms[0]!.spread };
+	if (!levelCodes(column)) {
+		const { mean, spread } = terms[0]!;
+		const [low, share] = [Math.floor(mean), mean - Math.floor(mean)];
+		// Integers have the least variance if they are the two around their mean. A row with a third adds 2 / records.
+		const isBinary = counted.isWhole && spread > 0 && spread * spread < share * (1 - share) + 1 / records;
+		if (!isBinary) return { ...counted, mean, spread };
+		const levels = [
+			{ code: low, share: 1 - share },
+			{ code: low + 1, share },
+		];
+		return { ...counted, mean: 0, spread: 1, levels };
+	}
+
 	const levels = design.factors[0]!.levels.map((level, at) => ({
 		code: column.kind === "category" ? column.levels.indexOf(level) : Number(level),
 		share: terms[at]!.mean,

@@ -15,7 +15,13 @@ import { choicesFor, columnOf, findColumn, withListedLevels } from "../formula/c
 import { analysisLabel } from "./analysisText.ts";
 import { KINDS } from "./kinds.ts";
 import { labelsOf } from "./labels.ts";
-import { boundsOf, type ResolvedStudyJob, type StudyJob } from "./studyJob.ts";
+import {
+	boundsOf,
+	hasFixedSweeps,
+	imputingAnalyses,
+	type ResolvedStudyJob,
+	type StudyJob,
+} from "./studyJob.ts";
 
 export type BuiltAnalysis = {
 	readonly spec: AnalysisSpec;
@@ -140,6 +146,8 @@ export function settingOf(
 		organizations,
 		smallestCell: job.smallestCell ?? DEFAULT_SMALLEST_CELL,
 		isRevised: job.revision !== undefined,
+		hasFixedSweeps: hasFixedSweeps(job),
+		imputingAnalyses: imputingAnalyses(job),
 	};
 }
 

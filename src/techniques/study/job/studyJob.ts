@@ -25,6 +25,8 @@ import { labelsKey } from "./labels.ts";
 
 const MAX_ANALYSES = 32;
 export const REVISION = 2;
+/** It changed only how values are imputed, so no other study gets it. */
+export const IMPUTING_REVISION = 3;
 
 const exact = z.strictObject({
 	mechanism: z
@@ -78,10 +80,10 @@ export const studyJobSchema = z.strictObject({
 			"The fewest records or persons that a group, level or cell of an exact study may have. The default, and the least that members accept, is the charter's, or 10 if it has none.",
 		),
 	revision: z
-		.literal(REVISION)
+		.literal([REVISION, IMPUTING_REVISION])
 		.optional()
 		.describe(
-			"The revision of the study's sums. The node fills it in, unless a member runs a build without the capability `revised-studies`.",
+			"The revision of the study's sums. The node fills it in, unless a member runs a build without the capability `revised-studies`. A study that imputes gets 3, which needs the capability `settled-imputation`.",
 		),
 	aggregation: z
 		.strictObject({
@@ -103,6 +105,15 @@ export const studyJobSchema = z.strictObject({
 export type StudyJob = z.infer<typeof studyJobSchema>;
 export type ResolvedStudyJob = StudyJob & { data: { description: DatasetSchema } };
 export type StudyPrivacy = z.infer<typeof noised>;
+
+export function imputingAnalyses({ analyses }: StudyJob): number {
+	return analyses.filter((spec) => "impute" in spec && spec.impute).length;
+}
+
+/** Whether an earlier build signed the job, and would impute in five sweeps by copying donors' values. */
+export function hasFixedSweeps(job: StudyJob): boolean {
+	return imputingAnalyses(job) > 0 && job.revision !== IMPUTING_REVISION;
+}
 
 /** Returns undefined unless the unit of privacy is the person. */
 export function boundsOf({ privacy }: StudyJob): PersonBounds | undefined {

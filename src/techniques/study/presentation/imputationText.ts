@@ -1,9 +1,24 @@
 /** How a fit's notes and methods describe its imputation. */
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { listText } from "../../../jobs/results/methods.ts";
-import type { Fit } from "../contract/answer.ts";
+import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import { type Imputing, imputingOf } from "../imputation/imputeKey.ts";
 import { countText } from "./numbers.ts";
+
+const UNCHECKED: AnswerWarning = {
+	code: "study.imputation_unsettled",
+	message:
+		"An earlier version imputed these values in 5 sweeps, by copying donors' values, and did not check convergence. If the incomplete columns are strongly correlated, the estimates may be biased and the intervals too narrow. Run the study again.",
+};
+
+/** A stored answer cannot change, so one from before revision 3 gets its warning when it is shown. */
+export function storedImputationWarnings(result: AnalysisResult): AnswerWarning[] {
+	const imputation = "imputation" in result ? result.imputation : undefined;
+	return imputation && imputation.hasSettled === undefined && imputation.columns.length > 1
+		? [UNCHECKED]
+		: [];
+}
 
 export function imputationNotes({ imputation, coefficients }: Fit): string[] {
 	if (imputation === undefined) return [];
@@ -21,5 +36,11 @@ export function imputationMethod(
 ): string {
 	if (imputation === undefined) return "";
 	const predictors = ["the model's columns", "its outcome", ...(imputingOf(spec)?.auxiliary ?? [])];
-	return `, after imputing ${listText(imputation.columns.map(({ column }) => column))} ${imputation.copies} times by chained equations (${imputation.sweeps} iterations on ${listText(predictors)}, ${imputation.adjustsForSites ? "with an intercept for each" : "without a term for the"} organization; logistic regressions for categories and factors; for numbers, predictive mean matching within each organization, or normal draws where it had few donors), and pooled the fits by Rubin's rules; the result has Monte Carlo error`;
+	const { sweeps, hasSettled } = imputation;
+	const ending = hasSettled === undefined ? "" : hasSettled ? ", until convergence" : ", without convergence";
+	const numbers =
+		hasSettled === undefined
+			? "predictive mean matching within each organization"
+			: "linear regressions on the scale of the model's terms, with local residual draws from 10 donors within each organization";
+	return `, after imputing ${listText(imputation.columns.map(({ column }) => column))} ${imputation.copies} times by chained equations (${sweeps} ${sweeps === 1 ? "iteration" : "iterations"} on ${listText(predictors)}${ending}, ${imputation.adjustsForSites ? "with an intercept for each" : "without a term for the"} organization; logistic regressions for categories and factors; for numbers, ${numbers}, or normal draws where it had few donors), and pooled the fits by Rubin's rules; the result has Monte Carlo error`;
 }

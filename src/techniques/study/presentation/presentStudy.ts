@@ -14,6 +14,7 @@ import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, contextsOf, countsText, type SectionBody } from "./context.ts";
 import { fitSection } from "./fitSection.ts";
 import { flowTables, repeatedFlows, selectionSentences } from "./flowSection.ts";
+import { storedImputationWarnings } from "./imputationText.ts";
 import { incidenceSection } from "./incidenceSection.ts";
 import { metaAnalysisSection } from "./metaAnalysisSection.ts";
 import { studyMethods } from "./methods.ts";
@@ -107,7 +108,11 @@ function sectionOf(
 	const { summary, tables, notes } = bodyOf(answer, context);
 	return {
 		title,
-		warnings: [...answer.warnings, ...(clampsUnnoticed(answer, context) ? [LATE_EVENTS] : [])],
+		warnings: [
+			...answer.warnings,
+			...storedImputationWarnings(answer),
+			...(clampsUnnoticed(answer, context) ? [LATE_EVENTS] : []),
+		],
 		summary: [
 			...summary,
 			...selectionSentences(context),

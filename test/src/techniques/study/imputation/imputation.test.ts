@@ -40,7 +40,7 @@ function expectNear({ coefficients }: Fit, { estimates, errors }: Reference) {
 }
 
 describe("an imputed fit of pbc", () => {
-	it("agrees with mice in a Cox model", () => {
+	it("agrees with mice in a Cox model", { tags: "slow" }, () => {
 		const formula = "Surv(time, died) ~ age + log(bili) + log(copper) + chol + hepato";
 		const fit = fitted({ kind: "cox", formula, impute: { copies: 40 } });
 		expectNear(fit, MICE.cox);
@@ -59,7 +59,7 @@ describe("an imputed fit of pbc", () => {
 	});
 
 	it.each([undefined, 100])("agrees with mice in a linear model, in blocks of %s", (blockUnits) => {
-		expectNear(fitted(LINEAR, PBC, { blockUnits }), MICE.linear);
+		expectNear(fitted({ ...LINEAR, impute: { copies: 50 } }, PBC, { blockUnits }), MICE.linear);
 	});
 
 	it("is the same every time", () => {
@@ -71,6 +71,43 @@ describe("an imputed fit of pbc", () => {
 		const fit = fitted({ ...LINEAR, formula: "albumin ~ chol + stage", impute: { copies: 2 } });
 		expect(fit).toMatchObject({ records: 412, dropped: 6, imputation: { columns: [{ column: "chol" }] } });
 		expect(codesOf(fit)).toContain("study.not_imputed");
+	});
+
+	it.each([
+		[14, 418 - 14, []],
+		[15, 418 - 5, ["a"]],
+	])("counts %i gaps again after it drops five of their records", (gaps, records, imputed) => {
+		const lacking = (name: string, source: string, count: number) =>
+			numeric(name, 110, numbers(source).fill(Number.NaN, 0, count));
+		const columns = [...PBC, lacking("a", "age", gaps), lacking("b", "bili", 5)];
+		const fit = fitted({ ...LINEAR, formula: "albumin ~ a + b", impute: { copies: 2 } }, columns);
+		expect(fit.records).toBe(records);
+		expect(fit.imputation?.columns.map(({ column }) => column) ?? []).toEqual(imputed);
+	});
+
+	it.each([
+		["chol + hepato", false],
+		["log(chol) + I(copper / 10)", false],
+		["chol + age * bili", false],
+		["chol * age", true],
+		["hepato * age", true],
+		["chol + I(chol^2)", true],
+		["I(log(chol) > 6)", true],
+	])("warns that it lacks a term of %s: %s", (terms, isWarned) => {
+		const fit = fitted({ ...LINEAR, formula: `albumin ~ ${terms}`, impute: { copies: 2, maxSweeps: 5 } });
+		expect(codesOf(fit).includes("study.imputed_curve")).toBe(isWarned);
+	});
+
+	it("imputes a number with two values as a yes-no column", () => {
+		const spec = { ...LINEAR, formula: "albumin ~ hepato", impute: { copies: 2 } };
+		const asNumber = PBC.map((one) =>
+			one.name === "hepato" ? numeric("hepato", 5, numbers("hepato")) : one,
+		);
+		const sums: string[] = [];
+		const fit = fitted(spec, asNumber, { onSum: (name) => sums.push(name) });
+		expect(sums).toContain("sweep 1, column 0, step 2");
+		expect(fit.imputation).toMatchObject({ sweeps: 1, hasSettled: true });
+		expect(fit.coefficients[1]!.estimate).toBeCloseTo(fitted(spec).coefficients[1]!.estimate!, 1);
 	});
 
 	it("never imputes the outcome", () => {

@@ -1,0 +1,89 @@
+/** Draws the missing values of one number at one participant, or in one block of its records. */
+import { Donors } from "./donors.ts";
+import type { Draws } from "./draws.ts";
+import type { Variable } from "./survey.ts";
+
+/** With fewer donors, in all or for each gap, their own scatter would go unaccounted. */
+const [MIN_DONORS, MIN_DONORS_PER_GAP] = [20, 1 / 3];
+/** A value that this share of the donors have, and at least this many, is a heap, such as the 0 of nonsmokers. */
+const [HEAP_SHARE, MIN_HEAP] = [0.1, 5];
+const MAX_TRIES = 1000;
+
+/** Returns the maps between a number's values and its predictor, which has about the mean 0 and the deviation 1. */
+export function standardizer({ scale, mean, spread }: Variable) {
+	const center = scale.to(mean);
+	const unit = scale.to(mean + spread) - center || 1;
+	return {
+		to: (value: number) => (scale.to(value) - center) / unit,
+		from: (standard: number) => scale.from(center + unit * standard),
+	};
+}
+
+export class GappyNumber {
+	readonly #variable: Variable;
+	readonly #values: Float64Array;
+	/** The rows that have a value. Empty if they are too few to be donors. */
+	readonly #donorRows: Uint32Array;
+	readonly #heaps: ReadonlySet<number>;
+
+	/** @param values one for each row, with NaN in the gaps */
+	constructor(variable: Variable, values: Float64Array) {
+		const rows = Uint32Array.from(values.keys()).filter((row) => !Number.isNaN(values[row]));
+		const areEnough = rows.length >= Math.max(MIN_DONORS, MIN_DONORS_PER_GAP * (values.length - rows.length));
+		this.#variable = variable;
+		this.#values = values;
+		this.#donorRows = areEnough ? rows : new Uint32Array(0);
+		this.#heaps = variable.scale.isLinear
+			? new Set()
+			: heapsIn(values.filter((value) => !Number.isNaN(value)));
+	}
+
+	/**
+	 * Returns a function that draws a value, given the gap's standardized prediction under the drawn coefficients.
+	 * @param predict returns a row's standardized prediction under the fitted coefficients
+	 * @param deviation of the standardized residuals
+	 */
+	sampler(predict: (row: number) => number, deviation: number, draws: Draws): (prediction: number) => number {
+		const { to, from } = standardizer(this.#variable);
+		if (this.#donorRows.length === 0)
+			return (prediction) => {
+				for (let tries = 0; tries < MAX_TRIES; tries++) {
+					const value = this.#possible(from(prediction + deviation * draws.normal()), draws);
+					if (value !== undefined) return value;
+				}
+				// The prediction is far outside the column's range.
+				const { mean, isWhole } = this.#variable;
+				return isWhole ? Math.round(mean) : mean;
+			};
+
+		const predictions = new Float64Array(this.#values.length);
+		for (const row of this.#donorRows) predictions[row] = predict(row);
+		const donors = new Donors(this.#donorRows, predictions);
+		return (prediction) => {
+			const row = donors.draw(prediction, draws);
+			const donated = this.#values[row]!;
+			if (this.#heaps.has(donated)) return donated;
+			return this.#possible(from(prediction + to(donated) - predictions[row]!), draws) ?? donated;
+		};
+	}
+
+	/**
+	 * Returns the value, rounded at random if the column has integers, or undefined if the column cannot have it. A linear
+	 * term takes any value, because rounding and truncation would bias its coefficient (von Hippel, 2013).
+	 */
+	#possible(drawn: number, draws: Draws): number | undefined {
+		const { column, scale, isWhole, isPositive } = this.#variable;
+		if (scale.isLinear) return Number.isFinite(scale.to(drawn)) ? drawn : undefined;
+
+		const [least, largest] = "bounds" in column ? column.bounds : [0, 1];
+		const value = isWhole ? Math.floor(drawn + draws.uniform()) : drawn;
+		const isPossible = value >= least && value <= largest && (value > 0 || !isPositive);
+		return isPossible && Number.isFinite(scale.to(value)) ? value : undefined;
+	}
+}
+
+function heapsIn(values: Float64Array): Set<number> {
+	const sorted = values.toSorted();
+	const least = Math.max(MIN_HEAP, Math.ceil(HEAP_SHARE * sorted.length));
+	return new Set(sorted.filter((value, at) => value === sorted[at + least - 1]));
+}
