@@ -7,6 +7,11 @@ import type { Variable } from "./survey.ts";
 const [MIN_DONORS, MIN_DONORS_PER_GAP] = [20, 1 / 3];
 /** A value that this share of the donors have, and at least this many, is a heap, such as the 0 of nonsmokers. */
 const [HEAP_SHARE, MIN_HEAP] = [0.1, 5];
+/**
+ * A less skewed linear term gets normal residuals. Donors would only add their own noise, which is the same in every
+ * copy, so that Rubin's rules miss it.
+ */
+const MIN_SKEWNESS = 0.5;
 const MAX_TRIES = 1000;
 
 /** Returns the maps between a number's values and its predictor, which has about the mean 0 and the deviation 1. */
@@ -22,7 +27,7 @@ export function standardizer({ scale, mean, spread }: Variable) {
 export class GappyNumber {
 	readonly #variable: Variable;
 	readonly #values: Float64Array;
-	/** The rows that have a value. Empty if they are too few to be donors. */
+	/** The rows that have a value. Empty if the residuals are drawn from a normal distribution. */
 	readonly #donorRows: Uint32Array;
 	readonly #heaps: ReadonlySet<number>;
 
@@ -30,12 +35,14 @@ export class GappyNumber {
 	constructor(variable: Variable, values: Float64Array) {
 		const rows = Uint32Array.from(values.keys()).filter((row) => !Number.isNaN(values[row]));
 		const areEnough = rows.length >= Math.max(MIN_DONORS, MIN_DONORS_PER_GAP * (values.length - rows.length));
+		const known = values.filter((value) => !Number.isNaN(value));
+		const isNormal =
+			variable.scale.isLinear && !(Math.abs(skewnessOf(known.map(standardizer(variable).to))) > MIN_SKEWNESS);
+
 		this.#variable = variable;
 		this.#values = values;
-		this.#donorRows = areEnough ? rows : new Uint32Array(0);
-		this.#heaps = variable.scale.isLinear
-			? new Set()
-			: heapsIn(values.filter((value) => !Number.isNaN(value)));
+		this.#donorRows = areEnough && !isNormal ? rows : new Uint32Array(0);
+		this.#heaps = variable.scale.isLinear ? new Set() : heapsIn(known);
 	}
 
 	/**
@@ -80,6 +87,17 @@ export class GappyNumber {
 		const isPossible = value >= least && value <= largest && (value > 0 || !isPositive);
 		return isPossible && Number.isFinite(scale.to(value)) ? value : undefined;
 	}
+}
+
+/** Returns NaN if the values are all the same. */
+function skewnessOf(values: Float64Array): number {
+	const meanOf = (of: (value: number) => number) =>
+		values.reduce((sum, one) => sum + of(one), 0) / values.length;
+	const mean = meanOf((value) => value);
+	const variance = meanOf((value) => (value - mean) * (value - mean));
+	return (
+		meanOf((value) => (value - mean) * (value - mean) * (value - mean)) / (variance * Math.sqrt(variance))
+	);
 }
 
 function heapsIn(values: Float64Array): Set<number> {
