@@ -37,8 +37,8 @@ export function ownIntercept(
 			precision += isLogistic ? mean * (1 - mean) : 1;
 		}
 		const change = score / precision;
-		if (!isLogistic || Math.abs(change) < TOLERANCE || step === MAX_STEPS)
-			return { value: value + change, precision };
+		if (!isLogistic || Math.abs(change) < TOLERANCE) return { value: value + change, precision };
+		if (step === MAX_STEPS) throw new RangeError("An organization's intercept did not converge.");
 		// A full step can overshoot where the probabilities are near 0 or 1.
 		value += Math.max(-1, Math.min(1, change));
 	}
