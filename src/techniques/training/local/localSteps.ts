@@ -140,7 +140,7 @@ export async function runLocalSteps(
 		return await measuredLosses(site, state, own);
 	const here = await modelHere(site, round, state, own);
 	if (training.algorithm === "fedsgd") {
-		const { sum, examples, buffers }: GradientSum =
+		const { sum, examples, buffers }: Omit<GradientSum, "lossSum"> =
 			site.streamed?.gradient ?? (await trainer.gradientSum(here.parameters, site.train));
 		if (!allFinite(sum)) throw new AlthingError("learning.not_finite", "The gradient is not finite.");
 		const mean = mapped(valuesOf(sum), (value) => value / examples);
