@@ -39,7 +39,10 @@ export function inheritanceFrom(registration: DatasetDetail | undefined): {
 		...(layout.includes("trailing-separator") && { trailingSeparator: true }),
 		...(layout.includes("literal-quotes") && { literalQuotes: true }),
 	};
-	return { inherited, earlier: formats.map((format) => ({ ...format, isInherited: true })) };
+	return {
+		inherited,
+		earlier: formats.map(({ durationUnit: _, ...format }) => ({ ...format, isInherited: true })),
+	};
 }
 
 /** Returns the layout to state, so that the node reads the file as it was measured, whatever schema it gets. */

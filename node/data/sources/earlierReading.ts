@@ -14,7 +14,7 @@ export interface EarlierReading {
 	/** The latest delivery's, whose columns the new files must have. Absent if they are registered anew. */
 	readonly location?: FileLocation | FolderLocation;
 	/** The format of the latest text file. */
-	readonly text: InheritedFormat | undefined;
+	readonly text?: InheritedFormat | undefined;
 	/** The latest format of each column, by its name in the new files. Files of its `dialect` inherit it. */
 	readonly formats: readonly (DecidedFormats[number] & { readonly dialect?: string | undefined })[];
 }

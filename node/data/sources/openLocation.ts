@@ -3,7 +3,7 @@
 import { hasCode } from "../../../crypto/error.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { cohortSource, type RegisteredSplit } from "../../../src/data/derivation/cohortSource.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import type { EvidenceGatherer } from "../../../src/data/formats/decideFormats.ts";
 import { fileSchema, renamer } from "../../../src/data/mapping/fileSchema.ts";

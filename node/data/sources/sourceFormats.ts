@@ -71,7 +71,7 @@ export async function withFormats(
 		withDurationUnits(formats, {
 			...{ source: name, columns: texts.columns, features, mapping: given.mapping, isRegistered },
 			label: label && { place: label.place, as: description.label },
-			earlier: earlier?.location && earlier.formats,
+			earlier: earlier?.location && [...earlier.formats],
 		});
 	const { warnings: ofDurations } = withDurations([]);
 
