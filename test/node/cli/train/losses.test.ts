@@ -10,7 +10,7 @@ function warningsFor(values: number, kind: "number" | "class", labelKind?: "clas
 	for (const value of classes) tally.add(value);
 	const estimate = {
 		plan: { label: "y", labelKind, declared: new Map(), columns: [] },
-		tallies: { rows: values, missingLabels: 0, columns: new Map([["y", tally]]) },
+		tallies: { formats: [], rows: values, missingLabels: 0, columns: new Map([["y", tally]]) },
 		schema: { label: { kind, column: "y", classes, bounds: [0, 64] }, features: { columns: [] } },
 	};
 	return lossWarnings(estimate as never, {});
@@ -41,13 +41,13 @@ it.each([
 		survey.merge(part.part());
 	}
 
-	const estimate = { plan: { declared: new Map() }, tallies: { columns: new Map() }, schema };
+	const estimate = { plan: { declared: new Map() }, tallies: { formats: [], columns: new Map() }, schema };
 	const registered = { summary: await survey.summary([], undefined) };
 	expect(lossWarnings(estimate as never, registered as never)).toEqual([expect.stringContaining(text)]);
 });
 
 it("passes on the warnings about single files", () => {
-	const estimate = { plan: { declared: new Map() }, tallies: { columns: new Map() } };
+	const estimate = { plan: { declared: new Map() }, tallies: { formats: [], columns: new Map() } };
 	const schema = { label: { kind: "none" }, features: { columns: [] } };
 	const summary = { columns: [], fileWarnings: ["Many cells of single files are empty."] };
 	expect(lossWarnings({ ...estimate, schema } as never, { summary } as never)).toEqual(summary.fileWarnings);
