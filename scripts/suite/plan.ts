@@ -1,4 +1,4 @@
-/** Chooses the shards that CI runs after `npm test`. */
+/** Chooses the shards that CI runs after `npm test` and the shard `extended`. */
 import { dirname, matchesGlob } from "node:path";
 import { CORE, INSTALL_MINUTES, type Need, SHARDS, type Shard } from "./shards.ts";
 

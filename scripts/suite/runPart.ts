@@ -8,6 +8,7 @@ import { relative } from "node:path";
 import { createVitest, parseCLI } from "vitest/node";
 import { printSummary, type Report } from "../test-summary.ts";
 import { partsLoading, ROOT, tagsFilterOf } from "./placement.ts";
+import { progressReporter } from "./progress.ts";
 import { failure, ownResults, reportPath, writeReport } from "./report.ts";
 import { CORE, SHARDS } from "./shards.ts";
 
@@ -23,7 +24,7 @@ const vitest = await createVitest({
 	...options,
 	root: ROOT,
 	watch: false,
-	reporters: ["default", ["json", { outputFile: reportPath(part) }]],
+	reporters: ["default", progressReporter(part), ["json", { outputFile: reportPath(part) }]],
 });
 await vitest.standalone();
 const specifications = (await vitest.globTestSpecifications(filter)).flatMap(({ project, moduleId }) => {

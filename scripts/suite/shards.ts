@@ -31,11 +31,15 @@ export interface Shard {
 	readonly script?: string;
 }
 
-/** What `npm test` runs. It needs no program but Node.js. */
-export const CORE = {
-	name: "core",
-	minutes: 9,
-	/** Files that it runs whole. Every test of a budget, erasure or admission guard is here, or is tagged `core`. */
+/** What `npm test` runs: {@link ALWAYS} without the files in longTests.ts. */
+export const CORE = { name: "core", minutes: 4 } as const;
+
+/** The rest of {@link ALWAYS}. */
+export const EXTENDED = { name: "extended", minutes: 7 } as const;
+
+/** What CI runs on every submission. It needs no program but Node.js. */
+export const ALWAYS = {
+	/** Files that run whole. Every test of a budget, erasure or admission guard is here, or is tagged `core` or `extended`. */
 	tests: [
 		"journeys/**",
 		"generated/!(sweep)",
@@ -55,6 +59,7 @@ export const CORE = {
 		"node/jobs/runs/{cohortRefunds,repeatedCharges,queriedKeys,trainingWork,treeSettlement,unsentUpdates}",
 		"daemon/{alone,budgets,growingData,policy,registry,startingModel,train}",
 		// Those that alone notice a reverted fix.
+		"node/{encoders/externalWeights,lifecycle/compilerFault,network/memberAddresses}",
 		"node/{lifecycle/startup,network/socketListener,data/s3/transfers,data/passes/threadPool}",
 		// Those that bench/mutations relies on.
 		"protocols/decision/rules",
@@ -62,7 +67,7 @@ export const CORE = {
 		"src/techniques/mpc/programs/{groups,regression/correlation}",
 		"src/techniques/training/selection/cohort",
 	],
-	/** Files of unit tests. It runs those that are not tagged `slow`. */
+	/** Files of unit tests, of which those run that are not tagged `slow`. */
 	unitTests: [
 		"{adversary,crypto,protocols,scripts,src,web}/**",
 		"node/{api,audit,config,jobs,keystore,logging,monitoring,rpc,store}/**",
@@ -221,4 +226,4 @@ export const SHARDS: readonly Shard[] = [
 ];
 
 /** The name of each part, which is also the tag that moves a test there. */
-export const PART_NAMES = [CORE.name, ...SHARDS.map(({ name }) => name)];
+export const PART_NAMES = [CORE.name, EXTENDED.name, ...SHARDS.map(({ name }) => name)];

@@ -54,5 +54,5 @@ const DEFAULT_TARGETS = [
 const OTHER_TARGETS = TARGET_NAMES.filter((name) => !DEFAULT_TARGETS.includes(name));
 const TITLE = "%s keeps its invariants against cheating members";
 
-test.each(DEFAULT_TARGETS)(TITLE, { tags: ["slow", "core"], timeout: 300_000 }, expectInvariants);
+test.each(DEFAULT_TARGETS)(TITLE, { tags: ["slow", "extended"], timeout: 300_000 }, expectInvariants);
 test.each(OTHER_TARGETS)(TITLE, { tags: "slow", timeout: 300_000 }, expectInvariants);

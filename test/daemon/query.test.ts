@@ -89,7 +89,7 @@ describe("a query of one organization", () => {
 		expect(wrong.stderr).toContain("release.yaml:3");
 	});
 
-	it("costs nothing when it cannot be asked", { tags: "core", timeout: TEST_MS }, async () => {
+	it("costs nothing when it cannot be asked", { tags: "extended", timeout: TEST_MS }, async () => {
 		const node = fleet.node(2);
 		const before = await spent(node);
 		for (const [wrong, code, what] of [
@@ -150,7 +150,7 @@ describe("a query of the federation", () => {
 	});
 
 	it("is refused before anything leaves when the budget does not allow it", {
-		tags: "core",
+		tags: "extended",
 		timeout: TEST_MS,
 	}, async () => {
 		const before = await spent(fleet.node(2));
@@ -245,7 +245,7 @@ describe("the controls after all this", () => {
 	});
 });
 
-describe("record caps", { tags: "core" }, () => {
+describe("record caps", { tags: "extended" }, () => {
 	const WARDS = "wards";
 	const federated = ["--federation", "--delta", DELTA];
 	const ask = (...args: string[]) =>

@@ -151,7 +151,7 @@ it("trains on the labelled rows, and charges one budget whichever label is chose
 	expect(dry.budget.spent).toBeGreaterThan(heat.budget.spent + 1);
 });
 
-it("refuses what does not fit a person before any charge", { ...TEST, tags: "core" }, async () => {
+it("refuses what does not fit a person before any charge", { ...TEST, tags: "extended" }, async () => {
 	const lines = visits("Q", 100);
 	const file = await written("few.csv", lines);
 	// One of a patient's 1,001 rows lacks its label, so a draw would almost never find it.

@@ -167,7 +167,7 @@ describe("commands in the documentation", () => {
 
 	it("continuous integration runs the README's test command", () => {
 		expect(read(join(root, "README.md"))).toMatch(/^npm it /m);
-		expect(read(join(root, ".ci/run"))).toMatch(/^step "install and test" npm it$/m);
+		expect(read(join(root, ".ci/run"))).toMatch(/^time step "install and test" npm it$/m);
 	});
 });
 

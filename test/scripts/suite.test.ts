@@ -4,10 +4,12 @@ import { join } from "node:path";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
 import { AREAS } from "../../bench/mutations/areas.ts";
+import { LONG_TESTS } from "../../scripts/suite/longTests.ts";
 import { isAmong, partOf, partsLoading, ROOT, tagsFilterOf } from "../../scripts/suite/placement.ts";
 import { fits, inOrder, isTouched } from "../../scripts/suite/plan.ts";
+import { progressReporter } from "../../scripts/suite/progress.ts";
 import { ownResults } from "../../scripts/suite/report.ts";
-import { CORE, INSTALL_MINUTES, PART_NAMES, SHARDS } from "../../scripts/suite/shards.ts";
+import { ALWAYS, CORE, EXTENDED, INSTALL_MINUTES, PART_NAMES, SHARDS } from "../../scripts/suite/shards.ts";
 
 const FILES = globSync("test/**/*.test.ts", { cwd: ROOT });
 const UNIT_FILE = "test/src/csv.test.ts";
@@ -24,6 +26,10 @@ describe("placement", () => {
 		[UNIT_FILE, ["slow", "core"], "core"],
 		[UNIT_FILE, ["python"], "python"],
 		["test/limits/ledger.test.ts", ["slow"], "core"],
+		["test/daemon/policy.test.ts", [], "extended"],
+		["test/protocols/training/coordinator.test.ts", [], "extended"],
+		["test/protocols/training/coordinator.test.ts", ["slow"], "protocols"],
+		["test/protocols/training/coordinator.test.ts", ["core"], "core"],
 		["test/daemon/keys.test.ts", [], "federation"],
 		["test/daemon/keys.test.ts", ["slow"], "federation"],
 		["test/daemon/keys.test.ts", ["core"], "core"],
@@ -48,11 +54,19 @@ describe("placement", () => {
 			...Object.values(AREAS).flatMap(({ edgeTests, otherTests }) => [...edgeTests, ...otherTests]),
 			...FILES.filter((file) => /budget|erasure|admission|deliveries|charges|refunds/i.test(file)),
 		];
-		expect(guards.filter((file) => [...partsLoading(file)].join() !== CORE.name)).toEqual([]);
+		const expected = (file: string) => (file.startsWith("test/daemon/") ? EXTENDED.name : CORE.name);
+		expect(guards.filter((file) => [...partsLoading(file)].join() !== expected(file))).toEqual([]);
+	});
+
+	it("leaves tests of every area in npm test", () => {
+		const areaOf = (file: string) =>
+			/^test\/(crypto|protocols|src\/techniques|src)\/\w+(?=\/)/.exec(file)?.[0];
+		const inCore = FILES.filter((file) => partsLoading(file).has(CORE.name));
+		expect(new Set(inCore.map(areaOf))).toEqual(new Set(FILES.map(areaOf)));
 	});
 
 	it("lists only what exists", () => {
-		const tests = [...CORE.unitTests, ...[CORE, ...SHARDS].flatMap((part) => part.tests)];
+		const tests = [...ALWAYS.unitTests, ...LONG_TESTS, ...[ALWAYS, ...SHARDS].flatMap((part) => part.tests)];
 		expect(tests.filter((glob) => !FILES.some((file) => isAmong(file, [glob])))).toEqual([]);
 		const sources = SHARDS.flatMap((one) => one.sources);
 		expect(sources.filter((glob) => globSync(glob, { cwd: ROOT }).length === 0)).toEqual([]);
@@ -82,6 +96,24 @@ describe("a report", () => {
 	});
 });
 
+it("reports progress every 15 seconds, and at the end", () => {
+	const lines: string[] = [];
+	let nowMs = 0;
+	const reporter = progressReporter(
+		"core",
+		(line) => void lines.push(line),
+		() => nowMs,
+	);
+	reporter.onTestRunStart?.([{}, {}, {}] as never);
+	for (nowMs of [14_999, 15_000, 16_000]) reporter.onTestModuleEnd?.({} as never);
+
+	expect(lines).toEqual([
+		"== core: 3 files to run",
+		"== core: 2 of 3 files after 15 s",
+		"== core: 3 of 3 files after 16 s",
+	]);
+});
+
 describe("CI", () => {
 	it.each([
 		["sdk/r/R/client.R", true],
@@ -109,8 +141,8 @@ describe("CI", () => {
 		expect(fits(next, [], { ...clock, coreMinutes: 2 * CORE.minutes })).toBe(false);
 	});
 
-	it("has time for any one shard after the checks and npm test", () => {
-		const clock = { elapsedMinutes: 4 + CORE.minutes, coreMinutes: CORE.minutes };
+	it("has time for any one shard after the checks, npm test and extended", () => {
+		const clock = { elapsedMinutes: 4 + CORE.minutes + EXTENDED.minutes, coreMinutes: CORE.minutes };
 		expect(SHARDS.filter((one) => one.minutes >= 10 || !fits(one, one.needs ?? [], clock))).toEqual([]);
 	});
 });
