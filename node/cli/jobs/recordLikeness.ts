@@ -64,8 +64,8 @@ function hasTable(value: unknown, objects: number): boolean {
 	if (Array.isArray(value) && members.filter((one) => !Array.isArray(one)).length >= objects) return true;
 
 	const shapes = members.map((one) => Object.keys(one)).filter(({ length }) => length >= 2);
-	const counts = Map.groupBy(shapes, (keys) => keys.join("\n")).values();
-	if (counts.some((alike) => alike.length >= 2 && alike.flat().length >= TABLE_CELLS)) return true;
+	const groups = [...Map.groupBy(shapes, (keys) => keys.join("\n")).values()];
+	if (groups.some((alike) => alike.length >= 2 && alike.flat().length >= TABLE_CELLS)) return true;
 	return members.some((one) => hasTable(one, MANY));
 }
 
@@ -82,7 +82,6 @@ function isCollection(value: unknown): value is object {
 }
 
 function countCommonest(values: readonly unknown[]): number {
-	return Map.groupBy(values, (value) => value)
-		.values()
-		.reduce((most, { length }) => Math.max(most, length), 0);
+	const groups = [...Map.groupBy(values, (value) => value).values()];
+	return groups.reduce((most, { length }) => Math.max(most, length), 0);
 }
