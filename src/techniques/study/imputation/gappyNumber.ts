@@ -12,6 +12,11 @@ const [HEAP_SHARE, MIN_HEAP] = [0.1, 5];
  * copy, so that Rubin's rules miss it.
  */
 const MIN_SKEWNESS = 0.5;
+/**
+ * If the residuals keep more of the column's deviation, the donor's own value is taken (predictive mean matching; Little,
+ * 1988). A weak linear model extrapolates a skewed column badly, and no close correlation multiplies the matching's error.
+ */
+const MAX_CLOSE_DEVIATION = 0.65;
 const MAX_TRIES = 1000;
 
 /** Returns the maps between a number's values and its predictor, which has about the mean 0 and the deviation 1. */
@@ -69,7 +74,7 @@ export class GappyNumber {
 		return (prediction) => {
 			const row = donors.draw(prediction, draws);
 			const donated = this.#values[row]!;
-			if (this.#heaps.has(donated)) return donated;
+			if (deviation > MAX_CLOSE_DEVIATION || this.#heaps.has(donated)) return donated;
 			return this.#possible(from(prediction + to(donated) - predictions[row]!), draws) ?? donated;
 		};
 	}
