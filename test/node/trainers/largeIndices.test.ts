@@ -23,7 +23,8 @@ class Model:
     def evaluate(self, records, bound): return 0, 0
     def gradient_sum(self, records): return numpy.full(1, float(len(records)))
     def clipped_sum(self, records, norm):
-        sampled.extend(records[records >= 2**24].tolist())
+        # The last call is the step. Earlier ones look for constant seeds.
+        sampled[:] = records[records >= 2**24].tolist()
         return self.gradient_sum(records) * min(1, norm), 0
 input()
 serve("replay", Model(), [numpy.random.default_rng(1).bytes(32 * 100)])
