@@ -1,5 +1,6 @@
 /** Registration warnings about repeated rows. They depend on exact counts, so only the operator sees them. */
 
+import { isIdentifierName } from "../../src/data/identifierNames.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { shortList } from "../../src/data/shortList.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
@@ -11,7 +12,6 @@ import {
 	type FileSamples,
 	repetitionsAmong,
 } from "../../src/data/survey/repeatedRecords.ts";
-import { isIdentifierName } from "./describing/identifiers.ts";
 import { personAdvice } from "./describing/repeatedIds.ts";
 import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
 import { type RegisteredDataset, splitKind } from "./registered.ts";

@@ -2,9 +2,9 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { MIDDLE } from "../../../src/data/features/middles.ts";
 import { normalText } from "../../../src/data/features/text.ts";
+import { namesCodes } from "../../../src/data/identifierNames.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import { type ColumnLook, type FileLook, valuesIn } from "../../data/describing/fileLook.ts";
-import { namesCodes } from "../../data/describing/identifiers.ts";
 import { type ColumnChoice, draftedUnit } from "../../data/describing/proposal.ts";
 import { rowsOf } from "../../data/files/separator.ts";
 import { badDeclaration, declarationsOf, noColumn, parseBounds } from "./declarations.ts";

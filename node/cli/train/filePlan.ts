@@ -1,8 +1,8 @@
 /** Plans the measurement of a file without a schema, and rejects what would fail after its charge. */
 
 import { AlthingError } from "../../../crypto/error.ts";
+import { isIdentifierName } from "../../../src/data/identifierNames.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import type { FileTallies, UndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { rehearseColumns } from "../../data/measuring/findings.ts";
 import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../../data/measuring/measuredSchema.ts";

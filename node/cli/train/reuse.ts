@@ -10,11 +10,11 @@ import { columnsOf, type FeatureColumn, isLenient } from "../../../src/data/feat
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { overriding } from "../../../src/data/formats/statedFormats.ts";
+import { isIdentifierName } from "../../../src/data/identifierNames.ts";
 import { fileNamer, mappingShape } from "../../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
-import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import { findSheet } from "../../data/files/workbook/sheetText.ts";
 import { featureOf, labelFeatureOf, labelOf, looksMeasured } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";

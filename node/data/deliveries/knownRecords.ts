@@ -1,12 +1,12 @@
 /** Decides what follows if the node already knows records or persons of a delivery. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { isRecordKeyName } from "../../../src/data/identifierNames.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import { COUNTED_TWICE } from "../../../src/data/survey/repeatedRecords.ts";
 import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Related } from "../accounts/recordIndex.ts";
 import { accountsOfAll, type Delivery } from "../delivery.ts";
-import { isRecordKeyName } from "../describing/identifiers.ts";
 import { personAdvice } from "../describing/repeatedIds.ts";
 import { accountOf, type RegisteredDataset } from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";

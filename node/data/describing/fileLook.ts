@@ -14,6 +14,7 @@ import { DATE_ORDERS, dateParts } from "../../../src/data/features/dateTexts.ts"
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { DECIMAL_MARKS, type DecimalMark } from "../../../src/data/features/numberTexts.ts";
 import { normalText } from "../../../src/data/features/text.ts";
+import { isIdentifierName, namesCodes } from "../../../src/data/identifierNames.ts";
 import { rowNamesWarning } from "../sources/engine/rowNames.ts";
 import type { ListedFile } from "../sources/folders/listing.ts";
 import { type Examined, examinedFiles } from "../sources/folders/manifest.ts";
@@ -29,7 +30,6 @@ import {
 	readingNotices,
 	valuesAmong,
 } from "./distinctValues.ts";
-import { isIdentifierName, namesCodes } from "./identifiers.ts";
 import { WORDS } from "./publicWords.ts";
 import { isRepeatedId } from "./repeatedIds.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed, withTexts } from "./undescribed.ts";

@@ -12,9 +12,9 @@ import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { decideFormats, type EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
 import type { FormatColumn } from "../../../src/data/formats/statedFormats.ts";
+import { isIdentifierName } from "../../../src/data/identifierNames.ts";
 import { roundedCount } from "../../../src/data/roundedCount.ts";
 import type { FileFormat } from "../../api/data/fileFormat.ts";
-import { isIdentifierName } from "../describing/identifiers.ts";
 import {
 	durationsIn,
 	type NamedFile,

@@ -8,10 +8,10 @@
  * follows the survey's noisy results. So the passes compose to the plan's one Gaussian mechanism.
  */
 import type { EmbeddedEntry } from "../../../src/data/features/embeddedColumns.ts";
+import { isCodeName, isIdentifierName } from "../../../src/data/identifierNames.ts";
 import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
 import { sigmaFor } from "../../../src/privacy/integerNoise.ts";
 import { accountedDelta } from "../../../src/privacy/slack.ts";
-import { isCodeName, isIdentifierName } from "../describing/identifiers.ts";
 import { COUNTED_VALUES } from "./frequentValues.ts";
 
 /** The operator's declaration of public knowledge about a column. */

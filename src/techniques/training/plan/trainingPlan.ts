@@ -17,7 +17,6 @@ import {
 import { namedMetricsOf } from "../evaluation/namedMetrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { SharedParameters } from "../job/sharedParameters.ts";
-import type { BufferPlan } from "../release/bufferMeans.ts";
 import type { NoiseAllocation } from "./adaptiveNoise.ts";
 import { type CompressionPlan, coordinatesPerMetric, type MetricPlan } from "./compressionPlan.ts";
 import type { PlannedBatch } from "./declaredBatch.ts";
@@ -193,4 +192,16 @@ export function plannedEvaluations(
 		namedMetricsOf(training),
 	);
 	return { evaluations: hasCurve ? evaluations : 0, final };
+}
+
+/** Where the aggregated vector holds the participants' buffers. */
+interface BufferPlan {
+	/** The number of values in one model's buffers. */
+	readonly count: number;
+	/** The section's first coordinate. */
+	readonly first: number;
+	/** The bits of a limb, without its sign. */
+	readonly limbBits: number;
+	/** The limbs of a value, least significant first. */
+	readonly limbs: number;
 }

@@ -8,23 +8,10 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { integerPower } from "../../../learning/optimizer.ts";
 import { fromRing, toRing } from "../../../privacy/fixedPoint.ts";
+import { FRACTION_BITS, INTEGER_BITS } from "../plan/bufferSection.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 
-const FRACTION_BITS = 40;
-/** For a weight times a value. */
-const INTEGER_BITS = 72;
 const SCALE = 2 ** FRACTION_BITS;
-
-export interface BufferPlan {
-	/** The number of values in one model's buffers. */
-	readonly count: number;
-	/** The section's first coordinate. */
-	readonly first: number;
-	/** The bits of a limb, without its sign. */
-	readonly limbBits: number;
-	/** The limbs of a value, least significant first. */
-	readonly limbs: number;
-}
 
 /** A participant's buffers after local training. */
 export interface LocalBuffers {
@@ -33,23 +20,6 @@ export interface LocalBuffers {
 	readonly cluster: number;
 	/** A number of records, or 1 if weights are equal. */
 	readonly weight: number;
-}
-
-/**
- * Adds the section to the plan of a job without noise.
- * @throws AlthingError `job.invalid` if the ring of a quantized job has no room
- */
-export function withBufferSection(plan: TrainingPlan, count: number): TrainingPlan {
-	const { encoding, participants, whole } = plan;
-	let limbBits = encoding.modulusBits - 1;
-	while (participants * (2 ** limbBits - 1) >= 2 ** (encoding.modulusBits - 1)) limbBits--;
-	if (limbBits === 0)
-		throw new AlthingError("job.invalid", "compression.bits leaves no room for model.buffers. Raise it.");
-
-	const limbs = Math.ceil((INTEGER_BITS + FRACTION_BITS) / limbBits);
-	const length = plan.length + whole.clusters * (1 + count) * limbs;
-	const buffers = { count, first: plan.length, limbBits, limbs };
-	return { ...plan, buffers, length, encoding: { ...encoding, length } };
 }
 
 /**

@@ -36,7 +36,8 @@ function shown(job: ResolvedStudyJob, answer: StudyAnswer) {
 
 describe("a study that imputes", () => {
 	it("needs the capability, even if a member lacks it or the job file names revision 2", () => {
-		const job = asProposed({ ...imputing(true), revision: 2 }, () => false) as ResolvedStudyJob;
+		const written = { ...imputing(true), revision: 2 };
+		const job = asProposed(written, () => false) as ResolvedStudyJob;
 		expect(job.revision).toBe(3);
 		expect(studies.capabilities!(job)).toContain("settled-imputation");
 		expect(studies.capabilities!(imputing(false))).not.toContain("settled-imputation");

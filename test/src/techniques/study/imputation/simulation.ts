@@ -114,7 +114,7 @@ export interface Trial {
 	readonly seed: number;
 	/** The key `impute`, or false for the complete records. */
 	readonly impute: boolean | object;
-	readonly blockUnits?: number;
+	readonly blockUnits?: number | undefined;
 }
 
 /** Draws a table and fits it, through the encoding that nodes use. */
