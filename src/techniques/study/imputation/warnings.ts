@@ -18,18 +18,16 @@ export function unsettledWarnings({ sweeps, unsettled }: Completed): AnswerWarni
 	return [{ code: "study.imputation_unsettled", message }];
 }
 
-/** Warns of the terms that the imputation models lack. */
+/** Warns of the terms that the imputation models lack. Those of a complete column bias the imputed ones too. */
 export function curvedTermWarnings({ variables, pool }: Survey): AnswerWarning[] {
 	const interactions = pool.design.terms.filter(
 		({ columns, label }) => columns.length > 1 && label.includes(":"),
 	);
-	const curved = variables.filter(
-		({ column, missing, levels, scale }) =>
-			missing > 0 &&
-			(levels ? interactions.some(({ columns }) => columns.includes(column.name)) : !scale.isLinear),
+	const curved = variables.filter(({ column, levels, scale }) =>
+		levels ? interactions.some(({ columns }) => columns.includes(column.name)) : !scale.isLinear,
 	);
 	if (curved.length === 0) return [];
-	const message = `The model has an interaction, spline, threshold or other curve in ${quoted(curved.map(({ column }) => column.name))}, which the imputation lacks. Such terms can be biased, usually toward 0. Compare them with a fit of the complete records.`;
+	const message = `The model has an interaction, spline, threshold or other curve in ${quoted(curved.map(({ column }) => column.name))}, which the imputation lacks. Such terms and those of the imputed columns can be biased, usually toward 0. Compare them with a fit of the complete records.`;
 	return [{ code: "study.imputed_curve", message }];
 }
 

@@ -88,7 +88,9 @@ describe("an imputed fit of pbc", () => {
 	it.each([
 		["chol + hepato", false],
 		["log(chol) + I(copper / 10)", false],
-		["chol + age * bili", false],
+		["chol + log(age)", false],
+		["chol + age * bili", true],
+		["chol + age + I(age^2)", true],
 		["chol * age", true],
 		["hepato * age", true],
 		["chol + I(chol^2)", true],
