@@ -140,7 +140,8 @@ function hasOnlyValuesAboveQuantities(row: readonly string[], below: Rows): bool
 		.map((cell, place) => ({ cell: cell.trim(), column: others.map((other) => other[place]?.trim() ?? "") }))
 		.filter(({ cell, column }) => cell !== "" && holdsQuantities(column));
 	const isValue = ({ cell, column }: (typeof cells)[number]) => {
-		if (!isQuantity(cell)) return isMissingWord(cell);
+		// `Na` is sodium.
+		if (!isQuantity(cell)) return isMissingWord(cell) && cell !== "Na";
 		// Above plain numbers, `2019-01`, `1st visit` and `15-64` are names.
 		const isPlain = column.every((other) => isNumberLike(other) || isMissingWord(other));
 		if (/\d(?:st|nd|rd|th)\b|_/.test(cell) && !column.some((other) => /\p{L}/u.test(other))) return false;

@@ -59,7 +59,11 @@ export function surplusOf(header: readonly string[], records: Rows, setting: Set
 
 	if (filled.length === 0) {
 		// A column without any value is rare, so row names need more than a schema that fits them better.
-		if (!signs.has("row-names") && (signs.size > 0 || !isLikeR)) return "trailing-separator";
+		const mayBeR =
+			isLikeR ||
+			// A subset keeps its rows' numbers.
+			(isQuoted && first.every((cell) => /^[1-9]\d*$/.test(cell)) && hasQuotingOfR(text, name, separator));
+		if (!signs.has("row-names") && (signs.size > 0 || !mayBeR)) return "trailing-separator";
 		if (!signs.has("trailing-separator") && (earlier ?? (isLikeR ? fitting : undefined))) return "row-names";
 	} else if (!signs.has("trailing-separator")) {
 		// Without row names, the filled records have a stray separator.
@@ -107,7 +111,7 @@ function fittingReading(
 function areInPlace(filled: Rows, records: Rows, isIdName: boolean): boolean {
 	// Below a header that begins with an id, row names would be followed by ids.
 	const secondCells = new Set(records.map((row) => row[1]));
-	if (isIdName && filled.length === 1 && secondCells.size < records.length) return false;
+	if (isIdName && secondCells.size < records.length) return false;
 
 	const last = records[0]!.length - 1;
 	const others = records.filter((row) => lastFilled(row) <= last);

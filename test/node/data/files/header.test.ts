@@ -210,3 +210,9 @@ describe("a record without numbers", () => {
 		expect(names).toEqual(["Study Code", "Full Name"]);
 	});
 });
+
+it("takes Na above numbers for sodium, but NA for a missing value", () => {
+	const records = Array.from({ length: RECORDS }, (_, row) => `${row % 2 ? "m" : "f"},${130 + (row % 15)}`);
+	expect(layout(["sex,Na", ...records].join("\n")).names).toEqual(["sex", "Na"]);
+	expect(layout(["x,NA", ...records].join("\n")).header).toBe("none");
+});

@@ -62,3 +62,16 @@ it.each([undefined, ages])("takes no stray tab in a note for a sign of row names
 	const path = table("id\tage\tnote", (i) => `${i + 1}\t${age(i)}\twell\t${i === 7 ? "since noon" : ""}`);
 	await expect(columnsOf(path, { description })).rejects.toMatchObject(ASKED);
 });
+
+it("takes no stray tabs in several notes for a sign of row names, if the ids would then repeat", async () => {
+	const path = table(
+		"id\tage\tnote",
+		(i) => `${i + 1}\t${age(i)}\twell\t${i % 30 === 7 ? "since noon" : ""}`,
+	);
+	await expect(columnsOf(path)).rejects.toMatchObject(ASKED);
+});
+
+it("asks about R's row numbers of a subset, before an id and an empty last column", async () => {
+	const path = table('"id"\t"age"\t"note"', (i) => `"${2 * i + 1}"\t${5000 + i}\t${age(i)}\t`);
+	await expect(columnsOf(path)).rejects.toMatchObject(ASKED);
+});
