@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { peerIdFromString } from "@libp2p/peer-id";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { openAddressBook } from "../../../node/network/libp2p/discovery/addressBook.ts";
+import { Dialer } from "../../../node/network/libp2p/discovery/dialer.ts";
 import { connected, silentLog, startNode, TestMembership } from "./fixtures.ts";
 
 const NAMES = ["a", "b"];
@@ -92,4 +93,26 @@ it("recovers addresses that an earlier build removed as expired", async () => {
 
 	const a = await startCaller();
 	await connected(a, [b.self]);
+});
+
+it("still dials the last direct address after a relay has worked", async () => {
+	const membership = new TestMembership(NAMES);
+	const [self, peer] = membership.members().map((member) => member.peer) as [string, string];
+	const direct = `/ip4/127.0.0.1/tcp/1/p2p/${peer}`;
+	const relayed = `/ip4/127.0.0.1/tcp/2/p2p/${self}/p2p-circuit/p2p/${peer}`;
+	let open = relayed;
+	const dial = async (address: unknown) => {
+		if (String(address) !== open) throw new Error("closed");
+		return { direction: "outbound", remotePeer: peer };
+	};
+	const dialer = new Dialer({
+		...{ self, membership, bootstrap: [], limits: { layeredDialMs: 1000, redialCapMs: 1000 } },
+		relays: { carries: () => false, routesTo: (_, known) => [...known, relayed], checkRoutes: () => {} },
+		node: () => ({ dial, addEventListener: () => {} }) as never,
+		book: () => ({ read: async () => ({ working: [direct], announced: [] }) }) as never,
+	});
+	await dialer.dial(peer, false);
+
+	open = direct;
+	await expect(dialer.dial(peer, false)).resolves.toMatchObject({ remotePeer: peer });
 });

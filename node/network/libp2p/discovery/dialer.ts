@@ -148,7 +148,8 @@ export class Dialer {
 	async #candidates(peer: PeerId): Promise<Multiaddr[]> {
 		const { working, announced } = await this.#deps.book().read(peer);
 		const known = [
-			this.#reachedAt.get(peer) ?? working,
+			this.#reachedAt.get(peer) ?? [],
+			working,
 			this.addressesOf(peer),
 			announced.slice(0, MAX_LEARNED_ADDRESSES),
 		].flat();
