@@ -16,7 +16,7 @@ plain_terms <- function(values) {
   if (inherits(values, "althing_terms")) structure(unclass(values), sites = NULL) else values
 }
 
-# Calls `[` or `[[` with names for peer ids. call: the method's own call, which shows its empty subscripts.
+# Calls `[`, `[[` or their assignments with names for peer ids. call: the method's own call, which shows its empty subscripts.
 subscripted <- function(operator, x, call, element) {
   subscripts <- as.list(call)[-(1:2)]
   for (at in seq_along(subscripts)) {
@@ -34,6 +34,16 @@ subscripted <- function(operator, x, call, element) {
 
 #' @export
 `[[.althing_terms` <- function(x, ...) subscripted(`[[`, x, match.call(), function(at) ...elt(at))
+
+#' @export
+`[<-.althing_terms` <- function(x, ..., value) {
+  as_terms(subscripted(`[<-`, x, match.call(), function(at) if (at > ...length()) value else ...elt(at)), attr(x, "sites"))
+}
+
+#' @export
+`[[<-.althing_terms` <- function(x, ..., value) {
+  as_terms(subscripted(`[[<-`, x, match.call(), function(at) if (at > ...length()) value else ...elt(at)), attr(x, "sites"))
+}
 
 #' @export
 print.althing_terms <- function(x, ...) {

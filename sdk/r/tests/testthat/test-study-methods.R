@@ -60,6 +60,13 @@ test_that("either name selects a site's coefficient", {
     errors <- c(sqrt(vcov(fit)[one, one]), sqrt(vcov(fit)[, one][[one]]), sqrt(diag(vcov(fit)))[[one]])
     expect_equal(errors, rep(known$standardError, 3))
     expect_equal(c(confint(fit, one), unname(confint(fit)[one, ])), rep(c(known$lower, known$upper), 2))
+    changed <- coef(fit)
+    changed[one] <- 1
+    changed[[one]] <- changed[[one]] + 1
+    expect_equal(c(changed), replace(c(coef(fit)), name, 2))
+    covariance <- vcov(fit)
+    covariance[one, ] <- 0
+    expect_equal(covariance[term, term], 0)
     expect_equal(dim(summary(fit)$ratios[one, , drop = FALSE]), c(1, 3))
   }
   expect_true(is.na(coef(fit)["site()nobody"]))
