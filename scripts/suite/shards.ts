@@ -83,7 +83,15 @@ export const SHARDS: readonly Shard[] = [
 		name: "python",
 		minutes: 6,
 		tests: ["daemon/{notebooks,python,textAndImages}", "node/data/cluster/driver"],
-		sources: ["sdk/python", "examples", "node/models", "node/encoders", "src/audit", "src/learning/formats"],
+		sources: [
+			"sdk/python",
+			"examples",
+			"node/cli/jobs",
+			"node/models",
+			"node/encoders",
+			"src/audit",
+			"src/learning/formats",
+		],
 		needs: ["python"],
 	},
 	{
@@ -107,7 +115,7 @@ export const SHARDS: readonly Shard[] = [
 		name: "r",
 		minutes: 2,
 		tests: ["daemon/{r,glmConformance}"],
-		sources: ["sdk/r", "src/techniques/study/regression"],
+		sources: ["sdk/r", "node/cli/jobs", "src/techniques/study/regression"],
 		needs: ["r"],
 	},
 	{
