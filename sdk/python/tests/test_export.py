@@ -108,8 +108,21 @@ class TestExport(unittest.TestCase):
         self.assertGreater(self.exported(Centered)[0].mean.min(), 1)
 
     def test_spectral_normalization_with_buffers_and_without(self):
-        for has_buffers in (True, False):
-            self.exported(lambda: nn.utils.parametrizations.spectral_norm(nn.Linear(6, 6)), has_buffers)
+        for normalize in (nn.utils.parametrizations.spectral_norm, nn.utils.spectral_norm):
+            for has_buffers in (True, False):
+                self.exported(lambda normalize=normalize: normalize(nn.Linear(6, 6)), has_buffers)
+
+    def test_spectral_normalization_that_is_kept_in_evaluation_mode(self):
+        self.exported(lambda: nn.utils.parametrizations.spectral_norm(nn.Linear(6, 6)).eval())
+
+    def test_an_attribute_that_shares_its_memory_with_a_parameter(self):
+        def create(view):
+            layer = nn.Linear(6, 6)
+            layer.shown = view(layer.weight.detach()[1:])
+            return layer
+
+        self.exported(lambda: create(torch.Tensor.t))
+        self.exported(lambda: create(torch.Tensor.numpy))
 
     def test_a_buffer_that_is_not_saved_is_evaluated_with_its_initial_value(self):
         with self.assertWarnsRegex(UserWarning, r"0\.mean: .* initial values"):

@@ -74,6 +74,8 @@ class LocalState:
         """Whether the state may have changed."""
         self._uncopied = [(name, one, one._version) for name, one in frozen[copied:] if one not in set(written)]
         self._initial = ModelState(model, self.frozen)
+        # Such as the attribute `weight` of `nn.utils.spectral_norm`. Restoring it would undo the training.
+        self._initial.forget_views_of(one for one in model.parameters() if one.requires_grad)
         self._has_warned = False
 
     def require_frozen(self) -> None:

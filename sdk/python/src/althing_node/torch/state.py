@@ -30,6 +30,16 @@ class ModelState:
         self._arrays = [(one, one.copy()) for one in held if type(one) is numpy.ndarray and one.flags.writeable]
         self._containers = [(one, one.copy()) for one in (*attributes, *held) if type(one) in _CONTAINERS]
 
+    def forget_views_of(self, parameters: Iterable[Tensor]) -> None:
+        """Leaves out the tensors and arrays that share their memory with `parameters`, so that `restore` keeps those."""
+        spans = [(one.data_ptr(), one.data_ptr() + one.nbytes) for one in parameters if is_dense(one)]
+
+        def is_apart(address: int) -> bool:
+            return not any(start <= address < end for start, end in spans)
+
+        self._values = {one: kept for one, kept in self._values.items() if is_apart(one.data_ptr())}
+        self._arrays = [(one, kept) for one, kept in self._arrays if is_apart(one.ctypes.data)]
+
     def changed(self) -> list[Tensor]:
         """The tensors that were changed in place since the snapshot."""
         return [one for one, kept in self._values.items() if not same(one, kept)]

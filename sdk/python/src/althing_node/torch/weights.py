@@ -31,8 +31,9 @@ def load_weights(model: nn.Module, path: str | os.PathLike[str]) -> nn.Module:
 
     for name in weights.keys() - dict(model.named_buffers()).keys():
         tensors[name].data.copy_(torch.tensor(weights[name]))
-    # As in training, these vectors follow from the weights unless the job has its own.
-    SpectralNorms(model.train()).update()
+    # As in training, these vectors follow from the weights unless the job has its own, or their layer alone is
+    # in evaluation mode.
+    SpectralNorms(model if model.training else model.train()).update()
     for name in weights.keys() & dict(model.named_buffers()).keys():
         tensors[name].data.copy_(torch.tensor(weights[name]))
     return model.eval()
