@@ -1,6 +1,7 @@
 """No random number of a private request follows a known seed and a record's position."""
 
 import itertools
+import pickle
 import random
 import sys
 import unittest
@@ -93,6 +94,34 @@ class TestPlainTrainers(unittest.TestCase):
                 self.assert_fresh(lambda draw=draw: each(draw))
         self.assertIs(default_rng, numpy.random._generator.default_rng)
         self.assertIsNone(sys.getprofile())
+
+    def test_a_seed_that_is_given_to_an_existing_generator_is_replaced(self):
+        def draw(generator, index):
+            generator.seed(index)
+            return generator.random()
+
+        held = numpy.random.RandomState(0)
+        for one in (
+            lambda index: draw(held, index),
+            lambda index: draw(numpy.random.RandomState(), index),
+            seeded(numpy.random.seed, numpy.random.random),
+        ):
+            self.assert_fresh(lambda one=one: each(one))
+        self.assertEqual(draw(pickle.loads(pickle.dumps(held)), 5), numpy.random.RandomState(5).random())
+
+    def test_spawned_generators_are_fresh(self):
+        self.assert_fresh(lambda: each(lambda _, own=default_rng(0): own.spawn(1)[0].random()))  # noqa: B008
+
+    def test_a_constant_seed_does_not_reach_the_next_record(self):
+        def draw(_):
+            drawn.append(numpy.random.randn())
+            numpy.random.seed(3)
+            return numpy.random.randn()
+
+        drawn = []
+        with self.assertWarnsRegex(UserWarning, "constant seed"):
+            ask(Drawing(each(draw)))
+        self.assertEqual(len(set(drawn[-ROWS:])), ROWS)
 
     def test_a_seed_that_follows_a_counter_is_replaced(self):
         def build():

@@ -6,7 +6,7 @@ import contextlib
 import logging
 import math
 import traceback
-from typing import TYPE_CHECKING, Any, Callable, Iterator, TypeVar
+from typing import TYPE_CHECKING, Any, Callable, Iterable
 
 import numpy
 
@@ -18,7 +18,6 @@ from .step_seeds import StepSeeds
 if TYPE_CHECKING:
     from .trainer import Model
 
-T = TypeVar("T")
 Facts = dict[str, Any]
 Arrays = dict[str, numpy.ndarray]
 
@@ -147,10 +146,10 @@ class Answers:
     def _bounded_sums(self, facts: Facts, records: numpy.ndarray) -> tuple[Facts, Arrays]:
         """A clipped sum or an evaluation. If it may be released with noise, its random numbers are secret."""
 
-        def compute(chosen: numpy.ndarray, is_alone: bool = False) -> tuple[Facts, Arrays]:
+        def compute(chosen: numpy.ndarray) -> tuple[Facts, Arrays]:
             if facts["kind"] == "evaluate":
-                return self._evaluation(chosen, facts["bound"], facts.get("metrics", []), is_alone), {}
-            values, within = self._clipped_sum(chosen, facts["norm"], facts.get("norms", {}), is_alone)
+                return self._evaluation(chosen, facts["bound"], facts.get("metrics", [])), {}
+            values, within = self._clipped_sum(chosen, facts["norm"], facts.get("norms", {}))
             return {"within": within}, {"values": values}
 
         if facts.get("steady") or facts.get("private") is False or len(records) == 0:
@@ -166,22 +165,23 @@ class Answers:
             # One record does not show which seeds are constant.
             if records.max() > 0:
                 self._step_seeds[code] = seeds
-        self._reseed()
-        with seeds.replaced():
-            return compute(records, seeds.needs_single_records)
+
+        def compute_in_secret(chosen: numpy.ndarray) -> tuple[Facts, Arrays]:
+            self._reseed()
+            with seeds.replaced():
+                return compute(chosen)
+
+        # A constant seed must not reach the next record, or the first record would differ from the others.
+        return _added(map(compute_in_secret, records[:, None])) if seeds.needs_single_records else compute_in_secret(records)
 
     def _reseed(self) -> None:
         self._generators = self._generators or Generators()
         self._generators.reseed()
 
-    def _evaluation(self, records: numpy.ndarray, bound: float, metrics: list[Facts], is_alone: bool) -> Facts:
-        parts = list(self._parts(records, lambda part: _finite(self._model.evaluate(part, bound)), is_alone))
+    def _evaluation(self, records: numpy.ndarray, bound: float, metrics: list[Facts]) -> Facts:
+        parts = list(self._failed.bisect(records, lambda part: _finite(self._model.evaluate(part, bound))))
         said = {"lossSum": sum(float(loss) for loss, _ in parts), "correct": sum(float(right) for _, right in parts)}
         return said | {f"sum:{metric['name']}": self._metric_sum(records, **metric) for metric in metrics}
-
-    def _parts(self, records: numpy.ndarray, compute: Callable[[numpy.ndarray], T], is_alone: bool) -> Iterator[T]:
-        for chosen in records[:, None] if is_alone else [records]:
-            yield from self._failed.bisect(chosen, compute)
 
     def _metric_sum(self, records: numpy.ndarray, name: str, low: float, high: float) -> float:
         """Adds up each record's place between the bounds, from 0 to 1. Records are measured alone, so they cannot mix."""
@@ -191,25 +191,23 @@ class Answers:
             value = float(measure(int(record[0])))
             return 0.0 if math.isnan(value) else min(1.0, max(0.0, (value - low) / (high - low)))
 
-        return math.fsum(self._parts(records, place, True))
+        return math.fsum(found for record in records[:, None] for found in self._failed.bisect(record, place))
 
-    def _clipped_sum(self, records: numpy.ndarray, norm: float, norms: dict[str, float], is_alone: bool) -> tuple[numpy.ndarray, int]:
+    def _clipped_sum(self, records: numpy.ndarray, norm: float, norms: dict[str, float]) -> tuple[numpy.ndarray, int]:
         def compute(part: numpy.ndarray) -> tuple[numpy.ndarray, int]:
             if len(norms) > 1:
                 return _finite(getattr(self._model, "clipped_sum_by_layer")(part, norms)), 0
             values, within = self._model.clipped_sum(part, norm)
             return _finite(values), int(within)
 
-        return self._sum(records, compute, is_alone)
+        return self._sum(records, compute)
 
-    def _sum(
-        self, records: numpy.ndarray, compute: Callable[[numpy.ndarray], tuple[numpy.ndarray, int]], is_alone: bool = False
-    ) -> tuple[numpy.ndarray, int]:
+    def _sum(self, records: numpy.ndarray, compute: Callable[[numpy.ndarray], tuple[numpy.ndarray, int]]) -> tuple[numpy.ndarray, int]:
         """Adds up the vectors and the counts of all records that can be computed."""
-        if self._isolates and not is_alone:
+        if self._isolates:
             return compute(records)
         total, count = numpy.zeros(self._size), 0
-        for values, counted in self._parts(records, compute, is_alone):
+        for values, counted in self._failed.bisect(records, compute):
             if numpy.size(values) != self._size:
                 raise ValueError(f"The model returned a sum of {numpy.size(values)} values, and its layout has {self._size}.")
             total += numpy.ravel(values)
@@ -259,6 +257,16 @@ class Answers:
                 raise
         self._has_failing_records = True
         return train(usable)
+
+
+def _added(answers: Iterable[tuple[Facts, Arrays]]) -> tuple[Facts, Arrays]:
+    """Adds up the answers for disjoint records, in double precision."""
+    said: Facts = {}
+    sums: Arrays = {}
+    for facts, arrays in answers:
+        said = {name: said.get(name, 0) + value for name, value in facts.items()}
+        sums = {name: numpy.add(sums.get(name, 0), values, dtype=numpy.float64) for name, values in arrays.items()}
+    return said, sums
 
 
 def _may_raise(facts: Facts) -> bool:

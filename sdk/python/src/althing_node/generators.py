@@ -28,7 +28,7 @@ class Generators:
     """The global generators of `random`, NumPy and PyTorch, and those that the script holds at this moment."""
 
     def __init__(self) -> None:
-        self._held = _find_generators()
+        self._held = find_generators()
 
     def reseed(self) -> None:
         """Seeds all of them from the system's generator."""
@@ -42,12 +42,17 @@ class Generators:
 
 
 def seed_generator(generator: Any, secret: bytes) -> None:
-    """Derives the whole state of a `random.Random`, a NumPy bit generator or a `torch.Generator` from `secret`."""
+    """Derives the whole state of a `random.Random`, a NumPy generator or a `torch.Generator` from `secret`."""
     number = int.from_bytes(secret, "little")
     if isinstance(generator, random.Random):
         random.Random.seed(generator, number)
     elif isinstance(generator, numpy.random.BitGenerator):
-        generator.state = type(generator)(number).state
+        # Unlike setting the state, this also replaces the seed from which `spawn` derives children.
+        type(generator).__init__(generator, number)
+    elif isinstance(generator, numpy.random.RandomState):
+        seed_generator(generator._bit_generator, secret)
+        # It keeps the second of each pair of normal numbers.
+        generator.set_state({**generator.get_state(legacy=False), "has_gauss": 0})
     else:
         generator.manual_seed(number % 2**64)
         if generator.device.type == "cpu" and len(state := generator.get_state()) == _TORCH_STATE_BYTES:
@@ -56,10 +61,10 @@ def seed_generator(generator: Any, secret: bytes) -> None:
             generator.set_state(state)
 
 
-def _find_generators() -> list[Any]:
+def find_generators() -> list[Any]:
     """Searches all objects, because a generator may be in a global, a closure, a transform or another library."""
     torch = sys.modules.get("torch")
-    bases = (random.Random, numpy.random.BitGenerator, *([torch.Generator] if torch else []))
+    bases = (random.Random, numpy.random.RandomState, numpy.random.BitGenerator, *([torch.Generator] if torch else []))
     kinds = {kind for base in bases for kind in _subclasses(base) if not issubclass(kind, random.SystemRandom)}
 
     wanted = {*kinds, dict, tuple}

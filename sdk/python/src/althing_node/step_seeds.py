@@ -21,7 +21,7 @@ from typing import Any
 
 import numpy
 
-from .generators import seed_generator
+from .generators import find_generators, seed_generator
 from .isolation import FailedRecords
 
 TRIED_RECORDS = 8
@@ -45,10 +45,11 @@ class StepSeeds:
         tried = numpy.unique(numpy.linspace(0, count - 1, TRIED_RECORDS).astype(numpy.int64))
         # Imports and caches may seed something once.
         list(FailedRecords().bisect(tried[:1], compute))
+        self._held = [one for one in find_generators() if isinstance(one, numpy.random.RandomState)]
         runs: list[set[str]] = []
         for record in tried[:, None]:
             runs.append(set())
-            with _intercepting(runs[-1].add):
+            with _intercepting(runs[-1].add, self._held):
                 list(FailedRecords().bisect(record, compute))
 
         seeding = [seeds for seeds in runs if seeds]
@@ -63,7 +64,8 @@ class StepSeeds:
         if any(seeds - self._constant for seeds in seeding):
             warnings.warn(
                 "The script sets a varying seed while it reads or computes a record. Private steps replace it with a "
-                "secret one. If values must follow that seed, compute them before `train`.",
+                "secret one. If values must follow a seed, compute them before `train`, and derive each seed from the "
+                "record's own values or ID, never from its position.",
                 stacklevel=2,
             )
 
@@ -78,12 +80,12 @@ class StepSeeds:
         def replace(seed: str) -> bytes | None:
             return None if seed in self._constant else hmac.digest(key, seed.encode(), "sha256")
 
-        return _intercepting(replace) if self._has_seeds else contextlib.nullcontext()
+        return _intercepting(replace, self._held) if self._has_seeds else contextlib.nullcontext()
 
 
 @contextlib.contextmanager
-def _intercepting(replace: Replace) -> Iterator[None]:
-    """Passes to `replace` each seed that this thread gives to `random`, NumPy or PyTorch."""
+def _intercepting(replace: Replace, held: list[Any]) -> Iterator[None]:
+    """Passes to `replace` each seed that this thread gives to `random`, NumPy, PyTorch or a `held` `RandomState`."""
     torch_generator = getattr(sys.modules.get("torch"), "Generator", ())
 
     def on_event(frame: FrameType, event: str, function: Any) -> None:
@@ -100,7 +102,7 @@ def _intercepting(replace: Replace) -> Iterator[None]:
             seed_generator(generator, secret)
 
     given: list[object] = []
-    with _intercepting_numpy(replace):
+    with _intercepting_numpy(replace, held):
         before = sys.getprofile()
         sys.setprofile(on_event)
         try:
@@ -111,7 +113,7 @@ def _intercepting(replace: Replace) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _intercepting_numpy(replace: Replace) -> Iterator[None]:
+def _intercepting_numpy(replace: Replace, held: list[Any]) -> Iterator[None]:
     """Puts stand-ins in `numpy.random`, and in each module that has imported one of its functions."""
     thread = threading.get_ident()
 
@@ -121,8 +123,17 @@ def _intercepting_numpy(replace: Replace) -> Iterator[None]:
         secret = replace(repr(seed))
         return seed if secret is None else numpy.frombuffer(secret, numpy.uint32)
 
-    with _patching:
-        stand_ins = {name: _stand_in(original, seed_for) for name, original in _NUMPY_SEEDING.items()}
+    def watch(one: Any) -> Any:
+        if isinstance(one, _NUMPY_SEEDING["RandomState"]) and type(one._bit_generator) is _NUMPY_SEEDING["MT19937"]:
+            undo.callback(_replace_twister, one, one._bit_generator)
+            _replace_twister(one, watched(0))
+        return one
+
+    with _patching, contextlib.ExitStack() as undo:
+        watched = _watched_twister(seed_for)
+        for one in held:
+            watch(one)
+        stand_ins = {name: _stand_in(original, seed_for, watch) for name, original in _NUMPY_SEEDING.items()}
         # NumPy's compiled modules look their own classes up by name.
         modules = [one for name, one in list(sys.modules.items()) if not name.startswith("numpy.random.")]
         spaces = [vars(one) for one in modules if type(one) is type(sys)]
@@ -136,9 +147,28 @@ def _intercepting_numpy(replace: Replace) -> Iterator[None]:
                 space[name] = _NUMPY_SEEDING[name]
 
 
-def _stand_in(original: Any, seed_for: Callable[[Any], Any]) -> Any:
+def _watched_twister(seed_for: Callable[[Any], Any]) -> Any:
+    """`RandomState.seed` is compiled and cannot be replaced, but it calls this method of its bit generator."""
+    original: Any = _NUMPY_SEEDING["MT19937"]
+
+    def seed(twister: Any, given: Any) -> None:
+        original._legacy_seeding(twister, seed_for(given))
+
+    # A saved state names its class.
+    return type("MT19937", (original,), {"_legacy_seeding": seed})
+
+
+def _replace_twister(generator: Any, twister: Any) -> None:
+    """Gives a `RandomState` another bit generator, in the same state."""
+    state = generator.get_state(legacy=False)
+    _NUMPY_SEEDING["RandomState"].__init__(generator, twister)
+    generator.set_state(state)
+
+
+def _stand_in(original: Any, seed_for: Callable[[Any], Any], watch: Callable[[Any], Any]) -> Any:
     def call(seed: Any = None, *more: Any, **options: Any) -> Any:
-        return original(seed_for(seed), *more, **options)
+        created = original(seed_for(seed), *more, **options)
+        return watch(created) if seed is None else created
 
     class LikeOriginal(type):
         def __call__(cls, *arguments: Any, **options: Any) -> Any:
