@@ -1,6 +1,7 @@
 """In every example, one row of the file changes at most one of the records that reach `train`."""
 
 import gzip
+import hashlib
 import io
 import json
 import runpy
@@ -129,6 +130,22 @@ class TestExamples(unittest.TestCase):
                 neighbors = [with_outlier(lines), *(lines[:at] + lines[at + 1 :] for at in (1, 2, 100, 199, 200))]
                 found = [self.records(read, ROOT / name, one) for one in neighbors]
                 self.assertEqual(max(((whole - one) + (one - whole)).total() for one in found), 1)
+
+    def test_a_row_without_an_id_moves_no_other_in_the_guides_split(self):
+        import pandas
+
+        guide = (ROOT / "docs/how-to/custom-trainers.md").read_text()
+        [code] = [block for block in guide.split("```") if "def is_kept_out" in block]
+
+        def split(_, text):
+            names = {"pandas": pandas, "hashlib": hashlib, "frame": pandas.read_csv("wards.csv")}
+            exec(code.removeprefix("python"), names)
+            return names["training"]["age"]
+
+        lines = ["patient_id,age", *(f"{number},{number}" for number in range(200))]
+        whole, longer = (self.records(split, None, one) for one in (lines, [*lines, ",999"]))
+        self.assertGreater(whole.total(), 80)
+        self.assertLessEqual(((whole - longer) + (longer - whole)).total(), 1)
 
     def replace_modules(self, modules):
         """Unlike `patch.dict`, keeps the modules that are imported meanwhile. PyTorch cannot be loaded twice."""
