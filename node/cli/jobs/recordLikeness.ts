@@ -10,6 +10,8 @@ const CODE_LINE =
 const QUOTED_CELL = /(?<![^\n,;|\t ])("[^"]*")+(?![^\r\n,;|\t ])/g;
 const NUMBER = /(?<![^ \t])[-+]?\.?\d(?:[\d.:/eE+-]*\d)?(?![^ \t])/g;
 const JSON_LINE = /^(\{.*\}|\[.*,.*\]),?$/;
+/** Python writes missing values so, which JSON does not allow. */
+const NOT_FINITE = /\b(NaN|Infinity)\b/g;
 const SQL_ROWS = /^(insert into [^;]{1,2000}?values\s*\(\s*['\d]|copy .* from stdin)/im;
 /** The first key of an item in a YAML list. */
 const YAML_ITEM = /^ *- +\w+:(?= )/gm;
@@ -31,7 +33,8 @@ export function looksLikeRecords(path: string, whole: string): boolean {
 	const document = parseDocument(text);
 	if (document !== undefined) return hasTable(document, 2);
 	if (SQL_ROWS.test(text)) return true;
-	const items = text.match(text.startsWith("<") ? XML_ITEM : YAML_ITEM) ?? [];
+	// Docstrings have lists that look like YAML.
+	const items = path.endsWith(".py") ? [] : (text.match(text.startsWith("<") ? XML_ITEM : YAML_ITEM) ?? []);
 	return countCommonest(items) >= MANY || hasRows(text);
 }
 
@@ -71,7 +74,7 @@ function hasTable(value: unknown, objects: number): boolean {
 
 function parseDocument(text: string): unknown {
 	try {
-		return /^[[{]/.test(text) ? JSON.parse(text) : undefined;
+		return /^[[{]/.test(text) ? JSON.parse(text.replace(NOT_FINITE, "0")) : undefined;
 	} catch {
 		return undefined;
 	}

@@ -23,9 +23,12 @@ looks_like_records <- function(path, text) {
   # A notebook's outputs often show rows.
   if (endsWith(path, ".ipynb")) return(grepl('"output_type"', text, fixed = TRUE))
 
-  if (grepl("^[[{]", text) && jsonlite::validate(text)) return(has_table(jsonlite::parse_json(text), 2))
+  # Python writes missing values so, which JSON does not allow.
+  json <- gsub("\\b(NaN|Infinity)\\b", "0", text, perl = TRUE)
+  if (grepl("^[[{]", json) && jsonlite::validate(json)) return(has_table(jsonlite::parse_json(json), 2))
   if (grepl(SQL_ROWS, text, perl = TRUE)) return(TRUE)
-  items <- find_all(if (startsWith(text, "<")) XML_ITEM else YAML_ITEM, text)
+  # Docstrings have lists that look like YAML.
+  items <- if (!endsWith(path, ".py")) find_all(if (startsWith(text, "<")) XML_ITEM else YAML_ITEM, text)
   count_commonest(items) >= MANY_ITEMS || has_rows(text)
 }
 

@@ -42,7 +42,8 @@ def looks_like_records(path: str, text: str) -> bool:
         return _has_table(document, 2)
     if SQL_ROWS.search(text):
         return True
-    items = (XML_ITEM if text.startswith("<") else YAML_ITEM).findall(text)
+    # Docstrings have lists that look like YAML.
+    items = [] if path.endswith(".py") else (XML_ITEM if text.startswith("<") else YAML_ITEM).findall(text)
     return _count_commonest(items) >= MANY or _has_rows(text)
 
 
