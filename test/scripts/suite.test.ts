@@ -54,7 +54,8 @@ describe("placement", () => {
 			...Object.values(AREAS).flatMap(({ edgeTests, otherTests }) => [...edgeTests, ...otherTests]),
 			...FILES.filter((file) => /budget|erasure|admission|deliveries|charges|refunds/i.test(file)),
 		];
-		const expected = (file: string) => (file.startsWith("test/daemon/") ? EXTENDED.name : CORE.name);
+		const expected = (file: string) =>
+			/^test\/daemon|crash|statedFormats/.test(file) ? EXTENDED.name : CORE.name;
 		expect(guards.filter((file) => [...partsLoading(file)].join() !== expected(file))).toEqual([]);
 	});
 

@@ -125,7 +125,10 @@ function weightSource(
 
 /** Lists the features in the order of the records' codes, and then the label, if there is one. */
 export function settingOf(
-	job: ResolvedStudyJob,
+	job: Pick<ResolvedStudyJob, "analyses"> &
+		Partial<Pick<ResolvedStudyJob, "levels" | "smallestCell" | "revision">> & {
+			readonly data: Pick<ResolvedStudyJob["data"], "description">;
+		},
 	organizations: readonly string[] = PLACEHOLDERS,
 ): StudySetting {
 	const schema = job.data.description;

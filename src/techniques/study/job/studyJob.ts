@@ -106,12 +106,12 @@ export type StudyJob = z.infer<typeof studyJobSchema>;
 export type ResolvedStudyJob = StudyJob & { data: { description: DatasetSchema } };
 export type StudyPrivacy = z.infer<typeof noised>;
 
-export function imputingAnalyses({ analyses }: StudyJob): number {
+export function imputingAnalyses({ analyses }: Pick<StudyJob, "analyses">): number {
 	return analyses.filter((spec) => "impute" in spec && spec.impute).length;
 }
 
 /** Whether an earlier build signed the job, and would impute in five sweeps by copying donors' values. */
-export function hasFixedSweeps(job: StudyJob): boolean {
+export function hasFixedSweeps(job: Pick<StudyJob, "analyses" | "revision">): boolean {
 	return imputingAnalyses(job) > 0 && job.revision !== IMPUTING_REVISION;
 }
 

@@ -105,7 +105,7 @@ export function triedJobs({ study, others }: TrialQuestion): { jobs: TriedJob[];
 }
 
 export function settingFor(description: DatasetSchema): StudySetting {
-	return settingOf({ data: { description } } as ResolvedStudyJob);
+	return settingOf({ data: { description }, analyses: [] });
 }
 
 function triedOther(other: OtherJob, registered: RegisteredSchema): TriedJob {

@@ -102,7 +102,7 @@ program: { name: mean, column: days, bounds: [0, 100], minimumRecords: 1 }
 `;
 
 it("adds up under a key that none has, with noise that is charged, and tells whom the job names", {
-	tags: ["slow", "core"],
+	tags: ["slow", "extended"],
 }, async () => {
 	const [, second] = all.keys.map(({ peer }) => peer);
 	const answers = await all.answersTo(

@@ -21,7 +21,7 @@ const JOB = JSON.stringify({
 });
 
 it("draws and charges again only at the node that restarts, and releases one draw", {
-	tags: ["slow", "core"],
+	tags: ["slow", "extended"],
 }, async () => {
 	const files = new Array(3).fill({ schema, csv });
 	const all = await ComputingNodes.withFiles("visits", files, { techniques: ["secure_mpc"] });

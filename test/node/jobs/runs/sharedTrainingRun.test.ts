@@ -158,7 +158,7 @@ it("trains with an attacker among four, to the same model everywhere", {
 });
 
 it("pays for updates that are private before they are shared, once a round", {
-	tags: ["slow", "core"],
+	tags: ["slow", "extended"],
 	timeout: 100_000,
 }, async () => {
 	const details = await ended("mechanism: site_gaussian, epsilon: 8, delta: 1.0e-6, samplingRate: 0.05");
