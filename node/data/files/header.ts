@@ -16,6 +16,9 @@ const PLACEHOLDER = /^(?:unk(?:nown)?|missing|refused|declined|pending|inf(?:ini
 const CENSORED = /^[<>≤≥~]=? ?[\d.,]+$/;
 const WITH_UNIT = /^[\d.,]+ ?(?:%|\p{L}{1,2}|(?:years?|months?|days?|lbs))$/u;
 const NAME_WORD = /name|(?:\b|_)(?:id|code|date|address|text|notes?|type|label)(?:\b|_)/i;
+const SUBJECT_NAME = /^(?:\w*[_ ])?(?:id|name|group|arm|sample|subject|patient|treatment|condition|gene)$/i;
+/** An e-mail or web address. */
+const ADDRESS = /^(?:[^\s@]+@[^\s@.]+\.[^\s@]+|https?:\/\/\S+)$/i;
 const MIN_PROSE_WORDS = 5;
 
 /** Normalizes a header cell. Spreadsheet headers often contain line breaks to fit their columns. */
@@ -89,6 +92,7 @@ export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | u
 	if (full < 0) return undefined;
 	const isHeader = (place: number) => {
 		const [row, below] = [rows[place]!, rows.slice(place + 1)];
+		if (hasAddressOfRecords(row, below)) return false;
 		const isUnlikeRecord =
 			!looksLikeRecord(row, below) &&
 			!isFrequentRecord(row, below) &&
@@ -126,6 +130,12 @@ function reachOf(rows: Rows): number {
 	return areStrays ? Math.max(...others.map(lastFilled)) : reach;
 }
 
+/** Whether a row has an address above other addresses. No column is named so. */
+function hasAddressOfRecords(row: readonly string[], below: Rows): boolean {
+	const isAddress = (cell = "") => ADDRESS.test(cell.trim());
+	return row.some((cell, place) => isAddress(cell) && below.some((other) => isAddress(other[place])));
+}
+
 /** Whether a row recurs more often than the header of joined files does, and has no text above numbers. */
 function isFrequentRecord(row: readonly string[], below: Rows): boolean {
 	const filled = below.filter((other) => !isBlank(other)).length;
@@ -136,16 +146,26 @@ function isFrequentRecord(row: readonly string[], below: Rows): boolean {
 /** Whether the columns of quantities all continue in a row, as with `Ann,1950-03-01` or `Ann,NA`. */
 function hasOnlyValuesAboveQuantities(row: readonly string[], below: Rows): boolean {
 	const others = otherRows(row, below);
-	const cells = row
+	const filled = row
 		.map((cell, place) => ({ cell: cell.trim(), column: others.map((other) => other[place]?.trim() ?? "") }))
-		.filter(({ cell, column }) => cell !== "" && holdsQuantities(column));
+		.filter(({ cell }) => cell !== "");
+	const { cells = [], texts = [] } = Object.groupBy(filled, ({ column }) =>
+		holdsQuantities(column) ? "cells" : "texts",
+	);
+	// Beside names, as in `group,24h`, a number with a unit is a name too.
+	const isNamed =
+		texts.length > 0 &&
+		texts.every(({ cell, column }) => {
+			const sign = signOf(cell, column, new Set());
+			return sign === "above categories" || (sign === "free text" && SUBJECT_NAME.test(cell));
+		});
 	const isValue = ({ cell, column }: (typeof cells)[number]) => {
 		// `Na` is sodium.
 		if (!isQuantity(cell)) return isMissingWord(cell) && cell !== "Na";
 		// Above plain numbers, `2019-01`, `1st visit` and `15-64` are names.
 		const isPlain = column.every((other) => isNumberLike(other) || isMissingWord(other));
 		if (/\d(?:st|nd|rd|th)\b|_/.test(cell) && !column.some((other) => /\p{L}/u.test(other))) return false;
-		return !isPlain || CENSORED.test(cell) || (cells.length === 1 && WITH_UNIT.test(cell));
+		return !isPlain || CENSORED.test(cell) || (cells.length === 1 && !isNamed && WITH_UNIT.test(cell));
 	};
 	return cells.length > 0 && cells.every(isValue);
 }

@@ -216,3 +216,17 @@ it("takes Na above numbers for sodium, but NA for a missing value", () => {
 	expect(layout(["sex,Na", ...records].join("\n")).names).toEqual(["sex", "Na"]);
 	expect(layout(["x,NA", ...records].join("\n")).header).toBe("none");
 });
+
+it.each(["ann.smith@x.org,yes", "https://x.org/ann,yes"])("takes no address for a name: %s", (first) => {
+	const records = Array.from({ length: RECORDS }, (_, row) => `bo${row}@y.com,no`);
+	expect(layout([first, ...records].join("\n"))).toMatchObject({ header: "none", headerRow: 0 });
+	expect(layout(["email,answer", ...records].join("\n")).names).toEqual(["email", "answer"]);
+});
+
+it.each([
+	["sex,weight", "group,24h"],
+	["town,weight", "site,7d"],
+	["name,weight", "sample,24h"],
+])("takes a number with a unit for a name beside another name, above %s", (columns, header) => {
+	expect(layout(table(columns, header)).names.join()).toBe(header);
+});

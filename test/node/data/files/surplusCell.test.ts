@@ -75,3 +75,37 @@ it("asks about R's row numbers of a subset, before an id and an empty last colum
 	const path = table('"id"\t"age"\t"note"', (i) => `"${2 * i + 1}"\t${5000 + i}\t${age(i)}\t`);
 	await expect(columnsOf(path)).rejects.toMatchObject(ASKED);
 });
+
+it.each<[string, string, (row: number) => string]>([
+	["a stray tab after days", "day\tcases\tnote", (i) => `${i + 1}\t${age(i)}\twell\t${i === 7 ? "now" : ""}`],
+	["a stray comma", '"id","age","note"', (i) => `"P${i}",${age(i)},well,${i % 30 === 7 ? " now" : ""}`],
+	["doubled tabs", "day\tcases\tbeds", (i) => `${i + 1}\t${i % 30 ? `${age(i)}\t5\t` : `\t${age(i)}\t5`}`],
+	["R's unquoted subset", "age\tweight\tnote", (i) => `${2 * i + 1}\t${age(i)}\t70\t`],
+	["R's unquoted ids", "id\tage\tnote", (i) => `${i + 1}\t${5000 + i}\t${age(i)}\t`],
+	["R's unquoted commas", "age,weight,note", (i) => `${i + 1},${age(i)},70,`],
+	["R's sorted rows", "age,weight,note", (i) => `${1 + ((i * 37) % 100)},${age(i)},70,`],
+])("asks about %s, and obeys the answer", async (_, header, line) => {
+	const path = table(header, line);
+	const names = header.replaceAll('"', "").replaceAll("\t", ",");
+
+	await expect(columnsOf(path)).rejects.toMatchObject(ASKED);
+	expect(await columnsOf(path, { layout: ["row-names"] })).toBe(`column 1,${names}`);
+});
+
+it("lets the schema settle a comma at the end of numbered records", async () => {
+	const description = schemaOf({ age: { kind: "number", bounds: [20, 60] } }, { ignore: ["day", "note"] });
+	const ofR = table("age,day,note", (i) => `${i + 1},${age(i)},70,`);
+	const trailing = table("day,age,note", (i) => `${i + 1},${age(i)},well,`);
+
+	expect(await columnsOf(ofR, { description })).toBe("column 1,age,day,note");
+	expect(await columnsOf(trailing, { description })).toBe("day,age,note");
+});
+
+it.each<[string, (row: number) => string, true | undefined]>([
+	["id,age,note", (i) => `${i + 1},${age(i)},well,`, undefined],
+	["year,age,note", (i) => `${1920 + i},${age(i)},well,`, true],
+	["town,age,note", (i) => `T${i},${age(i)},well,`, true],
+])("reads %s with a final comma, and says so if row names are possible", async (header, line, isTold) => {
+	const { columns, trailingSeparator } = await textFormat({ path: table(header, line), gzip: false });
+	expect([columns.join(), trailingSeparator]).toEqual([header, isTold]);
+});
