@@ -15,6 +15,7 @@ import { deliveryBalance } from "../budget/accountView.ts";
 import { exactSizes, publicSizes } from "./publicSize.ts";
 import { locationOf, mappingOf, type RegisteredDataset, trainerOf } from "./registered.ts";
 import { reportOf } from "./report.ts";
+import { asStoredWarnings, type DurationReading } from "./sources/durationUnits.ts";
 import { fileFormatsOf } from "./sources/fileFormats.ts";
 import type { StreamedLocation } from "./sources/location.ts";
 
@@ -104,6 +105,13 @@ export function detailOf(
 		...(report && { summary: report.summary }),
 		...(reading ? { reading } : {}),
 	};
+}
+
+/** Adds the units in which a dataset reads durations, and warns of those that are not its schema's. */
+export function withDurations(detail: DatasetDetail, durations: readonly DurationReading[]): DatasetDetail {
+	if (durations.length === 0) return detail;
+	const warnings = [...(detail.warnings ?? []), ...asStoredWarnings(durations)];
+	return { ...detail, durations: [...durations], ...(warnings.length > 0 && { warnings }) };
 }
 
 /** Undefined for a dataset that never grew. */

@@ -21,7 +21,7 @@ import { type BudgetOverride, type Match, requireValidOverride } from "./account
 import { RecordIndex } from "./accounts/recordIndex.ts";
 import { type AdmissionView, admissionView } from "./admissionView.ts";
 import { dataAdded } from "./auditEntries.ts";
-import { deliveryViews, detailOf, viewOf } from "./datasetViews.ts";
+import { deliveryViews, detailOf, viewOf, withDurations } from "./datasetViews.ts";
 import { type DeclaredDataset, declaredDataset, type NewDataset } from "./declarations.ts";
 import { DeliveryStore, editionOf } from "./deliveries/deliveryStore.ts";
 import { extend } from "./deliveries/extension.ts";
@@ -48,6 +48,7 @@ import { requireLikely } from "./report.ts";
 import { SharedWhileHeld } from "./sharedWhileHeld.ts";
 import { locate } from "./sources/locate.ts";
 import { RegisteredFiles } from "./sources/registeredFiles.ts";
+import { StoredDurations } from "./storedDurations.ts";
 import { DataStreams } from "./streaming/streams.ts";
 import type { RegisteredStream, StreamedSet } from "./streaming/streamTasks.ts";
 
@@ -82,6 +83,7 @@ export class Datasets implements DataService {
 	readonly streams = new DataStreams((location) => this.#confirmLocation(location));
 	readonly #files: RegisteredFiles;
 	readonly #embeddings: EmbeddingStore;
+	readonly durations: StoredDurations;
 	readonly deliveries: DeliveryStore;
 	readonly #budgets: Budgets | undefined;
 	/** The grown datasets whose locations were handed to passes. */
@@ -113,6 +115,7 @@ export class Datasets implements DataService {
 		this.#trainers = trainers;
 		this.#files = new RegisteredFiles(store, (file) => this.streams.digest(file));
 		this.#embeddings = new EmbeddingStore(this.streams, streaming, (name) => this.get(name));
+		this.durations = new StoredDurations(this.streams, streaming);
 		const sourceOf = (dataset: RegisteredDataset) => this.#set(dataset);
 		this.#index = new RecordIndex({
 			store,
@@ -530,7 +533,10 @@ export class Datasets implements DataService {
 	async show({ name }: { name: string }, context?: CallContext): Promise<DatasetDetail> {
 		const reading = this.#reading.get(name);
 		const summary = context?.caller.role === "admin" ? this.#summaries.get(name) : undefined;
-		if (reading === undefined) return this.#detail(this.require(name), summary, context);
+		if (reading === undefined) {
+			const dataset = this.require(name);
+			return withDurations(this.#detail(dataset, summary, context), await this.durations.find(dataset));
+		}
 		if (reading.error === null) return this.#detail(beingRead(reading.unread));
 		// The error has exact counts and line numbers.
 		if (context !== undefined && context.caller.role !== "admin") return this.#detail(this.require(name));

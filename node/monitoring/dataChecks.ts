@@ -6,6 +6,7 @@ import { deliveriesText } from "../api/data/deliveriesText.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
 import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
 import { locationOf } from "../data/registered.ts";
+import { asStoredWarnings } from "../data/sources/durationUnits.ts";
 import type { LostFile } from "../data/sources/fileDigest.ts";
 import { objectChecker } from "../data/sources/folders/probe.ts";
 import { LostFiles, lostFilesText } from "../data/sources/registeredFiles.ts";
@@ -14,7 +15,10 @@ import { unregisteredFiles } from "../data/unregisteredFiles.ts";
 
 type Check = DoctorReport["checks"][number];
 
-export type CheckedDatasets = Pick<Datasets, "list" | "require" | "requireUnchanged" | "source" | "streams">;
+export type CheckedDatasets = Pick<
+	Datasets,
+	"durations" | "list" | "require" | "requireUnchanged" | "source" | "streams"
+>;
 
 /** With the cluster's checks, within the time limit of `node.doctor`. */
 const TIMEOUT_MS = 12_000;
@@ -45,7 +49,11 @@ export async function dataChecks(
 			const problem = await problemOf(datasets, dataset, signal);
 			if (problem) return [{ name, state: "failed", ...(isForOperator ? problem : WITHHELD) }];
 			const news = isForOperator && (await newsOf(datasets, dataset, signal));
-			return news ? [{ name, state: "warning", ...news }] : [];
+			const units = asStoredWarnings(await datasets.durations.find(dataset));
+			return [
+				...(news ? [{ name, state: "warning" as const, ...news }] : []),
+				...units.map((detail): Check => ({ name, state: "warning", detail })),
+			];
 		};
 		return Promise.race([timedOut.then(() => [unfinished]), check()]);
 	});

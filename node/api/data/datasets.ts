@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
+import { TIME_UNITS } from "../../../src/data/features/durations.ts";
 import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import { count, jsonObject, shortName, time } from "../common.ts";
@@ -73,6 +74,17 @@ export const datasetDetail = dataset.extend({
 	formats,
 	/** The distinct formats of its text files. Shown only to the operator. */
 	fileFormats,
+	/** The unit in which each column of durations in local files is read. `isAsStored` if it is not the schema's. */
+	durations: z
+		.array(
+			z.object({
+				name: z.string(),
+				unit: z.enum(TIME_UNITS),
+				hasFactor: z.boolean(),
+				isAsStored: z.boolean(),
+			}),
+		)
+		.optional(),
 	/** Whether the source is read through a mapping of its own names, units and codes to the schema. */
 	mapped: z.boolean().optional(),
 	/** That mapping. Shown only to the operator. */

@@ -4,6 +4,7 @@ import type { RecordSource } from "../../../src/data/columns.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { DurationReading } from "../../data/sources/durationUnits.ts";
 import { examined, openLocation } from "../../data/sources/openLocation.ts";
 
 const READING = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 8 };
@@ -15,6 +16,8 @@ export interface RowsOptions {
 	readonly mapping?: Mapping | undefined;
 	/** Set if the file is that of the model's dataset. */
 	readonly isRegistered?: boolean | undefined;
+	/** Set for a prediction: how the model's dataset reads durations, as far as that is known. */
+	readonly trainedOn?: readonly DurationReading[] | undefined;
 	/** Receives warnings for the operator about how the file was read. */
 	readonly warn?: ((warning: string) => void) | undefined;
 }
@@ -28,14 +31,14 @@ export async function tableOpener(
 	path: string,
 	folder: string,
 	description: DatasetSchema,
-	{ sheet, stated, mapping, isRegistered, warn }: RowsOptions,
+	{ sheet, stated, mapping, isRegistered, trainedOn, warn }: RowsOptions,
 ): Promise<() => Promise<RecordSource>> {
 	const settings = { ...READING, copiesFolder: folder };
 	const { location, warnings } = await examined(
 		{ kind: "file", path, sheet, stated, mapping },
 		description,
 		settings,
-		{ isRegistered },
+		{ isRegistered, trainedOn },
 	);
 	for (const warning of warnings) warn?.(warning);
 	return () => openLocation(location, description, settings);

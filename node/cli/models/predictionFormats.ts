@@ -27,17 +27,20 @@ export async function predictionFormats(
 	path: string,
 	flags: InputFlags,
 	warn: (warning: string) => void,
-): Promise<Pick<RowsOptions, "stated" | "mapping" | "isRegistered">> {
+): Promise<Pick<RowsOptions, "stated" | "mapping" | "isRegistered" | "trainedOn">> {
 	const given = await statedByFlags(flags);
 	const registered = registeredSchemaOf(schema);
+	const { dataset, createdAt = "" } = await trainingOf(node, job);
+	// A dataset that was registered again after the job may be read in other units than the model knows.
+	const trainedOn = dataset?.durations && dataset.addedAt <= createdAt ? dataset.durations : [];
 	if (typeof flags.mapping === "string")
-		return { stated: given, mapping: await readMappingFile(flags.mapping, registered) };
-	const dataset = await datasetOf(node, job);
+		return { stated: given, trainedOn, mapping: await readMappingFile(flags.mapping, registered) };
 	// The formats of a mapped dataset describe files in the organization's own terms.
-	if (dataset === undefined || (dataset.mapped && flags.mapping === false)) return { stated: given };
+	if (dataset === undefined || (dataset.mapped && flags.mapping === false))
+		return { stated: given, trainedOn };
 	const hasSameSchema = isSameShape(datasetSchemaShape.parse(dataset.records), registered);
 	const mapping = mappingOf(dataset, hasSameSchema);
-	if (!hasSameSchema) return { stated: given };
+	if (!hasSameSchema) return { stated: given, trainedOn };
 	const isRegistered = dataset.path === resolve(path);
 	if (mapping !== undefined && !isRegistered)
 		warn(
@@ -47,6 +50,7 @@ export async function predictionFormats(
 		stated: overriding(registeredFormats(dataset, schema, isRegistered, mapping), given),
 		mapping,
 		isRegistered,
+		trainedOn,
 	};
 }
 
@@ -81,12 +85,19 @@ function registeredFormats(
 
 /** Returns the job's dataset, or undefined if this node has the model but not the dataset. */
 export async function datasetOf(node: RpcClient, job: string): Promise<DatasetDetail | undefined> {
+	return (await trainingOf(node, job)).dataset;
+}
+
+async function trainingOf(
+	node: RpcClient,
+	job: string,
+): Promise<{ readonly dataset?: DatasetDetail; readonly createdAt?: string }> {
 	try {
-		const { spec } = await node.call("job.show", { job });
+		const { spec, createdAt } = await node.call("job.show", { job });
 		const name = (spec.data as { set?: string } | undefined)?.set;
-		return name === undefined ? undefined : await node.call("data.show", { name });
+		return name === undefined ? {} : { dataset: await node.call("data.show", { name }), createdAt };
 	} catch (error) {
-		if (hasCode(error, "job.not_found") || hasCode(error, "data.not_found")) return undefined;
+		if (hasCode(error, "job.not_found") || hasCode(error, "data.not_found")) return {};
 		throw error;
 	}
 }

@@ -1,8 +1,8 @@
 /** Compares the rows of a new dataset with the stored sketches. */
-import type { LegacyNotation } from "../files/legacyRawCode.ts";
 import { pairedBy } from "../overlap/columnPairs.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import type { Sketch } from "../overlap/sketch.ts";
+import { inOtherUnits, mayHoldDurations } from "../sources/durationUnits.ts";
 import type { StreamedLocation } from "../sources/location.ts";
 import { asTextsIn, inColumnsNotation, otherNotations } from "../sources/notation.ts";
 import type { DataStreams } from "../streaming/streams.ts";
@@ -21,7 +21,7 @@ export interface AddedRows {
 }
 
 export interface ComparisonContext {
-	readonly streams: Pick<DataStreams, "overlapping" | "survey">;
+	readonly streams: Pick<DataStreams, "durations" | "overlapping" | "survey">;
 	/** The node's secret 32-byte key for sketches. */
 	readonly key: Uint8Array;
 	/** Returns where the records under a dataset name were read. */
@@ -40,7 +40,8 @@ export interface Compared {
  *
  * A sketch holds raw codes, which depend on a notation. One cell can tip its date order, and in earlier releases its
  * decimal mark: `1.234` was 1234 beside one note `3,4`. So that this opens no second budget, a text is also read as those
- * releases would, and in the notation of each table with like columns.
+ * releases would, and in the notation of each table with like columns. Its durations are also read in each unit in which
+ * such a table may store them.
  * @throws AlthingError `data.*` if the new dataset has to be read again and cannot be
  */
 export async function* compareRows(
@@ -57,7 +58,7 @@ export async function* compareRows(
 	if (batch.length > 0) yield* await compareBatch(rows, batch, reread, context);
 }
 
-/** @param reread the new rows in each notation that has been needed so far */
+/** @param reread the new rows in each notation or unit that has been needed so far */
 async function compareBatch(
 	rows: AddedRows,
 	batch: readonly Sketched[],
@@ -98,11 +99,23 @@ async function compareBatch(
 			).map((notation) => ({ one, notation }));
 		});
 	for (const [name, some] of Map.groupBy(retries, ({ notation }) => JSON.stringify(notation))) {
-		if (!reread.has(name)) reread.set(name, await readIn({ ...set, location }, some[0]!.notation, context));
+		if (!reread.has(name))
+			reread.set(name, await readAt({ ...set, location: asTextsIn(location, some[0]!.notation) }, context));
 		await compare(
 			reread.get(name)!,
 			some.map(({ one }) => one),
 		);
+	}
+
+	const open = () =>
+		all.filter(({ relation, earlier }) => relation !== "overlaps" && hasLikeColumns(earlier.sketch, added));
+	if (open().length === 0 || !mayHoldDurations(location)) return all;
+	const { description, settings } = set;
+	const { columns } = await streams.durations({ location, description, settings });
+	for (const [name, other] of inOtherUnits(location, columns)) {
+		if (open().length === 0) break;
+		if (!reread.has(name)) reread.set(name, await readAt({ ...set, location: other }, context));
+		await compare(reread.get(name)!, open());
 	}
 	return all;
 }
@@ -113,12 +126,7 @@ function hasLikeColumns(one: Sketch, other: Sketch): boolean {
 	return widths[0] === widths[1] || 2 * pairedBy(one, other, "name").length >= Math.min(...widths);
 }
 
-async function readIn(
-	registered: StreamedSet & { readonly location: StreamedLocation },
-	notation: LegacyNotation,
-	{ streams, key }: ComparisonContext,
-): Promise<AddedRows> {
-	const set = { ...registered, location: asTextsIn(registered.location, notation) };
+async function readAt(set: StreamedSet, { streams, key }: ComparisonContext): Promise<AddedRows> {
 	const { sketch } = await streams.survey({ ...set, split: "raw", sketchKey: key, known: {} });
 	return { added: sketch!, set };
 }

@@ -12,6 +12,7 @@ import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import { mappingFrom } from "../declarations.ts";
 import type { Delivery } from "../delivery.ts";
 import { mappingOf, type RegisteredDataset } from "../registered.ts";
+import { mayHoldDurations } from "../sources/durationUnits.ts";
 import { type EarlierReading, inheritedFormatAt } from "../sources/earlierReading.ts";
 import { dialectOf } from "../sources/location.ts";
 
@@ -89,6 +90,7 @@ export function readingOf(extension: Extension, { dataset, kept, replaced, isRer
 			requireOneFormat(dataset.name, replaced.flatMap(decidedFor), found, own),
 		earlier: {
 			location: (kept.at(-1) ?? latest).location,
+			typed: [...replaced, ...kept].map(({ location }) => location).findLast(mayHoldDurations),
 			text: inheritedFormatAt(latest.location),
 			formats,
 		},

@@ -56,10 +56,15 @@ export class ColumnPlan {
 
 	/** @returns the index of the buffer for a column's raw codes */
 	value(place: number): number {
-		if (this.#isNumeric(place)) return this.#number(place, legacyRawNumber);
+		const { sqlName: name, type, sketched } = this.#table.columns[place]!;
+		if (sketched ? !sketched.isText : this.#isNumeric(place))
+			return this.#number(place, legacyRawNumber, sketched?.sql);
 		// Stored splits depend on the engine's own text for a zoned timestamp, not on its local time.
-		const { sqlName: name, type } = this.#table.columns[place]!;
-		return this.#text(textSql({ sqlName: name, type }), legacyRawCodeOf(this.#table.notation), RAW);
+		return this.#text(
+			sketched?.sql ?? textSql({ sqlName: name, type }),
+			legacyRawCodeOf(this.#table.notation),
+			RAW,
+		);
 	}
 
 	/** @returns the index of the buffer for a column's canonical codes */

@@ -9,11 +9,30 @@ import { DEFAULT_TIME_UNIT, type TimeUnit, timeUnitIn } from "../../../src/data/
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { numberIn } from "../../../src/data/features/numberTexts.ts";
 import { caseless } from "../../../src/data/features/text.ts";
-import { entriesOf, type Mapping } from "../../../src/data/mapping/keys.ts";
+import { entriesOf, fileNamer, type Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { StreamedLocation } from "./location.ts";
 
 /** No duration has this many days, so larger bounds were written for another unit. */
 export const MAX_DAYS = 1e6;
+
+/** Arrow's units, the most common first, and Parquet's own type. */
+const STORED_FORMS = ["nanoseconds", "microseconds", "seconds", "milliseconds", "interval"] as const;
+const AS_STORED =
+	"An earlier release registered the dataset with the numbers that its files store, which may differ from other organizations'. To convert them, give the column a `unit` and bounds in it, register the dataset again, and train its models again.";
+
+type Declared = FeatureColumn | DatasetSchema["label"];
+
+/** How a registered dataset reads a column of durations. */
+export interface DurationReading {
+	/** As in the schema. */
+	readonly name: string;
+	readonly unit: TimeUnit;
+	/** Whether a mapping's factor is applied to that number. */
+	readonly hasFactor: boolean;
+	/** Set if the unit is that of the files and not the schema's, because an earlier release registered them. */
+	readonly isAsStored: boolean;
+}
 
 export interface DurationRequest {
 	/** Names the source in messages. */
@@ -25,6 +44,10 @@ export interface DurationRequest {
 	readonly mapping: Mapping | undefined;
 	/** The units in which the dataset's earlier files are read, the latest first. */
 	readonly earlier?: DecidedFormats | undefined;
+	/** The readings of the dataset that the file joins, or that a model was trained on. They overrule the schema. */
+	readonly kept?: readonly DurationReading[] | undefined;
+	/** What the operator is told if a column is converted, although the numbers before it may not have been. */
+	readonly doubt?: string | undefined;
 	/** Set for a file that is registered already. Without a unit in the schema, it was read as it is stored. */
 	readonly isRegistered?: boolean | undefined;
 }
@@ -63,36 +86,94 @@ export function durationNotice(column: string, unit: TimeUnit): string {
 	return `Column "${column}" holds durations, which are read in ${unit}.`;
 }
 
-/** @returns undefined for categories that are texts, such as `3 days`, and `why` unless the schema names the unit */
+/** Returns a warning for each column that a dataset does not read in its schema's unit. */
+export function asStoredWarnings(readings: readonly DurationReading[]): string[] {
+	return readings
+		.filter(({ isAsStored }) => isAsStored)
+		.map(({ name, unit }) => `${durationNotice(name, unit)} ${AS_STORED}`);
+}
+
+export function mayHoldDurations(location: StreamedLocation): boolean {
+	return (location.kind === "folder" ? location.files[0]! : location).kind === "parquet";
+}
+
+/**
+ * Returns a location with its durations hashed in each form in which a copy may store them, by the name of that form.
+ * Their own is among them, because the files of a folder may differ.
+ * @param columns the source's names of its columns of durations
+ */
+export function inOtherUnits(
+	location: StreamedLocation,
+	columns: readonly string[],
+): Map<string, StreamedLocation> {
+	const { formats = [] } = location;
+	const read = formats.flatMap(({ durationUnit }) => durationUnit ?? []);
+	const forms = columns.length === 0 ? [] : [...STORED_FORMS, ...read];
+	const others = formats.filter(({ column }) => !columns.includes(column));
+	return new Map(
+		forms.map((sketchedAs) => {
+			const own = columns.map((column) => ({
+				...formats.find((one) => one.column === column),
+				column,
+				sketchedAs,
+			}));
+			return [sketchedAs, { ...location, formats: [...others, ...own] }];
+		}),
+	);
+}
+
+/** False for categories that are texts, such as `3 days`. */
+export function isReadAsNumber(as: Declared): boolean {
+	const listed = as.kind === "class" ? as.classes : as.kind === "category" ? as.values : [];
+	return as.kind === "number" || listed.some((text) => numberIn(text) !== undefined);
+}
+
+/** @param name the file's own name of a column */
+export function hasFactorIn(mapping: Mapping | undefined, name: string): boolean {
+	return [...entriesOf(mapping ?? {})].some(
+		([key, { column = key, factor }]) => caseless(column) === caseless(name) && factor !== undefined,
+	);
+}
+
+/** Returns the unit that a schema asks for, or undefined if it leaves that open. */
+export function wantedUnit(as: Declared, isLabel: boolean): TimeUnit | undefined {
+	if (as.kind !== "number") return DEFAULT_TIME_UNIT;
+	if (isLabel) return as.bounds[1] <= MAX_DAYS ? DEFAULT_TIME_UNIT : undefined;
+	return timeUnitIn("unit" in as ? as.unit : undefined);
+}
+
+/** @returns undefined for categories that are texts, and `why` unless the schema settles the unit */
 function chooseUnit(
 	name: string,
 	storedUnit: TimeUnit,
-	as: FeatureColumn | DatasetSchema["label"],
-	{ source, mapping = {}, earlier = [], isRegistered, label }: DurationRequest,
+	as: Declared,
+	{ source, mapping, earlier = [], kept = [], doubt, isRegistered, label }: DurationRequest,
 ): { readonly unit: TimeUnit; readonly why?: string } | undefined {
-	const listed = as.kind === "class" ? as.classes : as.kind === "category" ? as.values : undefined;
-	if (as.kind !== "number" && !listed?.some((text) => numberIn(text) !== undefined)) return undefined;
+	if (!isReadAsNumber(as)) return undefined;
 
 	const isOwn = (column: string) => caseless(column) === caseless(name);
-	const hasFactor = [...entriesOf(mapping)].some(
-		([key, { column = key, factor }]) => isOwn(column) && factor !== undefined,
-	);
+	const readings = kept.filter((one) => isOwn(fileNamer(mapping)(one.name)));
 	const before = earlier.find(({ column, durationUnit }) => isOwn(column) && durationUnit)?.durationUnit;
-	if (hasFactor)
-		return { unit: before ?? storedUnit, why: "The mapping's factor is applied to that number." };
+	if (hasFactorIn(mapping, name)) {
+		const unit = before ?? readings.find(({ hasFactor }) => hasFactor)?.unit ?? storedUnit;
+		return { unit, why: "The mapping's factor is applied to that number." };
+	}
 
-	const stated = "unit" in as ? as.unit : undefined;
-	const unit = timeUnitIn(stated);
-	if (unit !== undefined) return { unit };
-	if (before !== undefined) return { unit: before, why: "So are those of the dataset's earlier files." };
-	if (as.kind !== "number") return { unit: DEFAULT_TIME_UNIT, why: "Its categories must be in that unit." };
-	if (as === label?.as && as.bounds[1] <= MAX_DAYS)
-		return {
-			unit: DEFAULT_TIME_UNIT,
-			why: "The label's bounds must be in that unit, at every organization.",
-		};
-	if (isRegistered) return { unit: storedUnit, why: "The dataset was registered in that unit." };
-	throw unitRefusal(source, name, as === label?.as);
+	const asStored = readings.find(({ isAsStored }) => isAsStored);
+	if (asStored !== undefined) return { unit: asStored.unit, why: AS_STORED };
+
+	const isLabel = as === label?.as;
+	const unit = wantedUnit(as, isLabel);
+	if (unit === undefined) {
+		if (before !== undefined) return { unit: before, why: "So are those of the dataset's earlier files." };
+		if (isRegistered) return { unit: storedUnit, why: "The dataset was registered in that unit." };
+		throw unitRefusal(source, name, isLabel);
+	}
+	if (doubt !== undefined && readings.length === 0 && before !== unit) return { unit, why: doubt };
+	if (as.kind !== "number") return { unit, why: "Its categories must be in that unit." };
+	return isLabel
+		? { unit, why: "The label's bounds must be in that unit, at every organization." }
+		: { unit };
 }
 
 /** @param isLabel a label is read in days */

@@ -2,6 +2,7 @@
 import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
 import type { InheritedFormat } from "../files/textFormat.ts";
+import { mayHoldDurations } from "./durationUnits.ts";
 import {
 	dialectOf,
 	type FileLocation,
@@ -13,6 +14,8 @@ import {
 export interface EarlierReading {
 	/** The latest delivery's, whose columns the new files must have. Absent if they are registered anew. */
 	readonly location?: FileLocation | FolderLocation;
+	/** The latest files that may hold durations. */
+	readonly typed?: StreamedLocation | undefined;
 	/** The format of the latest text file. */
 	readonly text?: InheritedFormat | undefined;
 	/** The latest format of each column, by its name in the new files. Files of its `dialect` inherit it. */
@@ -23,7 +26,11 @@ export interface EarlierReading {
 export function readingAt(location: StreamedLocation): EarlierReading {
 	const dialect = dialectOf(location);
 	const formats = (location.formats ?? []).map((format) => ({ ...format, dialect }));
-	return { text: inheritedFormatAt(location), formats };
+	return {
+		text: inheritedFormatAt(location),
+		formats,
+		...(mayHoldDurations(location) && { typed: location }),
+	};
 }
 
 export function inheritedFormatAt(location: StreamedLocation): InheritedFormat | undefined {

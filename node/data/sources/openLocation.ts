@@ -3,15 +3,17 @@
 import { hasCode } from "../../../crypto/error.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { cohortSource, type RegisteredSplit } from "../../../src/data/derivation/cohortSource.ts";
-import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import type { EvidenceGatherer } from "../../../src/data/formats/decideFormats.ts";
 import { fileSchema, renamer } from "../../../src/data/mapping/fileSchema.ts";
 import { mappedSource } from "../../../src/data/mapping/mappedSource.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
+import { type Durations, durationsOf } from "./durationReadings.ts";
+import type { DurationReading, DurationRequest } from "./durationUnits.ts";
 import type { EarlierReading } from "./earlierReading.ts";
 import type { SchemaOfFile } from "./embeddedSource.ts";
-import { type CommonColumn, CommonColumns, type ExpectedColumn } from "./engine/alignment.ts";
+import { CommonColumns, type ExpectedColumn } from "./engine/alignment.ts";
 import type { SharedEngine } from "./engine/lockedEngine.ts";
 import { isFolder } from "./folders/listing.ts";
 import type { Examiner } from "./folders/manifest.ts";
@@ -123,6 +125,8 @@ interface Examining extends Pick<Opening, "signal" | "shared"> {
 	readonly earlier?: EarlierReading | undefined;
 	/** Set if the file is that of a registered dataset with this schema. */
 	readonly isRegistered?: boolean | undefined;
+	/** Set for a prediction: how the model's dataset reads durations, as far as that is known. */
+	readonly trainedOn?: readonly DurationReading[] | undefined;
 	readonly passes?: ExaminingPasses | undefined;
 	readonly earlyPass?: EarlyPass | undefined;
 }
@@ -143,23 +147,64 @@ export async function examined(
 		unread.kind === "file"
 			? await partsOf({ ...unread, stated, inherited: earlier?.text }, description, settings, how)
 			: { location: unread };
-	const { location: found, warnings: ofFiles = [], storedUnits = [] } = listed;
+	const { location: found, warnings: ofFiles = [] } = listed;
 	if (found.kind === "idx") return { location: found, warnings: [] };
 
+	const precedent = await precedentOf(description, settings, how);
 	const source = await openLocation(found, description, settings, { raw: false, signal, shared });
 	const gather = found.kind === "folder" ? passes?.gather(found) : undefined;
 	const { location, warnings } = await withFormats(found, source, fileSchema(description, found.mapping), {
-		...{ stated, signal, gather, earlyPass, isRegistered },
-		earlier: earlier && { ...earlier, formats: [...earlier.formats, ...storedUnits] },
+		...{ stated, signal, gather, earlyPass, isRegistered, earlier },
+		...precedent,
 	}).finally(() => source.close());
 	return { location, warnings: [...ofFiles, ...warnings] };
+}
+
+/** Returns the durations of a registered location. @throws AlthingError as {@link openLocation} */
+export function durationsAt(
+	location: StreamedLocation,
+	description: DatasetSchema,
+	settings: StreamSettings,
+): Promise<Durations> {
+	return closingAfter(openLocation(firstFileOf(location), description, settings), async (source) =>
+		durationsOf(location, description, source),
+	);
+}
+
+function firstFileOf(location: StreamedLocation): StreamedLocation {
+	return location.kind === "folder" ? { ...location, files: location.files.slice(0, 1) } : location;
+}
+
+/** Finds out how the durations were read that new ones will be used with. Earlier releases converted none. */
+async function precedentOf(
+	description: DatasetSchema,
+	settings: StreamSettings,
+	{ earlier, trainedOn, isRegistered }: Examining,
+): Promise<Pick<DurationRequest, "kept" | "doubt">> {
+	const doubtAbout = (what: string, remedy: string) =>
+		`If an earlier release registered ${what} with durations, it read the numbers that the files store: ${remedy}.`;
+	if (trainedOn !== undefined || isRegistered)
+		return { kept: trainedOn, doubt: doubtAbout("the model's dataset", "train the model again") };
+	if (earlier?.typed === undefined) return {};
+	if (earlier.location === undefined) {
+		const hasUnits = earlier.formats.some(({ durationUnit }) => durationUnit !== undefined);
+		return hasUnits ? {} : { doubt: doubtAbout("this dataset", "train its models again") };
+	}
+
+	return durationsAt(earlier.typed, description, settings).then(
+		({ readings }) => ({ kept: readings }),
+		(error: unknown) => {
+			if (!hasCode(error, "data.changed")) throw error;
+			return {
+				doubt: doubtAbout("the earlier files", "register the dataset again, and train its models again"),
+			};
+		},
+	);
 }
 
 interface Parts {
 	readonly location: StreamedLocation;
 	readonly warnings?: readonly string[];
-	/** For a delivery: the units in which the earlier files store durations, which apply if their formats name none. */
-	readonly storedUnits?: DecidedFormats;
 }
 
 /** Recognizes a file, or each file of a folder, and matches their columns. */
@@ -170,23 +215,19 @@ async function partsOf(
 	{ signal, except, earlier, passes }: Examining,
 ): Promise<Parts> {
 	const options = examiningOptions(settings, signal);
-	const before =
+	const expected =
 		earlier?.location && (await expectedColumns(earlier.location, unread, description, settings));
-	const expected = before?.map(({ storedUnit: _, ...column }) => column);
-	const storedUnits = (before ?? []).flatMap(({ name, storedUnit }) =>
-		storedUnit ? { column: name, durationUnit: storedUnit } : [],
-	);
 	if (await isFolder(unread.path)) {
 		const { manifestOf } = await import("./folders/manifest.ts");
 		const how = { except, expected, examine: passes?.examine };
-		return { ...(await manifestOf(unread, description, options, how)), storedUnits };
+		return manifestOf(unread, description, options, how);
 	}
 
 	const location = await recognized(unread, description);
 	if (expected === undefined || location.kind === "idx") return { location };
 	const columns = new CommonColumns(expected);
 	columns.add((await (await import("./fileSource.ts")).inspected(location, options)).columns);
-	return { location: { ...location, ...columns.field }, storedUnits };
+	return { location: { ...location, ...columns.field } };
 }
 
 /** Returns a dataset's columns under the names that new files have for them, or undefined if its files are gone. */
@@ -195,18 +236,17 @@ async function expectedColumns(
 	{ mapping }: UnreadFile,
 	description: DatasetSchema,
 	settings: StreamSettings,
-): Promise<(ExpectedColumn & Pick<CommonColumn, "storedUnit">)[] | undefined> {
-	const first = location.kind === "folder" ? { ...location, files: location.files.slice(0, 1) } : location;
-	const source = await openLocation(first, description, settings).catch((error: unknown) => {
+): Promise<ExpectedColumn[] | undefined> {
+	const source = await openLocation(firstFileOf(location), description, settings).catch((error: unknown) => {
 		if (!hasCode(error, "data.changed")) throw error;
 	});
 	await source?.close();
 
 	const renamed = renamer(description, location.mapping, mapping);
-	return source?.texts?.columns.flatMap(({ name: before, isRowNames, storedUnit, hashedAs = before }) => {
+	return source?.texts?.columns.flatMap(({ name: before, isRowNames, hashedAs = before }) => {
 		const name = renamed(before);
 		if (hashedAs === null) return [];
-		return { name, storedUnit, ...(isRowNames && { isRowNames }), ...(hashedAs !== name && { hashedAs }) };
+		return { name, ...(isRowNames && { isRowNames }), ...(hashedAs !== name && { hashedAs }) };
 	});
 }
 

@@ -31,7 +31,9 @@ export function pointConventionOf(location: StreamedLocation): Convention {
 /** Reads all records once, under guessed formats. */
 export type EarlyPass = (guessed: StreamedLocation, counts: CellCounts) => Promise<void>;
 
-interface Deciding extends Pick<FormatRequest, "stated" | "gather">, Pick<DurationRequest, "isRegistered"> {
+interface Deciding
+	extends Pick<FormatRequest, "stated" | "gather">,
+		Pick<DurationRequest, "isRegistered" | "kept" | "doubt"> {
 	readonly earlier?: EarlierReading | undefined;
 	readonly signal: AbortSignal | undefined;
 	/** A pass that the caller needs anyway. If the first records show the right formats, they need no pass of their own. */
@@ -47,7 +49,7 @@ export async function withFormats(
 	given: StreamedLocation,
 	source: RecordSource,
 	description: DatasetSchema,
-	{ stated, signal, earlyPass, isRegistered, gather, earlier }: Deciding,
+	{ stated, signal, earlyPass, isRegistered, kept, doubt, gather, earlier }: Deciding,
 ): Promise<{ readonly location: StreamedLocation; readonly warnings: readonly string[] }> {
 	const { name, texts } = source;
 	if (texts === undefined) return { location: given, warnings: [] };
@@ -69,7 +71,8 @@ export async function withFormats(
 	};
 	const withDurations = (formats: DecidedFormats) =>
 		withDurationUnits(formats, {
-			...{ source: name, columns: texts.columns, features, mapping: given.mapping, isRegistered },
+			...{ source: name, columns: texts.columns, features, mapping: given.mapping },
+			...{ isRegistered, kept, doubt },
 			label: label && { place: label.place, as: description.label },
 			earlier: earlier?.location && [...earlier.formats],
 		});

@@ -30,6 +30,7 @@ import type { SamplePart } from "../overlap/bottomK.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import type { Lookup } from "../overlap/lookup.ts";
 import type { Sketch, SketchPart } from "../overlap/sketch.ts";
+import type { Durations } from "../sources/durationReadings.ts";
 import type { EarlierReading } from "../sources/earlierReading.ts";
 import type { StoredEmbeddings } from "../sources/embeddingFile.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
@@ -192,6 +193,10 @@ export type StreamTask =
 	| { readonly kind: "minimum"; readonly set: RegisteredStream; readonly minimum: number }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }
 	| { readonly kind: "digest"; readonly file: DataFile }
+	| ({ readonly kind: "durations"; readonly location: StreamedLocation } & Pick<
+			StreamedSet,
+			"description" | "settings"
+	  >)
 	/** Stores the embeddings of a table's texts and images. */
 	| { readonly kind: "embedTable"; readonly request: EmbeddingRequest }
 	/** Embeds texts or image files for a prediction. */
@@ -250,6 +255,7 @@ export type StreamResult =
 	| { readonly kind: "trial"; readonly outcome: TrialOutcome }
 	| { readonly kind: "minimum"; readonly isMet: boolean }
 	| { readonly kind: "digest"; readonly digest: string | undefined }
+	| { readonly kind: "durations"; readonly durations: Durations }
 	| { readonly kind: "stored"; readonly embeddings: StoredEmbeddings[] }
 	| { readonly kind: "embedded"; readonly embeddings: Float32Array[] }
 	| { readonly kind: "closed" };

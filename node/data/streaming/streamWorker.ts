@@ -12,7 +12,7 @@ import { decodeGlobalState } from "../../../src/techniques/training/release/glob
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { digestOf } from "../sources/fileDigest.ts";
 import { withVersions } from "../sources/location.ts";
-import { openLocation } from "../sources/openLocation.ts";
+import { durationsAt, openLocation } from "../sources/openLocation.ts";
 import {
 	groupingOf,
 	reading,
@@ -147,6 +147,10 @@ async function run(
 		}
 		case "digest":
 			return { result: { kind: "digest", digest: await digestOf(task.file, signal) } };
+		case "durations": {
+			const durations = await durationsAt(task.location, task.description, task.settings);
+			return { result: { kind: "durations", durations } };
+		}
 		case "embedTable": {
 			const { embedTable } = await import("./embeddingPass.ts");
 			return { result: { kind: "stored", embeddings: await embedTable(task.request, signal) } };

@@ -15,6 +15,7 @@ import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { Known, StudyRound } from "../../../src/techniques/study/passes/question.ts";
 import type { TrialOutcome, TrialQuestion } from "../../../src/techniques/study/trial/question.ts";
 import type { Relation } from "../overlap/evidence.ts";
+import type { Durations } from "../sources/durationReadings.ts";
 import type { StoredEmbeddings } from "../sources/embeddingFile.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
 import type { EmbeddingRequest } from "./embeddingPass.ts";
@@ -210,6 +211,11 @@ export class DataStreams {
 	/** @returns as `digestOf` in sources/fileDigest.ts */
 	async digest(file: DataFile): Promise<string | undefined> {
 		return answer(await this.#once({ kind: "digest", file }), "digest").digest;
+	}
+
+	/** Reads the types of a location's columns, and no record. @throws AlthingError `data.*` */
+	async durations(task: TaskOf<"durations">): Promise<Durations> {
+		return answer(await this.#once({ kind: "durations", ...task }), "durations").durations;
 	}
 
 	/** Stops a finished job's thread and frees its memory. */

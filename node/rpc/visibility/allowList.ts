@@ -91,6 +91,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"data.show": `${DATASET} reading columns{ name kind } *records jobs
 		deliveries{ first last addedAt capacity accounts disjoint epsilonSpent epsilonRemaining delta
 			-formats -fileFormats -mapping }
+		durations{ name unit hasFactor isAsStored }
 		stated{ ${FORMAT} *formats -encoding -layout } mapped warnings -formats -fileFormats -mapping -summary`,
 	"data.passes": "~passes",
 	"data.offers": `members{ ${MEMBER} self known connected } datasets{ name reference{ ${MEMBER} self }

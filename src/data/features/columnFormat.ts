@@ -71,6 +71,8 @@ export const decidedFormatsSchema = z.array(
 		missingValues: z.array(z.string()).optional(),
 		/** For durations. Without it, they are the numbers that the source stores. */
 		durationUnit: z.enum(TIME_UNITS).optional(),
+		/** Never stored. Durations are hashed as if the source stored them so, to find copies of other datasets. */
+		sketchedAs: z.enum([...TIME_UNITS, "interval"]).optional(),
 	}),
 );
 export type DecidedFormats = z.infer<typeof decidedFormatsSchema>;

@@ -127,7 +127,7 @@ describe("a dataset that was registered without a unit", () => {
 		expect(await staysIn(location, inUnit())).toEqual(MICROSECONDS);
 
 		const delivery = await examined(unread(fileOf("ns")), inUnit(), SETTINGS, {
-			earlier: { location, formats: [] },
+			earlier: { location, typed: location, formats: [] },
 		});
 		expect(await staysIn(delivery.location, inUnit())).toEqual(MICROSECONDS);
 		const own = await examined(unread(fileOf("us")), inUnit(), SETTINGS, { isRegistered: true });

@@ -28,6 +28,8 @@ export interface TableColumn {
 	readonly duration?: { readonly sql: string; readonly unit: TimeUnit };
 	/** For durations, the SQL expression of their length in the unit that the dataset's formats name. */
 	readonly lengthSql?: string;
+	/** For durations, the SQL expression that replaces the stored cell in raw codes: a number, or an interval's text. */
+	readonly sketched?: { readonly sql: string; readonly isText: boolean };
 	/** A warning for the operator, shown if the column is read. */
 	readonly warning?: string | undefined;
 	/** Set if the file lacks this column of its dataset, which is then empty. */
@@ -65,13 +67,26 @@ export interface Table {
 	readonly explain: (error: unknown) => AlthingError;
 }
 
-/** Gives each column of durations its `lengthSql`, if the formats name a unit for it. */
+/** Gives each column of durations its `lengthSql` and `sketched`, if the formats name units for them. */
 export function withLengths(table: Table, formats: DecidedFormats = []): Table {
-	const columns = table.columns.map((column) => {
-		const unit = column.duration && formats.find((one) => one.column === column.name)?.durationUnit;
-		if (column.duration === undefined || unit === undefined) return column;
-		const { times, over } = timeRatio(column.duration.unit, unit);
-		return { ...column, lengthSql: `(CAST(${column.duration.sql} AS DOUBLE) * ${times} / ${over})` };
+	const columns = table.columns.map((column): TableColumn => {
+		const { duration } = column;
+		if (duration === undefined) return column;
+		const { durationUnit, sketchedAs } = formats.find((one) => one.column === column.name) ?? {};
+		const lengthIn = (unit: TimeUnit) => {
+			const { times, over } = timeRatio(duration.unit, unit);
+			return `(CAST(${duration.sql} AS DOUBLE) * ${times} / ${over})`;
+		};
+		const intervalSql = `to_microseconds(TRY_CAST(${lengthIn("microseconds")} AS BIGINT))`;
+		const sketched =
+			sketchedAs === "interval"
+				? { sql: `coalesce(CAST(${intervalSql} AS VARCHAR), '')`, isText: true }
+				: sketchedAs && { sql: lengthIn(sketchedAs), isText: false };
+		return {
+			...column,
+			...(durationUnit && { lengthSql: lengthIn(durationUnit) }),
+			...(sketched && { sketched }),
+		};
 	});
 	return { ...table, columns };
 }

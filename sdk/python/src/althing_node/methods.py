@@ -388,6 +388,13 @@ class DatasetDetailStated(TypedDict):
     layout: NotRequired[List[Literal["row-names", "trailing-separator", "literal-quotes"]]]
 
 
+class DatasetDetailDurations(TypedDict):
+    name: str
+    unit: Literal["nanoseconds", "microseconds", "milliseconds", "seconds", "minutes", "hours", "days", "weeks", "months", "years"]
+    hasFactor: bool
+    isAsStored: bool
+
+
 class DatasetDetailSummaryColumnsWhere(TypedDict):
     missing: NotRequired[str]
     unreadable: NotRequired[str]
@@ -449,6 +456,7 @@ class DatasetDetail(TypedDict):
     stated: NotRequired[DatasetDetailStated]
     formats: NotRequired[List[DatasetDetailDeliveriesFormats]]
     fileFormats: NotRequired[List[DatasetDetailDeliveriesFileFormats]]
+    durations: NotRequired[List[DatasetDetailDurations]]
     mapped: NotRequired[bool]
     mapping: NotRequired[dict[str, Any]]
     warnings: NotRequired[List[str]]
