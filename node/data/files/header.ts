@@ -140,6 +140,8 @@ function hasAddressOfRecords(row: readonly string[], below: Rows): boolean {
 function isFrequentRecord(row: readonly string[], below: Rows): boolean {
 	const filled = below.filter((other) => !isBlank(other)).length;
 	const copies = filled - otherRows(row, below).length;
+	// In a tiny file, the header of a second part exceeds any share.
+	if (copies === 1 && row.some((cell) => NAME_WORD.test(cell))) return false;
 	return copies > MAX_STRAY_SHARE * filled && !hasTextAboveNumbers(row, below);
 }
 

@@ -247,7 +247,7 @@ describe("a delivery", () => {
 
 		const shown = (role: string) => site.datasets.show({ name }, { caller: { role } } as never);
 		expect(readingTexts(await shown("admin")).join()).toMatch(
-			/delivery 1:\nNo mapping.*delivery 2:.*offset 1.* 88,In delivery 3:.*fee.* 99, 77$/s,
+			/delivery 1:\nFile format[^\n]*In delivery 2:.*offset 1.* 88,In delivery 3:.*fee.* 99, 77$/s,
 		);
 		expect(readingTexts(await shown("auditor"))).toEqual([]);
 	});
