@@ -82,6 +82,15 @@ class TestIsolation(unittest.TestCase):
             ask(answers, "update")
         self.assertEqual(model.loops, 2)
 
+    def test_warns_of_a_loop_that_changes_nothing(self):
+        model = Numbers()
+        with self.assertNoLogs("althing_node"):
+            ask(Answers(model), "update")
+        model.update = lambda records, *_: len(records)
+        with self.assertLogs("althing_node") as logged:
+            ask(Answers(model), "update")
+        self.assertIn("changed no parameter", logged.output[0])
+
     def test_runs_a_loop_once_a_round_when_it_is_known_that_records_fail(self):
         model = Numbers(bad=[3])
         answers = Answers(model)

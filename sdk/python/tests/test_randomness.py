@@ -89,6 +89,7 @@ class TestPlainTrainers(unittest.TestCase):
             lambda index: default_rng([7, index]).random(),
             lambda index: numpy.random.RandomState(seed=index).random(),
             lambda index: numpy.random.Generator(numpy.random.PCG64(index)).random(),
+            lambda index: numpy.random.Generator(numpy.random.Philox(key=index)).random(),
         ):
             with self.assertWarnsRegex(UserWarning, "varying seed"):
                 self.assert_fresh(lambda draw=draw: each(draw))

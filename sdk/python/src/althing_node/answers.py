@@ -125,7 +125,10 @@ class Answers:
             case "update":
                 with stateless():
                     steps = self._update(records, parameters, facts)
-                    return {"steps": steps}, {"values": self._read(self._has_buffers) - parameters}
+                    change = self._read(self._has_buffers) - parameters
+                if steps > 0 and not change[: self._size].any():
+                    _log.warning("The training loop changed no parameter. Check that it calls `step` on an optimizer of this model.")
+                return {"steps": steps}, {"values": change}
         return {}, {}
 
     def _write(self, parameters: numpy.ndarray) -> None:

@@ -167,6 +167,9 @@ def _replace_twister(generator: Any, twister: Any) -> None:
 
 def _stand_in(original: Any, seed_for: Callable[[Any], Any], watch: Callable[[Any], Any]) -> Any:
     def call(seed: Any = None, *more: Any, **options: Any) -> Any:
+        # Philox also takes its state as a key.
+        if (key := seed_for(options.get("key"))) is not options.get("key"):
+            options["key"] = key.view(numpy.uint64)[:2]
         created = original(seed_for(seed), *more, **options)
         return watch(created) if seed is None else created
 
