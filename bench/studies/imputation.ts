@@ -17,7 +17,7 @@ export const imputation: Bench<Options> = {
 	},
 	libraries: [],
 	notes: [
-		"Each trial draws a seeded table from a known model, removes values from both of its columns, and fits it through the nodes' encoding.",
+		"Each trial draws a seeded table from a known model, removes values from one or both of its columns, and fits it through the nodes' encoding.",
 		"The figures are of the first column's coefficient. The error is one Monte Carlo standard error of the mean.",
 	],
 	async run({ scenarios, trials: [trials = 1], records: [records = 1], copies: [copies] }) {
@@ -31,6 +31,7 @@ export const imputation: Bench<Options> = {
 				error: imputed.error,
 				"standard error over scatter": imputed.standardError / (imputed.error * Math.sqrt(trials)),
 				"coverage %": 100 * imputed.coverage,
+				"warned %": 100 * imputed.warned,
 				sweeps: imputed.sweeps,
 				"unsettled %": 100 * imputed.unsettled,
 			};

@@ -11,8 +11,11 @@ imputed <- function(columns, m) mice(d[columns], m = m, seed = 1, printFlag = FA
 table_of <- function(fits) with(summary(pool(fits)), list(estimates = estimate, errors = std.error))
 completed <- function(imputation, fit) lapply(complete(imputation, "all"), function(one) fit(cbind(one, time = d$time)))
 
-cox <- completed(imputed(c("died", "hazard", "age", "bili", "copper", "chol", "hepato"), 200),
-  function(one) coxph(Surv(time, died) ~ age + log(bili) + log(copper) + chol + hepato + strata(seq_along(time) %% 3), one))
+# The imputation has the columns on the scale of the model's terms, as Althing's does.
+d$log_bili <- log(d$bili)
+d$log_copper <- log(d$copper)
+cox <- completed(imputed(c("died", "hazard", "age", "log_bili", "log_copper", "chol", "hepato"), 200),
+  function(one) coxph(Surv(time, died) ~ age + log_bili + log_copper + chol + hepato + strata(seq_along(time) %% 3), one))
 logistic <- completed(imputed(c("died", "age", "copper", "band", "bili"), 200),
   function(one) glm(died ~ age + copper + band, binomial, one))
 linear <- completed(imputed(c("albumin", "age", "chol", "hepato"), 200),

@@ -13,6 +13,7 @@ import { FIRST_STEPS, type Limits, regressionLength } from "./limits.ts";
 import { expit, profileOut } from "./ownIntercept.ts";
 import { type Posterior, posteriorOf } from "./posterior.ts";
 import { hasSettled, type Trace } from "./settling.ts";
+import { measureShapes, type Shape } from "./shapes.ts";
 import type { Survey, Variable } from "./survey.ts";
 
 export interface Completed {
@@ -21,6 +22,7 @@ export interface Completed {
 	readonly sweeps: number;
 	/** The columns that had not settled when the limit was reached. */
 	readonly unsettled: readonly string[];
+	readonly shapes: readonly Shape[];
 }
 
 /** An incomplete variable, with what the sweeps have found. */
@@ -43,7 +45,8 @@ export function* completedCopies(survey: Survey, count: number, limits: Limits):
 	};
 	const draws = new Draws(hashFields("althing/imputation-parameters/1"));
 	const incomplete = startsOf(survey, count);
-	let sumsLeft = limits.maxSums - survey.recounts;
+	// The shapes take the last one.
+	let sumsLeft = limits.maxSums - survey.recounts - 1;
 
 	/** Imputes a variable anew, and returns whether its regressions were at their maxima. */
 	function* update(progress: Progress, sweep: number): Steps<ExactSum, boolean> {
@@ -90,7 +93,8 @@ export function* completedCopies(survey: Survey, count: number, limits: Limits):
 				(table) =>
 					copiesOf(table).completed(copy),
 		);
-		return { views, sweeps, unsettled: open.map(({ variable }) => variable.column.name) };
+		const shapes = yield* measureShapes(survey, copiesOf);
+		return { views, sweeps, shapes, unsettled: open.map(({ variable }) => variable.column.name) };
 	}
 }
 

@@ -147,6 +147,19 @@ export class Copies {
 		});
 	}
 
+	/** Returns the sums of a number's standardized known values, their squares and their cubes, and of an average copy's imputed ones. */
+	shapeSums(at: number): number[] {
+		const { to } = standardizer(this.#survey.variables[at]!);
+		const known = this.#columns[at]!.values.filter((value) => !Number.isNaN(value)).map(to);
+		const imputed = this.#imputed.map((copy) => copy[at]!.reduce((sum, value) => sum + to(value), 0));
+		return [
+			known.reduce((sum, value) => sum + value, 0),
+			known.reduce((sum, value) => sum + value * value, 0),
+			known.reduce((sum, value) => sum + value * value * value, 0),
+			imputed.reduce((sum, value) => sum + value, 0) / imputed.length,
+		];
+	}
+
 	/** Returns this participant's intercept in each of a variable's models, or none if the analysis has no such effect. */
 	interceptsOf(copy: number, at: number, models: readonly Float64Array[]): Intercept[] {
 		if (!this.#survey.adjustsForSites) return [];

@@ -7,16 +7,8 @@ import type { Variable } from "./survey.ts";
 const [MIN_DONORS, MIN_DONORS_PER_GAP] = [20, 1 / 3];
 /** A value that this share of the donors have, and at least this many, is a heap, such as the 0 of nonsmokers. */
 const [HEAP_SHARE, MIN_HEAP] = [0.1, 5];
-/**
- * A less skewed linear term gets normal residuals. Donors would only add their own noise, which is the same in every
- * copy, so that Rubin's rules miss it.
- */
-const MIN_SKEWNESS = 0.5;
-/**
- * If the residuals keep more of the column's deviation, the donor's own value is taken (predictive mean matching; Little,
- * 1988). A weak linear model extrapolates a skewed column badly, and no close correlation multiplies the matching's error.
- */
-const MAX_CLOSE_DEVIATION = 0.65;
+/** A less skewed linear term gets normal residuals. Donors would only add their own noise. */
+export const MIN_SKEWNESS = 0.5;
 const MAX_TRIES = 1000;
 
 /** Returns the maps between a number's values and its predictor, which has about the mean 0 and the deviation 1. */
@@ -70,11 +62,13 @@ export class GappyNumber {
 
 		const predictions = new Float64Array(this.#values.length);
 		for (const row of this.#donorRows) predictions[row] = predict(row);
-		const donors = new Donors(this.#donorRows, predictions);
+		// Each copy resamples the donors, so that Rubin's rules see how few serve a tail (Heitjan and Little, 1991).
+		const resampled = this.#donorRows.map((_, __, rows) => rows[draws.index(rows.length)]!);
+		const donors = new Donors(resampled, predictions);
 		return (prediction) => {
 			const row = donors.draw(prediction, draws);
 			const donated = this.#values[row]!;
-			if (deviation > MAX_CLOSE_DEVIATION || this.#heaps.has(donated)) return donated;
+			if (this.#heaps.has(donated)) return donated;
 			return this.#possible(from(prediction + to(donated) - predictions[row]!), draws) ?? donated;
 		};
 	}

@@ -25,7 +25,13 @@ import {
 	surveyLength,
 	withPlaceholders,
 } from "./survey.ts";
-import { curvedTermWarnings, NOTHING_IMPUTED, unsettledWarnings } from "./warnings.ts";
+import {
+	curvedTermWarnings,
+	NOTHING_IMPUTED,
+	skewWarnings,
+	strongEffectWarnings,
+	unsettledWarnings,
+} from "./warnings.ts";
 
 type AnyFit = GlmFit | CoxFit;
 
@@ -47,6 +53,7 @@ function revealedBySweeps(maxSweeps = DEFAULT_MAX_SWEEPS): string[] {
 	return [
 		`those sums of products for each imputed copy in each of up to ${maxSweeps} sweeps, on the scale of the model's logarithms and square roots; they differ only in the records that have one column and lack another, however few, so comparing them can reveal those records' other values, more easily with more sweeps`,
 		"for each copy, sweep and imputed column, sums over the records that lack it: of the imputed values, their squares, and their products with the outcome, the cumulative hazard and the offset",
+		"for each imputed number, the sums of its known values, their squares and their cubes on that scale",
 	];
 }
 
@@ -192,10 +199,11 @@ function pooledFit<Result extends AnyFit>(
 	const columns = variables.flatMap(({ column, missing }) =>
 		missing > 0 ? [{ column: column.name, missing }] : [],
 	);
+	const table = pooledTable(fits, completeDegrees);
 	const distinct = new Map(fits.flatMap((fit) => fit.warnings.map((one) => [one.message, one])));
 	return {
 		...Object.fromEntries(Object.entries(first).filter(([field]) => SHARED_FIELDS.includes(field))),
-		...pooledTable(fits, completeDegrees),
+		...table,
 		imputation: {
 			copies: fits.length,
 			sweeps: completed.sweeps,
@@ -206,6 +214,8 @@ function pooledFit<Result extends AnyFit>(
 		warnings: [
 			...unsettledWarnings(completed),
 			...curvedTermWarnings(surveyed),
+			...skewWarnings(completed),
+			...strongEffectWarnings(surveyed, first, table.coefficients),
 			...distinct.values(),
 			...warnings,
 		],

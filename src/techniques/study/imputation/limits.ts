@@ -33,8 +33,8 @@ export function limitsOf(
 	maxSweeps: number | undefined,
 	roundValues: number,
 ): Limits {
-	// Each column may also need another count of the gaps.
-	const sumsFor = (sweeps: number) => (FIRST_STEPS + sweeps) * columns.length;
+	// Each column may also need another count of the gaps, and the shapes take one sum.
+	const sumsFor = (sweeps: number) => (FIRST_STEPS + sweeps) * columns.length + 1;
 	if (maxSweeps !== undefined) return { maxSweeps, maxSums: sumsFor(maxSweeps) };
 
 	const affordable = fixedLimits(columns).maxSums + Math.floor(SPARE_VALUES / roundValues);

@@ -1,9 +1,19 @@
 /** The warnings of an imputed fit. */
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { listText } from "../../../jobs/results/methods.ts";
+import type { CoxFit, Fit, GlmFit } from "../contract/answer.ts";
 import type { Completed } from "./chain.ts";
+import { MIN_SKEWNESS } from "./gappyNumber.ts";
 import { MAX_SWEEPS } from "./imputeKey.ts";
 import type { Survey } from "./survey.ts";
+
+/** Gaps lie apart from the known values if their means differ by this many deviations, and this many standard errors. */
+const [MIN_SHIFT, MIN_SHIFT_ERRORS] = [0.25, 2];
+/**
+ * In simulated Cox models, a coefficient shrinks by about this share, times its column's share of gaps, times the
+ * variance of the linear predictor. A bias of half a standard error lowers a 95 % interval's coverage to 92 %.
+ */
+const [SHRINKAGE, MAX_BIAS_ERRORS] = [0.18, 0.5];
 
 export const NOTHING_IMPUTED: AnswerWarning = {
 	code: "study.not_imputed",
@@ -29,6 +39,46 @@ export function curvedTermWarnings({ variables, pool }: Survey): AnswerWarning[]
 	if (curved.length === 0) return [];
 	const message = `The model has an interaction, spline, threshold or other curve in ${quoted(curved.map(({ column }) => column.name))}, which the imputation lacks. Such terms and those of the imputed columns can be biased, usually toward 0. Compare them with a fit of the complete records.`;
 	return [{ code: "study.imputed_curve", message }];
+}
+
+/** Warns of skewed numbers whose gaps lie where donors are sparse, so that their values rest on the linear model. */
+export function skewWarnings({ shapes }: Completed): AnswerWarning[] {
+	const skewed = shapes.filter(({ variable: { observed, missing }, skewness, shift }) => {
+		const least = Math.max(MIN_SHIFT, MIN_SHIFT_ERRORS * Math.sqrt(1 / observed + 1 / missing));
+		return Math.abs(skewness) > MIN_SKEWNESS && Math.abs(shift) > least;
+	});
+	if (skewed.length === 0) return [];
+	const message = `The values of ${quoted(skewed.map(({ variable }) => variable.column.name))} are skewed and the records that lack them differ from the others, so estimates can be off by a tenth or more, and intervals too narrow. If it suits the question, use a logarithm or square root that makes the values symmetric.`;
+	return [{ code: "study.imputed_skew", message }];
+}
+
+/**
+ * Warns where a hazard or a log link has strong effects. A regression on the outcome then only approximates a column's
+ * distribution (White and Royston, 2009).
+ * @param coefficients the pooled ones
+ */
+export function strongEffectWarnings(
+	{ variables, pool }: Survey,
+	fit: GlmFit | CoxFit,
+	coefficients: Fit["coefficients"],
+): AnswerWarning[] {
+	if (fit.kind === "glm" && fit.family !== "poisson") return [];
+
+	const effects = pool.design.terms.map(({ label, columns }, at) => {
+		const { estimate, standardError } = coefficients.find(({ term }) => term === label) ?? {};
+		const gappy = variables.find(({ column, missing }) => missing > 0 && columns.includes(column.name));
+		const share = gappy ? gappy.missing / pool.records : 0;
+		// The placeholders in the gaps hardly add to a term's spread.
+		const variance = ((estimate ?? 0) * pool.terms[at]!.spread) ** 2 / (1 - share);
+		return { gappy, share, variance, errors: Math.abs((estimate ?? 0) / (standardError ?? 1)) };
+	});
+	const variance = effects.reduce((sum, effect) => sum + effect.variance, 0);
+	const names = effects.flatMap(({ gappy, share, errors }) =>
+		gappy && SHRINKAGE * share * variance * errors > MAX_BIAS_ERRORS ? [gappy.column.name] : [],
+	);
+	if (names.length === 0) return [];
+	const message = `The model's effects are strong, and the imputation of ${quoted([...new Set(names)])} only approximates them, so estimates can be biased toward 0 by more than their intervals allow for. Compare them with a fit of the complete records.`;
+	return [{ code: "study.imputed_strong_effect", message }];
 }
 
 function quoted(names: readonly string[]): string {

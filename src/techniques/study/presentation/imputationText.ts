@@ -41,6 +41,6 @@ export function imputationMethod(
 	const numbers =
 		hasSettled === undefined
 			? "predictive mean matching within each organization, or normal draws where it had few donors"
-			: "linear regressions on the scale of the model's terms, with normal draws, or, for skewed columns and nonlinear terms where an organization had enough donors, local residual draws if the column was closely predicted and donors' values otherwise";
+			: "linear regressions on the scale of the model's terms, with normal draws, or, for skewed columns and nonlinear terms where an organization had enough donors, local residual draws from 10 resampled donors";
 	return `, after imputing ${listText(imputation.columns.map(({ column }) => column))} ${imputation.copies} times by chained equations (${sweeps} ${sweeps === 1 ? "iteration" : "iterations"} on ${listText(predictors)}${ending}, ${imputation.adjustsForSites ? "with an intercept for each" : "without a term for the"} organization; logistic regressions for categories and factors; for numbers, ${numbers}), and pooled the fits by Rubin's rules; the result has Monte Carlo error`;
 }

@@ -3,9 +3,10 @@ import { Draws } from "../../../../../src/techniques/study/imputation/draws.ts";
 import { hasSettled } from "../../../../../src/techniques/study/imputation/settling.ts";
 import { codesOf } from "../regression/fitting.ts";
 import { sequence } from "../survival/tables.ts";
-import { recovery, SCENARIOS, simulatedFit } from "./simulation.ts";
+import { recovery, SCENARIOS, type Scenario, simulatedFit } from "./simulation.ts";
 
 const CLOSE = SCENARIOS["correlation 0.98, 70 % missing"];
+const SKEWED = SCENARIOS["log-normal, weakly predicted, high outcomes lack it"];
 const LOOSE = SCENARIOS["correlation 0.5, 30 % missing"];
 
 describe("chains of one quantity", () => {
@@ -67,6 +68,23 @@ describe("an imputation", () => {
 		});
 	});
 
+	it.each([undefined, 100])("warns of skewed gaps only if they lie apart, in blocks of %s", (blockUnits) => {
+		const codesIn = (scenario: Scenario) => codesOf(simulatedFit(scenario, { ...trial, blockUnits }));
+		expect(codesIn(SKEWED)).toEqual(["study.imputed_skew"]);
+		expect(codesIn({ ...SKEWED, lacks: () => 0.3 })).toEqual([]);
+		expect(codesIn({ ...LOOSE, lacks: SKEWED.lacks })).toEqual([]);
+	});
+
+	it("warns of a Cox model's strong effects only if many values are missing", () => {
+		const strong = SCENARIOS["Cox, strong effects, 40 % missing"];
+		const codesIn = (scenario: Scenario) =>
+			codesOf(simulatedFit(scenario, { ...trial, impute: { copies: 10 } }));
+		expect(codesIn({ ...strong, lacks: (_, column) => (column === "a" ? 0.6 : 0) })).toEqual([
+			"study.imputed_strong_effect",
+		]);
+		expect(codesIn({ ...strong, lacks: (_, column) => (column === "a" ? 0.1 : 0) })).toEqual([]);
+	});
+
 	it("takes one sweep for one incomplete column", () => {
 		const scenario = { ...CLOSE, lacks: (_: unknown, column: string) => (column === "a" ? 0.5 : 0) };
 		expect(simulatedFit(scenario, trial).imputation).toMatchObject({ sweeps: 1, hasSettled: true });
@@ -84,7 +102,22 @@ describe("simulated tables", { tags: "slow" }, () => {
 		},
 	);
 
-	it.each(Object.entries(SCENARIOS))("give unbiased intervals: %s", (_, scenario) => {
+	it("cover the effect of a skewed, weakly predicted column that high outcomes lack", () => {
+		const { mean, coverage } = recovery(SKEWED, 20, { rows: 1500, impute: { copies: 5 } });
+		// Donors' own values gave 0.45 and 60 %. The mean's standard error is 0.01.
+		expect(Math.abs(mean - SKEWED.truth)).toBeLessThan(0.03);
+		expect(coverage).toBeGreaterThanOrEqual(0.85);
+	});
+
+	const all = Object.entries<Scenario>(SCENARIOS);
+
+	it.each(all.filter(([, one]) => one.isApproximate))("stay near and warn: %s", (_, scenario) => {
+		const { mean, warned } = recovery(scenario, 10, { rows: 1000, impute: { copies: 5 } });
+		expect(Math.abs(mean / scenario.truth - 1)).toBeLessThan(0.15);
+		expect(warned).toBe(1);
+	});
+
+	it.each(all.filter(([, one]) => !one.isApproximate))("give unbiased intervals: %s", (_, scenario) => {
 		const trials = 10;
 		const { mean, standardError, coverage } = recovery(scenario, trials, {
 			rows: 600,

@@ -53,8 +53,8 @@ describe("an imputed fit of pbc", () => {
 		expect(fit.logLikelihood).toBeUndefined();
 	});
 
-	it("agrees with mice with a category and an auxiliary column", () => {
-		const impute = { auxiliary: ["bili"] };
+	it("agrees with mice with a category and an auxiliary column", { tags: "slow" }, () => {
+		const impute = { auxiliary: ["bili"], copies: 100 };
 		expectNear(fitted({ kind: "glm", formula: "died ~ age + copper + band", impute }), MICE.logistic);
 	});
 

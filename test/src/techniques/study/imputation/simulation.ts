@@ -13,6 +13,8 @@ export interface Scenario {
 	/** The coefficient of the first term. */
 	readonly truth: number;
 	readonly isBinary?: boolean;
+	/** Whether the imputation only approximates the model, so that its fits should warn. */
+	readonly isApproximate?: boolean;
 	row(draws: Draws, site: number): Row;
 	/** Returns the probability that the row lacks the column. */
 	lacks(row: Row, column: "a" | "b", site: number): number;
@@ -98,14 +100,33 @@ export const SCENARIOS = {
 		lacks: (_, column, site) => (column === "a" && site === 1 ? 1 : 0.3),
 	},
 	"log-normal, correlation 0.5, missing by the outcome": {
+		isApproximate: true,
 		...HALF,
 		row: linearRow(0.5, 0.5, (normal) => Math.exp(0.7 * normal)),
 		lacks: ({ y }) => expit(1.5 * y - 1.5),
 	},
 	"log-normal, correlation 0.9, missing by the outcome": {
+		isApproximate: true,
 		...HALF,
 		row: linearRow(0.9, 0.5, (normal) => Math.exp(0.7 * normal)),
 		lacks: ({ y }) => expit(1.5 * y - 1.5),
+	},
+	"log-normal, weakly predicted, high outcomes lack it": {
+		isApproximate: true,
+		...HALF,
+		row: linearRow(0, 0.7, (normal) => Math.exp(0.7 * normal)),
+		lacks: ({ y }, column) => (column === "a" ? expit(3 * y - 3) : 0),
+	},
+	"Cox, strong effects, 40 % missing": {
+		isApproximate: true,
+		analysis: { kind: "cox", formula: "Surv(t, y) ~ a + b" },
+		truth: 1,
+		row(draws) {
+			const [a, b] = pair(draws, 0);
+			const [event, end] = [-Math.log(draws.uniform()) / Math.exp(a + 0.7 * b), 3 * draws.uniform()];
+			return { a, b, t: Math.min(event, end), y: Number(event < end) };
+		},
+		lacks: (_, column) => (column === "a" ? 0.4 : 0),
 	},
 } as const satisfies Record<string, Scenario>;
 
@@ -163,6 +184,7 @@ export function recovery(scenario: Scenario, trials: number, trial: Omit<Trial, 
 		standardError: meanOf(effects, ({ standardError }) => standardError!),
 		coverage: meanOf(effects, ({ lower, upper }) => lower! <= scenario.truth && scenario.truth <= upper!),
 		sweeps: meanOf(fits, ({ imputation }) => imputation?.sweeps ?? 0),
+		warned: meanOf(fits, ({ warnings }) => warnings.some(({ code }) => code.startsWith("study.imputed_"))),
 		unsettled: meanOf(fits, ({ imputation }) => imputation?.hasSettled === false),
 	};
 }
