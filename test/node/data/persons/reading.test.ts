@@ -161,7 +161,7 @@ describe("--person", () => {
 			"patient_id",
 			undefined,
 			["age", "ill"],
-			[],
+			[expect.stringContaining("The draft has no label")],
 		]);
 		expect((await drafted({})).ignore).toEqual(["patient_id"]);
 		expect(notes.join()).toContain("`person: patient_id`");
