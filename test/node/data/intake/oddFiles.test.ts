@@ -23,7 +23,7 @@ async function warningsOf(files: Record<string, string>, columns: object, more =
 	const features = { scale: "unit", columns };
 	const description = { name, label: { kind: "none" }, features, ignore: ["id"], ...schema };
 	await site.datasets.add({ name, path: site.path(name), description, ...more });
-	await vi.waitUntil(() => site.datasets.get(name), { timeout: 100_000 });
+	await vi.waitUntil(async () => !(await site.datasets.show({ name })).reading, { timeout: 100_000 });
 
 	const { warnings = [] } = await site.datasets.show({ name }, { caller: { role: "admin" } } as never);
 	return warnings.filter((warning) => !warning.includes("budget"));
