@@ -4,7 +4,6 @@
  */
 export const LONG_TESTS = [
 	"adversary/{harness,sweep}",
-	"crypto/encoding/cbor",
 	"crypto/homomorphic/maskedProducts",
 	"crypto/mpc/circuits/circuits",
 	"crypto/mpc/fields/{dealtSharing,pseudorandomSharing}",
@@ -12,7 +11,6 @@ export const LONG_TESTS = [
 	"crypto/primitives/{signatureRule,symmetric}",
 	"crypto/primitives/curve/{curve25519,edgeValues}",
 	"crypto/psi/keyValueStore",
-	"crypto/sharing/verifiableSharing",
 	"crypto/threshold/signing",
 	"daemon/**",
 	"generated/**",
@@ -57,7 +55,6 @@ export const LONG_TESTS = [
 	"protocols/decision/{bounds,earlySeeds,runs}",
 	"protocols/federation/{charterDecision,manyMembers,membership,protection,upgrade}",
 	"protocols/mpc/{mpc,probing,restarts,roundExclusions,rounds}",
-	"protocols/offers/exchange",
 	"protocols/psi/{atLeast,intersection,many,transfer}",
 	"protocols/threshold/{consent,earlierRelease,forgedEpochs,preparedByExpulsion,preparedThreshold}",
 	"protocols/threshold/{stolenIdentity,thresholdKeys}",
@@ -70,7 +67,6 @@ export const LONG_TESTS = [
 	"scripts/{check-imports,docs,package}",
 	"src/analysis/privacyAudit/{mechanismAudit,trainingAudit}",
 	"src/analysis/sweeps/{sobol,trials}",
-	"src/audit/{tree,verify}",
 	"src/compliance/assess",
 	"src/compliance/reporting/{formats,readable,restored}",
 	"src/data/{formatsOfPersons,repeatedRecords,shortcuts}",
@@ -90,7 +86,6 @@ export const LONG_TESTS = [
 	"src/privacy/planning/{forecast,optimizeNoise}",
 	"src/privacy/samplers/{bulkTable,exactSamplers}",
 	"src/techniques/evaluation/evaluation",
-	"src/techniques/homomorphic/regression/{heldOut,leastSquares,training}",
 	"src/techniques/homomorphic/sums/party",
 	"src/techniques/mpc/{execution,inputBatches,pairs}",
 	"src/techniques/mpc/arithmetic/{bounds,comparison,order}",
@@ -127,6 +122,5 @@ export const LONG_TESTS = [
 	"src/techniques/trees/training/{learning,persons,wideSums}",
 	"src/techniques/vertical/{paidEvents,party}",
 	"src/techniques/vertical/trees/rounds",
-	"src/yaml/{issues,read}",
 	"web/{jobForm,studyForm}",
 ] as const;
