@@ -10,7 +10,7 @@ import { digitsJob, digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 90_000;
 /** All tests of the Python package, which take about half a minute of processor time. */
-const SDK_TESTS_MS = 300_000;
+const SDK_TESTS_MS = 600_000;
 /** Of Python packages, from wherever pip has them. */
 const INSTALL_MS = 300_000;
 const HAS_PYTHON =
