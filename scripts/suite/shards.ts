@@ -32,7 +32,7 @@ export interface Shard {
 }
 
 /** What `npm test` runs: {@link ALWAYS} without the files in longTests.ts. */
-export const CORE = { name: "core", minutes: 4 } as const;
+export const CORE = { name: "core", minutes: 2.5 } as const;
 
 /** The rest of {@link ALWAYS}. */
 export const EXTENDED = { name: "extended", minutes: 7 } as const;
