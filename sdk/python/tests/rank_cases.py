@@ -181,7 +181,8 @@ class Thorough(Case):
             return cross_entropy(model, batch)
 
         records = TensorDataset(*dataset().tensors, torch.arange(ROWS))
-        train(lambda ask: ask("clippedSum", range(ROWS), norm=NORM), records=records, losses=losses)
+        # The first request, which is not counted, also tries single records for seeds.
+        train(lambda ask: [ask("clippedSum", range(ROWS), at, norm=NORM) for at in (START + 1, START)], records=records, losses=losses)
         torch.distributed.all_reduce(times)
         close(times.sum(0), numpy.ones(ROWS))
         self.assertGreater(times.sum(1).min(), 3)

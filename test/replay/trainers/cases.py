@@ -3,6 +3,7 @@
 A record has six numbers `x`, a label `y`, perhaps a `fault` that says where it raises, and perhaps a `person`.
 """
 
+import gc
 import json
 import logging
 import sys
@@ -238,6 +239,8 @@ CASES = {
 
 for line in sys.stdin:
     request = json.loads(line)
+    # Each case searches all objects for generators. This spares it those of the libraries and of earlier cases.
+    gc.freeze()
     torch.manual_seed(0)
     try:
         CASES[request["name"].removesuffix(" with persons")](request["records"])
