@@ -1,5 +1,6 @@
 """No random number of a private request follows a known seed and a record's position."""
 
+import gc
 import itertools
 import pickle
 import random
@@ -69,6 +70,11 @@ class TestPlainTrainers(unittest.TestCase):
     def test_global_generators_are_reseeded(self):
         for module in (random, numpy.random):
             self.assert_fresh(lambda module=module: (module.seed(0), each(lambda _: module.random()))[1])
+
+    def test_the_global_generator_is_reseeded_after_the_collector_is_frozen(self):
+        gc.freeze()
+        self.addCleanup(gc.unfreeze)
+        self.assert_fresh(lambda: (random.seed(0), each(lambda _: random.random()))[1])
 
     def test_generators_of_the_script_are_reseeded(self):
         for create in (random.Random, numpy.random.RandomState, default_rng):

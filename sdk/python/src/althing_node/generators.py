@@ -32,6 +32,8 @@ class Generators:
 
     def reseed(self) -> None:
         """Seeds all of them from the system's generator."""
+        # The search misses whatever `gc.freeze` has set aside, so the global generators do not rely on it.
+        random.seed(secrets.randbits(256))
         for generator in (*self._held, numpy.random.get_bit_generator()):
             seed_generator(generator, secrets.token_bytes(32))
 
