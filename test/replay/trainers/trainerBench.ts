@@ -8,7 +8,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { openStore } from "../../../node/store/index.ts";
 import { Approvals } from "../../../node/trainers/approvals.ts";
 import type { Attached } from "../../../node/trainers/attachment.ts";
-import { Attachments } from "../../../node/trainers/attachments.ts";
+import { Attachments, withoutBuffers } from "../../../node/trainers/attachments.ts";
 import { requireClipping } from "../../../node/trainers/requirements.ts";
 import { TRAINER_SOCKET, TrainerServer } from "../../../node/trainers/trainerServer.ts";
 import type { Batch } from "../../../src/learning/batch.ts";
@@ -88,8 +88,9 @@ export async function openBench(
 			const ended = nextLine();
 			child.stdin.write(`${JSON.stringify({ name, records })}\n`);
 			if ((await Promise.race([attaching, ended])) !== undefined) return undefined;
-			const { attached, start } = attachments.brought(NAME)!;
-			const parameters = attachments.parametersOf(NAME, attached);
+			// A private job has no buffers, and names the starting model without them (node/trainers/attachedJobs.ts).
+			const { attached, startWithoutBuffers: start } = attachments.brought(NAME)!;
+			const parameters = withoutBuffers(attached, attachments.parametersOf(NAME, attached));
 			const attachment = attachments.of(NAME);
 			const { sums, course } = await round(
 				attachments,
