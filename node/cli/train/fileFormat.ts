@@ -1,11 +1,13 @@
 /** The format of the file that `althing train` reads: what it inherits, and what its owner is shown. */
+import { AlthingError } from "../../../crypto/error.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { FileFormat } from "../../api/data/fileFormat.ts";
 import type { InheritedFormat } from "../../data/files/textFormat.ts";
-import { MIN_KEY_ROWS } from "../../data/measuring/fileTallies.ts";
+import { MIN_KEY_ROWS, type UndescribedFile } from "../../data/measuring/fileTallies.ts";
+import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
 import { printable } from "../common/text.ts";
 import { fileFormatsText } from "../data/formatsText.ts";
 import type { Run } from "./run.ts";
@@ -21,6 +23,29 @@ export function showFormat(
 	if (formats?.length) out.note(fileFormatsText(formats));
 	if (header !== undefined)
 		out.note(`Column names, which are public: ${printable(shortList(header, MAX_SHOWN_NAMES))}.`);
+}
+
+/**
+ * Asks whether a line that could be a record is the header. A script must say so with `--header-line`.
+ * @throws AlthingError `data.no_header`
+ */
+export async function confirmHeader(
+	{ out, path }: Run,
+	{ header, isHeaderDoubtful, fileFormats }: UndescribedFile,
+): Promise<void> {
+	if (!isHeaderDoubtful) return;
+	const line = fileFormats[0]?.headerLine ?? 1;
+
+	if (isInteractive(out)) {
+		const question = `Line ${line} could be a record: ${printable(shortList(header, MAX_SHOWN_NAMES))}.\nColumn names are public. Are these the names of the columns? [y/N] `;
+		const answer = await askingOnTerminal((ask) => ask(question), "cancel");
+		if (/^y(?:es)?$/i.test(answer.trim())) return;
+	}
+	throw new AlthingError(
+		"data.no_header",
+		`Line ${line} of ${path} could be a record, and column names are public. If it holds the column names, pass --header-line ${line}. If it is a record, add a header line.`,
+		{ path },
+	);
 }
 
 /** Returns what a new schema for a file takes over from the file's latest registration. */

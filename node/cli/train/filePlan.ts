@@ -3,8 +3,10 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { isIdentifierName } from "../../../src/data/identifierNames.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { groupsOf } from "../../data/describing/distinctValues.ts";
+import { areCodes, readerOf } from "../../data/describing/fileLook.ts";
 import type { FileTallies, UndescribedFile } from "../../data/measuring/fileTallies.ts";
-import { rehearseColumns } from "../../data/measuring/findings.ts";
+import { type Findings, rehearseColumns } from "../../data/measuring/findings.ts";
 import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../../data/measuring/measuredSchema.ts";
 import {
 	type Declaration,
@@ -88,8 +90,9 @@ export async function planFile({ options, out }: Run, name: string, file: Undesc
 		const findings = isLabelOptional ? withNamedClassesOnly(cautious) : cautious;
 		const open = openColumns(plan, tallies, findings, named);
 		if (open.length === 0) {
-			if (schemaOf(name, plan, rehearseColumns(plan, tallies, LUCKY_SIGMAS)) === undefined)
-				throw noFeatures();
+			const lucky = rehearseColumns(plan, tallies, LUCKY_SIGMAS);
+			if (schemaOf(name, plan, lucky) === undefined) throw noFeatures();
+			requireNoCodes(tallies, lucky);
 			const expected = schemaOf(name, plan, findings);
 			requireCohort(expected && isLabelOptional ? withLabelAsFeature(expected) : expected, options);
 			return { plan, tallies, isLabelOptional, hidden };
@@ -112,6 +115,25 @@ function requireCohort(expected: DatasetSchema | undefined, options: TrainOption
 		const advice =
 			"If a column or category is too rare to be found privately, or is read as the wrong kind, declare it with --bounds or --categories.";
 		throw new AlthingError(error.code, `${error.message}\n${advice}`, error.facts);
+	}
+}
+
+/**
+ * Rejects a column of codes that would be measured as numbers, which merges `250.1` and `250.10`. The exact spellings
+ * must not choose its kind, because the schema is public.
+ * @throws AlthingError `train.bad_declaration`
+ */
+function requireNoCodes({ columns }: FileTallies, expected: Findings): void {
+	for (const [name, { spellings }] of columns) {
+		if (expected.get(name)?.kind !== "number") continue;
+		const read = readerOf({ name, kind: "number" }, spellings);
+		const numbers = spellings.filter((text) => Number.isFinite(read(text)));
+		if (groupsOf(numbers, read).length === 0 || !areCodes(name, numbers, read)) continue;
+		throw new AlthingError(
+			"train.bad_declaration",
+			`Column "${name}" seems to hold codes, which numbers cannot tell apart, as with 250.1 and 250.10. If it does, list them with --categories, or leave the column out with --ignore. If it holds quantities, give their range with --bounds.`,
+			{ column: name },
+		);
 	}
 }
 

@@ -24,7 +24,13 @@ import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { addDataset } from "../data/addDataset.ts";
 import { fileLabel, isCohortError, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
-import { hiddenKeysWarning, inheritanceFrom, measuredLayout, showFormat } from "./fileFormat.ts";
+import {
+	confirmHeader,
+	hiddenKeysWarning,
+	inheritanceFrom,
+	measuredLayout,
+	showFormat,
+} from "./fileFormat.ts";
 import { LUCKY_SIGMAS, planFile } from "./filePlan.ts";
 import { allowanceOf } from "./ledgerFit.ts";
 import { lossWarnings } from "./losses.ts";
@@ -61,7 +67,10 @@ export async function addMeasured(
 	const { plan, tallies, isLabelOptional, hidden, fileFormats } = await withUndescribedFile(
 		{ path, sheet, person, given: { columns, line: headerLine }, ...inheritanceFrom(registration) },
 		options,
-		async (file) => ({ ...(await planFile(run, name, file)), fileFormats: file.fileFormats }),
+		async (file) => {
+			await confirmHeader(run, file);
+			return { ...(await planFile(run, name, file)), fileFormats: file.fileFormats };
+		},
 	);
 	showFormat(run, fileFormats, plan.header);
 	if (hidden.length > 0) run.warnings.push(hiddenKeysWarning(hidden, person));

@@ -253,7 +253,7 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
  * Whether numbers are codes, which a column of numbers would merge: `250.1` and `250.10`, `01` and `1`, or integers with
  * more digits than a float64 keeps. Among many measurements, such spellings are one value, and `4.0` always is `4`.
  */
-function areCodes(name: string, texts: readonly string[], read: CellCode): boolean {
+export function areCodes(name: string, texts: readonly string[], read: CellCode): boolean {
 	const isLong = (text: string) => /^\d+$/.test(text) && !Number.isSafeInteger(Number(text));
 	const numbers = texts.filter((text) => Number.isFinite(read(text)));
 	const spellings = new Set(numbers.map((text) => text.replace(/[.,]0+$/, "")));

@@ -183,7 +183,7 @@ function hasOnlyTextsOfRecords(row: readonly string[], below: Rows, given: Reado
 		return { cell, column, sign: signOf(cell, column, given) };
 	});
 	const isName = ({ cell, sign }: (typeof cells)[number]) =>
-		sign === "given name" || sign?.startsWith("above") || (NAME_WORD.test(cell) && shapeOf(cell) !== "prose");
+		sign === "given name" || sign?.startsWith("above") || isNameWord(cell);
 	if (cells.some(isName)) return false;
 
 	return cells.some(({ cell, column, sign }) => {
@@ -193,8 +193,13 @@ function hasOnlyTextsOfRecords(row: readonly string[], below: Rows, given: Reado
 	});
 }
 
+/** Whether a short text has a word that is usual in the names of columns. */
+export function isNameWord(cell: string): boolean {
+	return NAME_WORD.test(cell) && shapeOf(cell) !== "prose";
+}
+
 /** Reduces a text to its kinds of characters. All prose has one shape. */
-function shapeOf(text: string): string {
+export function shapeOf(text: string): string {
 	if (text.split(/\s+/, MIN_PROSE_WORDS).length === MIN_PROSE_WORDS) return "prose";
 	return text
 		.replace(/\p{Lu}+/gu, "A")
@@ -272,7 +277,7 @@ function signOf(cell: string, column: readonly string[], given: ReadonlySet<stri
 }
 
 /** Whether a cell has a digit before any letter, as numbers, dates, `<5` and `70 kg` do. */
-function isQuantity(cell: string): boolean {
+export function isQuantity(cell: string): boolean {
 	return /^[^\p{L}\d]*\d/u.test(cell);
 }
 
@@ -296,7 +301,7 @@ export function isNumberLike(cell: string): boolean {
 }
 
 /** Whether a row numbers its columns as pandas does for an array, with or without an index column. */
-function isNumbered(row: readonly string[]): boolean {
+export function isNumbered(row: readonly string[]): boolean {
 	const cells = row[0] === "" && row[1] === "0" && row.length > 2 ? row.slice(1) : row;
 	const first = Number(cells[0]);
 	return (first === 0 || first === 1) && cells.every((cell, place) => cell.trim() === String(place + first));

@@ -60,15 +60,18 @@ export function surplusOf(header: readonly string[], records: Rows, setting: Set
 	const signs = new Set([fitting, earlier].filter((sign) => sign !== undefined));
 
 	if (filled.length === 0) {
+		const seconds = records.map((row) => row[1]!);
 		// R quotes no number, and either all texts or none.
 		const hasRowNumbers =
 			areRowNumbers(first, name) &&
 			(isQuoted
 				? hasQuotingOfR(text, name, separator)
-				: !text.includes(`"${name}"`) && (!isIdName || mayBeIds(records.map((row) => row[1]!))));
+				: !text.includes(`"${name}"`) && (!isIdName || mayBeIds(seconds)));
 		const isOpen = signs.size === 0 && (hasRowNumbers || (isQuoted && isLikeR));
 		if (!signs.has("row-names") && !isOpen) {
-			const isPlain = !isLikeTable && !hasRowNumbers && (signs.size > 0 || isIdName || /name/i.test(name));
+			// Whoever reads the file must be told of the other reading, unless the schema or repeated ids exclude it.
+			const isExcluded = signs.size > 0 || (isIdentifierName(name) && !mayBeIds(seconds));
+			const isPlain = !isLikeTable && !hasRowNumbers && isExcluded;
 			return isPlain && earlier === undefined ? undefined : "trailing-separator";
 		}
 		// A column without any value is rare, so row names need more than a schema that fits them better.

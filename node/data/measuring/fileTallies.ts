@@ -15,6 +15,7 @@ import type { FormatColumn } from "../../../src/data/formats/statedFormats.ts";
 import { isIdentifierName } from "../../../src/data/identifierNames.ts";
 import { roundedCount } from "../../../src/data/roundedCount.ts";
 import type { FileFormat } from "../../api/data/fileFormat.ts";
+import { hasClearHeader } from "../describing/clearHeader.ts";
 import {
 	durationsIn,
 	type NamedFile,
@@ -53,6 +54,8 @@ export interface FileTallies {
 
 export interface UndescribedFile {
 	readonly header: readonly string[];
+	/** Whether the header could be a record. Its owner must then confirm it, because column names are public. */
+	readonly isHeaderDoubtful: boolean;
 	/** The distinct formats of its text files. */
 	readonly fileFormats: readonly FileFormat[];
 	/** The columns that some file of a folder lacks. */
@@ -81,11 +84,11 @@ export async function withUndescribedFile<T>(
 	const { earlier, ...named } = file;
 	const found = await undescribed({ ...named, stated }, UNDESCRIBED_READING);
 	return withTexts(found, UNDESCRIBED_READING, async (texts, source) =>
-		use(await tallier({ ...found, texts, source, stated, person: file.person, earlier })),
+		use(await tallier({ ...found, texts, source, stated, person: file.person, earlier, given: file.given })),
 	);
 }
 
-interface OpenedFile extends Undescribed {
+interface OpenedFile extends Undescribed, Pick<NamedFile, "given"> {
 	readonly texts: SourceTexts;
 	/** The name in messages. */
 	readonly source: string;
@@ -125,6 +128,9 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 	// Unnamed columns at the end are listed whether or not a record fills them.
 	for (let place = header.length; place < (format?.cells ?? 0); place++)
 		header.push(format!.header === "none" ? positionalName(place) : `column ${place + 1}`);
+
+	const isDetected = format !== undefined && format.header !== "none" && file.given?.line === undefined;
+	const isHeaderDoubtful = isDetected && !(await hasClearHeader(texts, file.given?.columns ?? []));
 
 	const tally = async (plan: MeasuringPlan): Promise<FileTallies> => {
 		if (plan.person !== file.person)
@@ -204,7 +210,7 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 			],
 		};
 	};
-	return { header, fileFormats: fileFormatsOf(location), partial, rare, publicRows, tally };
+	return { header, isHeaderDoubtful, fileFormats: fileFormatsOf(location), partial, rare, publicRows, tally };
 }
 
 /** The records or persons that must fill a JSON key, unless the operator names it. */

@@ -109,3 +109,11 @@ it.each<[string, (row: number) => string, true | undefined]>([
 	const { columns, trailingSeparator } = await textFormat({ path: table(header, line), gzip: false });
 	expect([columns.join(), trailingSeparator]).toEqual([header, isTold]);
 });
+
+it.each(["id,age,note", "name,age,note", "ward_id,age,note", "mpg,age,note"])(
+	"names the other reading of unquoted row names below %s",
+	async (header) => {
+		const { warnings } = await tableIn(table(header, (i) => `gene${i},${500 + i},${age(i)},`));
+		expect(warnings).toEqual([expect.stringMatching(/end with a separator.*--layout row-names/)]);
+	},
+);
