@@ -11,6 +11,7 @@ import type { JobCode } from "../../src/jobs/traits.ts";
 import { buffersNeed } from "../../src/techniques/training/job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
+import { clipsExamples } from "../../src/techniques/training/job/privacyChoice.ts";
 import { withFineTuning } from "../../src/techniques/training/job/untunedJob.ts";
 import { hidesFailures, NO_ANSWER } from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
@@ -388,7 +389,11 @@ export class AttachedJobs {
 		const questioning: Answering = {
 			ask: async (message) => {
 				const requested = message.arrays.records?.length ?? 0;
-				const answer = await patient(message);
+				// Noise that hides a whole organization needs no secret seeds, and its training has used the script's.
+				const keepsSeeds = message.facts.private === true && !clipsExamples(spec.privacy);
+				const answer = await patient(
+					keepsSeeds ? { ...message, facts: { ...message.facts, keepsSeeds } } : message,
+				);
 				this.#logFailedRecords(name, jobId, requested, answer);
 				return counted?.admit(message.facts.kind, answer) ?? answer;
 			},

@@ -4,9 +4,9 @@ import gc
 import itertools
 import pickle
 import random
-import sys
 import unittest
 import warnings
+from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import numpy
@@ -22,6 +22,7 @@ except ImportError:
     torch = None
 
 ROWS = 12
+RARE = 2
 
 
 class Drawing:
@@ -62,6 +63,23 @@ def seeded(seed, draw):
     return lambda index: (seed(index), draw())[1]
 
 
+def rarely(draw):
+    return lambda index: draw(index) if index == RARE else 0
+
+
+SEEDED_DRAWS = (
+    seeded(random.seed, random.random),
+    seeded(numpy.random.seed, numpy.random.random),
+    lambda index: random.Random(index).random(),
+    lambda index: random.Random(f"{index}" * 5000).random(),
+    lambda index: default_rng([7, index]).random(),
+    lambda index: numpy.random.RandomState(seed=index).random(),
+    lambda index: numpy.random.Generator(numpy.random.PCG64(index)).random(),
+    lambda index: numpy.random.Generator(numpy.random.Philox(key=index)).random(),
+    lambda index: numpy.random.Generator(numpy.random.Philox(key=7, counter=index)).random(),
+)
+
+
 class TestPlainTrainers(unittest.TestCase):
     def assert_fresh(self, build):
         for kind in ("clippedSum", "evaluate"):
@@ -88,19 +106,70 @@ class TestPlainTrainers(unittest.TestCase):
         self.assert_fresh(build)
 
     def test_a_seed_that_follows_the_index_is_replaced(self):
-        for draw in (
-            seeded(random.seed, random.random),
-            seeded(lambda index: numpy.random.seed(index), numpy.random.random),
-            lambda index: random.Random(index).random(),
-            lambda index: default_rng([7, index]).random(),
-            lambda index: numpy.random.RandomState(seed=index).random(),
-            lambda index: numpy.random.Generator(numpy.random.PCG64(index)).random(),
-            lambda index: numpy.random.Generator(numpy.random.Philox(key=index)).random(),
-        ):
-            with self.assertWarnsRegex(UserWarning, "varying seed"):
+        for draw in SEEDED_DRAWS:
+            with self.assertWarnsRegex(UserWarning, "sets a seed"):
                 self.assert_fresh(lambda draw=draw: each(draw))
-        self.assertIs(default_rng, numpy.random._generator.default_rng)
-        self.assertIsNone(sys.getprofile())
+
+    def test_seeds_work_again_after_a_request(self):
+        before = [draw(5) for draw in SEEDED_DRAWS]
+        with self.assertWarns(UserWarning):
+            ask(Drawing(each(SEEDED_DRAWS[0])))
+        self.assertEqual([draw(5) for draw in SEEDED_DRAWS], before)
+
+    def test_a_script_without_seeds_is_not_warned_and_keeps_its_batch(self):
+        def draw(records):
+            sizes.append(len(records))
+            return [default_rng().random(), random.Random().random(), numpy.random.RandomState().random()]
+
+        sizes = []
+        with warnings.catch_warnings():
+            warnings.simplefilter("error")
+            ask(Drawing(draw))
+        self.assertEqual(sizes, [ROWS])
+
+    def test_a_seed_of_a_rare_record_is_replaced(self):
+        for draw in SEEDED_DRAWS:
+            self.assert_fresh(lambda draw=draw: each(rarely(draw)))
+
+    def test_a_seed_in_every_hundredth_call_is_replaced(self):
+        def build():
+            calls = itertools.count(1)
+            return lambda _: sum(default_rng(call).random() for call in [next(calls)] if call % 100 == 0)
+
+        def total(answers):
+            request = {"parameters": numpy.zeros(1), "records": numpy.arange(ROWS)}
+            return sum(answers.answer({"kind": "evaluate", "bound": 9}, {**request})[0]["lossSum"] for _ in range(10))
+
+        self.assertNotEqual(*(total(Answers(Drawing(each(build())))) for _ in range(2)))
+
+    def test_a_seed_in_a_thread_pool_is_replaced(self):
+        with ThreadPoolExecutor(1) as pool:
+            pool.submit(int).result()
+            for draw in SEEDED_DRAWS:
+                self.assert_fresh(lambda draw=draw: lambda records: list(pool.map(draw, records.tolist())))
+
+    def test_another_trainer_in_this_process_keeps_its_seeds(self):
+        with ThreadPoolExecutor(1) as other:
+            other.submit(Answers, Drawing(None)).result()
+            found = ask(Drawing(lambda _: other.submit(lambda: default_rng(3).random()).result()))
+        self.assertEqual(found, default_rng(3).random())
+
+    def test_a_seed_in_a_personal_step_is_replaced(self):
+        model = Drawing(each(lambda index: default_rng(index).random()))
+        self.assertNotEqual(*(ask(model, "gradientSum", private=True) for _ in range(2)))
+
+    def test_a_generator_that_a_check_creates_between_steps_is_reseeded(self):
+        def last_sum():
+            held = {}
+            answers = Answers(Drawing(lambda records: [one.random() for one in held.values()]))
+            for facts in ({}, {"steady": True}, {}):
+                if facts:
+                    held["own"] = default_rng(0)
+                request = {"parameters": numpy.zeros(1), "records": numpy.arange(ROWS)}
+                _, arrays = answers.answer({"kind": "clippedSum", "norm": 1, **facts}, request)
+            return arrays["values"]
+
+        self.assertNotEqual(last_sum(), last_sum())
 
     def test_a_seed_that_is_given_to_an_existing_generator_is_replaced(self):
         def draw(generator, index):
@@ -126,7 +195,7 @@ class TestPlainTrainers(unittest.TestCase):
             return numpy.random.randn()
 
         drawn = []
-        with self.assertWarnsRegex(UserWarning, "constant seed"):
+        with self.assertWarnsRegex(UserWarning, "one by one"):
             ask(Drawing(each(draw)))
         self.assertEqual(len(set(drawn[-ROWS:])), ROWS)
 
@@ -135,7 +204,7 @@ class TestPlainTrainers(unittest.TestCase):
             steps = itertools.count()
             return lambda records: default_rng(next(steps)).random(len(records))
 
-        with self.assertWarnsRegex(UserWarning, "varying seed"):
+        with self.assertWarnsRegex(UserWarning, "sets a seed"):
             self.assert_fresh(build)
 
     def test_equal_seeds_still_give_equal_numbers(self):
@@ -143,14 +212,39 @@ class TestPlainTrainers(unittest.TestCase):
         with self.assertWarns(UserWarning):
             self.assertEqual(ask(model), 0)
 
-    def test_a_constant_seed_is_kept_and_no_record_has_a_position(self):
-        model = Drawing(lambda records: default_rng(3).random(len(records)))
-        for kind in ("clippedSum", "evaluate"):
-            with self.assertWarnsRegex(UserWarning, "constant seed"):
-                numpy.testing.assert_allclose(ask(model, kind), ROWS * default_rng(3).random())
+    def test_one_record_does_not_decide_whether_the_others_keep_their_seed(self):
+        def known(labels):
+            draw = each(lambda index: default_rng(labels[index]).random() == first)
+            return ask(Drawing(draw)).item()
 
-    def test_a_job_without_noise_keeps_the_scripts_seed(self):
-        for kind, facts in (("gradientSum", {}), ("evaluate", {"private": False})):
+        first = default_rng(0).random()
+        self.assertEqual([known([0] * ROWS), known([1] + [0] * (ROWS - 1))], [0, 0])
+
+    def test_records_with_equal_seeds_share_no_numbers(self):
+        def draw(seed):
+            drawn.append(default_rng(seed).random())
+            return 0
+
+        drawn = []
+        for seed_of in (lambda index: 3, lambda index: index // 2):
+            ask(Drawing(each(lambda index, seed_of=seed_of: draw(seed_of(index)))))
+            self.assertEqual(len(set(drawn[-ROWS:])), ROWS)
+
+    def test_records_with_different_seeds_keep_their_batch(self):
+        def draw(records):
+            sizes.append(len(records))
+            return [(random.seed(index), numpy.random.seed(index), 0)[2] for index in records.tolist()]
+
+        sizes = []
+        ask(Drawing(draw))
+        self.assertEqual(sizes, [ROWS])
+
+    def test_a_job_without_record_level_privacy_keeps_the_scripts_seed(self):
+        for kind, facts in (
+            ("gradientSum", {}),
+            ("evaluate", {"private": False}),
+            ("evaluate", {"private": True, "keepsSeeds": True}),
+        ):
             numpy.random.seed(0)
             found = ask(Drawing(lambda records: numpy.random.random(len(records))), kind, **facts)
             numpy.testing.assert_allclose(found, numpy.random.RandomState(0).random(ROWS).sum())
@@ -202,6 +296,18 @@ class TestTorch(unittest.TestCase):
 
         self.assert_fresh(lambda: self.trained(noise=noise), "evaluate")
         self.assert_fresh(lambda: self.trained(noise=seeded(torch.manual_seed, lambda: torch.randn(6))))
+
+    def test_augmentation_that_is_seeded_rarely_or_in_a_thread_is_fresh(self):
+        held = torch.Generator()
+        with ThreadPoolExecutor(1) as pool:
+            for noise in (
+                lambda index: torch.randn(6, generator=torch.Generator().manual_seed(index)),
+                lambda index: torch.randn(6, generator=held.manual_seed(index)),
+                seeded(torch.manual_seed, lambda: torch.randn(6)),
+            ):
+                for varied in (rarely(noise), lambda index, noise=noise: pool.submit(noise, index).result()):
+                    trained = self.trained(noise=varied)
+                    self.assert_fresh(lambda trained=trained: trained)
 
     def test_a_model_whose_dropout_follows_a_seed_in_each_batch_is_refused(self):
         self.assertIn("other records", self.trained(dropout=0.5, before_batch=lambda: torch.manual_seed(5)).unclipped)

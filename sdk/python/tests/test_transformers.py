@@ -134,6 +134,19 @@ class TestTransformers(unittest.TestCase):
             self.assertEqual(self.served(self.trainer(model, lambda text: text[0] % 2), work).global_step, 1)
         self.assertGreater(numpy.abs(sums[0] - sums[1]).max(), 1e-4)
 
+    def test_records_that_are_computed_one_by_one_are_one_step(self):
+        model = BertForSequenceClassification(BertConfig(num_labels=2, **SMALL))
+
+        def work(asked, digests):
+            model.register_forward_pre_hook(lambda *_: numpy.random.seed(1) or numpy.random.seed(1))
+            answers = Answers(asked)
+            for facts in ({"kind": "clippedSum", "norm": 1}, {"kind": "evaluate", "bound": 9}):
+                answers.answer(facts, {"parameters": asked.read(), "records": numpy.arange(12)})
+
+        trainer = self.trainer(model, lambda text: text[0] % 2)
+        self.assertEqual(self.served(trainer, work).global_step, 1)
+        self.assertEqual([entry["step"] for entry in trainer.state.log_history], [1])
+
     def test_the_exported_adapter_has_the_loss_that_was_evaluated(self):
         from peft import LoraConfig, get_peft_model
 

@@ -23,7 +23,7 @@ class Model:
     def evaluate(self, records, bound): return 0, 0
     def gradient_sum(self, records): return numpy.full(1, float(len(records)))
     def clipped_sum(self, records, norm):
-        # The last call is the step. Earlier ones look for constant seeds.
+        # The last call is the step. Earlier ones test the clipping.
         sampled[:] = records[records >= 2**24].tolist()
         return self.gradient_sum(records) * min(1, norm), 0
 input()

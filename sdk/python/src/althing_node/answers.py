@@ -6,14 +6,15 @@ import contextlib
 import logging
 import math
 import traceback
-from typing import TYPE_CHECKING, Any, Callable, Iterable
+import warnings
+from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator
 
 import numpy
 
 from .generators import Generators
 from .isolation import FailedRecords, NotFinite, computable, describe
 from .persons import Persons
-from .step_seeds import StepSeeds
+from .step_seeds import StepSeeds, claim_thread
 
 if TYPE_CHECKING:
     from .trainer import Model
@@ -23,13 +24,20 @@ Arrays = dict[str, numpy.ndarray]
 
 _log = logging.getLogger("althing_node")
 
+_REPLACED = (
+    "The script sets a seed while it reads or computes a record. Private steps and evaluations replace it with a secret "
+    "one, also if it is constant. If values must follow a seed, as a fixed projection does, compute them before `train`. "
+    "Derive a record's seed from its own values or ID, never from its position."
+)
+_ONE_BY_ONE = " A seed was set twice, so records are now processed one by one, which is slow."
+
 
 class Answers:
     """Answers requests with a :class:`althing_node.trainer.Model`.
 
     A model that isolates failing records itself has a `FailedRecords` as its attribute `failed`. One that keeps state
     between calls has two context managers: `stateless` undoes what happens inside it, and `as_exported` sets aside what
-    has happened before. One that counts its calls leaves out those inside its context manager `trying`.
+    has happened before. One that counts its calls takes all inside its context manager `as_one_call` for one.
 
     Args:
         persons: if the model's records are persons, the object from which it takes their rows.
@@ -48,7 +56,9 @@ class Answers:
         # Whether the open request's job averages the buffers.
         self._has_buffers = False
         self._generators: Generators | None = None
-        self._step_seeds: dict[str, StepSeeds] = {}
+        # The kinds of request in which the script has set a seed twice.
+        self._repeats_seeds: set[str] = set()
+        claim_thread()
 
     def try_out(self, records: int) -> str | None:
         """Tests the model before attaching. Returns the reason, if any, why it is unfit for record-level privacy.
@@ -112,18 +122,21 @@ class Answers:
         if self._persons is not None:
             self._persons.begin(facts.get("rowsPerPerson"), is_steady=facts.get("steady", False))
         stateless = getattr(model, "stateless", contextlib.nullcontext) if is_protected(facts) else contextlib.nullcontext
-        if kind in ("gradientSum", "update") and facts.get("private") and not facts.get("steady"):
-            self._reseed()
+        if facts.get("steady"):
+            # A check may create some from known seeds.
+            self._generators = None
+        is_secret = not (_may_raise(facts) or facts.get("steady") or facts.get("keepsSeeds"))
+        drawing = self._in_secret if is_secret else contextlib.nullcontext
         match kind:
             case "clippedSum" | "evaluate":
-                with getattr(model, "as_exported", contextlib.nullcontext)():
-                    return self._bounded_sums(facts, records)
+                with getattr(model, "as_exported", contextlib.nullcontext)(), getattr(model, "as_one_call", contextlib.nullcontext)():
+                    return self._bounded_sums(facts, records, is_secret)
             case "gradientSum":
-                with stateless():
+                with stateless(), drawing():
                     values, _ = self._sum(records, lambda part: (model.gradient_sum(part), 0))
                     return {}, {"values": self._with_buffers(values, self._has_buffers)}
             case "update":
-                with stateless():
+                with stateless(), drawing():
                     steps = self._update(records, parameters, facts)
                     change = self._read(self._has_buffers) - parameters
                 if steps > 0 and not change[: self._size].any():
@@ -146,8 +159,8 @@ class Answers:
     def _with_buffers(self, values: numpy.ndarray, has_buffers: bool) -> numpy.ndarray:
         return numpy.concatenate([values, getattr(self._model, "read_buffers")()]) if has_buffers else values
 
-    def _bounded_sums(self, facts: Facts, records: numpy.ndarray) -> tuple[Facts, Arrays]:
-        """A clipped sum or an evaluation. If it may be released with noise, its random numbers are secret."""
+    def _bounded_sums(self, facts: Facts, records: numpy.ndarray, is_secret: bool) -> tuple[Facts, Arrays]:
+        """A clipped sum or an evaluation. If it is secret, no two records share random numbers."""
 
         def compute(chosen: numpy.ndarray) -> tuple[Facts, Arrays]:
             if facts["kind"] == "evaluate":
@@ -155,31 +168,34 @@ class Answers:
             values, within = self._clipped_sum(chosen, facts["norm"], facts.get("norms", {}))
             return {"within": within}, {"values": values}
 
-        if facts.get("steady") or facts.get("private") is False or len(records) == 0:
+        def compute_alone(record: numpy.ndarray) -> tuple[Facts, Arrays]:
+            with self._in_secret():
+                return compute(record)
+
+        if not is_secret or len(records) == 0:
             return compute(records)
-        code = repr([facts["kind"], [metric["name"] for metric in facts.get("metrics", [])]])
-        seeds = self._step_seeds.get(code)
-        if seeds is None:
-            with getattr(self._model, "trying", contextlib.nullcontext)():
-                seeds = StepSeeds(int(records.max()) + 1, compute)
-            # The trial may have created some.
-            self._generators = None
+        if facts["kind"] not in self._repeats_seeds:
+            with self._in_secret() as seeds:
+                answer = compute(records)
+            if seeds.has_replaced:
+                warnings.warn(_REPLACED + (_ONE_BY_ONE if seeds.has_repeats else ""), stacklevel=2)
+            if not seeds.has_repeats:
+                return answer
+            del answer
+            self._repeats_seeds.add(facts["kind"])
             self._failed.clear()
-            # One record does not show which seeds are constant.
-            if records.max() > 0:
-                self._step_seeds[code] = seeds
 
-        def compute_in_secret(chosen: numpy.ndarray) -> tuple[Facts, Arrays]:
-            self._reseed()
-            with seeds.replaced():
-                return compute(chosen)
+        # Which records share numbers could follow their positions. Alone, each draws as it would in a batch without repeats.
+        return _added(map(compute_alone, records[:, None]))
 
-        # A constant seed must not reach the next record, or the first record would differ from the others.
-        return _added(map(compute_in_secret, records[:, None])) if seeds.needs_single_records else compute_in_secret(records)
-
-    def _reseed(self) -> None:
+    @contextlib.contextmanager
+    def _in_secret(self) -> Iterator[StepSeeds]:
+        """Inside, no random number follows a known seed."""
         self._generators = self._generators or Generators()
         self._generators.reseed()
+        seeds = StepSeeds()
+        with seeds.replaced():
+            yield seeds
 
     def _evaluation(self, records: numpy.ndarray, bound: float, metrics: list[Facts]) -> Facts:
         parts = list(self._failed.bisect(records, lambda part: _finite(self._model.evaluate(part, bound))))

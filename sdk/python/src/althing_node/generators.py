@@ -57,10 +57,15 @@ def seed_generator(generator: Any, secret: bytes) -> None:
         generator.set_state({**generator.get_state(legacy=False), "has_gauss": 0})
     else:
         generator.manual_seed(number % 2**64)
-        if generator.device.type == "cpu" and len(state := generator.get_state()) == _TORCH_STATE_BYTES:
-            words = state.numpy()[_TWISTER_BYTES].view(numpy.uint64)
-            words[:] = numpy.frombuffer(hashlib.shake_256(secret).digest(4 * len(words)), numpy.uint32)
-            generator.set_state(state)
+        fill_twister(generator, secret)
+
+
+def fill_twister(generator: Any, secret: bytes) -> None:
+    """Derives all words of a seeded `torch.Generator` from `secret`, if it is the CPU's Mersenne Twister."""
+    if generator.device.type == "cpu" and len(state := generator.get_state()) == _TORCH_STATE_BYTES:
+        words = state.numpy()[_TWISTER_BYTES].view(numpy.uint64)
+        words[:] = numpy.frombuffer(hashlib.shake_256(secret).digest(4 * len(words)), numpy.uint32)
+        generator.set_state(state)
 
 
 def find_generators() -> list[Any]:

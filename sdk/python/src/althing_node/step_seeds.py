@@ -1,183 +1,162 @@
-"""Seeds that a script sets while it reads or computes records, which undo the reseeding before a private request.
+"""Seeds that a script sets while it reads or computes records, which would undo the reseeding before a private request.
 
-A seed that is the same for all records may define the model, as for a fixed projection. It is kept, and records are
-computed one by one, so that none has a position. Any other seed may follow a record's index or a counter. It is
-replaced by a keyed hash, with a new key for each request. Equal seeds thus still give equal numbers, as an image and
-its mask need.
+Each is replaced by a keyed hash. Equal seeds thus still give equal numbers, as an image and its mask need. No seed is
+kept for being constant: only other records could show that it is, so one record would decide how all are computed.
 """
 
 from __future__ import annotations
 
+import _random
 import contextlib
+import ctypes
+import functools
+import gc
 import hmac
-import random
 import secrets
 import sys
 import threading
-import warnings
 from collections.abc import Callable, Iterator
-from types import FrameType
-from typing import Any
+from typing import Any, ClassVar
 
 import numpy
+from numpy.random import MT19937, Philox, SeedSequence
 
-from .generators import find_generators, seed_generator
-from .isolation import FailedRecords
+from .generators import fill_twister
 
-TRIED_RECORDS = 8
+# NumPy takes 128 bits from the system if it is given no seed.
+_SYSTEM_ENTROPY = 2**64
 
-Replace = Callable[[str], "bytes | None"]
-"""From a seed as text to the secret that takes its place, or None to keep it."""
-
-# They are compiled, so a profile function does not see their calls.
-_NUMPY_SEEDING = {
-    name: getattr(numpy.random, name)
-    for name in ("seed", "default_rng", "RandomState", "MT19937", "PCG64", "PCG64DXSM", "Philox", "SFC64")
-}
-_SEED_TYPES = (int, numpy.integer, list, tuple, numpy.ndarray, numpy.random.SeedSequence)
-_patching = threading.RLock()
+_thread = threading.local()
+_type_modified = ctypes.PYFUNCTYPE(None, ctypes.py_object)(("PyType_Modified", ctypes.pythonapi))
+_one_request = threading.RLock()
 
 
 class StepSeeds:
-    """The seeds of one kind of request, found by computing a few of the first `count` records alone."""
+    """The secrets that take the place of seeds in one computation."""
 
-    def __init__(self, count: int, compute: Callable[[numpy.ndarray], object]):
-        tried = numpy.unique(numpy.linspace(0, count - 1, TRIED_RECORDS).astype(numpy.int64))
-        # Imports and caches may seed something once.
-        list(FailedRecords().bisect(tried[:1], compute))
-        self._held = [one for one in find_generators() if isinstance(one, numpy.random.RandomState)]
-        runs: list[set[str]] = []
-        for record in tried[:, None]:
-            runs.append(set())
-            with _intercepting(runs[-1].add, self._held):
-                list(FailedRecords().bisect(record, compute))
+    active: ClassVar[StepSeeds | None] = None
 
-        seeding = [seeds for seeds in runs if seeds]
-        self._has_seeds = len(seeding) > 0
-        self._constant: set[str] = set.intersection(*seeding) if len(seeding) > 1 else set()
-        if self._constant:
-            warnings.warn(
-                "The script sets a constant seed while it reads or computes a record. Private steps therefore process "
-                "records one by one, which is slow, and all get the same random numbers. Seed once, before `train`.",
-                stacklevel=2,
-            )
-        if any(seeds - self._constant for seeds in seeding):
-            warnings.warn(
-                "The script sets a varying seed while it reads or computes a record. Private steps replace it with a "
-                "secret one. If values must follow a seed, compute them before `train`, and derive each seed from the "
-                "record's own values or ID, never from its position.",
-                stacklevel=2,
-            )
+    def __init__(self) -> None:
+        self._key = secrets.token_bytes(32)
+        self._thread = threading.get_ident()
+        self._uses: list[bytes] = []
+        self.has_replaced = False
+        """Whether the script has set a seed."""
 
     @property
-    def needs_single_records(self) -> bool:
-        return len(self._constant) > 0
+    def has_repeats(self) -> bool:
+        """Whether a seed was set twice, so that two records may have drawn the same numbers."""
+        return len(set(self._uses)) < len(self._uses)
 
-    def replaced(self) -> contextlib.AbstractContextManager[None]:
-        """The context of one private request. It costs nothing if the script sets no seeds."""
-        key = secrets.token_bytes(32)
-
-        def replace(seed: str) -> bytes | None:
-            return None if seed in self._constant else hmac.digest(key, seed.encode(), "sha256")
-
-        return _intercepting(replace, self._held) if self._has_seeds else contextlib.nullcontext()
-
-
-@contextlib.contextmanager
-def _intercepting(replace: Replace, held: list[Any]) -> Iterator[None]:
-    """Passes to `replace` each seed that this thread gives to `random`, NumPy, PyTorch or a `held` `RandomState`."""
-    torch_generator = getattr(sys.modules.get("torch"), "Generator", ())
-
-    def on_event(frame: FrameType, event: str, function: Any) -> None:
-        if event == "c_return" and function.__name__ == "manual_seed":
-            if isinstance(generator := function.__self__, torch_generator):
-                reseed(generator, generator.initial_seed())
-        elif event == "call" and frame.f_code is random.Random.seed.__code__:
-            given.append(frame.f_locals["a"])
-        elif event == "return" and frame.f_code is random.Random.seed.__code__:
-            reseed(frame.f_locals["self"], given.pop())
-
-    def reseed(generator: Any, seed: object) -> None:
-        if seed is not None and (secret := replace(repr(seed))):
-            seed_generator(generator, secret)
-
-    given: list[object] = []
-    with _intercepting_numpy(replace, held):
-        before = sys.getprofile()
-        sys.setprofile(on_event)
-        try:
+    @contextlib.contextmanager
+    def replaced(self) -> Iterator[None]:
+        """Replaces the seeds of `random`, NumPy and PyTorch on all threads but those of other trainers."""
+        with _one_request, contextlib.ExitStack() as undo:
+            undo.callback(setattr, StepSeeds, "active", StepSeeds.active)
+            StepSeeds.active = self
+            for kind, name, stand_in in _stand_ins(getattr(sys.modules.get("torch"), "Generator", None)):
+                undo.callback(_set_attribute, kind, name, vars(kind).get(name))
+                _set_attribute(kind, name, stand_in)
             yield
-        finally:
-            # Before Python 3.12, cProfile installs an object that cannot be called.
-            before.enable() if hasattr(before, "enable") else sys.setprofile(before)  # type: ignore[union-attr]
+
+    @staticmethod
+    def secret_for(generator: str, seed: str, is_given: bool = True) -> bytes | None:
+        """What takes the place of a seed for a kind of generator. None if this thread's seeds are to be kept."""
+        seeds = StepSeeds.active
+        if seeds is None or (hasattr(_thread, "is_trainer") and threading.get_ident() != seeds._thread):
+            return None
+
+        secret = hmac.digest(seeds._key, f"{generator} {seed}".encode(), "sha256")
+        seeds._uses.append(secret)
+        if is_given:
+            seeds.has_replaced = True
+        return secret
 
 
-@contextlib.contextmanager
-def _intercepting_numpy(replace: Replace, held: list[Any]) -> Iterator[None]:
-    """Puts stand-ins in `numpy.random`, and in each module that has imported one of its functions."""
-    thread = threading.get_ident()
-
-    def seed_for(seed: Any) -> Any:
-        if threading.get_ident() != thread or not isinstance(seed, _SEED_TYPES):
-            return seed
-        secret = replace(repr(seed))
-        return seed if secret is None else numpy.frombuffer(secret, numpy.uint32)
-
-    def watch(one: Any) -> Any:
-        if isinstance(one, _NUMPY_SEEDING["RandomState"]) and type(one._bit_generator) is _NUMPY_SEEDING["MT19937"]:
-            undo.callback(_replace_twister, one, one._bit_generator)
-            _replace_twister(one, watched(0))
-        return one
-
-    with _patching, contextlib.ExitStack() as undo:
-        watched = _watched_twister(seed_for)
-        for one in held:
-            watch(one)
-        stand_ins = {name: _stand_in(original, seed_for, watch) for name, original in _NUMPY_SEEDING.items()}
-        # NumPy's compiled modules look their own classes up by name.
-        modules = [one for name, one in list(sys.modules.items()) if not name.startswith("numpy.random.")]
-        spaces = [vars(one) for one in modules if type(one) is type(sys)]
-        places = [(space, name) for space in spaces for name in stand_ins if space.get(name) is _NUMPY_SEEDING[name]]
-        for space, name in places:
-            space[name] = stand_ins[name]
-        try:
-            yield
-        finally:
-            for space, name in places:
-                space[name] = _NUMPY_SEEDING[name]
+def claim_thread() -> None:
+    """Says that this thread runs a trainer, and so computes nothing for other trainers in this process."""
+    _thread.is_trainer = True
 
 
-def _watched_twister(seed_for: Callable[[Any], Any]) -> Any:
-    """`RandomState.seed` is compiled and cannot be replaced, but it calls this method of its bit generator."""
-    original: Any = _NUMPY_SEEDING["MT19937"]
+@functools.cache
+def _stand_ins(torch_generator: Any) -> list[tuple[type, str, object]]:
+    """Stand-ins for the methods in which all ways of seeding end, under whatever name the script has imported them."""
+    found: list[tuple[type, str, Callable[[Any], object]]] = [
+        (_random.Random, "seed", _python_seed),
+        (MT19937, "_legacy_seeding", _legacy_seed),
+        (SeedSequence, "generate_state", _sequence_state),
+        (Philox, "capsule", _philox_capsule),
+    ]
+    if torch_generator is not None:
+        found.append((torch_generator, "manual_seed", _torch_seed))
+    return [(kind, name, wrap(getattr(kind, name))) for kind, name, wrap in found]
+
+
+def _python_seed(original: Any) -> object:
+    def seed(generator: Any, given: Any = None) -> None:
+        number = given if isinstance(given, int) else hash(given)
+        secret = None if given is None else StepSeeds.secret_for("random", hex(number))
+        original(generator, given if secret is None else int.from_bytes(secret, "little"))
+
+    return seed
+
+
+def _legacy_seed(original: Any) -> object:
+    """For `numpy.random.seed` and `RandomState`."""
 
     def seed(twister: Any, given: Any) -> None:
-        original._legacy_seeding(twister, seed_for(given))
+        secret = None if given is None else StepSeeds.secret_for("legacy", repr(numpy.ravel(given).tolist()))
+        original(twister, given if secret is None else numpy.frombuffer(secret, numpy.uint32))
 
-    # A saved state names its class.
-    return type("MT19937", (original,), {"_legacy_seeding": seed})
-
-
-def _replace_twister(generator: Any, twister: Any) -> None:
-    """Gives a `RandomState` another bit generator, in the same state."""
-    state = generator.get_state(legacy=False)
-    _NUMPY_SEEDING["RandomState"].__init__(generator, twister)
-    generator.set_state(state)
+    return seed
 
 
-def _stand_in(original: Any, seed_for: Callable[[Any], Any], watch: Callable[[Any], Any]) -> Any:
-    def call(seed: Any = None, *more: Any, **options: Any) -> Any:
-        # Philox also takes its state as a key.
-        if (key := seed_for(options.get("key"))) is not options.get("key"):
-            options["key"] = key.view(numpy.uint64)[:2]
-        created = original(seed_for(seed), *more, **options)
-        return watch(created) if seed is None else created
+def _sequence_state(original: Any) -> object:
+    """For `default_rng`, the bit generators and their children."""
 
-    class LikeOriginal(type):
-        def __call__(cls, *arguments: Any, **options: Any) -> Any:
-            return call(*arguments, **options)
+    def generate_state(sequence: Any, *arguments: Any, **options: Any) -> Any:
+        is_given = not isinstance(sequence.entropy, int) or sequence.entropy < _SYSTEM_ENTROPY
+        secret = StepSeeds.secret_for("sequence", sequence.pool.tobytes().hex(), is_given)
+        used = sequence if secret is None else SeedSequence(int.from_bytes(secret, "little"))
+        return original(used, *arguments, **options)
 
-        def __instancecheck__(cls, one: object) -> bool:
-            return isinstance(one, original)
+    return generate_state
 
-    return LikeOriginal(original.__name__, (original,), {}) if isinstance(original, type) else call
+
+def _philox_capsule(original: Any) -> object:
+    """Philox also takes its state as a `key`, without a seed sequence. A `Generator` reads its capsule before it draws."""
+
+    def capsule(philox: Any) -> Any:
+        if philox._seed_seq is None and (secret := StepSeeds.secret_for("philox", repr(philox.state))):
+            state = philox.state
+            state["state"]["key"] = numpy.frombuffer(secret, numpy.uint64)[:2]
+            philox.state = state
+        return original.__get__(philox)
+
+    return property(capsule)
+
+
+def _torch_seed(original: Any) -> object:
+    def manual_seed(generator: Any, given: Any) -> Any:
+        secret = StepSeeds.secret_for(f"torch {generator.device}", hex(int(given)))
+        if secret is None:
+            return original(generator, given)
+
+        original(generator, int.from_bytes(secret[:8], "little"))
+        fill_twister(generator, secret)
+        return generator
+
+    return manual_seed
+
+
+def _set_attribute(kind: type, name: str, value: object) -> None:
+    """Like `setattr`, which refuses compiled classes. None deletes the attribute.
+
+    A subclass would miss the generators that exist already, and a profile function would slow down every call.
+    """
+    (attributes,) = gc.get_referents(vars(kind))
+    if value is None:
+        del attributes[name]
+    else:
+        attributes[name] = value
+    _type_modified(kind)

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any, Callable, Iterable, Mapping, Sequence
 
 from .connection import AlthingError, Node, connect
+from .step_seeds import claim_thread
 
 # For a node to start, and for all to be connected, on a busy machine.
 START_SECONDS = 120
@@ -155,6 +156,7 @@ def _source(work: Callable[..., Any]) -> str:
 
 
 def _settle(result: Future[Any], work: Callable[..., Any], *arguments: Any) -> None:
+    claim_thread()
     try:
         result.set_result(work(*arguments))
     except BaseException as error:

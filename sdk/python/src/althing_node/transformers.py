@@ -156,11 +156,14 @@ class _TrainerModel(TorchModel):
         return loss, correct
 
     @contextlib.contextmanager
-    def trying(self) -> Iterator[None]:
-        """Calls inside it are no steps or evaluations of the job."""
-        steps, history = self._steps, list(self._history)
+    def as_one_call(self) -> Iterator[None]:
+        """Counts the calls inside it, as for single records, as one step or one evaluation."""
+        steps, logged = self._steps, len(self._history)
         yield
-        self._steps, self._history = steps, history
+        self._steps = min(self._steps, steps + 1)
+        if parts := self._history[logged:]:
+            means = {name: sum(part[name] for part in parts) / len(parts) for name in parts[0]}
+            self._history[logged:] = [{**means, "step": self._steps}]
 
     def finish(self, seconds: float) -> TrainOutput:
         """Leaves the trainer in the state that `trainer.train()` would."""
