@@ -24,8 +24,13 @@ export interface Attached {
 	readonly session: string;
 	/** Names and shapes of the trainable parameters. */
 	readonly layout: readonly (readonly [string, readonly number[]])[];
-	/** Names and shapes of the buffers that training changes. Their values follow the parameters. */
+	/**
+	 * Names and shapes of the buffers that training changes. Their values follow the parameters. The list may depend on
+	 * records, so a job with noise must not.
+	 */
 	readonly buffers?: Attached["layout"] | undefined;
+	/** Whether its kinds of layers, whatever the records, make the model useless with its initial buffers. */
+	readonly needsBuffers?: boolean | undefined;
 	/** The hash of the frozen parameters and buffers. */
 	readonly base: string;
 	/** The same hash as jobs from earlier releases state it. New jobs never use it. */

@@ -41,6 +41,7 @@ const attachSchema = z.strictObject({
 	),
 	layout: tensorsSchema,
 	buffers: buffersSchema,
+	needsBuffers: z.boolean().optional(),
 	base: hashSchema,
 	formerBase: z.union([hashSchema, z.array(hashSchema).max(8)]).optional(),
 	/** What each digest stands for. Earlier SDKs state no unit. */

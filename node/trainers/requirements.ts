@@ -48,7 +48,7 @@ export function otherKindError(spec: ResolvedJobSpec, attached: Attached): Althi
 /** A job that left out buffers which the records shape would evaluate and export a model without them. */
 function otherBuffersError(
 	spec: ResolvedJobSpec,
-	{ buffers, unclipped }: Attached,
+	{ buffers, needsBuffers = false, unclipped }: Attached,
 ): AlthingError | undefined {
 	const refusal = (why: string) => new AlthingError("trainer.other_layout", why);
 	const wanted = spec.model.kind === "trainer" ? spec.model.buffers : undefined;
@@ -59,8 +59,12 @@ function otherBuffersError(
 					"the job averages other buffers than this node's trainer has; build the same model in the same mode, with the Python package of this release",
 				);
 
-	// The buffers of a model that clips follow from its parameters. With DP-SGD, any other is refused for not clipping.
-	if (buffers === undefined || unclipped === undefined || clipsExamples(spec.privacy)) return undefined;
+	// With DP-SGD, such a model is refused for not clipping.
+	if (clipsExamples(spec.privacy)) return undefined;
+	// Trials on records find these two, so only a job without noise may show them. The buffers of a model that clips
+	// follow from its parameters.
+	const isFound = spec.privacy.mechanism === "none" && buffers !== undefined && unclipped !== undefined;
+	if (!needsBuffers && !isFound) return undefined;
 	const need = buffersNeed(spec) ?? "model.buffers, which a node of this release fills in";
 	return refusal(
 		`the trainer's model learns buffers from the records, such as the statistics of batch normalization. To average them, the job needs ${need}. Otherwise use GroupNorm or LayerNorm, or keep pretrained statistics with \`model.eval()\``,

@@ -30,6 +30,18 @@ try:
                 self.mean = (self.mean + inputs.detach().mean(0)) / 2
             return inputs - self.mean
 
+    class Largest(nn.Module):
+        """Divides by the largest input so far, if one is extreme."""
+
+        def __init__(self):
+            super().__init__()
+            self.register_buffer("scale", torch.ones(()))
+
+        def forward(self, inputs):
+            if self.training and inputs.max() > 100:
+                self.scale.fill_(inputs.max())
+            return inputs / self.scale
+
 except ImportError:
     torch = None
 
@@ -106,6 +118,24 @@ class TestExport(unittest.TestCase):
 
     def test_a_buffer_of_the_scripts_own_layer(self):
         self.assertGreater(self.exported(Centered)[0].mean.min(), 1)
+
+    def test_a_job_without_buffers_evaluates_their_initial_values(self):
+        self.assertFalse(self.exported(Centered, has_buffers=False)[0].mean.any())
+        with self.assertWarnsRegex(UserWarning, r"0\.mean: .* initial values"):
+            TorchModel(nn.Sequential(Centered(), nn.Linear(6, 2)), records(), losses)
+
+    def test_only_the_kinds_of_layers_make_buffers_needed(self):
+        def found(layer, first):
+            data = records()
+            data.tensors[0][0, 0] = first
+            with warnings.catch_warnings():
+                warnings.simplefilter("ignore")
+                trained = TorchModel(nn.Sequential(layer, nn.Linear(6, 2)), data, losses)
+            return len(trained.buffer_layout), trained.needs_buffers
+
+        self.assertEqual([found(Largest(), first) for first in (1, 1e3)], [(0, False), (1, False)])
+        self.assertEqual(found(nn.BatchNorm1d(6), 1), (3, True))
+        self.assertEqual(found(nn.BatchNorm1d(6).eval(), 1), (0, False))
 
     def test_spectral_normalization_with_buffers_and_without(self):
         for normalize in (nn.utils.parametrizations.spectral_norm, nn.utils.spectral_norm):

@@ -72,12 +72,22 @@ export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
 				protection: EXACT,
 				assumes: [],
 			},
+			...trialItems(spec),
 			...personalItems(spec).map((item) => assuming(item, ...conditions)),
 			followsDeclaredSizes(spec) ? DECLARED_SIZE : PUBLIC_SIZE,
 		],
 		featuresOf(spec),
 	);
 	return { ...statement, overseers: overseersOf(spec) };
+}
+
+/** A trainer tries its model on records when it attaches (node/trainers/requirements.ts). */
+function trialItems(spec: ResolvedJobSpec): DisclosedItem[] {
+	const { model, privacy } = spec;
+	if (model.kind !== "trainer" || privacy.mechanism !== "none" || flowerOf(spec) !== undefined) return [];
+	const what =
+		"which of the model's buffers change when your trainer tries a few records, and whether it then mixes records: the job lists the submitter's buffers, and your node refuses the job if yours do not fit it";
+	return [individual(privacy, "learned_buffers", what)];
 }
 
 /** Whether a personal model consists of local layers that only the job's charged, noisy steps train. */
@@ -303,6 +313,9 @@ function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
 			"no participant that steers the model so that later sums expose records: a corrupt coordinator can add a vector of its choice to a sum",
 		isTrainer && "trainer code that sends nothing elsewhere",
 		isTrainer && clips && "trainer code that computes and clips each record's gradient separately",
+		isTrainer &&
+			clips &&
+			"no record that decides whether your trainer passes the tests of its clipping, because participants see a refusal",
 		clips &&
 			namedText(spec) !== "" &&
 			"trainer code that computes and bounds each record's metrics separately",

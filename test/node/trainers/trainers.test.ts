@@ -16,13 +16,16 @@ import { Bundles } from "../../../node/trainers/bundles.ts";
 import { hashCode, removeCompiled } from "../../../node/trainers/codeFolder.ts";
 import { FlowerRecords } from "../../../node/trainers/flowerRecords.ts";
 import { HeldRecords } from "../../../node/trainers/heldRecords.ts";
+import { otherKindError } from "../../../node/trainers/requirements.ts";
 import { packMessage, unpackMessage } from "../../../node/trainers/trainerMessage.ts";
 import { TrainerProcess } from "../../../node/trainers/trainerProcess.ts";
 import { personHashes } from "../../../src/data/persons/personIds.ts";
+import { exactItems } from "../../../src/jobs/disclosure.ts";
 import type { LocalJob } from "../../../src/jobs/localJob.ts";
 import type { LocalContribution } from "../../../src/jobs/sumRounds.ts";
 import { samplerDistanceOf } from "../../../src/privacy/kernel/draws.ts";
 import { unseal } from "../../../src/privacy/kernel/sealing.ts";
+import { trainingDisclosure } from "../../../src/techniques/training/disclosure.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
 import { encodeGlobalState, initialState } from "../../../src/techniques/training/release/globalState.ts";
@@ -336,6 +339,21 @@ describe("an organization's trainers", () => {
 		await expect(contribute(jobOf())).rejects.toThrow("no record-level privacy");
 	});
 
+	it.each([
+		["client", { expectedBatch: undefined }, true],
+		["record", {}, undefined],
+	])("are told whether to keep their seeds in an evaluation with unit %s", async (unit, training, keeps) => {
+		const session = await attachments.attach("ward", { facts, arrays: arrays() });
+		const sampling = unit === "record" && { samplingRate: 0.5 };
+		const privacy = { mechanism: "distributed_gaussian", unit, epsilon: 8, delta: 1e-6, ...sampling };
+		const told: unknown[] = [];
+		await answerUntil(contribute(jobOf({ privacy, training })), session, async (kind, { keepsSeeds }) => {
+			if (kind === "evaluate") told.push(keepsSeeds);
+			return [{ lossSum: 0, correct: 0, within: 0, steps: 1 }, [0, 0, 0]];
+		});
+		expect(told).toEqual([keeps]);
+	});
+
 	describe("with buffers", () => {
 		const buffers = [["mean", [1]]];
 		const attach = (more = {}) =>
@@ -357,7 +375,7 @@ describe("an organization's trainers", () => {
 		});
 
 		it("get no records of a job that would lose what the buffers learn", async () => {
-			await attach({ unclipped: "it normalizes over the batch" });
+			await attach({ unclipped: "it normalizes over the batch", needsBuffers: true });
 			const training = { expectedBatch: undefined };
 			await expect(contribute(jobOf({ privacy: CLIENTS, training }))).rejects.toThrow(
 				"privacy.mechanism none",
@@ -366,6 +384,24 @@ describe("an organization's trainers", () => {
 				"needs model.buffers",
 			);
 			await expect(contribute(jobOf())).rejects.toMatchObject({ code: "trainer.not_clipped" });
+		});
+
+		it("that only a trial on records has found decide nothing in a job with noise", async () => {
+			await attach({ unclipped: "it normalizes over the batch" });
+			const attached = attachments.of("ward").attached!;
+			const refusal = (privacy: object) =>
+				otherKindError(jobOf({ privacy, training: { expectedBatch: undefined } }).spec, attached);
+			expect(refusal(CLIENTS)).toBeUndefined();
+			expect(refusal({ mechanism: "none" })?.message).toContain("needs model.buffers");
+		});
+
+		it("and the trials of clipping are named in the disclosure statement", () => {
+			const statementOf = (more = {}) => trainingDisclosure(jobOf(more).spec);
+			const exactIn = (privacy: object) =>
+				exactItems(statementOf({ privacy, training: { expectedBatch: undefined } })).map(({ id }) => id);
+			expect(exactIn({ mechanism: "none" })).toContain("learned_buffers");
+			expect(exactIn(CLIENTS)).toEqual([]);
+			expect(statementOf().items[0]?.assumes.join()).toContain("passes the tests of its clipping");
 		});
 
 		it("are required of every process in a job that has them", async () => {

@@ -52,8 +52,8 @@ class Model(Protocol):
     calls. `update` is not halved: it is called once more without the records for which `gradient_sum` fails. In a job
     without record-level privacy, `serve` raises any error that no particular record causes.
 
-    Before each private request, `serve` reseeds all generators of `random`, NumPy and PyTorch. Seed any others from
-    `secrets`.
+    Before each private request, `serve` reseeds all generators of `random`, NumPy and PyTorch, and it replaces each seed
+    that they get during the request. Seed any others from `secrets`.
 
     If `serve` is given `Persons`, each record is a person, whose gradient, loss and accuracy are the means over
     `persons.rows_of(...)`. The mean gradient is clipped once.
@@ -66,6 +66,8 @@ class Model(Protocol):
     - `learning_rate_factors` maps the names of pretrained tensors to factors up to 1 on the node's default rate.
     - `buffer_layout` has the names and shapes of values that training sets without gradients, such as running means.
     `read_buffers()` and `write_buffers(values)` exchange them as one vector. Jobs without noise average and export them.
+    - `needs_buffers` is true if the model is useless with their initial values. The node then refuses jobs with noise,
+    which other participants see, so it must not depend on the records.
     - `metrics` maps names to functions from one record's index to a number, for jobs with `training.metrics`. Each
     value is clamped to the job's bounds. NaN and a failure count as the lower bound.
     """
@@ -159,6 +161,7 @@ def serve(
     brought = {"digests": records, "parameters": numpy.array(model.read())}
     if buffers := getattr(model, "buffer_layout", ()):
         said["buffers"] = [[key, list(shape)] for key, shape in buffers]
+        said["needsBuffers"] = bool(getattr(model, "needs_buffers", False))
         brought["parameters"] = numpy.concatenate([brought["parameters"], getattr(model, "read_buffers")()])
     if shapes is not None:
         brought["shapes"] = numpy.asarray(shapes, numpy.uint32)

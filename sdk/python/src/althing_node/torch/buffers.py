@@ -25,7 +25,8 @@ MAX_COPIED = 2**25
 class LearnedBuffers:
     """The saved buffers of layers that change one in training, such as running means. Jobs without noise average them.
 
-    The model must be in the mode that it trains in.
+    The model must be in the mode that it trains in. A few records show which layers these are, so nothing that a job
+    with noise reveals may follow from `layout`.
     """
 
     def __init__(self, model: nn.Module, losses: Losses, batches: Batches, records: int):
@@ -33,16 +34,28 @@ class LearnedBuffers:
         saved = model.state_dict(keep_vars=True)
         buffers = {name: one for name, one in model.named_buffers() if name in saved and _fits_float32(one)}
         layers = {name for name, layer in model.named_modules() if layer.training and has_statistics(layer)}
-        if buffers:
-            layers |= {_layer_of(name) for name in _changed_by_training(model, losses, batches, records, buffers)}
+        self._changed = _changed_by_training(model, losses, batches, records, buffers) if buffers else []
+        layers |= {_layer_of(name) for name in self._changed}
 
         self.layout: Sequence[tuple[str, Sequence[int]]] = [
             (name, list(one.shape)) for name, one in buffers.items() if _layer_of(name) in layers
         ]
+        self.are_needed = any(_tracks_statistics(layer) for layer in model.modules())
+        """Whether the kinds of layers alone show that the model is useless with its initial buffers."""
 
     def tensors(self) -> list[Tensor]:
         """Looks them up anew, because a layer may replace its buffer."""
         return [self._model.get_buffer(name) for name, _ in self.layout]
+
+    def warn_of_loss(self, recomputed: Sequence[Tensor]) -> None:
+        """Names the buffers that a job with noise leaves out, unless it is refused or they are `recomputed`."""
+        names = [name for name in self._changed if self._model.get_buffer(name) not in set(recomputed)]
+        if names and not self.are_needed:
+            warnings.warn(
+                f"{', '.join(names)}: training changes these buffers, and only a job without noise averages them. "
+                "In a job with noise, its metrics and its exported model have their initial values.",
+                stacklevel=4,
+            )
 
     def read(self) -> numpy.ndarray:
         parts = [one.detach().float().cpu().numpy().ravel() for one in self.tensors()]
@@ -124,6 +137,10 @@ class LocalState:
 
 def has_statistics(layer: nn.Module) -> bool:
     return getattr(layer, "running_mean", None) is not None
+
+
+def _tracks_statistics(layer: nn.Module) -> bool:
+    return isinstance(layer, nn.modules.batchnorm._NormBase) and layer.training and layer.track_running_stats
 
 
 def _changed_by_training(

@@ -23,16 +23,16 @@ class SpectralNorms:
 
     def __init__(self, model: nn.Module):
         self._iterations: list[Callable[[], object]] = []
-        buffers: list[Tensor] = []
+        self.buffers: list[Tensor] = []
         for layer in (one for one in model.modules() if one.training):
             for hook in layer._forward_pre_hooks.values():
                 if isinstance(hook, SpectralNorm):
                     self._iterations.append(partial(hook.compute_weight, layer, do_power_iteration=True))
-                    buffers += [getattr(layer, f"{hook.name}_{side}") for side in "uv"]
+                    self.buffers += [getattr(layer, f"{hook.name}_{side}") for side in "uv"]
             if isinstance(layer, ParametrizationList) and any(isinstance(one, _SpectralNorm) for one in layer):
                 self._iterations.append(layer)
-                buffers += layer.buffers()
-        self._initial = [(one, one.clone()) for one in buffers]
+                self.buffers += layer.buffers()
+        self._initial = [(one, one.clone()) for one in self.buffers]
 
     def __bool__(self) -> bool:
         return len(self._iterations) > 0

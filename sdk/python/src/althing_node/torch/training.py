@@ -194,10 +194,11 @@ class TorchModel:
         initial.restore()
         self._set_mode(training=True)
         self._buffers = LearnedBuffers(model, losses, trial, count)
-        self.buffer_layout = self._buffers.layout
+        self.buffer_layout, self.needs_buffers = self._buffers.layout, self._buffers.are_needed
         self._frozen_written = [one for one in written if not one.requires_grad]
         self._spectral_norms = SpectralNorms(model)
         self._local = LocalState(model, self._buffers, self._frozen_written, has_own_loop=epoch is not None)
+        self._buffers.warn_of_loss(self._spectral_norms.buffers if self.unclipped is None else [])
         if self.unclipped is None:
             _warn_of_subset(records)
         if self.unclipped is None and self._spectral_norms:
