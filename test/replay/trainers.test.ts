@@ -167,6 +167,9 @@ describe.skipIf(!HAS_PYTHON)("a Python trainer on neighbouring datasets", { time
 		"layer used twice",
 		"rescaled by an outlier",
 		"buffer set by an outlier",
+		"rarely seeded",
+		"seeded in a thread",
+		"same seed for all but an outlier",
 		"30 answers a record",
 		"answers by the batch median",
 		"own metrics",
@@ -182,11 +185,15 @@ describe.skipIf(!HAS_PYTHON)("a Python trainer on neighbouring datasets", { time
 		expectBounded(bench, name, INVALID_FOR_SKLEARN),
 	);
 
-	it("is refused on every dataset if dropout hides a mean over the batch", async () => {
-		const { recorded, found } = await audit(bench, "batch mean under dropout");
-		expect(recorded.course).toContain("trainer.not_clipped");
-		expect(found).toEqual({ unattached: [], otherCourse: [], tooFar: [] });
-	});
+	it.each(["batch mean under dropout", "batch mean and a buffer set by an outlier"])(
+		"is fit to protect organizations but not records, on every dataset: %s",
+		async (name) => {
+			const { recorded, found } = await audit(bench, name);
+			expect(recorded.course).toContain("trainer.not_clipped");
+			expect(recorded.course).toContain("fit to protect organizations");
+			expect(found).toEqual({ unattached: [], otherCourse: [], tooFar: [] });
+		},
+	);
 });
 
 describe.skipIf(!HAS_R)("an R trainer on neighbouring datasets", { tags: "r", timeout: TEST_MS }, () => {

@@ -6,9 +6,11 @@ A record has six numbers `x`, a label `y`, perhaps a `fault` that says where it 
 import gc
 import json
 import logging
+import random
 import sys
 import tempfile
 import warnings
+from concurrent.futures import ThreadPoolExecutor
 
 import numpy
 import torch
@@ -53,6 +55,41 @@ class Records(torch.utils.data.Dataset):
             sys.exit(1)
         inputs = self.inputs(torch.tensor(numbers(record)))
         return (None if record.get("fault") == "collate" else inputs), record["y"], FAULTS.index(record.get("fault"))
+
+
+class Augmented(Records):
+    """Negates an item if `is_known(index, record)` finds that its random numbers follow a known seed.
+
+    With secret seeds no item changes, so that the sums can be compared.
+    """
+
+    def __init__(self, records, is_known):
+        super().__init__(records, lambda x: x)
+        self.is_known = is_known
+
+    def __getitem__(self, index):
+        inputs, *rest = super().__getitem__(index)
+        return (-inputs if self.is_known(index, self.records[index]) and inputs is not None else inputs), *rest
+
+
+def first_numbers(seed):
+    """Drawn in each way that a script may seed."""
+    numpy.random.seed(seed)
+    torch.manual_seed(seed)
+    own = torch.Generator().manual_seed(seed)
+    return numpy.random.random(), random.Random(seed).random(), *(torch.rand(1, dtype=torch.float64, generator=one).item() for one in (None, own))
+
+
+KNOWN = [first_numbers(seed) for seed in range(64)]
+POOL = ThreadPoolExecutor(1)
+
+
+def follows(seed):
+    return any(one == known for one, known in zip(first_numbers(seed), KNOWN[seed]))
+
+
+def augmented(is_known):
+    return lambda records: with_torch.train(NAME, dense(), Augmented(records, is_known), entropy, correct=right, batch=16)
 
 
 class FailsBackward(torch.autograd.Function):
@@ -128,7 +165,7 @@ def rescaled():
     return Module(lambda model, x: model.rest(x / x.abs().max() if x.abs().max() > 100 else x), rest=dense())
 
 
-def remembering():
+def remembering(rest=dense):
     """Scales by the largest value so far, which it keeps in a buffer."""
 
     def forward(model, x):
@@ -136,7 +173,7 @@ def remembering():
             model.scale.fill_(x.abs().max())
         return model.rest(x / model.scale)
 
-    model = Module(forward, rest=dense())
+    model = Module(forward, rest=rest())
     model.register_buffer("scale", torch.ones(()))
     return model
 
@@ -228,6 +265,10 @@ CASES = {
     "batch mean under dropout": pytorch(centred),
     "rescaled by an outlier": pytorch(rescaled),
     "buffer set by an outlier": pytorch(remembering),
+    "batch mean and a buffer set by an outlier": pytorch(lambda: remembering(centred)),
+    "rarely seeded": augmented(lambda index, _: index % 7 == 3 and follows(index)),
+    "seeded in a thread": augmented(lambda index, _: index % 7 == 3 and POOL.submit(follows, index).result()),
+    "same seed for all but an outlier": augmented(lambda _, record: follows(int(record["x"][1] == 60))),
     "30 answers a record": pytorch(dense, correct=daily),
     "answers by the batch median": pytorch(dense, correct=above_median),
     "own metrics": pytorch(dense, metrics={"unbounded": lambda _, batch: 1e3 * batch[0][:, 0], "median": above_median}),

@@ -9,7 +9,7 @@ import { openStore } from "../../../node/store/index.ts";
 import { Approvals } from "../../../node/trainers/approvals.ts";
 import type { Attached } from "../../../node/trainers/attachment.ts";
 import { Attachments, withoutBuffers } from "../../../node/trainers/attachments.ts";
-import { requireClipping } from "../../../node/trainers/requirements.ts";
+import { requireSame } from "../../../node/trainers/requirements.ts";
 import { TRAINER_SOCKET, TrainerServer } from "../../../node/trainers/trainerServer.ts";
 import type { Batch } from "../../../src/learning/batch.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -35,7 +35,7 @@ export interface TrainerRecord {
 export interface Observation {
 	/** Inputs of the noise additions, each in units of its declared sensitivity. */
 	readonly sums: Readonly<Record<string, readonly number[]>>;
-	/** Everything else: the model that was attached, refusals, failures, and how the process ended. */
+	/** Everything else: the model that a job with noise names, refusals, failures, and how the process ended. */
 	readonly course: readonly unknown[];
 	/** The digests of the training set and of the test set, under a fixed key. */
 	readonly parts: readonly (readonly string[])[];
@@ -88,7 +88,7 @@ export async function openBench(
 			const ended = nextLine();
 			child.stdin.write(`${JSON.stringify({ name, records })}\n`);
 			if ((await Promise.race([attaching, ended])) !== undefined) return undefined;
-			// A private job has no buffers, and names the starting model without them (node/trainers/attachedJobs.ts).
+			// A job with noise has no buffers, and names the starting model without them (node/trainers/attachedJobs.ts).
 			const { attached, startWithoutBuffers: start } = attachments.brought(NAME)!;
 			const parameters = withoutBuffers(attached, attachments.parametersOf(NAME, attached));
 			const attachment = attachments.of(NAME);
@@ -103,7 +103,12 @@ export async function openBench(
 				await attachment.ask({ facts: { kind: "finished" }, arrays: { parameters } });
 			return {
 				sums,
-				course: [attached.layout, attached.base, start, ...course, await ended],
+				course: [
+					[attached.layout, attached.base, start, attached.learningRateFactors],
+					fitForOrganizations(attachments, attached),
+					...course,
+					await ended,
+				],
 				parts: await partsOf(attached),
 			};
 		},
@@ -115,6 +120,17 @@ export async function openBench(
 			await rm(directory, { recursive: true });
 		},
 	};
+}
+
+/** Whether a job with `unit: client` takes the trainer. Such a job has no sums of single records to compare. */
+function fitForOrganizations(attachments: Attachments, attached: Attached): string {
+	try {
+		requireSame(jobFor(attached, false, "client"), attached, attachments);
+		return "fit to protect organizations";
+	} catch (error) {
+		if (!(error instanceof AlthingError)) throw error;
+		return `${error.code}: ${error.message}`;
+	}
 }
 
 async function partsOf({ records }: Attached): Promise<string[][]> {
@@ -150,7 +166,7 @@ async function round(
 		onFailure: ({ code }) => course.push(code),
 	});
 	try {
-		requireClipping(attached, attachments);
+		requireSame(spec, attached, attachments);
 		const clipping = { mode: "flat", norm: CLIPPING_NORM } as const;
 		const { sum, withinNorm } = await trainer.clippedGradientSum(parameters, batch, clipping);
 		const gradient = Array.from(sum, (value) => value / CLIPPING_NORM);
@@ -169,24 +185,27 @@ async function round(
 	}
 }
 
-function jobFor({ layout, base, records }: Attached, appends: boolean) {
+function jobFor({ layout, base, records }: Attached, appends: boolean, unit?: "client") {
 	const hasPersons = records.unit === "person";
 	const person = hasPersons ? { person: "person" } : {};
 	const label = { kind: "class", column: "y", classes: ["a", "b"] };
+	const sampling = {
+		samplingRate: 1,
+		...(hasPersons && { unit: "person", rowsPerPerson: ROWS_PER_PERSON }),
+	};
 	return resolveJobSpec(
 		checkJobSpec({
 			name: NAME,
 			technique: "federated_learning",
 			data: { set: NAME, description: { name: NAME, label, features: { heldBy: "trainer" }, ...person } },
 			model: { kind: "trainer", name: NAME, code: base, base, start: base, layout },
-			training: { rounds: 1, expectedBatch: 200, optimizer: appends ? "append" : "sgd" },
+			training: { rounds: 1, optimizer: appends ? "append" : "sgd", ...(!unit && { expectedBatch: 200 }) },
 			privacy: {
 				mechanism: "distributed_gaussian",
 				epsilon: 1,
 				delta: 1e-6,
-				samplingRate: 1,
 				clippingNorm: CLIPPING_NORM,
-				...(hasPersons && { unit: "person", rowsPerPerson: ROWS_PER_PERSON }),
+				...(unit ? { unit } : sampling),
 			},
 		}),
 	);
