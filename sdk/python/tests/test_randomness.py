@@ -185,6 +185,7 @@ class TestPlainTrainers(unittest.TestCase):
             self.assert_fresh(lambda one=one: each(one))
         self.assertEqual(draw(pickle.loads(pickle.dumps(held)), 5), numpy.random.RandomState(5).random())
 
+    @unittest.skipUnless(hasattr(numpy.random.Generator, "spawn"), "NumPy is older than 1.25")
     def test_spawned_generators_are_fresh(self):
         self.assert_fresh(lambda: each(lambda _, own=default_rng(0): own.spawn(1)[0].random()))  # noqa: B008
 

@@ -124,7 +124,7 @@ def _sequence_state(original: Any) -> object:
 
 
 def _philox_capsule(original: Any) -> object:
-    """Philox also takes its state as a `key`, without a seed sequence. A `Generator` reads its capsule before it draws."""
+    """Philox also takes a `key`, without a seed sequence. A `Generator` reads its capsule before it draws."""
 
     def capsule(philox: Any) -> Any:
         if philox._seed_seq is None and (secret := StepSeeds.secret_for("philox", repr(philox.state))):
