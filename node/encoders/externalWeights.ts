@@ -28,8 +28,9 @@ const MAX_DEPTH = 100;
 
 interface Field {
 	readonly id: number;
-	/** The field with its tag. */
-	readonly whole: Uint8Array;
+	/** Its place in the message, with its tag. */
+	readonly start: number;
+	readonly end: number;
 	readonly content?: Uint8Array;
 	readonly value?: number;
 }
@@ -96,60 +97,81 @@ function rewrite(
 	load: (reference: Reference) => Uint8Array,
 ): Uint8Array[] | undefined {
 	if (depth > MAX_DEPTH) throw malformed();
-	const fields = splitFields(message);
-	if (kind === "tensor") return rewriteTensor(fields, load);
+	if (kind === "tensor") return rewriteTensor(message, load);
 
-	const rewritten = fields.map(({ id, content }) => {
+	return replaceFields(message, ({ id, content }) => {
 		const inner = NESTED[kind][id];
 		const parts = inner && content && rewrite(content, inner, depth + 1, load);
 		return parts && delimited(id, parts);
 	});
-	if (rewritten.every((parts) => parts === undefined)) return undefined;
-	return fields.flatMap(({ whole }, i) => rewritten[i] ?? [whole]);
 }
 
 function rewriteTensor(
-	fields: readonly Field[],
+	message: Uint8Array,
 	load: (reference: Reference) => Uint8Array,
 ): Uint8Array[] | undefined {
-	// Protobuf merges a repeated message, so any mention counts, and not only the last.
-	if (!fields.some(({ id, value }) => id === TENSOR.dataLocation && value === 1)) return undefined;
-
+	let isExternal = false;
 	const entries = new Map<string, string>();
-	for (const { id, content } of fields) {
-		if (id !== TENSOR.externalData || content === undefined) continue;
-		const pair = splitFields(content);
-		const text = (key: number) =>
-			Buffer.from(pair.findLast((one) => one.id === key)?.content ?? []).toString();
-		entries.set(text(1), text(2));
-	}
+	const kept = replaceFields(message, ({ id, content, value }) => {
+		// Protobuf merges a repeated message, so any mention counts, and not only the last.
+		isExternal ||= id === TENSOR.dataLocation && value === 1;
+		if (id === TENSOR.externalData && content) entries.set(textIn(content, 1), textIn(content, 2));
+		return Object.values(TENSOR).includes(id) ? [] : undefined;
+	});
+	if (!isExternal) return undefined;
+
 	const [offset, sizeBytes] = [entries.get("offset"), entries.get("length")].map((text) => {
 		if (text !== undefined && !/^\d+$/.test(text)) throw malformed();
 		return text === undefined ? undefined : Number(text);
 	});
 	const bytes = load({ location: entries.get("location") ?? "", offset: offset ?? 0, sizeBytes });
 
-	const kept = fields.filter(({ id }) => !Object.values(TENSOR).includes(id));
-	return [...kept.map(({ whole }) => whole), ...delimited(TENSOR.rawData, [bytes])];
+	return [...kept!, ...delimited(TENSOR.rawData, [bytes])];
 }
 
-function splitFields(message: Uint8Array): Field[] {
+function textIn(message: Uint8Array, id: number): string {
+	let last: Uint8Array | undefined;
+	for (const field of fieldsOf(message)) if (field.id === id) last = field.content;
+	return Buffer.from(last ?? []).toString();
+}
+
+/** Returns the parts of a message with some fields replaced, or undefined if none is. The others take no memory. */
+function replaceFields(
+	message: Uint8Array,
+	replace: (field: Field) => Uint8Array[] | undefined,
+): Uint8Array[] | undefined {
+	const parts: Uint8Array[][] = [];
+	let from = 0;
+	for (const field of fieldsOf(message)) {
+		const replacement = replace(field);
+		if (replacement === undefined) continue;
+		parts.push([message.subarray(from, field.start)], replacement);
+		from = field.end;
+	}
+	return from === 0 ? undefined : [...parts.flat(), message.subarray(from)];
+}
+
+function* fieldsOf(message: Uint8Array): Generator<Field> {
 	const reader = protobuf.Reader.create(message);
-	const fields: Field[] = [];
+	while (reader.pos < reader.len) {
+		const field = readField(reader);
+		// No field has this number. A download that broke off can leave a file of zeros.
+		if (field.id === 0) throw malformed();
+		yield field;
+	}
+}
+
+function readField(reader: protobuf.Reader): Field {
+	const start = reader.pos;
 	try {
-		while (reader.pos < reader.len) {
-			const start = reader.pos;
-			const tag = reader.uint32();
-			let held: Pick<Field, "content" | "value"> = {};
-			if ((tag & 7) === WIRE.delimited) held = { content: reader.bytes() };
-			else if ((tag & 7) === WIRE.varint) held = { value: reader.int32() };
-			else reader.skipType(tag & 7);
-			fields.push({ id: tag >>> 3, whole: message.subarray(start, reader.pos), ...held });
-		}
+		const tag = reader.uint32();
+		const [id, type] = [tag >>> 3, tag & 7];
+		if (type === WIRE.delimited) return { id, start, content: reader.bytes(), end: reader.pos };
+		if (type === WIRE.varint) return { id, start, value: reader.int32(), end: reader.pos };
+		return { id, start, end: reader.skipType(type).pos };
 	} catch (cause) {
 		throw malformed(cause);
 	}
-	return fields;
 }
 
 function delimited(id: number, parts: readonly Uint8Array[]): Uint8Array[] {

@@ -92,6 +92,15 @@ it.each([
 	await expect(add(entries, { "onnx/w": floats(1, 2, 3) })).rejects.toThrow(why);
 });
 
+it.each([
+	["only zeros", () => Buffer.alloc(2 ** 20)],
+	["zeros after its last field", () => Buffer.concat([modelWith({ location: "w" }), Buffer.alloc(2 ** 20)])],
+	["its second half missing", () => modelWith({ location: "w" }).subarray(0, 60)],
+	["a pointer of Git LFS", () => Buffer.from("version https://git-lfs.github.com/spec/v1\nsize 1\n")],
+])("refuses a file with %s", (_, fileOf) => {
+	expect(() => weightFilesOf(fileOf())).toThrow("not a valid ONNX file");
+});
+
 it("refuses a model of 2 GiB before it is put together", async () => {
 	const model = Buffer.from(
 		field(7, ...Array.from({ length: 2048 }, () => field(5, external({ location: "w" })))),
