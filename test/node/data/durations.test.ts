@@ -58,10 +58,13 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe("a node reads durations", () => {
-	it.each(["s", "ms", "us", "ns", "pandas", "interval"])("in the schema's unit, from %s", async (name) => {
-		expect(await staysIn(unread(fileOf(name)), inUnit("days"))).toEqual(DAYS);
-		expect(await staysIn(unread(fileOf(name)), inUnit("h"))).toEqual(HOURS);
-	});
+	it.each(["s", "ms", "us", "ns", "pandas", "fastparquet-s", "fastparquet-ns", "interval"])(
+		"in the schema's unit, from %s",
+		async (name) => {
+			expect(await staysIn(unread(fileOf(name)), inUnit("days"))).toEqual(DAYS);
+			expect(await staysIn(unread(fileOf(name)), inUnit("h"))).toEqual(HOURS);
+		},
+	);
 
 	it("in one unit from a folder whose files differ", async () => {
 		const path = join(folder, "mixed");

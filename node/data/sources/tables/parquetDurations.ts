@@ -12,6 +12,8 @@ export function markingDuration(column: TableColumn, notes: ColumnNotes | undefi
 
 	// fastparquet writes a duration as a time of day.
 	const isClock = unit !== undefined && column.type === "TIME";
+	// It labels whole seconds as microseconds, without converting them.
+	if (isClock && unit === "seconds") return { ...column, duration: { sql: `epoch_us(${cell})`, unit } };
 	if (column.type !== "INTERVAL" && !isClock) return column;
 	return { ...column, duration: { sql: `epoch(${cell})`, unit: "seconds" } };
 }

@@ -1,4 +1,4 @@
-"""Writes the same 60 stays in each of Arrow's units. Run it in this folder, with pandas and pyarrow."""
+"""Writes the same 60 stays in each of Arrow's units. Run it in this folder, with pandas, pyarrow and fastparquet."""
 
 import pandas
 import pyarrow
@@ -9,6 +9,9 @@ FRAME = pandas.DataFrame({"age": range(20, 80), "stay": pandas.to_timedelta(HOUR
 
 for unit in ("s", "ms", "us", "ns"):
     FRAME.astype({"stay": f"timedelta64[{unit}]"}).to_parquet(f"{unit}.parquet")
+
+for unit in ("s", "ns"):
+    FRAME.astype({"stay": f"timedelta64[{unit}]"}).to_parquet(f"fastparquet-{unit}.parquet", engine="fastparquet")
 
 # Only pandas's own metadata names the unit here.
 table = pyarrow.Table.from_pandas(FRAME.astype({"stay": "timedelta64[us]"}))
