@@ -16,6 +16,15 @@ const SQL_ROWS = /^(insert into [^;]{1,2000}?values\s*\(\s*['\d]|copy .* from st
 /** The first key of an item in a YAML list. */
 const YAML_ITEM = /^ *- +\w+:(?= )/gm;
 const XML_ITEM = /<[\w:]+/g;
+/** In a script, each text or constant becomes `"` and each number `0`, which leaves spans of nothing but literals. */
+const TEXT_LITERAL = /"[^"\n]*"|'[^'\n]*'|\b(?:None|True|False|null|true|false|NaN|(?:\w+\.)?nan)\b/g;
+const NUMBER_LITERAL = /-?\b\d[\d._]*(?:[eE][-+]?\d+)?/g;
+const LITERAL_SPAN = /["0:,()[\]{}]+/g;
+const LITERAL_ROW = /[([{]["0:]+,["0:,]*[)\]}]/g;
+/** Ten lines of separated cells with a number, as in a script's string. */
+const PASTED_LINES = /(?:^(?=(?:.*[,;])? *-?\d)[\w .:/-]*[,;][\w .:/,;-]+\r?\n){10}/m;
+/** The fewest commas and numbers in a script's table. The tables of layers in common networks stay below it. */
+const [LITERAL_COMMAS, LITERAL_NUMBERS] = [40, 10];
 /** How often an item must recur to be a record, and how many lines tell a table from prose. */
 const MANY = 5;
 /** The fewest values of a table inside a JSON document. Means and deviations of three colors stay below it. */
@@ -35,7 +44,22 @@ export function looksLikeRecords(path: string, whole: string): boolean {
 	if (SQL_ROWS.test(text)) return true;
 	// Docstrings have lists that look like YAML.
 	const items = path.endsWith(".py") ? [] : (text.match(text.startsWith("<") ? XML_ITEM : YAML_ITEM) ?? []);
-	return countCommonest(items) >= MANY || hasRows(text);
+	return countCommonest(items) >= MANY || hasRows(text) || hasPastedTable(text);
+}
+
+/** Whether a table stands among other text: as lines, also within a string, or as literals by row or by column. */
+function hasPastedTable(text: string): boolean {
+	if (PASTED_LINES.test(text.replace(/(\\r)?\\n/g, "\n"))) return true;
+
+	const literals = text
+		.replace(TEXT_LITERAL, '"')
+		.replace(NUMBER_LITERAL, "0")
+		.replace(/#.*|\s/g, "");
+	return (literals.match(LITERAL_SPAN) ?? []).some((span) => {
+		const rows = span.match(LITERAL_ROW) ?? [];
+		const countOf = (mark: string) => rows.join("").split(mark).length - 1;
+		return rows.length >= 2 && countOf(",") >= LITERAL_COMMAS && countOf("0") >= LITERAL_NUMBERS;
+	});
 }
 
 /** Whether two lines in three have the same number of separators, or of numbers, or are JSON. */

@@ -10,6 +10,16 @@ SQL_ROWS <- r"{(?im)^(insert into [^;]{1,2000}?values\s*\(\s*['\d]|copy .* from 
 # The first key of an item in a YAML list.
 YAML_ITEM <- r"{(?m)^ *- +\w+:(?= )}"
 XML_ITEM <- r"{<[\w:]+}"
+# In a script, each text or constant becomes `"` and each number `0`, which leaves spans of nothing but literals.
+TEXT_LITERAL <- r"{"[^"\n]*"|'[^'\n]*'|\b(?:None|True|False|null|true|false|NaN|(?:\w+\.)?nan)\b}"
+NUMBER_LITERAL <- r"{-?\b\d[\d._]*(?:[eE][-+]?\d+)?}"
+LITERAL_SPAN <- r"-{["0:,()\[\]{}]+}-"
+LITERAL_ROW <- r"-{[(\[{]["0:]+,["0:,]*[)\]}]}-"
+# Ten lines of separated cells with a number, as in a script's string.
+PASTED_LINES <- r"-{(?m)(?:^(?=(?:.*[,;])? *-?\d)[\w .:/-]*[,;][\w .:/,;-]+\r?\n){10}}-"
+# The fewest commas and numbers in a script's table. The tables of layers in common networks stay below it.
+LITERAL_COMMAS <- 40
+LITERAL_NUMBERS <- 10
 # How often an item must recur to be a record, and how many lines tell a table from prose.
 MANY_ITEMS <- 5
 # The fewest values of a table inside a JSON document. Means and deviations of three colors stay below it.
@@ -29,7 +39,21 @@ looks_like_records <- function(path, text) {
   if (grepl(SQL_ROWS, text, perl = TRUE)) return(TRUE)
   # Docstrings have lists that look like YAML.
   items <- if (!endsWith(path, ".py")) find_all(if (startsWith(text, "<")) XML_ITEM else YAML_ITEM, text)
-  count_commonest(items) >= MANY_ITEMS || has_rows(text)
+  count_commonest(items) >= MANY_ITEMS || has_rows(text) || has_pasted_table(text)
+}
+
+# Whether a table stands among other text: as lines, also within a string, or as literals by row or by column.
+has_pasted_table <- function(text) {
+  if (grepl(PASTED_LINES, gsub(r"{(\\r)?\\n}", "\n", text, perl = TRUE), perl = TRUE)) return(TRUE)
+
+  literals <- gsub(NUMBER_LITERAL, "0", gsub(TEXT_LITERAL, '"', text, perl = TRUE), perl = TRUE)
+  spans <- find_all(LITERAL_SPAN, gsub("#.*|\\s", "", literals, perl = TRUE))
+  for (span in spans[nchar(spans) >= LITERAL_COMMAS]) {
+    rows <- find_all(LITERAL_ROW, span)
+    marks <- unlist(strsplit(rows, ""))
+    if (length(rows) >= 2 && sum(marks == ",") >= LITERAL_COMMAS && sum(marks == "0") >= LITERAL_NUMBERS) return(TRUE)
+  }
+  FALSE
 }
 
 # Whether two lines in three have the same number of separators, or of numbers, or are JSON.

@@ -84,6 +84,8 @@ const READERS = [
 
 const times = (count: number, line: (index: number) => string) =>
 	Array.from({ length: count }, (_, index) => line(index)).join("\n");
+const listed = (count: number, item: (index: number) => string) => times(count, item).replaceAll("\n", ", ");
+const inScript = (value: string) => `# Ann's ward\nROWS = ${value}\n${times(60, () => "train(model)")}`;
 const RECORDS: Files = {
 	"empty.CSV": "",
 	"one-row.txt": "id,age\n1,54\n",
@@ -105,6 +107,11 @@ const RECORDS: Files = {
 	"list.yaml": times(5, (id) => `- id: ${id}\n  ward: east`),
 	"export.xml": `<all>${times(5, (id) => `<patient id="${id}"/>`)}</all>`,
 	"dump.sql": "CREATE TABLE p (id int);\nINSERT INTO p (id)\nVALUES (1);\n",
+	"tuples.py": inScript(`[${listed(20, (id) => `(${id}, 'Ann', -1.5e-3)`)}]`),
+	"dicts.py": inScript(`[\n${times(20, (id) => `    {"id": ${id}, "kg": None, "a": True},  # seen`)}\n]`),
+	"frame.py": inScript(`DataFrame({"id": [${listed(21, String)}], "kg": [${listed(21, () => "np.nan")}]})`),
+	"string.py": inScript(JSON.stringify(`id,ward\n${times(10, (id) => `${id},east`)}\n`)),
+	"pasted.py": inScript(`"""\n${times(10, (id) => `Ann Lee;${id};`)}\n"""`),
 	"shown.ipynb": JSON.stringify({ cells: [{ outputs: [{ output_type: "stream" }] }] }),
 };
 const CODE: Files = {
@@ -114,6 +121,8 @@ const CODE: Files = {
 	"constants.py": "A = 1\nB = 2\nSHAPE = 3, 4\n",
 	"classes.py": `CLASSES = [\n${times(9, (index) => `\t"class ${index}",`)}\n]\n`,
 	"layers.py": times(5, () => 'def f(x):\n    """\n    - Input: (N, C)\n    """'),
+	"blocks.py": inScript(`[${listed(7, (index) => `[6, ${index}, 3, 2, 0.25, "relu"]`)}]`),
+	"steps.py": inScript(`[${listed(100, String)}]`),
 	"README.md": "Trains a model, in private.\nRun it, and wait.\n",
 	"FILES.md": `| File | Job |\n|---|---|\n${times(9, (index) => `| a${index}.py | Trains |`)}`,
 	"settings.yaml": `rate: 0.1\nsize: 3\nmeans:\n${times(9, () => "  - 0.5")}\n${times(4, () => "- name: a")}`,

@@ -21,6 +21,15 @@ SQL_ROWS = re.compile(r"(?im)^(insert into [^;]{1,2000}?values\s*\(\s*['\d]|copy
 # The first key of an item in a YAML list.
 YAML_ITEM = re.compile(r"(?am)^ *- +\w+:(?= )")
 XML_ITEM = re.compile(r"(?a)<[\w:]+")
+# In a script, each text or constant becomes `"` and each number `0`, which leaves spans of nothing but literals.
+TEXT_LITERAL = re.compile(r"""(?a)"[^"\n]*"|'[^'\n]*'|\b(?:None|True|False|null|true|false|NaN|(?:\w+\.)?nan)\b""")
+NUMBER_LITERAL = re.compile(r"(?a)-?\b\d[\d._]*(?:[eE][-+]?\d+)?")
+LITERAL_SPAN = re.compile(r'["0:,()\[\]{}]+')
+LITERAL_ROW = re.compile(r'[(\[{]["0:]+,["0:,]*[)\]}]')
+# Ten lines of separated cells with a number, as in a script's string.
+PASTED_LINES = re.compile(r"(?am)(?:^(?=(?:.*[,;])? *-?\d)[\w .:/-]*[,;][\w .:/,;-]+\r?\n){10}")
+# The fewest commas and numbers in a script's table. The tables of layers in common networks stay below it.
+LITERAL_COMMAS, LITERAL_NUMBERS = 40, 10
 # How often an item must recur to be a record, and how many lines tell a table from prose.
 MANY = 5
 # The fewest values of a table inside a JSON document. Means and deviations of three colors stay below it.
@@ -44,7 +53,17 @@ def looks_like_records(path: str, text: str) -> bool:
         return True
     # Docstrings have lists that look like YAML.
     items = [] if path.endswith(".py") else (XML_ITEM if text.startswith("<") else YAML_ITEM).findall(text)
-    return _count_commonest(items) >= MANY or _has_rows(text)
+    return _count_commonest(items) >= MANY or _has_rows(text) or _has_pasted_table(text)
+
+
+def _has_pasted_table(text: str) -> bool:
+    """Whether a table stands among other text: as lines, also within a string, or as literals by row or by column."""
+    if PASTED_LINES.search(re.sub(r"(\\r)?\\n", "\n", text)):
+        return True
+
+    literals = re.sub(r"#.*|\s", "", NUMBER_LITERAL.sub("0", TEXT_LITERAL.sub('"', text)))
+    tables = ("".join(rows) for rows in map(LITERAL_ROW.findall, LITERAL_SPAN.findall(literals)) if len(rows) >= 2)
+    return any(one.count(",") >= LITERAL_COMMAS and one.count("0") >= LITERAL_NUMBERS for one in tables)
 
 
 def _has_rows(text: str) -> bool:
