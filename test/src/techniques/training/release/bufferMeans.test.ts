@@ -63,9 +63,10 @@ function federationOf(sections: object, learned = LEARNED, rows = ROWS) {
 	return { spec, plan, state, sites };
 }
 
-async function afterRound(...given: Parameters<typeof federationOf>) {
-	const { spec, plan, state, sites } = federationOf(...given);
-	const sum = new Uint32Array(plan.length);
+/** @param forged is added to each word of the buffers after the weight, as a dishonest member may */
+async function afterRound(sections: object, learned = LEARNED, rows = ROWS, forged = 0) {
+	const { spec, plan, state, sites } = federationOf(sections, learned, rows);
+	const sum = new Uint32Array(plan.length).fill(forged, plan.buffers!.first + plan.buffers!.limbs);
 	for (const site of sites) {
 		const { vector } = await site.contribute(0, state);
 		for (const [i, value] of vector.entries()) sum[i] = (sum[i]! + value) % 2 ** plan.encoding.modulusBits;
@@ -88,6 +89,8 @@ it.each<[string, object, number[]]>([
 	["scaffold", steps("scaffold"), EQUAL],
 	["fednova", { ...steps("fednova"), ...TRUSTING }, BY_RECORDS],
 	["a bounded weight", { robustness: { mode: "norm_bound", largestWeight: 100 } }, BY_RECORDS],
+	["buffered rounds", { training: { rounds: 4, schedule: "buffered", bufferSize: 3 } }, EQUAL],
+	["quantization without a bound", { compression: { bits: 8, largestWeight: 30 }, ...TRUSTING }, BY_RECORDS],
 	["quantization", { compression: { bits: 8 } }, EQUAL],
 	["personal layers", { ...steps("fedavg"), personalization: { method: "fedper" } }, EQUAL],
 	["learning rate factors", steps("fedsgd", { learningRateFactors: { "a.weight": 0.5 } }), EQUAL],
@@ -98,6 +101,18 @@ it.each<[string, object, number[]]>([
 it("huge buffers do not shorten the update", async () => {
 	expectNear((await afterRound(steps("fedavg"))).subarray(0, 2), [-1, -1]);
 });
+
+it.each([{}, steps("fedavg", { momentum: 0.9 })])(
+	"forged buffers stay finite and move no parameter under %j",
+	async (sections) => {
+		const honest = await afterRound(sections);
+		for (const forged of [2 ** 30, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1]) {
+			const found = await afterRound(sections, LEARNED, ROWS, forged);
+			expect(found.subarray(0, 2)).toEqual(honest.subarray(0, 2));
+			expect(found.every(Number.isFinite)).toBe(true);
+		}
+	},
+);
 
 it("a site without records has no part in the mean, and without any the buffers stay", async () => {
 	expectNear((await afterRound({}, LEARNED, [0, 0, 5])).subarray(2), LEARNED[2]!);
