@@ -98,7 +98,7 @@ export const LONG_TESTS = [
 	"src/techniques/queries/{answer,persons}",
 	"src/techniques/study/{rareLevels,revisions,sums}",
 	"src/techniques/study/cohort/cohort",
-	"src/techniques/study/imputation/{convergence,imputation,revision}",
+	"src/techniques/study/imputation/{convergence,imputation,revision,streamed}",
 	"src/techniques/study/metaAnalysis/metaAnalysis",
 	"src/techniques/study/mixed/fits",
 	"src/techniques/study/presentation/curves",

@@ -34,6 +34,32 @@ export function* overView<Result>(steps: Steps<ExactSum, Result>, view: View): S
 }
 
 /**
+ * Lets streamed records be scanned before every sum of `steps`.
+ * @param first returns what to do with each block before the sum reads it
+ */
+export function* afterScans<Result>(
+	steps: Steps<ExactSum, Result>,
+	first: () => Scans<(block: StudyTable) => void>,
+): Steps<ExactSum, Result> {
+	let step = steps.next();
+	while (!step.done) {
+		const sum = step.value;
+		function* scans(): Scans<Float64Array> {
+			const prepare = yield* first();
+			return yield* mappedScans(scansOf(sum), (scan) => ({
+				...scan,
+				add(block, tally) {
+					prepare(block);
+					scan.add(block, tally);
+				},
+			}));
+		}
+		step = steps.next(yield { ...sum, scans });
+	}
+	return step.value;
+}
+
+/**
  * Advances several computations in shared sums, which are as long as all of theirs together. Counts are summed apart
  * from other values, so a computation waits while another one counts.
  * @param scope keeps their lasting scans apart from those of the analysis's other calls

@@ -5,20 +5,22 @@
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { addOuterProduct, dot } from "../../../statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
-import type { View } from "../contract/composition.ts";
+import { afterScans, overView, together } from "../contract/composition.ts";
+import { type Scans, sumOverBlocks } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
-import { Copies, GAP_SUMS, type Link, predictorCount, widthOf } from "./copies.ts";
+import { Copies, GAP_SUMS, type Link, predictorCount, type Streamed, widthOf } from "./copies.ts";
 import { Draws } from "./draws.ts";
 import { FIRST_STEPS, type Limits, regressionLength } from "./limits.ts";
 import { expit, profileOut } from "./ownIntercept.ts";
 import { type Posterior, posteriorOf } from "./posterior.ts";
 import { hasSettled, type Trace } from "./settling.ts";
 import { measureShapes, type Shape } from "./shapes.ts";
+import { type ChainStep, scanOrganization } from "./streamed.ts";
 import type { Survey, Variable } from "./survey.ts";
 
 export interface Completed {
-	/** One for each copy. */
-	readonly views: readonly View[];
+	/** Runs a computation on every copy, in the same rounds. */
+	onEachCopy<Result>(stepsOf: () => Steps<ExactSum, Result>): Steps<ExactSum, Result[]>;
 	readonly sweeps: number;
 	/** The columns that had not settled when the limit was reached. */
 	readonly unsettled: readonly string[];
@@ -39,14 +41,35 @@ interface Progress {
 export function* completedCopies(survey: Survey, count: number, limits: Limits): Steps<ExactSum, Completed> {
 	const chain: Link[] = [];
 	const known = new WeakMap<StudyTable, Copies>();
-	const copiesOf = (table: StudyTable) => {
-		if (!known.has(table)) known.set(table, new Copies(survey, table, count));
+	const copiesOf = (table: StudyTable, streamed?: Streamed) => {
+		if (!known.has(table)) known.set(table, new Copies(survey, table, count, streamed));
 		return known.get(table)!.follow(chain);
 	};
+	const taken: ChainStep[] = [];
+	const sumsOf = (block: StudyTable, own: Streamed, { at, betas }: ChainStep, intercepts: number[][] = []) =>
+		derivatives(copiesOf(block, own), at, survey.variables[at]!, betas, intercepts);
 	const draws = new Draws(hashFields("althing/imputation-parameters/1"));
 	const incomplete = startsOf(survey, count);
 	// The shapes take the last one.
 	let sumsLeft = limits.maxSums - survey.recounts - 1;
+
+	function* scanLastStep(): Scans<Float64Array> {
+		const step = taken.at(-1)!;
+		const { own, sums } = yield* scanOrganization(survey, taken, sumsOf);
+		return sums ?? (yield* sumOverBlocks(step.length, (block) => sumsOf(block, own, step)));
+	}
+
+	function* completeBlocks(): Scans<(block: StudyTable) => void> {
+		const { own } = yield* scanOrganization(survey, taken, sumsOf);
+		return (block) => copiesOf(block, own);
+	}
+
+	function onEachCopy<Result>(stepsOf: () => Steps<ExactSum, Result>): Steps<ExactSum, Result[]> {
+		const all = Array.from({ length: count }, (_, copy) =>
+			overView(stepsOf(), (table) => copiesOf(table).completed(copy)),
+		);
+		return afterScans(together(all), completeBlocks);
+	}
 
 	/** Imputes a variable anew, and returns whether its regressions were at their maxima. */
 	function* update(progress: Progress, sweep: number): Steps<ExactSum, boolean> {
@@ -54,11 +77,15 @@ export function* completedCopies(survey: Survey, count: number, limits: Limits):
 		for (let step = 1; ; step++) {
 			const { betas } = progress;
 			const length = widthOf(variable) * modelLength(betas[0]![0]!.length);
+			const name = `sweep ${sweep}, column ${at}, step ${step}`;
+			const current: ChainStep = { name, at, length: count * length, betas };
+			taken.push(current);
 			const totals = yield {
-				name: `sweep ${sweep}, column ${at}, step ${step}`,
+				name,
 				length: count * length,
 				span: 16 * survey.pool.records,
-				local: (table) => derivatives(copiesOf(table), at, variable, betas),
+				local: (table) => profiledDerivatives(copiesOf(table), at, variable, betas),
+				scans: scanLastStep,
 			};
 			sumsLeft--;
 
@@ -72,7 +99,8 @@ export function* completedCopies(survey: Survey, count: number, limits: Limits):
 			const isFitted = posteriors.flat().every((one) => one.isFitted);
 			if (!isFitted && sweep === 1 && step < FIRST_STEPS) continue;
 
-			chain.push({ variable: at, regressions: posteriors });
+			current.link = { variable: at, regressions: posteriors };
+			chain.push(current.link);
 			progress.traces.push(posteriors.map(joinedTrace));
 			return isFitted;
 		}
@@ -87,14 +115,8 @@ export function* completedCopies(survey: Survey, count: number, limits: Limits):
 		}
 		if (open.length > 0 && sweeps < limits.maxSweeps && sumsLeft >= incomplete.length) continue;
 
-		const views = Array.from(
-			{ length: count },
-			(_, copy): View =>
-				(table) =>
-					copiesOf(table).completed(copy),
-		);
-		const shapes = yield* measureShapes(survey, copiesOf);
-		return { views, sweeps, shapes, unsettled: open.map(({ variable }) => variable.column.name) };
+		const shapes = yield* afterScans(measureShapes(survey, copiesOf), completeBlocks);
+		return { onEachCopy, sweeps, shapes, unsettled: open.map(({ variable }) => variable.column.name) };
 	}
 }
 
@@ -124,19 +146,36 @@ function joinedTrace(models: readonly Posterior[]): Trace {
 	};
 }
 
+/** Returns the {@link derivatives} of all of a participant's records, with its intercepts at their modes. */
+function profiledDerivatives(copies: Copies, at: number, variable: Variable, betas: Progress["betas"]) {
+	const size = betas[0]![0]!.length;
+	const intercepts = betas.map((models, copy) => copies.interceptsOf(copy, at, models));
+	const values = intercepts.map((models) => models.map(({ value }) => value));
+
+	const sums = derivatives(copies, at, variable, betas, values);
+	for (const [model, intercept] of intercepts.flat().entries())
+		profileOut(intercept, sums.subarray(model * modelLength(size)), size);
+	return sums;
+}
+
 /**
  * Returns the sums of each model's regression, each followed by those of the values that it imputed last.
- * @param betas by copy and model
+ * @param betas by copy and model, as are the participant's own `intercepts`, if it has any
  */
-function derivatives(copies: Copies, at: number, { levels }: Variable, betas: Progress["betas"]) {
+function derivatives(
+	copies: Copies,
+	at: number,
+	{ levels }: Variable,
+	betas: Progress["betas"],
+	intercepts: number[][],
+) {
 	const size = betas[0]![0]!.length;
 	const sums = new Float64Array(betas.flat().length * modelLength(size));
 	for (const [copy, models] of betas.entries()) {
-		const intercepts = copies.interceptsOf(copy, at, models);
 		const startOf = (model: number) => (copy * models.length + model) * modelLength(size);
 		copies.visitObserved(copy, at, (model, others, y) => {
 			const start = startOf(model);
-			const linear = dot(others, models[model]!) + (intercepts[model]?.value ?? 0);
+			const linear = dot(others, models[model]!) + (intercepts[copy]?.[model] ?? 0);
 			const mean = levels ? expit(linear) : linear;
 			const residual = y - mean;
 			sums[start]! += residual * residual;
@@ -144,8 +183,6 @@ function derivatives(copies: Copies, at: number, { levels }: Variable, betas: Pr
 			addOuterProduct(sums, others, levels ? mean * (1 - mean) : 1, start + 1 + size);
 		});
 
-		for (const [model, intercept] of intercepts.entries())
-			profileOut(intercept, sums.subarray(startOf(model)), size);
 		for (const [model, gapSums] of copies.gapSums(copy, at).entries())
 			sums.set(gapSums, startOf(model) + regressionLength(size));
 	}

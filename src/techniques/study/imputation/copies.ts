@@ -28,6 +28,16 @@ export interface Link {
 	readonly regressions: readonly (readonly Regression[])[];
 }
 
+/** An organization's intercepts in one copy's models, at their fitted and their drawn coefficients. */
+export type Shifts = Readonly<Record<"fitted" | "drawn", readonly number[]>>;
+
+/** What a block takes from all of its organization's records (streamed.ts). */
+export interface Streamed {
+	readonly hazardAt: ((time: number) => number) | undefined;
+	/** By link and copy. Undefined if the organization has no intercepts of its own. */
+	readonly shifts: readonly (readonly Shifts[])[] | undefined;
+}
+
 /** A variable in the frame's rows. */
 interface Column {
 	/** The index of its first predictor. */
@@ -61,11 +71,14 @@ export class Copies {
 	 */
 	readonly #imputed: (Float64Array | undefined)[][];
 	readonly #draws: Draws;
+	readonly #shifts: Streamed["shifts"];
 	#linksTaken = 0;
 
-	constructor(survey: Survey, table: StudyTable, copies: number) {
+	/** @param streamed present if the table is a block */
+	constructor(survey: Survey, table: StudyTable, copies: number, streamed?: Streamed) {
 		const { variables, pool, eligible } = survey;
 		this.#survey = survey;
+		this.#shifts = streamed?.shifts;
 		this.#table = eligible(table);
 		this.#frame = pool.frameOf(table);
 		this.#width = predictorCount(variables.map(widthOf));
@@ -73,11 +86,14 @@ export class Copies {
 			const all = table.values(variable.column.name);
 			const values = Float64Array.from(this.#frame.sourceRows, (row) => all[row]!);
 			const gaps = Uint32Array.from(values.keys()).filter((row) => Number.isNaN(values[row]));
-			const number = gaps.length > 0 && !variable.levels ? new GappyNumber(variable, values) : undefined;
+			const number =
+				gaps.length > 0 && !variable.levels
+					? new GappyNumber(variable, values, streamed !== undefined)
+					: undefined;
 			return { start: predictorCount(variables.slice(0, at).map(widthOf)), values, gaps, number };
 		});
 
-		this.#predictors = outcomePredictors(survey, this.#frame, this.#width);
+		this.#predictors = outcomePredictors(survey, this.#frame, this.#width, streamed);
 		const rows = Uint32Array.from(this.#frame.sourceRows.keys());
 		for (const [at, { values }] of this.#columns.entries()) this.#encode(at, rows, values);
 
@@ -94,12 +110,13 @@ export class Copies {
 		);
 	}
 
-	/** Takes the links that are new since the last call. */
+	/** Takes the links that are new since the last call. A block stops at the first whose intercepts are not known yet. */
 	follow(chain: readonly Link[]): this {
-		for (const { variable, regressions } of chain.slice(this.#linksTaken))
+		for (const { variable, regressions } of chain.slice(this.#linksTaken, this.#shifts?.length)) {
 			for (const [copy, models] of regressions.entries())
 				this.#imputed[copy]![variable] = this.#drawValues(copy, variable, models);
-		this.#linksTaken = chain.length;
+			this.#linksTaken++;
+		}
 		return this;
 	}
 
@@ -223,13 +240,12 @@ export class Copies {
 		const { gaps, number } = this.#columns[at]!;
 		if (gaps.length === 0) return new Float64Array(0);
 		const { deviation } = models[0]!;
-		const withIntercepts = (key: "fitted" | "drawn", spread: number) =>
-			this.#withIntercepts(
-				copy,
-				at,
-				models.map((model) => model[key]),
-				spread,
-			);
+		const withIntercepts = (key: "fitted" | "drawn", spread: number) => {
+			const betas = models.map((model) => model[key]);
+			const own =
+				this.#shifts?.[this.#linksTaken]?.[copy]?.[key] ?? this.#drawIntercepts(copy, at, betas, spread);
+			return betas.map((beta, model) => beta.with(0, beta[0]! + (own[model] ?? 0)));
+		};
 		const drawn = withIntercepts("drawn", deviation);
 		const othersOf = this.#reader(copy, at);
 
@@ -246,18 +262,23 @@ export class Copies {
 	}
 
 	/** @param deviation scales the intercepts' posterior, so 0 gives its mode */
-	#withIntercepts(copy: number, at: number, models: readonly Float64Array[], deviation: number) {
-		const own = this.interceptsOf(copy, at, models).map(
+	#drawIntercepts(copy: number, at: number, models: readonly Float64Array[], deviation: number): number[] {
+		return this.interceptsOf(copy, at, models).map(
 			({ value, precision }) => value + (deviation * this.#draws.normal()) / Math.sqrt(precision),
 		);
-		return models.map((beta, model) => beta.with(0, beta[0]! + (own[model] ?? 0)));
 	}
 }
 
 /** Returns the predictors with only their first columns filled. White and Royston (2009) give those for survival. */
-function outcomePredictors({ pool, hasBothStatuses }: Survey, frame: Frame, width: number): Float64Array {
+function outcomePredictors(
+	{ pool, hasBothStatuses }: Survey,
+	frame: Frame,
+	width: number,
+	streamed: Streamed | undefined,
+): Float64Array {
 	const { design, response, offset } = pool;
-	const hazard = design.time && cumulativeHazards(frame);
+	const hazard =
+		design.time && (streamed?.hazardAt ? frame.time.map(streamed.hazardAt) : cumulativeHazards(frame));
 	const predictors = new Float64Array(frame.rows * width);
 	for (let row = 0; row < frame.rows; row++) {
 		const y = frame.y[row]!;

@@ -9,6 +9,8 @@ const [MIN_DONORS, MIN_DONORS_PER_GAP] = [20, 1 / 3];
 const [HEAP_SHARE, MIN_HEAP] = [0.1, 5];
 /** A less skewed linear term gets normal residuals. Donors would only add their own noise. */
 export const MIN_SKEWNESS = 0.5;
+/** Values count as sorted if their squared steps are below this share of a random order's (von Neumann, 1941). */
+const MAX_SORTED_STEPS = 0.1;
 const MAX_TRIES = 1000;
 
 /** Returns the maps between a number's values and its predictor, which has about the mean 0 and the deviation 1. */
@@ -29,16 +31,18 @@ export class GappyNumber {
 	readonly #heaps: ReadonlySet<number>;
 
 	/** @param values one for each row, with NaN in the gaps */
-	constructor(variable: Variable, values: Float64Array) {
+	constructor(variable: Variable, values: Float64Array, isBlock: boolean) {
 		const rows = Uint32Array.from(values.keys()).filter((row) => !Number.isNaN(values[row]));
 		const areEnough = rows.length >= Math.max(MIN_DONORS, MIN_DONORS_PER_GAP * (values.length - rows.length));
 		const known = values.filter((value) => !Number.isNaN(value));
 		const isNormal =
 			variable.scale.isLinear && !(Math.abs(skewnessOf(known.map(standardizer(variable).to))) > MIN_SKEWNESS);
+		// A file that is sorted by this column has its gaps next to its most extreme values.
+		const isSlice = isBlock && isSorted(known);
 
 		this.#variable = variable;
 		this.#values = values;
-		this.#donorRows = areEnough && !isNormal ? rows : new Uint32Array(0);
+		this.#donorRows = areEnough && !isNormal && !isSlice ? rows : new Uint32Array(0);
 		this.#heaps = variable.scale.isLinear ? new Set() : heapsIn(known);
 	}
 
@@ -97,6 +101,15 @@ function skewnessOf(values: Float64Array): number {
 	return (
 		meanOf((value) => (value - mean) * (value - mean) * (value - mean)) / (variance * Math.sqrt(variance))
 	);
+}
+
+/** Also true of a few sorted runs, and of equal values. */
+function isSorted(values: Float64Array): boolean {
+	const square = (value: number) => value * value;
+	const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
+	const squares = values.reduce((sum, value) => sum + square(value - mean), 0);
+	const steps = values.reduce((sum, value, at) => sum + square(value - (values[at - 1] ?? value)), 0);
+	return steps <= MAX_SORTED_STEPS * 2 * squares;
 }
 
 function heapsIn(values: Float64Array): Set<number> {

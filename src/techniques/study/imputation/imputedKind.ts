@@ -5,7 +5,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { CoxFit, GlmFit } from "../contract/answer.ts";
-import { cachedView, overView, together } from "../contract/composition.ts";
+import { cachedView, overView } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { columnOf, findColumn, groupingOf } from "../formula/columns.ts";
@@ -173,7 +173,7 @@ function imputedFit<Result extends AnyFit>(
 			if (setting.hasFixedSweeps) throw new AlthingError(OUTDATED.code, OUTDATED.reason);
 
 			const completed = yield* completedCopies(surveyed, copies, limits);
-			const fits = yield* together(completed.views.map((view) => overView(fit.steps(), view)));
+			const fits = yield* completed.onEachCopy(() => fit.steps());
 			return pooledFit(fits, surveyed, completed);
 		},
 	};

@@ -4,7 +4,7 @@
  * the organization.
  */
 import { exp } from "../../../statistics/elementary.ts";
-import { addOuterProduct } from "../../../statistics/matrices.ts";
+import { addOuterProduct, dot } from "../../../statistics/matrices.ts";
 
 /** That of a normal prior, in log odds or residual deviations. It leaves an organization without values near the others. */
 const PRECISION = 1;
@@ -14,6 +14,12 @@ export interface Intercept {
 	readonly value: number;
 	/** The posterior's precision, for a residual variance of 1. */
 	readonly precision: number;
+}
+
+/** An intercept's mode at a model's coefficients, and the information between it and each of them. */
+export interface Mode extends Intercept {
+	readonly beta: Float64Array;
+	readonly information: Float64Array;
 }
 
 export function expit(logOdds: number): number {
@@ -42,6 +48,25 @@ export function ownIntercept(
 		// A full step can overshoot where the probabilities are near 0 or 1.
 		value += Math.max(-1, Math.min(1, change));
 	}
+}
+
+/**
+ * Takes one Newton step from `value`, which is exact for a number, and moves a model's sums there.
+ * @param sums as in {@link profileOut}
+ */
+export function moveToMode(value: number, sums: Float64Array, size: number): Intercept {
+	const [score, weight] = [sums[1]!, sums[1 + size]!];
+	const precision = PRECISION + weight;
+	const change = (score - PRECISION * value) / precision;
+
+	sums[0]! += change * (change * weight - 2 * score);
+	for (let j = 0; j < size; j++) sums[1 + j]! -= change * sums[1 + size + j]!;
+	return { value: value + change, precision };
+}
+
+/** Returns the mode at other coefficients. It is exact for a number, and the normal approximation for a category. */
+export function interceptAt({ value, precision, beta, information }: Mode, other: Float64Array): number {
+	return value - (dot(information, other) - dot(information, beta)) / precision;
 }
 
 /**
