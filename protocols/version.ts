@@ -26,6 +26,8 @@ const NODE_CAPABILITIES = [
 	"fast-rounds",
 	// The node reads charters with `maximumMembers`, proposals in outline, and long messages that travel as payloads.
 	"large-charters",
+	// The node reads the notices of participants that are still computing or transferring, and waits for them.
+	"working-notices",
 	// The node tells a job's participants, when they ask, that it has aborted the job, failed, or cannot contribute.
 	"job-absences",
 ] as const;

@@ -22,6 +22,10 @@ export const STEPS = [
 ] as const;
 export type Step = (typeof STEPS)[number];
 
+/** What keeps a participant busy: its contribution, vectors on its links, or masks, proofs and the global model. */
+export const ACTIVITIES = ["computing", "transferring", "aggregating"] as const;
+export type Activity = (typeof ACTIVITIES)[number];
+
 export interface Wait {
 	readonly step: Step;
 	/** The peers that this node is waiting for, or the node itself while it computes. */
@@ -34,6 +38,8 @@ export interface Wait {
 	readonly remaining?: readonly PeerId[] | undefined;
 	/** The round in progress. The previous one may not be certified yet. */
 	readonly round?: number | undefined;
+	/** The participants that say that they are busy, and since when. */
+	readonly busy?: ReadonlyMap<PeerId, { readonly activity: Activity; readonly sinceMs: number }> | undefined;
 	/** When the round began at this node, on the machine's clock. */
 	readonly sinceMs?: number | undefined;
 }

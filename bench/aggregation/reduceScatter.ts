@@ -1,7 +1,6 @@
 /** The traffic and transfer time of one fast round with reduce-scatter, against the limit of any all-reduce. */
 import { AlthingError } from "../../crypto/error.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
-import { MIN_SCATTERED_LENGTH } from "../../protocols/aggregation/fast/context.ts";
 import { PairKeys } from "../../protocols/aggregation/fast/pairKeys.ts";
 import type { RoundMessage } from "../../protocols/aggregation/index.ts";
 import { vectorTimeMs } from "../../protocols/aggregation/runtime/vectorTime.ts";
@@ -9,7 +8,7 @@ import type { FastOptions } from "../../protocols/aggregation/sum/fastPath.ts";
 import { DEFAULT_TIMING } from "../../protocols/aggregation/sum/sumDecision.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import { phaseTimeoutMs } from "../../src/jobs/keys/commonKeys.ts";
-import { MAX_FAST_MEMBERS } from "../../src/jobs/sumRounds.ts";
+import { MAX_FAST_MEMBERS, MIN_SCATTERED_LENGTH } from "../../src/jobs/sumRounds.ts";
 import { keysForTests } from "../../test/protocols/aggregation/cohortSimulation.ts";
 import type { Bench } from "../bench.ts";
 import { encodeSumMessage, inputOf, isSumOf } from "./secaggSetting.ts";
@@ -116,5 +115,11 @@ function afterFullRound(self: PeerId, survivors: readonly PeerId[], scale: numbe
 	const keys = new PairKeys();
 	const mates = survivors.filter((peer) => peer !== self);
 	keys.renew(0, new Map(mates.map((mate) => [mate, hashFields("bench/pair-key", ...[self, mate].sort())])));
-	return { keys, survivors, isSpokenBy: () => true, minimumScatteredLength: MIN_SCATTERED_LENGTH / scale };
+	return {
+		keys,
+		survivors,
+		isSpokenBy: () => true,
+		isPipelined: true,
+		minimumScatteredLength: MIN_SCATTERED_LENGTH / scale,
+	};
 }

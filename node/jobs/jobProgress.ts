@@ -309,7 +309,13 @@ export class JobProgress {
 
 	/** Ends a job whose contribution failed, if the others cannot complete a round without this node. */
 	endHopeless(job: JobRuntime): void {
-		const failure = this.#parts.withdrawals.failure(job.jobId, job.spec.aggregation, this.#options.nowMs());
+		const { withdrawals } = this.#parts;
+		if (!withdrawals.has(job.jobId)) return;
+		const nowMs = this.#options.nowMs();
+		const busy = [...(job.run?.wait?.()?.busy?.keys() ?? [])];
+		if (busy.some((peer) => peer !== job.self)) withdrawals.noteProgress(job.jobId, nowMs);
+
+		const failure = withdrawals.failure(job.jobId, job.spec.aggregation, nowMs);
 		if (failure !== undefined) void job.fail(failure);
 	}
 

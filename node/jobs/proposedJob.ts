@@ -5,6 +5,7 @@ import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
 import { checkAnyJob } from "../../src/catalog/specification.ts";
 import { asProposed } from "../../src/catalog/techniques.ts";
 import type { Specification } from "../../src/jobs/specification.ts";
+import { withPipelining } from "../../src/techniques/training/job/pipelining.ts";
 import { supportAmong } from "./admission/upgrades.ts";
 import { withJobDefaults } from "./admission/waiting.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
@@ -25,6 +26,8 @@ export function proposedJob(
 	const checked = checkAnyJob(job, (notice) => notices.push(notice), descriptionOf);
 	const floor = charter.rules.privacyFloor;
 	const chosen = withChosenPrivacy(checked, job, descriptionOf(checked.data.set), floor);
-	const spec = asProposed(chosen, supportAmong(charter, network), floor.smallestCell);
+	const allSupport = supportAmong(charter, network);
+	const proposed = asProposed(chosen, allSupport, floor.smallestCell);
+	const spec = withPipelining(proposed, descriptionOf(proposed.data.set), allSupport("pipelined-sums"));
 	return { spec: withJobDefaults(spec, charter), notices };
 }

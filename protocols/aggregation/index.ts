@@ -25,6 +25,7 @@ export { smallestRoster } from "./cohort/cohort.ts";
 export { completeThreshold, graphSeedOf } from "./cohort/cohortGraph.ts";
 export { type CohortParameters, cohortParameters, corruptionAmong } from "./cohort/cohortParameters.ts";
 export type { AggregationConfig } from "./configuration/configuration.ts";
+export { MAX_SLICES } from "./fast/messages.ts";
 export { PairKeys } from "./fast/pairKeys.ts";
 export { lacksKeyHolders } from "./sum/beaconKey.ts";
 export type { FastOptions } from "./sum/fastPath.ts";

@@ -188,6 +188,15 @@ export interface JobParticipants {
 	readonly screening?: ((state: Uint8Array) => ValidationRules) | undefined;
 }
 
+export interface PatienceOptions {
+	/** Whether deadlines wait for local training too. False if the job states how long that may take. */
+	readonly awaitsTraining: boolean;
+	/** Whether a participant has the capability `working-notices`. */
+	readonly isSpokenBy: (peer: PeerId) => boolean;
+	/** Returns the bytes that have crossed each peer's link in either direction, since any fixed time. */
+	readonly linkBytes: () => ReadonlyMap<PeerId, number>;
+}
+
 export interface TrainingJobOptions extends JobParticipants {
 	readonly self: SigningKey;
 	readonly federationId: string;
@@ -215,6 +224,8 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly phaseTimeoutMs: number;
 	/** The timeout for contributions, which includes training. Defaults to the phase timeout. */
 	readonly contributionTimeoutMs?: number | undefined;
+	/** Makes deadlines wait for participants that are still working (patience.ts). It excludes cohort trees. */
+	readonly patience?: PatienceOptions | undefined;
 	/** The beacon of the job's start. */
 	readonly seed: Uint8Array;
 	readonly initialState: JobState;

@@ -21,6 +21,7 @@ import type {
 	TrainingTask,
 	TrainingTaskResult,
 } from "./contract.ts";
+import { Deadlines } from "./deadlines.ts";
 import { type Breakdown, breakdownAfter } from "./ending.ts";
 import type { JobState } from "./jobState.ts";
 import { Membership } from "./membership.ts";
@@ -47,6 +48,8 @@ export class TrainingJob
 	readonly #catchUp: CatchUp;
 	readonly #lifecycle: RoundLifecycle;
 	readonly #recovery: Recovery;
+	/** Absent if the deadlines are fixed. */
+	readonly #deadlines: Deadlines | undefined;
 	/** The last result that the journal proves, if the state after it was missing from disk at startup. */
 	readonly #lost: CertifiedResult | undefined;
 
@@ -81,6 +84,9 @@ export class TrainingJob
 		this.#lost = lost;
 		this.#lifecycle = new RoundLifecycle(options, { membership, chain, rounds, consent, catchUp, closed });
 		this.#recovery = new Recovery({ membership, chain, catchUp, rounds: this.#lifecycle });
+		const { input } = this.#lifecycle;
+		this.#deadlines =
+			options.patience && new Deadlines(self.peer, options.patience, { membership, chain, rounds, input });
 	}
 
 	/** The first round that is not certified. Once the job is done, the number of rounds that it ran. */
@@ -139,7 +145,7 @@ export class TrainingJob
 		const { sum, rules, openedMs: sinceMs, opened, voided, released, missing } = current;
 		const { hasInputs } = this.#chain;
 		const invited = hasInputs ? rules.invitedTo(sum.opened ?? sum.iteration) : undefined;
-		const wait = { ...sum.wait, round, sinceMs, invited };
+		const wait = { ...sum.wait, round, sinceMs, invited, busy: this.#deadlines?.busy };
 		if (this.waits) return { ...wait, step: "consent", awaited };
 		if (released !== undefined) return { ...wait, step: "result", awaited };
 		if (missing !== undefined && sum.iteration > 0 && wait.step === "keys" && wait.awaited.length === 0)
@@ -178,7 +184,7 @@ export class TrainingJob
 	}
 
 	start(nowMs: number): JobEffects {
-		return collect((out) => {
+		return this.#collect((out) => {
 			const lost = this.#lost;
 			const round = this.roundInFlight;
 			if (lost !== undefined) {
@@ -200,7 +206,7 @@ export class TrainingJob
 	connectivity(peer: PeerId, connected: boolean, nowMs: number): JobEffects {
 		const isBack = this.#membership.setConnected(peer, connected);
 		if (!this.#membership.isOther(peer)) return {};
-		return collect((out) => {
+		return this.#collect((out) => {
 			this.#lifecycle.connectivity(out, peer, connected, nowMs);
 			if (isBack) this.#catchUp.sendStatus(out, peer, true);
 		});
@@ -208,14 +214,14 @@ export class TrainingJob
 
 	/** Compares positions with a peer that claims to be ahead. */
 	heardOf(peer: PeerId): JobEffects {
-		return collect((out) => {
+		return this.#collect((out) => {
 			if (this.#membership.isOther(peer)) this.#catchUp.sendStatus(out, peer, true);
 		});
 	}
 
 	/** Adds the next generation. New participants contribute from the round after the one whose decision names them. */
 	admit(participants: JobParticipants, nowMs: number): JobEffects {
-		return collect((out) => {
+		return this.#collect((out) => {
 			this.#membership.admit(participants);
 			this.#chain.offloadHead();
 			const { others, connected } = this.#membership;
@@ -228,7 +234,7 @@ export class TrainingJob
 	/** Records this organization's consent to continue after a sum without noise was lost. */
 	agree(nowMs: number): JobEffects {
 		if (this.#consent.has(this.roundInFlight)) return {};
-		return collect((out) => {
+		return this.#collect((out) => {
 			this.#consent.give(out, this.roundInFlight);
 			if (this.waits) this.#lifecycle.enter(out, nowMs);
 		});
@@ -237,13 +243,14 @@ export class TrainingJob
 	/** Reports that this node cannot compute its input at the moment. The others continue without it if they can. */
 	absent(round: number, nowMs: number): JobEffects {
 		if (round !== this.roundInFlight) return {};
-		return collect((out) => this.#lifecycle.input.absent(out, nowMs));
+		return this.#collect((out) => this.#lifecycle.input.absent(out, nowMs));
 	}
 
 	receive(from: PeerId, message: TrainingMessage, nowMs: number, blob?: Uint8Array): JobEffects {
-		return collect((out) => {
+		return this.#collect((out) => {
 			if (!this.#membership.isOther(from)) this.#receiveFromStranger(out, from);
 			else if (message.kind === "sum") this.#lifecycle.deliver(out, from, message, nowMs, blob);
+			else if (message.kind === "working") this.#deadlines?.noteBusy(from, message.activity, nowMs);
 			else this.#recovery.receive(out, from, message, nowMs, blob);
 		});
 	}
@@ -257,14 +264,16 @@ export class TrainingJob
 	expired(timerId: string, nowMs: number): JobEffects {
 		// A finished job only answers requests: a node that is behind fetches the final result and needs no sum.
 		if (this.done) return {};
-		if (timerId === "tick") return collect((out) => this.#tick(out, nowMs));
+		if (timerId === "tick") return this.#collect((out) => this.#tick(out, nowMs));
 		const [, round, ...id] = timerId.split("/");
-		return collect((out) =>
-			this.#lifecycle.stepSum(out, Number(round), (sum) => sum.expired(id.join("/"), nowMs), nowMs),
-		);
+		return this.#collect((out) => {
+			if (this.#deadlines?.postpone(out, timerId)) return;
+			this.#lifecycle.stepSum(out, Number(round), (sum) => sum.expired(id.join("/"), nowMs), nowMs);
+		});
 	}
 
 	#tick(out: Collector, nowMs: number): void {
+		this.#deadlines?.tick(out, nowMs);
 		this.#recovery.returnToCertified(out, nowMs);
 		this.#lifecycle.checkDeadlines(out, nowMs);
 		this.#recovery.poll(out, nowMs);
@@ -287,7 +296,8 @@ export class TrainingJob
 		const number = Number(numeral);
 		const round = this.#rounds.get(number);
 		const { input, outcomes } = this.#lifecycle;
-		return collect((out) => {
+		this.#deadlines?.completed(workId);
+		return this.#collect((out) => {
 			switch (kind) {
 				case "prepare":
 					input.prepared(out, number, result, nowMs);
@@ -308,12 +318,14 @@ export class TrainingJob
 			}
 		});
 	}
-}
 
-function collect(step: (out: Collector) => void): JobEffects {
-	const out: Collector = new EffectCollector();
-	step(out);
-	return out.effects();
+	#collect(step: (out: Collector) => void): JobEffects {
+		const out: Collector = new EffectCollector();
+		step(out);
+		const effects = out.effects();
+		this.#deadlines?.watch(effects);
+		return effects;
+	}
 }
 
 function aggregated(result: TrainingTaskResult | Error): AggregationTaskResult | Error {

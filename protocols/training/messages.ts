@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { sumMessages } from "../aggregation/index.ts";
+import { ACTIVITIES } from "../wait.ts";
 import { decodeMessageOf, hashBytes } from "../wire.ts";
 import { certifiedResultSchema } from "./certified.ts";
 import { roundResultSchema } from "./result.ts";
@@ -30,6 +31,8 @@ export const trainingMessageSchema = z.discriminatedUnion("kind", [
 		/** Whether the receiver should reply with its own position. */
 		asks: z.boolean(),
 	}),
+	/** The sender is busy (patience.ts). Needs the capability `working-notices`. */
+	z.strictObject({ kind: z.literal("working"), activity: z.enum(ACTIVITIES) }),
 	/** The last certified result, for a peer that is behind. */
 	z.strictObject({ kind: z.literal("certified"), result: certifiedResultSchema }),
 	/** Asks for the result with this hash and for the state after it. */

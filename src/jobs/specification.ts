@@ -27,6 +27,7 @@ export interface Specification {
 		readonly assumedCorrupt?: 1 | undefined;
 		readonly phaseTimeoutMs: number;
 		readonly contributionTimeoutMs?: number | undefined;
+		readonly pipelined?: boolean | undefined;
 	};
 }
 

@@ -178,6 +178,9 @@ export const KEPT_INPUT_BYTES = 128 * 2 ** 20;
 /** Every member of a fast session sends its statements to every other. */
 export const MAX_FAST_MEMBERS = 32;
 
+/** From this many coordinates on, a fast session's second delay costs less than sending every vector through the leader. */
+export const MIN_SCATTERED_LENGTH = 2 ** 20;
+
 const VALUE_BYTES = 4;
 /**
  * This participant's masked vector, the masked sum, and, as coordinator, two inputs that are arriving or

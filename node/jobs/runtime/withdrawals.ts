@@ -12,7 +12,7 @@ const ATTEMPTS = 3;
 interface Withdrawal {
 	readonly error: AlthingError;
 	readonly round?: number | undefined;
-	readonly sinceMs: number;
+	sinceMs: number;
 	failedAttempts: number;
 }
 
@@ -27,6 +27,12 @@ export class Withdrawals {
 			jobId,
 			isRepeated ? { ...known, ...cause } : { ...cause, sinceMs: nowMs, failedAttempts: 0 },
 		);
+	}
+
+	/** Starts the wait again, because others are still working on the round. */
+	noteProgress(jobId: string, nowMs: number): void {
+		const known = this.#byJob.get(jobId);
+		if (known !== undefined) known.sinceMs = nowMs;
 	}
 
 	noteFailedAttempt(jobId: string): void {

@@ -1,7 +1,7 @@
 /** A job's live status: who is in the current round, and whom the job is waiting for and why. */
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Step, Wait } from "../../../protocols/wait.ts";
+import type { Activity, Step, Wait } from "../../../protocols/wait.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { minuteText } from "../../../src/compliance/sentences.ts";
 import { awaitedText } from "../../../src/jobs/awaitedText.ts";
@@ -54,6 +54,14 @@ const OWED: Readonly<Record<Step, string>> = {
 	exchange: "send a model",
 	computation: "perform the next step of the computation",
 };
+
+const DOING: Readonly<Record<Activity, string>> = {
+	computing: "computing its contribution",
+	transferring: "sending or receiving vectors",
+	aggregating: "working on masks, proofs or the global model",
+};
+/** Shorter work is no reason for a wait. */
+const MIN_BUSY_MS = 1000;
 
 /** Returns the live status of an unfinished job. Undefined if this organization can no longer participate. */
 export function jobNow(job: JobRuntime, known: Known): JobNow | undefined {
@@ -176,6 +184,8 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 		return { step: "computation", awaited: [], message: "The computation is in progress." };
 	const { step, coordinator = self, awaited } = wait;
 	if (awaited.length > 0) return waiting(step, awaited, OWED[step], job, known);
+	const busy = job.participants?.filter((peer) => activityOf(peer, known) !== undefined) ?? [];
+	if (busy.length > 0) return waiting(step, busy, "finish", job, known);
 	if (coordinator === self) return waiting(step, [self], OWED[step], job, known);
 	return waiting(step, [coordinator], "continue as coordinator", job, known);
 }
@@ -185,13 +195,21 @@ function waiting(
 	owing: readonly PeerId[],
 	owed: string,
 	{ charter, departed }: JobRuntime,
-	{ connected }: Known,
+	known: Known,
 ): Finding {
 	const awaited = owing.filter((peer) => !departed.includes(peer));
-	const names = awaited.map(
-		(peer) => `${organizationOf(charter, peer)}${connected.has(peer) ? "" : " (not connected)"}`,
-	);
+	const names = awaited.map((peer) => {
+		const why = known.connected.has(peer) ? activityOf(peer, known) : "not connected";
+		return `${organizationOf(charter, peer)}${why === undefined ? "" : ` (${why})`}`;
+	});
 	return { step, awaited, message: `Waiting for ${awaitedText(names) || "the others"} to ${owed}.` };
+}
+
+function activityOf(peer: PeerId, { wait, nowMs }: Known): string | undefined {
+	const busy = wait?.busy?.get(peer);
+	if (busy === undefined || nowMs - busy.sinceMs < MIN_BUSY_MS) return undefined;
+	const seconds = Math.round((nowMs - busy.sinceMs) / 1000);
+	return `${DOING[busy.activity]} for ${seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`}`;
 }
 
 function partsIn(

@@ -128,6 +128,9 @@ export function detailWithResult(job: JobRuntime, known: Known): Detail {
 	return detail.answer !== undefined || known.hasEnded ? withCoverageShown(covered) : covered;
 }
 
+const IF_LATE =
+	"A round goes on without a participant that is away, fails or is late. To wait longer for its training, set aggregation.contributionTimeoutMs.";
+
 /** Returns undefined for a job of one organization. */
 function coverageView(
 	{ spec, agreement, participants = [] }: JobRuntime,
@@ -153,7 +156,10 @@ function coverageView(
 		code: "spent_deliveries",
 		message: `The result leaves out the oldest deliveries of ${partial.map(({ peer }) => distinctName(members, peer)).join(", ")}, because too little of their budget is left.`,
 	};
-	const warnings = [...coverageWarnings(coverage), ...(partial.length === 0 ? [] : [spent])];
+	const { sums, run } = traitsOf(spec);
+	const ifLate =
+		sums === "synchronous" && run === "training" && techniqueOf(spec).trains ? IF_LATE : undefined;
+	const warnings = [...coverageWarnings(coverage, true, ifLate), ...(partial.length === 0 ? [] : [spent])];
 	return { ...coverage, summary: coverageSummary(coverage), warnings };
 }
 

@@ -17,12 +17,15 @@ const DEALT_AT_ONCE = 80;
 /** Phase 0: fixes the roster. */
 export class AdvertisePhase implements Phase {
 	readonly step = "keys";
+	/** Before the first round, a member builds the initial model, and cannot say yet that it is busy. */
+	readonly worksOnVectors: boolean;
 	readonly #state: CoordinatorState;
 	/** The number of timeouts that expired before the buffer was usable. */
 	#inVain = 0;
 
 	constructor(state: CoordinatorState) {
 		this.#state = state;
+		this.worksOnVectors = state.context.config.round === 0;
 	}
 
 	missing(): readonly PeerId[] {

@@ -1,5 +1,8 @@
 /** A member's own part in a fast session: its dealing and its masked input. */
+import { joined } from "../../../crypto/encoding/byteParts.ts";
 import { AlthingError } from "../../../crypto/error.ts";
+import { wordCount } from "../../../crypto/masking/wideRing.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { FastInput } from "../../../src/jobs/sumRounds.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
@@ -8,17 +11,21 @@ import { type MaskedInput, type Masks, masksOf, requireInput } from "../particip
 import type { AggregationTaskResult } from "../tasks/tasks.ts";
 import type { InputMeta } from "../wire/messages.ts";
 import { signStatement } from "../wire/statements.ts";
-import type { FastContext, FastOutbox } from "./context.ts";
+import type { FastContext, FastOutbox, Slice } from "./context.ts";
 import { type Dealt, deal } from "./dealing.ts";
 import type { RoundKeys } from "./pairKeys.ts";
 import { fastSetOf } from "./rules.ts";
 
 export const MASK_WORK = "mask";
+/** More would not be faster than the link, and would keep the workers from summing the slices that arrive. */
+const MASKED_AT_ONCE = 2;
+
+type Masked = Extract<AggregationTaskResult, { kind: "mask" }>;
 
 export class FastContributor {
 	readonly dealt: Dealt;
-	/** The packed masked input y_u. */
-	packed: Uint8Array | undefined;
+	/** The slices of the packed masked input y_u, once all are masked. */
+	packed: readonly Uint8Array[] | undefined;
 	/** Set if inputs are validated. */
 	meta: InputMeta | undefined;
 	/** Whether x_u satisfies the round's norm bound, if there is one. */
@@ -28,6 +35,8 @@ export class FastContributor {
 	readonly #masks: Masks;
 	/** The caller's input, until it is masked. */
 	#given: Uint32Array | undefined;
+	/** The slices that are masked, until all are. */
+	readonly #masked = new Map<number, Masked>();
 	#isGiven = false;
 	/** Set for good if the input has noise for this session only. It holds the vector that any other session gets. */
 	#fallback: { values: Uint32Array | undefined } | undefined;
@@ -76,46 +85,69 @@ export class FastContributor {
 			screening !== undefined && validatedNorm(input, screening, modulusBits) <= screening.normBound;
 	}
 
+	/** Starts masking the input, slice by slice. */
 	mask(out: FastOutbox): void {
-		const { length, modulusBits } = this.#context.config;
-		const values = this.#given;
-		if (values !== undefined)
-			out.work(MASK_WORK, { kind: "mask", values, ...this.#masks, length, modulusBits });
+		for (let index = 0; index < MASKED_AT_ONCE; index++) this.#maskSlice(index, out);
 	}
 
-	/** Sends the masked input: the dealing to the leader, and each slice to its owner. */
-	send({ packed, hash }: Extract<AggregationTaskResult, { kind: "mask" }>, out: FastOutbox): void {
+	#maskSlice(index: number, out: FastOutbox): void {
+		const { config, slices } = this.#context;
+		const { modulusBits } = config;
+		if (this.#given === undefined || index >= slices.length) return;
+		const { offset, length } = slices[index] as Slice;
+		const values = this.#given.subarray(
+			wordCount(offset, modulusBits),
+			wordCount(offset + length, modulusBits),
+		);
+		out.work(`${MASK_WORK}:${index}`, { kind: "mask", values, ...this.#masks, offset, length, modulusBits });
+	}
+
+	/** Sends a masked slice to its owner and, with the last one, the dealing to the leader. */
+	send(index: number, masked: Masked, out: FastOutbox): void {
+		const { isPipelined, slices, isScattered } = this.#context;
+		this.#masked.set(index, masked);
+		this.#maskSlice(index + MASKED_AT_ONCE, out);
+
+		if (this.#masked.size === slices.length) this.#sendDealing(out);
+		const message = { kind: "slice", ...(isPipelined && { slice: index }) } as const;
+		if (isScattered) out.send((slices[index] as Slice).owner, message, masked.packed);
+	}
+
+	#sendDealing(out: FastOutbox): void {
 		const { config, sid, coordinator, slices, isScattered } = this.#context;
-		this.packed = packed;
+		const masked = slices.map((_, index) => this.#masked.get(index) as Masked);
+		this.packed = masked.map(({ packed }) => packed);
+		this.#masked.clear();
 		this.#given = undefined;
+
+		const [first] = masked as [Masked];
+		const inputHash = isScattered ? sha256(...masked.map(({ hash }) => hash)) : first.hash;
 		if (config.screening !== undefined)
-			this.meta = signStatement<InputMeta>(config.self, {
-				kind: "input",
-				sid,
-				shareSetHash: sid,
-				inputHash: hash,
-			});
+			this.meta = signStatement<InputMeta>(config.self, { kind: "input", sid, shareSetHash: sid, inputHash });
 		const input = {
 			kind: "input",
 			dealing: this.dealt.dealing,
 			...(this.meta && { meta: this.meta }),
 		} as const;
-		out.send(coordinator, input, isScattered ? undefined : packed);
-		if (!isScattered) return;
-		for (const { owner, startByte, sizeBytes } of slices)
-			out.send(owner, { kind: "slice" }, packed.subarray(startByte, startByte + sizeBytes));
+		out.send(coordinator, input, isScattered ? undefined : first.packed);
+	}
+
+	/** Drops the input, because the round's sum is decided. */
+	dropInput(): void {
+		this.packed = undefined;
+		this.#masked.clear();
+		this.#given = undefined;
+		if (this.#fallback !== undefined) this.#fallback.values = undefined;
 	}
 
 	/** Moves the input out, for use in a full session. */
 	takeInput(): Uint32Array | MaskedInput | undefined {
 		const { packed, isWithinBound } = this;
-		const given = this.#given;
-		this.packed = undefined;
-		this.#given = undefined;
-		if (this.#fallback === undefined) return given ?? (packed && { packed, isWithinBound, ...this.#masks });
-
-		const { values } = this.#fallback;
-		this.#fallback.values = undefined;
-		return values;
+		const input =
+			this.#fallback === undefined
+				? (this.#given ?? (packed && { packed: joined(packed), isWithinBound, ...this.#masks }))
+				: this.#fallback.values;
+		this.dropInput();
+		return input;
 	}
 }

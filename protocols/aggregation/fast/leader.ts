@@ -22,14 +22,16 @@ export class FastLeader {
 	readonly #context: FastContext;
 	readonly #scope: ValidationScope | undefined;
 	readonly #inputs = new Map<PeerId, Input>();
-	/** The masked inputs, if they are validated. */
+	readonly #sum: MaskedSum;
+	/** The masked inputs, if they are validated and not scattered. */
 	readonly #vectors = new Map<PeerId, Uint8Array>();
 	#validation: ValidationCoordinator | undefined;
 	#isValidated: boolean;
 
 	/** @param scope set if inputs are validated */
-	constructor(context: FastContext, scope: ValidationScope | undefined) {
+	constructor(context: FastContext, scope: ValidationScope | undefined, sum: MaskedSum) {
 		this.#context = context;
+		this.#sum = sum;
 		this.#scope = scope;
 		this.#isValidated = scope === undefined;
 	}
@@ -49,7 +51,6 @@ export class FastLeader {
 
 	/** Keeps a member's input. @returns false if it is invalid */
 	addInput(from: PeerId, input: Input, packed: Uint8Array | undefined, out: FastOutbox): boolean {
-		const { selected } = this.#context;
 		const flaw = dealingFlaw(this.#context, input.dealing, from) ?? this.#metaFlaw(from, input.meta, packed);
 		if (flaw !== undefined) {
 			// An honest member that starts from another model has another session.
@@ -58,14 +59,26 @@ export class FastLeader {
 			return false;
 		}
 		this.#inputs.set(from, input);
-		if (this.#scope === undefined || packed === undefined) return true;
-		this.#vectors.set(from, packed);
-		if (this.#inputs.size < selected.length) return true;
+		if (this.#scope !== undefined && !this.#context.isScattered)
+			this.#vectors.set(from, packed as Uint8Array);
+		this.screen(out);
+		return true;
+	}
+
+	/**
+	 * Asks for the statements, once what they are compared with is fixed: the inputs or, under reduce-scatter, their
+	 * sum. An owner that knew the rows before it sent its slice could add any vector in their kernel.
+	 */
+	screen(out: FastOutbox): void {
+		const { selected, isScattered } = this.#context;
+		if (this.#scope === undefined || this.#validation !== undefined) return;
+		if (this.#inputs.size < selected.length || (isScattered && this.#sum.hashes === undefined)) return;
+
 		const metas = selected.map((peer) => this.#inputs.get(peer)?.meta as InputMeta);
-		this.#validation = new ValidationCoordinator(this.#context, this.#scope, metas, this.#vectors);
+		const inputs = isScattered ? undefined : this.#vectors;
+		this.#validation = new ValidationCoordinator(this.#context, this.#scope, metas, inputs);
 		const message = { kind: "screen", request: this.#validation.request, dealings: this.#dealings } as const;
 		for (const member of selected) out.send(member, message);
-		return true;
 	}
 
 	/** In the order of U, once all have arrived. */
@@ -75,13 +88,12 @@ export class FastLeader {
 
 	#metaFlaw(from: PeerId, meta: InputMeta | undefined, packed: Uint8Array | undefined): string | undefined {
 		if (this.#scope === undefined) return meta && "it has a signed hash, but inputs are not validated";
-		const { sid } = this.#context;
+		const { sid, isScattered } = this.#context;
 		const isBound =
 			meta?.author === from &&
-			packed !== undefined &&
 			equalBytes(meta.sid, sid) &&
 			equalBytes(meta.shareSetHash, sid) &&
-			equalBytes(meta.inputHash, hashOf(packed)) &&
+			(isScattered || (packed !== undefined && equalBytes(meta.inputHash, hashOf(packed)))) &&
 			isAuthentic(meta);
 		return isBound ? undefined : "it does not match its signed hash";
 	}
@@ -92,8 +104,11 @@ export class FastLeader {
 		if (validation === undefined || !validation.silent().includes(from)) return;
 		withSharedRole(out, (inner) => validation.add(message, from, inner));
 		if (validation.silent().length > 0) return;
-		const comparison = validation.task(undefined) as AggregationTask;
-		out.work(STATEMENTS_WORK, validation.proofTask() ?? comparison);
+		out.work(STATEMENTS_WORK, validation.proofTask() ?? this.#comparison(validation));
+	}
+
+	#comparison(validation: ValidationCoordinator): AggregationTask {
+		return validation.task(this.#context.isScattered ? this.#sum.parts : undefined) as AggregationTask;
 	}
 
 	/** Handles the verified proofs, then the compared inputs. @returns false if an input did not pass */
@@ -101,17 +116,18 @@ export class FastLeader {
 		const validation = this.#validation as ValidationCoordinator;
 		if (result.kind !== "signs") {
 			validation.proofsChecked(result);
-			out.work(STATEMENTS_WORK, validation.task(undefined) as AggregationTask);
+			out.work(STATEMENTS_WORK, this.#comparison(validation));
 			return true;
 		}
-		withSharedRole(out, (inner) => validation.compared(result, inner));
-		this.#isValidated = validation.passed().length === this.#context.selected.length;
+		const isConfirmed = withSharedRole(out, (inner) => validation.compared(result, inner));
+		this.#isValidated = isConfirmed && validation.passed().length === this.#context.selected.length;
 		return this.#isValidated;
 	}
 
 	/** Returns the signed proposal, once every input has passed and every slice is summed. */
-	proposal({ hashes: sliceHashes }: MaskedSum): Proposed | undefined {
+	proposal(): Proposed | undefined {
 		const { selected } = this.#context;
+		const sliceHashes = this.#sum.hashes;
 		if (this.#inputs.size < selected.length || !this.#isValidated || sliceHashes === undefined)
 			return undefined;
 		const dealings = this.#dealings;

@@ -1,12 +1,11 @@
 /** The slices of a fast session's masked sum that this node has. */
-import { joined } from "../../../crypto/encoding/byteParts.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { isPacked } from "../../../crypto/masking/ringPacking.ts";
 import { hashOf } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { FastContext } from "./context.ts";
 import type { FastProposal } from "./messages.ts";
-import type { Summed } from "./sliceSum.ts";
+import type { Summed } from "./sliceSums.ts";
 
 type Named = Pick<FastProposal, "sliceHashes">;
 
@@ -39,7 +38,8 @@ export class MaskedSum {
 
 	/** The owners whose slices have not arrived. */
 	get awaited(): PeerId[] {
-		return this.#context.slices.flatMap(({ owner }, index) => (this.#slices[index] ? [] : [owner]));
+		const lacking = this.#context.slices.filter((_, index) => this.#slices[index] === undefined);
+		return [...new Set(lacking.map(({ owner }) => owner))];
 	}
 
 	/** Returns a slice, if this node has the one that the proposal names. */
@@ -56,10 +56,5 @@ export class MaskedSum {
 	/** The slices in order. Call it only when none is lacking. */
 	get parts(): Uint8Array[] {
 		return this.#slices.map((slice) => (slice as Summed).packed);
-	}
-
-	/** Returns the whole packed sum. Call it only when no slice is lacking. */
-	whole(): Uint8Array {
-		return joined(this.parts);
 	}
 }

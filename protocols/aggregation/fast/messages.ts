@@ -7,8 +7,16 @@ import { MAX_MESSAGE_BYTES, sessionParts } from "../wire/messages.ts";
 
 const { bundle, meta, openedPart, proposalHeader, screen, statement, transcript } = sessionParts;
 
+/** The most slices of one vector. Only a pipelined session has more than one for each member. */
+export const MAX_SLICES = 1024;
+
 const perMember = <T extends z.ZodType>(of: T) => z.array(of).max(MAX_FAST_MEMBERS);
-/** The index of a member in U, or of a slice. */
+const perSlice = <T extends z.ZodType>(of: T) => z.array(of).max(MAX_SLICES);
+const slice = z
+	.int()
+	.min(0)
+	.max(MAX_SLICES - 1);
+/** The index of a member in U. */
 const position = z
 	.int()
 	.min(0)
@@ -26,7 +34,7 @@ const proposal = z.strictObject({
 	/** In the order of U. */
 	dealings: perMember(dealing),
 	/** The hash of each slice of the masked sum. */
-	sliceHashes: perMember(hashBytes),
+	sliceHashes: perSlice(hashBytes),
 	transcript: transcript.optional(),
 });
 
@@ -35,10 +43,10 @@ export const fastMessageSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("decline"), isSpent: z.boolean() }),
 	/** To the leader. If there is one slice, the payload is the masked input. `meta` is for input validation. */
 	z.strictObject({ kind: z.literal("input"), dealing, meta: meta.optional() }),
-	/** To a slice's owner: the payload is that slice of the sender's masked input. */
-	z.strictObject({ kind: z.literal("slice") }),
+	/** To a slice's owner: the payload is that slice of the sender's masked input. A pipelined session names it. */
+	z.strictObject({ kind: z.literal("slice"), slice: slice.optional() }),
 	/** The payload is a slice of the masked sum. */
-	z.strictObject({ kind: z.literal("summed"), slice: position }),
+	z.strictObject({ kind: z.literal("summed"), slice }),
 	/** The dealings let a member refuse a bad share before the proposal, so that no dealer can get the leader replaced. */
 	z.strictObject({ kind: z.literal("screen"), request: screen, dealings: perMember(dealing) }),
 	statement,
@@ -55,7 +63,7 @@ export const fastMessageSchema = z.discriminatedUnion("kind", [
 		kind: z.literal("request"),
 		proposalHash: hashBytes,
 		proposal: z.boolean(),
-		slices: perMember(position),
+		slices: perSlice(slice),
 		seeds: perMember(position),
 	}),
 ]);

@@ -22,7 +22,7 @@ import type { FastMessage } from "./messages.ts";
 import type { RoundKeys } from "./pairKeys.ts";
 import type { Proposed } from "./proposal.ts";
 import { FETCH_TIMER, SliceRelay } from "./sliceRelay.ts";
-import { SLICE_WORK, SliceSum } from "./sliceSum.ts";
+import { SLICE_WORK, SliceSums } from "./sliceSums.ts";
 import { FastUnmasker, REQUEST_TIMER, UNMASK_WORK } from "./unmasker.ts";
 import { FastValidation, PROOFS_WORK } from "./validation.ts";
 import { FastVoter } from "./voter.ts";
@@ -43,7 +43,7 @@ export class FastSession {
 	readonly #unmasker: FastUnmasker;
 	/** The roles that end with the proposal. */
 	#leader: FastLeader | undefined;
-	#owned: SliceSum | undefined;
+	#owned: SliceSums | undefined;
 	/** Whether this node still contributes and may accept a proposal. */
 	#isActive: boolean;
 	/** The members that declined or whose link was lost. */
@@ -64,9 +64,8 @@ export class FastSession {
 		if (origin && "held" in origin) this.#voter.restore(decodeHeldFast(origin.held));
 		if (contributor === undefined) return;
 		this.#voter.secrets = contributor.dealt.secrets;
-		const slice = context.slices.find(({ owner }) => owner === context.self);
-		this.#owned = slice && new SliceSum(context, slice);
-		if (this.#leads) this.#leader = new FastLeader(context, scope);
+		this.#owned = new SliceSums(context);
+		if (this.#leads) this.#leader = new FastLeader(context, scope, this.#voter.sum);
 	}
 
 	get #leads(): boolean {
@@ -93,11 +92,12 @@ export class FastSession {
 		if (this.#unmasker.decided !== undefined)
 			return { step: "opening", awaited: this.#unmasker.awaited, remaining };
 		if (this.accepted !== undefined) return { step: "vote", awaited: [], remaining };
+		const owing = this.#owned?.awaited ?? [];
 		const wait = this.#leader?.wait;
 		if (wait === undefined)
-			return { step: "input", awaited: this.#contributor?.isGiven ? [] : [self], remaining };
-		const isSumming = wait.step === "input" && wait.awaited.length === 0;
-		return { ...wait, ...(isSumming && { awaited: this.#voter.sum.awaited }), remaining };
+			return { step: "input", awaited: this.#contributor?.isGiven ? owing : [self], remaining };
+		if (wait.step !== "input" || wait.awaited.length > 0) return { ...wait, remaining };
+		return { ...wait, awaited: owing.length > 0 ? owing : this.#voter.sum.awaited, remaining };
 	}
 
 	/** Asks the caller for the input. Unlike a full session, it needs no invitation from the leader. */
@@ -145,7 +145,7 @@ export class FastSession {
 	/** Starts unmasking, once the decision is on disk. A hash that names no fast proposal reveals nothing. */
 	decided(proposalHash: Uint8Array): FastEffects {
 		this.stop();
-		this.takeInput();
+		this.#contributor?.dropInput();
 		return this.#step((out) => {
 			out.timer(DEADLINE_TIMER, null);
 			this.#unmasker.decide(proposalHash, out);
@@ -164,8 +164,8 @@ export class FastSession {
 		if (connected || !mates.includes(peer)) return {};
 		return this.#step((out) => {
 			if (this.#leads) this.#lose(peer, "lost its connection", out);
-			// No proposal exists without this node's slice. Declining later would let the peer get the leader replaced.
-			else if (this.#owned?.inputs.has(peer) === false) this.#fail(`${peer} lost its connection`, out);
+			// No proposal exists without this node's slices. Declining later would let the peer get the leader replaced.
+			else if (this.#owned?.awaited.includes(peer)) this.#fail(`${peer} lost its connection`, out);
 		});
 	}
 
@@ -197,21 +197,21 @@ export class FastSession {
 	}
 
 	#completedOwn(workId: string, result: AggregationTaskResult, out: FastOutbox): void {
-		if (workId === MASK_WORK && result.kind === "mask") this.#contributor?.send(result, out);
-		else if (workId === STATE_WORK) this.#validation?.stated(result, out);
-		else if (workId === SLICE_WORK) this.#summed(result, out);
-		else if (workId === STATEMENTS_WORK && this.#leader?.completed(result, out) === false)
+		const [name, slice] = workId.split(":");
+		if (name === MASK_WORK && result.kind === "mask") this.#contributor?.send(Number(slice), result, out);
+		else if (name === STATE_WORK) this.#validation?.stated(result, out);
+		else if (name === SLICE_WORK) this.#summed(Number(slice), result, out);
+		else if (name === STATEMENTS_WORK && this.#leader?.completed(result, out) === false)
 			this.#fail("an input did not pass validation", out);
 	}
 
-	#summed(result: AggregationTaskResult, out: FastOutbox): void {
-		const summed = this.#owned?.completed(result, out);
+	#summed(slice: number, result: AggregationTaskResult, out: FastOutbox): void {
+		const summed = this.#owned?.completed(slice, result, out);
 		if (summed === "wrong") this.#fail("the sum does not match the inputs", out);
 		if (summed === "wrong" || summed === undefined) return;
-		this.#owned = undefined;
-		const { self, slices, selected, isScattered } = this.#context;
-		const message = { kind: "summed", slice: slices.findIndex(({ owner }) => owner === self) } as const;
-		for (const member of isScattered ? selected : [self]) out.send(member, message, summed.packed);
+		const { self, selected, isScattered } = this.#context;
+		for (const member of isScattered ? selected : [self])
+			out.send(member, { kind: "summed", slice }, summed.packed);
 	}
 
 	#deliver(from: PeerId, message: FastMessage, blob: Uint8Array | undefined, out: FastOutbox): void {
@@ -226,6 +226,7 @@ export class FastSession {
 				return;
 			case "summed":
 				this.#voter.sum.keep(message.slice, blob, from, this.#voter.proposed?.proposal);
+				this.#leader?.screen(out);
 				return;
 			case "screen":
 				if (from !== coordinator || !this.#isActive || this.#validation === undefined) return;
@@ -239,15 +240,16 @@ export class FastSession {
 
 	/** Handles a member's message to the leader or to a slice's owner. */
 	#collect(from: PeerId, message: FastMessage, blob: Uint8Array | undefined, out: FastOutbox): void {
-		const { isScattered, selected } = this.#context;
+		const { isScattered, selected, self } = this.#context;
 		const leader = this.#leader;
 		let isSound = true;
 		if (message.kind === "decline" && this.#leads) this.#lose(from, "declined", out);
-		else if (message.kind === "slice" && isScattered) isSound = this.#owned?.add(from, blob, out) ?? true;
+		else if (message.kind === "slice" && isScattered)
+			isSound = this.#owned?.add(message.slice ?? selected.indexOf(self), from, blob, out) ?? true;
 		else if (message.kind === "statement") leader?.addStatement(from, message, out);
 		else if (message.kind === "input" && leader !== undefined && !leader.hasInputOf(from)) {
 			isSound =
-				(isScattered || this.#owned?.add(from, blob, out) === true) &&
+				(isScattered || this.#owned?.add(0, from, blob, out) === true) &&
 				leader.addInput(from, message, blob, out);
 			// If every input extended it, corrupt members could take turns until the leader seemed stalled.
 			if (leader.inputCount === 1 || leader.inputCount === selected.length) this.#extendDeadline(out);
@@ -278,7 +280,7 @@ export class FastSession {
 
 	/** Takes every step that the data allows. */
 	#advance(out: FastOutbox): void {
-		const proposal = this.#voter.proposed === undefined ? this.#leader?.proposal(this.#voter.sum) : undefined;
+		const proposal = this.#voter.proposed === undefined ? this.#leader?.proposal() : undefined;
 		// The dealings are valid one by one, so a flaw means that two members hold different pair keys.
 		const flaw = proposal && this.#voter.learn(proposal);
 		if (flaw !== undefined) this.#fail(flaw, out);
@@ -294,7 +296,7 @@ export class FastSession {
 		this.#leader = undefined;
 		out.output({ kind: "proposed", hash });
 		out.output({ kind: "confirmed", hash });
-		for (const mate of mates) out.send(mate, proposed, isScattered ? undefined : this.#voter.sum.whole());
+		for (const mate of mates) out.send(mate, proposed, isScattered ? undefined : this.#voter.sum.parts[0]);
 		this.#extendDeadline(out);
 	}
 

@@ -110,7 +110,7 @@ export class FastUnmasker {
 		const { sid, config } = this.#context;
 		const { length, modulusBits } = config;
 		const masks = { sid, selfSeeds, edges: [], secrets: [] };
-		out.work(UNMASK_WORK, { kind: "unmask", packed: this.#voter.sum.whole(), masks, length, modulusBits });
+		out.work(UNMASK_WORK, { kind: "unmask", packed: this.#voter.sum.parts, masks, length, modulusBits });
 	}
 
 	/** The decided proposal, if this node has it. */
@@ -180,7 +180,7 @@ export class FastUnmasker {
 			this.#sum = result.sum;
 			out.work(
 				UNMASK_WORK,
-				validation.openedTask(transcript, this.#voter.sum.whole(), selfMaskKeysOf(sid, seeds)),
+				validation.openedTask(transcript, this.#voter.sum.parts, selfMaskKeysOf(sid, seeds)),
 			);
 			return;
 		}

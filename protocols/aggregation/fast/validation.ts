@@ -2,6 +2,7 @@
  * A member's side of input validation in a fast session. Every input must pass. Otherwise a full session follows, which
  * settles disputes and convicts offenders.
  */
+import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { accusation, type ValidationOutcome } from "../configuration/validationRules.ts";
 import {
 	basisOf,
@@ -84,11 +85,7 @@ export class FastValidation {
 	}
 
 	/** Returns the task that projects the masked sum and the revealed self masks. */
-	openedTask(
-		transcript: ValidationTranscript,
-		sum: Uint8Array,
-		keys: readonly Uint8Array[],
-	): AggregationTask {
+	openedTask(transcript: ValidationTranscript, sum: ByteParts, keys: readonly Uint8Array[]): AggregationTask {
 		return signsTask(this.scope, basisOf(commitmentOf(this.scope.sharing, transcript)), [sum], keys);
 	}
 

@@ -2,6 +2,7 @@
  * The coordinator's side of input validation: collects statements, compares them with the masked inputs and
  * resolves disputes.
  */
+import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
@@ -27,7 +28,7 @@ import { type Basis, basisOf, commitmentOf, statementFlaw, type ValidationScope 
 export class ValidationCoordinator {
 	readonly #scope: ValidationScope;
 	readonly #metas: readonly InputMeta[];
-	/** Undefined if the inputs were too large to keep, leaving only their sum. */
+	/** Undefined if the coordinator has only the sum of the inputs. */
 	readonly #inputs: ReadonlyMap<PeerId, Uint8Array> | undefined;
 	readonly #commitment: Uint8Array;
 	readonly #basis: Basis;
@@ -98,7 +99,7 @@ export class ValidationCoordinator {
 	 * @param sum the sum of all inputs, if they were not kept
 	 * @returns undefined if comparing the sum would need a missing statement
 	 */
-	task(sum: Uint8Array | undefined): AggregationTask | undefined {
+	task(sum: ByteParts | undefined): AggregationTask | undefined {
 		this.#checked.splice(0, Number.POSITIVE_INFINITY, ...this.#statements.keys());
 		const inputs = this.#inputs;
 		if (inputs !== undefined)
@@ -113,7 +114,7 @@ export class ValidationCoordinator {
 		return this.#projecting([input]);
 	}
 
-	#projecting(vectors: readonly Uint8Array[]): AggregationTask {
+	#projecting(vectors: readonly ByteParts[]): AggregationTask {
 		return signsTask(this.#scope, this.#basis, vectors, []);
 	}
 

@@ -2,6 +2,7 @@
  * The participant's side of input validation: makes one statement about its own input, answers disputes, and
  * evaluates transcripts before voting.
  */
+import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { cohortTree, maskMates, metaLeaf, type Sharing } from "../cohort/cohort.ts";
@@ -56,7 +57,7 @@ const MAX_TRANSCRIPTS = 4;
 /** This node's own contribution to the session, as far as it exists yet. */
 interface OwnInput {
 	readonly sharing: Sharing | undefined;
-	readonly packed: Uint8Array | undefined;
+	readonly packed: ByteParts | undefined;
 	readonly meta: InputMeta | undefined;
 	readonly selfSeed: Uint8Array | undefined;
 	readonly isWithinBound: boolean;

@@ -1,4 +1,5 @@
 /** Builds the worker tasks of input validation: projecting vectors, and creating and verifying norm proofs. */
+import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
@@ -11,7 +12,7 @@ import { type Basis, DOMAIN, matesOf, type ValidationScope } from "./transcript.
 export function signsTask(
 	{ rules, length, modulusBits }: ValidationScope,
 	{ seed, hash }: Basis,
-	vectors: readonly Uint8Array[],
+	vectors: readonly ByteParts[],
 	keys: readonly Uint8Array[],
 ): Extract<AggregationTask, { kind: "signs" }> {
 	return {
@@ -38,7 +39,7 @@ export function proofTask(
 	{ sharing, rules, length, modulusBits }: ValidationScope,
 	{ seed, hash }: Basis,
 	author: PeerId,
-	packed: Uint8Array,
+	packed: ByteParts,
 	keys: readonly Uint8Array[],
 ): AggregationTask {
 	const signs = maskSigns(sharing, author);

@@ -8,41 +8,40 @@ import type { Outgoing, PeerId } from "../../contract.ts";
 import { smallestRoster } from "../cohort/cohort.ts";
 import type { AggregationConfig } from "../configuration/configuration.ts";
 import { revealsProjections } from "../configuration/validationRules.ts";
-import type { FastConfig } from "../fast/context.ts";
+import { type FastConfig, scatters } from "../fast/context.ts";
 import type { FastMessage } from "../fast/messages.ts";
 import type { PairKeys } from "../fast/pairKeys.ts";
 import { canRunFast, fastSetOf } from "../fast/rules.ts";
 import { type FastEffects, type FastOrigin, FastSession } from "../fast/session.ts";
 import type { SumMessage } from "./sumMessages.ts";
 
-export interface FastOptions {
+export interface FastOptions extends Pick<FastConfig, "isPipelined" | "minimumScatteredLength"> {
 	/** The job's pair keys, which all its rounds share. */
 	readonly keys: PairKeys;
 	/** The survivors of the previous round; empty if it has no sum. */
 	readonly survivors: readonly PeerId[];
 	/** Whether a member has announced the capability. */
 	readonly isSpokenBy: (member: PeerId) => boolean;
-	readonly minimumScatteredLength?: number | undefined;
 }
 
 /** Returns the configuration of a round's fast session, or undefined if it can have none. All members agree on this. */
 function fastConfigOf(config: AggregationConfig, options: FastOptions): FastConfig | undefined {
 	const { electorate, selected = electorate.members, screening, length, modulusBits } = config;
-	const { survivors, minimumScatteredLength } = options;
+	const { survivors, isPipelined, minimumScatteredLength } = options;
+	const fast = { ...config, selected: survivors.toSorted(), isPipelined, minimumScatteredLength };
 	const isPlain =
 		config.cohort.graph === "complete" &&
 		(config.buffer ?? config.enoughInputs ?? config.publicBytes) === undefined;
 	const canValidate =
 		screening === undefined ||
 		(!revealsProjections(screening) &&
-			survivors.length * packedSize(length, modulusBits) <= KEPT_INPUT_BYTES);
+			(scatters(fast) || survivors.length * packedSize(length, modulusBits) <= KEPT_INPUT_BYTES));
 	const hasMembers =
 		canRunFast(electorate, survivors.length) &&
 		survivors.length >= config.minimumSurvivors &&
 		survivors.includes(config.coordinator) &&
 		survivors.every((member) => selected.includes(member));
-	if (!isPlain || !canValidate || !hasMembers) return undefined;
-	return { ...config, selected: survivors.toSorted(), minimumScatteredLength };
+	return isPlain && canValidate && hasMembers ? fast : undefined;
 }
 
 export class FastPath {

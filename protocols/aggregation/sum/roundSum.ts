@@ -91,6 +91,11 @@ export interface RoundSum
 	/** Buffered rounds: offers a contribution that was trained from this model version. */
 	offer(version: number, nowMs: number): RoundEffects;
 	connectivity(peer: PeerId, connected: boolean, nowMs: number): RoundEffects;
+	/**
+	 * Leaves time in which participants were working out of the leader's deadline. Absent in a cohort tree.
+	 * @param moving the peers whose bytes are arriving, behind which a heartbeat may be queued
+	 */
+	excuse?(excusedMs: number, moving: readonly PeerId[], nowMs: number): void;
 	/** Stops revealing secrets for this step. */
 	close(): void;
 }

@@ -225,6 +225,12 @@ export class SecureSum implements RoundSum {
 		});
 	}
 
+	excuse(excusedMs: number, moving: readonly PeerId[], nowMs: number): void {
+		this.#decision.at(nowMs);
+		this.#decision.excuse(excusedMs);
+		for (const peer of moving) this.#decision.heard(peer);
+	}
+
 	close(): void {
 		this.#fast.path?.close();
 		this.#full.close();

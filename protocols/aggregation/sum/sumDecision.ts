@@ -29,6 +29,8 @@ export interface LeaderTiming {
 	readonly heartbeatMs: number;
 	/** How long the leader may be silent before a member suspects it. */
 	readonly suspicionMs: number;
+	/** How much longer a leader may be silent while its link is up. */
+	readonly busyMs?: number | undefined;
 	/** A live leader that makes no progress for this long is suspected too. */
 	readonly stallMs: number;
 }
@@ -293,6 +295,11 @@ export class SumDecision {
 		this.#progressMs = this.#nowMs;
 	}
 
+	/** Moves the stall timer. */
+	excuse(excusedMs: number): void {
+		this.#progressMs = Math.min(this.#nowMs, this.#progressMs + excusedMs);
+	}
+
 	connectivity(peer: PeerId, connected: boolean): void {
 		if (connected) this.#alive.add(peer);
 		else this.#alive.delete(peer);
@@ -484,13 +491,13 @@ export class SumDecision {
 	}
 
 	#isOver(elapsedMs: number, factor: number): boolean {
-		const { suspicionMs, stallMs } = this.#timing;
+		const { suspicionMs, busyMs = 0, stallMs } = this.#timing;
 		const sinceMs = this.#nowMs - elapsedMs;
 		const stalled = this.#nowMs - Math.max(sinceMs, this.#progressMs) > stallMs * factor;
 		if (this.#decision.leads && !this.#candidates.isMute(this.iteration)) return stalled;
 		// Longer timeouts help a slow leader, but not a disconnected one.
-		const patience = this.#alive.has(this.leader) ? factor : 1;
-		const graceMs = this.iteration === 0 && this.#alive.has(this.leader) ? this.#graceMs : 0;
-		return stalled || this.#nowMs - Math.max(sinceMs, this.#heardMs) > suspicionMs * patience + graceMs;
+		const graceMs = this.iteration === 0 ? this.#graceMs : 0;
+		const limitMs = this.#alive.has(this.leader) ? (suspicionMs + busyMs) * factor + graceMs : suspicionMs;
+		return stalled || this.#nowMs - Math.max(sinceMs, this.#heardMs) > limitMs;
 	}
 }

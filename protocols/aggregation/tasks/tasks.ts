@@ -3,7 +3,9 @@
  * the vectors hands a worker one slice at a time and combines the results.
  */
 
+import { type ByteParts, partsOf as bytePartsOf, sizeOf } from "../../../crypto/encoding/byteParts.ts";
 import { releaseBuffer, releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
+import { AlthingError } from "../../../crypto/error.ts";
 import {
 	type ModulusBits,
 	packedSize,
@@ -62,7 +64,7 @@ type CompareTask = Ring & {
 /** Removes the masks from a masked sum. */
 type UnmaskTask = Ring & {
 	readonly kind: "unmask";
-	readonly packed: Uint8Array;
+	readonly packed: ByteParts;
 	readonly masks: MaskRemoval;
 };
 
@@ -75,7 +77,7 @@ type SignsTask = Ring & {
 	readonly seed: Uint8Array;
 	readonly direction?: { readonly seed: Uint8Array; readonly values: Float64Array } | undefined;
 	readonly coordinates: number;
-	readonly vectors: readonly Uint8Array[];
+	readonly vectors: readonly ByteParts[];
 	readonly keys: readonly Uint8Array[];
 	/** The basis hash, if the masks' projections are committed to rather than revealed. */
 	readonly committedOver?: Uint8Array | undefined;
@@ -88,6 +90,8 @@ export type AggregationTask =
 			readonly values: Uint32Array | Uint8Array;
 			readonly add: readonly Uint8Array[];
 			readonly subtract: readonly Uint8Array[];
+			/** For a slice of a longer vector: its first coordinate, a multiple of 8. */
+			readonly offset?: number | undefined;
 	  })
 	/** Sums packed vectors. If there is a running sum, they are added to it in place. */
 	| (Ring & {
@@ -112,7 +116,7 @@ export type AggregationTask =
 			readonly lengthClasses: number;
 			readonly seed: Uint8Array;
 			readonly coordinates: number;
-			readonly packed: Uint8Array;
+			readonly packed: ByteParts;
 			/** The masks that were added to or subtracted from the input. */
 			readonly masks: readonly { readonly sign: 1 | -1; readonly key: Uint8Array }[];
 	  })
@@ -178,7 +182,7 @@ function* stepsOf(task: AggregationTask): Steps<AggregationTaskResult> {
 	const { length, modulusBits } = task;
 	switch (task.kind) {
 		case "mask": {
-			const { values, add, subtract } = task;
+			const { values, add, subtract, offset = 0 } = task;
 			if (values instanceof Uint8Array) requirePacked(values, modulusBits, length);
 			const masked = new Uint8Array(packedSize(length, modulusBits));
 			for (const part of partsOf(task, 1)) {
@@ -192,7 +196,7 @@ function* stepsOf(task: AggregationTask): Steps<AggregationTaskResult> {
 									wordCount(part.first + part.count, modulusBits),
 								),
 							};
-				yield* addTo(masked, { ...part, ...some, kind: "add", add, subtract, as: "packed" });
+				yield* addTo(masked, { ...part, ...some, kind: "add", add, subtract, as: "packed" }, offset);
 			}
 			return { kind: "mask", ...(yield* digest(masked)) };
 		}
@@ -250,18 +254,26 @@ function* partsOf(
  * Copies one slice of each vector into a single buffer. The allocator reuses one buffer, but would return
  * several to the system and then pay for new pages.
  */
-function packedParts(
-	vectors: readonly Uint8Array[],
-	{ modulusBits, first, count }: VectorPart,
-): Uint8Array[] {
+function packedParts(vectors: readonly ByteParts[], { modulusBits, first, count }: VectorPart): Uint8Array[] {
 	const start = (first * modulusBits) / 8;
 	const sizeBytes = packedSize(count, modulusBits);
 	const { buffer } = Buffer.allocUnsafeSlow(vectors.length * sizeBytes);
 	return vectors.map((vector, i) => {
 		const part = new Uint8Array(buffer, i * sizeBytes, sizeBytes);
-		part.set(vector.subarray(start, start + sizeBytes));
+		let at = -start;
+		for (const held of bytePartsOf(vector)) {
+			if (at < sizeBytes) part.set(held.subarray(Math.max(0, -at), sizeBytes - at), Math.max(0, at));
+			at += held.length;
+		}
 		return part;
 	});
+}
+
+/** Whoever assembled a vector from slices has checked their padding. @throws AlthingError `crypto.bad_length` */
+function requireVector(vector: ByteParts, { length, modulusBits }: Ring): void {
+	if (vector instanceof Uint8Array) requirePacked(vector, modulusBits, length);
+	else if (sizeOf(vector) !== packedSize(length, modulusBits))
+		throw new AlthingError("crypto.bad_length", `The slices do not form a vector of ${length} values.`);
 }
 
 function answer<Kind extends PieceResult["kind"]>(
@@ -272,9 +284,9 @@ function answer<Kind extends PieceResult["kind"]>(
 	return result as Extract<PieceResult, { kind: Kind }>;
 }
 
-/** Writes a piece's sum to its offset in the total. */
-function* addTo(total: Uint8Array, piece: Extract<VectorPiece, { kind: "add" }>): Steps<void> {
-	const { packed } = answer(yield piece, "packed");
+/** Writes a piece's sum to its place in the total. @param offset of the total in the masks */
+function* addTo(total: Uint8Array, piece: Extract<VectorPiece, { kind: "add" }>, offset = 0): Steps<void> {
+	const { packed } = answer(yield { ...piece, first: offset + piece.first }, "packed");
 	total.set(packed, (piece.first * piece.modulusBits) / 8);
 	releaseBuffer(packed);
 }
@@ -290,14 +302,14 @@ function* project(
 	ring: Ring,
 	rows: Rows,
 	given: {
-		readonly packed: readonly Uint8Array[];
+		readonly packed: readonly ByteParts[];
 		readonly keys?: readonly Uint8Array[];
 		readonly coordinates?: number;
 	},
 ): Steps<Uint32Array[]> {
 	const { length, modulusBits } = ring;
 	const { packed, keys = [], coordinates = length } = given;
-	for (const vector of packed) requirePacked(vector, modulusBits, length);
+	for (const vector of packed) requireVector(vector, ring);
 	let totals: Uint32Array[] = [];
 	for (const part of partsOf(ring, packed.length + 1, coordinates)) {
 		const { first, count } = part;
@@ -367,7 +379,7 @@ function* matches(task: CompareTask): Steps<boolean> {
 
 function* unmask(task: UnmaskTask): Steps<Uint32Array> {
 	const { packed, masks, length, modulusBits } = task;
-	requirePacked(packed, modulusBits, length);
+	requireVector(packed, task);
 	const add: Uint8Array[] = [];
 	const subtract = selfMaskKeys(masks);
 	// The survivor added PRG(s) if it sorts first, and subtracted it otherwise.

@@ -97,6 +97,11 @@ export class Contribution {
 		return this.#absent ? this.#wantedBy : undefined;
 	}
 
+	/** Whether a session is waiting for a vector that is being computed or charged. */
+	get isAwaited(): boolean {
+		return this.#wantedBy !== undefined && this.#computing && !this.#absent;
+	}
+
 	get #isComputed(): boolean {
 		return this.#noised !== undefined || this.#released !== undefined;
 	}

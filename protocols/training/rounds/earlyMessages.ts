@@ -1,6 +1,8 @@
 /** Buffers the messages for the next round that arrive while this node is still computing the current result. */
+import { sizeOf } from "../../../crypto/encoding/byteParts.ts";
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { MAX_SLICES } from "../../aggregation/index.ts";
 import type { JobParticipants } from "../contract.ts";
 import type { TrainingMessage } from "../messages.ts";
 
@@ -18,7 +20,8 @@ export class EarlyMessages {
 	readonly #queues = new Map<string, readonly Early[]>();
 
 	/**
-	 * Keeps a message. Only a fast session sends a vector without an invitation, so one is kept for each of its members.
+	 * Keeps a message. Only a fast session sends a vector without an invitation, so the latest slices of one are kept for each of
+	 * its members.
 	 * @returns false if the message has any other payload
 	 */
 	keep(early: Early, participants: JobParticipants): boolean {
@@ -28,8 +31,15 @@ export class EarlyMessages {
 		const vectorBytes = Math.max(...rings.map(({ length, modulusBits }) => packedSize(length, modulusBits)));
 		if (blob !== undefined && (!isFast || blob.length > vectorBytes)) return false;
 		const key = `${from} ${isFast}`;
-		const known = (this.#queues.get(key) ?? []).filter((one) => blob === undefined || one.blob === undefined);
-		this.#queues.set(key, [...known.slice(1 - MAX_EARLY), early]);
+		const queue = [...(this.#queues.get(key) ?? []), early];
+		const { plain = [], slices = [] } = Object.groupBy(queue, (one) => (one.blob ? "slices" : "plain"));
+		while (slices.length > MAX_SLICES || sizeOf(slices.map((one) => one.blob as Uint8Array)) > vectorBytes)
+			slices.shift();
+		const kept = new Set([...plain.slice(-MAX_EARLY), ...slices]);
+		this.#queues.set(
+			key,
+			queue.filter((one) => kept.has(one)),
+		);
 		return true;
 	}
 

@@ -44,6 +44,10 @@ export class OwnInput {
 		return this.#contribution.mayHaveLeft;
 	}
 
+	get isAwaited(): boolean {
+		return this.#contribution.isAwaited;
+	}
+
 	begin(out: Collector, { rules }: Round, nowMs: number): void {
 		const { head } = this.#chain;
 		const { peer } = this.#options.self;

@@ -43,13 +43,15 @@ export const cohortSize = z
 		"Assigns the participants to cohorts of at least this size, using the beacon of the job's start, and adds the cohorts' sums along a tree. Every participant sees each cohort's sum, so noise shares are calibrated for one cohort. In each cohort, the charter's `minimumSurvivorFraction` and at least three participants must survive. By default, all participants form one sum.",
 	);
 
+export const DEFAULT_PHASE_TIMEOUT_MS = 5000;
+
 export const phaseTimeoutMs = z
 	.int()
 	.min(500)
 	.max(600_000)
-	.default(5000)
+	.default(DEFAULT_PHASE_TIMEOUT_MS)
 	.describe(
-		"How long each phase of a round waits for a participant, in milliseconds. Raise it for large models or slow links, because a timeout causes vectors to be sent again.",
+		"How long each phase of a round waits for a participant, in milliseconds. At its default, a round of secure aggregation does not count the time in which participants compute or transfer. Any other value makes its deadlines fixed.",
 	);
 
 /**

@@ -67,8 +67,11 @@ export function coverageSummary(coverage: Coverage): string {
 		.join(" ");
 }
 
-/** @param tellsWhy false for readers outside the federation, whom a member's decision does not concern */
-export function coverageWarnings(coverage: Coverage, tellsWhy = true): AnswerWarning[] {
+/**
+ * @param tellsWhy false for readers outside the federation, whom a member's decision does not concern
+ * @param ifLate what to add if a member may have missed a round's deadline
+ */
+export function coverageWarnings(coverage: Coverage, tellsWhy = true, ifLate?: string): AnswerWarning[] {
 	const noteOn = ({ gap, rounds }: CoveredMember) =>
 		[
 			tellsWhy && gap && gap !== "missed_rounds" && GAPS[gap],
@@ -78,7 +81,9 @@ export function coverageWarnings(coverage: Coverage, tellsWhy = true): AnswerWar
 			.join("; ");
 	const warningsFor = (extent: CoveredMember["extent"], code: string, lead: string) => {
 		const found = coverage.members.filter((member) => member.extent === extent);
-		return found.length === 0 ? [] : [{ code, message: `${lead} ${namesOf(coverage, found, noteOn)}.` }];
+		const mayBeLate = found.some(({ gap }) => gap === "dropped_out" || gap === "missed_rounds");
+		const message = `${lead} ${namesOf(coverage, found, noteOn)}.${ifLate && mayBeLate ? ` ${ifLate}` : ""}`;
+		return found.length === 0 ? [] : [{ code, message }];
 	};
 	const lacks = coverage.isPartlySeen ? "As far as this node saw, the result lacks" : "The result lacks";
 	return [

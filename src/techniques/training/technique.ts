@@ -90,6 +90,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 			"large-test-sets": spec.training.testRecordsPerSite !== undefined,
 			"learning-rate-factors": spec.training.learningRateFactors !== undefined,
 			"named-metrics": spec.training.metrics !== undefined,
+			"pipelined-sums": spec.aggregation.pipelined !== undefined,
 			"trainer-buffers": bufferCount(spec) > 0,
 			"wide-sums": spec.training.testRecordsPerSite === MAXIMUM_ROOM,
 			"tight-noise": "tightNoise" in spec.privacy,

@@ -24,6 +24,14 @@ const VALIDATED: Setting = {
 		screening: (state) => (state.some(Boolean) ? BOUND : undefined) as typeof BOUND,
 	},
 };
+/** The slices name their index, and validation compares the statements with the sum alone. */
+const PIPELINED: Setting = {
+	...VALIDATED,
+	options: {
+		...VALIDATED.options,
+		fast: { isSpokenBy: () => true, minimumScatteredLength: 1, isPipelined: true },
+	},
+};
 const SEVEN: Setting = { job: { members: 7, corruption: 2 } };
 
 /** The leader, then the other members in order. The first of them owns a slice. */
@@ -72,6 +80,7 @@ export const target: Target<Viewed> = {
 		scenario("plain", eachRole({}), { job: { rounds: 3 }, options: { beaconKey: () => KEY } }),
 		scenario("validated", eachRole(VALIDATED), VALIDATED),
 		scenario("scattered", eachRole(SCATTERED), SCATTERED),
+		scenario("pipelined", eachRole(PIPELINED), PIPELINED),
 		scenario("seven", [eachRole(SEVEN).flat()], SEVEN),
 		small("three", 3),
 		small("four", 4),

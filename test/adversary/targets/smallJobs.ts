@@ -77,6 +77,7 @@ export const target: Target<TrainingMessage> = {
 	machines: ["training/job.ts"],
 	schemas: [trainingMessageSchema],
 	unsent: {
+		working: "Only in a slow round. The training target sends it.",
 		...{ certified: IN_CATCH_UP, state_request: IN_CATCH_UP, state: IN_CATCH_UP },
 		...{ state_offer: IN_PARTS, state_part_request: IN_PARTS, state_part: IN_PARTS },
 	},

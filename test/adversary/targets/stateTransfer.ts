@@ -109,7 +109,7 @@ const ELSEWHERE = "The training target sends it.";
 export const target: Target<TrainingMessage> = {
 	machines: ["training/recovery/recovery.ts"],
 	schemas: [trainingMessageSchema],
-	unsent: { sum: ELSEWHERE, certified: ELSEWHERE, state: ELSEWHERE },
+	unsent: { sum: ELSEWHERE, working: ELSEWHERE, certified: ELSEWHERE, state: ELSEWHERE },
 	anyOrder: true,
 	deadlineMs: 2000,
 	sampledRuns: 20,

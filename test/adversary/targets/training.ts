@@ -21,11 +21,19 @@ const AWAY = (LEADER + 1) % SETTINGS.members;
 const aboveSessions = (message: TrainingMessage) =>
 	message.kind === "sum" && message.message.kind === "session" ? undefined : message;
 
-/** @param isAway whether a member misses the first round, and catches up */
-function start(cheaters: readonly number[], isAway = false): Run<TrainingMessage> {
+const PATIENCE = { awaitsTraining: true, isSpokenBy: () => true, linkBytes: () => new Map() };
+/** Longer than a phase. */
+const SLOW_TRAINING_MS = 8000;
+
+/**
+ * @param isAway whether a member misses the first round, and catches up
+ * @param isSlow whether all train for longer than a fixed deadline would wait
+ */
+function start(cheaters: readonly number[], { isAway = false, isSlow = false } = {}): Run<TrainingMessage> {
 	const job = new JobSimulation({
 		...SETTINGS,
-		configure: (options) => ({ ...options, beaconKey: () => KEY }),
+		configure: (options) => ({ ...options, beaconKey: () => KEY, patience: PATIENCE }),
+		taskMs: (_, { kind }) => (isSlow && kind === "contribute" ? SLOW_TRAINING_MS : undefined),
 		execute: (index, task) => void ledger.executed(index, task),
 	});
 	const honest = [...job.peers.keys()].filter((index) => !cheaters.includes(index));
@@ -87,7 +95,13 @@ export const target: Target<TrainingMessage> = {
 			name: "catch-up",
 			coalitions: [[AWAY], [AWAY === 0 ? 1 : 0]],
 			guarantees: "result",
-			start: (cheaters) => start(cheaters, true),
+			start: (cheaters) => start(cheaters, { isAway: true }),
+		},
+		{
+			name: "slow-training",
+			coalitions: [[LEADER], [AWAY]],
+			guarantees: "result",
+			start: (cheaters) => start(cheaters, { isSlow: true }),
 		},
 	],
 };

@@ -47,6 +47,8 @@ export interface JobSimulationOptions {
 	readonly corruption?: number;
 	readonly minimumSurvivors?: number;
 	readonly rounds?: number;
+	/** The number of coordinates. */
+	readonly length?: number;
 	/** The job finishes with the sum of this round. */
 	readonly finishesWith?: number;
 	readonly roundsPerEpoch?: number;
@@ -70,17 +72,19 @@ type Sim = MachineSimulation<TrainingMessage, OwnedTask<TrainingTask>, TrainingT
 
 const LENGTH = 20;
 const MODULUS_BITS = 24;
-const INITIAL_STATE = new Uint8Array(4 * LENGTH);
 
 /** What a site contributes to a round. */
-export function contributionOf(peer: PeerId, round: number): Uint32Array {
+export function contributionOf(peer: PeerId, round: number, length = LENGTH): Uint32Array {
 	const digest = hashFields("test/contribution", peer, round);
-	return Uint32Array.from({ length: LENGTH }, (_, i) => (digest[i] ?? 0) * 1000);
+	const values = new Uint32Array(length);
+	for (let i = 0; i < length; i++) values[i] = digest[i % 31]! * 1000;
+	return values;
 }
 
 /** The state after adding a sum. */
 function added(state: Uint8Array, sum: Uint32Array): Uint8Array {
-	const next = Uint32Array.from(new Uint32Array(state.slice().buffer), (value, i) => value + (sum[i] ?? 0));
+	const next = new Uint32Array(state.slice().buffer);
+	for (let i = 0; i < next.length; i++) next[i]! += sum[i] ?? 0;
 	return new Uint8Array(next.buffer);
 }
 
@@ -134,11 +138,11 @@ export class JobSimulation {
 				rounds: settings.rounds ?? 3,
 				roundsPerEpoch: settings.roundsPerEpoch ?? 10,
 				minimumSurvivors: settings.minimumSurvivors ?? Math.ceil(members * 0.6),
-				length: LENGTH,
+				length: settings.length ?? LENGTH,
 				modulusBits: MODULUS_BITS,
 				phaseTimeoutMs: 3000,
 				seed: new Uint8Array(32).fill(5),
-				initialState: INITIAL_STATE,
+				initialState: new Uint8Array(4 * (settings.length ?? LENGTH)),
 				// Every other node has its states on the disk alone.
 				...(index % 2 === 0 ? {} : { leastStoredBytes: 1 }),
 				writeAheads: [],
@@ -402,7 +406,8 @@ export class JobSimulation {
 	/** What must hold after every run, whatever happened in it. */
 	check(expected: { readonly done?: boolean; readonly ignore?: readonly number[] } = {}): RoundResult[] {
 		const results = this.results();
-		let state: Uint8Array = INITIAL_STATE;
+		const { length = LENGTH } = this.#settings;
+		let state: Uint8Array = new Uint8Array(4 * length);
 		let previous: Uint8Array | undefined;
 		for (const [round, content] of results.entries()) {
 			expect(content.round).toBe(round);
@@ -410,7 +415,8 @@ export class JobSimulation {
 			previous = resultHash(content);
 			if (content.outcome === "released") {
 				expect(content.survivors.length).toBeGreaterThanOrEqual(this.options[0]?.minimumSurvivors ?? 2);
-				for (const survivor of content.survivors) state = added(state, contributionOf(survivor, round));
+				for (const survivor of content.survivors)
+					state = added(state, contributionOf(survivor, round, length));
 			} else expect(content.survivors).toEqual([]);
 			expect(toHex(content.stateHash)).toBe(toHex(sha256(state)));
 		}
@@ -502,7 +508,7 @@ export class JobSimulation {
 		switch (task.kind) {
 			case "contribute": {
 				const other = this.#settings.contribution?.(this.peers.indexOf(peer), task.round);
-				return exactContribution(other ?? contributionOf(peer, task.round));
+				return exactContribution(other ?? contributionOf(peer, task.round, this.#settings.length));
 			}
 			case "prepare":
 				return { kind: "prepared" };

@@ -70,10 +70,10 @@ export class WatchedJob {
 	/** A key masks one vector. It may appear once more with the other sign, to take the mask off a masked input. */
 	#executed(index: number, asked: TrainingTask): void {
 		if (asked.kind !== "aggregate" || asked.task.kind !== "mask") return;
-		const { add, subtract, values } = asked.task;
+		const { add, subtract, values, offset = 0 } = asked.task;
 		const signed = [...add.map((key) => [key, 1] as const), ...subtract.map((key) => [key, -1] as const)];
 		for (const [key, sign] of signed) {
-			const use = (used: number) => `${index} ${used} ${toHex(key)}`;
+			const use = (used: number) => `${index} ${used} ${offset} ${toHex(key)}`;
 			if (this.#masks.has(use(sign)) || (values instanceof Uint32Array && this.#masks.has(use(-sign))))
 				this.#violations.add(`member ${index} used a mask twice`);
 			this.#masks.add(use(sign));
@@ -101,7 +101,8 @@ export class WatchedJob {
 		const body = decodeFastMessage(inner.body);
 		if (body.kind === "seeds") this.#revealed(from, round, body);
 		if (body.kind !== "input" && body.kind !== "slice") return;
-		const name = `${this.#nameOf(from)} sent ${this.#nameOf(to)} another fast ${body.kind} in round ${round}`;
+		const what = body.kind === "slice" ? `slice ${body.slice ?? 0}` : body.kind;
+		const name = `${this.#nameOf(from)} sent ${this.#nameOf(to)} another fast ${what} in round ${round}`;
 		const content = toHex(inner.body) + toHex(blob ?? new Uint8Array());
 		if ((this.#inputs.get(name) ?? content) !== content) this.#violations.add(name);
 		this.#inputs.set(name, content);

@@ -1,5 +1,6 @@
 /** Configures the training protocol's state machine for a started job. */
 
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { inOrderOfJoining } from "../../../../protocols/agreement/index.ts";
 import { type Charter, charterHash } from "../../../../protocols/federation/index.ts";
@@ -7,7 +8,7 @@ import { type JobParticipants, storedState, TrainingJob } from "../../../../prot
 import { type Capability, lackedBy } from "../../../../protocols/version.ts";
 import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { contributionMsOf } from "../../../../src/jobs/keys/commonKeys.ts";
+import { contributionMsOf, DEFAULT_PHASE_TIMEOUT_MS } from "../../../../src/jobs/keys/commonKeys.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { cohortTreeOf } from "../../admission/cohortTree.ts";
 import { patientTiming, selectionFor } from "../../admission/selection.ts";
@@ -49,11 +50,16 @@ export function isStored(state: Uint8Array, { answer }: SumPlan): boolean {
 
 export function machineOf(
 	job: StartedJob<SumPlan>,
-	{ self, charter, timing, mayHaveJoined, beacons, network: { versions } }: RunSurroundings,
+	{ self, charter, timing, mayHaveJoined, beacons, network }: RunSurroundings,
 	initialState: Uint8Array,
 	blobs: ReadonlyMap<string, Uint8Array>,
 ): TrainingJob {
 	const { jobId, spec, plan, participants, later, seed, records } = job;
+	const { versions } = network;
+	const announces = (peer: PeerId, capability: Capability) =>
+		versions === undefined || lackedBy(versions.of(peer), [capability]).length === 0;
+	const tree = cohortTreeOf(spec, charter, participants.length);
+	const isPatient = spec.aggregation.phaseTimeoutMs === DEFAULT_PHASE_TIMEOUT_MS && tree === undefined;
 	const buffered = traitsOf(spec).sums === "buffered";
 	return new TrainingJob({
 		self,
@@ -63,13 +69,21 @@ export function machineOf(
 		...participantsOf(spec, charter, job),
 		later: later.map((generation) => participantsOf(spec, charter, generation)),
 		mayHaveJoined,
-		tree: cohortTreeOf(spec, charter, participants.length),
+		tree,
 		rounds: plan.rounds,
 		fixedSet: traitsOf(spec).fixedSet,
 		isTransient,
 		roundsPerEpoch: buffered ? BUFFERED_ROUNDS_PER_EPOCH : ROUNDS_PER_EPOCH,
 		phaseTimeoutMs: spec.aggregation.phaseTimeoutMs,
 		contributionTimeoutMs: contributionMsOf(spec.aggregation),
+		patience: isPatient
+			? {
+					awaitsTraining: spec.aggregation.contributionTimeoutMs === undefined,
+					isSpokenBy: (peer) => announces(peer, "working-notices"),
+					linkBytes: () =>
+						new Map(network.peers().map(({ peer, bytesIn, bytesOut }) => [peer, bytesIn + bytesOut])),
+				}
+			: undefined,
 		seed,
 		initialState: isStored(initialState, plan) ? storedState(initialState, plan) : initialState,
 		// A state that holds a job's answer stays in memory, because it can be requested at any time.
@@ -83,10 +97,8 @@ export function machineOf(
 		// A node that has turned fast rounds off speaks them with nobody. It keeps the option, because it may have paid for a
 		// fast session before its restart, and must then send no second input to that iteration.
 		fast: {
-			isSpokenBy: (peer) =>
-				versions === undefined ||
-				(!versions.withheld?.includes("fast-rounds") &&
-					lackedBy<Capability>(versions.of(peer), ["fast-rounds"]).length === 0),
+			isSpokenBy: (peer) => !versions?.withheld?.includes("fast-rounds") && announces(peer, "fast-rounds"),
+			isPipelined: "pipelined" in spec.aggregation && spec.aggregation.pipelined === true,
 		},
 		isKeyNew: () => job.beaconKey === undefined && beacons?.isSettled === false,
 	});

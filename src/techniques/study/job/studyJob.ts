@@ -93,7 +93,7 @@ export const studyJobSchema = z.strictObject({
 			assumedCorrupt,
 			phaseTimeoutMs,
 			contributionTimeoutMs: contributionTimeoutMs.describe(
-				"How long a round waits for the slowest organization's passes before it exchanges keys again. At most a day. `phaseTimeoutMs` applies by default, or if it is longer.",
+				"How long a round waits for the slowest organization's passes before it exchanges keys again. At most a day, and at least `phaseTimeoutMs`. By default, it waits while they are still computing.",
 			),
 			sumBits: sumBits.describe(
 				"Uses 64-bit sums. An exact study always gets them, and a differentially private one if the public sizes do not fit 32 bits.",

@@ -27,7 +27,7 @@ export const contributionTimeoutMs = z
 	.max(DAY_MS)
 	.optional()
 	.describe(
-		"How long a round waits for contributions, including training at the slowest organization. At most a day. `phaseTimeoutMs` applies by default, or if it is longer.",
+		"How long a round waits for contributions, including training at the slowest organization. At most a day, and at least `phaseTimeoutMs`. By default, it waits while participants are still training.",
 	);
 
 const aggregationSchema = z.strictObject({
@@ -36,6 +36,12 @@ const aggregationSchema = z.strictObject({
 	cohortSize,
 	phaseTimeoutMs,
 	contributionTimeoutMs,
+	pipelined: z
+		.boolean()
+		.optional()
+		.describe(
+			"Whether the participants sum a large update in slices, which are masked and added while others travel. The submitting node sets it for a large model if every member supports it.",
+		),
 	updateNormBound: z
 		.number()
 		.positive()

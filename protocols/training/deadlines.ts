@@ -1,0 +1,108 @@
+/** Applies patience.ts to a job: tells it what this node is doing, and moves the timers of the open rounds. */
+import type { PeerId } from "../contract.ts";
+import type { Activity, Wait } from "../wait.ts";
+import type { CheckpointChain } from "./checkpointChain.ts";
+import type { Collector, JobEffects, PatienceOptions } from "./contract.ts";
+import type { Membership } from "./membership.ts";
+import { MAX_PATIENT_PARTICIPANTS, Patience } from "./patience.ts";
+import type { OpenRounds } from "./rounds/openRounds.ts";
+import type { OwnInput } from "./rounds/ownInput.ts";
+
+/** The timers of a round's sessions. Consensus has only a tick, so a dead leader is noticed in real time. */
+const SESSION_TIMER = /^sum\/\d+\/.+\//;
+/** Work whose duration no record decides. */
+const PUBLIC_WORK = /^(?:sum|apply)\//;
+
+interface DeadlineParts {
+	readonly membership: Membership;
+	readonly chain: Pick<CheckpointChain, "head" | "hasInputs">;
+	readonly rounds: Pick<OpenRounds, "get">;
+	readonly input: Pick<OwnInput, "isAwaited">;
+}
+
+export class Deadlines {
+	readonly #options: PatienceOptions;
+	readonly #parts: DeadlineParts;
+	readonly #patience: Patience;
+	/** For each running timer, how far its kind had been postponed when it was set. */
+	readonly #timers = new Map<string, number>();
+	/** The number of running tasks by id. */
+	readonly #work = new Map<string, number>();
+	#round: number | undefined;
+
+	constructor(self: PeerId, options: PatienceOptions, parts: DeadlineParts) {
+		this.#options = options;
+		this.#parts = parts;
+		this.#patience = new Patience(self, options);
+	}
+
+	get busy(): Wait["busy"] {
+		return this.#patience.busy;
+	}
+
+	/** Notes the timers and tasks of a step. */
+	watch({ setTimer = [], work = [] }: JobEffects): void {
+		for (const { id, afterMs } of setTimer) {
+			if (afterMs === null) this.#timers.delete(id);
+			else if (SESSION_TIMER.test(id)) this.#timers.set(id, this.#postponedMs(id));
+		}
+		for (const { id } of work) if (PUBLIC_WORK.test(id)) this.#work.set(id, (this.#work.get(id) ?? 0) + 1);
+	}
+
+	completed(workId: string): void {
+		const running = (this.#work.get(workId) ?? 0) - 1;
+		if (running > 0) this.#work.set(workId, running);
+		else this.#work.delete(workId);
+	}
+
+	/** Sets an expired timer again for the time that was excused while it ran. @returns whether there was any */
+	postpone(out: Collector, timerId: string): boolean {
+		const owedMs = this.#postponedMs(timerId) - (this.#timers.get(timerId) ?? Infinity);
+		this.#timers.delete(timerId);
+		// A timer of a closed round does nothing, and would otherwise be carried through the whole job.
+		const isOwed = owedMs > 0 && this.#parts.rounds.get(Number(timerId.split("/")[1])) !== undefined;
+		if (isOwed) out.timer(timerId, Math.ceil(owedMs));
+		return isOwed;
+	}
+
+	/** A lost request must be repeated while others train, but not while its answer may be on its way. */
+	#postponedMs(timerId: string): number {
+		const { deadlinesMs, repetitionsMs } = this.#patience.postponed;
+		return timerId.endsWith("deadline") ? deadlinesMs : repetitionsMs;
+	}
+
+	noteBusy(peer: PeerId, activity: Activity, nowMs: number): void {
+		this.#patience.note(peer, activity, nowMs);
+	}
+
+	tick(out: Collector, nowMs: number): void {
+		const { membership, chain, rounds, input } = this.#parts;
+		const { latest: participants, connected, others } = membership;
+		if (others.length >= MAX_PATIENT_PARTICIPANTS) return;
+		const { round: number, survivors } = chain.head;
+		if (number !== this.#round) this.#patience.forgive(survivors);
+		this.#round = number;
+
+		const round = rounds.get(number);
+		const iteration = round?.sum.iteration ?? 0;
+		const invited =
+			round && chain.hasInputs ? round.rules.invitedTo(iteration) : participants.electorate.members;
+		// Training is announced only while a session waits for it. Its end is then the time at which the input leaves.
+		const computing = input.isAwaited ? "computing" : this.#work.size > 0 ? "aggregating" : undefined;
+		const now = {
+			round: number,
+			iteration,
+			participants,
+			invited: invited.length,
+			connected,
+			computing,
+		} as const;
+		const { excusedMs, moving, notice: activity } = this.#patience.tick(now, nowMs);
+
+		round?.sum.excuse?.(excusedMs, moving, nowMs);
+		if (round?.decidedMs !== undefined) round.decidedMs += excusedMs;
+		if (activity === undefined) return;
+		const readers = others.filter((peer) => connected.has(peer) && this.#options.isSpokenBy(peer));
+		out.sendAll(readers, { kind: "working", activity });
+	}
+}

@@ -1,0 +1,190 @@
+/**
+ * Stops a round's deadlines while participants are still working, so that nobody has to set a timeout. Deadlines only
+ * decide whom a round waits for, so no guarantee depends on this. README.md, "Deadlines", has the rules.
+ */
+import { packedSize } from "../../crypto/masking/ringPacking.ts";
+import type { PeerId } from "../contract.ts";
+import type { Activity } from "../wait.ts";
+import type { JobParticipants, PatienceOptions } from "./contract.ts";
+
+/** Every busy participant tells every other, so larger jobs have fixed deadlines. */
+export const MAX_PATIENT_PARTICIPANTS = 64;
+
+/** Shorter work is not announced, so a quick round has no further message. */
+const FIRST_NOTICE_MS = 1000;
+const NOTICE_MS = 2000;
+/** A notice outlasts one that is lost or late. */
+const NOTICE_LASTS_MS = 5000;
+
+const SAMPLE_MS = 1000;
+/** Half a Mbit/s. Heartbeats and a trickle stay below it. */
+const MIN_SAMPLE_BYTES = 64 * 1024;
+/** A slow link delivers in bursts. */
+const TRANSFER_LASTS_MS = 3000;
+/** A round's transfers may take as long as all vectors need to cross one link of 2 Mbit/s four times. */
+const SLOWEST = { bytesPerMs: 250, crossings: 4 };
+
+/** A minority may work this many times as long as the majority, or as the slowest did in an earlier round. */
+const SLOWER_BY = 16;
+const FIRST_LIMIT_MS = 3_600_000;
+const LEAST_LIMIT_MS = 300_000;
+const MAX_LIMIT_MS = 86_400_000;
+
+/** The round in flight, as this node sees it. */
+export interface Situation {
+	readonly round: number;
+	readonly iteration: number;
+	readonly participants: JobParticipants;
+	/** The number of participants that the round asks for an input. */
+	readonly invited: number;
+	/** Includes this node. */
+	readonly connected: ReadonlySet<PeerId>;
+	/** What this node is computing, if anything. */
+	readonly computing: Exclude<Activity, "transferring"> | undefined;
+}
+
+/** What one tick found. */
+export interface Progress {
+	/** The time by which the round's deadlines move. */
+	readonly excusedMs: number;
+	/** The peers whose links are busy. They are alive, although their heartbeats may be queued. */
+	readonly moving: readonly PeerId[];
+	/** What to tell the others, if a notice is due. */
+	readonly notice?: Activity | undefined;
+}
+
+interface Busy {
+	readonly activity: Activity;
+	readonly sinceMs: number;
+	readonly untilMs: number;
+}
+
+/** The time that one round has been given. */
+interface Spent {
+	readonly round: number;
+	excusedMs: number;
+	/** The part during which most of the invited participants were busy. */
+	typicalMs: number;
+	transferMs: number;
+	isOverdue: boolean;
+}
+
+export class Patience {
+	/** The totals by which deadlines, and by which retransmissions, have been postponed. */
+	readonly postponed = { deadlinesMs: 0, repetitionsMs: 0 };
+
+	readonly #options: PatienceOptions;
+	readonly #self: PeerId;
+	readonly #busy = new Map<PeerId, Busy>();
+	/** The participants that were still busy at a round's limit, until one of their inputs is in a sum. */
+	readonly #late = new Set<PeerId>();
+	#spent: Spent = { round: -1, excusedMs: 0, typicalMs: 0, transferMs: 0, isOverdue: false };
+	/** The longest that a round has waited without reaching its limit. */
+	#longestMs: number | undefined;
+	#tickMs: number | undefined;
+	/** When this node was last not busy, or began its round. */
+	#idleMs = 0;
+	#noticeMs = Number.NEGATIVE_INFINITY;
+	#sample: { readonly atMs: number; readonly bytes: ReadonlyMap<PeerId, number> } | undefined;
+	#transferUntilMs = 0;
+
+	constructor(self: PeerId, options: PatienceOptions) {
+		this.#self = self;
+		this.#options = options;
+	}
+
+	/** What each busy participant is doing, and since when. */
+	get busy(): ReadonlyMap<PeerId, Pick<Busy, "activity" | "sinceMs">> {
+		return this.#busy;
+	}
+
+	/** Notes that a participant is busy, by its own word. */
+	note(peer: PeerId, activity: Activity, nowMs: number, lastsMs = NOTICE_LASTS_MS): void {
+		const known = this.#busy.get(peer);
+		const sinceMs = known?.activity === activity ? known.sinceMs : nowMs;
+		this.#busy.set(peer, { activity, sinceMs, untilMs: nowMs + lastsMs });
+	}
+
+	/** Waits for these participants as for any other again, because they have contributed. */
+	forgive(survivors: readonly PeerId[]): void {
+		for (const peer of survivors) this.#late.delete(peer);
+	}
+
+	/** Call it about four times a second. */
+	tick(now: Situation, nowMs: number): Progress {
+		const elapsedMs = nowMs - (this.#tickMs ?? nowMs);
+		this.#tickMs = nowMs;
+		if (now.round !== this.#spent.round) this.#begin(now.round, nowMs);
+
+		const moving = this.#sampleLinks(now, nowMs);
+		const isTransferring = nowMs < this.#transferUntilMs;
+		if (isTransferring) {
+			this.#spent.transferMs += elapsedMs;
+			this.postponed.repetitionsMs += elapsedMs;
+		}
+
+		const own = isTransferring && now.computing !== "computing" ? "transferring" : now.computing;
+		if (own === undefined) this.#idleMs = nowMs;
+		else this.note(this.#self, own, nowMs, 0);
+		for (const [peer, { untilMs }] of this.#busy)
+			if (untilMs < nowMs || !now.connected.has(peer)) this.#busy.delete(peer);
+
+		const excusedMs = this.#waits(now, elapsedMs) ? elapsedMs : 0;
+		this.#spent.excusedMs += excusedMs;
+		this.postponed.deadlinesMs += excusedMs;
+
+		const isDue = nowMs - this.#idleMs >= FIRST_NOTICE_MS && nowMs - this.#noticeMs >= NOTICE_MS;
+		if (isDue) this.#noticeMs = nowMs;
+		return { excusedMs, moving, notice: isDue ? own : undefined };
+	}
+
+	#begin(round: number, nowMs: number): void {
+		const { round: before, excusedMs, isOverdue } = this.#spent;
+		if (before >= 0 && !isOverdue) this.#longestMs = Math.max(this.#longestMs ?? 0, excusedMs);
+		this.#spent = { round, excusedMs: 0, typicalMs: 0, transferMs: 0, isOverdue: false };
+		this.#idleMs = nowMs;
+	}
+
+	/** Other jobs share the links, so traffic counts only for as long as this round's vectors could take. */
+	#sampleLinks({ participants, iteration }: Situation, nowMs: number): PeerId[] {
+		const leftMs = transferLimitMs(participants) * (iteration + 1) - this.#spent.transferMs;
+		const before = this.#sample;
+		if (leftMs < SAMPLE_MS) this.#sample = undefined;
+		if (leftMs < SAMPLE_MS || (before !== undefined && nowMs - before.atMs < SAMPLE_MS)) return [];
+
+		const bytes = this.#options.linkBytes();
+		this.#sample = { atMs: nowMs, bytes };
+		const { members } = participants.electorate;
+		const moved = members.map((peer) => (bytes.get(peer) ?? 0) - (before?.bytes.get(peer) ?? Infinity));
+		if (moved.reduce((sum, count) => sum + Math.max(0, count), 0) < MIN_SAMPLE_BYTES) return [];
+		this.#transferUntilMs = nowMs + Math.min(leftMs, TRANSFER_LASTS_MS);
+		return members.filter((_, i) => moved[i]! * members.length >= MIN_SAMPLE_BYTES);
+	}
+
+	/** Whether the round's deadlines stand still for this tick. */
+	#waits({ participants, invited, iteration }: Situation, elapsedMs: number): boolean {
+		const counts = ({ activity }: Busy) => this.#options.awaitsTraining || activity !== "computing";
+		const busy = [...this.#busy].flatMap(([peer, one]) => (counts(one) ? peer : []));
+		if (busy.length === 0) return false;
+
+		const spent = this.#spent;
+		// Corrupt members alone must not make a round look slow.
+		if (busy.length > Math.max(invited / 2, participants.electorate.corruption)) spent.typicalMs += elapsedMs;
+		const usualMs = SLOWER_BY * spent.typicalMs;
+		const learnedMs = Math.max(LEAST_LIMIT_MS, SLOWER_BY * (this.#longestMs ?? Infinity));
+		const floorMs = Math.min(FIRST_LIMIT_MS, learnedMs);
+		// A round that has failed without a late participant may need it.
+		const areLate = iteration === 0 && busy.every((peer) => this.#late.has(peer));
+		const limitMs = (areLate ? usualMs : Math.max(usualMs, floorMs)) * 2 ** iteration;
+		if (spent.excusedMs < Math.min(limitMs, MAX_LIMIT_MS * (iteration + 1)) + spent.transferMs) return true;
+
+		spent.isOverdue = true;
+		for (const peer of busy) this.#late.add(peer);
+		return false;
+	}
+}
+
+function transferLimitMs({ electorate, length, modulusBits }: JobParticipants): number {
+	const bytes = electorate.members.length * packedSize(length, modulusBits);
+	return (SLOWEST.crossings * bytes) / SLOWEST.bytesPerMs;
+}

@@ -1,0 +1,269 @@
+/** Deadlines that wait for participants while they work, and the limits of that. */
+import { describe, expect, test } from "vitest";
+import { SharedLinks } from "../../../bench/aggregation/sharedLinks.ts";
+import { DEFAULT_TIMING } from "../../../protocols/aggregation/index.ts";
+import type { TrainingJobOptions, TrainingMessage } from "../../../protocols/training/index.ts";
+import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+
+/** Five members with a node's default deadlines. */
+class PatientJob extends JobSimulation {
+	/** The time at which each round was certified. */
+	readonly certifiedMs: number[] = [];
+	readonly linkBytes: Map<string, Map<string, number>>;
+
+	constructor(
+		settings: JobSimulationOptions = {},
+		more: Partial<TrainingJobOptions> = {},
+		awaitsTraining = true,
+	) {
+		const linkBytes = new Map<string, Map<string, number>>();
+		super({
+			fast: true,
+			configure: ({ voidAfterMs: _, ...options }) => ({
+				...options,
+				phaseTimeoutMs: 5000,
+				timing: DEFAULT_TIMING,
+				patience: {
+					awaitsTraining,
+					isSpokenBy: () => true,
+					linkBytes: () => new Map(linkBytes.get(options.self.peer)),
+				},
+				...more,
+			}),
+			...settings,
+		});
+		this.linkBytes = linkBytes;
+		for (const peer of this.peers) linkBytes.set(peer, new Map(this.peers.map((other) => [other, 0])));
+		this.simulation.onOutput((_, output, nowMs) => {
+			if (output.kind === "round") this.certifiedMs[output.content.round] ??= nowMs;
+		});
+	}
+
+	get follower(): number {
+		return (this.coordinator + 1) % this.peers.length;
+	}
+
+	/** For each round, its attempt and the number of its survivors. */
+	get outcomes(): string[] {
+		return this.check().map(({ attempt, survivors }) => `${attempt}: ${survivors.length}`);
+	}
+
+	/** A member says for good that it is busy, and sends no input. */
+	stall(index: number, fromRound = 0): void {
+		const from = this.peer(index);
+		this.simulation.intercept(({ from: sender, message }) => {
+			const isInput =
+				message.kind === "sum" && message.round >= fromRound && /input/.test(this.kind(message));
+			return sender === from && isInput ? [] : undefined;
+		});
+		const claim = () => {
+			for (const to of this.peers.filter((peer) => peer !== from))
+				this.simulation.inject({ from, to, message: { kind: "working", activity: "computing" } });
+			this.simulation.at(this.simulation.nowMs + 4000, claim);
+		};
+		this.simulation.at(0, claim);
+	}
+
+	/** Sends payloads through shared links, in parts. Like a job's channel, it skips one that is in transit. */
+	throttle(megabits: number): { sentBytes: number } {
+		type Part = { from: string; to: string; sizeBytes: number; arrive?: () => void };
+		const network = {
+			at: (atMs: number, action: () => void) => this.simulation.at(atMs, action),
+			inject: ({ message: { from, to, sizeBytes, arrive } }: { message: Part }) => {
+				for (const [one, other] of [
+					[from, to],
+					[to, from],
+				] as const)
+					this.linkBytes.get(one)!.set(other, this.linkBytes.get(one)!.get(other)! + sizeBytes);
+				arrive?.();
+			},
+		};
+		const clock = Object.defineProperty(network, "nowMs", { get: () => this.simulation.nowMs });
+		const links = new SharedLinks<Part>(clock as never, 125 * megabits);
+		const inTransit = new Map(this.peers.map((peer) => [peer, new Set<Uint8Array>()]));
+		const total = { sentBytes: 0 };
+
+		this.simulation.intercept((envelope) => {
+			const { from, to, blob } = envelope;
+			if (blob === undefined) return undefined;
+			if (inTransit.get(to)!.has(blob)) return [];
+			inTransit.get(to)!.add(blob);
+			total.sentBytes += blob.length;
+			const arrive = () => {
+				inTransit.get(to)!.delete(blob);
+				this.simulation.inject(envelope);
+			};
+			for (let left = blob.length; left > 0; left -= 2 ** 16) {
+				const sizeBytes = Math.min(left, 2 ** 16);
+				links.send(
+					{ from, to, message: { from, to, sizeBytes, ...(left === sizeBytes && { arrive }) } },
+					sizeBytes,
+				);
+			}
+			return [];
+		});
+		return total;
+	}
+}
+
+const training = (msOf: (index: number, round: number) => number): JobSimulationOptions["taskMs"] => {
+	return (index, task) => (task.kind === "contribute" ? msOf(index, task.round) : undefined);
+};
+
+describe("a round waits", () => {
+	test.each([0, 1, 2, 3, 4])("for member %i, whose epoch takes 20 times as long", (slow) => {
+		const job = new PatientJob({ taskMs: training((index) => (index === slow ? 20_000 : 1000)) });
+		job.run();
+		expect(job.outcomes).toEqual(["0: 5", "0: 5", "0: 5"]);
+		// Rounds after the first stay fast.
+		expect(job.sent.get(`${job.coordinator}/open`)).toBeLessThanOrEqual(4);
+	});
+
+	test("for epochs of ten minutes, and of over an hour at one site", { tags: "slow" }, () => {
+		const taskMs = training((index) => (index === 2 ? 100 : 10) * MINUTE_MS);
+		const job = new PatientJob({ members: 3, minimumSurvivors: 2, rounds: 1, taskMs });
+		job.run(2 * HOUR_MS);
+		expect(job.outcomes).toEqual(["0: 3"]);
+	});
+
+	test("for a member that is slow to update its model", () => {
+		const job = new PatientJob({
+			taskMs: (index, { kind }) => (index === 1 && kind === "apply" ? 30_000 : 1),
+		});
+		job.run();
+		expect(job.outcomes).toEqual(["0: 5", "0: 5", "0: 5"]);
+	});
+
+	test("for vectors on links of 5 Mbit/s, and sends each once", { tags: "slow" }, () => {
+		const length = 2 ** 20;
+		const fast = { isSpokenBy: () => true, isPipelined: true };
+		const job = new PatientJob({ length, rounds: 2 }, { fast });
+		const links = job.throttle(5);
+		job.run();
+
+		expect(job.outcomes).toEqual(["0: 5", "0: 5"]);
+		// In either kind of session, eight vectors cross the links.
+		expect(links.sentBytes / (3 * length)).toBeCloseTo(2 * 8, 2);
+	});
+
+	test("but repeats a lost request meanwhile", () => {
+		const job = new PatientJob({ rounds: 1, taskMs: training(() => 30_000) });
+		const unlucky = job.follower;
+		let lost = 0;
+		job.rewrite(job.coordinator, "shareSet", (message, to) =>
+			to === unlucky && lost++ === 0 ? null : message,
+		);
+		job.run();
+		expect(job.outcomes).toEqual(["0: 5"]);
+		expect(job.certifiedMs[0]).toBeLessThan(33_000);
+	});
+});
+
+describe("a round does not wait", () => {
+	test.each(["leader", "follower"])("for a %s that dies while all train", (role) => {
+		const job = new PatientJob({ rounds: 1, taskMs: training(() => MINUTE_MS) });
+		const victim = role === "leader" ? job.coordinator : job.follower;
+		job.simulation.at(20_000, () => job.crash(victim));
+		job.run();
+		expect(job.outcomes).toEqual([`${role === "leader" ? 1 : 0}: 4`]);
+		expect(job.certifiedMs[0]).toBeLessThan(MINUTE_MS + 3000);
+	});
+
+	test("for a member that is silent without being busy", () => {
+		const job = new PatientJob({ rounds: 1 });
+		job.rewrite(job.follower, "input", () => null);
+		job.run();
+		expect(job.outcomes).toEqual(["0: 4"]);
+		expect(job.certifiedMs[0]).toBeLessThan(7000);
+	});
+
+	test("for training beyond a stated contribution timeout", () => {
+		const taskMs = training((index) => (index === 1 ? 20_000 : 1000));
+		const job = new PatientJob({ rounds: 1, taskMs }, { contributionTimeoutMs: 8000 }, false);
+		job.run();
+		expect(job.outcomes).toEqual(["0: 4"]);
+	});
+
+	test("longer than an hour for a member that only claims progress, and not again", { tags: "slow" }, () => {
+		const job = new PatientJob({ members: 4, minimumSurvivors: 3, corruption: 1 });
+		job.stall(job.follower);
+		job.run(2 * HOUR_MS);
+
+		expect(job.outcomes).toEqual(["0: 3", "0: 3", "0: 3"]);
+		expect(job.certifiedMs[0]).toBeGreaterThan(HOUR_MS);
+		expect(job.certifiedMs[2]).toBeLessThan(HOUR_MS + MINUTE_MS);
+	});
+
+	test("longer than five minutes for it after a quick round", () => {
+		const job = new PatientJob({ rounds: 3 });
+		job.simulation.at(0, () => job.onSend("fast propose", () => job.stall(job.follower, 2), { round: 1 }));
+		job.run(HOUR_MS);
+		expect(job.outcomes.at(-1)).toBe("0: 4");
+		expect(job.certifiedMs[2]).toBeGreaterThan(5 * MINUTE_MS);
+		expect(job.certifiedMs[2]).toBeLessThan(6 * MINUTE_MS);
+	});
+
+	test("for other traffic, beyond what its own vectors could take", () => {
+		const job = new PatientJob({ rounds: 1, length: 2 ** 16 });
+		job.rewrite(job.follower, "input", () => null);
+		const pump = () => {
+			for (const bytes of job.linkBytes.values())
+				for (const [peer, count] of bytes) bytes.set(peer, count + 1e6);
+			job.simulation.at(job.simulation.nowMs + 500, pump);
+		};
+		pump();
+		job.run();
+		expect(job.outcomes).toEqual(["0: 4"]);
+		// Five vectors of 192 KiB cross the slowest link four times in 16 s.
+		expect(job.certifiedMs[0]).toBeGreaterThan(16_000);
+		expect(job.certifiedMs[0]).toBeLessThan(30_000);
+	});
+});
+
+describe("a notice", () => {
+	function noticesOf(job: PatientJob) {
+		const notices: { from: string; to: string; message: TrainingMessage; nowMs: number }[] = [];
+		job.simulation.intercept(({ from, to, message }, nowMs) => {
+			if (message.kind === "working") notices.push({ from, to, message, nowMs });
+			return undefined;
+		});
+		return notices;
+	}
+
+	test("is not sent in quick rounds", () => {
+		const job = new PatientJob({ taskMs: training(() => 500) });
+		const notices = noticesOf(job);
+		job.run();
+		expect([job.outcomes.length, notices]).toEqual([3, []]);
+	});
+
+	test("does not tell when training ends before the input is asked for", () => {
+		const timesOf = (trainingMs: number) => {
+			const job = new PatientJob({ rounds: 1, taskMs: training((index) => (index === 1 ? trainingMs : 1)) });
+			const notices = noticesOf(job);
+			// The key exchange takes a whole phase.
+			job.rewrite(job.coordinator === 2 ? 3 : 2, "keys", () => null);
+			job.run();
+			return [notices, job.certifiedMs];
+		};
+		expect(timesOf(4000)).toEqual(timesOf(100));
+	});
+
+	test("tells every member who is busy, and with what", () => {
+		const job = new PatientJob({ rounds: 1, taskMs: training((index) => (index === 1 ? 20_000 : 1)) });
+		job.run(10_000);
+		for (const index of job.peers.keys())
+			expect([...job.job(index).wait!.busy!]).toMatchObject([[job.peer(1), { activity: "computing" }]]);
+	});
+
+	test("is not sent to a build that cannot read it", () => {
+		const patience = { awaitsTraining: true, isSpokenBy: () => false, linkBytes: () => new Map() };
+		const job = new PatientJob({ rounds: 1, taskMs: training(() => 3000) }, { patience });
+		const notices = noticesOf(job);
+		job.run();
+		expect([job.outcomes, notices]).toEqual([["0: 5"], []]);
+	});
+});
