@@ -71,7 +71,7 @@ training:
 
 jobs:
   running: 100 # maximum number of concurrent jobs; the rest wait in a queue
-  taskSeconds: 300 # time limit for one task on a worker thread
+  # taskSeconds: 3600 # time limit for one task on a worker thread; by default a day for local training, and 300 otherwise
   drainSeconds: 0 # how long shutdown waits for rounds in progress
 
 health:

@@ -339,9 +339,9 @@ const jobs = z
 			.int()
 			.min(1)
 			.max(86_400)
-			.default(300)
+			.optional()
 			.describe(
-				"The time limit for one task on a worker thread, such as a round of local training. A task that exceeds it is stopped. Its job misses the round, or fails on this node if the model could not be updated.",
+				"The time limit for one task on a worker thread. By default, an accepted job's work on the records, such as a round of local training, may take a day, and any other task 300 seconds. A task that exceeds it is stopped. Its job misses the round, or fails on this node if the model could not be updated.",
 			),
 		drainSeconds: z
 			.int()

@@ -66,7 +66,7 @@ export interface JobsOptions extends JobProgressOptions {
 interface JobLimits {
 	/** The number of jobs that may run concurrently. */
 	readonly running: number;
-	readonly taskSeconds: number;
+	readonly taskSeconds?: number | undefined;
 	/** The largest message that this node accepts. */
 	readonly messageBytes: number;
 }

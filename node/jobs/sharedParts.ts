@@ -23,6 +23,7 @@ import { SetAsideJobs } from "./state/setAsideJobs.ts";
 import { UnreadJobs } from "./state/unreadJobs.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
 import { LocalWork } from "./tasks/localWork.ts";
+import { timeLimitsOf } from "./tasks/timeLimits.ts";
 
 const SLOT_PATIENCE = { firstRoundMs: 5_000, anyRoundMs: 120_000 };
 
@@ -33,7 +34,7 @@ export async function openSharedParts(options: JobsOptions) {
 	const states = await JobStates.open(store, options.nowMs);
 	const setAside = new SetAsideJobs(store.audit, states);
 	const unread = new UnreadJobs(log);
-	const work = new LocalWork({ ...options, taskTimeoutMs: limits.taskSeconds * 1000 });
+	const work = new LocalWork({ ...options, ...timeLimitsOf(limits) });
 	const runs = new Runs(work, options.of);
 	const absences = new Absences(options);
 

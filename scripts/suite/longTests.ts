@@ -62,7 +62,7 @@ export const LONG_TESTS = [
 	"protocols/training/{beacon,buffered,cohortTree,coordinator,disruption,dropout,fastAttacks}",
 	"protocols/training/{fastLeaderChanges,fastNoise,fastRounds,fastTurnedOff,fixedSet,joining,lostState}",
 	"protocols/training/{lostSum,patience,recordsThatCount,repeatedRequests,replay,screening,selection}",
-	"protocols/training/{smallFederations,spoiledTree}",
+	"protocols/training/{deadlines,pipelined,smallFederations,spoiledTree}",
 	"released/surface",
 	"scripts/{check-imports,docs,package}",
 	"src/analysis/privacyAudit/{mechanismAudit,trainingAudit}",

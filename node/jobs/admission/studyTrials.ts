@@ -2,6 +2,7 @@
  * Runs the local trial of each exact study (src/techniques/study/trial). Its findings depend on the records, so they stay
  * in memory, and never enter a reason, an event or a log.
  */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -19,6 +20,7 @@ import type { LocalTrial } from "../../api/operations/inbox.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
 import type { Logger } from "../../logging/logger.ts";
+import { timeLimitsOf } from "../tasks/timeLimits.ts";
 import { pinnedIfPresent } from "./deliveries.ts";
 
 /** How long an approver's request waits for a trial. */
@@ -42,7 +44,7 @@ interface Job {
 
 export interface StudyTrialsOptions {
 	readonly datasets: Pick<Datasets, "get" | "source" | "streams">;
-	readonly limits: { readonly taskSeconds: number };
+	readonly limits: { readonly taskSeconds?: number | undefined };
 	readonly log: Pick<Logger, "warn">;
 }
 
@@ -148,7 +150,7 @@ export class StudyTrials {
 
 		const { jobs, unreadable } = this.#othersOf(job);
 		const others = jobs.map((other) => this.#described(other, dataset));
-		const question = { study, others, timeoutMs: limits.taskSeconds * 1000 };
+		const question = { study, others, timeoutMs: timeLimitsOf(limits).taskTimeoutMs };
 		const outcome = await datasets.streams.trial(datasets.source(dataset), question, this.#stopping.signal);
 
 		const grown = jobs.flatMap((other) => this.#growthSince(other, dataset, traitsOf(study).smallestCell!));

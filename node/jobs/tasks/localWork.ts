@@ -45,6 +45,7 @@ import type { KeyTasks } from "./keyTasks.ts";
 import type { LocalStates } from "./localStates.ts";
 import { requirePinnedData } from "./pinnedData.ts";
 import { type ChargedJob, RoundCharges, requireAccounted } from "./roundCharges.ts";
+import type { TimeLimits } from "./timeLimits.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "./trainingTasks.ts";
 
 /** Longer than any reasonable plan takes. A job whose planning times out is refused. */
@@ -53,7 +54,7 @@ const PLAN_TIMEOUT_MS = 60_000;
 /** A padded task holds two rehearsals and its slot, so that a job that fits the whole dataset also fits a cohort. */
 const PADDED_TIME_LIMITS = 4;
 
-export interface LocalWorkOptions extends KeyQuotaOptions {
+export interface LocalWorkOptions extends KeyQuotaOptions, TimeLimits {
 	readonly self: { readonly peer: PeerId };
 	readonly pool: WorkerPool<WorkerTask, WorkerResult>;
 	readonly datasets: Datasets;
@@ -65,8 +66,6 @@ export interface LocalWorkOptions extends KeyQuotaOptions {
 	readonly resultsDirectory: string;
 	readonly log: Pick<Logger, "error">;
 	readonly backend: BackendName;
-	/** The longest that one task may hold a worker thread. */
-	readonly taskTimeoutMs: number;
 }
 
 type Task = (job: never, task: never) => Promise<LocalOutcome<unknown>>;
@@ -150,7 +149,10 @@ export class LocalWork {
 				: undefined;
 			const worked = { kind: "site", job: { ...this.#siteJob(job), records }, name, task } as const;
 			const isPadded = WITH_RECORDS.has(name) && worked.job.paddedTo !== undefined;
-			const running = isPadded ? this.#runPadded(job, worked, transfer) : this.run(job, worked, transfer);
+			const timeoutMs = WITH_RECORDS.has(name) ? this.#options.trainingTimeoutMs : undefined;
+			const running = isPadded
+				? this.#runPadded(job, worked, transfer)
+				: this.run(job, worked, transfer, timeoutMs);
 			return answerOf(await running, "site").result as never;
 		};
 	}
@@ -175,13 +177,13 @@ export class LocalWork {
 		transfer: readonly ArrayBuffer[],
 	): Promise<WorkerResult> {
 		try {
-			const timeoutMs = PADDED_TIME_LIMITS * this.#options.taskTimeoutMs;
+			const timeoutMs = PADDED_TIME_LIMITS * this.#options.trainingTimeoutMs;
 			return await processorClock.hide(() => this.run(job, task, transfer, timeoutMs));
 		} catch (error) {
 			if (!hasCode(error, "workers.timeout")) throw error;
 			throw new AlthingError(
 				"workers.timeout",
-				"A round took too long. A private job on a cohort takes as long as on the whole dataset, so that its duration hides the cohort. Train fewer epochs or a smaller model, register the cohort as a dataset of its own, or raise limits.taskSeconds in node.yaml.",
+				"A round took too long. A private job on a cohort takes as long as on the whole dataset, so that its duration hides the cohort. Train fewer epochs or a smaller model, register the cohort as a dataset of its own, or raise jobs.taskSeconds in node.yaml.",
 				{},
 				{ cause: error },
 			);

@@ -57,6 +57,14 @@ describe("a result's coverage", () => {
 		]);
 	});
 
+	it("advises on deadlines only if a member dropped out", () => {
+		const adviceFor = (course: JobCourse) =>
+			coverageWarnings(coverageOf(SUMS, course), true, "Wait.")[0]!.message;
+		expect(adviceFor(courseOf("abcd", ["abc"]))).toMatch(/\. Wait\.$/);
+		expect(adviceFor(courseOf("abcd", ["abcd", "abc"]))).toMatch(/\. Wait\.$/);
+		expect(adviceFor(courseOf("abc", ["abc"]))).not.toContain("Wait.");
+	});
+
 	it("has late joiners and dropouts in part", () => {
 		const course = courseOf("abcd", ["abc", "abcd", "abd"], { firstParticipants: [..."abc"] });
 		expect(textsOf(course)).toEqual([

@@ -52,9 +52,13 @@ async function openNode(self: SigningKey) {
 	const description = { label: { kind: "none" }, features: { count: 1 } };
 	const dataset = { description, trainingRows: 10, heldOutRows: 0, splitKey: new Uint8Array(32) };
 	const network = world.join(self.peer, { classify: () => "member" });
-	const { promise: finished, resolve: finish } = Promise.withResolvers<void>();
+	let work = Promise.withResolvers<void>();
+	const finish = () => work.resolve();
+	const hold = () => {
+		work = Promise.withResolvers();
+	};
 	const run = async (task: WorkerTask) => {
-		if (task.kind === "site" && task.name === "contribute") await finished;
+		if (task.kind === "site" && task.name === "contribute") await work.promise;
 		if (self.peer === peers[3]) await mayPlan;
 		return onThisThread(task);
 	};
@@ -82,7 +86,7 @@ async function openNode(self: SigningKey) {
 		onFatal: (error) => fatal.push(error),
 	});
 	const jobs = await Jobs.open({ ...options, policy: { ...options.policy, autoApproveJobs: false } });
-	return { jobs, store, network, finish };
+	return { jobs, store, network, finish, hold };
 }
 
 beforeAll(async () => {
@@ -122,8 +126,8 @@ it("waits for no person's decision while the node still applies its policy", asy
 	expect((await untilWaiting(3, job, "approval", [1, 2, 3])).message).toContain("`althing inbox`");
 });
 
-async function started(): Promise<string> {
-	const { id: job } = await nodes[0]!.jobs.submit({ spec: SPEC });
+async function started(spec: object = SPEC): Promise<string> {
+	const { id: job } = await nodes[0]!.jobs.submit({ spec: { ...spec } });
 	const { message } = await untilWaiting(0, job, "approval", [1, 2, 3]);
 	expect(message).toContain("to decide: 1 of 3 needed approvals");
 	expect(message).not.toContain("inbox");
@@ -174,4 +178,22 @@ it("names who has not approved, is slow or is away, and the place in the queue",
 	await vi.waitUntil(async () => (await jobs.status({ job })).state === "completed", PATIENCE);
 	expect(await jobs.status({ job })).not.toHaveProperty("now");
 	expect(fatal).toEqual([]);
+});
+
+it("waits beyond a phase at default timeouts, and says why", { tags: "slow", timeout: 90_000 }, async () => {
+	for (const { finish } of nodes) finish();
+	nodes[2]!.hold();
+	const job = await started({ ...SPEC, aggregation: {} });
+	const waiting = /^Waiting for Site 2 \(computing its contribution for (?:[7-9]|\d\d) s\) to /;
+	for (const { jobs } of nodes)
+		await vi.waitFor(
+			async () => expect((await jobs.status({ job })).now?.message).toMatch(waiting),
+			PATIENCE,
+		);
+
+	nodes[2]!.finish();
+	await vi.waitUntil(async () => (await nodes[0]!.jobs.status({ job })).state === "completed", PATIENCE);
+	expect((await nodes[0]!.jobs.show({ job })).coverage?.summary).toMatch(
+		/^Covers all 4 organizations: [^.]+\.$/,
+	);
 });
