@@ -56,9 +56,10 @@ function measured(spec: ResolvedJobSpec): string {
 
 export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
 	const { privacy, selection, training } = spec;
+	const gossiped = `your model${bufferCount(spec) > 0 ? ", with its buffers," : ""} after each round of local training`;
 	const released =
 		training.schedule === "gossip"
-			? [individual(privacy, "own_contribution", "your model after each round of local training", NEIGHBORS)]
+			? [individual(privacy, "own_contribution", gossiped, NEIGHBORS)]
 			: [...contributionItems(spec), ...aggregateItems(spec), ...lossReports(privacy, selection)];
 	const conditions = conditionsOf(spec);
 	const statement = statementOf(
