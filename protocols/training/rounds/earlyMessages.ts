@@ -8,6 +8,8 @@ import type { TrainingMessage } from "../messages.ts";
 
 /** The number of messages that are buffered per participant, and again for its fast session. */
 const MAX_EARLY = 8;
+/** The message that comes with a slice only names it. */
+const MAX_SLICE_BODY_BYTES = 64;
 
 interface Early {
 	readonly from: PeerId;
@@ -32,13 +34,13 @@ export class EarlyMessages {
 		if (blob !== undefined && (!isFast || blob.length > vectorBytes)) return false;
 		const key = `${from} ${isFast}`;
 		const queue = [...(this.#queues.get(key) ?? []), early];
-		const { plain = [], slices = [] } = Object.groupBy(queue, (one) => (one.blob ? "slices" : "plain"));
-		while (slices.length > MAX_SLICES || sizeOf(slices.map((one) => one.blob as Uint8Array)) > vectorBytes)
-			slices.shift();
-		const kept = new Set([...plain.slice(-MAX_EARLY), ...slices]);
+		const dropped = new Set(queue.filter((one) => !isSlice(one)).slice(0, -MAX_EARLY));
+		const loaded = queue.filter((one) => one.blob !== undefined);
+		while (loaded.length > MAX_SLICES || sizeOf(loaded.map((one) => one.blob as Uint8Array)) > vectorBytes)
+			dropped.add(loaded.shift() as Early);
 		this.#queues.set(
 			key,
-			queue.filter((one) => kept.has(one)),
+			queue.filter((one) => !dropped.has(one)),
 		);
 		return true;
 	}
@@ -49,4 +51,9 @@ export class EarlyMessages {
 		this.#queues.clear();
 		return all.filter(({ message }) => message.round === round);
 	}
+}
+
+function isSlice({ message: { message }, blob }: Early): boolean {
+	if (blob === undefined || message.kind !== "fast") return false;
+	return message.decision === undefined && message.body.length <= MAX_SLICE_BODY_BYTES;
 }
