@@ -14,6 +14,10 @@ const COMPARED_RECORDS = 2000;
 const COMPARED_CELLS = 200_000;
 /** Outweighs the rounding of a sum of logarithms. */
 const MIN_LEAD = 1e-6;
+/** Totals, units and the headers of joined files fill at most this share of a column. */
+const MAX_STRAY_SHARE = 0.1;
+/** Such as V08 or E11.9, which records have among numbers. */
+const CODE = /^\p{L}\d[\d.]*$/u;
 
 /**
  * Whether the names of a source's columns are clearly no record of it.
@@ -41,6 +45,7 @@ export function isClearHeader(
 ): boolean {
 	const names = columns.map(([name]) => name!);
 	if (isNumbered(names) || names.every((name) => given.includes(name))) return true;
+	if (namesQuantities(columns, given)) return true;
 
 	const rows = columns[0]!.length;
 	const strangeness = new Float64Array(rows);
@@ -54,7 +59,7 @@ export function isClearHeader(
 		const name = names[place]!;
 		if (values[0]! > 1 || isMissingWord(name) || (isQuantity(name) && cells.slice(1).some(isQuantity)))
 			hasValue = true;
-		else
+		else if (!CODE.test(name) || given.includes(name))
 			nameSigns +=
 				Number(shapes[0] === 1 || isAboveCategories) + Number(isNameWord(name) || given.includes(name));
 	}
@@ -62,6 +67,24 @@ export function isClearHeader(
 	// A record with one odd cell, such as the code V08 among numbers, may well be the strangest.
 	if (hasValue && nameSigns < 2) return false;
 	return strangeness.every((score, row) => row === 0 || score + MIN_LEAD < strangeness[0]!);
+}
+
+/**
+ * Whether different words head several columns of quantities, no quantity continues in the line, and a name that the
+ * owner has typed is no usual value of its column. An outlier or a total is then no reason for doubt.
+ */
+function namesQuantities(columns: readonly (readonly string[])[], given: readonly string[]): boolean {
+	const isRare = (cells: readonly string[], test: (cell: string) => boolean) =>
+		cells.filter(test).length < MAX_STRAY_SHARE * cells.length;
+	const words = columns.flatMap(([name = "", ...cells]) => {
+		const present = cells.filter((cell) => !isMissingWord(cell));
+		return isRare(present, (cell) => !isQuantity(cell)) ? name : [];
+	});
+	const isTyped = columns.some(
+		([name = "", ...cells]) => given.includes(name) && (words.includes(name) || !cells.includes(name)),
+	);
+	const plain = words.filter((name) => !isMissingWord(name) && !CODE.test(name));
+	return isTyped && !words.some(isQuantity) && new Set(plain).size >= 2;
 }
 
 /** Returns how often each text occurs, in the order of `texts`. */
