@@ -1,10 +1,11 @@
 /** Applies patience.ts to a job: tells it what this node is doing, and moves the timers of the open rounds. */
 import type { PeerId } from "../contract.ts";
-import type { Activity, Wait } from "../wait.ts";
+import { quorum } from "../decision/index.ts";
+import type { Wait } from "../wait.ts";
 import type { CheckpointChain } from "./checkpointChain.ts";
 import type { Collector, JobEffects, PatienceOptions } from "./contract.ts";
 import type { Membership } from "./membership.ts";
-import { MAX_PATIENT_PARTICIPANTS, Patience } from "./patience.ts";
+import { MAX_PATIENT_PARTICIPANTS, type Notice, Patience } from "./patience.ts";
 import type { OpenRounds } from "./rounds/openRounds.ts";
 import type { OwnInput } from "./rounds/ownInput.ts";
 
@@ -21,6 +22,7 @@ interface DeadlineParts {
 }
 
 export class Deadlines {
+	readonly #self: PeerId;
 	readonly #options: PatienceOptions;
 	readonly #parts: DeadlineParts;
 	readonly #patience: Patience;
@@ -31,6 +33,7 @@ export class Deadlines {
 	#round: number | undefined;
 
 	constructor(self: PeerId, options: PatienceOptions, parts: DeadlineParts) {
+		this.#self = self;
 		this.#options = options;
 		this.#parts = parts;
 		this.#patience = new Patience(self, options);
@@ -65,20 +68,30 @@ export class Deadlines {
 		return isOwed;
 	}
 
-	/** A lost request must be repeated while others train, but not while its answer may be on its way. */
+	/** A lost request must be repeated while others train, but not while its answer may be on its way or in work. */
 	#postponedMs(timerId: string): number {
-		const { deadlinesMs, repetitionsMs } = this.#patience.postponed;
-		return timerId.endsWith("deadline") ? deadlinesMs : repetitionsMs;
+		const { deadlinesMs, repetitionsMs, requestsMs } = this.#patience.postponed;
+		if (timerId.endsWith("deadline")) return deadlinesMs;
+		return timerId.endsWith("repeat") ? repetitionsMs : requestsMs;
 	}
 
-	noteBusy(peer: PeerId, activity: Activity, nowMs: number): void {
-		this.#patience.note(peer, activity, nowMs);
+	noteBusy(peer: PeerId, notice: Notice, nowMs: number): void {
+		const { chain, rounds } = this.#parts;
+		const sum = rounds.get(chain.head.round)?.sum;
+		// A leader that is still busy with the previous round sends no heartbeats in this one.
+		sum?.excuse?.(0, [peer], nowMs);
+		if (notice !== "waiting") this.#patience.note(peer, notice, nowMs);
+		else if (peer === sum?.leader) this.#patience.noteLeaderWaits(nowMs);
 	}
 
 	tick(out: Collector, nowMs: number): void {
 		const { membership, chain, rounds, input } = this.#parts;
 		const { latest: participants, connected, others } = membership;
 		if (others.length >= MAX_PATIENT_PARTICIPANTS) return;
+		const { readers = [], older = [] } = Object.groupBy(
+			others.filter((peer) => connected.has(peer)),
+			(peer) => (this.#options.isSpokenBy(peer) ? "readers" : "older"),
+		);
 		const { round: number, survivors } = chain.head;
 		if (number !== this.#round) this.#patience.forgive(survivors);
 		this.#round = number;
@@ -94,6 +107,9 @@ export class Deadlines {
 			iteration,
 			participants,
 			invited: invited.length,
+			leads: round?.sum.leader === this.#self,
+			// A quorum of older builds would replace a leader that waits.
+			mayWait: older.length < quorum(participants.electorate),
 			connected,
 			computing,
 		} as const;
@@ -102,7 +118,6 @@ export class Deadlines {
 		round?.sum.excuse?.(excusedMs, moving, nowMs);
 		if (round?.decidedMs !== undefined) round.decidedMs += excusedMs;
 		if (activity === undefined) return;
-		const readers = others.filter((peer) => connected.has(peer) && this.#options.isSpokenBy(peer));
 		out.sendAll(readers, { kind: "working", activity });
 	}
 }

@@ -31,8 +31,8 @@ export const trainingMessageSchema = z.discriminatedUnion("kind", [
 		/** Whether the receiver should reply with its own position. */
 		asks: z.boolean(),
 	}),
-	/** The sender is busy (patience.ts). Needs the capability `working-notices`. */
-	z.strictObject({ kind: z.literal("working"), activity: z.enum(ACTIVITIES) }),
+	/** The sender is busy, or waits as the leader (patience.ts). Needs the capability `working-notices`. */
+	z.strictObject({ kind: z.literal("working"), activity: z.enum([...ACTIVITIES, "waiting"]) }),
 	/** The last certified result, for a peer that is behind. */
 	z.strictObject({ kind: z.literal("certified"), result: certifiedResultSchema }),
 	/** Asks for the result with this hash and for the state after it. */

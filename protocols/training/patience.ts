@@ -30,6 +30,9 @@ const FIRST_LIMIT_MS = 3_600_000;
 const LEAST_LIMIT_MS = 300_000;
 const MAX_LIMIT_MS = 86_400_000;
 
+/** A leader is `waiting` while its deadlines stand still, because a member may have told only it that it is busy. */
+export type Notice = Activity | "waiting";
+
 /** The round in flight, as this node sees it. */
 export interface Situation {
 	readonly round: number;
@@ -37,6 +40,8 @@ export interface Situation {
 	readonly participants: JobParticipants;
 	/** The number of participants that the round asks for an input. */
 	readonly invited: number;
+	readonly leads: boolean;
+	readonly mayWait: boolean;
 	/** Includes this node. */
 	readonly connected: ReadonlySet<PeerId>;
 	/** What this node is computing, if anything. */
@@ -50,7 +55,7 @@ export interface Progress {
 	/** The peers whose links are busy. They are alive, although their heartbeats may be queued. */
 	readonly moving: readonly PeerId[];
 	/** What to tell the others, if a notice is due. */
-	readonly notice?: Activity | undefined;
+	readonly notice?: Notice | undefined;
 }
 
 interface Busy {
@@ -63,6 +68,10 @@ interface Busy {
 interface Spent {
 	readonly round: number;
 	excusedMs: number;
+	/** The part during which each participant was busy. */
+	readonly busyMs: Map<PeerId, number>;
+	/** The time during which only the leader said that it waits. */
+	leaderMs: number;
 	/** The part during which most of the invited participants were busy. */
 	typicalMs: number;
 	transferMs: number;
@@ -70,23 +79,24 @@ interface Spent {
 }
 
 export class Patience {
-	/** The totals by which deadlines, and by which retransmissions, have been postponed. */
-	readonly postponed = { deadlinesMs: 0, repetitionsMs: 0 };
+	/** The totals by which deadlines, a phase's repetitions and requests for missing data have been postponed. */
+	readonly postponed = { deadlinesMs: 0, repetitionsMs: 0, requestsMs: 0 };
 
 	readonly #options: PatienceOptions;
 	readonly #self: PeerId;
 	readonly #busy = new Map<PeerId, Busy>();
 	/** The participants that were still busy at a round's limit, until one of their inputs is in a sum. */
 	readonly #late = new Set<PeerId>();
-	#spent: Spent = { round: -1, excusedMs: 0, typicalMs: 0, transferMs: 0, isOverdue: false };
+	#spent = nothingSpent(-1);
 	/** The longest that a round has waited without reaching its limit. */
 	#longestMs: number | undefined;
 	#tickMs: number | undefined;
-	/** When this node was last not busy, or began its round. */
+	/** When this node last had nothing to announce, or began its round. */
 	#idleMs = 0;
 	#noticeMs = Number.NEGATIVE_INFINITY;
 	#sample: { readonly atMs: number; readonly bytes: ReadonlyMap<PeerId, number> } | undefined;
 	#transferUntilMs = 0;
+	#leaderWaitsUntilMs = Number.NEGATIVE_INFINITY;
 
 	constructor(self: PeerId, options: PatienceOptions) {
 		this.#self = self;
@@ -105,6 +115,10 @@ export class Patience {
 		this.#busy.set(peer, { activity, sinceMs, untilMs: nowMs + lastsMs });
 	}
 
+	noteLeaderWaits(nowMs: number): void {
+		this.#leaderWaitsUntilMs = nowMs + NOTICE_LASTS_MS;
+	}
+
 	/** Waits for these participants as for any other again, because they have contributed. */
 	forgive(survivors: readonly PeerId[]): void {
 		for (const peer of survivors) this.#late.delete(peer);
@@ -120,28 +134,32 @@ export class Patience {
 		const isTransferring = nowMs < this.#transferUntilMs;
 		if (isTransferring) {
 			this.#spent.transferMs += elapsedMs;
-			this.postponed.repetitionsMs += elapsedMs;
+			this.postponed.requestsMs += elapsedMs;
 		}
 
 		const own = isTransferring && now.computing !== "computing" ? "transferring" : now.computing;
-		if (own === undefined) this.#idleMs = nowMs;
-		else this.note(this.#self, own, nowMs, 0);
+		if (own !== undefined) this.note(this.#self, own, nowMs, 0);
 		for (const [peer, { untilMs }] of this.#busy)
 			if (untilMs < nowMs || !now.connected.has(peer)) this.#busy.delete(peer);
 
-		const excusedMs = this.#waits(now, elapsedMs) ? elapsedMs : 0;
+		const awaited = now.mayWait ? this.#awaited(now, elapsedMs, nowMs) : [];
+		const excusedMs = awaited.length > 0 ? elapsedMs : 0;
 		this.#spent.excusedMs += excusedMs;
 		this.postponed.deadlinesMs += excusedMs;
+		const hasVectorsInWork = awaited.includes("transferring") || awaited.includes("aggregating");
+		if (isTransferring || hasVectorsInWork) this.postponed.repetitionsMs += elapsedMs;
 
+		const notice = own ?? (now.leads && awaited.length > 0 ? "waiting" : undefined);
+		if (notice === undefined) this.#idleMs = nowMs;
 		const isDue = nowMs - this.#idleMs >= FIRST_NOTICE_MS && nowMs - this.#noticeMs >= NOTICE_MS;
 		if (isDue) this.#noticeMs = nowMs;
-		return { excusedMs, moving, notice: isDue ? own : undefined };
+		return { excusedMs, moving, notice: isDue ? notice : undefined };
 	}
 
 	#begin(round: number, nowMs: number): void {
 		const { round: before, excusedMs, isOverdue } = this.#spent;
 		if (before >= 0 && !isOverdue) this.#longestMs = Math.max(this.#longestMs ?? 0, excusedMs);
-		this.#spent = { round, excusedMs: 0, typicalMs: 0, transferMs: 0, isOverdue: false };
+		this.#spent = nothingSpent(round);
 		this.#idleMs = nowMs;
 	}
 
@@ -161,27 +179,56 @@ export class Patience {
 		return members.filter((_, i) => moved[i]! * members.length >= MIN_SAMPLE_BYTES);
 	}
 
-	/** Whether the round's deadlines stand still for this tick. */
-	#waits({ participants, invited, iteration }: Situation, elapsedMs: number): boolean {
+	/**
+	 * Returns the activities for which the round's deadlines stand still in this tick. Each participant has its own limit,
+	 * so that none can use up another's.
+	 */
+	#awaited({ participants, invited, iteration }: Situation, elapsedMs: number, nowMs: number): Notice[] {
+		const { corruption } = participants.electorate;
 		const counts = ({ activity }: Busy) => this.#options.awaitsTraining || activity !== "computing";
-		const busy = [...this.#busy].flatMap(([peer, one]) => (counts(one) ? peer : []));
-		if (busy.length === 0) return false;
-
+		const busy = [...this.#busy].filter(([, one]) => counts(one));
 		const spent = this.#spent;
 		// Corrupt members alone must not make a round look slow.
-		if (busy.length > Math.max(invited / 2, participants.electorate.corruption)) spent.typicalMs += elapsedMs;
+		if (busy.length > Math.max(invited / 2, corruption)) spent.typicalMs += elapsedMs;
+
 		const usualMs = SLOWER_BY * spent.typicalMs;
 		const learnedMs = Math.max(LEAST_LIMIT_MS, SLOWER_BY * (this.#longestMs ?? Infinity));
 		const floorMs = Math.min(FIRST_LIMIT_MS, learnedMs);
-		// A round that has failed without a late participant may need it.
-		const areLate = iteration === 0 && busy.every((peer) => this.#late.has(peer));
-		const limitMs = (areLate ? usualMs : Math.max(usualMs, floorMs)) * 2 ** iteration;
-		if (spent.excusedMs < Math.min(limitMs, MAX_LIMIT_MS * (iteration + 1)) + spent.transferMs) return true;
+		const hasTime = spent.excusedMs < MAX_LIMIT_MS * (iteration + 1) + spent.transferMs;
+		const awaited: Notice[] = [];
+		for (const [peer, { activity }] of busy) {
+			const busyMs = spent.busyMs.get(peer) ?? 0;
+			// A round that has failed without a late participant may need it.
+			const limitMs = iteration === 0 && this.#late.has(peer) ? usualMs : Math.max(usualMs, floorMs);
+			if (hasTime && busyMs < limitMs * 2 ** iteration + spent.transferMs) {
+				spent.busyMs.set(peer, busyMs + elapsedMs);
+				awaited.push(activity);
+			} else {
+				spent.isOverdue = true;
+				this.#late.add(peer);
+			}
+		}
+		if (awaited.length > 0 || !hasTime || nowMs > this.#leaderWaitsUntilMs) return awaited;
 
+		// The leader may be waiting for each corrupt member in turn, and has its own record of earlier rounds.
+		spent.leaderMs += elapsedMs;
+		const leaderLimitMs = Math.max(1, corruption) * Math.max(usualMs, FIRST_LIMIT_MS) * 2 ** iteration;
+		if (spent.leaderMs < leaderLimitMs) return ["waiting"];
 		spent.isOverdue = true;
-		for (const peer of busy) this.#late.add(peer);
-		return false;
+		return [];
 	}
+}
+
+function nothingSpent(round: number): Spent {
+	return {
+		round,
+		excusedMs: 0,
+		busyMs: new Map(),
+		leaderMs: 0,
+		typicalMs: 0,
+		transferMs: 0,
+		isOverdue: false,
+	};
 }
 
 function transferLimitMs({ electorate, length, modulusBits }: JobParticipants): number {

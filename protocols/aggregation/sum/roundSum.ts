@@ -93,7 +93,7 @@ export interface RoundSum
 	connectivity(peer: PeerId, connected: boolean, nowMs: number): RoundEffects;
 	/**
 	 * Leaves time in which participants were working out of the leader's deadline. Absent in a cohort tree.
-	 * @param moving the peers whose bytes are arriving, behind which a heartbeat may be queued
+	 * @param moving the peers whose bytes or notices are arriving, so that they are alive without a heartbeat
 	 */
 	excuse?(excusedMs: number, moving: readonly PeerId[], nowMs: number): void;
 	/** Stops revealing secrets for this step. */

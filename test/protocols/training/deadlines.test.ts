@@ -59,16 +59,30 @@ class PatientJob extends JobSimulation {
 				message.kind === "sum" && message.round >= fromRound && /input/.test(this.kind(message));
 			return sender === from && isInput ? [] : undefined;
 		});
-		const claim = () => {
-			for (const to of this.peers.filter((peer) => peer !== from))
-				this.simulation.inject({ from, to, message: { kind: "working", activity: "computing" } });
-			this.simulation.at(this.simulation.nowMs + 4000, claim);
-		};
-		this.simulation.at(0, claim);
+		this.claim(index, [...this.peers.keys()].toSpliced(index, 1));
 	}
 
-	/** Sends payloads through shared links, in parts. Like a job's channel, it skips one that is in transit. */
-	throttle(megabits: number): { sentBytes: number } {
+	/** A member tells some others for a while that it is busy. */
+	claim(index: number, readers: readonly number[], untilMs = Infinity, activity = "computing"): void {
+		const message = { kind: "working", activity } as TrainingMessage;
+		const repeat = () => {
+			for (const to of readers)
+				this.simulation.inject({ from: this.peer(index), to: this.peer(to), message });
+			if (this.simulation.nowMs < untilMs) this.simulation.at(this.simulation.nowMs + 4000, repeat);
+		};
+		this.simulation.at(0, repeat);
+	}
+
+	/** The number of statements against a leader. */
+	get skips(): number {
+		return [...this.sent].reduce((sum, [key, count]) => sum + (key.endsWith("/skip") ? count : 0), 0);
+	}
+
+	/**
+	 * Sends payloads through shared links, in parts. Like a job's channel, it skips one that is in transit.
+	 * @param only the member whose link is slow; all by default
+	 */
+	throttle(megabits: number, only?: number): { sentBytes: number } {
 		type Part = { from: string; to: string; sizeBytes: number; arrive?: () => void };
 		const network = {
 			at: (atMs: number, action: () => void) => this.simulation.at(atMs, action),
@@ -89,6 +103,7 @@ class PatientJob extends JobSimulation {
 		this.simulation.intercept((envelope) => {
 			const { from, to, blob } = envelope;
 			if (blob === undefined) return undefined;
+			if (only !== undefined && ![from, to].includes(this.peer(only))) return undefined;
 			if (inTransit.get(to)!.has(blob)) return [];
 			inTransit.get(to)!.add(blob);
 			total.sentBytes += blob.length;
@@ -149,6 +164,54 @@ describe("a round waits", () => {
 		expect(links.sentBytes / (3 * length)).toBeCloseTo(2 * 8, 2);
 	});
 
+	test("for a leader that takes office while its slow link is busy", { tags: "slow" }, () => {
+		const job = new PatientJob({ length: 2 ** 20, rounds: 4, roundsPerEpoch: 1, fast: false });
+		job.throttle(2, job.follower);
+		job.run();
+		expect([job.outcomes, job.skips]).toEqual([["0: 5", "0: 5", "0: 5", "0: 5"], 0]);
+	});
+
+	test("for a leader that is still updating its model", () => {
+		const job = new PatientJob({
+			taskMs: (index, { kind }) => (index === leader && kind === "apply" ? 20_000 : 1),
+		});
+		const leader = job.coordinator;
+		// A large state takes longer to fetch than to compute.
+		job.simulation.intercept(({ message }) => (message.kind === "state" ? [] : undefined));
+		job.run();
+		expect([job.outcomes, job.skips]).toEqual([["0: 5", "0: 5", "0: 5"], 0]);
+	});
+
+	test("for a member that checks the masked sum slowly, and sends it once", () => {
+		const taskMs = (index: number) => (index === slow ? 10_000 : 1000);
+		const job = new PatientJob({ rounds: 1, length: 2 ** 19, taskMs });
+		const slow = job.follower;
+		job.run();
+		expect([job.outcomes, job.sent.get(`${job.coordinator}/propose`)]).toEqual([["0: 5"], 4]);
+	});
+
+	test("for a slow member after another has used up its own limit", { tags: "slow" }, () => {
+		const job = new PatientJob({
+			rounds: 1,
+			members: 4,
+			corruption: 1,
+			taskMs: (index, { kind }) => (index === slow && kind === "aggregate" ? 20_000 : 1),
+		});
+		const [liar, slow] = [job.follower, (job.follower + 1) % 4];
+		job.rewrite(liar, "keys", () => null);
+		job.claim(liar, [job.coordinator, slow, (slow + 1) % 4]);
+		job.run(2 * HOUR_MS);
+		expect(job.outcomes).toEqual(["0: 3"]);
+	});
+
+	test("with its leader, if a member tells only the leader that it is busy", () => {
+		const job = new PatientJob({ rounds: 1 });
+		job.rewrite(job.follower, "input", () => null);
+		job.claim(job.follower, [job.coordinator], 3 * MINUTE_MS);
+		job.run();
+		expect([job.outcomes, job.skips]).toEqual([["0: 4"], 0]);
+	});
+
 	test("but repeats a lost request meanwhile", () => {
 		const job = new PatientJob({ rounds: 1, taskMs: training(() => 30_000) });
 		const unlucky = job.follower;
@@ -204,6 +267,36 @@ describe("a round does not wait", () => {
 		expect(job.outcomes.at(-1)).toBe("0: 4");
 		expect(job.certifiedMs[2]).toBeGreaterThan(5 * MINUTE_MS);
 		expect(job.certifiedMs[2]).toBeLessThan(6 * MINUTE_MS);
+	});
+
+	test("longer than an hour for a leader that only says that it waits", { tags: "slow" }, () => {
+		const job = new PatientJob({ rounds: 1, members: 4, corruption: 1 });
+		const leader = job.coordinator;
+		const others = [0, 1, 2, 3].filter((index) => index !== leader);
+		job.simulation.intercept(({ from, message }) =>
+			from === job.peer(leader) && !/heartbeat|working/.test(job.kind(message)) ? [] : undefined,
+		);
+		job.claim(leader, others, Infinity, "waiting");
+		job.run(2 * HOUR_MS);
+		expect(job.certifiedMs[0]).toBeGreaterThan(HOUR_MS);
+		expect(job.certifiedMs[0]).toBeLessThan(HOUR_MS + 2 * MINUTE_MS);
+	});
+
+	test("among older builds that would replace its leader meanwhile", () => {
+		const leader = new PatientJob().coordinator;
+		const job = new PatientJob({
+			rounds: 1,
+			taskMs: training((index) => (index === leader ? 2 * MINUTE_MS : 1)),
+			configure: (options, index) => ({
+				...options,
+				patience:
+					index === leader
+						? { awaitsTraining: true, isSpokenBy: () => false, linkBytes: () => new Map() }
+						: undefined,
+			}),
+		});
+		job.run();
+		expect([job.outcomes, job.skips]).toEqual([["0: 4"], 0]);
 	});
 
 	test("for other traffic, beyond what its own vectors could take", () => {
