@@ -13,6 +13,8 @@ import type { OwnInput } from "./rounds/ownInput.ts";
 const SESSION_TIMER = /^sum\/\d+\/.+\//;
 /** Work whose duration no record decides. */
 const PUBLIC_WORK = /^(?:sum|apply)\//;
+/** Training for a buffered round. */
+const PREPARATION = /^prepare\//;
 
 interface DeadlineParts {
 	readonly membership: Membership;
@@ -49,13 +51,18 @@ export class Deadlines {
 			if (afterMs === null) this.#timers.delete(id);
 			else if (SESSION_TIMER.test(id)) this.#timers.set(id, this.#postponedMs(id));
 		}
-		for (const { id } of work) if (PUBLIC_WORK.test(id)) this.#work.set(id, (this.#work.get(id) ?? 0) + 1);
+		for (const { id } of work)
+			if (PUBLIC_WORK.test(id) || PREPARATION.test(id)) this.#work.set(id, (this.#work.get(id) ?? 0) + 1);
 	}
 
 	completed(workId: string): void {
 		const running = (this.#work.get(workId) ?? 0) - 1;
 		if (running > 0) this.#work.set(workId, running);
 		else this.#work.delete(workId);
+	}
+
+	#runs(kind: RegExp): boolean {
+		return this.#work.keys().some((id) => kind.test(id));
 	}
 
 	/** Sets an expired timer again for the time that was excused while it ran. @returns whether there was any */
@@ -101,7 +108,7 @@ export class Deadlines {
 		const invited =
 			round && chain.hasInputs ? round.rules.invitedTo(iteration) : participants.electorate.members;
 		// Training is announced only while a session waits for it. Its end is then the time at which the input leaves.
-		const computing = input.isAwaited ? "computing" : this.#work.size > 0 ? "aggregating" : undefined;
+		const computing = input.isAwaited ? "computing" : this.#runs(PUBLIC_WORK) ? "aggregating" : undefined;
 		const now = {
 			round: number,
 			iteration,
@@ -115,7 +122,8 @@ export class Deadlines {
 		} as const;
 		const { excusedMs, moving, notice: activity } = this.#patience.tick(now, nowMs);
 
-		round?.sum.excuse?.(excusedMs, moving, nowMs);
+		// A member that has nothing to offer yet cannot blame the leader for an empty buffer.
+		round?.sum.excuse?.(this.#runs(PREPARATION) ? Infinity : excusedMs, moving, nowMs);
 		if (round?.decidedMs !== undefined) round.decidedMs += excusedMs;
 		if (activity === undefined) return;
 		out.sendAll(readers, { kind: "working", activity });

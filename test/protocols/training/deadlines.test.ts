@@ -212,6 +212,13 @@ describe("a round waits", () => {
 		expect([job.outcomes, job.skips]).toEqual([["0: 4"], 0]);
 	});
 
+	test("with its leader for a buffer that fills after the stall timeout", () => {
+		const taskMs = (_: number, { kind }: { kind: string }) => (kind === "prepare" ? 3 * MINUTE_MS : 1);
+		const job = new PatientJob({ rounds: 1, taskMs }, { buffer: { capacity: 3, maximumStaleness: 4 } });
+		job.run();
+		expect([job.outcomes, job.skips]).toEqual([["0: 3"], 0]);
+	});
+
 	test("but repeats a lost request meanwhile", () => {
 		const job = new PatientJob({ rounds: 1, taskMs: training(() => 30_000) });
 		const unlucky = job.follower;
