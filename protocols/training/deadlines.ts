@@ -20,7 +20,7 @@ interface DeadlineParts {
 	readonly membership: Membership;
 	readonly chain: Pick<CheckpointChain, "head" | "hasInputs">;
 	readonly rounds: Pick<OpenRounds, "get">;
-	readonly input: Pick<OwnInput, "isAwaited">;
+	readonly input: Pick<OwnInput, "isAwaited" | "mayHaveLeft">;
 }
 
 export class Deadlines {
@@ -43,6 +43,12 @@ export class Deadlines {
 
 	get busy(): Wait["busy"] {
 		return this.#patience.busy;
+	}
+
+	/** Whether this node is still receiving, unmasking or applying a sum to which it has contributed. */
+	get isFinishing(): boolean {
+		const isTransferring = this.#patience.busy.get(this.#self)?.activity === "transferring";
+		return this.#parts.input.mayHaveLeft && (isTransferring || this.#runs(PUBLIC_WORK));
 	}
 
 	/** Notes the timers and tasks of a step. */

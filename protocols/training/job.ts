@@ -69,7 +69,13 @@ export class TrainingJob
 			return known && { electorate: known.electorate, isQuorum: quorumOf(known) };
 		};
 		const catchUp = new CatchUp(
-			{ federationId, jobId, self: self.peer, participants },
+			{
+				federationId,
+				jobId,
+				self: self.peer,
+				participants,
+				isFinishing: () => this.#deadlines?.isFinishing === true,
+			},
 			() => chain,
 			lostHead,
 		);

@@ -27,6 +27,8 @@ export interface JobMembers extends JobName {
 	readonly self: PeerId;
 	/** Returns a generation's participants, by default the latest. Undefined for an unknown generation. */
 	readonly participants: (generation?: number) => Participants | undefined;
+	/** Whether this node is on its way to the next result, so that fetching it would only take up a slow link. */
+	readonly isFinishing?: () => boolean;
 }
 
 export interface Participants {
@@ -130,6 +132,7 @@ export class CatchUp {
 	#ask(out: Collector): void {
 		const wanted = this.#chooseWanted();
 		this.fetch.keepOnly(wanted?.hash);
+		if (wanted !== undefined && !this.fetch.hasOffer && this.#job.isFinishing?.()) return;
 		// The requests continue during a transfer in parts, because the offers so far may be false.
 		const holders = wanted?.holders.filter((peer) => this.fetch.awaits(peer));
 		const holder = holders?.[this.#asked++ % holders.length];

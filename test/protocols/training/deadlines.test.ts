@@ -219,6 +219,13 @@ describe("a round waits", () => {
 		expect([job.outcomes, job.skips]).toEqual([["0: 3"], 0]);
 	});
 
+	test("for a member that is slow at everything, which then needs no copy of the state", () => {
+		const job = new PatientJob({ taskMs: (index) => (index === 1 ? 4000 : 1) });
+		job.run();
+		expect(job.outcomes).toEqual(["0: 5", "0: 5", "0: 5"]);
+		expect([job.sent.get("1/state_request"), job.sent.get("1/fast seeds")]).toEqual([undefined, 8]);
+	});
+
 	test("but repeats a lost request meanwhile", () => {
 		const job = new PatientJob({ rounds: 1, taskMs: training(() => 30_000) });
 		const unlucky = job.follower;
