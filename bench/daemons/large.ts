@@ -71,7 +71,7 @@ export const large: Bench<Options> = {
 const WIDEST = 4000;
 
 /** Counts the weights and biases of a perceptron with these hidden layers. */
-function parametersOf(hidden: readonly number[]): number {
+export function parametersOf(hidden: readonly number[]): number {
 	const widths = [INPUTS, ...hidden, 1];
 	return hidden.reduce(
 		(sum, width, i) => sum + width * ((widths[i] as number) + 1),
@@ -80,16 +80,17 @@ function parametersOf(hidden: readonly number[]): number {
 }
 
 /** Returns hidden layers of equal width that stay within the given parameter count. */
-function hiddenLayers(parameters: number): number[] {
+export function hiddenLayers(parameters: number): number[] {
 	const count = 1 + Math.ceil(parameters / WIDEST ** 2);
 	let width = Math.ceil(Math.sqrt(parameters / (count - 1)));
 	while (parametersOf(Array(count).fill(width)) > parameters) width--;
 	return Array(count).fill(width);
 }
 
-export function largeJob(parameters: number, rounds: number, epsilon: number): JobSpec {
+/** Returns a job file that leaves timeouts and robustness at their defaults. */
+export function largeJobFile(parameters: number, rounds: number, epsilon: number) {
 	const isPrivate = epsilon > 0;
-	return checkJobSpec({
+	return {
 		name: "large",
 		technique: "federated_learning",
 		data: { set: DATA },
@@ -100,6 +101,12 @@ export function largeJob(parameters: number, rounds: number, epsilon: number): J
 		privacy: isPrivate
 			? { mechanism: "distributed_gaussian", epsilon, delta: 1e-6, samplingRate: 0.5 }
 			: { mechanism: "none" },
+	};
+}
+
+function largeJob(parameters: number, rounds: number, epsilon: number): JobSpec {
+	return checkJobSpec({
+		...largeJobFile(parameters, rounds, epsilon),
 		aggregation: { phaseTimeoutMs: 300_000, contributionTimeoutMs: 600_000 },
 	});
 }

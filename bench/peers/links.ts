@@ -19,11 +19,13 @@ export interface Links {
 	readonly roundTripMs: number;
 	/** The rate of each site's uplink and of its downlink, including IP and TCP headers. */
 	readonly megabitsPerSecond: number;
+	/** The rate of the link of a server, if it differs. */
+	readonly serverMegabitsPerSecond?: number;
 }
 
 /** Totals since the links were created. */
 export interface LinkCounters {
-	/** For every uplink and every downlink. */
+	/** For every uplink and then every downlink. The server's comes last in each half. */
 	readonly linkBytes: readonly number[];
 	readonly delivered: number;
 	readonly dropped: number;

@@ -9,13 +9,13 @@ import { amount, type Cells, describeRun, record, type Sustained } from "../resu
 import { type Environment, install } from "./installation.ts";
 import { describePrimitives, measurePrimitives } from "./limits.ts";
 import { checkLinks, type Links } from "./links.ts";
-import type { Comparison } from "./rows/comparison.ts";
+import type { Comparison, Variation } from "./rows/comparison.ts";
 import { accountant, mpc, psi, steps } from "./rows/computations.ts";
 import { distant, loopback, validated } from "./rows/distant.ts";
 import { federation } from "./rows/federation.ts";
 import { idle, jobs } from "./rows/fleet.ts";
 import { sum } from "./rows/sum.ts";
-import { transfer } from "./rows/transfer.ts";
+import { largest, noise, server, slow, transfer } from "./rows/transfer.ts";
 import { Runner } from "./runner.ts";
 import { requireSandbox } from "./sandbox.ts";
 import { cellsOf, emulationCells, publishedCells, publishedWithLimit } from "./table.ts";
@@ -23,7 +23,16 @@ import { cellsOf, emulationCells, publishedCells, publishedWithLimit } from "./t
 const ROOT = join(import.meta.dirname, "../..");
 const LOGS = join(ROOT, "reports/peers");
 const LIBRARIES = ["libp2p", "onnxruntime-node"];
-const SUSTAINED: Record<Sustained, Comparison> = { distant, validated, loopback, transfer };
+const SUSTAINED: Record<Sustained, Comparison> = {
+	distant,
+	validated,
+	loopback,
+	transfer,
+	server,
+	noise,
+	slow,
+	largest,
+};
 const COMPARISONS = new Map(
 	Object.entries({ federation, sum, steps, accountant, mpc, psi, jobs, idle, ...SUSTAINED }),
 );
@@ -33,6 +42,10 @@ type Options = {
 	readonly only: string;
 	readonly length: string;
 	readonly rounds: readonly number[];
+	readonly parameters: readonly number[];
+	readonly megabits: readonly number[];
+	readonly robustness: string;
+	readonly side: string;
 	readonly cache: string;
 };
 
@@ -43,6 +56,21 @@ export const peers: Bench<Options> = {
 		only: { description: `comma-separated rows to measure: ${NAMES}`, default: "all" },
 		length: { description: "full, or short to try the set-up", default: "full", choices: ["full", "short"] },
 		rounds: { description: "timed rounds of distant, validated and loopback", default: [300] },
+		parameters: { description: "size of a large model; 0 leaves the row's own", default: [0] },
+		megabits: {
+			description: "Mbit/s of each site's link for a large model; 0 leaves the row's own",
+			default: [0],
+		},
+		robustness: {
+			description: "robustness.mode of a large model's job",
+			default: "default",
+			choices: ["default", "none"],
+		},
+		side: {
+			description: "who trains a large model",
+			default: "both",
+			choices: ["both", "althing", "others"],
+		},
 		cache: {
 			description: "folder that the peers are installed in",
 			default: join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "althing/peers"),
@@ -51,10 +79,10 @@ export const peers: Bench<Options> = {
 	libraries: LIBRARIES,
 	notes: [
 		"Lower is better in every row. bench/peers/README.md describes the method. A full run updates the benchmarks page.",
-		"The rows distant, validated, loopback and transfer are also recorded if --only selects them.",
+		`The rows ${Object.keys(SUSTAINED).join(", ")} are also recorded if --only selects them, unless an option changes a large model's run.`,
 		"Each system's output is in reports/peers.",
 	],
-	async run({ only, length, rounds: [rounds = 0], cache }) {
+	async run({ only, length, rounds: [rounds = 0], cache, ...large }) {
 		const names = only === "all" ? [...COMPARISONS.keys()] : only.split(",");
 		const chosen = names.map(comparisonOf);
 		if (!Number.isInteger(rounds) || rounds < 1)
@@ -67,6 +95,8 @@ export const peers: Bench<Options> = {
 
 		const run = describeRun();
 		const isShort = length === "short";
+		const variation = variationOf(large);
+		const isRecorded = !isShort && Object.values(variation).every((value) => value === undefined);
 		const links = chosen.find((comparison) => comparison.links)?.links;
 		const probed = links && (await probeLinks(runner, links));
 		const machine = await measurePrimitives(runner);
@@ -75,22 +105,24 @@ export const peers: Bench<Options> = {
 		const emulation: Cells[] = [];
 		for (const [place, comparison] of chosen.entries()) {
 			const name = names[place]!;
-			const measured = await comparison.measure({ runner, machine, isShort, rounds });
+			const measured = await comparison.measure({ runner, machine, isShort, rounds, variation });
 			const cells = measured.map(cellsOf);
 			for (const row of cells) console.error(Object.values(row).join(" | "));
 			rows.push(...cells);
 			emulation.push(...emulationCells(name, measured));
 			if (isSustained(name)) {
 				const peerVersions = pairsOf(versions, ([key]) => key === "nvflare");
-				const setting = [`${rounds} timed rounds`, probed, peerVersions].filter(Boolean).join("; ");
-				if (!isShort) await record(name, { run, setting, rows: cells.map(publishedWithLimit) });
+				const setting = [`${comparison.timedRounds ?? rounds} timed rounds`, probed, peerVersions]
+					.filter(Boolean)
+					.join("; ");
+				if (isRecorded) await record(name, { run, setting, rows: cells.map(publishedWithLimit) });
 			} else if (comparison !== federation) {
 				// The testnet does not run its nodes at default settings.
 				published.push(...cells.map(publishedCells));
 			}
 		}
 
-		if (only === "all" && !isShort)
+		if (only === "all" && isRecorded)
 			await record("peers", { run, setting: pairsOf(versions), rows: published });
 		return [
 			{ title: "comparison", rows },
@@ -100,6 +132,20 @@ export const peers: Bench<Options> = {
 		];
 	},
 };
+
+function variationOf({
+	parameters,
+	megabits,
+	robustness,
+	side,
+}: Pick<Options, "parameters" | "megabits" | "robustness" | "side">): Variation {
+	return {
+		parameters: parameters[0] || undefined,
+		megabitsPerSecond: megabits[0] || undefined,
+		robustness: robustness === "default" ? undefined : robustness,
+		side: side === "both" ? undefined : side,
+	};
+}
 
 function isSustained(name: string): name is Sustained {
 	return Object.hasOwn(SUSTAINED, name);

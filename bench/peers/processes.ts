@@ -41,6 +41,11 @@ export function memoryOf(pids: readonly number[]): Memory {
 	return { rssMB: megabytes(/^Rss: +(\d+)/gm), pssMB: megabytes(/^Pss: +(\d+)/gm) };
 }
 
+/** Returns the largest resident set that a process has had, in 10^6 bytes. */
+export function peakMBOf(pid: number): number {
+	return (Number(/^VmHWM:\s+(\d+)/m.exec(procFile(pid, "status"))?.[1]) * 1024) / 1e6;
+}
+
 /** Returns the CPU seconds of these processes, including all threads and children that have exited. */
 export function cpuSecondsOf(pids: readonly number[]): number {
 	return pids.reduce((sum, pid) => sum + statOf(pid).ticks, 0) / TICKS_PER_SECOND;

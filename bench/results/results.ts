@@ -39,7 +39,7 @@ const SECTIONS = {
 	clinical: ["clinical"],
 	folders: ["registration", "query", "evaluation"],
 	steady: ["steady"],
-	sustained: ["distant", "validated", "loopback", "transfer"],
+	sustained: ["distant", "validated", "loopback", "transfer", "server", "noise", "slow", "largest"],
 } as const;
 /** The sections of each page, by its path in the repository. */
 const PAGES = {

@@ -8,22 +8,25 @@ import { builtProgram } from "../../../scripts/builtPackage.ts";
 import { Daemon } from "../../../testnet/daemon.ts";
 import { recordFiles, sliceDataset } from "../../../testnet/dataSlices.ts";
 import { until } from "../../../testnet/deadline.ts";
-import { EventFeed, endOf, inputPhaseOf, roundReport } from "../../../testnet/eventFeed.ts";
+import { EventFeed, endOf, roundReport } from "../../../testnet/eventFeed.ts";
 import { foundFederation, linkedUp } from "../../../testnet/founding.ts";
 import { foundOrganizations } from "../../../testnet/organizations.ts";
 import { createReporter } from "../../../testnet/reporter.ts";
-import { SITES } from "../limits.ts";
 import { addressOf, atSite } from "../links.ts";
 import { checkTestnet } from "../rows/federatedJobs.ts";
+import { Costs } from "./costs.ts";
 import { readSetting, say } from "./measurement.ts";
 
 export interface TrainingSetting {
 	readonly data: string;
 	readonly spec: JsonObject;
 	readonly rounds: number;
+	readonly sites: number;
 	readonly isDistant: boolean;
-	/** A large job has no privacy and need not learn. It has two rounds, and the second is timed until every node has seen its decision. */
-	readonly isLarge?: boolean;
+	/** A large job need not learn. What it costs the nodes is measured between the reports of two rounds. */
+	readonly large?: { readonly fromRound: number; readonly toRound: number };
+	/** Keys of every node's `policy`. */
+	readonly policy?: JsonObject;
 	readonly countsMessages?: boolean;
 }
 
@@ -31,10 +34,11 @@ const PROMISE = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6 } a
 const FIRST_PORT = 4001;
 const COMPLETION_TIMEOUT_MS = 120_000;
 
-const { data, spec, rounds, isDistant, isLarge, countsMessages } = readSetting<TrainingSetting>();
+const { data, spec, rounds, sites, isDistant, large, policy, countsMessages } =
+	readSetting<TrainingSetting>();
 // The sandbox ends the daemons, so an error only has to end this process.
 const { signal } = new AbortController();
-const slices = await sliceDataset(data, SITES);
+const slices = await sliceDataset(data, sites);
 const daemons = (await foundOrganizations(homedir(), recordFiles(slices))).map(
 	(organization, site) =>
 		new Daemon(organization, assert.ifError, {
@@ -46,23 +50,21 @@ const daemons = (await foundOrganizations(homedir(), recordFiles(slices))).map(
 
 await Promise.all(daemons.map(start));
 const silent = createReporter(true, { write: () => true });
-await foundFederation(daemons, { traits: { promise: isLarge ? undefined : PROMISE } }, silent, signal);
+const promise = (spec.privacy as JsonObject).mechanism === "none" ? undefined : PROMISE;
+await foundFederation(daemons, { traits: { promise } }, silent, signal);
 await linkedUp(daemons, signal);
+const costs = large && new Costs(daemons);
 const job = await train();
 await checkModels();
-say("result", countsMessages ? { messages: (await messagesSent()) / rounds } : {});
+say("result", { ...costs?.figures(), ...(countsMessages && { messages: (await messagesSent()) / rounds }) });
 
-/** Only the address, approvals, budgets and the memory limit of a large job are configured. */
+/** Only the address, approvals, budgets and the given policy are configured. */
 async function start(daemon: Daemon, site: number): Promise<void> {
 	const { name, configFile, dataFile: path } = daemon.organization;
 	const configuration = {
 		organization: { name },
 		network: { listen: [`/ip4/${isDistant ? addressOf(site) : "127.0.0.1"}/tcp/${FIRST_PORT + site}`] },
-		policy: {
-			autoApproveJobs: true,
-			autoApproveMembers: true,
-			...(isLarge && { maximumMemoryMiB: 2 ** 16 }),
-		},
+		policy: { autoApproveJobs: true, autoApproveMembers: true, ...policy },
 		budgets: { epsilon: 20, delta: 1e-5 },
 		health: { port: 0 },
 	};
@@ -74,23 +76,17 @@ async function start(daemon: Daemon, site: number): Promise<void> {
 /** Reports every round. @returns the job's id, after its last round */
 async function train(): Promise<string> {
 	const { id } = await daemons[0]!.client.call("job.submit", { spec });
-	const observed = isLarge ? daemons : daemons.slice(0, 1);
-	let [entered, reported] = [0, 0];
 	const ended = Promise.withResolvers<string>();
 	const following = new AbortController();
-	new EventFeed(observed, following.signal).listen((_, event) => {
+	new EventFeed(daemons.slice(0, 1), following.signal).listen((_, event) => {
 		const failure = endOf(event);
 		if (failure !== undefined) return ended.reject(new Error(failure));
 		const report = roundReport(event, id);
-		if (isLarge) {
-			// A round is reported when the next is decided, so the second round's vectors travel before the first report.
-			if (inputPhaseOf(event, id) === 2 && entered++ === 0) say("round", { round: 1 });
-			if (report?.round === 1 && ++reported === observed.length) say("round", { round: 2 });
-			if (report !== undefined && report.survivors.length < SITES)
-				ended.reject(new Error("A site missed a round."));
-		} else if (report !== undefined)
-			say("round", { round: report.round, survivors: report.survivors.length });
-		if (report?.round === rounds) ended.resolve(id);
+		if (report === undefined) return;
+		const { round, survivors } = report;
+		say("round", { round, survivors: survivors.length });
+		if (round === large?.fromRound || round === large?.toRound) costs?.note(round);
+		if (round === rounds) ended.resolve(id);
 	});
 	return ended.promise.finally(() => following.abort());
 }
@@ -104,7 +100,7 @@ async function checkModels(): Promise<void> {
 		hashes.add((await client.call("model.show", { job })).hash);
 	}
 	assert.equal(hashes.size, 1, "The models differ.");
-	if (!isLarge) await checkTestnet(homedir(), job, slices.test);
+	if (large === undefined) await checkTestnet(homedir(), job, slices.test);
 }
 
 /** Adds up the job's messages in all audit logs. A node logs them in batches, and the last when it stops. */

@@ -65,7 +65,8 @@ def site_update(name, site, round_number, parameters):
     clipped = [e * factors for e in errors]
     total = np.concatenate([np.vstack([x.T @ e, e.sum(0)]).ravel() for x, e in zip(inputs, clipped)])
     sigma = job["noiseMultiplier"] * job["clippingNorm"] / SITES**0.5
-    total += sigma * random.standard_normal(len(total), np.float32)
+    if sigma > 0:
+        total += sigma * random.standard_normal(len(total), np.float32)
     return total / job["expectedBatch"], float(accuracy)
 
 

@@ -63,8 +63,10 @@ def wire_bytes(frame: bytes) -> int:
 class Link:
     """One direction of a host's link: a queue that drops what would wait longer than a round trip."""
 
-    def __init__(self) -> None:
+    def __init__(self, host: int) -> None:
         self.carried_bytes = 0
+        rate = LINKS["megabitsPerSecond"]
+        self._bits_per_second = 1e6 * (rate if host < LINKS["sites"] else LINKS.get("serverMegabitsPerSecond", rate))
         self._free_at = 0.0
 
     def carry(self, size: int, now: float) -> float | None:
@@ -72,7 +74,7 @@ class Link:
         if self._free_at - now > LINKS["roundTripMs"] / 1000:
             return None
         self.carried_bytes += size
-        self._free_at = max(self._free_at, now) + 8 * size / (LINKS["megabitsPerSecond"] * 1e6)
+        self._free_at = max(self._free_at, now) + 8 * size / self._bits_per_second
         return self._free_at
 
 
@@ -83,8 +85,8 @@ class Router:
         self.delay_seconds = LINKS["roundTripMs"] / 2000
         self._devices = devices
         self._hosts = {socket.inet_aton(address_of(host)): host for host in range(HOSTS)}
-        self._uplinks = {device: Link() for device in devices}
-        self._downlinks = [Link() for _ in devices]
+        self._uplinks = {device: Link(host) for host, device in enumerate(devices)}
+        self._downlinks = [Link(host) for host in range(HOSTS)]
         # Heaps of (time, order, receiver, size, frame).
         self._leaving: list[tuple[float, int, int, int, bytes]] = []
         self._arriving: list[tuple[float, int, int, int, bytes]] = []

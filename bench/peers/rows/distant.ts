@@ -7,7 +7,7 @@ import { ALTHING, type Outcome, type Runner } from "../runner.ts";
 import type { Program } from "../sandbox.ts";
 import type { Row } from "../table.ts";
 import type { Comparison, Conditions } from "./comparison.ts";
-import { FLARE_POLL_SECONDS, readJobFile, shareJob } from "./federatedJobs.ts";
+import { type FederatedJob, FLARE_POLL_SECONDS, readJobFile, shareJob } from "./federatedJobs.ts";
 import { roundsOf, type Schedule, watchSteadyRounds } from "./steadyRounds.ts";
 
 export const LINKS: Links = { sites: SITES, roundTripMs: 80, megabitsPerSecond: 100 };
@@ -15,7 +15,7 @@ export const LINKS: Links = { sites: SITES, roundTripMs: 80, megabitsPerSecond: 
 const DATA = "digits-8x8";
 /** The round trips of a secure round in which all members are present. */
 const ROUND_TRIPS = { plain: 2, validated: 3 };
-const TIMEOUT_MS = 900_000;
+export const TIMEOUT_MS = 900_000;
 
 export const distant: Comparison = {
 	needs: ["flare"],
@@ -25,7 +25,7 @@ export const distant: Comparison = {
 		const schedule = scheduleOf(conditions, LINKS);
 		const setting = { ...(await smallJob(schedule)), countsMessages: true };
 		const ours = await measureOurs(runner, "distant", setting, schedule, LINKS);
-		const flare = await measureFlare(runner, "distant", schedule, LINKS);
+		const flare = await measureFlare(runner, "distant", await sharedJob(runner, schedule), schedule, LINKS);
 		const [seconds, roundTrips] = delayRows("Round at 80 ms", ours, ROUND_TRIPS.plain);
 		return [
 			{ ...seconds, peers: [flare] },
@@ -53,8 +53,8 @@ export const loopback: Comparison = {
 		const { runner, machine } = conditions;
 		const schedule = scheduleOf(conditions);
 		const ours = await measureOurs(runner, "loopback", await smallJob(schedule), schedule);
-		const peers = [await measureFlare(runner, "loopback", schedule)];
-		const { job } = await shareJob(DATA, roundsOf(schedule), runner.folder);
+		const job = await sharedJob(runner, schedule);
+		const peers = [await measureFlare(runner, "loopback", job, schedule)];
 		const limit = roundLimit(machine, SITES, job).seconds;
 		return [{ work: "Round on loopback", unit: "s", figure: "seconds", ours, peers, limit }];
 	},
@@ -83,31 +83,43 @@ async function smallJob(schedule: Schedule, keys: JsonObject = {}) {
 	};
 }
 
+async function sharedJob(runner: Runner, schedule: Schedule): Promise<FederatedJob> {
+	return (await shareJob(DATA, roundsOf(schedule), runner.folder)).job;
+}
+
 export function measureOurs(
 	runner: Runner,
 	work: string,
-	job: Omit<TrainingSetting, "rounds" | "isDistant">,
+	job: Omit<TrainingSetting, "rounds" | "sites" | "isDistant">,
 	schedule: Schedule,
 	links?: Links,
+	timeoutMs = TIMEOUT_MS,
 ): Promise<Outcome> {
-	const setting: TrainingSetting = { ...job, rounds: roundsOf(schedule), isDistant: links !== undefined };
-	return follow(runner, work, ALTHING, { ...runner.node("training", setting), links }, schedule);
+	const sites = links?.sites ?? SITES;
+	const setting: TrainingSetting = {
+		...job,
+		rounds: roundsOf(schedule),
+		sites,
+		isDistant: links !== undefined,
+	};
+	return follow(runner, work, ALTHING, { ...runner.node("training", setting), links, timeoutMs }, schedule);
 }
 
-async function measureFlare(
+export function measureFlare(
 	runner: Runner,
 	work: string,
+	job: FederatedJob,
 	schedule: Schedule,
 	links?: Links,
+	timeoutMs = TIMEOUT_MS,
 ): Promise<Outcome> {
-	const { job } = await shareJob(DATA, roundsOf(schedule), runner.folder);
-	const setting = { sites: SITES, jobs: [job], pollSeconds: FLARE_POLL_SECONDS.deployed };
-	const program = { ...runner.python("flare", "flare_deployment", setting), links };
+	const setting = { sites: links?.sites ?? SITES, jobs: [job], pollSeconds: FLARE_POLL_SECONDS.deployed };
+	const program = { ...runner.python("flare", "flare_deployment", setting), links, timeoutMs };
 	return follow(runner, work, "FLARE", program, schedule);
 }
 
-function follow(runner: Runner, work: string, system: string, program: Program, schedule: Schedule) {
-	return runner.measure(work, system, { ...program, timeoutMs: TIMEOUT_MS }, (running) =>
+export function follow(runner: Runner, work: string, system: string, program: Program, schedule: Schedule) {
+	return runner.measure(work, system, program, (running) =>
 		watchSteadyRounds(running, schedule, program.links),
 	);
 }

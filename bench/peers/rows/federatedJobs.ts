@@ -37,19 +37,31 @@ export async function readJobFile(name: string) {
 	return parse(await readFile(new URL(`../../../configs/jobs/${name}.yaml`, import.meta.url), "utf8"));
 }
 
-/** Reads the job of a shipped dataset, and writes each organization's records into `folder` as float32. */
-export async function shareJob(name: string, rounds: number, folder: string): Promise<SharedJob> {
-	const { model, training, privacy } = await readJobFile(name);
-	const { sites, description, test } = await sliceDataset(name, SITES);
+/** Writes each organization's records into `folder` as float32. `records` is the start of the files' paths. */
+export async function shareRecords(
+	name: string,
+	count: number,
+	folder: string,
+): Promise<{ records: string; inputs: number; test: Dataset }> {
+	const { sites, description, test } = await sliceDataset(name, count);
+	let inputs = 0;
 	const records = join(folder, name);
 	for (const [site, slice] of sites.entries()) {
 		const { features, labels } = prepare(slice, description);
 		await writeFile(`${records}-${site}.features`, features);
 		await writeFile(`${records}-${site}.labels`, labels);
+		inputs = features.length / labels.length;
 	}
+	return { records, inputs, test };
+}
+
+/** Reads the job of a shipped dataset, and shares its records. */
+export async function shareJob(name: string, rounds: number, folder: string): Promise<SharedJob> {
+	const { model, training, privacy } = await readJobFile(name);
+	const { records, inputs, test } = await shareRecords(name, SITES, folder);
 	const { epsilon, delta, samplingRate: samplingProbability } = privacy;
 	const noiseMultiplier = calibrateNoiseMultiplier({ epsilon, delta, samplingProbability, steps: rounds });
-	const widths = [test.features.length / test.rows, ...(model.hidden ?? []), test.labelNames.length];
+	const widths = [inputs, ...(model.hidden ?? []), test.labelNames.length];
 	return { job: { ...training, ...privacy, name, rounds, widths, records, noiseMultiplier }, test };
 }
 

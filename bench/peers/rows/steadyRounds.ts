@@ -17,10 +17,12 @@ export interface Schedule {
 	readonly timed: number;
 	/** Rounds with a longer delay, whose extra time gives the number of round trips. */
 	readonly stretched: number;
+	/** Rounds at the end that are not timed. */
+	readonly coolDown?: number;
 }
 
-export function roundsOf({ warmUp, timed, stretched }: Schedule): number {
-	return warmUp + timed + (stretched && SETTLING_ROUNDS + stretched);
+export function roundsOf({ warmUp, timed, stretched, coolDown = 0 }: Schedule): number {
+	return warmUp + timed + (stretched && SETTLING_ROUNDS + stretched) + coolDown;
 }
 
 /**
@@ -34,13 +36,14 @@ export async function watchSteadyRounds(
 ): Promise<Figures> {
 	// Without a warm-up, timing starts with the job, which Flower reports as round 0.
 	if (warmUp === 0) await next("round");
+	const sites = links?.sites ?? SITES;
 	let round = 0;
 	let endedMs = performance.now();
 	const secondsOfNext = async (count: number): Promise<number[]> => {
 		const seconds: number[] = [];
 		while (seconds.length < count) {
-			const { round: reported, survivors = SITES } = await next("round");
-			if (reported !== ++round || survivors !== SITES)
+			const { round: reported, survivors = sites } = await next("round");
+			if (reported !== ++round || survivors !== sites)
 				throw new AlthingError("bench.wrong_result", `a participant missed round ${round}`);
 			const nowMs = performance.now();
 			seconds.push((nowMs - endedMs) / 1000);
@@ -71,9 +74,12 @@ function trafficOf(links: Links, before: LinkCounters, after: LinkCounters, roun
 	const bytes = after.linkBytes.map((count, link) => (count - before.linkBytes[link]!) / rounds);
 	if (bytes.filter((count) => count > 0).length < 2 * links.sites)
 		throw new AlthingError("bench.wrong_result", "a site did not use its link");
+	const { sites, megabitsPerSecond, serverMegabitsPerSecond = megabitsPerSecond } = links;
+	const rateOf = (link: number) =>
+		link % (sites + 1) === sites ? serverMegabitsPerSecond : megabitsPerSecond;
 	return {
 		transferSeconds: added("transferSeconds") / rounds,
-		busiestLinkSeconds: (8 * Math.max(...bytes)) / (links.megabitsPerSecond * 1e6),
+		busiestLinkSeconds: Math.max(...bytes.map((count, link) => (8 * count) / (rateOf(link) * 1e6))),
 		lateMs: (1000 * added("lateSeconds")) / added("delivered"),
 		dropped: added("dropped") / rounds,
 		emulatorCpuSeconds: added("cpuSeconds") / rounds,

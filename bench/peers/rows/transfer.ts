@@ -1,80 +1,184 @@
-/** The transfer of a large model's round behind emulated links. */
+/** The rounds of a large model behind emulated links. */
 import type { JsonObject } from "../../../node/api/common.ts";
-import { largeJob } from "../../daemons/large.ts";
+import { hiddenLayers, largeJobFile, parametersOf } from "../../daemons/large.ts";
 import type { Links } from "../links.ts";
-import type { Outcome, Runner } from "../runner.ts";
+import { ALTHING, type Outcome } from "../runner.ts";
 import type { Row } from "../table.ts";
-import type { Comparison } from "./comparison.ts";
-import { LINKS, measureOurs } from "./distant.ts";
-import { roundsOf, type Schedule, watchSteadyRounds } from "./steadyRounds.ts";
+import type { Comparison, Conditions } from "./comparison.ts";
+import { follow, LINKS, measureFlare, measureOurs, TIMEOUT_MS } from "./distant.ts";
+import { shareRecords } from "./federatedJobs.ts";
+import { roundsOf, type Schedule } from "./steadyRounds.ts";
 
-const PARAMETERS = { full: 25_000_000, short: 2_000_000 };
-/** Dividing the model and the links' rate alike keeps the limit, and divides the computing on the shared cores. */
-const SCALE = 10;
-/** Without noise the ring has 32 bits. With noise it may have fewer, and the limit would be lower. */
+interface Workload {
+	readonly parameters: number;
+	readonly links: Links;
+	readonly timed: number;
+}
+
+const STANDARD: Workload = { parameters: 11_000_000, links: LINKS, timed: 3 };
+const SLOW: Workload = { ...STANDARD, links: { ...LINKS, megabitsPerSecond: 20 } };
+const LARGEST: Workload = { parameters: 100_000_000, links: { ...LINKS, sites: 3 }, timed: 1 };
+
+const SERVER_MEGABITS = 1000;
+const EPSILON = 8;
+/** Without noise the ring has 32 bits. With noise it may have more or fewer. */
 const VALUE_BYTES = 4;
-/** A job's first round sets up keys, and is not steady. */
-const SCHEDULE: Schedule = { warmUp: 1, timed: 1, stretched: 0 };
-
-export const transfer: Comparison = {
-	needs: [],
-	links: LINKS,
-	async measure({ runner, isShort }) {
-		const parameters = PARAMETERS[isShort ? "short" : "full"];
-		const round = `Round of ${parameters / 1e6} million parameters`;
-		const measured = await measureTransfer(runner, "transfer", parameters, LINKS);
-		const alone = (part: string, figure: string) => ({
-			...measured,
-			work: `${round}, ${part}`,
-			figure,
-			peers: [],
-		});
-		const rows = [
-			{ ...measured, work: `${round}, transfer` },
-			alone("bytes on the busiest link at its full rate", "busiestLinkSeconds"),
-			alone("with computing", "seconds"),
-		];
-		return isShort ? rows : [...rows, await scaledDown(runner)];
-	},
+/** The default of `policy.maximumParameters`. An operator who wants a larger model raises it, and the memory. */
+const DEFAULT_PARAMETERS = 30_000_000;
+/** FLARE's plain SGD on all records. */
+const FLARE_STEP = {
+	samplingRate: 1,
+	expectedBatch: 400,
+	clippingNorm: 1,
+	noiseMultiplier: 0,
+	momentum: 0,
+	serverLearningRate: 0.01,
 };
 
-async function scaledDown(runner: Runner): Promise<Row> {
-	const parameters = PARAMETERS.full / SCALE;
-	const links = { ...LINKS, megabitsPerSecond: LINKS.megabitsPerSecond / SCALE };
-	return {
-		...(await measureTransfer(runner, "scaled transfer", parameters, links)),
-		work: `Scaled down: round of ${parameters / 1e6} million parameters at ${links.megabitsPerSecond} Mbit/s, transfer`,
-	};
-}
-
-async function measureTransfer(
-	runner: Runner,
-	name: string,
-	parameters: number,
-	links: Links,
-): Promise<Omit<Row, "work">> {
-	const rounds = roundsOf(SCHEDULE);
-	const spec = { ...largeJob(parameters, rounds, 0), robustness: { mode: "none" } };
-	const setting = { data: spec.data.set, spec: spec as unknown as JsonObject, isLarge: true };
-	const ours = await measureOurs(runner, name, setting, SCHEDULE, links);
-	const vectorBytes = VALUE_BYTES * parameters;
-	const program = { ...runner.python("numeric", "tcp_all_reduce", { vectorBytes, rounds }), links };
-	const plain = await runner.measure(name, "Plain TCP", program, (running) =>
-		watchSteadyRounds(running, SCHEDULE, links),
-	);
-	// In an all-reduce, each site sends and receives 2 (n - 1) / n vectors.
-	const limit = (((2 * (links.sites - 1)) / links.sites) * 8 * vectorBytes) / (links.megabitsPerSecond * 1e6);
-	return {
-		unit: "s",
-		figure: "transferSeconds",
-		ours: ifWhole(ours, limit),
-		peers: [ifWhole(plain, limit)],
+export const transfer = comparison(STANDARD, ["flare"], async (runs) => {
+	const ours = await runs.althing();
+	const round = runs.round("", ours, [await runs.flare()]);
+	const figure = (what: string, name: string, unit: string, limit = Number.NaN): Row => ({
+		...runs.round(`, ${what}`, ours, []),
+		figure: name,
+		unit,
 		limit,
+	});
+	return [
+		round,
+		{ ...figure("transfer", "transferSeconds", "s", round.limit), peers: [await runs.plainTcp()] },
+		figure("bytes on the busiest link at its full rate", "busiestLinkSeconds", "s", round.limit),
+		figure("a node's CPU", "cpuSeconds", "s"),
+		figure("the busiest node's CPU", "mostCpuSeconds", "s"),
+		figure("disk that the job keeps", "diskMB", "MB"),
+		figure("growth of that disk", "diskMBPerRound", "MB", 0),
+		runs.memory(ours),
+	];
+});
+
+export const server = comparison(STANDARD, ["flare"], async (runs) => [
+	runs.round(", FLARE's server at 1 Gbit/s", await runs.althing(), [await runs.flare(SERVER_MEGABITS)]),
+]);
+
+export const noise = comparison(STANDARD, [], async (runs) => {
+	const plain = { ...(await runs.althing()), system: "Althing without noise" };
+	return [runs.round(", with distributed noise", await runs.althing(EPSILON), [plain])];
+});
+
+export const slow = comparison(SLOW, ["flare"], async (runs) => [
+	runs.round("", await runs.althing(), [await runs.flare()]),
+]);
+
+export const largest = comparison(LARGEST, [], async (runs) => {
+	const ours = await runs.althing();
+	return [runs.round("", ours, []), runs.memory(ours)];
+});
+
+function comparison(
+	workload: Workload,
+	needs: Comparison["needs"],
+	rowsOf: (runs: Runs) => Promise<Row[]>,
+): Comparison {
+	return {
+		needs,
+		...(workload.links === LINKS && { links: LINKS }),
+		timedRounds: workload.timed,
+		measure: (conditions) => rowsOf(new Runs(workload, conditions)),
 	};
 }
 
-/** No all-reduce needs fewer bytes than the limit, so some of them would have passed outside the timed round. */
-function ifWhole(outcome: Outcome, limitSeconds: number): Outcome {
-	const isPartial = outcome.figures.busiestLinkSeconds! < limitSeconds;
-	return isPartial ? { ...outcome, figures: {}, failure: "part of the transfer was not timed" } : outcome;
+/** Althing's outcomes by the name of their run, so that rows share them. */
+const measured = new Map<string, Outcome>();
+
+/** Runs the systems on one workload, as the command line has changed it. */
+class Runs {
+	readonly #conditions: Conditions;
+	readonly #parameters: number;
+	readonly #links: Links;
+	readonly #schedule: Schedule;
+	readonly #name: string;
+
+	constructor({ parameters, links, timed }: Workload, conditions: Conditions) {
+		const { isShort, variation } = conditions;
+		this.#conditions = conditions;
+		this.#parameters = variation.parameters ?? (isShort ? parameters / 10 : parameters);
+		this.#links = { ...links, megabitsPerSecond: variation.megabitsPerSecond ?? links.megabitsPerSecond };
+		// A job's first round sets up keys, and is not steady.
+		this.#schedule = { warmUp: 1, timed: isShort ? 1 : timed, stretched: 0 };
+		this.#name = `${this.#parameters / 1e6} million parameters among ${links.sites} at ${this.#links.megabitsPerSecond} Mbit/s`;
+	}
+
+	round(detail: string, ours: Outcome, peers: readonly Outcome[]): Row {
+		const { sites } = this.#links;
+		// In an all-reduce, each site sends and receives 2 (n - 1) / n vectors.
+		const limit = ((2 * (sites - 1)) / sites) * this.#vectorSeconds;
+		return { work: `Round of ${this.#name}${detail}`, unit: "s", figure: "seconds", ours, peers, limit };
+	}
+
+	memory(ours: Outcome): Row {
+		const parameters = parametersOf(hiddenLayers(this.#parameters));
+		const figures = { bytes: (1e6 * (ours.figures.peakMB ?? Number.NaN)) / parameters };
+		const row = this.round(", peak memory per parameter", { ...ours, figures }, []);
+		return { ...row, unit: "bytes", figure: "bytes", limit: Number.NaN };
+	}
+
+	async althing(epsilon = 0): Promise<Outcome> {
+		const { runner, variation } = this.#conditions;
+		if (variation.side === "others") return { system: ALTHING, figures: {} };
+
+		// A node reports a round when the next is decided, so the last report follows the one before too soon.
+		const schedule = { ...this.#schedule, coolDown: 1 };
+		const file = largeJobFile(this.#parameters, roundsOf(schedule), epsilon);
+		const spec = { ...file, ...(variation.robustness && { robustness: { mode: variation.robustness } }) };
+		const raised = { maximumParameters: this.#parameters, maximumMemoryMiB: 2 ** 16 };
+		const setting = {
+			data: file.data.set,
+			spec: spec as unknown as JsonObject,
+			large: { fromRound: schedule.warmUp, toRound: schedule.warmUp + schedule.timed },
+			...(this.#parameters > DEFAULT_PARAMETERS && { policy: raised }),
+		};
+
+		const name = `${this.#name}${epsilon > 0 ? " with noise" : ""}`;
+		const outcome =
+			measured.get(name) ??
+			(await measureOurs(runner, name, setting, schedule, this.#links, this.#timeoutMs));
+		measured.set(name, outcome);
+		return outcome;
+	}
+
+	async flare(serverMegabitsPerSecond = this.#links.megabitsPerSecond): Promise<Outcome> {
+		const { runner, variation } = this.#conditions;
+		if (variation.side === "althing") return { system: "FLARE", figures: {} };
+
+		const rounds = roundsOf(this.#schedule);
+		const { data, model } = largeJobFile(this.#parameters, rounds, 0);
+		const { records, inputs, test } = await shareRecords(data.set, this.#links.sites, runner.folder);
+		const widths = [inputs, ...model.hidden, test.labelNames.length];
+		const job = { ...FLARE_STEP, name: data.set, rounds, widths, records };
+
+		const name = `${this.#name}, server at ${serverMegabitsPerSecond}`;
+		const links = { ...this.#links, serverMegabitsPerSecond };
+		return await measureFlare(runner, name, job, this.#schedule, links, this.#timeoutMs);
+	}
+
+	async plainTcp(): Promise<Outcome> {
+		const { runner, variation } = this.#conditions;
+		if (variation.side === "althing") return { system: "Plain TCP", figures: {} };
+
+		const setting = { vectorBytes: VALUE_BYTES * this.#parameters, rounds: roundsOf(this.#schedule) };
+		const program = runner.python("numeric", "tcp_all_reduce", setting);
+		const limited = { ...program, links: this.#links, timeoutMs: this.#timeoutMs };
+		return await follow(runner, this.#name, "Plain TCP", limited, this.#schedule);
+	}
+
+	/** The time of one vector on a site's link. */
+	get #vectorSeconds(): number {
+		return (8 * VALUE_BYTES * this.#parameters) / (this.#links.megabitsPerSecond * 1e6);
+	}
+
+	/** Allows for rounds in which one link carries every site's vector both ways, at half its rate. */
+	get #timeoutMs(): number {
+		const vectors = 2 * this.#links.sites * (roundsOf(this.#schedule) + 1);
+		return TIMEOUT_MS + Math.ceil(2000 * vectors * this.#vectorSeconds);
+	}
 }
