@@ -30,6 +30,8 @@ const NODE_CAPABILITIES = [
 	"working-notices",
 	// The node tells a job's participants, when they ask, that it has aborted the job, failed, or cannot contribute.
 	"job-absences",
+	// The node states when each part of a payload arrived, and reads such receipts.
+	"payload-receipts",
 ] as const;
 
 export type Capability = JobCapability | (typeof NODE_CAPABILITIES)[number];

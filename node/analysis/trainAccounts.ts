@@ -22,6 +22,7 @@ import { SAMPLE_TAIL } from "../../src/techniques/training/plan/recordReach.ts";
 import type { TrainService } from "../api/jobs/train.ts";
 import { localReleaseEntry } from "../budget/auditEntries.ts";
 import type { Budgets } from "../budget/budgets.ts";
+import { jobPayloadBytes } from "../config/payloads.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import { dataUsed } from "../data/auditEntries.ts";
 import type { Datasets } from "../data/datasets.ts";
@@ -139,7 +140,7 @@ export class TrainAccounts implements TrainService {
 			spec,
 			charter,
 			policy: config.policy,
-			messageBytes: config.network.limits.maximumPayloadMiB * 2 ** 20,
+			messageBytes: jobPayloadBytes(config.network.limits),
 			ledger,
 			plan,
 			dataset: () => view,

@@ -15,6 +15,7 @@ import { bundlesConfig } from "./bundles.ts";
 import { dashboardSettings } from "./dashboard.ts";
 import { mlflowConfig } from "./mlflow.ts";
 import { outboundConfig, webSocketTls } from "./outbound.ts";
+import { DEFAULT_PAYLOAD_MIB } from "./payloads.ts";
 import { rayConfig } from "./ray.ts";
 import { remoteSources } from "./remoteSources.ts";
 import { UNWRITTEN_TECHNIQUES } from "./techniques.ts";
@@ -46,9 +47,9 @@ const limits = z
 			.int()
 			.min(1)
 			.max(1024)
-			.default(128)
+			.default(DEFAULT_PAYLOAD_MIB)
 			.describe(
-				"The maximum size of one payload, in MiB. A job is refused unless its whole update fits, and its model at 4 bytes per parameter, even if they travel in parts.",
+				"The maximum size of one payload, in MiB. The participants of an accepted job may exceed it by as much as that job needs, up to 1,024 MiB. A value below the default holds for jobs too: a job is then refused unless its whole update fits, and its model at 4 bytes per parameter.",
 			),
 		payloadsInMemory: z
 			.int()
@@ -60,7 +61,9 @@ const limits = z
 			.int()
 			.min(1)
 			.default(192)
-			.describe("Memory for all incoming payloads, in MiB. While a larger payload is received, no other is."),
+			.describe(
+				"Memory for all incoming payloads, in MiB. While a larger payload is received, no other large one is. Payloads above `maximumPayloadMiB` count toward their job's memory instead.",
+			),
 		messagesPerSecond: z
 			.int()
 			.min(10)

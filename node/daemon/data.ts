@@ -12,6 +12,7 @@ import type { AuditProofs } from "../audit/proofs/auditProofs.ts";
 import { Budgets } from "../budget/budgets.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
 import { TightAccountant } from "../budget/tightAccounting.ts";
+import { jobPayloadBytes } from "../config/payloads.ts";
 import { poolWarning, readersOf } from "../config/readers.ts";
 import { Cluster } from "../data/cluster/cluster.ts";
 import { Datasets } from "../data/datasets.ts";
@@ -218,7 +219,7 @@ function createModels(
 				throw error;
 			}),
 		attached: (hash) => later.trainers?.startWith(hash),
-		largestStartBytes: config.network.limits.maximumPayloadMiB * MiB,
+		largestStartBytes: jobPayloadBytes(config.network.limits),
 		predict: async (spec, parameters, features, form = "predict") =>
 			answerOf(await pool.run({ kind: "predict", form, spec, parameters, features }), "predictions").outputs,
 		onTrees: async (task) => answerOf(await pool.run({ kind: "trees", task }), "trees").answer,

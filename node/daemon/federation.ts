@@ -6,6 +6,7 @@
 import { join } from "node:path";
 import { defineDataFile } from "../api/restoreRules.ts";
 import { Reconciliation } from "../audit/messages/reconciliation.ts";
+import { jobPayloadBytes } from "../config/payloads.ts";
 import { Offers } from "../data/offers/offers.ts";
 import { Publications } from "../data/offers/publications.ts";
 import { FederationCommands } from "../federation/commands.ts";
@@ -237,6 +238,7 @@ function networkOptions({
 		bootstrap: network.bootstrap,
 		limits: {
 			maxBlobBytes: network.limits.maximumPayloadMiB * MiB,
+			maxJobBlobBytes: jobPayloadBytes(network.limits),
 			payloadPermits: network.limits.payloadsInMemory,
 			payloadMemoryBytes: network.limits.payloadMemoryMiB * MiB,
 			messagesPerSecond: network.limits.messagesPerSecond,

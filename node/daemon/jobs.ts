@@ -9,12 +9,13 @@ import { networkJobOf } from "../../src/techniques/training/plan/opaque.ts";
 import { treeJobOf } from "../../src/techniques/trees/job/opaque.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import { logModel } from "../compliance/registers/descent.ts";
+import { jobPayloadBytes } from "../config/payloads.ts";
 import { AllJobs } from "../jobs/allJobs.ts";
 import { Jobs } from "../jobs/jobs.ts";
 import type { JobsOptions } from "../jobs/jobsOptions.ts";
 import { nobodyElse, ownCharter, ownFederationId } from "../jobs/singleOrganization.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
-import { MiB, type NodeContext } from "./context.ts";
+import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
 
 const RESULTS_FOLDER = defineDataFile("results", {
@@ -81,7 +82,7 @@ export function openJobs(node: NodeContext, local: LocalParts, scope: JobScope):
 		policy: config.policy,
 		characteristics: config.organization.characteristics,
 		backend: config.training.backend,
-		limits: { ...config.jobs, messageBytes: config.network.limits.maximumPayloadMiB * MiB },
+		limits: { ...config.jobs, messageBytes: jobPayloadBytes(config.network.limits) },
 		timing: DEFAULT_TIMING,
 		gatherMs: GATHER_MS,
 		resultsDirectory: join(node.directory, RESULTS_FOLDER),

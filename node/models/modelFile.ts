@@ -1,4 +1,5 @@
 /** Reads a trained model from a file in any of the export formats. */
+
 import { readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
@@ -9,6 +10,7 @@ import { importLayersModel, weightFilesOf } from "../../src/learning/formats/lay
 import { derivationInOnnx, importOnnx } from "../../src/learning/formats/onnx/onnx.ts";
 import { importSafetensors } from "../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
+import { MAX_JOB_PAYLOAD_BYTES } from "../network/port.ts";
 
 /** The allowance for headers and graphs, in addition to the weights. */
 const BESIDE_WEIGHTS_BYTES = 4 * 2 ** 20;
@@ -59,7 +61,7 @@ async function bytesOf(path: string, largestBytes: number): Promise<Uint8Array> 
 		if (!found.isFile()) throw new Error("it is not a regular file");
 		if (found.size > Math.max(0, largestBytes) + BESIDE_WEIGHTS_BYTES)
 			throw new Error(
-				`it has ${found.size} bytes, but other members accept at most ${largestBytes} (network.limits.maximumPayloadMiB)`,
+				`it has ${found.size} bytes, but other members accept at most ${largestBytes}${largestBytes < MAX_JOB_PAYLOAD_BYTES ? " (network.limits.maximumPayloadMiB)" : ""}`,
 			);
 		return await readFile(path);
 	} catch (cause) {

@@ -29,6 +29,16 @@ export interface SendOptions {
 	readonly overtakes?: boolean | undefined;
 }
 
+export interface RequestOptions {
+	readonly timeoutMs?: number;
+	readonly signal?: AbortSignal;
+	/**
+	 * The size that the answer's payload may have, even above the ordinary limit. The timeout then waits for a payload
+	 * that is under way, at the pace that any payload must keep.
+	 */
+	readonly answerBytes?: number;
+}
+
 export type RequestHandler = (from: PeerId, packet: Packet) => Packet | Promise<Packet>;
 export type AnnouncementHandler = (from: PeerId, body: Uint8Array) => void;
 
@@ -102,6 +112,7 @@ export interface PeerState extends PeerRelease {
 	readonly lastSeenMs?: number | undefined;
 	readonly addresses: readonly string[];
 	readonly bytesIn: number;
+	/** Leaves out the payload bytes that the peer has yet to confirm, unless it lacks `payload-receipts`. */
 	readonly bytesOut: number;
 	/** Set while the peer has no link and the last attempt to open one failed. */
 	readonly failure?: LinkFailure | undefined;
@@ -128,17 +139,18 @@ export interface Network {
 		prefix: string,
 		handler: (from: PeerId, channel: string, packet: Packet) => void | Promise<void>,
 	): () => void;
+	/**
+	 * Raises the limit on a channel's payloads, in both directions, until the returned function is called. The other end
+	 * must do the same. Absent if the network carries no payloads.
+	 * @param bytesOf the size that this peer's payloads may have now. A size below the ordinary limit changes nothing
+	 */
+	allowPayloads?(channel: string, bytesOf: (peer: PeerId) => number): () => void;
 
 	/**
 	 * Sends a request and waits for the response. Rejects with `network.remote_error` if the remote handler
 	 * throws.
 	 */
-	request(
-		to: PeerId,
-		method: string,
-		packet: Packet,
-		options?: { timeoutMs?: number; signal?: AbortSignal },
-	): Promise<Packet>;
+	request(to: PeerId, method: string, packet: Packet, options?: RequestOptions): Promise<Packet>;
 	/** Serves `method`; only members of the current charter reach it unless `open` says otherwise. */
 	onRequest(
 		method: string,
@@ -156,4 +168,6 @@ export interface Network {
 }
 
 export const MAX_MESSAGE_BYTES = 1024 * 1024;
+/** The most that {@link Network.allowPayloads} can allow. */
+export const MAX_JOB_PAYLOAD_BYTES = 2 ** 30;
 export const MAX_ANNOUNCEMENT_BYTES = 16 * 1024;

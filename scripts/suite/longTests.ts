@@ -40,7 +40,7 @@ export const LONG_TESTS = [
 	"node/jobs/state/roundHistory",
 	"node/lifecycle/{compilerFault,startup}",
 	"node/monitoring/{dataChecks,doctor}",
-	"node/network/memberAddresses",
+	"node/network/{memberAddresses,payloadReceiver}",
 	"node/rpc/{events,names,registry}",
 	"node/rpc/dashboard/{dashboard,oidc,tokenSignIn}",
 	"node/store/journalArchive",

@@ -13,13 +13,16 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { checkName, checkPacket, Handlers, type Openness, tooLarge } from "../../node/network/channels.ts";
+import { PayloadLimits } from "../../node/network/payloadLimits.ts";
 import {
 	type AnnouncementHandler,
 	MAX_ANNOUNCEMENT_BYTES,
+	MAX_JOB_PAYLOAD_BYTES,
 	type Network,
 	type Packet,
 	type PeerState,
 	type RequestHandler,
+	type RequestOptions,
 } from "../../node/network/port.ts";
 
 /** A simulation's source of time. */
@@ -248,6 +251,7 @@ export class SimulatedNetwork implements Network {
 	readonly self: PeerId;
 	readonly #world: SimulatedWorld;
 	readonly #membership: SimulatedMembership;
+	readonly #sizes: PayloadLimits;
 	readonly #handlers = new Handlers();
 	readonly #observers = new Set<(peer: PeerId, connected: boolean) => void>();
 	readonly #connected = new Set<PeerId>();
@@ -259,6 +263,10 @@ export class SimulatedNetwork implements Network {
 
 	constructor(world: SimulatedWorld, self: PeerId, membership: SimulatedMembership) {
 		this.#world = world;
+		this.#sizes = new PayloadLimits({
+			maxBlobBytes: world.maxBlobBytes,
+			maxJobBlobBytes: MAX_JOB_PAYLOAD_BYTES,
+		});
 		this.self = self;
 		this.#membership = membership;
 	}
@@ -271,7 +279,7 @@ export class SimulatedNetwork implements Network {
 
 	async send(to: PeerId, channel: string, packet: Packet): Promise<void> {
 		checkName(channel);
-		checkPacket(packet, this.#world.maxBlobBytes);
+		checkPacket(packet, this.#sizes.of(to, channel));
 		if (this.#membership.classify(to) !== "member") {
 			throw new AlthingError(
 				"network.refused",
@@ -291,22 +299,22 @@ export class SimulatedNetwork implements Network {
 		return this.#handlers.onMessage(prefix, handler);
 	}
 
-	async request(
-		to: PeerId,
-		method: string,
-		packet: Packet,
-		options: { timeoutMs?: number; signal?: AbortSignal } = {},
-	): Promise<Packet> {
+	allowPayloads(channel: string, bytesOf: (peer: PeerId) => number): () => void {
+		return this.#sizes.allow(channel, bytesOf);
+	}
+
+	async request(to: PeerId, method: string, packet: Packet, options: RequestOptions = {}): Promise<Packet> {
 		checkName(method);
 		checkPacket(packet, this.#world.maxBlobBytes);
 		const timeoutMs = options.timeoutMs ?? this.#world.acknowledgeMs;
+		const answerBytes = Math.max(this.#world.maxBlobBytes, options.answerBytes ?? 0);
 		const answered = this.#carry<Packet>(
 			to,
 			`request ${method}`,
 			packet,
 			timeoutMs,
 			(remote, received, answer) => {
-				void remote.#serve(this.self, method, received).then(
+				void remote.#serve(this.self, method, received, answerBytes).then(
 					(response) => answer(sizeOf(response), () => copy(response)),
 					(error) =>
 						answer(16, () => {
@@ -477,6 +485,11 @@ export class SimulatedNetwork implements Network {
 		if (this.#membership.classify(from) !== "member") return refuse("only members may send messages.");
 		const handler = this.#handlers.channel(channel);
 		if (handler === undefined) return refuse(`nothing listens on channel "${channel}".`);
+		const [sizeBytes, limitBytes] = [packet.blob?.length ?? 0, this.#sizes.of(from, channel)];
+		if (sizeBytes > limitBytes)
+			return () => {
+				throw tooLarge("payload", sizeBytes, limitBytes);
+			};
 		// As with libp2p, a handler's failure is not reported to the sender.
 		try {
 			const running = handler(from, channel, packet);
@@ -490,7 +503,7 @@ export class SimulatedNetwork implements Network {
 		return () => {};
 	}
 
-	async #serve(from: PeerId, method: string, packet: Packet): Promise<Packet> {
+	async #serve(from: PeerId, method: string, packet: Packet, answerBytes: number): Promise<Packet> {
 		const found = this.#handlers.method(method);
 		const peerClass = this.#membership.classify(from);
 		const allowed = peerClass === "member" || (peerClass === "candidate" && found?.open === "candidates");
@@ -500,7 +513,7 @@ export class SimulatedNetwork implements Network {
 		}
 		try {
 			const answer = await found.handler(from, packet);
-			checkPacket(answer, this.#world.maxBlobBytes);
+			checkPacket(answer, answerBytes);
 			return answer;
 		} catch (error) {
 			const told =

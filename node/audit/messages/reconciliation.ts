@@ -83,6 +83,7 @@ export class Reconciliation {
 					this.#countMessage(from, channel).receiver.received(packetHash(channel, packet));
 					return handler(from, channel, packet);
 				}),
+			allowPayloads: (...args) => network.allowPayloads?.(...args) ?? (() => {}),
 			request: (...args) => network.request(...args),
 			onRequest: (...args) => network.onRequest(...args),
 			announce: (...args) => network.announce(...args),

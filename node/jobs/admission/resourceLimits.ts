@@ -14,6 +14,7 @@ import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import { requireSlackFits } from "../../../src/privacy/slack.ts";
+import { MAX_JOB_PAYLOAD_BYTES } from "../../network/port.ts";
 import { type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
 
 /**
@@ -38,9 +39,13 @@ export function requireProposalRoom(spec: Specification): void {
 export function requireMessageRoom(plan: Pick<JobPlan, "messageBytes">, messageBytes: number): void {
 	if (plan.messageBytes <= messageBytes) return;
 	const MiB = (bytes: number) => `${Math.ceil((10 * bytes) / 2 ** 20) / 10} MiB`;
+	const remedy =
+		messageBytes < MAX_JOB_PAYLOAD_BYTES
+			? " (network.limits.maximumPayloadMiB). Raise that limit, or use"
+			: ". Use";
 	throw new AlthingError(
 		"job.message_too_large",
-		`this job sends messages of ${MiB(plan.messageBytes)}, but this organization accepts at most ${MiB(messageBytes)} (network.limits.maximumPayloadMiB). Raise that limit, or use a smaller model or compressed updates`,
+		`this job sends messages of ${MiB(plan.messageBytes)}, but this organization accepts at most ${MiB(messageBytes)}${remedy} a smaller model or compressed updates`,
 		{ messageBytes: plan.messageBytes, allowedBytes: messageBytes },
 	);
 }

@@ -16,7 +16,7 @@ import type { Network, Packet } from "../../network/port.ts";
 
 const METHOD = "starting-model";
 const questionSchema = z.strictObject({ jobId: z.string().max(64) });
-/** Allows for up to 64 MiB at the network's timeout per MiB (node/network). */
+/** The time until the parameters begin to arrive. They then take as long as the links need. */
 const ANSWER_MS = 5 * 60_000;
 
 interface StartedFrom {
@@ -74,16 +74,20 @@ export class StartingParameters {
 	 * @throws AlthingError `job.no_starting_model` if no reachable member has them
 	 */
 	async fetch(job: StartedFrom): Promise<Float32Array | undefined> {
-		const { start } = traitsOf(job.spec);
+		const { start, model } = traitsOf(job.spec);
 		if (start === undefined) return undefined;
 		const known = await this.#models.find(start);
 		if (known !== undefined) return known;
 		const { submitter } = job.proposal;
 		const linked = this.#network.peers().flatMap(({ peer, connected }) => (connected ? [peer] : []));
 		const question = { body: encodeCanonical({ jobId: job.jobId }) };
+		const answerBytes = Float32Array.BYTES_PER_ELEMENT * (model?.parameters() ?? 0);
 		for (const peer of [submitter, ...linked.filter((one) => one !== submitter)]) {
 			try {
-				const { blob } = await this.#network.request(peer, METHOD, question, { timeoutMs: ANSWER_MS });
+				const { blob } = await this.#network.request(peer, METHOD, question, {
+					timeoutMs: ANSWER_MS,
+					answerBytes,
+				});
 				if (blob !== undefined) return await this.#models.take(start, blob);
 			} catch (error) {
 				this.#log.warn(

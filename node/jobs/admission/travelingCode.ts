@@ -13,7 +13,7 @@ import type { CodeReview } from "../../api/jobs/trainers.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network, Packet } from "../../network/port.ts";
-import { type Bundle, decodeBundle, encodeBundle } from "../../trainers/bundle.ts";
+import { type Bundle, decodeBundle, encodeBundle, MAX_BUNDLE_BYTES } from "../../trainers/bundle.ts";
 import { type Bundles, notApproved } from "../../trainers/bundles.ts";
 import { type Acceptance, type Refusal, refusalBy } from "./judgement.ts";
 
@@ -152,7 +152,10 @@ export class TravelingCode {
 		const question = { body: encodeCanonical({ jobId }) };
 		for (const peer of [submitter, ...others.slice(0, MAX_OTHERS)]) {
 			try {
-				const { blob } = await network.request(peer, METHOD, question, { timeoutMs: ANSWER_MS });
+				const { blob } = await network.request(peer, METHOD, question, {
+					timeoutMs: ANSWER_MS,
+					answerBytes: MAX_BUNDLE_BYTES,
+				});
 				if (blob !== undefined) return decodeBundle(blob, code);
 			} catch (error) {
 				log.warn({ job: jobId, peer, err: error }, "could not fetch the job's code from this member");

@@ -29,7 +29,7 @@ import { defineRecordKind, type RecordKind, subkindOf } from "../../api/restoreR
 import { MachineDriver } from "../../machineDriver.ts";
 import { isExcused } from "../../network/excuses.ts";
 import { messageIn, packetOf } from "../../network/longMessages.ts";
-import type { Packet } from "../../network/port.ts";
+import { MAX_MESSAGE_BYTES, type Packet } from "../../network/port.ts";
 import { isStoreFailure } from "../../store/index.ts";
 import { largestDeclared } from "../admission/declaredSize.ts";
 import type { Planner } from "../admission/judgement.ts";
@@ -105,6 +105,8 @@ export class JobRuntime {
 	readonly #around: JobSurroundings;
 	readonly #agreementDriver: MachineDriver<AgreementMessage, never, never, AgreementOutput, Uint8Array>;
 	#run: Run | undefined;
+	/** Ends the run's allowance of large payloads. */
+	#disallowPayloads: (() => void) | undefined;
 	/** Resolves when the write-ahead records of all earlier runs are durable. */
 	#stopped: Promise<unknown> = Promise.resolve();
 	/** Incremented on each start and stop, which cancels any run that is still opening. */
@@ -346,6 +348,7 @@ export class JobRuntime {
 		this.#turn++;
 		const run = this.#run;
 		this.#run = undefined;
+		this.#disallowPayloads?.();
 		this.#stopped = Promise.all([this.#stopped, this.#stopRun(run)]);
 		await this.#stopped;
 	}
@@ -477,10 +480,19 @@ export class JobRuntime {
 		// The job was stopped, and perhaps resumed, in the meantime.
 		if (this.#turn !== turn) return;
 		this.#run = run;
+		this.#disallowPayloads = this.#around.network.allowPayloads?.(channelOf(kind, this.jobId), (peer) =>
+			this.#payloadBytesOf(peer),
+		);
 		this.#lastError = undefined;
 		this.#records = undefined;
 		await run.start();
 		await this.#admitJoined();
+	}
+
+	/** Returns the size that a peer's payloads may have: the largest planned message, with room for its framing. */
+	#payloadBytesOf(peer: PeerId): number {
+		const own = this.#generations.filter(({ participants }) => participants.includes(peer));
+		return Math.max(0, ...own.map(({ plan }) => plan.messageBytes + MAX_MESSAGE_BYTES));
 	}
 
 	#runSurroundings(): RunSurroundings {

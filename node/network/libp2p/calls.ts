@@ -2,7 +2,8 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { checkName, checkPacket } from "../channels.ts";
-import type { Network, Packet, SendOptions } from "../port.ts";
+import type { PayloadLimits } from "../payloadLimits.ts";
+import type { Packet, RequestOptions, SendOptions } from "../port.ts";
 import { type Permit, PermitPool } from "./limits/permits.ts";
 import type { LinkPool } from "./linkPool.ts";
 import { readRefusal } from "./links/hello.ts";
@@ -10,18 +11,18 @@ import { type Link, unreachable } from "./links/link.ts";
 import type { ControlServer } from "./links/serve.ts";
 import type { Membership, NetworkLimits } from "./options.ts";
 import { MessageSender, requireRoom } from "./payloads/messageSender.ts";
+import { sharedMs } from "./payloads/pace.ts";
 import type { PayloadReceiver } from "./payloads/payloadReceiver.ts";
 import { offerOf, type PayloadSender } from "./payloads/payloadSender.ts";
 import { FRAME, type Frame } from "./wire/frames.ts";
 
-export type RequestOptions = NonNullable<Parameters<Network["request"]>[3]>;
-
 interface Deps {
 	readonly limits: NetworkLimits;
+	readonly sizes: PayloadLimits;
 	readonly membership: Membership;
 	readonly links: Pick<LinkPool, "open" | "reach">;
 	readonly sender: PayloadSender;
-	readonly received: Pick<PayloadReceiver, "claim">;
+	readonly received: Pick<PayloadReceiver, "claim" | "awaitsAnswer">;
 	readonly server: Pick<ControlServer, "acknowledge">;
 }
 
@@ -32,21 +33,22 @@ export class Calls {
 	readonly #asking: PermitPool;
 
 	constructor(deps: Deps) {
-		const { limits, membership, links, sender } = deps;
+		const { limits, sizes, membership, links, sender } = deps;
 		this.#deps = deps;
 		this.#asking = new PermitPool(Number.POSITIVE_INFINITY, limits.maxConcurrentRequests);
 		this.#messages = new MessageSender({
 			limits,
+			sizes,
 			payloads: sender,
 			members: () => membership.members().length,
 			linked: (peer) => links.open.get(peer),
-			reach: (peer, signal) => links.reach(peer, signal),
+			reach: (peer) => links.reach(peer),
 		});
 	}
 
 	async send(to: PeerId, channel: string, packet: Packet, options: SendOptions): Promise<void> {
 		checkName(channel);
-		checkPacket(packet, this.#deps.limits.maxBlobBytes);
+		checkPacket(packet, this.#deps.sizes.of(to, channel));
 		if (this.#deps.membership.classify(to) !== "member") {
 			throw new AlthingError(
 				"network.refused",
@@ -64,7 +66,10 @@ export class Calls {
 	async request(to: PeerId, method: string, packet: Packet, options: RequestOptions): Promise<Packet> {
 		checkName(method);
 		checkPacket(packet, this.#deps.limits.maxBlobBytes);
-		const timeout = AbortSignal.timeout(options.timeoutMs ?? this.#deps.limits.acknowledgeMs);
+		const { timeoutMs = this.#deps.limits.acknowledgeMs, answerBytes } = options;
+		const awaited =
+			answerBytes === undefined ? undefined : this.#awaitPayload(to, method, timeoutMs, answerBytes);
+		const timeout = awaited?.signal ?? AbortSignal.timeout(timeoutMs);
 		const signal = options.signal === undefined ? timeout : AbortSignal.any([timeout, options.signal]);
 
 		let permit: Permit | undefined;
@@ -78,12 +83,42 @@ export class Calls {
 			if (frame.transfer === "") return { body: frame.body };
 			const blob = this.#deps.received.claim(to, frame.transfer);
 			if (blob === undefined) throw unreachable(to, "the payload of its answer was lost");
-			return { body: frame.body, blob };
+			const answer = { body: frame.body, blob };
+			checkPacket(answer, this.#deps.sizes.of(to, method));
+			return answer;
 		} catch (error) {
 			throw timedOut(error, `${to} did not answer "${method}"`);
 		} finally {
 			permit?.release();
+			awaited?.end();
 		}
+	}
+
+	/** Makes room for the payload of an answer, and returns a timeout that waits while one is under way. */
+	#awaitPayload(
+		from: PeerId,
+		method: string,
+		timeoutMs: number,
+		sizeBytes: number,
+	): { signal: AbortSignal; end(): void } {
+		const { limits, sizes, membership, received } = this.#deps;
+		const disallow = sizes.allow(method, (peer) => (peer === from ? sizeBytes : 0));
+		const late = new AbortController();
+		// Each payload keeps its pace, but a peer could offer one after another.
+		let leftMs = sharedMs(limits, membership.members().length, sizeBytes);
+		let wasUnderWay = false;
+		const timer = setInterval(() => {
+			const isUnderWay = received.awaitsAnswer(from);
+			if (leftMs < 0 || !(isUnderWay || wasUnderWay))
+				late.abort(new DOMException("no answer", "TimeoutError"));
+			leftMs -= timeoutMs;
+			wasUnderWay = isUnderWay;
+		}, timeoutMs).unref();
+		const end = (): void => {
+			clearInterval(timer);
+			disallow();
+		};
+		return { signal: late.signal, end };
 	}
 
 	/** Obtains a link and delivers a request's payload to the peer. */

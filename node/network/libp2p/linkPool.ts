@@ -89,7 +89,7 @@ export class LinkPool {
 	}
 
 	/** Returns the link to a peer, dialing once if there is none. Fails immediately while dials are failing. */
-	async reach(peer: PeerId, signal: AbortSignal): Promise<Link> {
+	async reach(peer: PeerId, signal?: AbortSignal): Promise<Link> {
 		const link = this.#links.get(peer);
 		if (link !== undefined) return link;
 		if (!this.#isRunning) throw unreachable(peer, "this node is stopped");
@@ -99,9 +99,9 @@ export class LinkPool {
 
 		const wait = AbortSignal.timeout(DIAL_WAIT_MS);
 		try {
-			return await withSignal(opening ?? this.#link(peer), AbortSignal.any([signal, wait]));
+			return await withSignal(opening ?? this.#link(peer), signal ? AbortSignal.any([signal, wait]) : wait);
 		} catch (error) {
-			if (wait.aborted && !signal.aborted) throw unreachable(peer, "it is still being dialed", error);
+			if (wait.aborted && !signal?.aborted) throw unreachable(peer, "it is still being dialed", error);
 			throw error;
 		}
 	}
@@ -186,6 +186,7 @@ export class LinkPool {
 			link = await Link.open(connection, {
 				...this.#deps,
 				heartbeat: this.#heartbeat,
+				members: () => this.#deps.membership.members().length,
 				lastSeenMs: () => lastSeenMs(peer),
 				excuses: (from) => versions.excuses(from),
 				onClose: (closed) => this.#remove(closed),

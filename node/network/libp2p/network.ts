@@ -5,15 +5,17 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { SPOKEN } from "../../../protocols/version.ts";
 import { buildId } from "../../build.ts";
 import { Handlers, type Openness } from "../channels.ts";
+import { PayloadLimits } from "../payloadLimits.ts";
 import type {
 	AnnouncementHandler,
 	Network,
 	Packet,
 	PeerState,
 	RequestHandler,
+	RequestOptions,
 	SendOptions,
 } from "../port.ts";
-import { Calls, type RequestOptions } from "./calls.ts";
+import { Calls } from "./calls.ts";
 import { listenError, reachabilityNotes } from "./discovery/addresses.ts";
 import { Dialer } from "./discovery/dialer.ts";
 import { type Discovered, Discovery } from "./discovery/discovery.ts";
@@ -32,7 +34,6 @@ import { ControlServer } from "./links/serve.ts";
 import type { Node } from "./node.ts";
 import type { NetworkLimits, NetworkOptions, PeerClass } from "./options.ts";
 import { AheadReceiver } from "./payloads/aheadReceiver.ts";
-import { payloadTimeoutMs } from "./payloads/payloadFormat.ts";
 import { PayloadReceiver } from "./payloads/payloadReceiver.ts";
 import { offerOf, PayloadSender } from "./payloads/payloadSender.ts";
 import { type RelayState, Relays } from "./relays/relays.ts";
@@ -64,6 +65,7 @@ export class Libp2pNetwork implements Network {
 	readonly versions: PeerVersions;
 	readonly #options: NetworkOptions;
 	readonly #limits: NetworkLimits;
+	readonly #sizes: PayloadLimits;
 	readonly #names: FederationNames;
 	readonly #handlers = new Handlers();
 	readonly #traffic: TrafficMeter;
@@ -92,6 +94,7 @@ export class Libp2pNetwork implements Network {
 		this.self = self;
 		this.#options = options;
 		this.#limits = limits;
+		this.#sizes = new PayloadLimits(limits);
 		this.#names = names;
 
 		const { log, membership } = options;
@@ -138,8 +141,12 @@ export class Libp2pNetwork implements Network {
 			isLinked: (peer) => this.#links.open.has(peer),
 		});
 
+		const members = (): number => membership.members().length;
 		this.#received = new PayloadReceiver({
 			limits,
+			sizes: this.#sizes,
+			members,
+			nowMs: this.#nowMs,
 			log,
 			conduct: this.#conduct,
 			accepts: (peer, replyTo) =>
@@ -151,11 +158,14 @@ export class Libp2pNetwork implements Network {
 			limits,
 			log,
 			protocol: names.payload,
+			members,
 			connection: (peer) => this.#links.connect(peer),
+			window: (peer) => this.#links.open.get(peer)?.window,
 		});
-		const members = (): number => membership.members().length;
 		this.#server = new ControlServer({
 			limits,
+			sizes: this.#sizes,
+			nowMs: this.#nowMs,
 			log,
 			handlers: this.#handlers,
 			conduct: this.#conduct,
@@ -163,10 +173,7 @@ export class Libp2pNetwork implements Network {
 			payloads: new AheadReceiver({ payloads: this.#received, conduct: this.#conduct, members }),
 			classify,
 			hello: () => this.#hello(),
-			sendPayload: async (peer, blob, replyTo) => {
-				const signal = AbortSignal.timeout(payloadTimeoutMs(limits, blob.length));
-				return await sender.send(peer, await offerOf(blob, replyTo), blob, signal);
-			},
+			sendPayload: async (peer, blob, replyTo) => await sender.send(peer, await offerOf(blob, replyTo), blob),
 			onHello: ({ remotePeer }, hello) => {
 				this.versions.heard(remotePeer.toString(), hello);
 				this.#links.linkIfMember(remotePeer.toString());
@@ -200,6 +207,7 @@ export class Libp2pNetwork implements Network {
 		});
 		this.#calls = new Calls({
 			limits,
+			sizes: this.#sizes,
 			membership,
 			links: this.#links,
 			sender,
@@ -303,6 +311,10 @@ export class Libp2pNetwork implements Network {
 		return this.#handlers.onMessage(prefix, handler);
 	}
 
+	allowPayloads(channel: string, bytesOf: (peer: PeerId) => number): () => void {
+		return this.#sizes.allow(channel, bytesOf);
+	}
+
 	request(to: PeerId, method: string, packet: Packet, options: RequestOptions = {}): Promise<Packet> {
 		return this.#calls.request(to, method, packet, options);
 	}
@@ -324,7 +336,7 @@ export class Libp2pNetwork implements Network {
 		for (const peer of this.#links.open.keys()) peers.add(peer);
 		peers.delete(this.self);
 		return [...peers].map((peer) => {
-			const { bytesIn, bytesOut, lastSeenMs } = this.#traffic.of(peer);
+			const { bytesIn, lastSeenMs } = this.#traffic.of(peer);
 			const link = this.#links.open.get(peer);
 			const addresses = this.#dialer.addressesOf(peer);
 			return {
@@ -334,7 +346,7 @@ export class Libp2pNetwork implements Network {
 				lastSeenMs,
 				addresses,
 				bytesIn,
-				bytesOut,
+				bytesOut: this.#traffic.deliveredTo(peer, link?.window?.unconfirmedBytes ?? 0),
 				...this.versions.of(peer),
 				...(link === undefined && { failure: this.failures.of(peer) }),
 			};
@@ -399,7 +411,7 @@ export class Libp2pNetwork implements Network {
 			federation: this.#names.tag,
 			charterVersion: this.#options.charterVersion(),
 			messagesPerSecond: this.#limits.messagesPerSecond,
-			maxBlobBytes: this.#limits.maxBlobBytes,
+			maxBlobBytes: this.#sizes.largestBytes,
 			aheadMemoryBytes: this.#received.aheadMemoryBytes,
 		};
 	}

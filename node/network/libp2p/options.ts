@@ -5,6 +5,7 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { OptionalCapability } from "../../../protocols/version.ts";
 import type { Connector } from "../../outbound/connector.ts";
 import type { ServerCertificate } from "../../outbound/serverCertificate.ts";
+import { MAX_JOB_PAYLOAD_BYTES } from "../port.ts";
 
 /** A peer's relation to this node. `gate.ts` defines what each class may do. */
 export type PeerClass = "member" | "candidate" | "stranger";
@@ -34,6 +35,8 @@ export interface NetworkLog {
 export interface NetworkLimits {
 	/** The maximum payload size in bytes, in each direction. */
 	readonly maxBlobBytes: number;
+	/** The same where a job has allowed more: see `Network.allowPayloads`. */
+	readonly maxJobBlobBytes: number;
 	/** The maximum number of payloads held in memory, counted separately for small and large ones. */
 	readonly payloadPermits: number;
 	/** Their total size. A larger payload is received exclusively. */
@@ -65,8 +68,14 @@ export interface NetworkLimits {
 	readonly banMs: number;
 	/** Time within which a message must be acknowledged. */
 	readonly acknowledgeMs: number;
-	/** How long a payload waits for a receiver's permit (longer if it is large), and then for its message. */
+	/** How far a payload may fall behind its share of the slowest link, and how long it waits for its message. */
 	readonly payloadWaitMs: number;
+	/** The rate of the slowest supported link, which all of a node's payloads may share. */
+	readonly slowestBytesPerSecond: number;
+	/** How long payload bytes may queue on their way, and so hold up short messages. */
+	readonly queueMs: number;
+	/** The payload bytes that may be under way on a link whose rate is unknown. */
+	readonly firstWindowBytes: number;
 	/** The interval between DHT lookups while a member is unreachable. */
 	readonly discoveryIntervalMs: number;
 }
@@ -75,6 +84,7 @@ const MiB = 1024 * 1024;
 
 export const DEFAULT_LIMITS: NetworkLimits = {
 	maxBlobBytes: 128 * MiB,
+	maxJobBlobBytes: MAX_JOB_PAYLOAD_BYTES,
 	payloadPermits: 32,
 	payloadMemoryBytes: 192 * MiB,
 	payloadPermitsPerPeer: 2,
@@ -92,6 +102,9 @@ export const DEFAULT_LIMITS: NetworkLimits = {
 	banMs: 30_000,
 	acknowledgeMs: 30_000,
 	payloadWaitMs: 60_000,
+	slowestBytesPerSecond: 64 * 1024,
+	queueMs: 1_000,
+	firstWindowBytes: 64 * 1024,
 	discoveryIntervalMs: 30_000,
 };
 

@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import { loadConfig, parseConfig } from "../../../node/config/loadConfig.ts";
+import { jobPayloadBytes } from "../../../node/config/payloads.ts";
 import { nodeConfigJsonSchema } from "../../../node/config/schema.ts";
 import { nearest } from "../../../src/yaml/nearest.ts";
 import type { YamlProblem } from "../../../src/yaml/read.ts";
@@ -29,6 +30,11 @@ describe("defaults", () => {
 		expect(config.policy.autoApproveJobs).toBe(false);
 		expect(config.rpc.http).toBeUndefined();
 		expect(config.training).toEqual({ backend: "onnx", threads: 1 });
+	});
+
+	test("a job may exceed the payload limit, unless that was lowered", () => {
+		const MiB = [127, 128, 512].map((maximumPayloadMiB) => jobPayloadBytes({ maximumPayloadMiB }) / 2 ** 20);
+		expect(MiB).toEqual([127, 1024, 1024]);
 	});
 
 	test("the example file states exactly the defaults", async () => {

@@ -38,7 +38,8 @@ const charter = charterOf(keys, {
 	privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] },
 	dataRequirements: { minimumRecords: 1 },
 });
-const world = new SimulatedWorld({ clock: realClock, seed: 1 });
+/** Every payload exceeds this limit, and passes only because its job has allowed it. */
+const world = new SimulatedWorld({ clock: realClock, seed: 1, maxBlobBytes: 1 });
 const fatal: unknown[] = [];
 const nodes: { readonly jobs: Jobs; readonly store: Store; readonly keyUses: KeyUses }[] = [];
 const members = charter.members.map(({ peer }) => peer);

@@ -168,6 +168,34 @@ export function networkContract(name: string, create: () => Promise<ContractWorl
 			expect(await codeOf(a.announce("big", announcement))).toBe("network.too_large");
 		});
 
+		it("carries a larger payload only on a channel that both ends have allowed it on", async () => {
+			const { a, b } = await create();
+			const blob = pattern(MAX_BLOB_BYTES + 1);
+			const sizes: unknown[] = [];
+			b.onMessage("job", (_, __, packet) => void sizes.push(packet.blob?.length));
+			const send = (channel: string) => a.send(b.self, channel, { body: bytes("x"), blob });
+			for (const channel of ["job/1", "job/2"]) a.allowPayloads?.(channel, () => blob.length);
+			const early = b.allowPayloads?.("job/1", (peer) => (peer === a.self ? blob.length - 1 : blob.length));
+			expect(await codeOf(send("job/1"))).toBe("network.too_large");
+			early?.();
+
+			const disallow = b.allowPayloads?.("job/1", () => blob.length);
+			await send("job/1");
+			expect(await codeOf(send("job/2"))).toBe("network.too_large");
+			disallow?.();
+			expect(await codeOf(send("job/1"))).toBe("network.too_large");
+			expect(sizes).toEqual([blob.length]);
+		});
+
+		it("carries a larger answer only to a request that expects it", async () => {
+			const { a, b } = await create();
+			const blob = pattern(MAX_BLOB_BYTES + 1);
+			b.onRequest("model", () => ({ body: bytes("x"), blob }));
+			const ask = (options = {}) => a.request(b.self, "model", { body: bytes("x") }, options);
+			expect((await ask({ answerBytes: blob.length })).blob?.length).toBe(blob.length);
+			await expect(ask()).rejects.toMatchObject({ facts: { remoteCode: "network.too_large" } });
+		});
+
 		it("carries the largest body there may be", async () => {
 			const { a, b } = await create();
 			b.onRequest("echo", (_, packet) => packet);

@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
+import { offerOf } from "../../../node/network/libp2p/payloads/payloadSender.ts";
 import {
 	inlinePayload,
 	MAX_INLINE_BYTES,
@@ -29,6 +30,13 @@ it("takes a burst of long payloads that would overflow the queue of frames", { t
 	const numbers = [...Array(36).keys()];
 	await Promise.all(numbers.map((i) => a!.send(b!.self, "test", { body: Uint8Array.of(i), blob })));
 	expect(arrived).toEqual(numbers);
+});
+
+it("hashes a payload once, however many members it goes to", async () => {
+	const blob = new Uint8Array(9_000_000);
+	const [one, other] = await Promise.all([offerOf(blob, 0), offerOf(blob, 0)]);
+	expect(one.sha256).toBe(other.sha256);
+	expect(one.transfer).not.toEqual(other.transfer);
 });
 
 it("refuses an inline payload that is missing or above a limit", () => {

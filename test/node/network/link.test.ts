@@ -33,6 +33,7 @@ async function linked(heartbeat = new Heartbeat(DEFAULT_LIMITS.heartbeatMs)) {
 		heartbeat,
 		protocol: "control",
 		hello: () => ({ ...versions, federation: "test", messagesPerSecond, maxBlobBytes }),
+		members: () => 2,
 		nowMs: () => Date.now(),
 		lastSeenMs: () => peer.seenMs,
 		excuses: () => false,

@@ -16,6 +16,11 @@ const isSame = (one: Uint8Array | undefined, other: Uint8Array) => Buffer.compar
 /** Each of five members may send 1 MiB without a grant, and one long payload is received at a time. */
 const TIGHT = { payloadMemoryBytes: 32 * MiB, payloadPermits: 1 };
 
+function useFakeTimers(): void {
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date"] });
+	onTestFinished(() => void vi.useRealTimers());
+}
+
 describe("delays", () => {
 	it.each([600_000, 4 * MiB, 4 * MiB + 1, 20_100_000])("%i bytes never leave the link idle", async (size) => {
 		const node = new Receiving();
@@ -42,6 +47,22 @@ describe("delays", () => {
 		expect(await link.delaysUntil(sizes.length)).toBe(Math.ceil(12_300_000 / BYTES_PER_DELAY));
 		expect(node.names).toEqual(sizes.map((_, index) => `${index}`));
 	});
+
+	it.each([MiB, 4 * MiB, 4 * MiB + 100])(
+		"dozens of payloads of %i bytes follow without a gap",
+		async (size) => {
+			const node = new Receiving();
+			const link = await SteppedLink.to(node);
+			const blob = filled(size);
+			const count = Math.floor(90_000_000 / size);
+			const sent = Array.from({ length: count }, (_, index) => link.send(`${index}`, blob));
+			expect(await link.delaysUntil(count)).toBeLessThanOrEqual(
+				Math.ceil((1.001 * count * size) / BYTES_PER_DELAY),
+			);
+			await link.step();
+			expect(new Set(await Promise.all(sent))).toEqual(new Set(["acknowledged"]));
+		},
+	);
 
 	it("all members' allowances fit in the memory kept for them", () => {
 		expect([2, 7, 20].map((members) => allowanceBytes(24 * MiB, members))).toEqual([
@@ -71,29 +92,55 @@ describe("limits", () => {
 	});
 
 	it("a sender that stalls loses its payload, and then its permit", async () => {
-		vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-		onTestFinished(() => void vi.useRealTimers());
+		useFakeTimers();
 		const node = new Receiving(TIGHT);
 		const link = await SteppedLink.to(node);
 		const sent = link.send("stalled", filled(2 * MiB));
 		await link.step();
-		// The first deadline has seen a part arrive.
-		vi.advanceTimersByTime(2 * 10_000 + node.limits.payloadWaitMs);
+		vi.advanceTimersByTime(11 * node.limits.payloadWaitMs);
 		expect(node.payloads.permitsTaken).toBe(0);
 		await link.step(7);
 		expect([await sent, node.names]).toEqual(["network.timeout", []]);
 	});
 
 	it("two payloads can share the slowest supported link", async () => {
-		vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-		onTestFinished(() => void vi.useRealTimers());
-		const link = await SteppedLink.to(new Receiving());
+		useFakeTimers();
+		const node = new Receiving({ firstWindowBytes: MiB, queueMs: 30_000 });
+		const link = await SteppedLink.to(node);
 		const sent = ["one", "two"].map((channel) => link.send(channel, filled(16 * MiB, channel), { channel }));
-		for (let delay = 0; delay < 75; delay++) {
+		for (let delay = 0; node.names.length < 2 && delay < 200; delay++) {
 			await link.step();
-			vi.advanceTimersByTime((1000 * BYTES_PER_DELAY) / (256 * 1024));
+			vi.advanceTimersByTime((1000 * BYTES_PER_DELAY) / node.limits.slowestBytesPerSecond);
 		}
+		await link.step();
 		expect(await Promise.all(sent)).toEqual(["acknowledged", "acknowledged"]);
+	});
+
+	it("a payload waits for its grant for as long as the payloads before it take", async () => {
+		useFakeTimers();
+		const node = new Receiving({ ...TIGHT, firstWindowBytes: MiB, queueMs: 30_000 });
+		const [slow, waiting] = [await SteppedLink.to(node, "a"), await SteppedLink.to(node, "b")];
+		void slow.send("slow", filled(24 * MiB));
+		await slow.step();
+		const sent = waiting.send("waiting", filled(3 * MiB, "other"));
+		await waiting.step(4);
+		for (let delay = 0; node.names.length === 0 && delay < 100; delay++) {
+			await slow.step();
+			vi.advanceTimersByTime(4000);
+		}
+		await waiting.step(8);
+		expect([await sent, node.names]).toEqual(["acknowledged", ["slow", "waiting"]]);
+	});
+
+	it("a peer that takes nothing cannot pin payloads without bound", async () => {
+		const link = await SteppedLink.to(new Receiving());
+		const blob = new Uint8Array(100 * MiB);
+		rememberHash(blob, new Uint8Array(32));
+		const sent = Array.from({ length: 6 }, () => link.send("round", blob));
+		expect(await Promise.race(sent.map(async (one, index) => [index, await one]))).toEqual([
+			5,
+			"network.busy",
+		]);
 	});
 
 	it.each([600_000, 2 * MiB])("%i bytes that do not match their hash are not delivered", async (size) => {
@@ -166,6 +213,21 @@ describe("a broken link", () => {
 		expect(node.names).toEqual(["first", "second", "third"]);
 		expect(isSame(node.arrived[0]?.blob, blob)).toBe(true);
 		expect(link.carriedBytes).toBeLessThan(7_000_000);
+	});
+
+	it("resumes however often it breaks, while the payload advances", async () => {
+		const node = new Receiving();
+		const link = await SteppedLink.to(node);
+		const blob = filled(20_000_000);
+		const sent = link.send("vector", blob);
+		for (let breaks = 0; breaks < 12; breaks++) {
+			await link.step(7);
+			link.breakAndRelink();
+		}
+		await link.delaysUntil(1);
+		await link.step();
+		expect([await sent, isSame(node.arrived[0]?.blob, blob)]).toEqual(["acknowledged", true]);
+		expect(link.carriedBytes).toBeLessThan(20_500_000);
 	});
 
 	it.each(["acknowledged", "network.busy"])("repeats the lost answer %s, not the message", async (answer) => {

@@ -8,13 +8,13 @@ import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { MAX_BACKLOG_FRAMES } from "../../../node/network/libp2p/backlog.ts";
 import { multiplexer, privateKeyOf } from "../../../node/network/libp2p/config.ts";
 import { DEFAULT_LIMITS as limits } from "../../../node/network/libp2p/options.ts";
-import { payloadTimeoutMs } from "../../../node/network/libp2p/payloads/payloadFormat.ts";
 import { PayloadReceiver } from "../../../node/network/libp2p/payloads/payloadReceiver.ts";
 import { PayloadSender } from "../../../node/network/libp2p/payloads/payloadSender.ts";
 import { StreamConnection } from "../../../node/network/libp2p/transports/streamConnection.ts";
 import { TCP_IDLE_MS } from "../../../node/network/libp2p/transports/transports.ts";
 import { PART_BYTES } from "../../../node/network/libp2p/wire/frames.ts";
 import { Wire } from "../../../node/network/libp2p/wire/wire.ts";
+import { PayloadLimits } from "../../../node/network/payloadLimits.ts";
 import { seedOf, silentLog } from "./fixtures.ts";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -122,24 +122,32 @@ it("keeps no backlog ahead of a short message", async () => {
 
 it.each([
 	[PART_BYTES, "whole"],
-	[PART_BYTES / 4, "network.unreachable"],
+	[PART_BYTES / 16, "TimeoutError"],
 ])("two payloads that share %i bytes per second end as %s", { tags: "slow" }, async (rate, expected) => {
 	const { near, far } = await connect(rate);
-	const receiver = new PayloadReceiver({ limits, log: silentLog, conduct: {} as never, accepts: () => true });
+	const shared = { limits, log: silentLog, members: () => 2 };
+	const sizes = new PayloadLimits(limits);
+	const receiver = new PayloadReceiver({
+		...shared,
+		sizes,
+		nowMs: Date.now,
+		conduct: {} as never,
+		accepts: () => true,
+	});
 	far.addEventListener("stream", ({ detail }) => receiver.handle(detail, { remotePeer: "near" } as never));
 	const connection = async () => ({ newStream: () => near.createStream() }) as never;
-	const sender = new PayloadSender({ limits, log: silentLog, protocol: "payload", connection });
+	const sender = new PayloadSender({ ...shared, protocol: "payload", connection, window: () => undefined });
 	const length = 4 * LONG_BYTES;
 	const outcomes: string[] = [];
 	for (const value of [1, 2]) {
 		const blob = new Uint8Array(length).fill(value);
 		const offer = { transfer: blob.slice(0, 16), length, sha256: sha256(blob), replyTo: 0 };
-		sender.send("far", offer, blob, new AbortController().signal).then(
+		sender.send("far", offer, blob).then(
 			() => outcomes.push("whole"),
-			({ code }) => outcomes.push(code),
+			({ name }) => outcomes.push(name),
 		);
 	}
-	await pass((payloadTimeoutMs(limits, length) / 1000) * (PART_BYTES / rate));
+	await pass(180);
 	expect(outcomes).toEqual([expected, expected]);
 });
 

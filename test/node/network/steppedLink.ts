@@ -1,6 +1,6 @@
 /** The real sending and serving ends of a link, joined by a wire that a test advances one delay at a time. */
 import type { Connection, Stream } from "@libp2p/interface";
-import { onTestFinished } from "vitest";
+import { onTestFinished, vi } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import { Handlers } from "../../../node/network/channels.ts";
 import type { Conduct } from "../../../node/network/libp2p/limits/conduct.ts";
@@ -14,12 +14,16 @@ import { MessageSender } from "../../../node/network/libp2p/payloads/messageSend
 import { PayloadReceiver } from "../../../node/network/libp2p/payloads/payloadReceiver.ts";
 import { PayloadSender } from "../../../node/network/libp2p/payloads/payloadSender.ts";
 import { FRAME } from "../../../node/network/libp2p/wire/frames.ts";
+import { PayloadLimits } from "../../../node/network/payloadLimits.ts";
 import type { SendOptions } from "../../../node/network/port.ts";
 import { SPOKEN } from "../../../protocols/version.ts";
 import { bytes, silentLog as log, string } from "./fixtures.ts";
 
 /** What 100 Mbit/s carry in a one-way delay of 40 ms. */
 export const BYTES_PER_DELAY = 500_000;
+
+/** Time stands still unless a test moves it. */
+const nowMs = () => (vi.isFakeTimers() ? Date.now() : 0);
 
 class End extends EventTarget {
 	readonly #line: Line;
@@ -66,11 +70,12 @@ async function settle(): Promise<void> {
 	for (let turn = 0; turn < 8; turn++) await new Promise(setImmediate);
 }
 
-/** A node that receives. */
+/** A node that receives. Its links have long found their windows. */
 export class Receiving {
 	readonly arrived: { readonly name: string; readonly blob: Uint8Array | undefined }[] = [];
 	readonly faults: string[] = [];
 	readonly limits: NetworkLimits;
+	readonly sizes: PayloadLimits;
 	readonly payloads: PayloadReceiver;
 	readonly server: ControlServer;
 	readonly hello;
@@ -79,7 +84,8 @@ export class Receiving {
 	isBusy = false;
 
 	constructor(limits: Partial<NetworkLimits> = {}, capabilities = SPOKEN.capabilities) {
-		this.limits = { ...DEFAULT_LIMITS, ...limits };
+		this.limits = { ...DEFAULT_LIMITS, firstWindowBytes: 16 * 2 ** 20, ...limits };
+		this.sizes = new PayloadLimits(this.limits);
 		const fault = (_: string, code: string) => this.faults.push(code);
 		const conduct = { message: () => true, fault } as never as Conduct;
 		const handlers = new Handlers();
@@ -87,14 +93,15 @@ export class Receiving {
 			this.arrived.push({ name: string(body), blob });
 			if (this.isBusy) throw new AlthingError("network.busy", "the inbox is full.");
 		});
-		this.payloads = new PayloadReceiver({ limits: this.limits, log, conduct, accepts: () => true });
+		const shared = { limits: this.limits, sizes: this.sizes, log, conduct, nowMs };
+		this.payloads = new PayloadReceiver({ ...shared, members: () => this.members, accepts: () => true });
 		const { messagesPerSecond, maxBlobBytes } = this.limits;
 		this.hello = () => ({
 			...{ ...SPOKEN, capabilities, softwareVersion: "test", federation: "test", charterVersion: 1 },
 			...{ messagesPerSecond, maxBlobBytes, aheadMemoryBytes: this.payloads.aheadMemoryBytes },
 		});
 		this.server = new ControlServer({
-			...{ limits: this.limits, log, conduct, handlers, hello: this.hello, onHello() {}, onMismatch() {} },
+			...{ ...shared, handlers, hello: this.hello, onHello() {}, onMismatch() {} },
 			payloads: new AheadReceiver({ payloads: this.payloads, conduct, members: () => this.members }),
 			versions: { of: () => ({}), excuses: () => false },
 			classify: () => "member",
@@ -130,11 +137,19 @@ export class SteppedLink {
 	private constructor(node: Receiving, peer: string) {
 		this.#node = node;
 		this.#peer = peer;
-		const { limits, members } = node;
+		const { limits, sizes, members } = node;
 		const connection = async () => (await this.#opening).connection;
 		this.#messages = new MessageSender({
 			limits,
-			payloads: new PayloadSender({ limits, log, protocol: "payload", connection }),
+			sizes,
+			payloads: new PayloadSender({
+				limits,
+				log,
+				protocol: "payload",
+				connection,
+				members: () => members,
+				window: () => this.link.window,
+			}),
 			members: () => members,
 			linked: () => (this.link.open ? this.link : undefined),
 			reach: () => this.#opening,
@@ -194,7 +209,8 @@ export class SteppedLink {
 		this.#opening = Link.open({ remotePeer: "node", newStream } as never as Connection, {
 			...{ limits: this.#node.limits, hello: this.#node.hello, protocol: "control", onClose() {} },
 			heartbeat: new Heartbeat(3_600_000),
-			nowMs: () => 0,
+			members: () => this.#node.members,
+			nowMs,
 			lastSeenMs: () => 0,
 			excuses: () => false,
 		}).then((link) => Object.assign(this, { link }).link);

@@ -35,16 +35,16 @@ export class PermitPool {
 	}
 
 	/** Whether no key could get a permit of this size now. */
-	full(sizeBytes = 0): boolean {
+	#isFull(sizeBytes: number): boolean {
 		return this.#taken >= this.#total || (this.#taken > 0 && this.#takenBytes + sizeBytes > this.#totalBytes);
 	}
 
-	/** Whether `key` could not get a permit of this size now. */
-	exhausted(key: string, sizeBytes = 0): boolean {
-		return this.full(sizeBytes) || this.#hasShare(key);
+	/** Returns the keys that wait because the pool is full, and not because they have their share. */
+	blocked(): string[] {
+		return this.#waiting.map(({ key }) => key).filter((key) => !this.hasShare(key));
 	}
 
-	#hasShare(key: string): boolean {
+	hasShare(key: string): boolean {
 		return (this.#held.get(key) ?? 0) >= this.#perKey;
 	}
 
@@ -80,12 +80,12 @@ export class PermitPool {
 		for (let at = 0; at < this.#waiting.length; ) {
 			const { key, sizeBytes, grant } = this.#waiting[at] as Waiter;
 			// A key at its own limit must not block other keys.
-			if (this.#hasShare(key)) {
+			if (this.hasShare(key)) {
 				at += 1;
 				continue;
 			}
 			// Stop here, so that small requests cannot starve a large one.
-			if (this.full(sizeBytes)) return;
+			if (this.#isFull(sizeBytes)) return;
 			this.#waiting.splice(at, 1);
 			grant(this.#take(key, sizeBytes));
 		}

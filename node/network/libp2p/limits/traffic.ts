@@ -4,9 +4,14 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 
 export interface Traffic {
 	bytesIn: number;
+	/** The bytes handed to connections, which may still be in their buffers. */
 	bytesOut: number;
+	/** The last result of {@link TrafficMeter.deliveredTo}. */
+	deliveredBytes: number;
 	lastSeenMs: number | undefined;
 }
+
+const NO_TRAFFIC: Readonly<Traffic> = { bytesIn: 0, bytesOut: 0, deliveredBytes: 0, lastSeenMs: undefined };
 
 /** Counts every byte of a peer's connections (encrypted size, all protocols). */
 export class TrafficMeter {
@@ -21,7 +26,15 @@ export class TrafficMeter {
 	}
 
 	of(peer: PeerId): Readonly<Traffic> {
-		return this.#peers.get(peer) ?? { bytesIn: 0, bytesOut: 0, lastSeenMs: undefined };
+		return this.#peers.get(peer) ?? NO_TRAFFIC;
+	}
+
+	/** Returns the bytes sent, without those still under way. Some of these are not written yet, so the count could fall. */
+	deliveredTo(peer: PeerId, unconfirmedBytes: number): number {
+		const traffic = this.#peers.get(peer);
+		if (traffic === undefined) return 0;
+		traffic.deliveredBytes = Math.max(traffic.deliveredBytes, traffic.bytesOut - unconfirmedBytes);
+		return traffic.deliveredBytes;
 	}
 
 	/**
@@ -30,7 +43,7 @@ export class TrafficMeter {
 	 * before the muxer's would swallow the first frames.
 	 */
 	track(peer: PeerId, connection: MultiaddrConnection): void {
-		const traffic = this.#peers.get(peer) ?? { bytesIn: 0, bytesOut: 0, lastSeenMs: undefined };
+		const traffic = this.#peers.get(peer) ?? { ...NO_TRAFFIC };
 		this.#peers.set(peer, traffic);
 		const dispatchEvent = connection.dispatchEvent.bind(connection);
 		connection.dispatchEvent = (event) => {

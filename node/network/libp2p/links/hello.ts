@@ -2,7 +2,13 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { commonVersion, newestOf, type Spoken } from "../../../../protocols/version.ts";
+import {
+	type Capability,
+	commonVersion,
+	lackedBy,
+	newestOf,
+	type Spoken,
+} from "../../../../protocols/version.ts";
 import { malformed } from "../wire/frames.ts";
 
 /** The fields of a hello that describe the node's build. */
@@ -20,6 +26,7 @@ export interface Hello extends SpokenVersion {
 	readonly charterVersion: number;
 	/** The node's limits, so that the peer can stay within them. */
 	readonly messagesPerSecond: number;
+	/** The largest payload that any job can have. The node refuses the offer of one that no job has allowed. */
 	readonly maxBlobBytes: number;
 	/** The memory that all members share for payload bytes without a grant. Stated with `payloads-ahead`. */
 	readonly aheadMemoryBytes?: number | undefined;
@@ -48,6 +55,11 @@ const helloSchema = versionSchema.extend({
 	maxBlobBytes: z.number().int().positive(),
 	aheadMemoryBytes: z.number().int().nonnegative().optional(),
 });
+
+/** Whether the parts of payloads get receipts between these two nodes. */
+export function usesReceipts(...both: readonly [Spoken, Spoken]): boolean {
+	return both.every((one) => lackedBy<Capability>(one, ["payload-receipts"]).length === 0);
+}
 
 export function encodeHello(hello: Hello): Uint8Array {
 	return encodeCanonical({ ...hello });

@@ -18,11 +18,22 @@ import {
 } from "../wire/frames.ts";
 import { Wire } from "../wire/wire.ts";
 import type { Heartbeat } from "./heartbeat.ts";
-import { encodeHello, type Hello, type Refusal, readHello, readRefusal, VersionMismatch } from "./hello.ts";
+import {
+	encodeHello,
+	type Hello,
+	type Refusal,
+	readHello,
+	readRefusal,
+	usesReceipts,
+	VersionMismatch,
+} from "./hello.ts";
 import { SendQueue } from "./sendQueue.ts";
+import { type Confirm, SendWindow } from "./sendWindow.ts";
 
 const HELLO_TIMEOUT_MS = 5_000;
 const LONGEST_RTT_AGE_MS = 60_000;
+/** All payloads of a link queue under this name, one part of each at a time. No channel can have it. */
+export const PAYLOAD_QUEUE = "";
 
 interface Pending {
 	readonly resolve: (answer: Frame) => void;
@@ -35,6 +46,7 @@ export interface LinkDeps {
 	readonly heartbeat: Heartbeat;
 	readonly protocol: string;
 	readonly hello: () => Hello;
+	readonly members: () => number;
 	readonly nowMs: () => number;
 	/** Monotonic ms of the last byte from the peer, on any stream. */
 	readonly lastSeenMs: () => number | undefined;
@@ -54,11 +66,15 @@ export class Link {
 	readonly peer: PeerId;
 	readonly connection: Connection;
 	readonly remote: Hello;
+	/** Shared by all payloads to the peer. Absent if it gives no receipts. */
+	readonly window: SendWindow | undefined;
 	rttMs: number | undefined;
 	readonly #deps: LinkDeps;
 	readonly #wire: Wire;
 	readonly #pace: TokenBucket;
 	readonly #pending: Map<number, Pending>;
+	/** The parts on this stream that await their receipts, oldest first. */
+	readonly #parts: Confirm[] = [];
 	readonly #openedMs: number;
 	#askedMs = 0;
 	#rttDueMs = 0;
@@ -124,6 +140,7 @@ export class Link {
 		this.peer = connection.remotePeer.toString();
 		this.connection = connection;
 		this.remote = remote;
+		this.window = usesReceipts(remote, deps.hello()) ? new SendWindow(deps) : undefined;
 		this.#wire = wire;
 		this.#pending = pending;
 		this.#deps = deps;
@@ -205,6 +222,12 @@ export class Link {
 		if (this.#closed) throw unreachable(this.peer, "the link is closed");
 	}
 
+	/** Writes bytes of a payload, which count against the window until their receipt. Rejects like {@link ask}. */
+	async writePart(transfer: string, at: number, body: Uint8Array): Promise<void> {
+		if (this.window !== undefined && !this.#closed) this.#parts.push(this.window.add(body.length));
+		await this.write(PAYLOAD_QUEUE, encodeFrame(FRAME.payloadPart, at, { transfer, body }));
+	}
+
 	close(error: Error): void {
 		this.#wire.abort(error);
 		this.#ended();
@@ -225,6 +248,10 @@ export class Link {
 			// An answer of an unknown type fails its own request, and leaves the link to the others.
 			if (!(error instanceof UnknownFrame) || !this.#deps.excuses(this.peer)) throw error;
 			this.#pending.get(error.id)?.reject(error);
+			return;
+		}
+		if (frame.type === FRAME.payloadReceipt) {
+			this.#parts.shift()?.(frame.id);
 			return;
 		}
 		if (frame.type === FRAME.pong) {
@@ -252,7 +279,7 @@ export class Link {
 			this.connection.abort(error);
 			return;
 		}
-		const isAwaited = this.#pending.size > 0 || this.#askedMs > seenMs;
+		const isAwaited = this.#pending.size > 0 || this.#parts.length > 0 || this.#askedMs > seenMs;
 		if (!isAwaited && !isLongAgo(seenMs) && now < this.#rttDueMs) return;
 		// Measure again soon on a new link, because startup work delays its first round trips.
 		this.#rttDueMs = now + Math.min(now - this.#openedMs, LONGEST_RTT_AGE_MS);
@@ -264,6 +291,7 @@ export class Link {
 		if (this.#closed) return;
 		this.#closed = true;
 		this.#endHeartbeat();
+		for (const confirm of this.#parts.splice(0)) confirm();
 		for (const pending of [...this.#pending.values()]) {
 			pending.reject(unreachable(this.peer, "the link broke before it answered"));
 		}

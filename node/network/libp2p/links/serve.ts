@@ -5,7 +5,8 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Connection, Stream } from "@libp2p/interface";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { checkName, checkPacket, type Handlers } from "../../channels.ts";
+import { checkName, checkPacket, type Handlers, tooLarge } from "../../channels.ts";
+import type { PayloadLimits } from "../../payloadLimits.ts";
 import type { Packet, Versions } from "../../port.ts";
 import { type Conduct, FAULT_POINTS } from "../limits/conduct.ts";
 import type { NetworkLimits, NetworkLog, PeerClass } from "../options.ts";
@@ -29,6 +30,7 @@ import {
 	mismatchText,
 	type Refusal,
 	readHello,
+	usesReceipts,
 	VersionMismatch,
 } from "./hello.ts";
 
@@ -47,6 +49,8 @@ interface PayloadIntake {
 
 export interface ServeDeps {
 	readonly limits: NetworkLimits;
+	readonly sizes: PayloadLimits;
+	readonly nowMs: () => number;
 	readonly log: NetworkLog;
 	readonly handlers: Handlers;
 	readonly conduct: Conduct;
@@ -66,6 +70,8 @@ export interface ServeDeps {
 export class ControlServer {
 	readonly #deps: ServeDeps;
 	readonly #answering = new Map<PeerId, number>();
+	/** The streams whose parts get receipts. */
+	readonly #receipted = new WeakSet<Wire>();
 	readonly #streams = new Map<Wire, { peer: PeerId; delayed: DelayedAcknowledgements }>();
 
 	constructor(deps: ServeDeps) {
@@ -148,6 +154,7 @@ export class ControlServer {
 		try {
 			const theirs = readHello(frame.body, ours);
 			this.#write(wire, encodeFrame(FRAME.helloAnswer, frame.id, { body: encodeHello(ours) }));
+			if (usesReceipts(theirs, ours)) this.#receipted.add(wire);
 			this.#deps.onHello(connection, theirs);
 			return true;
 		} catch (error) {
@@ -182,6 +189,8 @@ export class ControlServer {
 				return;
 			case FRAME.payloadPart:
 				this.#deps.payloads.part(peer, wire, frame);
+				if (frame.body.length > 0 && this.#receipted.has(wire))
+					this.#write(wire, encodeFrame(FRAME.payloadReceipt, this.#deps.nowMs() >>> 0));
 				return;
 			case FRAME.request:
 				this.#request(peer, peerClass, frame, wire).catch((error) => wire.abort(error));
@@ -255,7 +264,8 @@ export class ControlServer {
 			// Acknowledgements that came with the request take effect first.
 			await nextTurn();
 			const answer = await method.handler(peer, packet);
-			checkPacket(answer, this.#deps.limits.maxBlobBytes);
+			// The caller knows what it has room for.
+			checkPacket(answer, this.#deps.sizes.largestBytes);
 			const transfer = answer.blob?.length ? await this.#deps.sendPayload(peer, answer.blob, frame.id) : "";
 			this.#write(wire, encodeFrame(FRAME.response, frame.id, { transfer, body: answer.body }));
 		} catch (error) {
@@ -288,9 +298,10 @@ export class ControlServer {
 		}
 		if (frame.transfer === "") return { body: frame.body };
 		const blob = this.#deps.payloads.claim(peer, frame.transfer);
-		if (blob instanceof Uint8Array) return { body: frame.body, blob };
+		const limitBytes = this.#deps.sizes.of(peer, frame.name);
+		if (blob instanceof Uint8Array && blob.length <= limitBytes) return { body: frame.body, blob };
 		const { code = "network.timeout", message = "the payload of the message is no longer held." } =
-			blob ?? {};
+			blob instanceof Uint8Array ? tooLarge("payload", blob.length, limitBytes) : (blob ?? {});
 		this.#fail(wire, frame.id, code, message);
 		return undefined;
 	}

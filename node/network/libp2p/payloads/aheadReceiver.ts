@@ -7,7 +7,7 @@ import type { Outcome } from "../links/serve.ts";
 import { encodeFrame, FRAME, type Frame, malformed } from "../wire/frames.ts";
 import type { Wire } from "../wire/wire.ts";
 import { type AheadOffer, allowanceBytes, MAX_OPEN_OFFERS, readAheadOffer } from "./aheadFormat.ts";
-import { type Answer, ATTEMPTS, type Refused, transferDeadlineMs } from "./payloadFormat.ts";
+import type { Answer, Refused } from "./payloadFormat.ts";
 import type { Intake, PayloadReceiver } from "./payloadReceiver.ts";
 
 /** Far more messages than the windows of a link can hold unacknowledged. */
@@ -45,7 +45,7 @@ interface Deps {
 
 /**
  * Holds each member's bytes without a grant within its allowance, and passes a longer payload on to the
- * {@link PayloadReceiver}, whose permits, hash check and resumption then apply.
+ * {@link PayloadReceiver}, whose permits, pace, hash check and resumption then apply.
  *
  * A peer that stalls, or never sends its message, blocks only its own allowance. Methods throw
  * `network.malformed` after a serious fault.
@@ -100,6 +100,7 @@ export class AheadReceiver {
 			transfer.early ??= new Uint8Array(transfer.offer.aheadBytes);
 			transfer.early.set(body, at);
 			transfer.earlyBytes += body.length;
+			this.#deps.payloads.countArrival(peer, body.length);
 		}
 	}
 
@@ -178,18 +179,7 @@ export class AheadReceiver {
 		this.#release(transfer);
 		transfer.intake = intake;
 		if (early !== undefined) this.#pass(peer, transfer, intake, 0, early.subarray(0, earlyBytes));
-		this.#watch(transfer, intake);
 		return { kind: "grant", have: intake.received() };
-	}
-
-	/** Ends a transfer that stalls. One that advances gets as many deadlines as a sender on its own stream would take. */
-	#watch(transfer: Transfer, intake: Intake, attempt = 1): void {
-		const before = intake.received();
-		const timer = setTimeout(() => {
-			if (attempt < ATTEMPTS && intake.received() > before) this.#watch(transfer, intake, attempt + 1);
-			else this.#fail(transfer, LATE);
-		}, transferDeadlineMs(transfer.offer.length));
-		transfer.ended.signal.addEventListener("abort", () => clearTimeout(timer));
 	}
 
 	#pass(peer: PeerId, transfer: Transfer, intake: Intake, at: number, bytes: Uint8Array): void {

@@ -1,13 +1,11 @@
 /** Sends a payload and its message on the control stream, without waiting for the receiver. See `aheadFormat.ts`. */
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import type { Link } from "../links/link.ts";
+import { type Link, PAYLOAD_QUEUE } from "../links/link.ts";
 import { encodeFrame, FRAME, type Frame, malformed, PART_BYTES } from "../wire/frames.ts";
 import { allowanceBytes, encodeAheadOffer } from "./aheadFormat.ts";
+import type { Patience } from "./pace.ts";
 import { type Offer, readAnswer } from "./payloadFormat.ts";
 import { refusal, requireUnreleased } from "./payloadSender.ts";
-
-/** All payloads of a link queue under this name, one part of each at a time. No channel can have it. */
-const QUEUE = "";
 
 export class AheadSender {
 	readonly #members: () => number;
@@ -27,29 +25,32 @@ export class AheadSender {
 		offer: Offer,
 		blob: Uint8Array,
 		ask: (onWritten: () => void) => Promise<Frame>,
-		signal: AbortSignal,
+		patience: Patience,
 	): Promise<{ answer: Promise<Frame> }> {
 		const transfer = toHex(offer.transfer);
-		const writePart = (at: number, body?: Uint8Array) =>
-			link.write(QUEUE, encodeFrame(FRAME.payloadPart, at, { transfer, ...(body && { body }) }));
+		const { signal } = patience;
 		const writeParts = async (from: number, end: number): Promise<void> => {
-			for (let at = from; at < end; at += PART_BYTES) {
+			for (let at = from; at < end; ) {
+				patience.reach(at);
+				const next = Math.min(end, at + ((await link.window?.room(signal, patience.drained)) ?? PART_BYTES));
 				signal.throwIfAborted();
 				requireUnreleased(link.peer, blob, offer.length);
-				await writePart(at, blob.subarray(at, Math.min(end, at + PART_BYTES)));
+				await link.writePart(transfer, at, blob.subarray(at, next));
+				at = next;
 			}
 		};
 		const { aheadBytes, release } = this.#reserve(link, offer.length);
 		const body = encodeAheadOffer({ ...offer, aheadBytes });
 		try {
 			if (aheadBytes === offer.length) {
-				await link.write(QUEUE, encodeFrame(FRAME.payloadOffer, 0, { body }));
+				await link.write(PAYLOAD_QUEUE, encodeFrame(FRAME.payloadOffer, 0, { body }));
 				await writeParts(0, aheadBytes);
 			} else {
-				const answered = link.ask(FRAME.payloadOffer, QUEUE, { body }, "", signal);
+				const answered = link.ask(FRAME.payloadOffer, PAYLOAD_QUEUE, { body }, "", signal);
 				// It may reject while the first parts are being written.
 				answered.catch(() => {});
 				await writeParts(0, aheadBytes);
+				patience.queue();
 				const have = grantedFrom(await answered, offer);
 				release();
 				await writeParts(Math.max(have, aheadBytes), offer.length);
@@ -59,7 +60,7 @@ export class AheadSender {
 				answer.catch(reject);
 			});
 		} catch (error) {
-			await writePart(0).catch(() => {});
+			await link.write(PAYLOAD_QUEUE, encodeFrame(FRAME.payloadPart, 0, { transfer })).catch(() => {});
 			throw error;
 		} finally {
 			// The receiver reads the message or the withdrawal, which frees its memory, before any later offer.

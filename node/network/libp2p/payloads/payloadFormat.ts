@@ -1,43 +1,22 @@
-/** Wire format and deadlines of payload transfers. */
+/** Wire format of payload transfers. */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import type { NetworkLimits } from "../options.ts";
 import { malformed } from "../wire/frames.ts";
 
 /**
  * A payload stream: sender's offer frame, receiver's answer frame, then from the sender a
  * {@link HEADER_BYTES}-byte header and the raw bytes from offset `have`, then the
- * receiver's verdict frame.
+ * receiver's receipts, if the header asks for them, and its verdict frame.
  */
 export const HEADER_BYTES = 40;
 export const MAX_OFFER_BYTES = 1024;
 const HEADER_VERSION = 1;
 const KIND_BLOB = 1;
 const FLAG_RESUMED = 1;
-/** The slowest supported link: 256 KiB/s. */
-const MIN_BYTES_PER_SECOND = 256 * 1024;
-const MIN_DEADLINE_MS = 10_000;
-/** How often a payload is offered before its sender gives up. */
+/** Asks a receiver with `payload-receipts` for a receipt whenever the offset passes a multiple of `PART_STEP_BYTES`. */
+const FLAG_RECEIPTS = 2;
+/** How often in a row a payload is offered without advancing, before its sender gives up. */
 export const ATTEMPTS = 4;
-
-/**
- * Returns the time for one attempt.
- * @param sizeBytes of the whole payload, also when it resumes. Two payloads that share the slowest link would never
- *   finish in the time for their remainders.
- */
-export function transferDeadlineMs(sizeBytes: number): number {
-	return Math.max(MIN_DEADLINE_MS, Math.ceil((sizeBytes / MIN_BYTES_PER_SECOND) * 1000));
-}
-
-/** Returns the extra time that a large payload may queue, which allows for one of its size ahead of it. */
-export function queueMs(sizeBytes: number): number {
-	return transferDeadlineMs(sizeBytes) - MIN_DEADLINE_MS;
-}
-
-/** Returns the time for reaching a peer and delivering a payload, if there is one. */
-export function payloadTimeoutMs({ payloadWaitMs }: NetworkLimits, sizeBytes: number | undefined): number {
-	return payloadWaitMs + (sizeBytes === undefined ? 0 : queueMs(sizeBytes) + transferDeadlineMs(sizeBytes));
-}
 
 const bytes = (length: number) =>
 	z.custom<Uint8Array>((value) => value instanceof Uint8Array && value.length === length);
@@ -63,6 +42,13 @@ export type Refused = Extract<Answer, { kind: "refused" }>;
 const verdictSchema = z.strictObject({ kind: z.enum(["whole", "corrupt"]) });
 export type Verdict = z.infer<typeof verdictSchema>;
 
+const reportSchema = z.discriminatedUnion("kind", [
+	verdictSchema,
+	/** The receiver had `have` bytes at `atMs` on its own clock. */
+	z.strictObject({ kind: z.literal("receipt"), have: z.uint32(), atMs: z.uint32() }),
+]);
+type Report = z.infer<typeof reportSchema>;
+
 function prefixed(body: Uint8Array): Uint8Array {
 	const bytes = new Uint8Array(4 + body.length);
 	new DataView(bytes.buffer).setUint32(0, body.length);
@@ -82,24 +68,30 @@ export const encodeOffer = (offer: Offer): Uint8Array => prefixed(encodeCanonica
 export const readOffer = (frame: Uint8Array): Offer => read(offerSchema, frame, "offer");
 export const encodeAnswer = (answer: Answer): Uint8Array => prefixed(encodeCanonical({ ...answer }));
 export const readAnswer = (frame: Uint8Array): Answer => read(answerSchema, frame, "answer");
-export const encodeVerdict = (verdict: Verdict): Uint8Array => prefixed(encodeCanonical({ ...verdict }));
-export const readVerdict = (frame: Uint8Array): Verdict => read(verdictSchema, frame, "verdict");
+export const encodeReport = (report: Report): Uint8Array => prefixed(encodeCanonical({ ...report }));
+export const readReport = (frame: Uint8Array): Report => read(reportSchema, frame, "verdict");
 
 /** `version u8 | kind u8 | flags u16 | length u32 | sha256`, big-endian. */
-export function encodeHeader(length: number, sha256: Uint8Array, resumed: boolean): Uint8Array {
+export function encodeHeader(
+	length: number,
+	sha256: Uint8Array,
+	resumed: boolean,
+	wantsReceipts = false,
+): Uint8Array {
 	const bytes = new Uint8Array(HEADER_BYTES);
 	const view = new DataView(bytes.buffer);
 	view.setUint8(0, HEADER_VERSION);
 	view.setUint8(1, KIND_BLOB);
-	view.setUint16(2, resumed ? FLAG_RESUMED : 0);
+	view.setUint16(2, (resumed ? FLAG_RESUMED : 0) | (wantsReceipts ? FLAG_RECEIPTS : 0));
 	view.setUint32(4, length);
 	bytes.set(sha256, 8);
 	return bytes;
 }
 
-/** Throws `network.malformed` unless the header matches the granted offer. */
-export function checkHeader(header: Uint8Array, offer: Offer, have: number): void {
-	if (!equalBytes(header, encodeHeader(offer.length, offer.sha256, have > 0))) {
-		throw malformed("a payload header that contradicts its offer");
-	}
+/** Returns whether the sender wants receipts. Throws `network.malformed` unless the header matches the granted offer. */
+export function readHeader(header: Uint8Array, offer: Offer, have: number): boolean {
+	for (const wantsReceipts of [true, false])
+		if (equalBytes(header, encodeHeader(offer.length, offer.sha256, have > 0, wantsReceipts)))
+			return wantsReceipts;
+	throw malformed("a payload header that contradicts its offer");
 }

@@ -6,22 +6,23 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { rememberHash } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { tooLarge } from "../../channels.ts";
+import type { PayloadLimits } from "../../payloadLimits.ts";
 import { type Conduct, FAULT_POINTS } from "../limits/conduct.ts";
 import { type Permit, PermitPool } from "../limits/permits.ts";
+import { PART_STEP_BYTES } from "../links/sendWindow.ts";
 import type { NetworkLimits, NetworkLog } from "../options.ts";
 import { malformed } from "../wire/frames.ts";
 import { Wire } from "../wire/wire.ts";
+import { checkIntervalMs, linkMs, sharedMs } from "./pace.ts";
 import {
-	checkHeader,
 	encodeAnswer,
-	encodeVerdict,
+	encodeReport,
 	HEADER_BYTES,
 	MAX_OFFER_BYTES,
 	type Offer,
-	queueMs,
 	type Refused,
+	readHeader,
 	readOffer,
-	transferDeadlineMs,
 	type Verdict,
 } from "./payloadFormat.ts";
 
@@ -34,6 +35,10 @@ const SMALL_PART = 1 / 16;
 const SMALL_PAYLOADS = 8;
 /** The fraction of payload memory reserved for bytes that members send ahead of a grant. */
 const AHEAD_PART = 1 / 8;
+/** How many payloads above the ordinary limit are received at once. A job's memory estimate counts as many. */
+const OVERSIZED_PAYLOADS = 2;
+/** How many times `payloadWaitMs` a payload may fall behind while nobody needs its memory. */
+const WAITS_KEPT = 10;
 
 /** What brings a payload's bytes: a stream of its own, or a transfer on the control stream. */
 type Carrier = Pick<Stream, "abort">;
@@ -60,10 +65,29 @@ interface PartialPayload {
 	readonly permit: Permit;
 	received: number;
 	stream: Carrier | undefined;
-	expiry: NodeJS.Timeout | undefined;
+	/** The value of `received` at the last check. */
+	checkedBytes: number;
+	/** How far it is behind its share of the slowest link. */
+	lagMs: number;
+	/** How far it and the other peers' payloads together are behind that link. */
+	linkLagMs: number;
+	/** The checks in a row that found it without a stream. */
+	parkedChecks: number;
+}
+
+interface Deps {
+	readonly limits: NetworkLimits;
+	readonly sizes: PayloadLimits;
+	readonly log: NetworkLog;
+	readonly conduct: Conduct;
+	readonly members: () => number;
+	readonly nowMs: () => number;
+	/** Members may offer; anyone may answer a request of ours (`replyTo` not 0) that is pending. */
+	readonly accepts: (peer: PeerId, replyTo: number) => boolean;
 }
 
 interface Complete {
+	readonly content: string;
 	readonly bytes: Uint8Array;
 	readonly permit: Permit;
 	readonly expiry: NodeJS.Timeout;
@@ -74,33 +98,27 @@ interface Complete {
  * names its transfer.
  *
  * Threats: a peer that offers too much, sends before the grant, sends other bytes than it
- * offered, stalls, or leaves payloads unclaimed. It costs at most its own permits, for at
- * most the deadline.
+ * offered, stalls, trickles, or leaves payloads unclaimed. It costs at most its own permits, for as
+ * long as it keeps the pace of `pace.ts`. A new stream does not renew that time.
  */
 export class PayloadReceiver {
 	/** The memory that the permits leave to the `AheadReceiver`. */
 	readonly aheadMemoryBytes: number;
-	readonly #limits: NetworkLimits;
-	readonly #log: NetworkLog;
-	readonly #conduct: Conduct;
-	readonly #accepts: (peer: PeerId, replyTo: number) => boolean;
+	readonly #deps: Deps;
 	readonly #largestSmallBytes: number;
 	readonly #small: PermitPool;
 	readonly #large: PermitPool;
+	readonly #oversized = new PermitPool(OVERSIZED_PAYLOADS, 1);
 	readonly #partial = new Map<string, PartialPayload>();
 	readonly #complete = new Map<string, Complete>();
+	/** The payload bytes that each peer has brought since the last check. */
+	readonly #arrivedBytes = new Map<PeerId, number>();
+	/** The peer of each open stream that brings the payload of an answer. */
+	readonly #answers = new Map<Wire, PeerId>();
+	#checks: NodeJS.Timeout | undefined;
 
-	constructor(deps: {
-		limits: NetworkLimits;
-		log: NetworkLog;
-		conduct: Conduct;
-		/** Members may offer; anyone may answer a request of ours (`replyTo` not 0) that is pending. */
-		accepts: (peer: PeerId, replyTo: number) => boolean;
-	}) {
-		this.#limits = deps.limits;
-		this.#log = deps.log;
-		this.#conduct = deps.conduct;
-		this.#accepts = deps.accepts;
+	constructor(deps: Deps) {
+		this.#deps = deps;
 		const { payloadPermits, payloadPermitsPerPeer, payloadMemoryBytes } = deps.limits;
 		const smallBytes = payloadMemoryBytes * SMALL_PART;
 		this.#largestSmallBytes = smallBytes / Math.min(payloadPermits, SMALL_PAYLOADS);
@@ -111,10 +129,11 @@ export class PayloadReceiver {
 	}
 
 	get permitsTaken(): number {
-		return this.#small.taken + this.#large.taken;
+		return this.#small.taken + this.#large.taken + this.#oversized.taken;
 	}
 
 	#permitsFor(sizeBytes: number): PermitPool {
+		if (sizeBytes > this.#deps.limits.maxBlobBytes) return this.#oversized;
 		return sizeBytes <= this.#largestSmallBytes ? this.#small : this.#large;
 	}
 
@@ -132,6 +151,17 @@ export class PayloadReceiver {
 		return complete.bytes;
 	}
 
+	/** Whether the payload of an answer from this peer is under way, or waits for a permit. */
+	awaitsAnswer(peer: PeerId): boolean {
+		return [...this.#answers.values()].includes(peer);
+	}
+
+	/** Notes payload bytes, with or without a permit, which show that this node's link moves. */
+	countArrival(peer: PeerId, sizeBytes: number): void {
+		if (this.#checks !== undefined)
+			this.#arrivedBytes.set(peer, (this.#arrivedBytes.get(peer) ?? 0) + sizeBytes);
+	}
+
 	/** The stream handler of the payload protocol. */
 	handle(stream: Stream, connection: Connection): void {
 		const peer = connection.remotePeer.toString();
@@ -142,16 +172,21 @@ export class PayloadReceiver {
 				// No further bytes are allowed before the grant. We do our own flow control, because Yamux widens the
 				// window whether or not we have consumed anything.
 				wire.raw(() => {
-					this.#conduct.fault(peer, "network.ungranted_payload", FAULT_POINTS.serious);
+					this.#deps.conduct.fault(peer, "network.ungranted_payload", FAULT_POINTS.serious);
 					throw malformed("payload bytes before they were granted");
 				});
+				if (offer.replyTo !== 0) this.#answers.set(wire, peer);
 				this.#answer(peer, offer, wire, ended.signal).catch((error) => wire.abort(error));
 			},
-			onEnd: (error) => ended.abort(error ?? new Error("the payload stream ended")),
+			onEnd: (error) => {
+				this.#answers.delete(wire);
+				ended.abort(error ?? new Error("the payload stream ended"));
+			},
 		});
 	}
 
 	stop(): void {
+		clearInterval(this.#checks);
 		for (const partial of this.#partial.values()) this.#drop(partial);
 		for (const complete of this.#complete.values()) {
 			clearTimeout(complete.expiry);
@@ -160,28 +195,32 @@ export class PayloadReceiver {
 		this.#complete.clear();
 	}
 
-	/** Returns the reason to refuse an offer, if there is one, and counts it against the peer. */
+	/** Returns the reason to refuse an offer, if there is one. */
 	refusal(peer: PeerId, offer: Offer): Refused | undefined {
-		if (!this.#accepts(peer, offer.replyTo)) {
-			this.#conduct.fault(peer, "network.not_a_member", FAULT_POINTS.minor);
+		if (!this.#deps.accepts(peer, offer.replyTo)) {
+			this.#deps.conduct.fault(peer, "network.not_a_member", FAULT_POINTS.minor);
 			return { kind: "refused", code: "network.refused", message: "Only members may send payloads." };
 		}
-		if (offer.length <= this.#limits.maxBlobBytes) return undefined;
-		const { code, message } = tooLarge("payload", offer.length, this.#limits.maxBlobBytes);
-		this.#conduct.fault(peer, code, FAULT_POINTS.minor);
+		const limitBytes = this.#deps.sizes.of(peer);
+		if (offer.length <= limitBytes) return undefined;
+		// No fault: the sender may have opened the job first.
+		const { code, message } = tooLarge("payload", offer.length, limitBytes);
 		return { kind: "refused", code, message };
 	}
 
 	/**
-	 * Waits for a permit, or takes over an interrupted transfer of the same bytes. Rejects if none comes in time.
+	 * Waits for a permit, or takes over an interrupted transfer of the same bytes. Rejects if `ended` aborts first.
 	 * @param ended once it aborts, the bytes so far are kept for resumption
 	 */
 	async admit(peer: PeerId, offer: Offer, carrier: Carrier, ended: AbortSignal): Promise<Intake> {
+		const whole = this.#complete.get(`${peer}/${toHex(offer.transfer)}`);
+		if (whole !== undefined && whole.content === contentOf(peer, offer)) return this.#repeat(peer, whole);
+
 		const partial = await this.#place(peer, offer, carrier, ended);
 		if (ended.aborted) this.#park(partial, carrier);
 		else ended.addEventListener("abort", () => this.#park(partial, carrier));
 		if (partial.received > 0)
-			this.#log.info({ peer, have: partial.received, sizeBytes: offer.length }, "payload resumes");
+			this.#deps.log.info({ peer, have: partial.received, sizeBytes: offer.length }, "payload resumes");
 		return {
 			received: () => partial.received,
 			append: (bytes) => {
@@ -189,6 +228,19 @@ export class PayloadReceiver {
 				return partial.received === offer.length ? this.#finish(peer, offer, partial) : undefined;
 			},
 			drop: () => this.#drop(partial),
+		};
+	}
+
+	/** Returns the intake of a payload whose sender missed the verdict. */
+	#repeat(peer: PeerId, { bytes, expiry }: Complete): Intake {
+		expiry.refresh();
+		return {
+			received: () => bytes.length,
+			append: ({ length }) => {
+				if (length > 0) throw this.#overrun(peer);
+				return { kind: "whole" };
+			},
+			drop: () => {},
 		};
 	}
 
@@ -202,13 +254,10 @@ export class PayloadReceiver {
 		const intake = await this.admit(peer, offer, wire.stream, ended);
 		if (ended.aborted) return;
 		const have = intake.received();
-		const deadline = setTimeout(
-			() => wire.abort(new Error("the payload missed its deadline")),
-			transferDeadlineMs(offer.length),
-		);
 		// Install the sink before sending the grant, because bytes may follow immediately.
 		const header = new Uint8Array(HEADER_BYTES);
 		let headerFill = 0;
+		let wantsReceipts = false;
 		wire.raw((chunk) => {
 			let data = chunk;
 			if (headerFill < HEADER_BYTES) {
@@ -217,14 +266,20 @@ export class PayloadReceiver {
 				headerFill += take;
 				data = data.subarray(take);
 				if (headerFill < HEADER_BYTES) return;
-				this.#checkHeader(peer, intake, header, offer, have);
+				wantsReceipts = this.#readHeader(peer, intake, header, offer, have);
 			}
+			const passesStep = (intake.received() % PART_STEP_BYTES) + data.length >= PART_STEP_BYTES;
 			const verdict = intake.append(data);
-			if (verdict === undefined) return;
-			clearTimeout(deadline);
-			conclude(encodeVerdict(verdict)).catch((error) => wire.abort(error));
+			if (verdict !== undefined) conclude(encodeReport(verdict)).catch((error) => wire.abort(error));
+			else if (wantsReceipts && passesStep) {
+				const receipt = encodeReport({
+					kind: "receipt",
+					have: intake.received(),
+					atMs: this.#deps.nowMs() >>> 0,
+				});
+				wire.write(receipt).catch((error) => wire.abort(error));
+			}
 		});
-		ended.addEventListener("abort", () => clearTimeout(deadline));
 		await wire.write(encodeAnswer({ kind: "grant", have }));
 	}
 
@@ -233,16 +288,15 @@ export class PayloadReceiver {
 	 * permit.
 	 */
 	async #place(peer: PeerId, offer: Offer, stream: Carrier, ended: AbortSignal): Promise<PartialPayload> {
-		const content = `${peer}/${toHex(offer.sha256)}/${offer.length}`;
+		const content = contentOf(peer, offer);
 		const key = `${content}/${toHex(offer.transfer)}`;
 		const known = this.#takeOver(content, key, stream);
 		if (known !== undefined) return known;
 		const { length } = offer;
 		const permits = this.#permitsFor(length);
-		if (permits.exhausted(peer, length)) this.#evict(peer, length);
-		const waitMs = this.#limits.payloadWaitMs + queueMs(length);
-		const wait = AbortSignal.any([ended, AbortSignal.timeout(waitMs)]);
-		const permit = await permits.acquire(peer, wait, length);
+		if (permits.hasShare(peer)) this.#dropParked(peer, permits);
+		// The wait ends by itself: permits are granted in order, and each holder must keep its pace.
+		const permit = await permits.acquire(peer, ended, length);
 		// While this offer waited, the same payload may have been offered on another stream, and started or
 		// broken there.
 		const begun = this.#takeOver(content, key, stream);
@@ -259,9 +313,13 @@ export class PayloadReceiver {
 			permit,
 			received: 0,
 			stream,
-			expiry: undefined,
+			checkedBytes: 0,
+			lagMs: 0,
+			linkLagMs: 0,
+			parkedChecks: 0,
 		};
 		this.#partial.set(key, partial);
+		this.#checks ??= setInterval(() => this.#check(), checkIntervalMs(this.#deps.limits)).unref();
 		return partial;
 	}
 
@@ -270,7 +328,6 @@ export class PayloadReceiver {
 		const broken = (one: PartialPayload) => one.content === content && one.stream === undefined;
 		const known = this.#partial.get(key) ?? [...this.#partial.values()].find(broken);
 		if (known === undefined) return undefined;
-		clearTimeout(known.expiry);
 		this.#partial.delete(known.key);
 		known.key = key;
 		this.#partial.set(key, known);
@@ -281,11 +338,11 @@ export class PayloadReceiver {
 		return known;
 	}
 
-	#checkHeader(peer: PeerId, intake: Intake, header: Uint8Array, offer: Offer, have: number): void {
+	#readHeader(peer: PeerId, intake: Intake, header: Uint8Array, offer: Offer, have: number): boolean {
 		try {
-			checkHeader(header, offer, have);
+			return readHeader(header, offer, have);
 		} catch (error) {
-			this.#conduct.fault(peer, "network.malformed", FAULT_POINTS.serious);
+			this.#deps.conduct.fault(peer, "network.malformed", FAULT_POINTS.serious);
 			intake.drop();
 			throw error;
 		}
@@ -293,59 +350,101 @@ export class PayloadReceiver {
 
 	#append(peer: PeerId, partial: PartialPayload, data: Uint8Array): void {
 		if (data.length > partial.bytes.length - partial.received) {
-			this.#conduct.fault(peer, "network.payload_overrun", FAULT_POINTS.serious);
 			// A whole payload keeps its permit until it is claimed or expires.
 			if (partial.received < partial.bytes.length) this.#drop(partial);
-			throw malformed("more payload bytes than it offered");
+			throw this.#overrun(peer);
 		}
 		partial.bytes.set(data, partial.received);
 		partial.hash.update(data);
 		partial.received += data.length;
+		this.countArrival(peer, data.length);
+	}
+
+	#overrun(peer: PeerId): AlthingError {
+		this.#deps.conduct.fault(peer, "network.payload_overrun", FAULT_POINTS.serious);
+		return malformed("more payload bytes than it offered");
 	}
 
 	#finish(peer: PeerId, offer: Offer, partial: PartialPayload): Verdict {
 		this.#partial.delete(partial.key);
 		if (!equalBytes(partial.hash.digest(), offer.sha256)) {
 			partial.permit.release();
-			this.#conduct.fault(peer, "network.corrupt_payload", FAULT_POINTS.minor);
+			this.#deps.conduct.fault(peer, "network.corrupt_payload", FAULT_POINTS.minor);
 			return { kind: "corrupt" };
 		}
 		const transfer = toHex(offer.transfer);
 		rememberHash(partial.bytes, offer.sha256);
-		// The sender missed the verdict and resent the whole payload. Keep one copy and one permit.
+		// The sender may have used this id for another payload. Keep one copy and one permit.
 		this.claim(peer, transfer);
 		const expiry = setTimeout(() => {
-			this.#log.warn({ peer }, "a payload was never claimed by its message");
+			this.#deps.log.warn({ peer }, "a payload was never claimed by its message");
 			this.claim(peer, transfer);
-		}, this.#limits.payloadWaitMs);
-		this.#complete.set(`${peer}/${transfer}`, { bytes: partial.bytes, permit: partial.permit, expiry });
+		}, this.#deps.limits.payloadWaitMs);
+		this.#complete.set(`${peer}/${transfer}`, {
+			content: partial.content,
+			bytes: partial.bytes,
+			permit: partial.permit,
+			expiry,
+		});
 		return { kind: "whole" };
 	}
 
 	/** Keeps the bytes received on a broken stream, in case the sender offers the same payload again. */
 	#park(partial: PartialPayload, stream: Carrier): void {
-		if (this.#partial.get(partial.key) !== partial || partial.stream !== stream) return;
-		partial.stream = undefined;
-		partial.expiry = setTimeout(() => this.#drop(partial), this.#limits.payloadWaitMs);
+		if (partial.stream === stream) partial.stream = undefined;
 	}
 
-	/**
-	 * Evicts parked partial payloads if that unblocks a live transfer: the peer's own first, then the oldest.
-	 */
-	#evict(peer: PeerId, sizeBytes: number): void {
-		const permits = this.#permitsFor(sizeBytes);
-		const parked = [...this.#partial.values()].filter(
-			({ stream, bytes }) => stream === undefined && this.#permitsFor(bytes.length) === permits,
+	/** Lets a peer's new payload replace one of its own that broke. */
+	#dropParked(peer: PeerId, permits: PermitPool): void {
+		const parked = [...this.#partial.values()].find(
+			(one) =>
+				one.peer === peer && one.stream === undefined && this.#permitsFor(one.bytes.length) === permits,
 		);
-		const isFull = permits.full(sizeBytes);
-		const dropped = parked.find((one) => one.peer === peer) ?? (isFull ? parked[0] : undefined);
-		if (dropped !== undefined) this.#drop(dropped);
+		if (parked !== undefined) this.#drop(parked);
+	}
+
+	/** Drops the payloads that have fallen too far behind. */
+	#check(): void {
+		const { limits, members, log } = this.#deps;
+		const intervalMs = checkIntervalMs(limits);
+		const allBytes = [...this.#arrivedBytes.values()].reduce((sum, sizeBytes) => sum + sizeBytes, 0);
+		for (const partial of [...this.#partial.values()]) {
+			const { peer, received, bytes } = partial;
+			const ownBytes = received - partial.checkedBytes;
+			// A peer cannot excuse one payload with its others.
+			const linkBytes = ownBytes + allBytes - (this.#arrivedBytes.get(peer) ?? 0);
+			partial.checkedBytes = received;
+			partial.lagMs = Math.max(0, partial.lagMs + intervalMs - sharedMs(limits, members(), ownBytes));
+			partial.linkLagMs = Math.max(0, partial.linkLagMs + intervalMs - linkMs(limits, linkBytes));
+			partial.parkedChecks = partial.stream === undefined ? partial.parkedChecks + 1 : 0;
+			if (!this.#isTooSlow(partial)) continue;
+			log.info({ peer, have: received, sizeBytes: bytes.length }, "payload dropped, because it is too slow");
+			this.#drop(partial);
+		}
+
+		this.#arrivedBytes.clear();
+		if (this.#partial.size > 0) return;
+		clearInterval(this.#checks);
+		this.#checks = undefined;
+	}
+
+	/** A payload whose memory others wait for must also keep this node's link busy, and return soon after a break. */
+	#isTooSlow({ peer, bytes, lagMs, linkLagMs, parkedChecks }: PartialPayload): boolean {
+		const { payloadWaitMs } = this.#deps.limits;
+		if (lagMs > WAITS_KEPT * payloadWaitMs) return true;
+		const blocked = this.#permitsFor(bytes.length).blocked();
+		if (parkedChecks > 1) return blocked.length > 0;
+		return blocked.some((other) => other !== peer) && Math.max(lagMs, linkLagMs) > payloadWaitMs;
 	}
 
 	#drop(partial: PartialPayload): void {
-		clearTimeout(partial.expiry);
 		this.#partial.delete(partial.key);
 		partial.permit.release();
 		partial.stream?.abort(new AlthingError("network.stopped", "The payload was given up."));
 	}
+}
+
+/** Identifies a payload's sender and bytes. */
+function contentOf(peer: PeerId, { sha256, length }: Offer): string {
+	return `${peer}/${toHex(sha256)}/${length}`;
 }

@@ -7,48 +7,60 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { rememberedHash, rememberHash } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { PermitPool } from "../limits/permits.ts";
+import { type Permit, PermitPool } from "../limits/permits.ts";
 import { unreachable } from "../links/link.ts";
+import { type Confirm, PART_STEP_BYTES, type SendWindow } from "../links/sendWindow.ts";
 import type { NetworkLimits, NetworkLog } from "../options.ts";
-import { malformed } from "../wire/frames.ts";
+import { malformed, PART_BYTES } from "../wire/frames.ts";
 import { Wire } from "../wire/wire.ts";
+import { Patience } from "./pace.ts";
 import {
 	ATTEMPTS,
 	encodeHeader,
 	encodeOffer,
 	MAX_OFFER_BYTES,
 	type Offer,
-	queueMs,
 	readAnswer,
-	readVerdict,
-	transferDeadlineMs,
+	readReport,
 } from "./payloadFormat.ts";
 
 /** The bytes hashed in one turn of the event loop. */
 const HASHED_BYTES = 4 * 2 ** 20;
+/** The hashes that are being computed. One payload often goes to all members at once. */
+const hashing = new WeakMap<Uint8Array, Promise<Uint8Array>>();
+
+interface Deps {
+	readonly limits: NetworkLimits;
+	readonly log: NetworkLog;
+	readonly protocol: string;
+	readonly members: () => number;
+	/** Returns an open connection, waiting a while if necessary. Rejects with `network.unreachable`. */
+	readonly connection: (peer: PeerId) => Promise<Connection>;
+	/** Returns the window of the link to a peer, if it has one. */
+	readonly window: (peer: PeerId) => SendWindow | undefined;
+}
+
+/** One payload, through all its attempts. */
+interface Outgoing {
+	readonly peer: PeerId;
+	readonly offer: Offer;
+	readonly blob: Uint8Array;
+	readonly patience: Patience;
+	readonly signal: AbortSignal;
+	/** The most that the receiver has said it holds. */
+	heldBytes: number;
+}
 
 /**
  * Sends payloads. Makes an offer, waits for the grant, sends from the receiver's offset, and resumes after a
  * break.
  */
 export class PayloadSender {
-	readonly #limits: NetworkLimits;
-	readonly #log: NetworkLog;
-	readonly #protocol: string;
-	readonly #connection: (peer: PeerId) => Promise<Connection>;
+	readonly #deps: Deps;
 	readonly #outgoing: PermitPool;
 
-	constructor(deps: {
-		limits: NetworkLimits;
-		log: NetworkLog;
-		protocol: string;
-		/** Returns an open connection, waiting a while if necessary. Rejects with `network.unreachable`. */
-		connection: (peer: PeerId) => Promise<Connection>;
-	}) {
-		this.#limits = deps.limits;
-		this.#log = deps.log;
-		this.#protocol = deps.protocol;
-		this.#connection = deps.connection;
+	constructor(deps: Deps) {
+		this.#deps = deps;
 		// Offering more than the receiver grants would only queue them there.
 		this.#outgoing = new PermitPool(Number.POSITIVE_INFINITY, deps.limits.payloadPermitsPerPeer);
 	}
@@ -56,74 +68,128 @@ export class PayloadSender {
 	/**
 	 * Resolves with the hex transfer id once the receiver holds the whole payload and has
 	 * checked its hash. Rejects with `network.unreachable`, `network.refused`,
-	 * `network.too_large`, `network.timeout` or `network.corrupt`.
+	 * `network.too_large`, `network.corrupt`, a `TimeoutError`, or the reason of `until`.
 	 */
-	send(peer: PeerId, offer: Offer, blob: Uint8Array, signal: AbortSignal): Promise<string> {
-		return this.inTurn(peer, signal, async () => {
+	send(peer: PeerId, offer: Offer, blob: Uint8Array, until?: AbortSignal): Promise<string> {
+		const attempts = async (patience: Patience, signal: AbortSignal): Promise<string> => {
+			const outgoing: Outgoing = { peer, offer, blob, patience, signal, heldBytes: 0 };
 			for (let attempt = 1; ; attempt += 1) {
-				const connection = await this.#connection(peer);
+				const connection = await this.#deps.connection(peer);
 				requireUnreleased(peer, blob, offer.length);
+				const { heldBytes } = outgoing;
 				try {
-					await this.#transfer(connection, offer, blob, signal);
+					await this.#transfer(connection, outgoing);
 					return toHex(offer.transfer);
 				} catch (error) {
 					signal.throwIfAborted();
+					if (outgoing.heldBytes > heldBytes) attempt = 0;
 					if (error instanceof AlthingError || attempt === ATTEMPTS) throw asAlthingError(error, peer);
-					this.#log.info({ peer, attempt, reason: String(error) }, "payload stream broke, offering again");
+					this.#deps.log.info(
+						{ peer, attempt, reason: String(error) },
+						"payload stream broke, offering again",
+					);
 				}
 			}
-		});
+		};
+		return this.inTurn(peer, offer, attempts, until);
 	}
 
 	/** Runs a transfer once few enough others to this peer are under way. */
-	async inTurn<T>(peer: PeerId, signal: AbortSignal, transfer: () => Promise<T>): Promise<T> {
-		const permit = await this.#outgoing.acquire(peer, signal);
+	async inTurn<T>(
+		peer: PeerId,
+		{ length }: Offer,
+		transfer: (patience: Patience, signal: AbortSignal) => Promise<T>,
+		until?: AbortSignal,
+	): Promise<T> {
+		const patience = new Patience(this.#deps.limits, this.#deps.members(), length);
+		const signal = until === undefined ? patience.signal : AbortSignal.any([patience.signal, until]);
+		let permit: Permit | undefined;
 		try {
-			return await transfer();
+			permit = await this.#outgoing.acquire(peer, signal);
+			return await transfer(patience, signal);
 		} finally {
-			permit.release();
+			permit?.release();
+			patience.end();
 		}
 	}
 
-	async #transfer(
-		connection: Connection,
-		offer: Offer,
-		blob: Uint8Array,
-		signal: AbortSignal,
-	): Promise<void> {
-		const stream = await connection.newStream(this.#protocol, {
+	async #transfer(connection: Connection, outgoing: Outgoing): Promise<void> {
+		const { peer, offer, blob, patience, signal } = outgoing;
+		const stream = await connection.newStream(this.#deps.protocol, {
 			signal: AbortSignal.any([signal, AbortSignal.timeout(10_000)]),
 			runOnLimitedConnection: true,
 		});
-		const frames = new FrameQueue();
+		const granted = Promise.withResolvers<number>();
+		const judged = Promise.withResolvers<string>();
+		for (const { promise } of [granted, judged]) promise.catch(() => {});
+		const parts: { readonly end: number; readonly confirm: Confirm }[] = [];
+		const confirmUpTo = (have: number, arrivedMs?: number): void => {
+			while (parts[0] !== undefined && parts[0].end <= have) parts.shift()?.confirm(arrivedMs);
+		};
+		const end = (error: unknown): void => {
+			for (const { reject } of [granted, judged]) reject(error);
+			confirmUpTo(offer.length);
+		};
+
+		let isAnswered = false;
+		const onFrame = (frame: Uint8Array): void => {
+			const said = isAnswered ? readReport(frame) : readAnswer(frame);
+			isAnswered = true;
+			if (said.kind === "refused") throw refusal(said.code, said.message);
+			if (said.kind !== "grant" && said.kind !== "receipt") {
+				judged.resolve(said.kind);
+				return;
+			}
+			if (said.have > offer.length) throw malformed("a grant beyond the end of the payload");
+			outgoing.heldBytes = Math.max(outgoing.heldBytes, said.have);
+			if (said.kind === "grant") granted.resolve(said.have);
+			else {
+				confirmUpTo(said.have, said.atMs);
+				patience.reach(said.have);
+			}
+		};
 		const wire = new Wire(stream, MAX_OFFER_BYTES, {
-			onFrame: (frame) => frames.push(frame),
-			onEnd: (error) => frames.end(error ?? new Error("the payload stream ended early")),
+			onFrame,
+			onEnd: (error) => end(error ?? new Error("the payload stream ended early")),
 		});
+		const onAbort = (): void => end(signal.reason);
+		signal.addEventListener("abort", onAbort);
+
 		try {
 			await wire.write(encodeOffer(offer), signal);
-			const waitMs = this.#limits.payloadWaitMs + queueMs(blob.length);
-			const grantWait = AbortSignal.any([signal, AbortSignal.timeout(waitMs)]);
-			const answer = readAnswer(await frames.next(grantWait));
-			if (answer.kind === "refused") throw refusal(answer.code, answer.message);
-			if (answer.have > blob.length) throw malformed("a grant beyond the end of the payload");
-			const deadline = AbortSignal.any([signal, AbortSignal.timeout(transferDeadlineMs(blob.length))]);
-			await wire.write(encodeHeader(offer.length, offer.sha256, answer.have > 0), deadline);
-			await wire.write(blob.subarray(answer.have), deadline);
-			if (readVerdict(await frames.next(deadline)).kind === "corrupt") {
-				throw new AlthingError("network.corrupt", "The payload was corrupted in transit.");
+			patience.queue();
+			const have = await granted.promise;
+			patience.reach(have);
+			const window = this.#deps.window(peer);
+			await wire.write(encodeHeader(offer.length, offer.sha256, have > 0, window !== undefined), signal);
+			for (let at = have; at < offer.length; ) {
+				const partBytes = (await window?.room(signal, patience.drained)) ?? PART_BYTES;
+				const next = Math.min(offer.length, at - (at % PART_STEP_BYTES) + partBytes);
+				requireUnreleased(peer, blob, offer.length);
+				if (window !== undefined) parts.push({ end: next, confirm: window.add(next - at) });
+				await wire.write(blob.subarray(at, next), signal);
+				if (window === undefined) patience.reach(next);
+				at = next;
 			}
+			if ((await judged.promise) === "corrupt")
+				throw new AlthingError("network.corrupt", "The payload was corrupted in transit.");
 			await wire.close();
 		} catch (error) {
 			wire.abort(error as Error);
 			throw error;
+		} finally {
+			signal.removeEventListener("abort", onAbort);
+			confirmUpTo(offer.length);
 		}
 	}
 }
 
 /** @param replyTo the id of the request that the payload answers, or 0 */
 export async function offerOf(blob: Uint8Array, replyTo: number): Promise<Offer> {
-	return { transfer: randomBytes(16), length: blob.length, sha256: await hashInSlices(blob), replyTo };
+	const { length } = blob;
+	const hashed = hashing.get(blob) ?? hashInSlices(blob).finally(() => hashing.delete(blob));
+	hashing.set(blob, hashed);
+	return { transfer: randomBytes(16), length, sha256: await hashed, replyTo };
 }
 
 /** Sending without the payload would differ from the message that the audit log records. */
@@ -160,40 +226,8 @@ function asAlthingError(error: unknown, peer: PeerId): AlthingError {
 		timedOut ? "network.timeout" : "network.unreachable",
 		timedOut
 			? `The payload to ${peer} was not accepted or received in time.`
-			: `The payload to ${peer} could not be delivered: the link broke ${ATTEMPTS} times.`,
+			: `The payload to ${peer} could not be delivered: the link broke ${ATTEMPTS} times in a row without progress.`,
 		{ peer },
 		{ cause: error },
 	);
-}
-
-class FrameQueue {
-	readonly #frames: Uint8Array[] = [];
-	#error: Error | undefined;
-	#wake: (() => void) | undefined;
-
-	push(frame: Uint8Array): void {
-		this.#frames.push(frame);
-		this.#wake?.();
-	}
-
-	end(error: Error): void {
-		this.#error = error;
-		this.#wake?.();
-	}
-
-	next(signal: AbortSignal): Promise<Uint8Array> {
-		return new Promise((resolve, reject) => {
-			const look = (): void => {
-				const frame = this.#frames.shift();
-				if (frame === undefined && this.#error === undefined && !signal.aborted) return;
-				this.#wake = undefined;
-				signal.removeEventListener("abort", look);
-				if (frame !== undefined) resolve(frame);
-				else reject(this.#error ?? signal.reason);
-			};
-			this.#wake = look;
-			signal.addEventListener("abort", look);
-			look();
-		});
-	}
 }

@@ -27,6 +27,8 @@ export const FRAME = {
 	payloadOffer: 13,
 	/** Bytes of a payload, with their offset as the id. An empty part withdraws the offer. */
 	payloadPart: 14,
+	/** Answers a part that has bytes, with the time of its arrival as the id: see `links/sendWindow.ts`. */
+	payloadReceipt: 15,
 } as const;
 
 export type FrameType = (typeof FRAME)[keyof typeof FRAME];
@@ -49,7 +51,7 @@ const EMPTY = new Uint8Array(0);
 const NAMES = new TextDecoder();
 /** The maximum inline size of body plus payload. */
 export const MAX_INLINE_BYTES = 512 * 1024;
-/** The size of a payload's parts. Another channel's frame can go between any two. */
+/** The full size of a payload's parts. Another channel's frame can go between any two. */
 export const PART_BYTES = 256 * 1024;
 
 /**
