@@ -58,7 +58,10 @@ export interface NetworkLimits {
 	readonly inboundConnectionsPerSecond: number;
 	/** Time between pings on the control stream while an answer is awaited. */
 	readonly heartbeatMs: number;
-	/** A link is pinged after this much silence, and closed if the silence lasts this long after the ping. */
+	/**
+	 * A link is pinged after this much silence, and closed if the silence lasts this long after the ping. A congested link
+	 * gets up to twice as long.
+	 */
 	readonly silenceMs: number;
 	/** Time for a dial that may need a proxy's tunnel, TLS, a WebSocket and a relay before its own handshake. */
 	readonly layeredDialMs: number;

@@ -70,6 +70,19 @@ it.each([1000, 60_000])(
 	},
 );
 
+it.each([
+	[2500, 25],
+	[60_000, 30],
+])("gives a link with round trips of %i ms %i s to answer", async (rttMs, seconds) => {
+	const { link, peer } = await linked();
+	link.rttMs = rttMs;
+	peer.answers = false;
+	await pass(15 + seconds - 1);
+	expect(link.open).toBe(true);
+	await pass(1);
+	expect(link.open).toBe(false);
+});
+
 it("keeps a peer that is slow to answer a question", async () => {
 	const { link, ask } = await linked();
 	void ask(120_000);

@@ -6,6 +6,7 @@ import { PermitPool } from "../../../node/network/libp2p/limits/permits.ts";
 import { TokenBucket } from "../../../node/network/libp2p/limits/tokenBucket.ts";
 import { encodeHello, type Hello, readHello } from "../../../node/network/libp2p/links/hello.ts";
 import { decodeFrame, encodeFrame, FRAME, FrameCutter } from "../../../node/network/libp2p/wire/frames.ts";
+import { releaseSpent } from "../../../node/network/libp2p/wire/spent.ts";
 
 describe("frames", () => {
 	it("come out as they went in, however the stream is cut", () => {
@@ -52,6 +53,16 @@ describe("frames", () => {
 		const cutter = new FrameCutter(10);
 		expect(() => cutter.push(new Uint8Array([0, 0, 0, 11]), () => true)).toThrow(/at most 10/);
 	});
+});
+
+it("frees spent bytes only where their buffer holds nothing else", () => {
+	const isFreed = (from: number, to: number, headerBytes?: number) => {
+		const whole = new Uint8Array(20_000);
+		releaseSpent(whole.subarray(from, to), headerBytes);
+		return whole.length === 0;
+	};
+	expect([isFreed(0, 20_000), isFreed(12, 20_000, 12)]).toEqual([true, true]);
+	expect([isFreed(1, 20_000), isFreed(13, 20_000, 12), isFreed(0, 19_999)]).toEqual([false, false, false]);
 });
 
 describe("hello", () => {

@@ -36,7 +36,8 @@ async function connect(bytesPerSecond: number) {
 					line.writtenMs = Date.now();
 					const arrive = () => {
 						if (line.isCut) return;
-						setTimeout(() => sockets[1 - side]!.push(bytes), DELAY_MS);
+						const copy = Buffer.from(bytes);
+						setTimeout(() => sockets[1 - side]!.push(copy), DELAY_MS);
 						done();
 					};
 					setTimeout(arrive, Math.round((1000 * bytes.length) / bytesPerSecond));

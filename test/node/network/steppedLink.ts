@@ -36,7 +36,7 @@ class End extends EventTarget {
 	}
 
 	send(data: Uint8Array): boolean {
-		this.#line.push({ to: this.other, data });
+		this.#line.push({ to: this.other, data: new Uint8Array(data) });
 		return true;
 	}
 

@@ -32,6 +32,7 @@ import { type Confirm, SendWindow } from "./sendWindow.ts";
 
 const HELLO_TIMEOUT_MS = 5_000;
 const LONGEST_RTT_AGE_MS = 60_000;
+const BACK_OFF_ROUND_TRIPS = 4;
 /** All payloads of a link queue under this name, one part of each at a time. No channel can have it. */
 export const PAYLOAD_QUEUE = "";
 
@@ -273,7 +274,9 @@ export class Link {
 		// Round to the nearest beat, because timers are imprecise.
 		const isLongAgo = (ms: number) => now - ms > silenceMs - heartbeatMs / 2;
 		if (this.#pingSent !== undefined) {
-			if (!isLongAgo(Math.max(seenMs, this.#pingSent.atMs))) return;
+			// Where dozens of connections share a slow link, TCP backs off for several of their long round trips.
+			const backOffMs = Math.min(silenceMs, BACK_OFF_ROUND_TRIPS * (this.rttMs ?? 0));
+			if (!isLongAgo(Math.max(seenMs, this.#pingSent.atMs) + backOffMs)) return;
 			const error = new Error(`no byte came for ${Math.round(now - seenMs)} ms`);
 			this.close(error);
 			this.connection.abort(error);

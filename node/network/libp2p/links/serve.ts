@@ -21,6 +21,7 @@ import {
 	readInlinePayload,
 	UnknownFrame,
 } from "../wire/frames.ts";
+import { releaseSpent } from "../wire/spent.ts";
 import { Wire } from "../wire/wire.ts";
 import { DelayedAcknowledgements } from "./acknowledgements.ts";
 import {
@@ -96,6 +97,8 @@ export class ControlServer {
 				if (frame === undefined) return;
 				if (greeted) {
 					this.#serve(peer, peerClass, frame, wire);
+					// A part has been copied into its payload.
+					if (frame.type === FRAME.payloadPart) releaseSpent(bytes);
 					return;
 				}
 				greeted = this.#greet(connection, frame, wire);

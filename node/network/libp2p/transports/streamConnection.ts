@@ -7,6 +7,7 @@ import {
 	type AbstractMultiaddrConnectionInit,
 	type SendResult,
 } from "@libp2p/utils";
+import { releaseSpent } from "../wire/spent.ts";
 
 export class StreamConnection extends AbstractMultiaddrConnection {
 	readonly #stream: Duplex;
@@ -31,7 +32,8 @@ export class StreamConnection extends AbstractMultiaddrConnection {
 		let sentBytes = 0;
 		for (const bytes of data) {
 			sentBytes += bytes.byteLength;
-			if (!this.#stream.write(bytes)) return { sentBytes, canSendMore: false };
+			// Long writes are Noise's ciphertext, which nothing else refers to.
+			if (!this.#stream.write(bytes, () => releaseSpent(bytes))) return { sentBytes, canSendMore: false };
 		}
 		return { sentBytes, canSendMore: true };
 	}

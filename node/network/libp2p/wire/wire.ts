@@ -1,6 +1,7 @@
 /** Framing and backpressure on top of a libp2p stream. */
 import type { Stream } from "@libp2p/interface";
 import { FrameCutter } from "./frames.ts";
+import { releaseSpent } from "./spent.ts";
 import { inTurn, isBlocked } from "./turns.ts";
 
 /**
@@ -9,6 +10,7 @@ import { inTurn, isBlocked } from "./turns.ts";
  * pile up there, ahead of every other stream and of the window updates for the opposite direction.
  */
 export const SLICE_BYTES = 60 * 1024;
+const YAMUX_HEADER_BYTES = 12;
 
 export interface WireEvents {
 	/** Receives one frame without its length prefix. Throwing aborts the stream. */
@@ -46,7 +48,10 @@ export class Wire {
 		stream.addEventListener("message", (event) => {
 			try {
 				const data = event.data;
-				for (const chunk of data instanceof Uint8Array ? [data] : data) this.#take(chunk);
+				for (const chunk of data instanceof Uint8Array ? [data] : data) {
+					this.#take(chunk);
+					releaseSpent(chunk, YAMUX_HEADER_BYTES);
+				}
 			} catch (error) {
 				this.abort(error as Error);
 				end(error as Error);
@@ -60,7 +65,7 @@ export class Wire {
 		if (stream.status !== "open") queueMicrotask(() => end(new Error(`the stream is ${stream.status}`)));
 	}
 
-	/** Passes all further bytes to `sink` instead of splitting them into frames. */
+	/** Passes all further bytes to `sink` instead of splitting them into frames. It must copy what it keeps. */
 	raw(sink: (chunk: Uint8Array) => void): void {
 		this.#raw = sink;
 	}
