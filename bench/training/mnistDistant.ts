@@ -52,7 +52,7 @@ export const mnistDistant: Bench<Options> = {
 			const { epsilon } = file.privacy;
 			const aggregation = { ...file.aggregation, ...(tolerance === "none" && { minimumSurvivors: SITES }) };
 			const spec = { ...file, aggregation, training: { ...file.training, rounds } };
-			const setting: TrainingSetting = { data: DATA, spec, rounds, isDistant: true };
+			const setting: TrainingSetting = { data: DATA, spec, rounds, sites: SITES, isDistant: true };
 			const measured = await inSandbox(
 				{ command: [process.execPath, PROGRAM], setting, links: LINKS },
 				{ logFile: join(LOGS, `epsilon-${epsilon}.log`), timeoutMs: TIMEOUT_MS },
