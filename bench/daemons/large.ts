@@ -1,13 +1,14 @@
-/** Measures each daemon's memory, by role, while training a large model. */
-import { readFileSync, writeFileSync } from "node:fs";
+/** Measures each daemon's memory, CPU time and disk, by role, while training a large model. */
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { stringify } from "yaml";
 import { AlthingError } from "../../crypto/error.ts";
 import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
 import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
-import { until } from "../../testnet/deadline.ts";
-import { EventFeed } from "../../testnet/eventFeed.ts";
+import { within } from "../../testnet/deadline.ts";
+import { EventFeed, endOf } from "../../testnet/eventFeed.ts";
 import { foundFederation, linkedUp } from "../../testnet/founding.ts";
 import { createReporter } from "../../testnet/reporter.ts";
 import type { Bench, Table } from "../bench.ts";
@@ -31,14 +32,14 @@ const MIB = 2 ** 20;
 
 export const large: Bench<Options> = {
 	name: "large",
-	summary: "daemon memory while training a large model",
+	summary: "daemon memory, CPU and disk while training a large model",
 	options: {
 		participants: { description: "daemons, 3 to 20", default: [5] },
 		parameters: {
 			description: "approximate size of the perceptron",
 			default: [25_000_000],
 		},
-		rounds: { description: "rounds of the job", default: [2] },
+		rounds: { description: "rounds of the job", default: [4] },
 		epsilon: {
 			description: "epsilon for distributed differential privacy; 0 runs without it, with input validation",
 			default: [0, 8],
@@ -49,6 +50,7 @@ export const large: Bench<Options> = {
 	notes: [
 		"Peaks are each process's maximum resident set (VmHWM) during the job, minus its size before. They include the training engine's parameters, gradients and activations.",
 		"Bytes per parameter are also reported by phase: training (including key exchange and, at the coordinator, masked inputs), consensus on the masked sum, and unmasking and updating the model.",
+		"CPU seconds per round are the mean from the first round's vote to the last one's. They cover all threads and include training.",
 		"All daemons share this machine. The records and the learning task do not matter here.",
 	],
 	async run({ participants, parameters, rounds, epsilon, minutes }) {
@@ -59,11 +61,11 @@ export const large: Bench<Options> = {
 					rows.push(
 						...(await measure({
 							members,
-							job: largeJob(length, rounds[0] ?? 2, budget),
+							job: largeJob(length, rounds[0] ?? 4, budget),
 							timeoutMs: (minutes[0] ?? 20) * 60_000,
 						})),
 					);
-		return [{ title: "memory of each daemon", rows }];
+		return [{ title: "resources of each daemon", rows }];
 	},
 };
 
@@ -125,23 +127,31 @@ async function measure({
 	return await withDaemons("large", DATA, members, async (daemons, stopping) => {
 		await start(daemons, job, stopping);
 		const peaks = new Map(daemons.map((daemon) => [daemon, Peaks.of(daemon)]));
+		const atVotes = new Map(daemons.map((daemon) => [daemon, new Map<number, Usage>()]));
 		const feed = new EventFeed(daemons, stopping);
-		feed.listen((daemon, { type, data }) => {
+		const leaders = new Set<unknown>();
+		const completed = new Set<Daemon>();
+		const ended = Promise.withResolvers<void>();
+		// Polling would add to the CPU time that is measured.
+		feed.listen((daemon, event) => {
+			const { type, data } = event;
+			if (type === "job.coordinator") leaders.add(data.coordinator);
 			if (type === "job.stage") peaks.get(daemon)?.enter(String(data.stage));
+			if (type === "job.stage" && data.stage === "vote" && Number(data.round) < job.training.rounds)
+				atVotes.get(daemon)?.set(Number(data.round), usageOf(daemon));
+
+			const reason = endOf(event);
+			if (reason !== undefined) ended.reject(new AlthingError("bench.failed", `The job ended: ${reason}`));
+			if (type === "job.state" && data.state === "completed") completed.add(daemon);
+			if (completed.size === daemons.length) ended.resolve();
 		});
+
 		const [first] = daemons as [Daemon];
 		const started = performance.now();
-		const { id } = await first.client.call("job.submit", { spec: { ...job } });
-		const leaders = new Set<string>();
-		const ended = async (daemon: Daemon) => {
-			const shown = await daemon.client.call("job.show", { job: id }).catch(() => undefined);
-			if (shown?.coordinator !== undefined) leaders.add(shown.coordinator);
-			if (shown?.state === "failed" || shown?.state === "rejected")
-				throw new AlthingError("bench.failed", `The job is ${shown.state}: ${shown.reason}`);
-			return shown?.state === "completed" ? true : undefined;
-		};
-		const deadline = { what: "the job to end", timeoutMs, signal: stopping };
-		await Promise.all(daemons.map((daemon) => until(() => ended(daemon), deadline)));
+		await Promise.all([
+			first.client.call("job.submit", { spec: { ...job } }),
+			within(ended.promise, { what: "the job to end", timeoutMs, signal: stopping }),
+		]);
 		const seconds = (performance.now() - started) / 1000;
 		const { model, privacy } = job;
 		const parameters = parametersOf((model as { readonly hidden: readonly number[] }).hidden);
@@ -151,6 +161,8 @@ async function measure({
 			mechanism: privacy.mechanism,
 			role: leaders.has(daemon.peer) ? "coordinator" : "participant",
 			...(peaks.get(daemon) as Peaks).figures(parameters),
+			...perRound(atVotes.get(daemon) as Map<number, Usage>),
+			diskAtEndMiB: usageOf(daemon).diskBytes / MIB,
 			secondsOfJob: seconds,
 		}));
 	});
@@ -182,6 +194,38 @@ async function start(daemons: readonly Daemon[], job: JobSpec, signal: AbortSign
 	const promise = job.privacy.mechanism === "none" ? undefined : job.privacy;
 	await foundFederation(daemons, { traits: { promise } }, silent, signal);
 	await linkedUp(daemons, signal);
+}
+
+interface Usage {
+	readonly cpuSeconds: number;
+	readonly diskBytes: number;
+}
+
+/** The unit of CPU times in /proc. */
+const TICKS_PER_SECOND = 100;
+
+function usageOf({ pid, organization: { dataDirectory } }: Daemon): Usage {
+	const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" ") ?? [];
+	const sizes = readdirSync(dataDirectory, { recursive: true, encoding: "utf8" }).map(
+		// The daemon may delete a file after it is listed.
+		(name) => statSync(join(dataDirectory, name), { throwIfNoEntry: false })?.size ?? 0,
+	);
+	return {
+		cpuSeconds: (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND,
+		diskBytes: sizes.reduce((sum, size) => sum + size, 0),
+	};
+}
+
+/** Returns a daemon's mean CPU time per round and its disk in the last one, or no figures after a single round. */
+function perRound(atVotes: ReadonlyMap<number, Usage>): Row {
+	const [first, ...later] = atVotes;
+	const last = later.at(-1);
+	if (first === undefined || last === undefined) return {};
+
+	return {
+		cpuSecondsPerRound: (last[1].cpuSeconds - first[1].cpuSeconds) / (last[0] - first[0]),
+		diskAtLastVoteMiB: last[1].diskBytes / MIB,
+	};
 }
 
 /**
