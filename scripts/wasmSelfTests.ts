@@ -138,6 +138,7 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 	"crypto/kernels/maskAddition": selfTest(
 		[[0, 64]],
 		...[fill(0, 64), fill(65536, 64), "add16 64", "subtract32 64", "subtract16 64", "add32 64"],
+		...["add64 64", "subtract32 64", "subtract64 64"],
 	),
 	"crypto/kernels/residues": residues(),
 	"crypto/kernels/ringPackingBits": selfTest(
@@ -145,15 +146,15 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 			[0, 64],
 			[65536, 48],
 		],
-		...[fill(0, 64), "pack 16 13n", "add 16 13", "packBytes 16 3", "addBytes 16 3"],
+		...[fill(0, 64), "pack 16 13n", "add 16 13", "packBytes 16 3", "addBytes 16 3", "addWide 12"],
 	),
 	"crypto/kernels/ringProjectionSums": selfTest([[8192, 384]], fill(0, 32), fill(65536, 256), "project 2"),
 	"crypto/kernels/subsetLookup": selfTest(
 		[[8192, 512]],
-		fill(0, 64),
-		fill(65536, 256),
-		"subsets 2",
-		"signs 4",
+		fill(131072, 96),
+		fill(65536, 384),
+		"subsets 1 2",
+		"signs 1 4",
 	),
 	"src/data/regularRows/regularRows": selfTest(
 		[[0, 8]],

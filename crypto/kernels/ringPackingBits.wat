@@ -89,4 +89,12 @@
             (v128.load (i32.shl (local.get $i) (i32.const 2)))
             (i8x16.swizzle (v128.load offset=65536 (i32.mul (local.get $i) (local.get $bytes))) (local.get $order)))
           (local.get $mask)))
-      (br_if $next (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 4))) (local.get $count))))))
+      (br_if $next (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 4))) (local.get $count)))))
+
+  ;; As "add", for values of 64 bits. $count is the number of their words.
+  (func (export "addWide") (param $count i32)
+    (local $at i32) (local $end i32)
+    (local.set $end (i32.shl (local.get $count) (i32.const 2)))
+    (loop $next
+      (v128.store (local.get $at) (i64x2.add (v128.load (local.get $at)) (v128.load offset=65536 (local.get $at))))
+      (br_if $next (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 16))) (local.get $end))))))

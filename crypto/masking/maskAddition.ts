@@ -2,19 +2,20 @@
 import { MASK_ADDITION_KERNEL } from "../kernels/maskAdditionBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
 
-interface WasmExports {
+/** The widths of values that the kernel adds in their packed form. */
+export type LaneBits = 16 | 32 | 64;
+export type MaskOperation = `${"add" | "subtract"}${LaneBits}`;
+/** Each function adds the stream to the total or subtracts it, over at most one block. */
+type Operations = Readonly<Record<MaskOperation, (countBytes: number) => void>>;
+
+interface WasmExports extends Operations {
 	readonly memory: { readonly buffer: ArrayBuffer };
 	readonly blockBytes: WasmGlobal;
 	readonly totalAt: WasmGlobal;
 	readonly streamAt: WasmGlobal;
-	add16(countBytes: number): void;
-	subtract16(countBytes: number): void;
-	add32(countBytes: number): void;
-	subtract32(countBytes: number): void;
 }
 
-/** Each function adds the stream to the total or subtracts it, over at most one block. */
-export interface MaskAddition extends Pick<WasmExports, "add16" | "subtract16" | "add32" | "subtract32"> {
+export interface MaskAddition extends Operations {
 	readonly total: Uint8Array;
 	readonly stream: Uint8Array;
 	/** Zeroes both buffers, so that no masks or masked values remain in memory. */
@@ -30,18 +31,14 @@ export function maskAddition(): MaskAddition {
 }
 
 function instantiate(): MaskAddition {
-	const wasm = wasmInstance<WasmExports>(MASK_ADDITION_KERNEL);
-	const { buffer } = wasm.memory;
-	const total = new Uint8Array(buffer, wasm.totalAt.value, wasm.blockBytes.value);
-	const stream = new Uint8Array(buffer, wasm.streamAt.value, wasm.blockBytes.value);
-	const { add16, subtract16, add32, subtract32 } = wasm;
+	const { memory, blockBytes, totalAt, streamAt, ...operations } =
+		wasmInstance<WasmExports>(MASK_ADDITION_KERNEL);
+	const total = new Uint8Array(memory.buffer, totalAt.value, blockBytes.value);
+	const stream = new Uint8Array(memory.buffer, streamAt.value, blockBytes.value);
 	return {
+		...operations,
 		total,
 		stream,
-		add16,
-		subtract16,
-		add32,
-		subtract32,
 		wipe: () => {
 			total.fill(0);
 			stream.fill(0);

@@ -9,15 +9,16 @@ import { type Cipheriv, createCipheriv } from "node:crypto";
 import { releaseMemory } from "../encoding/releaseMemory.ts";
 import { AlthingError } from "../error.ts";
 import { cipherKey } from "../primitives/cipherKey.ts";
-import { maskAddition } from "./maskAddition.ts";
-import { packRing, unpackRing } from "./ringPacking.ts";
-import { addWide, WIDE_BITS } from "./wideRing.ts";
+import { type LaneBits, type MaskOperation, maskAddition } from "./maskAddition.ts";
+import { packedWords, packRing, unpackRing } from "./ringPacking.ts";
+import type { ReadWords } from "./subsetLookup.ts";
+import { WIDE_BITS } from "./wideRing.ts";
 
 const KEY_BYTES = 32;
 const BLOCK_WORDS = 4;
 /** Slices of a vector that are masked separately must start at a multiple of this many coordinates. */
 export const ALIGNMENT = 2 * BLOCK_WORDS;
-const CHUNK_WORDS = 16 * 1024;
+export const CHUNK_WORDS = 16 * 1024;
 const zeros = new Uint8Array(CHUNK_WORDS * 4);
 const counter = Buffer.alloc(16);
 const littleEndianHost = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1;
@@ -48,17 +49,10 @@ export function applyMasks(
 	subtract: Iterable<Uint8Array>,
 	first = 0,
 ): void {
-	if (modulusBits === WIDE_BITS) {
-		const apply = (key: Uint8Array, sign: 1 | -1) =>
-			forEachChunk(values.length, key, (at, words) => addWide(values.subarray(at), words, sign), 2 * first);
-		for (const key of add) apply(key, 1);
-		for (const key of subtract) apply(key, -1);
-		return;
-	}
 	if (modulusBits > 16) {
 		const bytes = Buffer.from(values.buffer, values.byteOffset, values.byteLength);
 		if (!littleEndianHost) bytes.swap32();
-		maskPacked(bytes, 32, add, subtract, first);
+		maskPacked(bytes, modulusBits === WIDE_BITS ? WIDE_BITS : 32, add, subtract, first);
 		if (!littleEndianHost) bytes.swap32();
 		return;
 	}
@@ -71,11 +65,11 @@ export function applyMasks(
 }
 
 /**
- * Like {@link applyMasks}, for a packed vector of 16-bit or 32-bit values, which has the keystream's layout.
+ * Like {@link applyMasks}, for a packed vector of 16-, 32- or 64-bit values, which has the keystream's layout.
  */
 export function maskPacked(
 	packed: Uint8Array,
-	modulusBits: 16 | 32,
+	modulusBits: LaneBits,
 	add: Iterable<Uint8Array>,
 	subtract: Iterable<Uint8Array>,
 	first: number,
@@ -85,10 +79,10 @@ export function maskPacked(
 	addStreams(packed, `subtract${modulusBits}`, subtract, firstWord);
 }
 
-/** Adds or subtracts the keystreams of all keys in little-endian lanes of 16 or 32 bits. */
+/** Adds or subtracts the keystreams of all keys in little-endian lanes of 16, 32 or 64 bits. */
 function addStreams(
 	lanes: Uint8Array,
-	operation: "add16" | "subtract16" | "add32" | "subtract32",
+	operation: MaskOperation,
 	keys: Iterable<Uint8Array>,
 	firstWord: number,
 ): void {
@@ -102,11 +96,7 @@ function addStreams(
 	if (some.length > 0) addSome(lanes, operation, some);
 }
 
-function addSome(
-	lanes: Uint8Array,
-	operation: "add16" | "subtract16" | "add32" | "subtract32",
-	streams: readonly Cipheriv[],
-): void {
+function addSome(lanes: Uint8Array, operation: MaskOperation, streams: readonly Cipheriv[]): void {
 	const block = maskAddition();
 	const { total } = block;
 	for (let offset = 0; offset < lanes.length; offset += total.length) {
@@ -122,6 +112,22 @@ function addSome(
 		some.set(total.subarray(0, some.length));
 	}
 	block.wipe();
+}
+
+/**
+ * Returns a reader of the mask that {@link applyMasks} adds, for a modulus of at most 32 bits. It never expands the mask
+ * in full.
+ * @param first the offset of a slice within the whole vector, a multiple of {@link ALIGNMENT}
+ * @throws AlthingError `crypto.bad_key`
+ */
+export function maskWords(key32: Uint8Array, modulusBits: number, first: number): ReadWords {
+	const laneBits = modulusBits > 16 ? 32 : 16;
+	const cipher = keystream(key32, (first * laneBits) / 32);
+	return (_, into) => {
+		const lanes = cipher.update(zeros.subarray(0, (into.length * laneBits) / 8));
+		packedWords(lanes, laneBits, into.length)(0, into);
+		releaseMemory(lanes);
+	};
 }
 
 /**

@@ -5,7 +5,8 @@
 import { AlthingError } from "../error.ts";
 import { RING_PACKING_BITS_KERNEL } from "../kernels/ringPackingBitsBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
-import { addWide, WIDE_BITS, wordCount } from "./wideRing.ts";
+import type { ReadWords } from "./subsetLookup.ts";
+import { WIDE_BITS, wordCount } from "./wideRing.ts";
 
 /** m: an integer from {@link MIN_MODULUS_BITS} to {@link MAX_MODULUS_BITS}, or 64 (wideRing.ts). */
 export type ModulusBits = number;
@@ -82,16 +83,12 @@ export function packedSum(
 	length: number,
 	bytes: Uint8Array = new Uint8Array(packedSize(length, modulusBits)),
 ): Uint8Array {
-	if (modulusBits === WIDE_BITS) {
-		const values = wideSum(summands, length);
-		packedSum({ values, packed: [] }, 32, values.length, bytes);
-		values.fill(0);
-		return bytes;
-	}
+	requireSummands(summands, modulusBits, length);
+	const wordBits = wordBitsOf(modulusBits);
 	forEachBlock(summands, modulusBits, length, (bits, first, count) => {
-		if (modulusBits % 8 === 0) bits.packBytes(count, modulusBits / 8);
-		else bits.pack(count, BigInt(modulusBits));
-		bytes.set(bits.packed.subarray(0, packedSize(count, modulusBits)), (first * modulusBits) / 8);
+		if (wordBits % 8 === 0) bits.packBytes(count, wordBits / 8);
+		else bits.pack(count, BigInt(wordBits));
+		bytes.set(bits.packed.subarray(0, packedSize(count, wordBits)), (first * wordBits) / 8);
 	});
 	return bytes;
 }
@@ -101,8 +98,33 @@ export function packedSum(
  * @throws AlthingError `crypto.bad_length`
  */
 export function unpackedSum(summands: Summands, modulusBits: ModulusBits, length: number): Uint32Array {
-	if (modulusBits === WIDE_BITS) return wideSum(summands, length);
-	const values = new Uint32Array(length);
+	requireSummands(summands, modulusBits, length);
+	return unpackInto(new Uint32Array(wordCount(length, modulusBits)), summands, modulusBits);
+}
+
+/**
+ * Returns a reader of a packed vector's words, which never unpacks it in full.
+ * @throws AlthingError `crypto.bad_length`
+ */
+export function packedWords(bytes: Uint8Array, modulusBits: ModulusBits, length: number): ReadWords {
+	requirePacked(bytes, modulusBits, length);
+	const wordBits = wordBitsOf(modulusBits);
+	return (first, into) => {
+		const start = (first * wordBits) / 8;
+		const some = bytes.subarray(start, start + packedSize(into.length, wordBits));
+		if (wordBits === 32 && littleEndianHost)
+			new Uint8Array(into.buffer, into.byteOffset, some.length).set(some);
+		else unpackInto(into, { packed: [some] }, wordBits);
+	};
+}
+
+/** In the wide ring, values are packed as two words of 32 bits. */
+function wordBitsOf(modulusBits: ModulusBits): number {
+	return modulusBits === WIDE_BITS ? 32 : modulusBits;
+}
+
+function unpackInto(values: Uint32Array, summands: Summands, modulusBits: ModulusBits): Uint32Array {
+	const length = values.length / wordCount(1, modulusBits);
 	forEachBlock(summands, modulusBits, length, (bits, first, count) => {
 		if (!littleEndianHost) swap(bits.values);
 		values.set(bits.values.subarray(0, count), first);
@@ -110,42 +132,38 @@ export function unpackedSum(summands: Summands, modulusBits: ModulusBits, length
 	return values;
 }
 
-function wideSum({ values, packed }: Summands, length: number): Uint32Array {
-	const total = unpackedSum({ values, packed: [] }, 32, 2 * length);
-	for (const bytes of packed) {
-		const words = unpackRing(bytes, 32, total.length);
-		addWide(total, words);
-		words.fill(0);
-	}
-	return total;
+function requireSummands({ values, packed }: Summands, modulusBits: ModulusBits, length: number): void {
+	for (const bytes of packed) requirePacked(bytes, modulusBits, length);
+	const words = wordCount(length, modulusBits);
+	if (values !== undefined && values.length !== words)
+		throw new AlthingError("crypto.bad_length", `A summand has ${values.length} values, not ${words}.`);
 }
 
-/** Calls `use` for each block, with the block's sum in the kernel's memory. */
+/** Calls `use` for each block of words, with the block's sum in the kernel's memory. */
 function forEachBlock(
 	{ values, packed }: Summands,
 	modulusBits: ModulusBits,
 	length: number,
 	use: (bits: Bits, first: number, count: number) => void,
 ): void {
-	for (const bytes of packed) requirePacked(bytes, modulusBits, length);
-	if (values !== undefined && values.length !== length)
-		throw new AlthingError("crypto.bad_length", `A summand has ${values.length} values, not ${length}.`);
+	const [words, wordBits] = [wordCount(length, modulusBits), wordBitsOf(modulusBits)];
 	const bits = threadsBits();
-	for (let first = 0; first < length; first += bits.values.length) {
-		const count = Math.min(bits.values.length, length - first);
+	for (let first = 0; first < words; first += bits.values.length) {
+		const count = Math.min(bits.values.length, words - first);
 		if (values === undefined) bits.values.fill(0, 0, count);
 		else bits.values.set(values.subarray(first, first + count));
 		if (!littleEndianHost) swap(bits.values);
-		const start = (first * modulusBits) / 8;
+		const start = (first * wordBits) / 8;
 		for (const bytes of packed) {
-			bits.packed.set(bytes.subarray(start, start + packedSize(count, modulusBits)));
-			if (modulusBits % 8 === 0) bits.addBytes(count, modulusBits / 8);
+			bits.packed.set(bytes.subarray(start, start + packedSize(count, wordBits)));
+			if (modulusBits === WIDE_BITS) bits.addWide(count);
+			else if (modulusBits % 8 === 0) bits.addBytes(count, modulusBits / 8);
 			else bits.add(count, modulusBits);
 		}
 		use(bits, first, count);
 	}
 	// The buffers may have held a private input.
-	bits.values.fill(0, 0, length);
+	bits.values.fill(0, 0, words);
 	bits.packed.fill(0, 0, packedSize(length, modulusBits));
 }
 
@@ -159,6 +177,7 @@ interface Bits {
 	add(count: number, bits: number): void;
 	packBytes(count: number, bytes: number): void;
 	addBytes(count: number, bytes: number): void;
+	addWide(count: number): void;
 }
 
 let instance: Bits | undefined;

@@ -5,10 +5,10 @@
  */
 
 import { releaseMemory } from "../encoding/releaseMemory.ts";
-import { forEachChunk } from "./maskStream.ts";
-import { type ModulusBits, requirePacked, unpackRing } from "./ringPacking.ts";
+import { CHUNK_WORDS, forEachChunk } from "./maskStream.ts";
+import { type ModulusBits, packedWords, requirePacked, unpackRing } from "./ringPacking.ts";
 import { ringProjectionSums } from "./ringProjectionSums.ts";
-import { chosenSums } from "./subsetLookup.ts";
+import { chosenSums, type ReadWords, wordsOf } from "./subsetLookup.ts";
 import { addWide, toWide, WIDE_BITS } from "./wideRing.ts";
 
 export const PROJECTIONS = 128;
@@ -37,10 +37,12 @@ export function projectRing(
 	modulusBits: ModulusBits,
 	before = 0,
 ): Uint32Array {
-	if (modulusBits === WIDE_BITS) return projectWide(seed32, values, before);
-	return modulusBits <= 16 && littleEndianHost
-		? projectShort(seed32, values, modulusBits, before)
-		: projectWords(seed32, values, modulusBits, before);
+	if (modulusBits <= 16 && littleEndianHost) return projectShort(seed32, values, modulusBits, before);
+	const [projections] =
+		modulusBits === WIDE_BITS
+			? projectWide(seed32, [wordsOf(values)], values.length / 2, before)
+			: projectWords(seed32, [wordsOf(values)], modulusBits, values.length, before);
+	return projections as Uint32Array;
 }
 
 /**
@@ -54,19 +56,38 @@ export function projectPacked(
 	length: number,
 	before: number,
 ): Uint32Array {
+	if (modulusBits > 16)
+		return projectEachPacked(seed32, [packed], modulusBits, length, before)[0] as Uint32Array;
+
 	requirePacked(packed, modulusBits, length);
 	const { buffer, byteOffset } = packed;
-	if (littleEndianHost && byteOffset % 4 === 0) {
-		// At 16 and 32 bits, the packed layout is the in-memory layout.
-		if (modulusBits === 16)
-			return projectShort(seed32, new Uint16Array(buffer, byteOffset, length), 16, before);
-		if (modulusBits === 32)
-			return projectWords(seed32, new Uint32Array(buffer, byteOffset, length), 32, before);
-	}
+	// At 16 bits, the packed layout is the in-memory layout.
+	if (modulusBits === 16 && littleEndianHost && byteOffset % 2 === 0)
+		return projectShort(seed32, new Uint16Array(buffer, byteOffset, length), 16, before);
+
 	const values = unpackRing(packed, modulusBits, length);
 	const projections = projectRing(seed32, values, modulusBits, before);
 	releaseMemory(values);
 	return projections;
+}
+
+/**
+ * Like {@link projectPacked}, for several vectors. Above 16 bits, they share the cost of the keystream.
+ * @throws AlthingError `crypto.bad_key`, `crypto.bad_length`
+ */
+export function projectEachPacked(
+	seed32: Uint8Array,
+	vectors: readonly Uint8Array[],
+	modulusBits: ModulusBits,
+	length: number,
+	before: number,
+): Uint32Array[] {
+	if (modulusBits <= 16)
+		return vectors.map((packed) => projectPacked(seed32, packed, modulusBits, length, before));
+	const words = vectors.map((packed) => packedWords(packed, modulusBits, length));
+	return modulusBits === WIDE_BITS
+		? projectWide(seed32, words, length, before)
+		: projectWords(seed32, words, modulusBits, length, before);
 }
 
 /** Computes sixteen projections in parallel (ringProjectionSums.wat). */
@@ -97,28 +118,49 @@ function projectShort(
 /** The sum of this many 16-bit digits fits a word. */
 const DIGITS_AT_ONCE = 2 ** 16;
 
-/** Projects each 16-bit digit on the same rows, and recombines the exact sums mod 2^64. */
-function projectWide(seed32: Uint8Array, words: Uint32Array, before: number): Uint32Array {
-	const total = new Uint32Array(2 * PROJECTIONS);
-	for (let first = 0; 2 * first < words.length; first += DIGITS_AT_ONCE) {
-		const some = words.subarray(2 * first, 2 * (first + DIGITS_AT_ONCE));
-		const digits = new Uint32Array(some.length / 2);
-		for (let shift = 0; shift < WIDE_BITS; shift += 16) {
-			for (let i = 0; i < digits.length; i++)
-				digits[i] = (some[2 * i + (shift >> 5)]! >>> (shift % 32)) & 0xffff;
-			const sums = projectWords(seed32, digits, 32, before + first);
-			addWide(total, toWide(Float64Array.from(sums, (sum) => sum * 2 ** shift)));
+/**
+ * Projects the two 16-bit digits of the low words, whose sums are exact, and the high words, whose sums matter only
+ * mod 2^32. The three recombine mod 2^64.
+ * @param vectors give two words for each value
+ */
+function projectWide(
+	seed32: Uint8Array,
+	vectors: readonly ReadWords[],
+	length: number,
+	before: number,
+): Uint32Array[] {
+	const totals = vectors.map(() => new Uint32Array(2 * PROJECTIONS));
+	const words = new Uint32Array(2 * Math.min(length, CHUNK_WORDS));
+	for (let start = 0; start < length; start += DIGITS_AT_ONCE) {
+		// The three are read in turn for each block, so the first fetches the block for all.
+		const digits = vectors.flatMap((read): ReadWords[] => [
+			(first, into) => {
+				read(2 * (start + first), words.subarray(0, 2 * into.length));
+				for (let i = 0; i < into.length; i++) into[i] = words[2 * i]! & 0xffff;
+			},
+			(_, into) => {
+				for (let i = 0; i < into.length; i++) into[i] = words[2 * i]! >>> 16;
+			},
+			(_, into) => {
+				for (let i = 0; i < into.length; i++) into[i] = words[2 * i + 1]!;
+			},
+		]);
+		const count = Math.min(DIGITS_AT_ONCE, length - start);
+		for (const [i, sums] of chosenSums("subsets", seed32, digits, count, before + start).entries()) {
+			const unit = 2 ** (16 * (i % 3));
+			addWide(totals[Math.floor(i / 3)]!, toWide(Float64Array.from(sums, (sum) => sum * unit)));
 		}
 	}
-	return total;
+	return totals;
 }
 
 function projectWords(
 	seed32: Uint8Array,
-	values: Uint32Array,
+	vectors: readonly ReadWords[],
 	modulusBits: ModulusBits,
+	length: number,
 	before: number,
-): Uint32Array {
+): Uint32Array[] {
 	const mask = modulusBits === 32 ? -1 : 2 ** modulusBits - 1;
-	return chosenSums("subsets", seed32, values, before).map((sum) => sum & mask);
+	return chosenSums("subsets", seed32, vectors, length, before).map((sums) => sums.map((sum) => sum & mask));
 }

@@ -5,19 +5,19 @@
 import { AlthingError } from "../error.ts";
 import { SUBSET_LOOKUP_KERNEL } from "../kernels/subsetLookupBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
-import { forEachChunk } from "./maskStream.ts";
+import { CHUNK_WORDS, forEachChunk } from "./maskStream.ts";
 
 interface WasmExports {
 	readonly memory: { readonly buffer: ArrayBuffer };
 	readonly valuesAt: WasmGlobal;
 	readonly sumsAt: WasmGlobal;
 	readonly streamAt: WasmGlobal;
-	subsets(groups: number): void;
-	signs(groups: number): void;
+	subsets(first: number, groups: number): void;
+	signs(first: number, groups: number): void;
 }
 
 /** The maximum number of groups per call. */
-const BLOCK_GROUPS = 128;
+const CALL_GROUPS = 128;
 const littleEndianHost = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1;
 
 interface Lookup extends Pick<WasmExports, "subsets" | "signs"> {
@@ -32,9 +32,9 @@ function instantiate(): Lookup {
 	const wasm = wasmInstance<WasmExports>(SUBSET_LOOKUP_KERNEL);
 	const { buffer } = wasm.memory;
 	return {
-		values: new Uint32Array(buffer, wasm.valuesAt.value, 8 * BLOCK_GROUPS),
+		values: new Uint32Array(buffer, wasm.valuesAt.value, CHUNK_WORDS),
 		sums: new Uint32Array(buffer, wasm.sumsAt.value, 128),
-		stream: new Uint8Array(buffer, wasm.streamAt.value, 128 * BLOCK_GROUPS),
+		stream: new Uint8Array(buffer, wasm.streamAt.value, 4 * CHUNK_WORDS),
 		subsets: wasm.subsets,
 		signs: wasm.signs,
 	};
@@ -48,9 +48,16 @@ const SHAPES = {
 	signs: { group: 4, streamBytes: 16, sums: 16 },
 } as const;
 
+/** Fills `into` with a vector's values from `first` on. It is called for consecutive blocks, which start at multiples of 8. */
+export type ReadWords = (first: number, into: Uint32Array) => void;
+
+export function wordsOf(values: Uint32Array): ReadWords {
+	return (first, into) => into.set(values.subarray(first, first + into.length));
+}
+
 /**
- * Returns the sums, mod 2^32, of the subsets selected by the seed's AES-256-CTR keystream. The running time
- * depends only on public lengths.
+ * Returns, for each vector, the sums mod 2^32 of the subsets selected by the seed's AES-256-CTR keystream. The keystream
+ * is computed once for all of them. The running time depends only on public lengths.
  * @param seed32 32 public bytes
  * @param before the offset of a slice within the whole vector, in whole groups
  * @throws AlthingError `crypto.bad_key`
@@ -58,34 +65,40 @@ const SHAPES = {
 export function chosenSums(
 	kind: keyof typeof SHAPES,
 	seed32: Uint8Array,
-	values: Uint32Array,
+	vectors: readonly ReadWords[],
+	length: number,
 	before: number,
-): Uint32Array {
+): Uint32Array[] {
 	if (seed32.length !== 32)
 		throw new AlthingError("crypto.bad_key", `A projection seed has 32 bytes, not ${seed32.length}.`);
 	instance ??= instantiate();
 	const lookup = instance;
 	const { group, streamBytes, sums } = SHAPES[kind];
-	lookup.sums.fill(0);
+	const totals = vectors.map(() => new Uint32Array(sums));
+
 	const add = (offset: number, words: Uint32Array) => {
-		const stream = new Uint8Array(words.buffer, words.byteOffset, words.byteLength);
 		const first = ((4 * offset) / streamBytes) * group;
-		const groups = stream.length / streamBytes;
-		for (let done = 0; done < groups; done += BLOCK_GROUPS) {
-			const count = Math.min(BLOCK_GROUPS, groups - done);
-			const some = values.subarray(first + done * group, first + (done + count) * group);
-			lookup.values.set(some);
-			lookup.values.fill(0, some.length, count * group);
-			if (!littleEndianHost) swap(lookup.values);
-			lookup.stream.set(stream.subarray(done * streamBytes, (done + count) * streamBytes));
-			lookup[kind](count);
+		const groups = words.byteLength / streamBytes;
+		const block = lookup.values.subarray(0, Math.min(groups * group, length - first));
+		lookup.stream.set(new Uint8Array(words.buffer, words.byteOffset, words.byteLength));
+		lookup.values.fill(0, block.length, groups * group);
+		for (const [i, read] of vectors.entries()) {
+			const total = totals[i] as Uint32Array;
+			read(first, block);
+			if (!littleEndianHost) swap(block);
+			lookup.sums.set(total);
+			for (let done = 0; done < groups; done += CALL_GROUPS)
+				lookup[kind](done, Math.min(CALL_GROUPS, groups - done));
+			total.set(lookup.sums.subarray(0, sums));
 		}
 	};
-	const length = (Math.ceil(values.length / group) * streamBytes) / 4;
-	forEachChunk(length, seed32, add, ((before / group) * streamBytes) / 4);
-	const result = lookup.sums.slice(0, sums);
-	if (!littleEndianHost) swap(result);
-	return result;
+	const streamWords = (Math.ceil(length / group) * streamBytes) / 4;
+	forEachChunk(streamWords, seed32, add, ((before / group) * streamBytes) / 4);
+
+	// The buffer may have held a mask.
+	lookup.values.fill(0, 0, length);
+	if (!littleEndianHost) totals.forEach(swap);
+	return totals;
 }
 
 /** WebAssembly memory is little-endian on every host. */

@@ -22,8 +22,10 @@ export function addWide(total: Uint32Array, words: Uint32Array, sign: 1 | -1 = 1
 }
 
 /** Converts signed integers to ring elements. */
-export function toWide(values: Int32Array | Float64Array): Uint32Array {
-	const words = new Uint32Array(2 * values.length);
+export function toWide(
+	values: Int32Array | Float64Array,
+	words: Uint32Array = new Uint32Array(2 * values.length),
+): Uint32Array {
 	for (let i = 0; i < values.length; i++) {
 		words[2 * i] = values[i]!;
 		words[2 * i + 1] = Math.floor(values[i]! / WORD);
@@ -32,8 +34,15 @@ export function toWide(values: Int32Array | Float64Array): Uint32Array {
 }
 
 /** Converts ring elements to signed integers, which are exact up to 2^53. @throws AlthingError `crypto.bad_length` */
-export function fromWide(words: Uint32Array): Float64Array {
-	if (words.length % 2 !== 0)
-		throw new AlthingError("crypto.bad_length", `${words.length} words are not whole 64-bit values.`);
-	return new Float64Array(words.length / 2).map((_, i) => (words[2 * i + 1]! | 0) * WORD + words[2 * i]!);
+export function fromWide(
+	words: Uint32Array,
+	values: Float64Array = new Float64Array(words.length >> 1),
+): Float64Array {
+	if (words.length !== 2 * values.length)
+		throw new AlthingError(
+			"crypto.bad_length",
+			`${words.length} words are not ${values.length} whole 64-bit values.`,
+		);
+	for (let i = 0; i < values.length; i++) values[i] = (words[2 * i + 1]! | 0) * WORD + words[2 * i]!;
+	return values;
 }

@@ -51,6 +51,7 @@ export const LONG_TESTS = [
 	"protocols/aggregation/hierarchy/{spoiledCohort,treeSum}",
 	"protocols/aggregation/inputValidation/{convictions,normBound,reputation}",
 	"protocols/aggregation/tasks/pieces",
+	"protocols/aggregation/tasks/plainPieces",
 	"protocols/agreement/{lateJoiners,manyMembers,waitingForPeople}",
 	"protocols/decision/{bounds,earlySeeds,runs}",
 	"protocols/federation/{charterDecision,manyMembers,membership,protection,upgrade}",

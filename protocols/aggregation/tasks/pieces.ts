@@ -5,16 +5,18 @@
 
 import { releaseBuffer, releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import { projectOnDirection, roundedDirection } from "../../../crypto/masking/directionProjection.ts";
-import { ALIGNMENT, applyMasks, maskPacked } from "../../../crypto/masking/maskStream.ts";
+import { ALIGNMENT, applyMasks, maskPacked, maskWords } from "../../../crypto/masking/maskStream.ts";
 import {
 	type ModulusBits,
 	packedSize,
 	packedSum,
+	packedWords,
+	requirePacked,
 	unpackedSum,
 	unpackRing,
 } from "../../../crypto/masking/ringPacking.ts";
-import { projectPacked, projectRing } from "../../../crypto/masking/ringProjection.ts";
-import { projectSigns } from "../../../crypto/masking/signProjection.ts";
+import { projectEachPacked, projectRing } from "../../../crypto/masking/ringProjection.ts";
+import { projectSigns, projectSignsOfEach } from "../../../crypto/masking/signProjection.ts";
 import { addWide, WIDE_BITS, wordCount } from "../../../crypto/masking/wideRing.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { maskCommitment, type NormStatement, proveNorm, verifyNorms } from "./normProof.ts";
@@ -128,47 +130,73 @@ export function buffersOf(piece: VectorPiece | PieceResult): ArrayBuffer[] {
 
 function added(piece: Extract<VectorPiece, { kind: "add" }>): PieceResult {
 	const { modulusBits, first, count, add, subtract, as } = piece;
-	const packed = piece.packed[0] ?? new Uint8Array(packedSize(count, modulusBits));
-	if (add.length + subtract.length === 0) packedSum(piece, modulusBits, count, packed);
-	else if (modulusBits === 16 || modulusBits === 32) {
-		if (piece.values !== undefined || piece.packed.length > 1) packedSum(piece, modulusBits, count, packed);
-		maskPacked(packed, modulusBits, add, subtract, first);
-	} else {
-		const values = unpackedSum(piece, modulusBits, count);
-		applyMasks(values, modulusBits, add, subtract, first);
-		packedSum({ values, packed: [] }, modulusBits, count, packed);
-		releaseMemory(values);
+	const isInLanes = modulusBits === 16 || modulusBits === 32 || modulusBits === WIDE_BITS;
+	const room = () => piece.packed[0] ?? new Uint8Array(packedSize(count, modulusBits));
+	if (as === "packed" && (isInLanes || add.length + subtract.length === 0)) {
+		const packed = room();
+		if (piece.values !== undefined || piece.packed.length !== 1 || !isInLanes)
+			packedSum(piece, modulusBits, count, packed);
+		else requirePacked(packed, modulusBits, count);
+		if (isInLanes) maskPacked(packed, modulusBits, add, subtract, first);
+		if (piece.values !== undefined) releaseMemory(piece.values);
+		return { kind: "packed", packed };
 	}
+
+	const values = unpackedSum(piece, modulusBits, count);
 	if (piece.values !== undefined) releaseMemory(piece.values);
-	if (as === "packed") return { kind: "packed", packed };
-	const values = unpackRing(packed, modulusBits, count);
-	releaseBuffer(packed);
-	return { kind: "values", values };
+	applyMasks(values, modulusBits, add, subtract, first);
+	if (as === "values") {
+		if (piece.packed[0] !== undefined) releaseBuffer(piece.packed[0]);
+		reduce(values, modulusBits);
+		return { kind: "values", values };
+	}
+
+	const packed = packedSum({ values, packed: [] }, modulusBits, count, room());
+	releaseMemory(values);
+	return { kind: "packed", packed };
 }
 
-function projected(piece: Extract<VectorPiece, { kind: "project" }>): Uint32Array[] {
+type ProjectPiece = Extract<VectorPiece, { kind: "project" }>;
+
+function projected(piece: ProjectPiece): Uint32Array[] {
+	const all = projectedTogether(piece) ?? projectedInTurn(piece);
+	for (const buffer of buffersOf(piece)) buffer.transfer(0);
+	return all;
+}
+
+/** Projects block by block, and expands the rows once for all vectors. Undefined for the rarer kinds of pieces. */
+function projectedTogether(piece: ProjectPiece): Uint32Array[] | undefined {
+	const { rows, modulusBits, first, count, coordinates, packed, keys } = piece;
+	if (rows.kind === "ring") {
+		const isPlain = keys.length === 0 && coordinates === count;
+		return isPlain ? projectEachPacked(rows.seed, packed, modulusBits, count, first) : undefined;
+	}
+
+	if (rows.direction !== undefined || modulusBits === WIDE_BITS) return undefined;
+	const vectors = [
+		...packed.map((part) => packedWords(part, modulusBits, count)),
+		...keys.map((key) => maskWords(key, modulusBits, first)),
+	];
+	return projectSignsOfEach(rows.seed, vectors, modulusBits, coordinates, first);
+}
+
+/** Projects one vector at a time, because expanding all masks together would take many times the piece's memory. */
+function projectedInTurn(piece: ProjectPiece): Uint32Array[] {
 	const { rows, modulusBits, first, count, coordinates, packed, keys } = piece;
 	const project = projectionOn(rows, piece);
-	// Project one at a time, because expanding all masks together would take many times the piece's memory.
 	const projectOwn = (vector: Uint32Array) => {
 		const projections = project(vector.subarray(0, wordCount(coordinates, modulusBits)));
 		releaseMemory(vector);
 		return projections;
 	};
-	const all = [
-		...packed.map((part) =>
-			rows.kind === "ring" && coordinates === count
-				? projectPacked(rows.seed, part, modulusBits, count, first)
-				: projectOwn(unpackRing(part, modulusBits, count)),
-		),
+	return [
+		...packed.map((part) => projectOwn(unpackRing(part, modulusBits, count))),
 		...keys.map((key) => {
 			const mask = new Uint32Array(wordCount(coordinates, modulusBits));
 			applyMasks(mask, modulusBits, [key], [], first);
 			return projectOwn(mask);
 		}),
 	];
-	for (const buffer of buffersOf(piece)) buffer.transfer(0);
-	return all;
 }
 
 function projectionOn(rows: Rows, { modulusBits, first }: Part): (part: Uint32Array) => Uint32Array {
@@ -191,6 +219,6 @@ export function addInto(total: Uint32Array, values: Uint32Array, modulusBits: Mo
 /** Keeps the low bits of each value. */
 export function reduce(values: Uint32Array, modulusBits: ModulusBits): void {
 	if (modulusBits >= 32) return;
-	const mask = 2 ** modulusBits - 1;
+	const mask = (2 ** modulusBits - 1) | 0;
 	for (let i = 0; i < values.length; i++) values[i] = (values[i] as number) & mask;
 }
