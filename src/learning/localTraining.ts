@@ -86,7 +86,9 @@ export async function trainOverEpochs(
 	}
 
 	descent.requireFinite();
-	return { delta: difference(parameters, start), steps };
+	const delta = difference(parameters, start);
+	discard(parameters);
+	return { delta, steps };
 }
 
 /**
@@ -174,7 +176,9 @@ export async function trainLocallyInPrivate(
 		discard(sum);
 		discard(batch.features);
 	}
-	return { delta: difference(parameters, start), steps: plan.steps };
+	const delta = difference(parameters, start);
+	discard(parameters);
+	return { delta, steps: plan.steps };
 }
 
 /** @throws AlthingError `learning.not_finite` when training has diverged */

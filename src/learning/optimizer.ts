@@ -10,6 +10,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { forEachBlock, type Values, valuesOf } from "../privacy/values.ts";
 import { allFinite } from "./finite.ts";
 import { float32AsBytes, float32InBytes } from "./littleEndian.ts";
+import { descend } from "./vectors/passes.ts";
 
 export interface OptimizerSettings {
 	/** Step size, > 0. */
@@ -102,12 +103,12 @@ export function applyGradient(
 	forEachBlock(gradient instanceof Float64Array ? valuesOf(gradient) : gradient, (block, from) => {
 		move(settings, state, block, from, moments);
 		applyFactors?.(block);
-		for (let i = 0; i < block.length; i++) {
-			const parameter = Math.fround(parameters[from + i]! - settings.learningRate * block[i]!);
-			if (!Number.isFinite(parameter))
-				throw diverges(`Parameter ${from + i} would no longer be finite`, step);
-			next[from + i] = parameter;
-		}
+		const stepped = next.subarray(from, from + block.length);
+		if (!inPlace) stepped.set(parameters.subarray(from, from + block.length));
+		descend(stepped, block, settings.learningRate);
+		if (allFinite(stepped)) return;
+		const first = from + stepped.findIndex((value) => !Number.isFinite(value));
+		throw diverges(`Parameter ${first} would no longer be finite`, step);
 	});
 	if (moments.squares !== undefined && !allFinite(moments.squares))
 		throw diverges("A squared gradient is no longer finite", step);

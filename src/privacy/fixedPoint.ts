@@ -267,11 +267,12 @@ export function decodedValues(
 	ring: Uint32Array,
 	{ modulusBits, scale }: Pick<EncodingPlan, "modulusBits" | "scale">,
 ): Values {
-	const shift = 32 - modulusBits;
 	return {
 		length: ring.length,
-		read: (from, into) => {
-			for (let i = 0; i < into.length; i++) into[i] = ((ring[from + i]! << shift) >> shift) / scale;
-		},
+		read: (from, into) => decodeInto(into, ring.subarray(from), 32 - modulusBits, scale),
 	};
+}
+
+function decodeInto(values: Float64Array, ring: Uint32Array, shift: number, scale: number): void {
+	for (let i = 0; i < values.length; i++) values[i] = ((ring[i]! << shift) >> shift) / scale;
 }

@@ -52,42 +52,72 @@ export function part(values: Values, start: number, length: number): Values {
 	return { length, read: (from, into) => values.read(start + from, into) };
 }
 
-/** Returns a lazy elementwise transformation. */
-export function mapped(
-	{ length, read }: Values,
-	change: (value: number, position: number) => number,
-): Values {
+/**
+ * Returns a lazy transformation.
+ * @param change rewrites a block in place. A callback for each value would take several times as long
+ */
+function changed({ length, read }: Values, change: (block: Float64Array, from: number) => void): Values {
 	return {
 		length,
 		read: (from, into) => {
 			read(from, into);
-			for (let i = 0; i < into.length; i++) into[i] = change(into[i]!, from + i);
+			change(into, from);
 		},
 	};
 }
 
-export function scaled(values: Values, factor: number): Values {
-	return factor === 1 ? values : mapped(values, (value) => value * factor);
+/** @param end the values from this position on stay as they are */
+export function scaled(values: Values, factor: number, end = values.length): Values {
+	return factor === 1 ? values : changed(values, (block, from) => multiply(block, factor, end - from));
+}
+
+function multiply(block: Float64Array, factor: number, count: number): void {
+	const end = Math.min(block.length, count);
+	for (let i = 0; i < end; i++) block[i]! *= factor;
+}
+
+/** Divides every value, which rounds differently from multiplying by the reciprocal. */
+export function divided(values: Values, divisor: number): Values {
+	return changed(values, (block) => divide(block, divisor));
+}
+
+function divide(block: Float64Array, divisor: number): void {
+	for (let i = 0; i < block.length; i++) block[i]! /= divisor;
+}
+
+/** Returns the lazy vectors one after another. */
+export function concatenated(parts: readonly Values[]): Values {
+	return {
+		length: parts.reduce((sum, { length }) => sum + length, 0),
+		read: (from, into) => {
+			let start = -from;
+			for (const { length, read } of parts) {
+				const some = into.subarray(Math.max(0, start), Math.max(0, start + length));
+				if (some.length > 0) read(Math.max(0, -start), some);
+				start += length;
+			}
+		},
+	};
 }
 
 /** Returns a lazy vector with one value appended. */
 export function withLast(values: Values, last: number): Values {
-	const { length } = values;
-	return {
-		length: length + 1,
-		read: (from, into) => {
-			values.read(from, into.subarray(0, length - from));
-			if (from + into.length > length) into[length - from] = last;
-		},
-	};
+	return concatenated([values, valuesOf(Float64Array.of(last))]);
 }
 
 export function normOf(values: Values): number {
 	let squares = 0;
 	forEachBlock(values, (block) => {
-		for (let i = 0; i < block.length; i++) squares += block[i]! * block[i]!;
+		squares = plusSquares(squares, block);
 	});
 	return Math.sqrt(squares);
+}
+
+/** A sum in a closure's variable would be allocated anew for every value. */
+function plusSquares(before: number, block: Float64Array): number {
+	let squares = before;
+	for (let i = 0; i < block.length; i++) squares += block[i]! * block[i]!;
+	return squares;
 }
 
 export function valueAt(values: Values, position: number): number {

@@ -111,8 +111,7 @@ export class Noise {
 			() => new Int32Array(samples.length),
 			() => sampler.fill(samples, this.#words),
 		);
-		const mask = 2 ** modulusBits - 1;
-		for (let i = 0; i < full.length; i++) full[i] = (full[i]! + fast[i]!) & mask;
+		addModulo(full, fast, (2 ** modulusBits - 1) | 0);
 		return full;
 	}
 
@@ -168,6 +167,10 @@ export class Noise {
 		const totals = { runs: before.runs + 1, samples: before.samples + samples };
 		this.#draws.set(mechanism, { kind: "gaussian", mechanism, ...totals, samplerDistance });
 	}
+}
+
+function addModulo(total: Uint32Array, terms: Uint32Array, mask: number): void {
+	for (let i = 0; i < total.length; i++) total[i] = (total[i]! + terms[i]!) & mask;
 }
 
 export function laplaceEvent({ scale, sensitivity, touched }: LaplaceMechanism): PrivacyEvent {

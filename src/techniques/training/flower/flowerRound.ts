@@ -9,6 +9,16 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { fromWide, toWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
 import { applyGradient, integerPower, type OptimizerSettings } from "../../../learning/optimizer.ts";
+import {
+	concatenated,
+	divided,
+	forEachBlock,
+	part,
+	scaled,
+	type Values,
+	valueAt,
+	valuesOf,
+} from "../../../privacy/values.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import { metricEntries, namedMetricsOf } from "../evaluation/namedMetrics.ts";
 import { flowerOf } from "../job/flowerChoice.ts";
@@ -73,21 +83,35 @@ export async function flowerContribution(
 		if (reply === undefined) return [0, 0];
 		return [reply.weight * Math.min(high, Math.max(low, reply.metrics.get(name)!)), reply.weight];
 	});
-	const { weight = 0, delta = [] } = trained ?? {};
-	const values = new Float64Array(sums.length + 1 + delta.length);
-	values.set([...sums, weight]);
-	for (let i = 0; i < delta.length; i++) values[sums.length + 1 + i] = weight * delta[i]!;
+	const { weight = 0, delta = new Float32Array() } = trained ?? {};
+	const values = concatenated([valuesOf(Float64Array.of(...sums, weight)), scaled(valuesOf(delta), weight)]);
 	return encoded(values, plan.participants);
 }
 
-function encoded(values: Float64Array, participants: number): Uint32Array {
+function encoded(values: Values, participants: number): Uint32Array {
 	const largest = Math.floor(MAX_SUM / SCALE / participants);
-	if (!values.every((value) => Math.abs(value) <= largest))
-		throw new AlthingError(
-			"learning.not_finite",
-			`A change of a parameter, or a metric, times num-examples exceeds ${largest}, so the sum could overflow. Lower the app's learning rate, or narrow the bounds in training.metrics.`,
-		);
-	return toWide(values.map((value) => Math.round(value * SCALE)));
+	const words = new Uint32Array(2 * values.length);
+	forEachBlock(values, (block, from) => {
+		if (!roundWithin(block, largest))
+			throw new AlthingError(
+				"learning.not_finite",
+				`A change of a parameter, or a metric, times num-examples exceeds ${largest}, so the sum could overflow. Lower the app's learning rate, or narrow the bounds in training.metrics.`,
+			);
+		toWide(block, words.subarray(2 * from));
+	});
+	return words;
+}
+
+/** Rounds to integer units in place, as `Math.round` does. @returns false if a value exceeds `largest` or is NaN */
+function roundWithin(block: Float64Array, largest: number): boolean {
+	for (let i = 0; i < block.length; i++) {
+		if (!(Math.abs(block[i]!) <= largest)) return false;
+		const units = block[i]! * SCALE;
+		const below = Math.floor(units);
+		// `Math.round` takes a branch here, which the processor cannot predict.
+		block[i] = below + Number(units - below >= 0.5);
+	}
+	return true;
 }
 
 /** Returns the weighted means of the metrics that any participant reported. */
@@ -102,14 +126,24 @@ export function flowerMetrics({ training }: ResolvedJobSpec, sum: Uint32Array): 
 
 /**
  * Steps the global model by the weighted mean update. It stays as it is if no participant had examples.
+ * @param inPlace whether the next state may overwrite the vectors of `state`
  * @throws AlthingError `learning.not_finite`
  */
-export function flowerStateAfter(spec: ResolvedJobSpec, state: GlobalState, sum: Uint32Array): GlobalState {
-	const sums = fromWide(sum).subarray(2 * namedMetricsOf(spec.training).length);
-	const weight = sums[0]!;
+export function flowerStateAfter(
+	spec: ResolvedJobSpec,
+	state: GlobalState,
+	sum: Uint32Array,
+	inPlace = false,
+): GlobalState {
+	const words = sum.subarray(4 * namedMetricsOf(spec.training).length);
+	const sums: Values = {
+		length: words.length / 2,
+		read: (from, into) => fromWide(words.subarray(2 * from, 2 * (from + into.length)), into),
+	};
+	const weight = valueAt(sums, 0);
 	if (weight <= 0) return state;
 
-	const gradient = sums.subarray(1).map((value) => -value / weight);
+	const gradient = divided(part(sums, 1, sums.length - 1), -weight);
 	const settings = {
 		...asInFlower(optimizerOf(spec), state.optimizer.step + 1),
 		factors: rateFactorsOf(spec),
@@ -119,6 +153,7 @@ export function flowerStateAfter(spec: ResolvedJobSpec, state: GlobalState, sum:
 		state.optimizer,
 		state.parameters,
 		gradient,
+		inPlace,
 	);
 	return { ...state, parameters, optimizer };
 }

@@ -20,7 +20,7 @@ import { Noise } from "../../../privacy/kernel/noise.ts";
 import type { FastSet } from "../../../privacy/noiseShares.ts";
 import { type FillWords, systemWords } from "../../../privacy/samplers/randomWords.ts";
 import { roundStochastically } from "../../../privacy/stochasticRounding.ts";
-import { forEachBlock, type Values, type Vector, valuesOf, whole } from "../../../privacy/values.ts";
+import { discard, forEachBlock, type Values, type Vector, valuesOf, whole } from "../../../privacy/values.ts";
 import { isMeasuring } from "../automatic/automaticState.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
@@ -165,7 +165,16 @@ export class LocalTrainer {
 		const compressed =
 			compression === undefined ? undefined : roundCompression(compression, state.compression, round);
 		const own = memory.own ?? INITIAL_LOCAL_STATE;
-		const site = { ...this.#site, compression: compressed, unsent: memory.unsent, own, streamed, noise };
+		const computed: Vector[] = [];
+		const site = {
+			...this.#site,
+			compression: compressed,
+			unsent: memory.unsent,
+			own,
+			streamed,
+			noise,
+			onComputed: (vector: Vector) => computed.push(vector),
+		};
 		const { update, weights, buffers, ...rest } = await this.#update(site, round, state, memory);
 		const evaluates = round % evaluateEveryRounds === 0;
 		const hasMetrics = evaluatesCurve(this.#spec, this.#plan, round);
@@ -196,6 +205,8 @@ export class LocalTrainer {
 			roundStochastically(values, encoding.scale, this.#roundingWords);
 			encode(values, { ...encoding, scale: 1 });
 		}
+		// A float32 vector comes from an attached trainer, which releases it itself.
+		for (const spent of computed) if (spent instanceof Float64Array) discard(spent);
 		putMetrics(this.#plan, metrics, weights, noise, this.#evaluationNoise(sizes, hasMetrics), vector);
 		if (buffers !== undefined) putBuffers(this.#plan, buffers, vector);
 		const { heldOut } = this.#data;

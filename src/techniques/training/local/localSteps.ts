@@ -17,7 +17,14 @@ import {
 } from "../../../learning/localTraining.ts";
 import { trainByProximalModels } from "../../../learning/proximalTraining.ts";
 import type { GradientSum, Trainer } from "../../../learning/trainer.ts";
-import { whole as allOf, mapped, type Values, type Vector, valuesOf } from "../../../privacy/values.ts";
+import {
+	whole as allOf,
+	divided,
+	scaled,
+	type Values,
+	type Vector,
+	valuesOf,
+} from "../../../privacy/values.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clusterPhase, keepsOwnLayers } from "../job/personalizationChoice.ts";
@@ -44,6 +51,8 @@ export interface LocalContext {
 	readonly random?: ((length: number) => Uint8Array) | undefined;
 	/** Replaces `train` if the records do not fit in memory. */
 	readonly streamed?: StreamedRound | undefined;
+	/** Receives the model-sized vectors behind an update, so that they can be freed once it is encoded. */
+	readonly onComputed?: ((vector: Vector) => void) | undefined;
 }
 
 export interface LocalSteps {
@@ -143,7 +152,8 @@ export async function runLocalSteps(
 		const { sum, examples, buffers }: Omit<GradientSum, "lossSum"> =
 			site.streamed?.gradient ?? (await trainer.gradientSum(here.parameters, site.train));
 		if (!allFinite(sum)) throw new AlthingError("learning.not_finite", "The gradient is not finite.");
-		const mean = mapped(valuesOf(sum), (value) => value / examples);
+		if (site.streamed?.gradient === undefined) site.onComputed?.(sum);
+		const mean = divided(valuesOf(sum), examples);
 		return { ...ofOneModel(site, here, own, mean), buffers };
 	}
 	const rule = localStepsOf(training, round, here.common);
@@ -166,12 +176,13 @@ export async function runLocalSteps(
 	}
 	if (training.algorithm === "scaffold") return await controlledSteps(site, state, own, here, rule, train);
 	const trained = await localUpdate(site, here, rule, train);
+	if (site.streamed?.trained === undefined) site.onComputed?.(trained.update.delta);
 	const after = keptLayers(site, own, trained);
 	const buffers = buffersAfter(site, trained);
 	if (training.algorithm !== "fednova")
 		return { ...ofOneModel(site, here, after, negative(trained.update.delta)), buffers };
 	const steps = accumulatedSteps(trained.update.steps, rule);
-	const each = mapped(valuesOf(trained.update.delta), (value) => -value / steps);
+	const each = divided(valuesOf(trained.update.delta), -steps);
 	return { ...ofOneModel(site, here, after, each), steps, buffers };
 }
 
@@ -347,5 +358,5 @@ function moved(start: Float32Array, delta: Vector): Float32Array {
 }
 
 function negative(vector: Vector): Values {
-	return mapped(valuesOf(vector), (value) => -value);
+	return scaled(valuesOf(vector), -1);
 }

@@ -8,10 +8,11 @@ import type { Batch } from "../../../learning/batch.ts";
 import { type Clipping, equalLayerNorms } from "../../../learning/clipping.ts";
 import { trainLocallyInPrivate } from "../../../learning/localTraining.ts";
 import type { Model } from "../../../learning/model.ts";
+import { addTo } from "../../../learning/vectors/passes.ts";
 import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
 import { unlessFailed } from "../../../privacy/kernel/failures.ts";
 import type { Noise } from "../../../privacy/kernel/noise.ts";
-import { mapped, normOf, scaled, type Values, valuesOf, whole, withLast } from "../../../privacy/values.ts";
+import { divided, normOf, scaled, type Values, valuesOf, whole, withLast } from "../../../privacy/values.ts";
 import { additiveSum } from "../additive/additiveRound.ts";
 import { automaticSum, exactSamplingRate } from "../automatic/automaticRound.ts";
 import { type PrivacyChoice, personBounds, recordRate, type SharedNoise } from "../job/privacyChoice.ts";
@@ -94,6 +95,7 @@ export async function recordUpdate(
 		);
 	const clipping = { ...clippingOf(privacy.clipping, model, norm), ...summation };
 	const { sum, withinNorm, examples } = await trainer.clippedGradientSum(state.parameters, batch, clipping);
+	site.onComputed?.(sum);
 	// Selecting coordinates cannot lengthen a clipped gradient.
 	const sent = reduced(compression, valuesOf(sum));
 	if (state.clippingNorm === undefined) return sent;
@@ -102,10 +104,7 @@ export async function recordUpdate(
 
 /** For adaptive clipping, scales the update to units of the norm and appends the count. */
 function withCount({ withinUnit }: TrainingPlan, sent: Values, norm: number, count: number): Values {
-	return withLast(
-		mapped(sent, (value) => value / norm),
-		withinUnit * count,
-	);
+	return withLast(divided(sent, norm), withinUnit * count);
 }
 
 function reduced(compression: RoundCompression | undefined, update: Values): Values {
@@ -167,9 +166,8 @@ function split(
 	direction: Values,
 ): { readonly sent: Values; readonly unsent?: Float32Array } {
 	if (compression === undefined) return { sent: direction };
-	const update = whole(
-		unsent === undefined ? direction : mapped(direction, (value, i) => value + unsent[i]!),
-	);
+	const update = whole(direction);
+	if (unsent !== undefined) addTo(update, unsent);
 	const sent = valuesOf(compression.reduce(update));
 	return plan.compression?.errorFeedback === true ? { sent, unsent: compression.unsent(update) } : { sent };
 }
@@ -253,8 +251,7 @@ export async function unprotectedUpdate(
 	const { sent, ...rest } = split(site, direction);
 	const factor = shrinkage(sent, boundOf(spec, state));
 	// Control variates are an unweighted mean over the participants.
-	const weighted = layout.variates ?? sent.length;
-	const update = mapped(sent, (value, i) => value * factor * (i < weighted ? share : 1));
+	const update = scaled(scaled(sent, factor), share, layout.variates);
 	const weight = (bounded === undefined ? share : claimed) * spec.aggregation.updateNormBound;
 	weights[cluster] = weight;
 	if (layout.steps !== undefined) weights[layout.steps] = (weight * steps) / MAX_STEPS;

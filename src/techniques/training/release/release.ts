@@ -8,7 +8,15 @@ import { nextClippingNorm } from "../../../learning/adaptiveClipping.ts";
 import { applyGradient } from "../../../learning/optimizer.ts";
 import { decodeRound } from "../../../privacy/correlatedNoise/decoder.ts";
 import { decodedValues } from "../../../privacy/fixedPoint.ts";
-import { part, type Values, valueAt, valuesOf, whole } from "../../../privacy/values.ts";
+import {
+	concatenated,
+	part,
+	scaled,
+	type Values,
+	valueAt,
+	valuesOf,
+	whole,
+} from "../../../privacy/values.ts";
 import { afterAdditiveRound } from "../additive/additiveRound.ts";
 import { afterAutomaticRound } from "../automatic/automaticRound.ts";
 import type { RoundMetrics } from "../evaluation/metrics.ts";
@@ -199,13 +207,8 @@ function meansOf({ whole, compression }: TrainingPlan, estimate: Values, units: 
 	// Compressed jobs have one global model.
 	const { shared, clusters } =
 		compression === undefined ? whole : { shared: compression.values, clusters: 1 };
-	return {
-		length: clusters * shared,
-		read: (from, into) => {
-			estimate.read(from, into);
-			for (let i = 0; i < into.length; i++) into[i]! *= units[Math.floor((from + i) / shared)]!;
-		},
-	};
+	const means = units.slice(0, clusters).map((unit, i) => scaled(part(estimate, i * shared, shared), unit));
+	return concatenated(means);
 }
 
 /** Steps the global models against their mean gradients or, in the `measured` phase, records their losses. */

@@ -4,7 +4,7 @@
  * certified norms of the previous round (runningBound.ts).
  */
 
-import { forEachBlock, mapped, normOf, scaled, type Values, valuesOf } from "../../../privacy/values.ts";
+import { divided, forEachBlock, normOf, scaled, type Values, valuesOf } from "../../../privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { boundedWeightOf, weightedWithin } from "../plan/boundedWeight.ts";
 import { sharedNoiseBound } from "../plan/noise/sharedNoiseBound.ts";
@@ -88,7 +88,7 @@ function averaged(update: Values, momentum: Float32Array | undefined, decay: num
 
 function corrected(momentum: Float32Array): Values {
 	const weights = momentum.at(-1)!;
-	return mapped(valuesOf(momentum.subarray(0, -1)), (value) => value / weights);
+	return divided(valuesOf(momentum.subarray(0, -1)), weights);
 }
 
 export interface RobustUpdate {
