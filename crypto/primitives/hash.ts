@@ -1,5 +1,6 @@
 /** SHA-256 (FIPS 180-4), both plain and over an injective, domain-separated encoding of a list of fields. */
 import { createHash, hash } from "node:crypto";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { type ByteParts, partsOf } from "../encoding/byteParts.ts";
 import { AlthingError } from "../error.ts";
 
@@ -26,6 +27,24 @@ export function hashOf(bytes: ByteParts): Uint8Array {
 	const parts = partsOf(bytes);
 	const hash = sha256(...parts);
 	if (parts.some(({ length }) => length >= LARGE_BYTES)) remembered.set(bytes, hash);
+	return hash;
+}
+
+/** About a millisecond of hashing. */
+const BYTES_PER_TURN = 2 ** 20;
+
+/** Like {@link hashOf}, but lets the event loop run while it hashes large input. */
+export async function hashInTurns(bytes: Uint8Array): Promise<Uint8Array> {
+	if (bytes.length <= BYTES_PER_TURN || remembered.has(bytes)) return hashOf(bytes);
+
+	const hashing = createHash("sha256");
+	for (let at = 0; at < bytes.length; at += BYTES_PER_TURN) {
+		hashing.update(bytes.subarray(at, at + BYTES_PER_TURN));
+		await nextTurn();
+	}
+
+	const hash = new Uint8Array(hashing.digest());
+	remembered.set(bytes, hash);
 	return hash;
 }
 

@@ -126,7 +126,7 @@ function modelRecorder(
 	{ store, trainers, data: { models, localStates } }: LocalParts,
 	scope: JobScope,
 ): JobsOptions["onRound"] {
-	return async (job, { round, commonMetrics, stateHash, resultHash }, epsilonSpent) => {
+	return async (job, { round, commonMetrics, stateHash, modelHash, resultHash }, epsilonSpent) => {
 		const { model, promise, personalizes } = traitsOf(job.spec);
 		const spec = networkJobOf(model) ?? treeJobOf(model);
 		if (spec === undefined) return;
@@ -136,6 +136,7 @@ function modelRecorder(
 			spec,
 			round,
 			stateHash: toHex(stateHash),
+			modelHash,
 			resultHash: toHex(resultHash),
 			metrics: { ...commonMetrics },
 			federation: scope.charter().federation,

@@ -44,8 +44,8 @@ export interface JobModel {
 	readonly formats: readonly ModelFormat[];
 	/** Whether all participants end with the same state. */
 	readonly isCommon: boolean;
-	/** Returns the model's identity. Cheap enough to call every round. */
-	identity(): Promise<ModelIdentity>;
+	/** Returns the model's identity. @param hash if it is known, which saves reading and hashing a large model */
+	identity(hash?: Uint8Array): Promise<ModelIdentity>;
 	/** Renders the model card as Markdown. */
 	card(facts: ModelCardFacts): Promise<string>;
 	/** Draws each column's effect. */

@@ -35,6 +35,8 @@ export interface FinishedRound {
 	readonly round: number;
 	/** The hex SHA-256 of the encoded global state, which is its key in the blob store. */
 	readonly stateHash: string;
+	/** The canonical hash of the model in that state, if it is known. The state is then not read. */
+	readonly modelHash?: Uint8Array | undefined;
 	/** Hex hash of the certified result. */
 	readonly resultHash: string;
 	/** The evaluation of the model that the round started from. Empty if the round was not evaluated. */
@@ -112,7 +114,8 @@ export class RecordedModels {
 			return isFinal ? await this.#recordEvaluation(before, finished) : before;
 		}
 		const model = this.#modelOf({ jobId, spec, state: () => this.#newState(stateHash) });
-		const { hash, parameterCount } = await model.identity();
+		const isStored = await this.#store.blobs.has(stateHash);
+		const { hash, parameterCount } = await model.identity(isStored ? finished.modelHash : undefined);
 		const known = before === undefined ? undefined : factsOf(before);
 		const facts = recordedFacts({
 			...evaluationAfter(finished, known),

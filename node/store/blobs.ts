@@ -1,6 +1,6 @@
 /**
  * Content-addressed storage for large byte strings. Each blob is one encrypted file, written atomically. The
- * file name is the SHA-256 of the plaintext, so anyone who can read the disk can test whether known content
+ * file name is a hash of the plaintext (blobName.ts), so anyone who can read the disk can test whether known content
  * is present.
  */
 import { closeSync, existsSync, fsync, openSync, renameSync, statSync, writeFileSync } from "node:fs";
@@ -13,10 +13,12 @@ import { releaseMemory } from "../../crypto/encoding/releaseMemory.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { AEAD_TAG_BYTES } from "../../crypto/primitives/aead.ts";
 import { Opening, sealInPieces } from "../../crypto/primitives/aeadInPieces.ts";
-import { hashOf, LARGE_BYTES } from "../../crypto/primitives/hash.ts";
+import { blobName } from "../../crypto/primitives/blobName.ts";
+import { hashInTurns, LARGE_BYTES } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { syncDirectory } from "./directorySync.ts";
 import { createFolder } from "./durableFiles.ts";
+import { writeFully } from "./fileBytes.ts";
 import { StoreFailure } from "./storeFailure.ts";
 
 export interface Blobs {
@@ -79,7 +81,8 @@ class FileBlobs implements Blobs {
 
 	async put(bytes: ByteParts): Promise<string> {
 		const parts = partsOf(bytes);
-		const hash = toHex(hashOf(bytes));
+		for (const part of parts) if (part.length > PIECE_BYTES) await hashInTurns(part);
+		const hash = toHex(blobName(bytes));
 		const path = this.#pathOf(hash);
 		await this.#leaving.get(hash)?.catch(() => undefined);
 		// An existing file may be damaged. The synchronous lookup is much faster than the thread pool.
@@ -168,7 +171,9 @@ class FileBlobs implements Blobs {
 				const to = NONCE_BYTES + count;
 				await readInto(file, piece.subarray(from, to + (isLast ? AEAD_TAG_BYTES : 0)), at + from);
 				opening ??= new Opening(this.#key, piece.slice(0, NONCE_BYTES), associatedData(hash));
-				plaintext.set(opening.next(piece.subarray(NONCE_BYTES, to)), at);
+				const opened = opening.next(piece.subarray(NONCE_BYTES, to));
+				plaintext.set(opened, at);
+				if (count >= LARGE_BYTES) releaseMemory(opened);
 				if (isLast) opening.finish(piece.subarray(to, to + AEAD_TAG_BYTES));
 				at += count;
 			} while (at < plainBytes);
@@ -239,7 +244,12 @@ async function writeShort(path: string, sealed: Iterable<Uint8Array>): Promise<v
 async function writeLong(path: string, sealed: Iterable<Uint8Array>): Promise<void> {
 	const file = await openFile(path, "wx", 0o600);
 	try {
-		await file.writeFile(sealed);
+		let at = 0;
+		for (const piece of sealed) {
+			await writeFully(file, piece, at);
+			at += piece.length;
+			if (piece.length >= LARGE_BYTES) releaseMemory(piece);
+		}
 		await file.sync();
 	} finally {
 		await file.close();

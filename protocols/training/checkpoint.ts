@@ -1,6 +1,8 @@
 /** Checkpoints: a job's position after a round, and how a participant restores it from its journal. */
+
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import { rememberName } from "../../crypto/primitives/blobName.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { reportsLosses } from "../../src/jobs/keys/selectionChoice.ts";
@@ -256,6 +258,7 @@ function sumsIn(
 		const { round, record, secrets } = writeAhead;
 		const { records = [], held = new Map() } = sums.get(round) ?? {};
 		const stored = secrets && blobs.get(toHex(secrets));
+		if (secrets !== undefined && stored !== undefined) rememberName(stored, secrets);
 		const more = record.held === undefined || stored === undefined ? [] : [[record.held, stored] as const];
 		sums.set(round, { records: [...records, record], held: new Map([...held, ...more]) });
 	}

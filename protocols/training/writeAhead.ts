@@ -16,7 +16,7 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 		kind: z.literal("sum"),
 		round: z.int(),
 		record: sumRecordSchema,
-		/** The hash of the session secrets that are stored with the record. */
+		/** The name (blobName.ts) of the session secrets that are stored with the record. */
 		secrets: hashBytes.optional(),
 	}),
 	/** The result that this node computed from a decided sum. Its state is stored with the record. */

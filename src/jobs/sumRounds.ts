@@ -162,6 +162,8 @@ export interface ApplyTask extends OpenedSum {
 
 export interface AppliedSum {
 	readonly state: Uint8Array;
+	/** For a large state: its SHA-256, and the canonical hash of its model. */
+	readonly hashes?: { readonly state: Uint8Array; readonly model: Uint8Array };
 	readonly metrics: Readonly<Record<string, number>>;
 	/** With plaintext aggregation, the indices of the survivors that the robust rule excluded. */
 	readonly leftOut?: readonly number[];

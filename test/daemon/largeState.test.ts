@@ -1,4 +1,4 @@
-/** A member that was away fetches a state that exceeds the payload limit. */
+/** A member that was away fetches a state that exceeds the payload limit, and no member hoards states. */
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -8,6 +8,8 @@ const TEST_MS = 180_000;
 const ROUNDS = 5;
 /** The smallest limit there is. */
 const PAYLOAD_MIB = 1;
+/** The recorded model and the one before it, two later states, and the masked sums of three rounds. */
+const MAX_BLOBS = 7;
 
 let fleet: Fleet;
 
@@ -23,12 +25,12 @@ beforeAll(async () => {
 afterAll(() => fleet?.end());
 
 /** A perceptron with 75 x `hidden` + 10 parameters. Adam's moments make its state several times their size. */
-function perceptronJob(hidden: number) {
+function perceptronJob(hidden: number, rounds = ROUNDS) {
 	return {
-		...digitsJob({ rounds: ROUNDS, phaseTimeoutMs: 5000 }),
+		...digitsJob({ rounds, phaseTimeoutMs: 5000 }),
 		model: { kind: "multilayer_perceptron", hidden: [hidden] },
 		training: {
-			rounds: ROUNDS,
+			rounds,
 			optimizer: "adam",
 			momentum: 0.9,
 			serverLearningRate: 0.01,
@@ -37,13 +39,15 @@ function perceptronJob(hidden: number) {
 	};
 }
 
+async function blobsOf(node: FleetNode) {
+	const folder = join(node.directory, "store", "blobs");
+	return (await readdir(folder, { recursive: true, withFileTypes: true })).filter((entry) => entry.isFile());
+}
+
 /** The size of the latest state in a node's store. */
 async function stateBytes(node: FleetNode, job: string): Promise<number> {
 	const hash = String(node.eventsOf("job.round", job).at(-1)?.data.stateHash);
-	const blobs = await readdir(join(node.directory, "store", "blobs"), {
-		recursive: true,
-		withFileTypes: true,
-	});
+	const blobs = await blobsOf(node);
 	const blob = blobs.find(({ name }) => name.includes(hash.slice(-32)));
 	return (await stat(join(blob!.parentPath, blob!.name))).size;
 }
@@ -68,4 +72,24 @@ it("ends with the same model as the members that stayed", { timeout: TEST_MS }, 
 	await away.start();
 	await away.untilCompleted(job);
 	expect(await away.modelHash(job)).toBe(await first.modelHash(job));
+});
+
+it("keeps a bounded number of states and sums, also across a crash", { timeout: TEST_MS }, async () => {
+	const [first, crashing] = [fleet.node(0), fleet.node(3)];
+	const counts = () => Promise.all(fleet.nodes.map(async (node) => (await blobsOf(node)).length));
+	const before = await counts();
+	const added = async () => (await counts()).map((count, i) => count - before[i]!);
+
+	const { id: job } = await first.call("job.submit", { spec: perceptronJob(1300, 16) });
+	for (let rounds = 1; rounds <= 16; rounds++) {
+		await first.untilJob(job, ({ history }) => history.length >= rounds);
+		expect(Math.max(...(await added()))).toBeLessThanOrEqual(MAX_BLOBS);
+		if (rounds === 4) await crashing.kill();
+		if (rounds === 8) await crashing.start();
+	}
+
+	await Promise.all(fleet.nodes.map((node) => node.untilCompleted(job)));
+	// A node finishes its deletions before it exits.
+	await Promise.all(fleet.nodes.map((node) => node.stop()));
+	expect(await added()).toEqual([2, 2, 2, 2]);
 });

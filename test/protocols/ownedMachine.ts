@@ -1,7 +1,7 @@
 /** Machines of jobs as simulations drive them. */
-import { type ByteParts, joined, partsOf } from "../../crypto/encoding/byteParts.ts";
+import { type ByteParts, joined } from "../../crypto/encoding/byteParts.ts";
 import { toHex } from "../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../crypto/primitives/hash.ts";
+import { blobName } from "../../crypto/primitives/blobName.ts";
 import type { Effects, Machine, PeerId, PersistedStep } from "../../protocols/contract.ts";
 
 /** A task, and whose it is. */
@@ -20,7 +20,7 @@ export function owned<Message, Task, Output>(
 		...effects,
 		work: effects.work?.map(({ id, task }) => ({ id, task: { peer, task } })),
 		persist: effects.persist?.map(({ record, blob }) => {
-			if (blob !== undefined) disk.set(toHex(sha256(...partsOf(blob))), joined(blob));
+			if (blob !== undefined) disk.set(toHex(blobName(blob)), joined(blob));
 			return record;
 		}),
 	};

@@ -152,6 +152,8 @@ export interface RoundModel {
 	/** The metrics that all participants know, for the model card. */
 	readonly commonMetrics: Readonly<Record<string, number>>;
 	readonly stateHash: Uint8Array;
+	/** The canonical hash of the model in that state, if it is already known. */
+	readonly modelHash?: Uint8Array | undefined;
 	readonly resultHash: Uint8Array;
 }
 

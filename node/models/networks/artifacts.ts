@@ -2,7 +2,7 @@
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import { hasCode } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { hashInTurns } from "../../../crypto/primitives/hash.ts";
 import type { DescribedRecords } from "../../../src/learning/formats/describedRecords.ts";
 import { exportLayersModel } from "../../../src/learning/formats/layersModel.ts";
 import {
@@ -55,7 +55,7 @@ export async function fileHashesOf(
 	for (const format of networkFormats) {
 		try {
 			for (const { name, bytes } of modelFiles(trained, format, records)) {
-				hashes[name] = toHex(sha256(bytes));
+				hashes[name] = toHex(await hashInTurns(bytes));
 				// This buffer is as large as the model, and is not shared.
 				releaseMemory(bytes);
 			}

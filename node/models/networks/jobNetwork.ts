@@ -5,7 +5,6 @@
 
 import { releaseBuffer } from "../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { Figure } from "../../../src/charts/figure.ts";
 import {
 	createModelCard,
@@ -13,12 +12,13 @@ import {
 	modelCardMarkdown,
 } from "../../../src/learning/formats/modelCard.ts";
 import { joinTensors, type TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
-import { parameterCount, parametersHash } from "../../../src/learning/model.ts";
+import { parameterCount } from "../../../src/learning/model.ts";
 import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { clustersOf } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { trainedPart } from "../../../src/techniques/training/release/appendedSums.ts";
+import { canonicalHash } from "../../../src/techniques/training/release/canonicalHash.ts";
 import { decodeGlobalState, type GlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { fittingFormat, networkFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/jobs/models.ts";
@@ -64,17 +64,16 @@ export class JobNetwork implements JobModel {
 		this.isCommon = source.spec.training.schedule !== "gossip";
 	}
 
-	async identity(): Promise<ModelIdentity> {
-		const common = await this.#common();
-		const hashes = common
-			.map((trained) => trainedPart(this.#source.spec, trained))
-			.map(({ model, parameters }) => parametersHash(model, parameters)) as [Uint8Array];
+	async identity(known?: Uint8Array): Promise<ModelIdentity> {
+		const { spec } = this.#source;
+		const model = modelOf(spec);
+		if (known !== undefined) return { hash: known, parameterCount: parameterCount(model) };
+
+		const { parameters } = await this.#state();
+		const hash = canonicalHash(spec, model, parameters);
 		// This buffer is as large as the model, and was needed only for the hash.
-		releaseBuffer(common[0].parameters);
-		return {
-			hash: hashes.length === 1 ? hashes[0] : hashFields("althing/model/clusters/v1", ...hashes),
-			parameterCount: parameterCount(common[0].model),
-		};
+		releaseBuffer(parameters);
+		return { hash, parameterCount: parameterCount(model) };
 	}
 
 	async card(facts: ModelCardFacts): Promise<string> {

@@ -3,7 +3,7 @@
  * that result when the next round's decision names it.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { hashOf } from "../../../crypto/primitives/hash.ts";
+import { blobName } from "../../../crypto/primitives/blobName.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { PAIR } from "../../../src/jobs/smallSums.ts";
 import type { RoundEffects, RoundSum, SumOutput, SumValue } from "../../aggregation/index.ts";
@@ -124,7 +124,7 @@ export class RoundLifecycle {
 	/** Translates the effects of a sum into the job's. Write-ahead records come first. */
 	#relay(out: Collector, number: number, effects: RoundEffects, nowMs: number): void {
 		for (const { record, held } of effects.persist ?? []) {
-			const secrets = held && hashOf(held);
+			const secrets = held && blobName(held);
 			const entry = { kind: "sum" as const, round: number, record };
 			out.persist(encodeWriteAhead(secrets === undefined ? entry : { ...entry, secrets }, held));
 		}

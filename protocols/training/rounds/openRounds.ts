@@ -1,6 +1,6 @@
 /** The rounds whose aggregation is open at this node: the current one, and the previous one, which peers may still unmask. */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashOf } from "../../../crypto/primitives/hash.ts";
+import { blobName } from "../../../crypto/primitives/blobName.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { TreeSum } from "../../aggregation/hierarchy/index.ts";
 import {
@@ -144,7 +144,7 @@ export class OpenRounds {
 	discardSecrets(out: Collector, rounds: readonly number[]): void {
 		const blobs = rounds.flatMap((number) => {
 			const { held } = this.#rounds.get(number)?.sum.written ?? this.#written.get(number) ?? {};
-			return [...(held?.values() ?? [])].map((secrets) => toHex(hashOf(secrets)));
+			return [...(held?.values() ?? [])].map((secrets) => toHex(blobName(secrets)));
 		});
 		if (blobs.length > 0) out.output({ kind: "obsolete", blobs });
 	}

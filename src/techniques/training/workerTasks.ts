@@ -4,6 +4,7 @@
  */
 
 import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
+import { LARGE_BYTES, sha256 } from "../../../crypto/primitives/hash.ts";
 import type { CachedJob, JobCache } from "../../jobs/jobCache.ts";
 import { passedFor, recordsOf } from "../../jobs/kernel/records.ts";
 import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
@@ -56,8 +57,14 @@ import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./plan/share
 import { type TrainingPlan, widestFastSet } from "./plan/trainingPlan.ts";
 import { networkTally, publicCentre } from "./quality/networkTally.ts";
 import { finishContribution, withoutShares } from "./release/bufferedRounds.ts";
+import { canonicalHash } from "./release/canonicalHash.ts";
 import { encodePublicPart } from "./release/clearUpdate.ts";
-import { decodeGlobalState, encodeGlobalState, encodeGlobalStateInto } from "./release/globalState.ts";
+import {
+	decodeGlobalState,
+	encodeGlobalState,
+	encodeGlobalStateInto,
+	parametersInState,
+} from "./release/globalState.ts";
 import { applyRelease } from "./release/release.ts";
 import { siteNormBound } from "./release/robustUpdate.ts";
 import { sharedInputs, sharedResult } from "./release/sharedUpdate.ts";
@@ -144,18 +151,21 @@ export function trainingWorkerTasks(
 			{ state: before, ownsState: inPlace = false, ...released }: ApplyTask,
 		): Promise<LocalOutcome<AppliedSum>> {
 			const { spec, plan } = job;
-			if (flowerOf(spec)) return appliedFlower(job, before, released);
-			if (isFinalEvaluation(spec.training, released.round)) return evaluated(job, before, released);
+			const flowerFigures = flowerOf(spec) && flowerMetrics(spec, released.sum);
+			if (isFinalEvaluation(spec.training, released.round)) {
+				const metrics = flowerFigures ?? evaluated(job, before, released).result.metrics;
+				const transfer = inPlace ? [before.buffer as ArrayBuffer] : [];
+				return { result: withHashes(job, { state: before, metrics }), transfer };
+			}
+
 			const state = decodeGlobalState(before, globalParameterCount(plan));
-			const { metrics, leftOut, ...applied } = applyRelease({ spec, plan, state, ...released, inPlace });
+			const applied = flowerFigures
+				? { state: flowerStateAfter(spec, state, released.sum, inPlace), metrics: flowerFigures }
+				: applyRelease({ spec, plan, state, ...released, inPlace });
 			if (inPlace) releaseMemory(released.sum);
 			const after = inPlace ? encodeGlobalStateInto(before, applied.state) : encodeGlobalState(applied.state);
 			return {
-				result: {
-					state: after,
-					metrics: { ...metrics },
-					...(leftOut === undefined ? {} : { leftOut }),
-				},
+				result: withHashes(job, { ...applied, state: after, metrics: { ...applied.metrics } }),
 				transfer: [after.buffer as ArrayBuffer],
 			};
 		},
@@ -326,23 +336,22 @@ async function contributeTally(
 async function contributeFlower(
 	attached: AttachedTrainer,
 	job: Job,
-	{ round, state }: ContributeTask,
+	{ round, state, ownsState }: ContributeTask,
 ): Promise<LocalOutcome<LocalContribution>> {
 	const { parameters } = decodeGlobalState(state, job.plan.parameterCount);
 	const vector = await flowerContribution(job, round, parameters, attached.askFlower.bind(attached));
 	attached.releaseAnswers();
+	if (ownsState === true) releaseMemory(state);
 	return { result: { output: seal({ vector }, []) }, transfer: [vector.buffer as ArrayBuffer] };
 }
 
-function appliedFlower(
-	{ spec, plan }: Job,
-	before: Uint8Array,
-	{ round, sum }: Pick<OpenedSum, "round" | "sum">,
-): LocalOutcome<AppliedSum> {
-	const metrics = flowerMetrics(spec, sum);
-	if (isFinalEvaluation(spec.training, round)) return { result: { state: before, metrics } };
-	const state = flowerStateAfter(spec, decodeGlobalState(before, plan.parameterCount), sum);
-	return { result: { state: encodeGlobalState(state), metrics } };
+/** Adds the hashes of a large state, which would hold up the node's event loop. */
+function withHashes({ spec, plan }: Job, applied: AppliedSum): AppliedSum {
+	const { state } = applied;
+	if (state.length < LARGE_BYTES) return applied;
+
+	const parameters = parametersInState(state, globalParameterCount(plan));
+	return { ...applied, hashes: { state: sha256(state), model: canonicalHash(spec, plan.model, parameters) } };
 }
 
 /** Returns the outcome of the final evaluation, which leaves the state unchanged. */

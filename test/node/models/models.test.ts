@@ -161,6 +161,14 @@ async function refusal(
 	);
 }
 
+test("a model whose hash is known is recorded without reading its state", async () => {
+	const modelHash = new Uint8Array(32).fill(7);
+	store.blobs.get = () => expect.fail("the state was read");
+	await finish(0, { modelHash });
+	expect(await models.list()).toMatchObject([{ hash: toHex(modelHash) }]);
+	await expect(finish(1, { modelHash, stateHash: "00".repeat(32) })).rejects.toThrow("the state was read");
+});
+
 test("a model warns of its unfinished job, also as a starting model, and has no empty metrics table", async () => {
 	let state: JobState = "failed";
 	models = new Models({ ...noTrees, store, predict, own, job: async () => ({ state, rounds: 20 }) });

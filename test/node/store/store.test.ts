@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { open } from "../../../crypto/primitives/aead.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { hashFields, rememberHash, sha256 } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { RecordKind } from "../../../node/api/restoreRules.ts";
 import { openBlobs } from "../../../node/store/blobs.ts";
@@ -297,6 +297,15 @@ describe("damage", () => {
 });
 
 describe("blobs", () => {
+	test("large parts whose hashes are known are not hashed again", async () => {
+		const blobs = await openBlobs(directory, key);
+		const [head, slice, known] = [Uint8Array.of(1), new Uint8Array(2 ** 21).fill(2), randomBytes(32)];
+		rememberHash(slice, known);
+		const hash = await blobs.put([head, slice]);
+		expect(hash).toBe(toHex(hashFields("althing/blob/parts/1", sha256(head), known)));
+		expect(Buffer.compare((await blobs.get(hash))!, Buffer.concat([head, slice]))).toBe(0);
+	});
+
 	test("put, get, has, delete", async () => {
 		const store = await openStore({ directory, key });
 		const bytes = new Uint8Array(100_000).fill(9);
@@ -337,7 +346,7 @@ describe("blobs", () => {
 	test("a large one goes to the disk and back in pieces, and is the file that it always was", async () => {
 		const blobs = await openBlobs(directory, key);
 		const bytes = randomBytes(2 * 2 ** 20 + 17);
-		const hash = await blobs.put([bytes.subarray(0, 5), bytes.subarray(5)]);
+		const hash = await blobs.put(bytes);
 		expect(hash).toBe(toHex(sha256(bytes)));
 		expect(Buffer.compare((await blobs.get(hash))!, bytes)).toBe(0);
 		const path = join(directory, hash.slice(0, 2), hash);

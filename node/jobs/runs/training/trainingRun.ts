@@ -5,6 +5,7 @@ import { equalBytes, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { releaseMemory } from "../../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
+import { hashInTurns } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import {
@@ -111,6 +112,7 @@ class TrainingRun implements Run {
 		const initialState = plan.initialState(jobId, seed, startingParameters);
 		// This run owns this copy, which is as large as the model.
 		if (startingParameters !== undefined) releaseMemory(float32AsBytes(startingParameters));
+		await hashInTurns(initialState);
 		const stored = new Map(await storedFor(blobsNeeded(job.records), node));
 		const run = new TrainingRun(job, node, work, initialState, stored);
 		// The machine has kept what it needs.
@@ -447,6 +449,7 @@ class TrainingRun implements Run {
 			postpone,
 			finished: {
 				...modelAfter(content),
+				modelHash: this.#work.modelHashOf(jobId, content.stateHash),
 				attempt,
 				outcome,
 				invited,

@@ -1,6 +1,8 @@
 /** Executes the training protocol's tasks, and holds the state that carries over between rounds. */
 
+import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { rememberHash } from "../../../../crypto/primitives/hash.ts";
 import { aggregateInPieces } from "../../../../protocols/aggregation/index.ts";
 import { runPiece, type VectorPiece } from "../../../../protocols/aggregation/tasks/pieces.ts";
 import type { CertifiedRound } from "../../../../protocols/training/certifiedRounds.ts";
@@ -14,7 +16,7 @@ import {
 } from "../../../../protocols/training/index.ts";
 import { decodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import type { RoundOutput, SumTasks } from "../../../../src/jobs/sumRounds.ts";
+import type { AppliedSum, RoundOutput, SumTasks } from "../../../../src/jobs/sumRounds.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { type CorrelationHistory, historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import type { Noised } from "../../../../src/privacy/kernel/opaque.ts";
@@ -65,6 +67,8 @@ export class TrainingWork {
 		string,
 		{ readonly round: number; readonly output: Promise<Noised<RoundOutput>> }
 	>();
+	/** The hashes of each job's last two large states. */
+	readonly #hashes = new Map<string, readonly NonNullable<AppliedSum["hashes"]>[]>();
 	readonly #unsent: UnsentUpdates;
 	/** The momentum of this node's updates, carried between rounds like the error feedback. */
 	readonly #momenta: UnsentUpdates;
@@ -231,7 +235,18 @@ export class TrainingWork {
 		// In a cohort tree, members still have to forward the sum.
 		const isLastUse = traitsOf(job.spec).cohortSize === undefined;
 		const transfer = [...bufferOf(task.state, task.ownsState), ...bufferOf(task.sum, isLastUse)];
-		return { kind: "applied", ...(await this.#atSite(job, "apply", task, transfer)) };
+		const { hashes, ...applied } = await this.#atSite(job, "apply", task, transfer);
+		if (hashes !== undefined) {
+			rememberHash(applied.state, hashes.state);
+			// A round is certified only while the next one runs.
+			this.#hashes.set(job.jobId, [...(this.#hashes.get(job.jobId) ?? []).slice(-1), hashes]);
+		}
+		return { kind: "applied", ...applied };
+	}
+
+	/** Returns the canonical hash of the model in a state, if a worker has computed it lately. */
+	modelHashOf(jobId: string, stateHash: Uint8Array): Uint8Array | undefined {
+		return this.#hashes.get(jobId)?.find(({ state }) => equalBytes(state, stateHash))?.model;
 	}
 
 	/** Returns this node's private state for the job, after all earlier rounds. */
@@ -312,6 +327,7 @@ export class TrainingWork {
 		this.#prepared.delete(jobId);
 		this.#histories.delete(jobId);
 		this.#correlated.delete(jobId);
+		this.#hashes.delete(jobId);
 		this.#unsent.forget(jobId);
 		this.#momenta.forget(jobId);
 	}

@@ -212,7 +212,7 @@ export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): Gl
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 	const end = HEADER_BYTES + 4 * parameterCount;
 	if (bytes.length < end + 4 || view.getUint32(4, true) !== parameterCount) return damaged();
-	const parameters = float32InBytes(bytes.subarray(HEADER_BYTES, end));
+	const parameters = parametersInState(bytes, parameterCount);
 	switch (view.getUint32(0, true)) {
 		case PLAIN_MAGIC:
 			return { parameters, optimizer: decodeOptimizerState(bytes.subarray(end)) };
@@ -242,6 +242,11 @@ export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): Gl
 		default:
 			return damaged();
 	}
+}
+
+/** Returns a view of the parameters in a state that is known to be valid, without decoding the rest. */
+export function parametersInState(bytes: Uint8Array, parameterCount: number): Float32Array {
+	return float32InBytes(bytes.subarray(HEADER_BYTES, HEADER_BYTES + 4 * parameterCount));
 }
 
 function words(values: ArrayLike<number>): Uint8Array {
