@@ -5,8 +5,8 @@
 import type { Session } from "./onnxSession.ts";
 
 /**
- * Enough for a few models with a few programs and batch sizes each. Every cached graph retains the memory of
- * its step.
+ * Enough for a few models with a few programs and batch sizes each. A cached graph of a small model retains
+ * the memory of its step.
  */
 const CAPACITY = 16;
 

@@ -6,7 +6,7 @@
 import { Tensor } from "onnxruntime-node";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { clippingGroups } from "../clipping.ts";
-import { type Model, modelHash, outputUnits, parameterLayout } from "../model.ts";
+import { type Model, modelHash, outputUnits, parameterCount, parameterLayout } from "../model.ts";
 import { dropoutSizes, inputShapeOf } from "../shapes.ts";
 import { CompiledGraphs } from "./compiledGraphs.ts";
 import { BlockedEmitter } from "./emitter/blockedEmitter.ts";
@@ -18,6 +18,9 @@ import type { Backend, ProgramInputs, ProgramKind, ProgramOutputs } from "./oper
 import { buildProgram } from "./programs.ts";
 
 const graphs = new CompiledGraphs();
+
+/** The graphs of a larger model free their memory after each step. They would keep 11 bytes a parameter, to save 7% of the time. */
+const MIN_UNPOOLED_PARAMETERS = 2 ** 22;
 
 /** The ONNX file of one program of one model at one batch size, with a float32 input for each tensor. */
 function compileProgram(
@@ -91,7 +94,11 @@ export function createOnnxBackend(model: Model, threads = 1): Backend {
 		const scatters = ops.nodes.some(({ opType }) => opType === "ScatterND");
 		// So would an example's result that depends on its chunk's size, as it does with several threads.
 		const isClipped = kind !== "logits" && kind !== "gradient";
-		return await createSession(file, scatters || isClipped ? 1 : threads);
+		return await createSession(
+			file,
+			scatters || isClipped ? 1 : threads,
+			parameterCount(model) < MIN_UNPOOLED_PARAMETERS,
+		);
 	};
 
 	return {

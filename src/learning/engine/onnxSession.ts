@@ -9,8 +9,12 @@ export interface Session {
 	release(): Promise<void>;
 }
 
-/** Compiles an ONNX file. @param threads CPU threads within the graph */
-export async function createSession(file: Uint8Array, threads: number): Promise<Session> {
+/**
+ * Compiles an ONNX file.
+ * @param threads CPU threads within the graph
+ * @param keepsMemory whether the graph keeps a step's memory for the next one
+ */
+export async function createSession(file: Uint8Array, threads: number, keepsMemory = true): Promise<Session> {
 	disableTelemetry();
 	const options: InferenceSession.SessionOptions = {
 		intraOpNumThreads: threads,
@@ -21,6 +25,7 @@ export async function createSession(file: Uint8Array, threads: number): Promise<
 		graphOptimizationLevel: "disabled",
 		// Planning all memory in advance uses a third more than reusing blocks, and is no faster.
 		enableMemPattern: false,
+		enableCpuMemArena: keepsMemory,
 		logSeverityLevel: 3,
 	};
 	const session = await uninterrupted(() => InferenceSession.create(file, options));
