@@ -309,20 +309,31 @@ export function lastCertifiedRound(writeAheads: readonly TrainingWriteAhead[]): 
 	return certifiedIn(writeAheads, contentsOf(writeAheads), sums).at(-1)?.content.round;
 }
 
+/** A blob that a write-ahead record names. */
+export interface NamedBlob {
+	/** The state that a round starts from, or the secrets of one of its sums. */
+	readonly kind: "state" | "secrets";
+	readonly round: number;
+	/** In hex. */
+	readonly hash: string;
+}
+
+export function blobsNamed(writeAheads: readonly Uint8Array[]): NamedBlob[] {
+	const after = ({ round, stateHash }: RoundResult): NamedBlob[] => [
+		{ kind: "state", round: round + 1, hash: toHex(stateHash) },
+	];
+	return writeAheads.map(decodeWriteAhead).flatMap((writeAhead) => {
+		if (writeAhead.kind === "result" || writeAhead.kind === "computed") return after(writeAhead.content);
+		if (writeAhead.kind === "certified") return after(writeAhead.result.content);
+		if (writeAhead.kind !== "sum" || writeAhead.secrets === undefined) return [];
+		return [{ kind: "secrets", round: writeAhead.round, hash: toHex(writeAhead.secrets) }];
+	});
+}
+
 /** Returns the hashes (hex) of the blobs to load before constructing a job from these records. */
 export function blobsNeeded(writeAheads: readonly Uint8Array[]): string[] {
-	const needed = new Map<number, string[]>();
-	const need = (round: number, hash: Uint8Array) =>
-		needed.set(round, [...(needed.get(round) ?? []), toHex(hash)]);
-	for (const writeAhead of writeAheads.map(decodeWriteAhead)) {
-		if (writeAhead.kind === "result" || writeAhead.kind === "computed")
-			need(writeAhead.content.round + 1, writeAhead.content.stateHash);
-		else if (writeAhead.kind === "certified")
-			need(writeAhead.result.content.round + 1, writeAhead.result.content.stateHash);
-		else if (writeAhead.kind === "sum" && writeAhead.secrets !== undefined)
-			need(writeAhead.round, writeAhead.secrets);
-	}
+	const named = blobsNamed(writeAheads).sort((a, b) => b.round - a.round);
 	// The last result may be uncertified, and so may the one before it at a node that is a round behind.
-	const last = [...needed.keys()].reduce((latest, round) => Math.max(latest, round), -Infinity);
-	return [...new Set([last, last - 1, last - 2].flatMap((round) => needed.get(round) ?? []))];
+	const oldest = (named[0]?.round ?? 0) - 2;
+	return [...new Set(named.filter(({ round }) => round >= oldest).map(({ hash }) => hash))];
 }

@@ -15,7 +15,7 @@
  */
 
 export { CertifiedRounds } from "./certifiedRounds.ts";
-export { blobsNeeded } from "./checkpoint.ts";
+export { blobsNamed, blobsNeeded, type NamedBlob } from "./checkpoint.ts";
 export type {
 	JobParticipants,
 	TrainingJobOptions,

@@ -5,10 +5,11 @@ import { equalBytes, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { releaseMemory } from "../../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
-import { hashInTurns } from "../../../../crypto/primitives/hash.ts";
+import { hashInTurns, hashOf } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import {
+	blobsNamed,
 	blobsNeeded,
 	encodeTrainingMessage,
 	hashOfState,
@@ -50,6 +51,7 @@ import {
 } from "../run.ts";
 import { settlementOf } from "../settlement.ts";
 import { failureOf, outOfRounds, waitReason } from "./fixedSet.ts";
+import { RoundBlobs } from "./roundBlobs.ts";
 import { lackedForCohorts, lackedForRounds, neededForRound } from "./roundMinimum.ts";
 import { roundOverlap } from "./roundOverlap.ts";
 import { decodeWithin, maximumStateBytes, StateSource } from "./stateSource.ts";
@@ -83,6 +85,7 @@ class TrainingRun implements Run {
 	readonly #work: TrainingWork;
 	readonly #machine: TrainingJob;
 	readonly #initialHash: Uint8Array;
+	readonly #roundBlobs: RoundBlobs;
 	readonly #stopping = new AbortController();
 	#failedAggregations = { round: 0, iterations: new Set<number>() };
 	readonly #source = new StateSource({
@@ -134,6 +137,8 @@ class TrainingRun implements Run {
 		this.#node = node;
 		this.#work = work;
 		this.#initialHash = hashOfState(initialState);
+		this.#roundBlobs = new RoundBlobs(node.blobs, job.jobId, traitsOf(job.spec).model !== undefined);
+		for (const blob of blobsNamed(job.records)) this.#roundBlobs.note(blob);
 		this.#machine = machineOf(job, node, initialState, blobs);
 		// An unfinished job from an older version must not keep revealing updates. A finished one is still
 		// served.
@@ -319,6 +324,8 @@ class TrainingRun implements Run {
 				const read = "state" in task ? { ...task, ...(await this.#read(task.state)) } : task;
 				try {
 					const result = await this.#work.execute(job, this.#machine, read, onAway);
+					if (task.kind === "apply" && result.kind === "applied")
+						this.#noteState(task.round, hashOf(result.state));
 					if (task.kind === "charge") await this.#node.onEvent({ kind: "rejoined", round: task.round });
 					return result;
 				} catch (error) {
@@ -475,6 +482,15 @@ class TrainingRun implements Run {
 		});
 		// If the initial state is still the model, the model record holds it by this point.
 		if (content.round > 0 || this.#machine.done) postpone(() => this.#forgetInitial());
+
+		const isLast = this.#machine.done && content.round + 1 === this.round;
+		this.#noteState(content.round, content.stateHash);
+		postpone(() => this.#roundBlobs.releaseBefore(content.round, isLast));
+	}
+
+	/** Notes the state that a round has produced. */
+	#noteState(round: number, hash: Uint8Array): void {
+		this.#roundBlobs.note({ kind: "state", round: round + 1, hash: toHex(hash) });
 	}
 }
 
