@@ -10,8 +10,8 @@ import { releaseMemory } from "../encoding/releaseMemory.ts";
 import { AlthingError } from "../error.ts";
 import { cipherKey } from "../primitives/cipherKey.ts";
 import { type LaneBits, type MaskOperation, maskAddition } from "./maskAddition.ts";
+import type { ReadWords } from "./readWords.ts";
 import { packedWords, packRing, unpackRing } from "./ringPacking.ts";
-import type { ReadWords } from "./subsetLookup.ts";
 import { WIDE_BITS } from "./wideRing.ts";
 
 const KEY_BYTES = 32;

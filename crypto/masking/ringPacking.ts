@@ -5,7 +5,7 @@
 import { AlthingError } from "../error.ts";
 import { RING_PACKING_BITS_KERNEL } from "../kernels/ringPackingBitsBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
-import type { ReadWords } from "./subsetLookup.ts";
+import type { ReadWords } from "./readWords.ts";
 import { WIDE_BITS, wordCount } from "./wideRing.ts";
 
 /** m: an integer from {@link MIN_MODULUS_BITS} to {@link MAX_MODULUS_BITS}, or 64 (wideRing.ts). */

@@ -6,9 +6,10 @@
 
 import { releaseMemory } from "../encoding/releaseMemory.ts";
 import { CHUNK_WORDS, forEachChunk } from "./maskStream.ts";
+import { type ReadWords, wordsOf } from "./readWords.ts";
 import { type ModulusBits, packedWords, requirePacked, unpackRing } from "./ringPacking.ts";
 import { ringProjectionSums } from "./ringProjectionSums.ts";
-import { chosenSums, type ReadWords, wordsOf } from "./subsetLookup.ts";
+import { chosenSums } from "./subsetLookup.ts";
 import { addWide, toWide, WIDE_BITS } from "./wideRing.ts";
 
 export const PROJECTIONS = 128;

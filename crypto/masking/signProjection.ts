@@ -9,8 +9,10 @@
  * The even moments of a normalized entry are at most a Gaussian's, so the Gaussian tail bound applies
  * (Achlioptas, JCSS 2003, section 5): P[sum of squares >= T/2 |x|^2] <= (T/16)^8 exp(-(T - 16)/2).
  */
+
+import { type ReadWords, wordsOf } from "./readWords.ts";
 import type { ModulusBits } from "./ringPacking.ts";
-import { chosenSums, type ReadWords, wordsOf } from "./subsetLookup.ts";
+import { chosenSums } from "./subsetLookup.ts";
 
 export const SIGN_PROJECTIONS = 16;
 

@@ -6,6 +6,7 @@ import { AlthingError } from "../error.ts";
 import { SUBSET_LOOKUP_KERNEL } from "../kernels/subsetLookupBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
 import { CHUNK_WORDS, forEachChunk } from "./maskStream.ts";
+import type { ReadWords } from "./readWords.ts";
 
 interface WasmExports {
 	readonly memory: { readonly buffer: ArrayBuffer };
@@ -47,13 +48,6 @@ const SHAPES = {
 	/** Bit j of byte k's low nibble adds coordinate j to sum k, and bit j of its high nibble subtracts it. */
 	signs: { group: 4, streamBytes: 16, sums: 16 },
 } as const;
-
-/** Fills `into` with a vector's values from `first` on. It is called for consecutive blocks, which start at multiples of 8. */
-export type ReadWords = (first: number, into: Uint32Array) => void;
-
-export function wordsOf(values: Uint32Array): ReadWords {
-	return (first, into) => into.set(values.subarray(first, first + into.length));
-}
 
 /**
  * Returns, for each vector, the sums mod 2^32 of the subsets selected by the seed's AES-256-CTR keystream. The keystream
