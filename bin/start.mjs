@@ -5,6 +5,7 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { useCompileCache } from "./compileCache.mjs";
+import { applyMemoryOptions, missingMemoryOptions } from "./memoryOptions.mjs";
 import { sizeThreadPool } from "./threadPool.mjs";
 
 const MIN_NODE = [24, 7];
@@ -72,6 +73,7 @@ async function avoidCompilerFault() {
 export async function startCommand(script, args) {
 	requireSupportedSystem();
 	await requireNewNode(script);
+	applyMemoryOptions(args);
 	sizeThreadPool(args);
 	await avoidCompilerFault();
 	useCompileCache(dirname(import.meta.dirname));
@@ -115,7 +117,10 @@ async function requireNewNode(script) {
 			`althing needs Node.js ${MIN_NODE.join(".")} or newer, but this is ${process.versions.node}, and the package has no bundled Node.js for this system. Install a newer Node.js.`,
 		);
 	const { spawn } = await import("node:child_process");
-	const child = spawn(node, [fileURLToPath(script), ...process.argv.slice(2)], { stdio: "inherit" });
+	const args = process.argv.slice(2);
+	const { flags, variables } = missingMemoryOptions(args);
+	const env = { ...process.env, ...variables };
+	const child = spawn(node, [...flags, fileURLToPath(script), ...args], { stdio: "inherit", env });
 	endWithNpx(() => child.kill("SIGTERM"));
 	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));
 	child.once("error", ({ code }) =>

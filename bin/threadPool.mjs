@@ -5,22 +5,19 @@
 import { readFileSync } from "node:fs";
 import { availableParallelism, homedir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
+import { commandOf } from "./commandLine.mjs";
 
 /** For the node's own file calls, and for the passes of other jobs. */
 const SPARE_THREADS = 8;
-const TEXT = { type: "string" };
-const OPTIONS = { "data-dir": TEXT, config: TEXT, socket: TEXT, url: TEXT, "token-file": TEXT };
 
 /** Sets `UV_THREADPOOL_SIZE` for a command that runs a node or a map worker, unless the operator has set it. */
 export function sizeThreadPool(args, environment = process.env) {
-	const { positionals, values } = parseArgs({ args, options: OPTIONS, strict: false });
-	const [command] = positionals;
+	const { command, options } = commandOf(args);
 	if (environment.UV_THREADPOOL_SIZE || !["start", "train", "map-worker"].includes(command)) return;
 
 	// By default, there is at most one reader for each core.
 	const readers =
-		command === "map-worker" ? 1 : (configuredReaders(values, environment) ?? availableParallelism());
+		command === "map-worker" ? 1 : (configuredReaders(options, environment) ?? availableParallelism());
 	environment.UV_THREADPOOL_SIZE = String(readers + SPARE_THREADS);
 }
 

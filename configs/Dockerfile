@@ -29,11 +29,12 @@ RUN groupadd --gid 10001 althing \
 COPY --from=build /app /app
 # Use a numeric ID, because Kubernetes cannot check runAsNonRoot against a name.
 USER 10001:10001
-ENV NODE_ENV=production ALTHING_DATA_DIR=/data
+ENV NODE_ENV=production ALTHING_DATA_DIR=/data MALLOC_ARENA_MAX=2
 VOLUME /data
 EXPOSE 4001
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=30s --timeout=5s --start-period=5m \
 	CMD ["node", "-e", "fetch('http://127.0.0.1:7421/healthz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
-ENTRYPOINT ["althing"]
+# These options keep memory flat (docs/how-to/deploy.md). Without them, the command restarts itself to set them.
+ENTRYPOINT ["node", "--max-semi-space-size=4", "--heap-growing-percent=50", "/usr/local/bin/althing"]
 CMD ["start"]

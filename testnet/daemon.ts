@@ -15,8 +15,8 @@ const START_TIMEOUT_MS = 60_000;
 /** Exceeds the daemon's own drain deadline of 10 s. */
 const STOP_TIMEOUT_MS = 15_000;
 const TAIL_BYTES = 4096;
-/** These settings save each node about 55 MB under load, which matters when many share a machine. */
-const SMALL_HEAP = "--max-semi-space-size=4";
+/** The options of bin/memoryOptions.mjs, which spares a restart, with fewer arenas because many nodes share a machine. */
+const SMALL_HEAP = ["--max-semi-space-size=4", "--heap-growing-percent=50"];
 const ONE_ARENA = { MALLOC_ARENA_MAX: "1" };
 
 /** The errors of calls to a node that is not ready yet. */
@@ -37,7 +37,7 @@ export class Daemon {
 	 * @param onUnexpectedEnd called if the process exits unexpectedly
 	 * @param preload a module to load first, which turns this node into an attacker
 	 * @param program the CLI script to run; defaults to this package's
-	 * @param savesMemory false to start the process with the default heap and allocator settings
+	 * @param savesMemory false to start the process with the heap and allocator settings of `althing start`
 	 * @param launcher a command that replaces itself with the one in its arguments, such as `nsenter`
 	 */
 	constructor(
@@ -104,7 +104,7 @@ export class Daemon {
 			command,
 			[
 				...prefix,
-				...(this.#savesMemory ? [SMALL_HEAP] : []),
+				...(this.#savesMemory ? SMALL_HEAP : []),
 				...(this.#preload === undefined ? [] : ["--import", this.#preload]),
 				...[this.#program, "--data-dir", dataDirectory, "start", "--passphrase-file", passphraseFile],
 			],

@@ -1,4 +1,4 @@
-/** Daemons of the built package, at the default heap and allocator settings. */
+/** Daemons of the built package, with the heap and allocator settings of `althing start`. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,0 +1,47 @@
+/**
+ * The options of V8 and of glibc's allocator that keep a node's memory flat. Both read them only when a process starts.
+ * None of them limits memory, and typed arrays are outside the heap that they govern.
+ */
+import { setFlagsFromString } from "node:v8";
+import { commandOf } from "./commandLine.mjs";
+
+/** By default, a busy node's young generation grows to over 100 MiB, nearly all of it garbage. */
+const YOUNG_GENERATION = "--max-semi-space-size=4";
+/** By default, the heap may grow to four times its live objects before it is collected. */
+const HEAP_GROWTH = "--heap-growing-percent=50";
+/** By default, each thread gets an arena of its own, which keeps what the thread has freed. */
+const ARENAS = { MALLOC_ARENA_MAX: "2" };
+
+/** Whether a command may run a node, in this process or in a child that inherits its options. */
+function runsNode(args) {
+	const { command, options } = commandOf(args);
+	return ["start", "train", "relay"].includes(command) || options.start === true;
+}
+
+/** Returns the flags of Node.js and the variables that a command lacks. The operator's own values stand. */
+export function missingMemoryOptions(args, { execArgv, env } = process) {
+	if (!runsNode(args)) return { flags: [], variables: {} };
+
+	const given = [...execArgv, env.NODE_OPTIONS].join(" ").replaceAll("_", "-");
+	return {
+		flags: [YOUNG_GENERATION, HEAP_GROWTH].filter((flag) => !given.includes(flag.split("=")[0])),
+		variables: env.MALLOC_ARENA_MAX === undefined && process.platform === "linux" ? ARENAS : {},
+	};
+}
+
+/**
+ * Replaces this process with one that has the missing options. Its id and its standard streams stay the same. A process
+ * that was handed another descriptor goes on as it is, because the descriptor would be closed.
+ */
+export function applyMemoryOptions(args) {
+	const { execPath, execArgv, argv, env } = process;
+	const { flags, variables } = missingMemoryOptions(args);
+	const lacksSome = flags.length + Object.keys(variables).length > 0;
+	const hasDescriptor =
+		process.channel !== undefined || [...args, ...Object.values(env)].some((text) => /\/fd\/\d/.test(text));
+	if (lacksSome && !hasDescriptor)
+		process.execve?.(execPath, [execPath, ...flags, ...execArgv, ...argv.slice(1)], { ...env, ...variables });
+
+	// V8 reads the size whenever a thread starts, and would prefer it to the smaller one that the thread asks for.
+	if (execArgv.includes(YOUNG_GENERATION)) setFlagsFromString("--max-semi-space-size=0");
+}
