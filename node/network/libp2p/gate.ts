@@ -141,7 +141,7 @@ export class Gate {
 			const peer = connection.remotePeer.toString();
 			const isHandover = protocol === RELAY_V2_STOP_CODEC && this.#relays.uses(peer);
 			if (!isHandover && this.#classify(peer) !== "member") {
-				// An honest newcomer may be one charter version ahead of this node, so this is only a minor fault.
+				// An honest newcomer may be one charter version ahead of this node, so the first few are excused.
 				this.#conduct.fault(peer, "network.not_a_member", 5);
 				stream.abort(new Error(`${protocol} is for members only`));
 				return;

@@ -8,7 +8,9 @@ it("counts faults and libp2p's own figures in the registry it is given", async (
 	const a = await startNode("a", new TestMembership(["a"]), { metrics });
 	const stranger = await startNode("m", new TestMembership(["a"]), { bootstrap: a.addresses() });
 	expect(await codeOf(stranger.request(a.self, "inner", { body: bytes("") }))).toBe("network.refused");
+	a.reportFault(stranger.self, "federation.malformed");
 	const text = await metrics.metrics();
-	expect(text).toMatch(/althing_network_faults_total\{code="network.not_a_member"\} [1-9]/);
+	expect(text).toMatch(/althing_network_faults_total\{code="federation.malformed"\} 1/);
+	expect(text).not.toContain("network.not_a_member");
 	expect(text).toContain("libp2p_data_transfer_bytes_total");
 });

@@ -352,11 +352,11 @@ describe("the relay's rights and limits", () => {
 		const relay = await relayNamed("r");
 		const a = await hidden("a", [relay.address]);
 		await reserved(a);
-		await relay.node
-			.getConnections()[0]
-			?.newStream("/meshsub/1.2.0")
-			.catch(() => {});
-		await until(() => a.status().faults === 1, "the fault");
+		const stream = await relay.node
+			.getConnections()[0]!
+			.newStream("/meshsub/1.2.0")
+			.catch(() => undefined);
+		await until(() => stream === undefined || stream.status === "reset", "the refusal");
 		// Hole punching and AutoNAT need a listen address.
 		for (const protocol of ["/libp2p/dcutr", "/althing/autonat/1.0.0"])
 			await expect(relay.node.getConnections()[0]?.newStream(protocol)).rejects.toThrow(

@@ -13,11 +13,19 @@ export const FAULT_POINTS = { minor: 5, serious: 100 } as const;
 export const PROTOCOL_FAULT_POINTS = 20;
 const PARDON = 99;
 const FORGIVEN_PER_SECOND = 2;
+/**
+ * A newcomer learns of its admission before some members do, and cannot tell which. It is refused like any stranger,
+ * but is at fault only if it tries more often than redialing and its first messages account for.
+ */
+const NOT_A_MEMBER = "network.not_a_member";
+export const EXCUSED_REFUSALS = 32;
+const EXCUSED_PER_SECOND = 1;
 
 interface PeerConduct {
 	readonly messages: TokenBucket;
 	readonly bytes: TokenBucket;
 	readonly pardon: TokenBucket;
+	readonly refusals: TokenBucket;
 	readonly bytesClass: PeerClass;
 }
 
@@ -77,10 +85,15 @@ export class Conduct {
 	}
 
 	fault(peer: PeerId, code: string, points: number): void {
+		const now = this.#nowMs();
+		if (code === NOT_A_MEMBER && this.#record(peer).refusals.take(1, now)) {
+			this.#log.debug({ peer }, "refused a peer that is not a member of the charter known here");
+			return;
+		}
+
 		this.#faults += 1;
 		this.#counter?.inc({ code });
 		this.#log.warn({ peer, code, points }, "peer violated a network limit or protocol rule");
-		const now = this.#nowMs();
 		if (points <= PARDON && this.#record(peer).pardon.take(points, now)) return;
 		for (const [other, until] of this.#bannedUntilMs) if (until <= now) this.#bannedUntilMs.delete(other);
 		this.#bannedUntilMs.set(peer, now + this.#limits.banMs);
@@ -106,6 +119,7 @@ export class Conduct {
 				messages: new TokenBucket(messages, messages * 5, now),
 				bytes: new TokenBucket(bytesPerSecond, bytesPerSecond * 2, now),
 				pardon: record?.pardon ?? new TokenBucket(FORGIVEN_PER_SECOND, PARDON, now),
+				refusals: record?.refusals ?? new TokenBucket(EXCUSED_PER_SECOND, EXCUSED_REFUSALS, now),
 				bytesClass: peerClass,
 			};
 			this.#records.set(peer, record);
