@@ -31,6 +31,7 @@ import {
 	type NetworkOptions,
 	requireListenable,
 } from "../network/libp2p/index.ts";
+import { AddressExchange } from "./addressExchange.ts";
 import { charterChanged } from "./auditEntries.ts";
 import { Candidacy } from "./candidacy.ts";
 import { Confirmation, needsConfirmation } from "./confirmation.ts";
@@ -43,6 +44,8 @@ import { foundingRules } from "./rules/rulesFile.ts";
 import { charterWithHash, LINKS, storedChain } from "./storedChain.ts";
 
 const TICKETS = defineRecordKind("ticket", "discard");
+/** The least time between two reports of the pending requests. Each lists them all, and each verdict changes them. */
+const REPORT_PAUSE_MS = 1_000;
 
 export interface FederationOptions extends DriverOptions {
 	readonly identitySeed: Uint8Array;
@@ -72,6 +75,9 @@ export class Federation {
 	#chain: CharterChain | undefined;
 	#protocol: MembershipDriver | undefined;
 	#network: Libp2pNetwork | undefined;
+	#addresses: AddressExchange | undefined;
+	/** Set during the pause after a report of the pending requests. */
+	#lastReport: { isOutdated: boolean; readonly pause: NodeJS.Timeout } | undefined;
 	#isMember = false;
 	#candidacy: Candidacy | undefined;
 	/** Whether a call is starting a candidacy, during which no other may start one or found a federation. */
@@ -177,7 +183,10 @@ export class Federation {
 	}
 
 	async stop(): Promise<void> {
+		this.#addresses?.stop();
 		await this.#protocol?.stop();
+		clearTimeout(this.#lastReport?.pause);
+		this.#lastReport = undefined;
 		await this.#network?.stop();
 	}
 
@@ -315,11 +324,14 @@ export class Federation {
 	async #becomeMember(): Promise<void> {
 		if (this.#isMember || this.#network === undefined) return;
 		this.#isMember = true;
+		this.#addresses = new AddressExchange(this.#network);
+		this.#addresses.hurry();
 		await this.#options.onMember(this.#network, this);
 	}
 
 	/** Shuts down a former member's network once its last messages are delivered. */
 	async #closeNetwork(): Promise<void> {
+		this.#addresses?.stop();
 		await this.#protocol?.drain();
 		const network = this.#network;
 		this.#network = undefined;
@@ -345,7 +357,7 @@ export class Federation {
 				return;
 			}
 			case "pending":
-				publish({ type: "federation.pending", data: { requests: this.pending() } });
+				this.#reportPending();
 				return;
 			case "joined":
 				publish({ type: "federation.joined", data: { version: output.version } });
@@ -389,6 +401,21 @@ export class Federation {
 		}
 	}
 
+	#reportPending(): void {
+		if (this.#lastReport !== undefined) {
+			this.#lastReport.isOutdated = true;
+			return;
+		}
+
+		const pause = setTimeout(() => {
+			const isOutdated = this.#lastReport?.isOutdated;
+			this.#lastReport = undefined;
+			if (isOutdated) this.#reportPending();
+		}, REPORT_PAUSE_MS).unref();
+		this.#lastReport = { isOutdated: false, pause };
+		this.#options.publish({ type: "federation.pending", data: { requests: this.pending() } });
+	}
+
 	/** Persists new chain links. A replaced version (see CharterChain.amended) is written again. */
 	async #persistLinks(chain: CharterChain): Promise<void> {
 		const known = this.#chain?.links ?? [];
@@ -409,6 +436,7 @@ export class Federation {
 		this.#candidacy?.noteDelivery();
 		this.#candidacy = undefined;
 		this.#view.chain = chain;
+		this.#addresses?.hurry();
 		this.#options.onCharter(chain.head.version);
 	}
 
