@@ -1,7 +1,7 @@
 /** Authenticated encryption: AES-256-GCM (NIST SP 800-38D) through node:crypto. */
 import { createCipheriv, createDecipheriv, type KeyObject } from "node:crypto";
 import { AlthingError } from "../error.ts";
-import { cipherKey } from "./cipherKey.ts";
+import { cipherKey, withKey } from "./cipherKey.ts";
 import { randomBytes } from "./random.ts";
 
 const KEY_BYTES = 32;
@@ -26,13 +26,18 @@ export function seal(
 ): Uint8Array {
 	checkLengths(key, nonce);
 	const sealed = new Uint8Array(plaintext.length + AEAD_TAG_BYTES);
-	const [ciphertext, tag] = encrypt(cipherKey(key), nonce, plaintext, associatedData);
+	const [ciphertext, tag] = withKey(key, (lent) => encrypt(lent, nonce, plaintext, associatedData));
 	sealed.set(ciphertext);
 	sealed.set(tag, plaintext.length);
 	return sealed;
 }
 
-function encrypt(key: KeyObject, nonce: Uint8Array, plaintext: Uint8Array, associatedData: Uint8Array) {
+function encrypt(
+	key: KeyObject | Buffer,
+	nonce: Uint8Array,
+	plaintext: Uint8Array,
+	associatedData: Uint8Array,
+) {
 	const cipher = createCipheriv("aes-256-gcm", key, nonce, { authTagLength: AEAD_TAG_BYTES });
 	cipher.setAAD(pooled(associatedData));
 	const ciphertext = cipher.update(plaintext);
@@ -51,11 +56,11 @@ export function open(
 	associatedData: Uint8Array,
 ): Uint8Array {
 	checkLengths(key, nonce);
-	return decrypt(cipherKey(key), nonce, sealed, associatedData);
+	return withKey(key, (lent) => decrypt(lent, nonce, sealed, associatedData));
 }
 
 function decrypt(
-	key: KeyObject,
+	key: KeyObject | Buffer,
 	nonce: Uint8Array,
 	sealed: Uint8Array,
 	associatedData: Uint8Array,

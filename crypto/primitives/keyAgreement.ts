@@ -1,14 +1,8 @@
 /** Key agreement: X25519 (RFC 7748) and HKDF-SHA256 (RFC 5869), both from node:crypto. */
-import {
-	createPrivateKey,
-	createPublicKey,
-	createSecretKey,
-	diffieHellman,
-	hkdfSync,
-	type KeyObject,
-} from "node:crypto";
+import { createPrivateKey, createPublicKey, diffieHellman, hkdfSync, type KeyObject } from "node:crypto";
 import { equalBytes, toHex } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
+import { withKey } from "./cipherKey.ts";
 import { sha256 } from "./hash.ts";
 import { randomBytes } from "./random.ts";
 
@@ -47,8 +41,11 @@ export function agreementPublicKey(secret: Uint8Array): Uint8Array {
  *   chose a point that makes the secret predictable (RFC 7748 section 6.1); `crypto.bad_key`
  */
 export function agree(secret: Uint8Array, publicKey: Uint8Array): Uint8Array {
+	return agreeAs(privateKeyObject(secret), publicKey);
+}
+
+function agreeAs(own: KeyObject, publicKey: Uint8Array): Uint8Array {
 	const other = publicKeyObject(publicKey);
-	const own = privateKeyObject(secret);
 	let shared: Uint8Array;
 	try {
 		shared = new Uint8Array(diffieHellman({ privateKey: own, publicKey: other }));
@@ -65,7 +62,8 @@ export function agree(secret: Uint8Array, publicKey: Uint8Array): Uint8Array {
  * @throws AlthingError `crypto.low_order` if any key is rejected; `crypto.bad_key`
  */
 export function agreeWithEach(secret: Uint8Array, publicKeys: readonly Uint8Array[]): Uint8Array[] {
-	return publicKeys.map((publicKey) => agree(secret, publicKey));
+	const own = privateKeyObject(secret);
+	return publicKeys.map((publicKey) => agreeAs(own, publicKey));
 }
 
 /**
@@ -114,8 +112,8 @@ export function deriveKey(
 			"crypto.bad_length",
 			`The HKDF info string can have at most ${MAX_INFO_BYTES} bytes.`,
 		);
-	// Creating and passing a KeyObject is faster than passing raw bytes.
-	return new Uint8Array(hkdfSync("sha256", createSecretKey(secret), salt, info, lengthBytes));
+	const derive = (key: Uint8Array) => new Uint8Array(hkdfSync("sha256", key, salt, info, lengthBytes));
+	return secret.length === KEY_BYTES ? withKey(secret, derive) : derive(secret);
 }
 
 /** Parsed public keys. A session runs several key agreements with each neighbor's key. */

@@ -5,7 +5,7 @@ import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../contract.ts";
 import { decodeMembers } from "../memberSet.ts";
-import { ApartEdges, hasEdge, metaLeaf, provesPart, type Sharing, shareSetHashOf } from "./cohort/cohort.ts";
+import { ApartEdges, metaLeaf, provesPart, type Sharing, shareSetHashOf } from "./cohort/cohort.ts";
 import type { CohortGraph } from "./cohort/cohortGraph.ts";
 import type { Context } from "./runtime/context.ts";
 import type { Evidence, Proposal, Proposed } from "./wire/messages.ts";
@@ -115,17 +115,8 @@ function edgesFlaw(
 ): string | undefined {
 	const edges = ApartEdges.read(graph, apart);
 	if (edges === undefined) return "its list of edges is unreadable";
-	if (sharing === undefined) return undefined;
-	const { bundles } = sharing;
-	for (const low of bundles.keys()) {
-		const wrong = graph
-			.matesOf(low)
-			.find(
-				(high) => low < high && bundles.has(high) && edges.has(low, high) === hasEdge(sharing, low, high),
-			);
-		if (wrong !== undefined) return `it is wrong about the mask between ${low} and ${wrong}`;
-	}
-	return undefined;
+	const wrong = sharing && edges.disputedBy(sharing);
+	return wrong && `it is wrong about the mask between ${wrong.toSorted().join(" and ")}`;
 }
 
 function shareSetOf(sidPre: Uint8Array, { rosterRoot, cohort, shareTree }: Proposal): Uint8Array {

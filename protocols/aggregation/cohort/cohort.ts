@@ -213,11 +213,32 @@ export function hasEdge(
 	v: PeerId,
 ): boolean {
 	const [ofU, ofV] = [bundles.get(u)?.edgeTags, bundles.get(v)?.edgeTags];
-	const [atU, atV] = [TAG_BYTES * graph.mateIndex(u, v), TAG_BYTES * graph.mateIndex(v, u)];
-	if (ofU === undefined || ofV === undefined || atU < 0 || atV < 0) return false;
-	// Tags are public.
-	for (let i = 0; i < TAG_BYTES; i++) if (ofU[atU + i] !== ofV[atV + i]) return false;
+	const [atU, atV] = [graph.mateIndex(u, v), graph.mateIndex(v, u)];
+	return ofU !== undefined && ofV !== undefined && atU >= 0 && atV >= 0 && isSameTag(ofU, atU, ofV, atV);
+}
+
+/** Tags are public, so the comparison may stop early. */
+function isSameTag(tags: Uint8Array, index: number, others: Uint8Array, otherIndex: number): boolean {
+	for (let i = 0; i < TAG_BYTES; i++)
+		if (tags[TAG_BYTES * index + i] !== others[TAG_BYTES * otherIndex + i]) return false;
 	return true;
+}
+
+/** Returns the keys of the edges between the authors of these sharings that lack {@link hasEdge}. */
+function apartAmong({ roster: { graph }, bundles }: Sharing): number[] {
+	// Each member checks thousands of pairs, so no name is looked up within the loop.
+	const ends = [...bundles]
+		.map(([author, { edgeTags }]) => ({ at: graph.positionOf(author), edgeTags }))
+		.sort((a, b) => a.at - b.at);
+	const apart: number[] = [];
+	for (const [i, low] of ends.entries())
+		for (let j = i + 1; j < ends.length; j++) {
+			const high = ends[j]!;
+			const index = graph.mateIndexAt(low.at, high.at);
+			if (index >= 0 && !isSameTag(low.edgeTags, index, high.edgeTags, graph.mateIndexAt(high.at, low.at)))
+				apart.push(keyOfPositions(low.at, high.at));
+		}
+	return apart;
 }
 
 /** The edges of a cohort that neither end masked. Each is a pair of graph positions, lower first. */
@@ -232,14 +253,7 @@ export class ApartEdges {
 
 	/** @param sharing must include the sharings of the whole cohort */
 	static of(sharing: Sharing): ApartEdges {
-		const { graph } = sharing.roster;
-		const edges = sharing.cohort.flatMap((low) =>
-			graph
-				.matesOf(low)
-				.filter((high) => low < high && sharing.bundles.has(high) && !hasEdge(sharing, low, high))
-				.map((high) => keyOfEdge(graph, low, high)),
-		);
-		return new ApartEdges(graph, edges);
+		return new ApartEdges(sharing.roster.graph, apartAmong(sharing));
 	}
 
 	/** Parses the output of {@link bytes}. Returns undefined for any other input. */
@@ -262,6 +276,16 @@ export class ApartEdges {
 		return this.#edges.size > 0 && this.#edges.has(keyOfEdge(this.#graph, u, v));
 	}
 
+	/** Returns two mates about whose edge this list is wrong, as far as these sharings show. */
+	disputedBy(sharing: Sharing): readonly [PeerId, PeerId] | undefined {
+		const graph = this.#graph;
+		const endsOf = (edge: number) => [graph.order[edge >>> 16]!, graph.order[edge & 0xffff]!] as const;
+		const isMasked = (edge: number) => hasEdge(sharing, ...endsOf(edge));
+		const wrong =
+			apartAmong(sharing).find((edge) => !this.#edges.has(edge)) ?? [...this.#edges].find(isMasked);
+		return wrong === undefined ? undefined : endsOf(wrong);
+	}
+
 	/** Encodes the edges in sorted order, so that each set has a unique encoding. */
 	bytes(): Uint8Array {
 		const sorted = Uint32Array.from(this.#edges).sort();
@@ -273,7 +297,10 @@ export class ApartEdges {
 }
 
 function keyOfEdge(graph: CohortGraph, u: PeerId, v: PeerId): number {
-	const [a, b] = [graph.positionOf(u), graph.positionOf(v)];
+	return keyOfPositions(graph.positionOf(u), graph.positionOf(v));
+}
+
+function keyOfPositions(a: number, b: number): number {
 	return a < b ? a * 65_536 + b : b * 65_536 + a;
 }
 

@@ -26,6 +26,8 @@ export interface CohortGraph {
 	/** The index of `other` among a member's holders (or mates), or -1. */
 	holderIndex(member: PeerId, other: PeerId): number;
 	mateIndex(member: PeerId, other: PeerId): number;
+	/** Like {@link mateIndex}, for two valid positions. */
+	mateIndexAt(own: number, other: number): number;
 	/** Returns a member's holders and mates, ordered by position. */
 	neighboursOf(member: PeerId): readonly PeerId[];
 	/** Returns the threshold t for a roster of this size. */
@@ -125,9 +127,12 @@ class CompleteGraph implements CohortGraph {
 	}
 
 	holderIndex(member: PeerId, other: PeerId): number {
-		const [own, at] = [this.positionOf(member), this.positionOf(other)];
-		if (at === own) return -1;
-		return own >= 0 && at > own ? at - 1 : at;
+		return this.mateIndexAt(this.positionOf(member), this.positionOf(other));
+	}
+
+	mateIndexAt(own: number, other: number): number {
+		if (other === own) return -1;
+		return own >= 0 && other > own ? other - 1 : other;
 	}
 
 	mateIndex(member: PeerId, other: PeerId): number {
@@ -182,11 +187,15 @@ class RingGraph implements CohortGraph {
 	}
 
 	holderIndex(member: PeerId, other: PeerId): number {
-		return this.#indexAround(member, other, this.#parameters.holders);
+		return this.#indexAround(this.positionOf(member), this.positionOf(other), this.#parameters.holders);
 	}
 
 	mateIndex(member: PeerId, other: PeerId): number {
-		return this.#indexAround(member, other, this.#parameters.mates);
+		return this.mateIndexAt(this.positionOf(member), this.positionOf(other));
+	}
+
+	mateIndexAt(own: number, other: number): number {
+		return this.#indexAround(own, other, this.#parameters.mates);
 	}
 
 	threshold(): number {
@@ -212,8 +221,7 @@ class RingGraph implements CohortGraph {
 		return near;
 	}
 
-	#indexAround(member: PeerId, other: PeerId, degree: number): number {
-		const [own, at] = [this.positionOf(member), this.positionOf(other)];
+	#indexAround(own: number, at: number, degree: number): number {
 		if (own < 0 || at < 0 || at === own) return -1;
 		const size = this.order.length;
 		const reach = degree / 2;

@@ -11,7 +11,7 @@
 
 import { type Column, columnOf, rowOf } from "../../../crypto/encoding/columns.ts";
 import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
-import { agree, deriveKey } from "../../../crypto/primitives/keyAgreement.ts";
+import { agreeWithEach, deriveKey } from "../../../crypto/primitives/keyAgreement.ts";
 import type { PeerId } from "../../contract.ts";
 
 /** Version of the wire format and of every derivation below. */
@@ -66,8 +66,12 @@ export function pairSeeds(
 	own: PeerId,
 	mates: readonly { readonly peer: PeerId; readonly maskKey: Uint8Array }[],
 ): Map<PeerId, Uint8Array> {
-	const derived = mates.map(({ peer, maskKey }) =>
-		deriveKey(agree(maskSecret, maskKey), sid, purposeOf("mask", own, peer)),
+	const shared = agreeWithEach(
+		maskSecret,
+		mates.map(({ maskKey }) => maskKey),
+	);
+	const derived = mates.map(({ peer }, i) =>
+		deriveKey(shared[i] as Uint8Array, sid, purposeOf("mask", own, peer)),
 	);
 	// Use one buffer, so that the seeds reach a worker thread in a single copy.
 	const seeds = columnOf(derived, KEY_BYTES);
@@ -93,7 +97,7 @@ export interface ChannelKeys {
 
 /**
  * Derives the channel keys for each of `others`, in order. One derivation serves both directions.
- * @param sharedSecrets the secrets agreed from their channel keys ({@link agree})
+ * @param sharedSecrets the secrets agreed from their channel keys ({@link agreeWithEach})
  */
 export function channelKeys(
 	sid: Uint8Array,
