@@ -14,11 +14,15 @@ interface Options {
 	readonly tolerated: readonly number[];
 	readonly bits: readonly number[];
 	readonly threads: readonly number[];
+	readonly megabits: readonly number[];
+	readonly latency: readonly number[];
 }
 
 /** The default rules of a new charter. */
 const RULES = rulesSchema.parse({});
 const MIB = 2 ** 20;
+/** The time that an aggregation among 1,000 may take. */
+const REQUIRED_SECONDS = 30;
 
 type Row = Table["rows"][number];
 
@@ -38,6 +42,11 @@ export const secagg: Bench<Options> = {
 		},
 		bits: { description: "ring modulus, 8 to 32", default: [16] },
 		threads: { description: "worker threads of participants", default: [availableParallelism()] },
+		megabits: {
+			description: "Mbit/s of the coordinator's link, for the critical path",
+			default: [1000, 100],
+		},
+		latency: { description: "round-trip time in ms, for the critical path", default: [80] },
 		memory: { description: "1 to measure peak memory, in a second run", default: [0] },
 	},
 	libraries: ["cborg"],
@@ -49,12 +58,14 @@ export const secagg: Bench<Options> = {
 		"coordinatorPeakMiB is the peak growth of the coordinator thread's heap and buffers, sampled three times per stage after garbage collection. It covers per-member state, the coordinator's own participation and messages in transit. Inputs are summed as they arrive.",
 		"participantPeakMiB is the same per participant. It covers the plain and masked vectors and sums that are held at one time, but not a few MiB of temporary memory.",
 		"criticalSeconds is the CPU on the longest path if every participant had a machine: the coordinator's, and in each phase the slowest participant's with the median's share of what was computed once.",
+		"The critical path adds the time that the coordinator's bytes need on its link, and half a round trip for each message in the longest chain. It assumes that nothing overlaps and one core at each machine. It leaves out the disk, the links' encryption and congestion control.",
 		"Phase times add up a participant's own steps by phase, including encoding and decoding, and its vector operations by kind. The thread's CPU clock advances in scheduler ticks, so times of a few milliseconds are imprecise.",
 	],
-	async run({ participants, parameters, dropout, tolerated, bits, threads, memory }) {
+	async run({ participants, parameters, dropout, tolerated, bits, threads, memory, megabits, latency }) {
 		const costs: Row[] = [];
 		const phases: Row[] = [];
 		const graphs: Row[] = [];
+		const paths: Row[] = [];
 		const threadCount = Math.max(1, threads[0] ?? 1);
 		const checkSeconds = verificationSeconds();
 		for (const members of participants) {
@@ -74,7 +85,10 @@ export const secagg: Bench<Options> = {
 							const run = await runCohort(setting, threadCount);
 							const peaks = memory?.[0] === 1 ? peaksOf(await runCohort(setting, threadCount, true)) : {};
 							const label = { participants: members, dropout: rate, parameters: length, bits: modulusBits };
-							costs.push({ ...label, ...costOf(setting, run, checkSeconds), ...peaks });
+							const cost = costOf(setting, run, checkSeconds);
+							costs.push({ ...label, ...cost, ...peaks });
+							for (const link of megabits)
+								paths.push({ ...label, ...pathOf(run, cost, link, latency[0] ?? 0) });
 							phases.push({ ...label, ...phasesOf(setting, run, checkSeconds) });
 							if (graphs.every((row) => row.participants !== members || row.dropout !== rate))
 								graphs.push(graphOf(setting, rate));
@@ -87,6 +101,7 @@ export const secagg: Bench<Options> = {
 			{ title: "one aggregation", rows: costs },
 			{ title: "CPU milliseconds of one participant by phase and by kind of vector work", rows: phases },
 			{ title: "graphs, at 40 bits of statistical security", rows: graphs },
+			{ title: "critical path, with a machine for each participant", rows: paths },
 		];
 	},
 };
@@ -128,6 +143,23 @@ function costOf(setting: Setting, run: CohortRun, checkSeconds: number): Row {
 		coordinatorBytesSent: run.coordinator.sent,
 		coordinatorBytesReceived: run.coordinator.received,
 		vectorMiB: (setting.length * setting.modulusBits) / 8 / MIB,
+	};
+}
+
+function pathOf({ rows, coordinator }: CohortRun, cost: Row, megabits: number, roundTripMs: number): Row {
+	const cpuSeconds = Number(cost.criticalSeconds);
+	const linkSeconds = (8 * (coordinator.sent + coordinator.received)) / (megabits * 1e6);
+	const delays = Math.max(...rows.map((row) => row.delays));
+	const delaySeconds = (delays * roundTripMs) / 2000;
+	const seconds = cpuSeconds + linkSeconds + delaySeconds;
+	return {
+		megabits,
+		delays,
+		cpuSeconds,
+		linkSeconds,
+		delaySeconds,
+		seconds,
+		[`within ${REQUIRED_SECONDS} s`]: seconds <= REQUIRED_SECONDS ? "yes" : "no",
 	};
 }
 

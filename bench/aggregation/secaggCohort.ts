@@ -83,6 +83,7 @@ class Coordination {
 	#sent = 0;
 	#received = 0;
 	#released = 0;
+	#delays = 0;
 	#settle: { resolve: () => void; reject: (error: Error) => void } | undefined;
 
 	constructor(
@@ -153,7 +154,8 @@ class Coordination {
 			this.#outgoing[thread]?.push(packet);
 			return;
 		}
-		const { from, body, blob } = packet;
+		const { from, body, blob, delays } = packet;
+		this.#delays = Math.max(this.#delays, delays);
 		this.#received += body.length + (blob?.length ?? 0);
 		this.#perform(this.#metered(() => this.#sum.receive(from, decodeSumMessage(body), 0, blob)));
 		this.#memory?.look();
@@ -168,7 +170,14 @@ class Coordination {
 			const { body } = last;
 			this.#sent += body.length + (blob?.length ?? 0);
 			const isOnly = send[i - 1]?.message !== message && send[i + 1]?.message !== message;
-			const packet = { from: this.#self, to, body, blob: blob && this.#sharedBetweenThreads(blob), isOnly };
+			const packet = {
+				from: this.#self,
+				to,
+				body,
+				blob: blob && this.#sharedBetweenThreads(blob),
+				delays: this.#delays + 1,
+				isOnly,
+			};
 			this.#outgoing[this.#workerOf.get(to) ?? 0]?.push(packet);
 		}
 		for (const output of effects.output ?? []) {

@@ -36,6 +36,7 @@ interface Participant {
 	sent: number;
 	received: number;
 	verifications: number;
+	delays: number;
 	readonly asked: Map<PublicComputation, number>;
 	gone: boolean;
 	released: boolean;
@@ -63,6 +64,8 @@ export interface ParticipantRow {
 	readonly sent: number;
 	readonly received: number;
 	readonly verifications: number;
+	/** The longest chain of messages that this participant had received when it had the sum. */
+	readonly delays: number;
 	readonly correct: boolean;
 	/** Computations that may be shared, by kind. */
 	readonly asked: Readonly<Partial<Record<PublicComputation, number>>>;
@@ -121,6 +124,7 @@ function begin(): void {
 			sent: 0,
 			received: 0,
 			verifications: verification.asked - before,
+			delays: 0,
 			asked: new Map(),
 			gone: false,
 			released: false,
@@ -144,6 +148,7 @@ port.on("message", (message: ToParticipants) => {
 			sent: one.sent,
 			received: one.received,
 			verifications: one.verifications,
+			delays: one.delays,
 			correct: one.correct && (one.gone || one.released),
 			asked: Object.fromEntries(one.asked),
 		}));
@@ -185,10 +190,11 @@ function post(): void {
 	port?.postMessage(sent);
 }
 
-function deliver({ from, to, body, blob, isOnly }: Packet): void {
+function deliver({ from, to, body, blob, delays, isOnly }: Packet): void {
 	const participant = participants.get(to);
 	if (participant === undefined || participant.gone) return;
 	participant.received += body.length + (blob?.length ?? 0);
+	if (!participant.released) participant.delays = Math.max(participant.delays, delays);
 	memory?.look();
 	const verified = verification.asked;
 	const asked = new Map(computations.asked);
@@ -209,7 +215,7 @@ function perform(peer: PeerId, participant: Participant, effects: RoundEffects):
 			last = { message, body: metered(participant, participant.phase, () => encodeSumMessage(message)) };
 		const { body } = last;
 		participant.sent += body.length + (blob?.length ?? 0);
-		const packet: Packet = { from: peer, to, body, blob };
+		const packet: Packet = { from: peer, to, body, blob, delays: participant.delays + 1 };
 		(participants.has(to) ? local : outgoing).push(packet);
 	}
 	for (const output of effects.output ?? []) {

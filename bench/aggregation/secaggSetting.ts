@@ -22,6 +22,8 @@ export interface Packet {
 	readonly to: PeerId;
 	readonly body: Uint8Array;
 	readonly blob?: Uint8Array | undefined;
+	/** The length of the longest chain of messages that ends in this one. */
+	readonly delays: number;
 	/**
 	 * Whether no other packet shares this body, so that it can be transferred between threads and freed once it
 	 * is read.

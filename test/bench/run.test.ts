@@ -128,6 +128,11 @@ describe("a benchmark", { tags: "slow" }, () => {
 			expect(row.bytesSent).toBeGreaterThan(150);
 			expect(row.coordinatorBytesReceived).toBeGreaterThan(150 * (row.survivors - 1));
 		}
+		const [fast, slow] = tables.at(-1).rows;
+		expect(fast).toMatchObject({ megabits: 1000, "within 30 s": "yes" });
+		// Seven exchanges with the coordinator, and its opening.
+		expect(fast.delays).toBeGreaterThanOrEqual(15);
+		expect(slow.linkSeconds).toBeCloseTo(10 * fast.linkSeconds, 2);
 	});
 
 	test("compression measures bytes beside accuracy", { tags: "slow" }, async () => {
