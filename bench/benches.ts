@@ -45,6 +45,8 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	mutations: async () => (await import("./mutations/mutations.ts")).mutations as unknown as AnyBench,
 	defaults: async () => (await import("./daemons/defaults.ts")).defaults as unknown as AnyBench,
 	steady: async () => (await import("./daemons/steady.ts")).steady as unknown as AnyBench,
+	consortium: async () =>
+		(await import("./daemons/consortium/consortium.ts")).consortium as unknown as AnyBench,
 	peers: async () => (await import("./peers/peers.ts")).peers as unknown as AnyBench,
 };
 

@@ -9,6 +9,9 @@ const FEDERATION = "demo";
 const ADMISSION_TIMEOUT_MS = 90_000;
 const LINKS_TIMEOUT_MS = 60_000;
 
+/** The daemons share one machine, so beyond ten of them, a timeout grows with the number of their links. */
+const scaled = (timeoutMs: number, members: number): number => timeoutMs * Math.max(1, (members / 10) ** 2);
+
 /** Creates the federation on the first node and admits all the others concurrently. */
 export async function foundFederation(
 	daemons: readonly Daemon[],
@@ -72,7 +75,7 @@ async function untilAdmitted(daemon: Daemon, members: number, signal: AbortSigna
 		},
 		{
 			what: `${daemon.name} to be admitted and know all ${members} members`,
-			timeoutMs: ADMISSION_TIMEOUT_MS,
+			timeoutMs: scaled(ADMISSION_TIMEOUT_MS, members),
 			signal,
 		},
 		() => known,
@@ -89,7 +92,11 @@ export async function linkedUp(daemons: readonly Daemon[], signal: AbortSignal):
 				missing = members.filter(({ connected, self }) => !connected && !self).map((m) => m.organization);
 				return missing.length === 0 ? true : undefined;
 			},
-			{ what: `${daemon.name} to be linked to all members`, timeoutMs: LINKS_TIMEOUT_MS, signal },
+			{
+				what: `${daemon.name} to be linked to all members`,
+				timeoutMs: scaled(LINKS_TIMEOUT_MS, daemons.length),
+				signal,
+			},
 			() => `it has no link to ${missing.join(", ")}`,
 		);
 	}

@@ -22,9 +22,9 @@ const NAMES = [
 	"Summit Research Hospital",
 ] as const;
 
-/** Returns the name of the organization at an index from 0 to 19, and a slug for file names. */
+/** Returns the name of the organization at an index from 0, and a slug for file names. Further laps are numbered. */
 export function organizationName(index: number): { name: string; slug: string } {
-	const name = NAMES[index];
-	if (name === undefined) throw new RangeError(`There are names for ${NAMES.length} organizations.`);
-	return { name, slug: name.toLowerCase().replace(/[^a-z]+/g, "-") };
+	const lap = Math.floor(index / NAMES.length);
+	const name = `${NAMES[index % NAMES.length]}${lap === 0 ? "" : ` ${lap + 1}`}`;
+	return { name, slug: name.toLowerCase().replace(/[^a-z\d]+/g, "-") };
 }

@@ -15,7 +15,7 @@ interface Fleet {
 	readonly program?: string;
 }
 
-const NO_RECORDS = { name: "none", rows: 0, summary: "", write: async () => undefined };
+export const NO_RECORDS = { name: "none", rows: 0, summary: "", write: async () => undefined };
 
 /** Like {@link withDaemonsOf}, but starts the daemons, and federates them if they are several. */
 export function withFederation<Result>(
