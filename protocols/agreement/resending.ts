@@ -21,16 +21,20 @@ export const RESEND_FANOUT = 32;
 const FORWARD_EVERY = 4;
 /** The responses that are forwarded at a time, over all receivers. Up to 32 members, that is everything to everybody. */
 const FORWARDED_RESPONSES = RESEND_FANOUT ** 2;
+/** The same while a start is being decided. Retransmissions then go on until it is, and must not slow it down. */
+const URGENTLY_FORWARDED_RESPONSES = 64;
 
 export class Resending {
 	readonly #own: Rotation;
 	readonly #forwarded: Rotation;
 	readonly #forwardFanout: number;
+	readonly #urgentFanout: number;
 	#lastMs = Number.NEGATIVE_INFINITY;
 	#intervalMs = RESEND_MS;
+	/** The retransmissions since the last change. */
 	#count = 0;
-	/** The {@link #count} up to which retransmissions go to every member. */
-	#toAllUntil = REPEATS_OF_CHANGE;
+	/** Whether something has changed since a retransmission was last due. */
+	#hasNews = false;
 	readonly #owed = new Set<PeerId>();
 	/** The members that have shown since they connected that they have the job. */
 	readonly #heard = new Set<PeerId>();
@@ -41,6 +45,7 @@ export class Resending {
 		this.#own = new Rotation(members, self);
 		this.#forwarded = new Rotation(members, self);
 		this.#forwardFanout = Math.ceil(FORWARDED_RESPONSES / members.length);
+		this.#urgentFanout = Math.ceil(URGENTLY_FORWARDED_RESPONSES / members.length);
 	}
 
 	start(nowMs: number): void {
@@ -50,7 +55,8 @@ export class Resending {
 	/** Returns to the shortest interval, because something has changed. */
 	hurry(): void {
 		this.#intervalMs = RESEND_MS;
-		this.#toAllUntil = this.#count + REPEATS_OF_CHANGE;
+		this.#count = 0;
+		this.#hasNews = true;
 	}
 
 	/** Returns to the shortest interval, but only for the members that {@link mayLack} something already. */
@@ -81,7 +87,7 @@ export class Resending {
 
 	/** Whether a member that can be reached may have missed something. */
 	mayLack(peer: PeerId): boolean {
-		const isOwed = this.#count < this.#toAllUntil || this.#owed.has(peer);
+		const isOwed = this.#count < REPEATS_OF_CHANGE || this.#owed.has(peer);
 		return !this.#disconnected.has(peer) && (isOwed || !this.#heard.has(peer));
 	}
 
@@ -104,13 +110,26 @@ export class Resending {
 		if (isUrgent) this.#intervalMs = Math.min(this.#intervalMs, MAX_RESEND_MS);
 		if (this.pauseMs(nowMs) > 0) return new Map();
 		this.#lastMs = nowMs;
-		this.#intervalMs = Math.min(2 * this.#intervalMs, MAX_RESTING_MS);
-
-		const receivers = new Map(this.#own.take(RESEND_FANOUT, isWanted).map((peer) => [peer, false]));
-		if ((this.#count + 1) % FORWARD_EVERY === 0)
-			for (const peer of this.#forwarded.take(this.#forwardFanout, isWanted)) receivers.set(peer, true);
-		this.#count++;
+		const receivers = this.#hasNews ? this.#takeOwed(isWanted) : this.#takeRepeat(isUrgent, isWanted);
+		this.#hasNews = false;
 		for (const peer of receivers.keys()) this.#owed.delete(peer);
+		return receivers;
+	}
+
+	/** While responses keep arriving, repetitions would only queue up in front of the remaining ones. */
+	#takeOwed(isWanted: (peer: PeerId) => boolean): Map<PeerId, boolean> {
+		const owed = this.#own.take(RESEND_FANOUT, (peer) => this.#owed.has(peer) && isWanted(peer));
+		return new Map(owed.map((peer) => [peer, false]));
+	}
+
+	#takeRepeat(isUrgent: boolean, isWanted: (peer: PeerId) => boolean): Map<PeerId, boolean> {
+		const receivers = new Map(this.#own.take(RESEND_FANOUT, isWanted).map((peer) => [peer, false]));
+		const fanout = isUrgent ? this.#urgentFanout : this.#forwardFanout;
+		if ((this.#count + 1) % FORWARD_EVERY === 0)
+			for (const peer of this.#forwarded.take(fanout, isWanted)) receivers.set(peer, true);
+
+		this.#count++;
+		this.#intervalMs = Math.min(2 * this.#intervalMs, MAX_RESTING_MS);
 		return receivers;
 	}
 }

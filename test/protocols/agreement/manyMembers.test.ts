@@ -97,17 +97,39 @@ test.each([1, 2, 3])("all take part in the end although three in ten messages ar
 	expect(net.peers.flatMap((peer) => net.simulation.faults(peer))).toEqual([]);
 });
 
-test.each([
-	[32, 31],
-	[34, 31],
-	[1024, 1],
-])("among %i members, a retransmission forwards to %i, and everybody has its turn", (size, fanout) => {
-	const members = Array.from({ length: size }, (_, i) => String(i).padStart(4, "0"));
-	const resending = new Resending(members, "0007");
-	const turns = Array.from({ length: 4 * size }, (_, i) => [...resending.due(i * 30_000, true, () => true)]);
-	const forwarded = turns.map((turn) => turn.filter(([, everybodys]) => everybodys));
-	expect(turns[0]).toHaveLength(Math.min(RESEND_FANOUT, size - 1));
-	expect(Math.max(...forwarded.map(({ length }) => length))).toBe(fanout);
-	expect(new Map(forwarded.flat()).size).toBe(size - 1);
-	expect(members.filter((peer) => resending.briefs(peer))).toHaveLength(fanout);
+test.each([20, 32])("%i members that answer over 15 s send each other under five messages", (members) => {
+	const net = new AgreementSimulation({
+		members,
+		waitFor: "all",
+		answers: new Array(members).fill("silent"),
+	});
+	let messages = 0;
+	net.simulation.intercept(() => void messages++);
+	for (const index of net.peers.keys())
+		net.simulation.at((15_000 * (index + 1)) / members, () => net.respond(index));
+	net.run();
+
+	expect(net.agreed.start.participants).toHaveLength(members);
+	expect(messages / (members * (members - 1))).toBeLessThan(5);
 });
+
+test.each([
+	[8, 7, 7],
+	[32, 2, 31],
+	[34, 2, 31],
+	[1024, 1, 1],
+])(
+	"among %i members, a retransmission forwards to %i, and everybody has its turn",
+	(size, fanout, briefed) => {
+		const members = Array.from({ length: size }, (_, i) => String(i).padStart(4, "0"));
+		const resending = new Resending(members, "0007");
+		const turns = Array.from({ length: 4 * size }, (_, i) => [
+			...resending.due(i * 30_000, true, () => true),
+		]);
+		const forwarded = turns.map((turn) => turn.filter(([, everybodys]) => everybodys));
+		expect(turns[0]).toHaveLength(Math.min(RESEND_FANOUT, size - 1));
+		expect(Math.max(...forwarded.map(({ length }) => length))).toBe(fanout);
+		expect(new Map(forwarded.flat()).size).toBe(size - 1);
+		expect(members.filter((peer) => resending.briefs(peer))).toHaveLength(briefed);
+	},
+);
