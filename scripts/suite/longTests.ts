@@ -38,6 +38,7 @@ export const LONG_TESTS = [
 	"node/jobs/runs/{encryptedRun,fixedSet,mpcRestart,multiPartyPsiRun,overtakenRound,postponedRecords}",
 	"node/jobs/runs/{queriedKeys,restartedRound,sharedTrainingRun,stateTransfer,trainingRun}",
 	"node/jobs/state/roundHistory",
+	"node/federation/joining",
 	"node/lifecycle/{compilerFault,memoryOptions,startup}",
 	"node/monitoring/{dataChecks,doctor}",
 	"node/network/{memberAddresses,payloadReceiver}",
