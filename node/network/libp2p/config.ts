@@ -1,5 +1,6 @@
 /** The libp2p configuration: transports, encryption, multiplexing, DHT and gossipsub. */
 
+import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
 import { circuitRelayServer, RELAY_V2_HOP_CODEC } from "@libp2p/circuit-relay-v2";
 import { privateKeyFromRaw } from "@libp2p/crypto/keys";
@@ -14,7 +15,6 @@ import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p, type Libp2pOptions } from "libp2p";
 import { publicKeyOf, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { withBoundedBacklog } from "./backlog.ts";
-import { cipher } from "./cipher.ts";
 import type { LinkFailures } from "./discovery/linkFailures.ts";
 import type { Gate } from "./gate.ts";
 import { announcementId, MAX_GOSSIP_BYTES } from "./gossip.ts";
@@ -99,7 +99,7 @@ export async function createNode(
 		},
 		transports: [transport({ ...options, maxConnections: limits.maxConnections + 32 }), relays.transport()],
 		// Noise only, with no plaintext fallback on any transport.
-		connectionEncrypters: [cipher(names.prologue)],
+		connectionEncrypters: [noise({ prologueBytes: names.prologue })],
 		streamMuxers: [multiplexer()],
 		connectionGater: gate.connectionGater(),
 		peerStore: {
