@@ -1,6 +1,6 @@
 /**
  * The options of V8 and of glibc's allocator that keep a node's memory flat. Both read them only when a process starts.
- * None of them limits memory, and typed arrays are outside the heap that they govern.
+ * None of them limits memory.
  */
 import { setFlagsFromString } from "node:v8";
 import { commandOf } from "./commandLine.mjs";
@@ -9,6 +9,9 @@ import { commandOf } from "./commandLine.mjs";
 const YOUNG_GENERATION = "--max-semi-space-size=4";
 /** By default, the heap may grow to four times its live objects before it is collected. */
 const HEAP_GROWTH = "--heap-growing-percent=50";
+/** By default, V8 13 collects the whole heap for every 64 MiB of typed arrays, which was 40 % of a large round's CPU time. */
+const LARGE_BUFFERS =
+	Number.parseInt(process.versions.node, 10) <= 24 ? ["--external-memory-accounted-in-global-limit"] : [];
 /** By default, each thread gets an arena of its own, which keeps what the thread has freed. */
 const ARENAS = { MALLOC_ARENA_MAX: "2" };
 
@@ -24,7 +27,9 @@ export function missingMemoryOptions(args, { execArgv, env } = process) {
 
 	const given = [...execArgv, env.NODE_OPTIONS].join(" ").replaceAll("_", "-");
 	return {
-		flags: [YOUNG_GENERATION, HEAP_GROWTH].filter((flag) => !given.includes(flag.split("=")[0])),
+		flags: [YOUNG_GENERATION, HEAP_GROWTH, ...LARGE_BUFFERS].filter(
+			(flag) => !given.includes(flag.split("=")[0].slice(1)),
+		),
 		variables: env.MALLOC_ARENA_MAX === undefined && process.platform === "linux" ? ARENAS : {},
 	};
 }

@@ -36,5 +36,5 @@ STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=30s --timeout=5s --start-period=5m \
 	CMD ["node", "-e", "fetch('http://127.0.0.1:7421/healthz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
 # These options keep memory flat (docs/how-to/deploy.md). Without them, the command restarts itself to set them.
-ENTRYPOINT ["node", "--max-semi-space-size=4", "--heap-growing-percent=50", "/usr/local/bin/althing"]
+ENTRYPOINT ["node", "--max-semi-space-size=4", "--heap-growing-percent=50", "--external-memory-accounted-in-global-limit", "/usr/local/bin/althing"]
 CMD ["start"]

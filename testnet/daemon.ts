@@ -16,7 +16,11 @@ const START_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 15_000;
 const TAIL_BYTES = 4096;
 /** The options of bin/memoryOptions.mjs, which spares a restart, with fewer arenas because many nodes share a machine. */
-const SMALL_HEAP = ["--max-semi-space-size=4", "--heap-growing-percent=50"];
+const SMALL_HEAP = [
+	"--max-semi-space-size=4",
+	"--heap-growing-percent=50",
+	"--external-memory-accounted-in-global-limit",
+];
 const ONE_ARENA = { MALLOC_ARENA_MAX: "1" };
 
 /** The errors of calls to a node that is not ready yet. */

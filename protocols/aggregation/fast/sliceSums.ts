@@ -70,7 +70,10 @@ export class SliceSums {
 		switch (result.kind) {
 			case "sum": {
 				slice.sum = result.packed;
-				const compared = { packed: result.packed, inputs: [...inputs.values()], projections: [] };
+				// This node still needs its own masked input, and without reduce-scatter the leader validates the others.
+				const { isScattered, self } = this.#context;
+				const spent = [...inputs].flatMap(([from, packed]) => (isScattered && from !== self ? [packed] : []));
+				const compared = { packed: result.packed, inputs: [...inputs.values()], projections: [], spent };
 				out.work(workId, { kind: "compare", seed: this.#context.config.random(32), ...compared, ...ring });
 				return undefined;
 			}

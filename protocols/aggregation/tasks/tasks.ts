@@ -59,6 +59,8 @@ type CompareTask = Ring & {
 	readonly projections: readonly Uint8Array[];
 	/** The packed masked inputs of survivors whose projection was wrong. */
 	readonly inputs: readonly Uint8Array[];
+	/** The inputs whose memory can be released afterward. */
+	readonly spent?: readonly Uint8Array[] | undefined;
 };
 
 /** Removes the masks from a masked sum. */
@@ -173,7 +175,8 @@ export async function aggregateInPieces(
 	let step = steps.next();
 	while (step.done !== true) step = steps.next(await run(step.value, buffersOf(step.value)));
 	// Waiting for the garbage collector would keep several more inputs in memory.
-	if (task.kind === "sum") for (const input of task.spent ?? []) releaseMemory(input);
+	if (task.kind === "sum" || task.kind === "compare")
+		for (const input of task.spent ?? []) releaseMemory(input);
 	return step.value;
 }
 

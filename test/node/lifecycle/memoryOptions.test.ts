@@ -4,7 +4,11 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { BUILT } from "../../../scripts/builtPackage.ts";
 
-const FLAGS = ["--max-semi-space-size=4", "--heap-growing-percent=50"];
+const FLAGS = [
+	"--max-semi-space-size=4",
+	"--heap-growing-percent=50",
+	"--external-memory-accounted-in-global-limit",
+];
 const ARENAS = process.platform === "linux" ? "2" : undefined;
 const REPORT = `data:text/javascript,process.on("exit", () => console.log(JSON.stringify(
 	{ flags: process.execArgv.slice(0, -2), arenas: process.env.MALLOC_ARENA_MAX })))`;
@@ -34,7 +38,7 @@ test.each(["job show start", "start --passphrase-file /dev/fd/3"])("%s is not re
 
 test("the operator's values stand", () => {
 	const env = { NODE_OPTIONS: "--max_semi_space_size=32", MALLOC_ARENA_MAX: "8" };
-	expect(optionsOf("start", [], env)).toEqual({ flags: [FLAGS[1]], arenas: "8" });
+	expect(optionsOf("start", [], env)).toEqual({ flags: FLAGS.slice(1), arenas: "8" });
 });
 
 test("a thread keeps the young generation that it asks for", () => {
