@@ -2,7 +2,9 @@
  * The worker thread of the secagg benchmark. It runs the sessions of some participants, driven by encoded
  * messages. Nothing waits for a timer: a member that drops out is reported, as it is by the real network.
  */
+
 import { parentPort, workerData } from "node:worker_threads";
+import { joined } from "../../crypto/encoding/byteParts.ts";
 import { releaseMemory } from "../../crypto/encoding/releaseMemory.ts";
 import { signingKeyFromSeed, verification } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
@@ -257,13 +259,14 @@ function work(peer: PeerId, participant: Participant, id: string, task: Aggregat
 }
 
 function unmasked(task: Extract<AggregationTask, { kind: "unmask" }>): AggregationTaskResult {
-	const known = unmaskings.find(({ packed }) => Buffer.compare(packed, task.packed) === 0);
+	const masked = joined(task.packed);
+	const known = unmaskings.find(({ packed }) => Buffer.compare(packed, masked) === 0);
 	if (known !== undefined) return known.result;
 	const before = process.threadCpuUsage();
 	const result = runAggregationTask(task);
 	shared.unmaskSeconds += secondsSince(before);
 	shared.unmasked++;
-	unmaskings.push({ packed: task.packed, result });
+	unmaskings.push({ packed: masked, result });
 	return result;
 }
 

@@ -2,6 +2,7 @@
 
 import { KeyChecks } from "./admission/keyChecks.ts";
 import { StartingParameters } from "./admission/startingParameters.ts";
+import { timeLimitsOf } from "./admission/timeLimits.ts";
 import { TravelingCode } from "./admission/travelingCode.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { KnownJobs } from "./knownJobs.ts";
@@ -23,7 +24,6 @@ import { SetAsideJobs } from "./state/setAsideJobs.ts";
 import { UnreadJobs } from "./state/unreadJobs.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
 import { LocalWork } from "./tasks/localWork.ts";
-import { timeLimitsOf } from "./tasks/timeLimits.ts";
 
 const SLOT_PATIENCE = { firstRoundMs: 5_000, anyRoundMs: 120_000 };
 

@@ -68,7 +68,7 @@ export class Deadlines {
 	}
 
 	#runs(kind: RegExp): boolean {
-		return this.#work.keys().some((id) => kind.test(id));
+		return [...this.#work.keys()].some((id) => kind.test(id));
 	}
 
 	/** Sets an expired timer again for the time that was excused while it ran. @returns whether there was any */

@@ -20,8 +20,8 @@ import type { LocalTrial } from "../../api/operations/inbox.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
 import type { Logger } from "../../logging/logger.ts";
-import { timeLimitsOf } from "../tasks/timeLimits.ts";
 import { pinnedIfPresent } from "./deliveries.ts";
+import { timeLimitsOf } from "./timeLimits.ts";
 
 /** How long an approver's request waits for a trial. */
 const PATIENCE_MS = 10_000;

@@ -40,12 +40,12 @@ import type { WorkerPool } from "../../workers/workerPool.ts";
 import { requireCurrentFit } from "../admission/currentFit.ts";
 import { KeyQuota, type KeyQuotaOptions } from "../admission/keyQuota.ts";
 import type { Standing } from "../admission/standing.ts";
+import type { TimeLimits } from "../admission/timeLimits.ts";
 import { JobUses } from "./jobUse.ts";
 import type { KeyTasks } from "./keyTasks.ts";
 import type { LocalStates } from "./localStates.ts";
 import { requirePinnedData } from "./pinnedData.ts";
 import { type ChargedJob, RoundCharges, requireAccounted } from "./roundCharges.ts";
-import type { TimeLimits } from "./timeLimits.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "./trainingTasks.ts";
 
 /** Longer than any reasonable plan takes. A job whose planning times out is refused. */

@@ -124,7 +124,9 @@ class PatientJob extends JobSimulation {
 	}
 }
 
-const training = (msOf: (index: number, round: number) => number): JobSimulationOptions["taskMs"] => {
+const training = (
+	msOf: (index: number, round: number) => number,
+): NonNullable<JobSimulationOptions["taskMs"]> => {
 	return (index, task) => (task.kind === "contribute" ? msOf(index, task.round) : undefined);
 };
 
