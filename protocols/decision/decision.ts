@@ -385,20 +385,9 @@ export class Decision {
 		const own =
 			statement.kind === "vote" && this.#options.leaderOf(statement.iteration) === this.#options.self.peer;
 		if (own && this.#options.isConfirmed?.(statement.value) === false) return;
-		const certificate = certificateOf(
-			this.#options.electorate.members,
-			statement,
-			this.#firstQuorum(signatures),
-		);
+		const certificate = certificateOf(this.#options.electorate.members, statement, signatures);
 		this.#keep(certificate, out);
 		this.#tell(this.#lacking(statement), { certificates: [certificate] }, out);
-	}
-
-	/** Votes pile up until the leader's value is confirmed, and every member would verify each of them. */
-	#firstQuorum(signatures: Tally["signatures"]): Tally["signatures"] {
-		const first: Tally["signatures"] = new Map();
-		for (const [signer, signature] of signatures) if (this.#isQuorum(first.set(signer, signature))) break;
-		return first;
 	}
 
 	/** Returns the members that need this member's certificate, because they do not receive its statements. */

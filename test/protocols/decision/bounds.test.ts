@@ -15,7 +15,7 @@ import {
 import { certificateOf } from "../../../protocols/decision/statements.ts";
 import { SLOT, simulatedKeys, valueNamed } from "../../../testnet/simulate/decisions/contest.ts";
 
-function member(members: number, place: number, isConfirmed = () => true) {
+function member(members: number, place: number) {
 	const keys = simulatedKeys(members);
 	const peers = keys.map(({ peer }) => peer);
 	const faults: Fault[] = [];
@@ -31,7 +31,6 @@ function member(members: number, place: number, isConfirmed = () => true) {
 		electorate: { members: peers, corruption: Math.floor(members / 5) },
 		leaderOf: (iteration) => peers[iteration % members] as PeerId,
 		isAcceptable: () => true,
-		isConfirmed,
 		offer: () => valueNamed("offer"),
 	});
 	const receive = (from: number, message: Partial<DecisionMessage>) => {
@@ -52,21 +51,6 @@ const badly = (by: PeerId, statement: Statement): SignedStatement => ({
 	by,
 	statement,
 	signature: new Uint8Array(64).fill(7),
-});
-
-it("a certificate has only a quorum, although more have voted", () => {
-	let isConfirmed = false;
-	const { keys, sent, out, decision, receive } = member(10, 0, () => isConfirmed);
-	decision.reconsider(out);
-	receive(1, { statements: keys.map((key) => signStatement(key, SLOT, vote(0, "offer"))) });
-	isConfirmed = true;
-	decision.reconsider(out);
-
-	const certificates = sent.flatMap(({ message }) => message.certificates);
-	expect(certificates.map(({ signatures }) => signatures.length / 64)).toEqual([7]);
-	const other = member(10, 9);
-	other.receive(0, { certificates });
-	expect(other.decision.notarized).toEqual(valueNamed("offer"));
 });
 
 describe("a message of 0.6 MB costs one signature check at most, and its sender is named:", () => {
