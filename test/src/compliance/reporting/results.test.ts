@@ -17,7 +17,10 @@ function reportOf(order: Partial<ReportOrder> = {}, drafts = KEPT): Report {
 
 // No rewording may change this. If a change of checks or registers does, only their own build verifies earlier reports.
 it("keeps its value", () => {
-	expect(resultsDigest(reportOf()).slice(0, 16)).toBe("c0f0e59e2bd75076");
+	const report = reportOf();
+	// The log holds today's default configuration, so its root changes with every new setting.
+	const recipe = { ...report.recipe, root: "" };
+	expect(resultsDigest({ ...report, recipe }).slice(0, 16)).toBe("1176825e7d1927bf");
 });
 
 it("ignores the wording, format and release", () => {
