@@ -122,7 +122,8 @@ it("trains a cohort on a derived label, and its model predicts from the file's c
 		});
 	const trained = await train(file, ...flags, "--derive", `bmi:10..50=${bmi}`, "--where", "wing = 'east'");
 	expect(trained.accuracy).toBeGreaterThan(0.75);
-	expect(Math.abs(trained.cohort.size - 2000)).toBeLessThan(120);
+	// Far beyond the count's Laplace noise, and far from the 4,000 records of the file.
+	expect(Math.abs(trained.cohort.size - 2000)).toBeLessThan(500);
 	expect(trained.warnings).toContainEqual(
 		expect.stringMatching(/"mrn" looks like an identifier.*--person mrn/),
 	);

@@ -70,8 +70,9 @@ export function isClearHeader(
 }
 
 /**
- * Whether different words head several columns of quantities, no quantity continues in the line, and a name that the
- * owner has typed is no usual value of its column. An outlier or a total is then no reason for doubt.
+ * Whether two different words head columns that cannot hold them, and no quantity continues in the line. One column
+ * holds quantities; the other does too, or holds categories below a name that the owner has typed. A typed name must be
+ * no usual value of its column. An outlier or a total is then no reason for doubt.
  */
 function namesQuantities(columns: readonly (readonly string[])[], given: readonly string[]): boolean {
 	const isRare = (cells: readonly string[], test: (cell: string) => boolean) =>
@@ -80,11 +81,16 @@ function namesQuantities(columns: readonly (readonly string[])[], given: readonl
 		const present = cells.filter((cell) => !isMissingWord(cell));
 		return isRare(present, (cell) => !isQuantity(cell)) ? name : [];
 	});
-	const isTyped = columns.some(
+	const typed = columns.filter(
 		([name = "", ...cells]) => given.includes(name) && (words.includes(name) || !cells.includes(name)),
 	);
-	const plain = words.filter((name) => !isMissingWord(name) && !CODE.test(name));
-	return isTyped && !words.some(isQuantity) && new Set(plain).size >= 2;
+	if (typed.length === 0 || words.some(isQuantity)) return false;
+
+	const isPlain = (name: string) => !isMissingWord(name) && !CODE.test(name) && !isQuantity(name);
+	const labels = typed.flatMap(([name = "", ...cells]) =>
+		frequenciesIn(cells).every((count) => count >= MAX_STRAY_SHARE * cells.length) ? name : [],
+	);
+	return words.some(isPlain) && new Set([...words, ...labels].filter(isPlain)).size >= 2;
 }
 
 /** Returns how often each text occurs, in the order of `texts`. */

@@ -33,6 +33,7 @@ describe("a header", () => {
 		["Smith,diabetes,female", "diabetes", words],
 		["Smith,diabetes,female", "Smith", words],
 		["Ann Smith,V08,dead", "dead", coded],
+		["Bo Naa,high,dead", "dead", coded],
 		["Ann Smith,V08,dead,E11", "dead", (row: number) => `${coded(row)},${400 + (row % 7)}`],
 	])("is not taken from the record %s", async (first, label, line) => {
 		const names = await confirmed(linesOf(first, 200, line), label).catch((error) => error.code);
@@ -47,6 +48,7 @@ describe("a header", () => {
 		["x,y", "y", (row: number) => (row === 3 ? "-1e-05,-2" : `${row / 7},${row / 3}`)],
 		["area,age,cost", "cost", (row: number) => (row === 199 ? "Total,,1234.5" : `n,${row % 50},${row}`)],
 		["age,kg,ill", "ill", (row: number) => (row === 99 ? "age,kg,ill" : `${row % 50},${row},${row % 2}`)],
+		["age,finding,y", "y", (row: number) => (row ? `${row}.5,flu,${row % 2 ? "yes" : "no"}` : "20,RARE,no")],
 		["0,1,2", "2", (row: number) => `${row / 3},${row / 7},${row % 3}`],
 	])("needs no confirmation as %s", async (first, label, line) => {
 		expect(await confirmed(linesOf(first, 200, line), label)).toBe(first);
