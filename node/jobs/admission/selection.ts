@@ -4,7 +4,6 @@
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import type { LeaderTiming } from "../../../protocols/aggregation/index.ts";
 import { cohortParameters, MAX_COMPLETE_COHORT } from "../../../protocols/aggregation/index.ts";
 import type { JobStart } from "../../../protocols/agreement/index.ts";
 import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../../protocols/federation/index.ts";
@@ -12,7 +11,6 @@ import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
-import { contributionMsOf } from "../../../src/jobs/keys/commonKeys.ts";
 import {
 	type Characteristics,
 	characteristicOf,
@@ -191,25 +189,4 @@ export function selectionFor(
  */
 function needsCompleteGraph({ sums, selection }: JobTraits): boolean {
 	return sums === "buffered" || selection?.strategy === "poisson" || reportsLosses(selection);
-}
-
-/**
- * The number of phases that one slow member can stretch to their timeouts before a voter outside the roster
- * sees progress. They are keys, sharings, acknowledgements, complaints and inputs; five phases of input
- * validation; and the proposal and its comparison.
- */
-const PHASES_BETWEEN_STEPS = 12;
-/**
- * A buffer fills at the participants' pace, so its coordinator gets this much longer before it counts as
- * stalled.
- */
-const BUFFER_PATIENCE = 10;
-
-/** Extends the stall timeout, so that a coordinator that only waits for phases to end is not replaced. */
-export function patientTiming(spec: ResolvedSpecification, timing: LeaderTiming): LeaderTiming {
-	const { aggregation } = spec;
-	const phases = (PHASES_BETWEEN_STEPS - 1) * aggregation.phaseTimeoutMs + contributionMsOf(aggregation);
-	const stallMs = Math.max(timing.stallMs, phases);
-	const patience = traitsOf(spec).sums === "buffered" ? BUFFER_PATIENCE : 1;
-	return { ...timing, stallMs: patience * stallMs };
 }

@@ -52,7 +52,7 @@ export function timingOf({ timing = DEFAULT_TIMING, rulesOf, electorate }: Secur
 	return {
 		...timing,
 		// A leader that is processing vectors may be briefly silent, and replacing it would resend them all.
-		busyMs: vectorTimeMs(ring, 1),
+		busyMs: (timing.busyMs ?? 0) + vectorTimeMs(ring, 1),
 		stallMs: timing.stallMs + VECTOR_TURNS * vectorTimeMs(ring, selected.length),
 	};
 }

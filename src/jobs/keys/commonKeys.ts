@@ -51,7 +51,7 @@ export const phaseTimeoutMs = z
 	.max(600_000)
 	.default(DEFAULT_PHASE_TIMEOUT_MS)
 	.describe(
-		"How long each phase of a round waits for a participant, in milliseconds. At its default, a round of secure aggregation does not count the time in which participants compute or transfer. Any other value makes its deadlines fixed.",
+		"How long each phase of a round waits for a participant, in milliseconds. At its default, a round of secure aggregation waits a second for each participant, from 5 to 60 seconds, and does not count the time in which participants compute or transfer. Any other value makes its deadlines fixed.",
 	);
 
 /**

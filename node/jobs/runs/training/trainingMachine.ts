@@ -8,13 +8,14 @@ import { type JobParticipants, storedState, TrainingJob } from "../../../../prot
 import { type Capability, lackedBy } from "../../../../protocols/version.ts";
 import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { contributionMsOf, DEFAULT_PHASE_TIMEOUT_MS } from "../../../../src/jobs/keys/commonKeys.ts";
+import { DEFAULT_PHASE_TIMEOUT_MS } from "../../../../src/jobs/keys/commonKeys.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { cohortTreeOf } from "../../admission/cohortTree.ts";
-import { patientTiming, selectionFor } from "../../admission/selection.ts";
+import { selectionFor } from "../../admission/selection.ts";
 import { corruptionIn } from "../../admission/sumProtection.ts";
 import { isTransient } from "../failures.ts";
 import type { Generation, RunSurroundings, StartedJob } from "../run.ts";
+import { timeoutsOf } from "./timeouts.ts";
 
 /** A global state of at least this size is kept on disk only, and read for each use. */
 const MIN_STORED_BYTES = 4 * 2 ** 20;
@@ -74,8 +75,7 @@ export function machineOf(
 		fixedSet: traitsOf(spec).fixedSet,
 		isTransient,
 		roundsPerEpoch: buffered ? BUFFERED_ROUNDS_PER_EPOCH : ROUNDS_PER_EPOCH,
-		phaseTimeoutMs: spec.aggregation.phaseTimeoutMs,
-		contributionTimeoutMs: contributionMsOf(spec.aggregation),
+		...timeoutsOf(spec, timing, isPatient ? (later.at(-1) ?? job).participants.length : undefined),
 		patience: isPatient
 			? {
 					awaitsTraining: spec.aggregation.contributionTimeoutMs === undefined,
@@ -92,7 +92,6 @@ export function machineOf(
 		writeAheads: records,
 		blobs,
 		random: randomBytes,
-		timing: patientTiming(spec, timing),
 		beaconKey: beacons && ((members) => beacons.keyAmong(members)),
 		// A node that has turned fast rounds off speaks them with nobody. It keeps the option, because it may have paid for a
 		// fast session before its restart, and must then send no second input to that iteration.

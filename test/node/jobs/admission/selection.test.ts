@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { declaredFor, participationOf, patientTiming } from "../../../../node/jobs/admission/selection.ts";
-import { DEFAULT_TIMING } from "../../../../protocols/aggregation/index.ts";
+import { declaredFor, participationOf } from "../../../../node/jobs/admission/selection.ts";
 import { quorum } from "../../../../protocols/decision/index.ts";
 import { type Charter, corruptionOf, rulesSchema } from "../../../../protocols/federation/index.ts";
 import { selectionSchema } from "../../../../src/jobs/keys/selectionChoice.ts";
@@ -74,18 +73,5 @@ describe("participants of a job that a start leaves others out of", () => {
 		expect(() => participationOf(job, charterOf(12, 1 / 3), 7)).toThrow(
 			expect.objectContaining({ code: "job.cohort_too_small" }),
 		);
-	});
-});
-
-describe("a coordinator", () => {
-	const withPhases = (phaseTimeoutMs: number, more = {}) =>
-		digitsJob({ privacy: { mechanism: "none" }, aggregation: { phaseTimeoutMs, ...more } });
-
-	test("does not stall as long as the job's phases may last", () => {
-		expect(patientTiming(withPhases(5000), DEFAULT_TIMING)).toEqual(DEFAULT_TIMING);
-		const { stallMs } = patientTiming(withPhases(600_000), DEFAULT_TIMING);
-		expect(stallMs).toBeGreaterThanOrEqual(12 * 600_000);
-		const slow = withPhases(5000, { contributionTimeoutMs: 7_200_000 });
-		expect(patientTiming(slow, DEFAULT_TIMING).stallMs).toBe(7_255_000);
 	});
 });
