@@ -1,6 +1,7 @@
 /** The worker's side of the pool. */
 import { parentPort, type Transferable } from "node:worker_threads";
 import { AlthingError } from "../../crypto/error.ts";
+import { collectGarbageIfLarge } from "./collectGarbage.ts";
 import { describeError, NOTICE, type ReplyMessage, type TaskMessage } from "./messages.ts";
 
 /** A task's result, and the buffers to transfer instead of copying. */
@@ -26,6 +27,8 @@ export function serveTasks<Task, Result>(
 		} catch (error) {
 			port.postMessage({ id, error: describeError(error) } satisfies ReplyMessage);
 		}
+		// The task's own arrays are still referenced here.
+		setImmediate(collectGarbageIfLarge);
 	});
 	// Signals that the script has loaded, so the pool can safely terminate this thread.
 	setImmediate(() => port.postMessage({ id: NOTICE, result: undefined } satisfies ReplyMessage));

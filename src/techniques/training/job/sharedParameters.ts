@@ -3,7 +3,7 @@
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Model, type ParameterSlot, parameterCount, parameterLayout } from "../../../learning/model.ts";
-import type { Vector } from "../../../privacy/values.ts";
+import { concatenated, part, type Values, type Vector } from "../../../privacy/values.ts";
 import type { Personalization } from "../job/personalizationChoice.ts";
 
 /** A set of coordinates of a model's flat parameter vector. */
@@ -92,6 +92,23 @@ export function placeShared(shared: SharedParameters, values: Float64Array): Flo
 		next += to - from;
 	}
 	return full;
+}
+
+/** Like {@link takeShared}, but lazy, so that a large model is not copied. */
+export function sharedValues({ ranges }: SharedParameters, full: Values): Values {
+	return concatenated(ranges.map(([from, to]) => part(full, from, to - from)));
+}
+
+/** Like {@link placeShared}, but lazy. */
+export function placedValues({ ranges, of }: SharedParameters, values: Values): Values {
+	const zeros = (length: number): Values => ({ length, read: (_, into) => into.fill(0) });
+	const parts: Values[] = [];
+	let [next, end] = [0, 0];
+	for (const [from, to] of ranges) {
+		parts.push(zeros(from - end), part(values, next, to - from));
+		[next, end] = [next + to - from, to];
+	}
+	return concatenated([...parts, zeros(of - end)]);
 }
 
 /** Merges the shared parameters of the global model with a participant's personal layers. */

@@ -17,18 +17,11 @@ import {
 } from "../../../learning/localTraining.ts";
 import { trainByProximalModels } from "../../../learning/proximalTraining.ts";
 import type { GradientSum, Trainer } from "../../../learning/trainer.ts";
-import {
-	whole as allOf,
-	divided,
-	scaled,
-	type Values,
-	type Vector,
-	valuesOf,
-} from "../../../privacy/values.ts";
+import { divided, scaled, type Values, type Vector, valuesOf } from "../../../privacy/values.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clusterPhase, keepsOwnLayers } from "../job/personalizationChoice.ts";
-import { movingMask, placeShared, takeShared, withOwn } from "../job/sharedParameters.ts";
+import { movingMask, placeShared, sharedValues, takeShared, withOwn } from "../job/sharedParameters.ts";
 import { localStepsOf } from "../job/trainingChoice.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { LOSS_UNIT, MAX_STEPS, variateUnit } from "../plan/updateLayout.ts";
@@ -345,7 +338,7 @@ function ofOneModel(
 ): LocalSteps {
 	const { shared, whole } = plan;
 	const after = whole.clusters > 1 ? { ...own, cluster } : own;
-	const values = shared.count === shared.of ? direction : valuesOf(takeShared(shared, allOf(direction)));
+	const values = shared.count === shared.of ? direction : sharedValues(shared, direction);
 	if (whole.clusters === 1) return { direction: values, cluster, steps: 0, keep: () => after };
 	const placed = new Float64Array(whole.clusters * shared.count);
 	values.read(0, placed.subarray(cluster * shared.count, (cluster + 1) * shared.count));

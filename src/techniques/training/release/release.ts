@@ -24,7 +24,7 @@ import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { rateFactorsOf } from "../job/learningRateFactors.ts";
 import { type ClusterPhase, clusterPhase } from "../job/personalizationChoice.ts";
 import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
-import { placeShared } from "../job/sharedParameters.ts";
+import { placedValues } from "../job/sharedParameters.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
 import { allocationAfter } from "../plan/adaptiveNoise.ts";
@@ -242,12 +242,11 @@ function gradientOf(
 	means: Values,
 ): Values {
 	if (clusters === 1 && shared.count === shared.of) return part(means, 0, shared.count);
-	const gradient = new Float64Array(clusters * shared.of);
-	for (let cluster = 0; cluster < clusters; cluster++) {
+	const models = Array.from({ length: clusters }, (_, cluster) => {
 		const from = (phase === "joint" ? 0 : cluster) * shared.count;
-		gradient.set(placeShared(shared, whole(part(means, from, shared.count))), cluster * shared.of);
-	}
-	return valuesOf(gradient);
+		return placedValues(shared, part(means, from, shared.count));
+	});
+	return concatenated(models);
 }
 
 /** Adds the summed changes to c, divided by all participants. Those outside the sum changed nothing. */
