@@ -89,6 +89,8 @@ export type TrainingOutput =
 			readonly round: number;
 			readonly iteration: number;
 			readonly coordinator: PeerId;
+			/** Set if it has only completed the decision on an earlier coordinator's sum. */
+			readonly hasInherited?: true;
 	  }
 	| { readonly kind: "stage"; readonly round: number; readonly attempt: number; readonly stage: string }
 	/** An iteration failed, and the next coordinator retries. */

@@ -130,6 +130,14 @@ async function trainerText(trainer: TrainerView): Promise<string> {
 		[unit === "person" ? "persons" : "records", records],
 	]);
 	if (model === undefined) return about;
-	const { stringify } = await import("yaml");
-	return `${about}\n\n${stringify({ model }, { flowCollectionPadding: false }).trimEnd()}`;
+
+	const { Document, isSeq, visit } = await import("yaml");
+	const section = new Document({ model });
+	// One line for each tensor.
+	visit(section, {
+		Seq(_, list, path) {
+			list.flow = isSeq(path.at(-1));
+		},
+	});
+	return `${about}\n\n${section.toString({ flowCollectionPadding: false }).trimEnd()}`;
 }

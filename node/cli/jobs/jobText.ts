@@ -26,12 +26,19 @@ export function jobLine(job: JobStatus & Pick<JobDetail, "submittedBy" | "decide
 		...(job.submittedBy === undefined ? [] : ([["submitted by", job.submittedBy]] as const)),
 		["decision here", job.decision],
 		...(job.decidedBy === undefined ? [] : ([["decided by", job.decidedBy]] as const)),
-		["round", job.finishesEarly ? `${job.round} so far` : `${job.round} of ${job.rounds}`],
+		["round", roundText(job)],
 		...(job.reason === undefined || job.now?.message.includes(job.reason)
 			? []
 			: ([["reason", job.reason]] as const)),
 		...(job.now === undefined ? [] : ([["now", job.now.message]] as const)),
 	]);
+}
+
+/** A round counts once the next one certifies it, which takes as long as that round's training. */
+function roundText({ round, rounds, finishesEarly, now }: JobStatus): string {
+	const counted = finishesEarly ? `${round} so far` : `${round} of ${rounds}`;
+	if (now?.round === undefined || now.round <= round) return counted;
+	return `${counted} certified; round ${now.round + 1} is under way`;
 }
 
 /** Returns the paragraph under a list of jobs that says whom the proposed ones wait for, if any do. */

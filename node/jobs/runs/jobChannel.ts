@@ -152,9 +152,14 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 		this.#driver.step(input);
 	}
 
-	/** Returns the usage since the last call. */
-	usage(): RoundUsage {
-		return this.#meter.take();
+	/** See {@link RoundMeter.endRound}. */
+	endRound(round: number): void {
+		this.#meter.endRound(round);
+	}
+
+	/** Returns the usage of a round that has ended, or else that since the last call. */
+	usage(round?: number): RoundUsage {
+		return this.#meter.take(round);
 	}
 
 	/** Resolves when all write-ahead records are durable. */

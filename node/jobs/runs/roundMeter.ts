@@ -1,4 +1,4 @@
-/** Measures each round's traffic and time at this node, from one {@link RoundMeter.take} to the next. */
+/** Measures each round's traffic and time at this node, from the end of one to the end of the next. */
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Packet } from "../../network/port.ts";
@@ -22,6 +22,8 @@ export class RoundMeter {
 	#bytesReceived = 0;
 	#sinceMs: number;
 	#processorMs = processorClock.nowMs;
+	/** The rounds that have ended and are not yet reported. */
+	readonly #ended = new Map<number, RoundUsage>();
 
 	constructor(nowMs: () => number) {
 		this.#nowMs = nowMs;
@@ -36,7 +38,21 @@ export class RoundMeter {
 		this.#bytesReceived += body.length + (blob?.length ?? 0);
 	}
 
-	take(): RoundUsage {
+	/** Ends a round that is reported only when the next one certifies it, so that the next one's cost is not its own. */
+	endRound(round: number): void {
+		if (!this.#ended.has(round)) this.#ended.set(round, this.#restart());
+	}
+
+	/** Returns the usage of a round that has ended, or else that since the last end. */
+	take(round?: number): RoundUsage {
+		if (round === undefined) return this.#restart();
+
+		const usage = this.#ended.get(round) ?? this.#restart();
+		for (const ended of this.#ended.keys()) if (ended <= round) this.#ended.delete(ended);
+		return usage;
+	}
+
+	#restart(): RoundUsage {
 		const usage = {
 			bytesSent: this.#bytesSent,
 			bytesReceived: this.#bytesReceived,

@@ -177,17 +177,33 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 		return waiting("queue", [self], `finish another job: this is number ${place} in its queue`, job, known);
 	const away = job.participants?.filter((peer) => !connected.has(peer)) ?? [];
 	if (job.run === undefined)
-		return waiting("preparation", [self], "plan the job and draw its starting beacon", job, known);
+		return waiting("preparation", [self], "plan the job, and start or resume it", job, known);
 	const outOfReach = job.outOfReach();
 	if (outOfReach !== undefined) return waiting("quorum", away, `reconnect: ${outOfReach}`, job, known);
 	if (wait === undefined)
 		return { step: "computation", awaited: [], message: "The computation is in progress." };
 	const { step, coordinator = self, awaited } = wait;
+	if (step === "input" && awaited.length > 0) return waitingForInputs(wait, job, known);
 	if (awaited.length > 0) return waiting(step, awaited, OWED[step], job, known);
 	const busy = job.participants?.filter((peer) => activityOf(peer, known) !== undefined) ?? [];
 	if (busy.length > 0) return waiting(step, busy, "finish", job, known);
 	if (coordinator === self) return waiting(step, [self], OWED[step], job, known);
 	return waiting(step, [coordinator], "continue as coordinator", job, known);
+}
+
+/** Also names those who say that they still train, and the link that all awaited transfers have in common. */
+function waitingForInputs({ awaited, busy, coordinator }: Wait, job: JobRuntime, known: Known): Finding {
+	const doing = (peer: PeerId) => activityOf(peer, known) && busy?.get(peer)?.activity;
+	const { participants = [] } = job;
+	const owing = [...new Set([...awaited, ...participants.filter((peer) => doing(peer) === "computing")])];
+	const found = waiting("input", owing, OWED.input, job, known);
+
+	const [receiver, ...others] = participants.filter((peer) => !owing.includes(peer));
+	const collects = receiver === coordinator || receiver === known.self;
+	const areInTransit = owing.length > 1 && owing.every((peer) => doing(peer) === "transferring");
+	if (receiver === undefined || others.length > 0 || !collects || !areInTransit) return found;
+	const link = `All of these transfers share the link of ${organizationOf(job.charter, receiver)}.`;
+	return { ...found, message: `${found.message} ${link}` };
 }
 
 function waiting(

@@ -33,14 +33,16 @@ export const RELAY_UNREACHED: Finding = {
 };
 
 /** Explains a dial that failed before or during the Noise handshake. */
-export function dialFinding(error: unknown, isTimeout: boolean): Finding {
+export function dialFinding(error: unknown, isTimeout: boolean, isLoopback = false): Finding {
 	if (error instanceof OutboundError) return outboundFinding(error);
 	const step = "handshake";
 	if (String(error).includes("does not match expected remote identity"))
 		return {
 			step,
 			reason: "another node answered",
-			advice: "Ask the other operator for the node's current address and peer ID.",
+			advice: isLoopback
+				? "A loopback address leads to this machine, so this is expected if the peer runs on another: `althing doctor` tries its other addresses. If it runs here, ask its operator for the current address and peer ID."
+				: "Ask the other operator for the node's current address and peer ID.",
 		};
 	return {
 		step,

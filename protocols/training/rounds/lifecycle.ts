@@ -175,7 +175,9 @@ export class RoundLifecycle {
 		const { sum } = round;
 		if (sum.leader === round.leader || (!sum.isFree && sum.certificate === undefined)) return;
 		round.leader = sum.leader;
-		out.output({ kind: "coordinator", round: number, iteration: sum.iteration, coordinator: round.leader });
+		const { iteration, opened = iteration } = sum;
+		const inherited = opened < iteration && ({ hasInherited: true } as const);
+		out.output({ kind: "coordinator", round: number, iteration, coordinator: round.leader, ...inherited });
 	}
 
 	/** Continues from a result that this node computed. The next round's decision certifies it. */

@@ -163,6 +163,7 @@ describe("the failing step", { tags: ["slow"] }, () => {
 		expect(program.failure).toMatchObject(failed("handshake", "Noise handshake failed", "this federation"));
 		expect(program.warnings.join()).not.toContain("evil");
 		expect(node.failure).toMatchObject(failed("handshake", "another node", "peer ID"));
+		expect(node.failure?.advice).toContain("expected if the peer runs on another");
 		expect(unknown.failure).toMatchObject(failed("handshake", "does not know this node", "ticket"));
 	});
 

@@ -18,7 +18,10 @@ export function trainingEvent(
 			const { iteration: term, coordinator } = output;
 			const name = organizationOf(charter, coordinator);
 			const certified = term > 0;
-			const message = certified ? `${name} takes over as coordinator` : `${name} is the coordinator`;
+			const purpose = output.hasInherited ? " to complete its predecessor's sum" : "";
+			const message = certified
+				? `${name} takes over as coordinator${purpose}`
+				: `${name} is the coordinator`;
 			return {
 				type: "job.coordinator",
 				data: { message, round: output.round, term, coordinator, certified },

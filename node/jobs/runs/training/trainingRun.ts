@@ -324,8 +324,10 @@ class TrainingRun implements Run {
 				const read = "state" in task ? { ...task, ...(await this.#read(task.state)) } : task;
 				try {
 					const result = await this.#work.execute(job, this.#machine, read, onAway);
-					if (task.kind === "apply" && result.kind === "applied")
+					if (task.kind === "apply" && result.kind === "applied") {
 						this.#noteState(task.round, hashOf(result.state));
+						this.#channel.endRound(task.round);
+					}
 					if (task.kind === "charge") await this.#node.onEvent({ kind: "rejoined", round: task.round });
 					return result;
 				} catch (error) {
@@ -447,7 +449,7 @@ class TrainingRun implements Run {
 		const { spec, jobId } = this.#started;
 		const { participation, plan } = this.#plannedFor(generation);
 		const { coordinator = this.#machine.coordinator, attempt, outcome, survivors } = content;
-		const usage = { ...this.#channel.usage(), coordinator, term: attempt };
+		const usage = { ...this.#channel.usage(content.round), coordinator, term: attempt };
 		const charges = await this.#work.settle(jobId, round, settlementOf(spec));
 		const { length, modulusBits, wrapProbability } = plan;
 		await onEvent({ kind: "continues", round: content.round });

@@ -110,7 +110,7 @@ export class LinkFailures {
 			const failed = {
 				toRelay: { finding: RELAY_UNREACHED, unreachedRelay: relay },
 				circuit: { finding: circuitFinding(error) },
-				toPeer: { finding: dialFinding(error, isTimeout) },
+				toPeer: { finding: dialFinding(error, isTimeout, isLoopback(address.toString())) },
 			}[stage];
 			setNewest(this.#troubleOf(peer).dials, address.toString(), failed, MAX_ADDRESSES);
 			// A relay has no link, so `unanswered` is never called for it.
@@ -160,9 +160,12 @@ export class LinkFailures {
  * address therefore outranks a direct one, and loopback ranks last. Among equals, the later step wins.
  */
 function rankOf(address: string, { step }: LinkFailure): number {
-	const isLoopback = /^\/(?:ip4\/127\.|ip6\/::1\/)/.test(address);
-	const route = isRelayed(address) ? 2 : isLoopback ? 0 : 1;
+	const route = isRelayed(address) ? 2 : isLoopback(address) ? 0 : 1;
 	return route * LINK_STEPS.length + LINK_STEPS.indexOf(step);
+}
+
+function isLoopback(address: string): boolean {
+	return !isRelayed(address) && /^\/(?:ip4\/127\.|ip6\/::1\/)/.test(address);
 }
 
 /** Peers choose their addresses, so anything that could pass for a sentence or for markup is replaced. */
