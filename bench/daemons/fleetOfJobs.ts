@@ -24,6 +24,8 @@ export interface FleetSetting {
 	 * regression.
 	 */
 	readonly heavy?: number;
+	/** Replaces the 512 of those jobs. */
+	readonly width?: number;
 }
 
 /** Starts the daemons, gives each its data, and founds their federation. */
@@ -61,9 +63,11 @@ async function configure({ name, configFile }: Organization, { running }: FleetS
 }
 
 /** Returns the job with this number. */
-export function fleetJob({ rounds, heavy = 0 }: FleetSetting, number: number): JobSpec {
+export function fleetJob({ rounds, heavy = 0, width = 512 }: FleetSetting, number: number): JobSpec {
 	const model =
-		number < heavy ? { kind: "multilayer_perceptron", hidden: [512, 512] } : { kind: "softmax_regression" };
+		number < heavy
+			? { kind: "multilayer_perceptron", hidden: [width, width] }
+			: { kind: "softmax_regression" };
 	return checkJobSpec({
 		name: `job-${number}`,
 		technique: "federated_learning",

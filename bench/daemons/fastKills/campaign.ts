@@ -14,6 +14,7 @@ export interface EndedJob {
 	readonly isCompleted: boolean;
 	/** The number of different models that the nodes hold. */
 	readonly models: number;
+	readonly isPipelined: boolean;
 }
 
 export async function runCampaign(
@@ -43,6 +44,7 @@ export async function runCampaign(
 		ended.push({
 			isCompleted: details.every(({ state }) => state === "completed"),
 			models: new Set(models.map(({ hash }) => hash)).size,
+			isPipelined: details.every(({ spec }) => (spec.aggregation as { pipelined?: true }).pipelined),
 		});
 	}
 	return ended;

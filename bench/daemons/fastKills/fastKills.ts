@@ -10,7 +10,9 @@ import { signedStatementsOf } from "../statementsInJournal.ts";
 import { type EndedJob, runCampaign } from "./campaign.ts";
 import { bundlesOf, FAST_STEPS, JournalEvidence } from "./evidence.ts";
 
-type Options = Readonly<Record<"nodes" | "rounds" | "kills" | "seed" | "minutes", readonly number[]>>;
+type Options = Readonly<
+	Record<"nodes" | "rounds" | "kills" | "width" | "seed" | "minutes", readonly number[]>
+>;
 
 export const fastKills: Bench<Options> = {
 	name: "fast-kills",
@@ -19,6 +21,10 @@ export const fastKills: Bench<Options> = {
 		nodes: { description: "daemons, 3 to 20", default: [4] },
 		rounds: { description: "rounds of each job; a completed one is followed by another", default: [200] },
 		kills: { description: "times that one node is killed and started again", default: [100] },
+		width: {
+			description: "trains a perceptron with two layers of this width; from 1000 on, its sums are pipelined",
+			default: [0],
+		},
 		seed: { description: "seed for which node is killed, and when", default: [1] },
 		minutes: { description: "timeout in minutes", default: [90] },
 	},
@@ -30,13 +36,13 @@ export const fastKills: Bench<Options> = {
 		"Charges: each contributor to a sum must have an unrefunded charge for that round and attempt, written before its vote. The running node must report as many charges as its whole journal holds.",
 		"A violation sets the exit code to 1.",
 	],
-	async run({ nodes, rounds, kills, seed, minutes }) {
+	async run({ nodes, rounds, kills, width: [width = 0], seed, minutes }) {
 		const { NODE_OPTIONS = "" } = process.env;
 		process.env.NODE_OPTIONS = `${NODE_OPTIONS} --import ${new URL("bundleTap.ts", import.meta.url).href}`;
 		try {
 			return await withDaemons("fast-kills", DATA, nodes[0] ?? 4, async (daemons, stopping) => {
 				const signal = AbortSignal.any([stopping, AbortSignal.timeout((minutes[0] ?? 30) * 60_000)]);
-				const setting = { rounds: rounds[0] ?? 200, running: 1 };
+				const setting = { rounds: rounds[0] ?? 200, running: 1, width, heavy: width > 0 ? Infinity : 0 };
 				await startFleet(daemons, setting, signal);
 				const random = seededRandomForTests(seed[0] ?? 1);
 				const jobs = await runCampaign(daemons, setting, kills[0] ?? 100, random, signal);
@@ -110,6 +116,7 @@ function tablesOf(jobs: readonly EndedJob[], nodes: readonly Examined[]): Table[
 	if (checks.some(([, , violations]) => violations > 0)) process.exitCode = 1;
 	const kills = {
 		nodes: nodes.length,
+		"pipelined jobs": sumOf(jobs, ({ isPipelined }) => isPipelined),
 		"void rounds": sumOf(results, ({ outcome }) => outcome === "void"),
 		kills: steps.length,
 		"in a fast session": sumOf(steps, (step) => step !== "other"),
