@@ -115,6 +115,7 @@ class Campaign {
 			if (isAll) ofAll--;
 			else ofOne--;
 			await Promise.all(victims.map((daemon) => daemon.kill()));
+			console.error(`killed ${isAll ? "all" : victims[0]!.name}; ${ofOne + ofAll} to go`);
 			await this.#pause(AWAY_MS);
 			await Promise.all(victims.map((daemon) => daemon.start(this.#signal)));
 			await Promise.all(victims.map(({ client }) => resumeHalted(client)));

@@ -59,7 +59,8 @@ describe("a proxy", () => {
 	it("is the failing step if it is unknown, untrusted, silent or not HTTP", async () => {
 		const deadline = new AbortController();
 		const silent = await listen(createServer((socket) => socket.once("data", () => deadline.abort())));
-		const ssh = await listen(createServer((socket) => socket.resume().end("SSH-2.0\r\n")));
+		// Node.js reports a server that speaks before the request as a closed connection.
+		const ssh = await listen(createServer((socket) => socket.once("data", () => socket.end("SSH-2.0\r\n"))));
 		for (const [url, signal, expected] of [
 			["http://proxy.test", NEVER, { systemCode: "ENOTFOUND" }],
 			[(await startProxy({}, "https")).url, NEVER, { systemCode: "UNABLE_TO_VERIFY_LEAF_SIGNATURE" }],
