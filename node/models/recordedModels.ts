@@ -221,7 +221,7 @@ export class RecordedModels {
 		const held = this.#held(hash);
 		if (held !== undefined) {
 			await blobs.put(held);
-			return held.slice();
+			return new Uint8Array(held);
 		}
 		throw new AlthingError(
 			"model.missing_state",

@@ -1,5 +1,5 @@
 /**
- * Frees the large arrays that a thread's tasks have dropped. V8 collects only while a thread allocates, so an idle
+ * Frees the large arrays that a thread has dropped. V8 collects only while a thread allocates, so an idle
  * worker would keep several copies of a large model until its next task.
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";

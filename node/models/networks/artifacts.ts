@@ -16,6 +16,7 @@ import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts"
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
 import { networkFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact } from "../../api/jobs/models.ts";
+import { collectGarbageIfLarge } from "../../workers/collectGarbage.ts";
 import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
 
 type NetworkFormat = (typeof networkFormats)[number];
@@ -55,6 +56,8 @@ export async function fileHashesOf(
 	for (const format of networkFormats) {
 		try {
 			for (const { name, bytes } of modelFiles(trained, format, records)) {
+				// An exporter's own buffers take up to three times the file.
+				collectGarbageIfLarge();
 				hashes[name] = toHex(await hashInTurns(bytes));
 				// This buffer is as large as the model, and is not shared.
 				releaseMemory(bytes);

@@ -77,8 +77,10 @@ export class JobNetwork implements JobModel {
 	}
 
 	async card(facts: ModelCardFacts): Promise<string> {
-		const trained = trainedPart(this.#source.spec, (await this.#common())[0]);
-		return modelCardMarkdown(createModelCard(trained, this.#facts(facts, undefined)));
+		const [common] = await this.#common();
+		const card = createModelCard(trainedPart(this.#source.spec, common), this.#facts(facts, undefined));
+		releaseBuffer(common.parameters);
+		return modelCardMarkdown(card);
 	}
 
 	async personalEvaluation(): ReturnType<JobModel["personalEvaluation"]> {
@@ -140,10 +142,14 @@ export class JobNetwork implements JobModel {
 	}
 
 	async fileHashes(): Promise<Record<string, string> | undefined> {
-		const trained = await this.onlyCommon();
 		const { fileHashesOf } = await import("./artifacts.ts");
+		const trained = await this.onlyCommon();
+		if (trained === undefined) return undefined;
+
 		const { spec } = this.#source;
-		return trained && (await fileHashesOf(trainedPart(spec, trained), spec.data.description));
+		const hashes = await fileHashesOf(trainedPart(spec, trained), spec.data.description);
+		releaseBuffer(trained.parameters);
+		return hashes;
 	}
 
 	async portable(personal: boolean): Promise<Extract<PortableModel, { parameters: unknown }>> {

@@ -143,6 +143,7 @@ export class BatchedTrainer implements EngineTrainer {
 				if (chunk.start === 0) sum.set(gradient, offset);
 				else addTo(sum.subarray(offset, offset + gradient.length), gradient);
 				offset += gradient.length;
+				discard(gradient);
 			}
 			chunk.forEachRow((logits, label) => {
 				const loss = exampleLoss(this.#model.task, logits, label);

@@ -5,7 +5,7 @@
  */
 import protobuf from "protobufjs/light.js";
 import { AlthingError } from "../../../crypto/error.ts";
-import { float32FromBytes, float32ToBytes } from "../littleEndian.ts";
+import { float32AsBytes, float32FromBytes } from "../littleEndian.ts";
 
 /** TensorProto.DataType. */
 export const FLOAT = 1;
@@ -147,9 +147,9 @@ const root = protobuf.Root.fromJSON({
 });
 const modelType = root.lookupType("Model");
 
-/** A float32 tensor constant. */
+/** A float32 tensor constant. It shares memory with `values`, which must not change until the graph is encoded. */
 export function floatTensor(name: string, dims: readonly number[], values: Float32Array): OnnxTensor {
-	return { name, dims, dataType: FLOAT, rawData: float32ToBytes(values) };
+	return { name, dims, dataType: FLOAT, rawData: float32AsBytes(values) };
 }
 
 /** Returns a one-dimensional int64 constant, the form in which axes are passed. */

@@ -160,7 +160,7 @@ export interface ProgramInputs {
 export interface ProgramOutputs {
 	/** size x outputs, row-major. */
 	readonly logits: Float32Array;
-	/** One array for each slot of the parameter layout, in order; none for `logits`. */
+	/** One array for each slot of the parameter layout, in order; none for `logits`. The caller owns them. */
 	readonly gradients: readonly Float32Array[];
 	/** examples x clipping groups, the gradient's squared norms before clipping; empty without clipping. */
 	readonly squaredNorms: Float32Array;

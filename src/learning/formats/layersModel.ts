@@ -9,7 +9,7 @@
  * A plain chain becomes a Sequential, and a model with residual blocks becomes a graph.
  */
 import { columnsOf } from "../../data/features/featureColumns.ts";
-import { float32ToBytes } from "../littleEndian.ts";
+import { float32AsBytes } from "../littleEndian.ts";
 import { type Model, type ParameterSlot, parameterLayout } from "../model.ts";
 import { chainShapes, inputShapeOf, projectionOf, type TensorShape } from "../shapes.ts";
 import { type DescribedRecords, outputNames } from "./describedRecords.ts";
@@ -73,7 +73,7 @@ export function exportLayersModel(trained: TrainedModel, records?: DescribedReco
 		],
 	};
 	const weights = joinTensors([parameters, ...added.map(({ values }) => values)]);
-	return { modelJson: JSON.stringify(modelJson), weights: float32ToBytes(weights) };
+	return { modelJson: JSON.stringify(modelJson), weights: float32AsBytes(weights) };
 }
 
 /** Returns a valid TensorFlow.js layer name, which may contain letters, digits and underscores. */

@@ -1,10 +1,13 @@
 /** A job's metrics are those of the file that it exports, as ONNX Runtime computes them from raw test records. */
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { expect, it } from "vitest";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { JobNetwork } from "../../../node/models/networks/jobNetwork.ts";
 import { trainTrees } from "../../../src/analysis/simulation/trees.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
 import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { exportLayersModel } from "../../../src/learning/formats/layersModel.ts";
 import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
 import { exportSafetensors, importSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import { createTrainer } from "../../../src/learning/trainer.ts";
@@ -105,6 +108,26 @@ it.for(TREE_KINDS)("%s", { tags: "slow" }, async (kind) => {
 	const spec = withFinalEvaluation(treeJob(description, { kind }), false);
 	const { model, metrics } = trainTrees(spec, sites);
 	expect(metrics).toMatchObject(await measureFile(exportTreesOnnx(model, description), pooled.heldOut));
+});
+
+it("hashes the exported files, and frees the state that it has read", async () => {
+	const model = { kind: "multilayer_perceptron", hidden: [2048] };
+	const spec = digitsJob({ data: { set: "table", description }, model, ...PLAIN });
+	const state = initialState(spec, planTraining(spec, WHO), "job", new Uint8Array(32));
+	const read = encodeGlobalState(state);
+
+	const hashes = await new JobNetwork(
+		{ jobId: "job", spec, state: async () => read },
+		{} as never,
+	).fileHashes();
+
+	const trained = await storedModel(spec, state);
+	expect(hashes).toMatchObject({
+		"model.onnx": toHex(sha256(exportOnnx(trained, description))),
+		"model.safetensors": toHex(sha256(exportSafetensors(trained, description))),
+		"weights.bin": toHex(sha256(exportLayersModel(trained, description).weights)),
+	});
+	expect(read).toHaveLength(0);
 });
 
 it("a Flower app evaluates the exported arrays last", async () => {
