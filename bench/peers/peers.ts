@@ -112,7 +112,8 @@ export const peers: Bench<Options> = {
 			emulation.push(...emulationCells(name, measured));
 			if (isSustained(name)) {
 				const peerVersions = pairsOf(versions, ([key]) => key === "nvflare");
-				const setting = [`${comparison.timedRounds ?? rounds} timed rounds`, probed, peerVersions]
+				const timed = comparison.timedRounds ?? rounds;
+				const setting = [timed === 1 ? "1 timed round" : `${timed} timed rounds`, probed, peerVersions]
 					.filter(Boolean)
 					.join("; ");
 				if (isRecorded) await record(name, { run, setting, rows: cells.map(publishedWithLimit) });
