@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { reduceScatter } from "../../bench/aggregation/reduceScatter.ts";
 
-const OPTIONS = { sites: [5], parameters: [25_000_000], scale: [5000], megabits: [100], rtt: [80] };
+const OPTIONS = { sites: [5], parameters: [25_000_000], scale: [500], megabits: [100], rtt: [80] };
 
 test("reduce-scatter takes the all-reduce limit and five delays, and the table names its scale", async () => {
 	const [table] = await reduceScatter.run(OPTIONS);
-	expect(table?.title).toContain("scaled down 5000 times");
+	expect(table?.title).toContain("scaled down 500 times");
 	expect(table?.rows[0]?.["busiest uplink MB"]).toBeCloseTo(160, 0);
 	expect(table?.rows[0]?.["transfer s"]).toBeCloseTo(12.8 + 5 * 0.04, 1);
 });
