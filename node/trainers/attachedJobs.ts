@@ -17,12 +17,12 @@ import { hidesFailures, NO_ANSWER } from "../../src/techniques/training/local/at
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
 import type { Logger } from "../logging/logger.ts";
+import { FlowerRecords } from "./appRecords.ts";
 import type { Approvals } from "./approvals.ts";
+import { withStrategy } from "./apps.ts";
 import type { Attached } from "./attachment.ts";
 import { type Attachments, type RoundOfJob, type Starts, startingParameters } from "./attachments.ts";
 import type { Bundles } from "./bundles.ts";
-import { withStrategy } from "./flowerApp.ts";
-import { FlowerRecords } from "./flowerRecords.ts";
 import { type HeldSplit, type HeldUnit, heldSplitOf } from "./heldRecords.ts";
 import type { Answering } from "./jobRequests.ts";
 import { JobThread } from "./jobThread.ts";

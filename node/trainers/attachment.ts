@@ -8,7 +8,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { LearningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
-import type { FlowerApp } from "./flowerApp.ts";
+import type { FlowerApp } from "./apps.ts";
 import type { HeldRecords } from "./heldRecords.ts";
 
 /** A process that is silent for this long counts as gone. The SDK reports progress every ten seconds. */

@@ -21,8 +21,8 @@ import { learningRateFactors } from "../../src/techniques/training/job/learningR
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { Logger } from "../logging/logger.ts";
 import { type ApprovedCode, TRAINERS_FOLDER } from "./approvals.ts";
+import { flowerAppSchema } from "./apps.ts";
 import { type Attached, Attachment, type Question } from "./attachment.ts";
-import { flowerAppSchema } from "./flowerApp.ts";
 import { badAttachment, HeldRecords } from "./heldRecords.ts";
 import { TrainerProcess } from "./trainerProcess.ts";
 import type { TrainerRequests } from "./trainerServer.ts";

@@ -106,7 +106,7 @@ export const SHARDS: readonly Shard[] = [
 		sources: [
 			"sdk/python",
 			"node/trainers",
-			"src/techniques/training/{local,flower}",
+			"src/techniques/training/{local,ownLoop}",
 			"test/replay/trainers",
 		],
 		needs: ["python", "namespaces", "flower", "bubblewrap"],

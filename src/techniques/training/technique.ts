@@ -25,22 +25,22 @@ import {
 	withFinalEvaluation,
 } from "./evaluation/evaluationBudget.ts";
 import { finalMechanism, finalRing, tallyBytes, testRecordRoom } from "./evaluation/finalEvaluation.ts";
-import { flowerRing } from "./flower/flowerRound.ts";
 import type { GossipPlan } from "./gossip/gossipPlan.ts";
 import { isAdditive, scheduleOf } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS, withDefaultCalibration } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
-import { flowerOf, OWNS_ITS_LOOP } from "./job/flowerChoice.ts";
 import { gossipDegree } from "./job/gossipChoice.ts";
 import { type JobSpec, jobFileSchema } from "./job/jobSchema.ts";
 import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./job/jobSpec.ts";
+import { flowerOf, OWNS_ITS_LOOP } from "./job/loopChoice.ts";
 import { requireTokens } from "./job/modelChoice.ts";
 import { keepsLocalState } from "./job/personalizationChoice.ts";
 import { personBounds, withTightNoise } from "./job/privacyChoice.ts";
 import { requireNoRetiredOptions, withoutRetiredOptions } from "./job/retiredOptions.ts";
 import { startingModelOf } from "./job/startingModel.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
+import { flowerRing } from "./ownLoop/loopRound.ts";
 import { levelCharged, requireNegligibleSlack, totalCharges, trainingCharges } from "./plan/charges.ts";
 import { followsDeclaredSizes } from "./plan/declaredBatch.ts";
 import { trainingFootprint } from "./plan/footprint.ts";

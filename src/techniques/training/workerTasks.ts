@@ -34,11 +34,10 @@ import {
 	releasedMetrics,
 	tallyContribution,
 } from "./evaluation/finalEvaluation.ts";
-import { flowerContribution, flowerMetrics, flowerStateAfter } from "./flower/flowerRound.ts";
 import { type Exchange, type Exchanged, exchange } from "./gossip/exchange.ts";
 import type { GossipTasks, OwnModel, TrainOwnTask } from "./gossip/gossipPlan.ts";
-import { flowerOf } from "./job/flowerChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
+import { flowerOf } from "./job/loopChoice.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
 import type { AttachedTrainer } from "./local/attachedTrainer.ts";
 import { LocalTrainer, updateMechanism } from "./local/contribution.ts";
@@ -51,6 +50,7 @@ import {
 	type LocalState,
 } from "./local/localState.ts";
 import { type LocalSite, Rehearsal } from "./local/rehearsal.ts";
+import { flowerContribution, flowerMetrics, flowerStateAfter } from "./ownLoop/loopRound.ts";
 import { noisedReport } from "./plan/lossReports.ts";
 import { globalParameterCount } from "./plan/plan.ts";
 import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./plan/sharedRounds.ts";

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { RoundView } from "../../../node/api/jobs/jobs.ts";
 import { canRunIsolated, ISOLATED } from "../../../testnet/ray/isolation.ts";
-import { flowerJob, runFlowerJob } from "../../src/techniques/training/flower/flowerSites.ts";
+import { flowerJob, runFlowerJob } from "../../src/techniques/training/ownLoop/flowerSites.ts";
 import { approveFromInbox } from "../asPeopleDo.ts";
 import { digitsSlice, Fleet } from "../fleet.ts";
 

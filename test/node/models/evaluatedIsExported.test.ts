@@ -12,9 +12,9 @@ import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
 import { exportSafetensors, importSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import { withFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
-import { flowerContribution } from "../../../src/techniques/training/flower/flowerRound.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { LocalTrainer } from "../../../src/techniques/training/local/contribution.ts";
+import { flowerContribution } from "../../../src/techniques/training/ownLoop/loopRound.ts";
 import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
 import {
 	encodeGlobalState,
@@ -26,7 +26,7 @@ import { TREE_KINDS } from "../../../src/techniques/trees/job/treeJob.ts";
 import { dealt } from "../../../testnet/simulate/generatedTables.ts";
 import { drawsOf, TWO_CLASSES } from "../../src/techniques/training/additive/fitting.ts";
 import { digitsJob, TestFederation } from "../../src/techniques/training/federation.ts";
-import { flowerJob } from "../../src/techniques/training/flower/flowerSites.ts";
+import { flowerJob } from "../../src/techniques/training/ownLoop/flowerSites.ts";
 import { treeJob, WHO } from "../../src/techniques/trees/training/treeJobs.ts";
 
 const [ROWS, COLUMNS] = [600, 4];

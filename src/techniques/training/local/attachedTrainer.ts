@@ -22,11 +22,11 @@ import type { ClippedGradientSum, GradientSum, Trainer } from "../../../learning
 import { normOf, valuesOf } from "../../../privacy/values.ts";
 import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
 import { type NamedMetric, namedMetricsOf } from "../evaluation/namedMetrics.ts";
-import type { FlowerReply, FlowerRequest } from "../flower/flowerRound.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clipsExamples, personBounds } from "../job/privacyChoice.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
+import type { FlowerReply, FlowerRequest } from "../ownLoop/loopRound.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { type AskedClipping, measureInfluence, TESTED_RECORDS } from "./influence.ts";
 import { indicesOf } from "./recordIndices.ts";

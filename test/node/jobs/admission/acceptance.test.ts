@@ -10,7 +10,7 @@ import { gaussian } from "../../../../src/privacy/accounting/events.ts";
 import type { ChangeRecord } from "../../../../src/privacy/budget/changes.ts";
 import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { flowerJob } from "../../../src/techniques/training/flower/flowerSites.ts";
+import { flowerJob } from "../../../src/techniques/training/ownLoop/flowerSites.ts";
 import { charter, judge, keys, organizations, spec } from "../judging.ts";
 
 describe("an organization's answer to a proposed job", () => {

@@ -1,17 +1,17 @@
 /** The rounds of a Flower job at three sites, without a network. */
 import { addWide } from "../../../../../crypto/masking/wideRing.ts";
 import {
+	checkJobSpec,
+	type ResolvedJobSpec,
+	resolveJobSpec,
+} from "../../../../../src/techniques/training/job/jobSpec.ts";
+import {
 	type FlowerReply,
 	type FlowerRequest,
 	flowerContribution,
 	flowerMetrics,
 	flowerStateAfter,
-} from "../../../../../src/techniques/training/flower/flowerRound.ts";
-import {
-	checkJobSpec,
-	type ResolvedJobSpec,
-	resolveJobSpec,
-} from "../../../../../src/techniques/training/job/jobSpec.ts";
+} from "../../../../../src/techniques/training/ownLoop/loopRound.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
 

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import {
 	flowerContribution,
 	flowerStateAfter,
-} from "../../../../../src/techniques/training/flower/flowerRound.ts";
+} from "../../../../../src/techniques/training/ownLoop/loopRound.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import { flowerJob } from "./flowerSites.ts";
 

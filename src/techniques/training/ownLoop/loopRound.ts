@@ -21,10 +21,10 @@ import {
 } from "../../../privacy/values.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import { metricEntries, namedMetricsOf } from "../evaluation/namedMetrics.ts";
-import { flowerOf } from "../job/flowerChoice.ts";
 import type { FlowerChoice } from "../job/flowerConfig.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { rateFactorsOf } from "../job/learningRateFactors.ts";
+import { flowerOf } from "../job/loopChoice.ts";
 import { optimizerOf, proximalWeightOf } from "../job/trainingChoice.ts";
 import { evaluatesCurve } from "../plan/plan.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";

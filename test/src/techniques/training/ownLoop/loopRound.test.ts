@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { withStrategy } from "../../../../../node/trainers/flowerApp.ts";
+import { withStrategy } from "../../../../../node/trainers/apps.ts";
 import { parseOpenJob } from "../../../../../src/catalog/protocolChoice.ts";
 import { checkJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
 import { training } from "../../../../../src/techniques/training/technique.ts";
