@@ -31,6 +31,12 @@ export const bundlesConfig = z.strictObject({
 		.describe(
 			"The node configuration of a Flower app besides `data-path`, such as `partition-id=0 num-partitions=3`.",
 		),
+	startMinutes: z
+		.number()
+		.positive()
+		.max(1440)
+		.default(120)
+		.describe("How long the code may take to load its libraries and records before the node stops it."),
 	scratchMiB: z
 		.int()
 		.min(1)

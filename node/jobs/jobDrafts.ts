@@ -51,7 +51,7 @@ export class JobDrafts {
 	async draft(given: JsonObject, charter: Charter): Promise<Draft> {
 		const { self, datasets, evaluatedModels, network } = this.#options;
 		const job = withPeerIds(given, (text) => peerNamed(rosterOf(charter), text));
-		const named = await this.#parts.protocols.chooseProtocol(await datasets.attachedJobs.named(job));
+		const named = await this.#parts.protocols.chooseProtocol(await datasets.attachedJobs.models.named(job));
 		const { spec, notices } = proposedJob(named, charter, this.#options);
 		const own = datasets.get(spec.data.set);
 		requirePublicSchema(spec.data.description, own?.description);
@@ -65,10 +65,11 @@ export class JobDrafts {
 		notices.push(...requireEnoughUpgraded(resolved, charter, network));
 		const plan = resolved === asked ? first : await this.#parts.work.plan(resolved, who, self.peer);
 		const { code } = traitsOf(asked);
-		const changed = code && own && datasets.attachedJobs.otherRecords(code, asked.data.set, own.content);
+		const changed =
+			code && own && datasets.attachedJobs.models.otherRecords(code, asked.data.set, own.content);
 		if (changed !== undefined) throw changed;
 		requireMessageRoom(plan, this.#options.limits.messageBytes);
-		notices.push(...coarseSumNotices(plan));
+		notices.push(...coarseSumNotices(plan), ...datasets.attachedJobs.models.notices(resolved));
 		notices.push(...(await this.#checkStart(resolved)), ...foreseen(resolved, plan, sizes));
 		return { spec: resolved, charter, submitter: self.peer, who, plan, notices };
 	}

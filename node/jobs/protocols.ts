@@ -86,7 +86,7 @@ export class Protocols {
 		if (!ALL_TECHNIQUES.some(({ name, trains }) => trains && name === techniqueNamedBy(job)))
 			return undefined;
 		const { charter, datasets } = this.#options;
-		const named = await datasets.attachedJobs.named(job);
+		const named = await datasets.attachedJobs.models.named(job);
 		const { spec: proposed, notices } = proposedJob(named, charter(), this.#options);
 		const own = datasets.get(proposed.data.set)?.description;
 		const spec = withSumProtection(resolveSpecification(proposed, own), charter());

@@ -1,9 +1,9 @@
-/** Applies the charter's minimum number of records to a Flower app, whose records only its own replies count. */
+/** Applies the charter's minimum number of records to a Flower app or a FLARE script, whose records only its own replies count. */
 import { AlthingError } from "../../crypto/error.ts";
 import { howToAmend } from "../../src/jobs/charterRule.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 
-export class FlowerRecords {
+export class AppRecords {
 	readonly #minimum: number;
 	readonly #onWithheld: () => void;
 	#hasEnough = false;
@@ -27,7 +27,7 @@ export class FlowerRecords {
 		if (kind === "train" && !isEnough)
 			throw new AlthingError(
 				"policy.few_records",
-				`The charter requires ${this.#minimum} records, and the Flower app reports fewer num-examples here, so its update was not sent. ${howToAmend("dataRequirements.minimumRecords")}`,
+				`The charter requires ${this.#minimum} records, and the app reports fewer here, so its update was not sent. A Flower app reports num-examples. A FLARE script reports only its steps, so state its records in ALTHING_RECORD_COUNT. ${howToAmend("dataRequirements.minimumRecords")}`,
 			);
 		this.#hasEnough ||= kind === "train";
 		if (isEnough || this.#hasEnough) return reply;

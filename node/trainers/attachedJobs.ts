@@ -3,30 +3,26 @@
  * the trainer's process.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { LocalJob } from "../../src/jobs/localJob.ts";
-import type { JobCode } from "../../src/jobs/traits.ts";
-import { buffersNeed } from "../../src/techniques/training/job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
-import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
+import { isForApp } from "../../src/techniques/training/job/loopChoice.ts";
 import { clipsExamples } from "../../src/techniques/training/job/privacyChoice.ts";
-import { withFineTuning } from "../../src/techniques/training/job/untunedJob.ts";
 import { hidesFailures, NO_ANSWER } from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
 import type { Logger } from "../logging/logger.ts";
-import { FlowerRecords } from "./appRecords.ts";
+import { AppRecords } from "./appRecords.ts";
 import type { Approvals } from "./approvals.ts";
-import { withStrategy } from "./apps.ts";
 import type { Attached } from "./attachment.ts";
-import { type Attachments, type RoundOfJob, type Starts, startingParameters } from "./attachments.ts";
+import type { Attachments, RoundOfJob } from "./attachments.ts";
 import type { Bundles } from "./bundles.ts";
 import { type HeldSplit, type HeldUnit, heldSplitOf } from "./heldRecords.ts";
 import type { Answering } from "./jobRequests.ts";
 import { JobThread } from "./jobThread.ts";
 import { otherKindError, otherUnitError, requireSame } from "./requirements.ts";
+import { StatedModels } from "./statedModels.ts";
 
 /** The number of consecutive failures after which an operator must intervene. */
 const MAX_FAILURES = 3;
@@ -55,15 +51,6 @@ export interface HeldDataset {
 	readonly content?: string | undefined;
 }
 
-type TrainerModel = Extract<ModelChoice, { kind: "trainer" }>;
-
-/** What a bundle's process stated when it attached. */
-interface Submitted extends Starts {
-	readonly attached: Attached;
-	readonly model: TrainerModel;
-	readonly parameters: Float32Array;
-}
-
 interface JobWithCode {
 	readonly jobId: string;
 	/** Needed if the job may bring its code. */
@@ -74,6 +61,24 @@ export interface AttachedJobsOptions {
 	readonly log: Pick<Logger, "warn">;
 	/** The memory limit of a job's thread. */
 	readonly maximumMemoryMiB: number;
+	/** Called with each answer of a process in a job, before it is checked. It must not throw. */
+	readonly onAnswer?: (exchange: Exchange) => void;
+}
+
+/** An answer of a trainer's process. It has no noise. */
+export interface Exchange {
+	readonly name: string;
+	readonly jobId: string;
+	/** Absent for the answer to the delivery of the trained model. */
+	readonly request?: {
+		readonly spec: ResolvedJobSpec;
+		/** From 0. */
+		readonly round: number;
+		readonly facts: TrainerMessage["facts"];
+		/** The number of records or persons that it named. */
+		readonly requested: number;
+	};
+	readonly answer: Pick<TrainerMessage, "facts">;
 }
 
 /** Returns the reason why a job cannot use attached trainers, if there is one. */
@@ -93,6 +98,7 @@ export function refusalOfTrainer({
 
 export class AttachedJobs {
 	readonly bundles: Bundles;
+	readonly models: StatedModels;
 	readonly #approvals: Approvals;
 	readonly #attachments: Attachments;
 	readonly #options: AttachedJobsOptions;
@@ -107,13 +113,8 @@ export class AttachedJobs {
 	readonly #failures = new Map<string, number>();
 	/** Jobs whose failing records have already been logged. */
 	readonly #withFailedRecords = new Set<string>();
-	/** By job, for Flower apps. */
-	readonly #flowerRecords = new Map<string, FlowerRecords>();
-
-	/** By trainer: the model of the bundle that was last submitted here, whose process has ended since. */
-	readonly #submitted = new Map<string, Submitted>();
-	/** By trainer, and then by version: the hash of the records that it last read. */
-	readonly #contents = new Map<string, Map<string, string>>();
+	/** By job, for Flower apps and FLARE scripts. */
+	readonly #appRecords = new Map<string, AppRecords>();
 
 	constructor(
 		approvals: Approvals,
@@ -122,6 +123,7 @@ export class AttachedJobs {
 		options: AttachedJobsOptions,
 	) {
 		this.bundles = bundles;
+		this.models = new StatedModels(approvals, attachments, bundles);
 		this.#approvals = approvals;
 		this.#attachments = attachments;
 		this.#options = options;
@@ -143,8 +145,7 @@ export class AttachedJobs {
 	 */
 	async survey(name: string, split: HeldSplit, unit: HeldUnit): Promise<HeldSurvey> {
 		// A bundle's model may depend on its records.
-		this.#submitted.delete(name);
-		this.#contents.delete(name);
+		this.models.forget(name);
 		const { records } = await this.withProcess(name, (attached) => attached, ARRIVAL_MS);
 		const mismatch = otherUnitError(unit, records);
 		if (mismatch !== undefined) throw mismatch;
@@ -154,29 +155,6 @@ export class AttachedJobs {
 			heldOutRows: heldOut.rows,
 			content: records.content,
 			digests: records.digests,
-		};
-	}
-
-	/** Returns the job file's `model` section for the attached process, or undefined if none is attached. */
-	modelOf(
-		name: string,
-		code = this.#approvals.require(name).code,
-		attachments = this.#attachments,
-	): TrainerModel | undefined {
-		const brought = attachments.brought(name);
-		if (brought === undefined) return undefined;
-		const { layout, buffers, base, flower } = brought.attached;
-		const copied = (tensors: Attached["layout"]) =>
-			tensors.map(([tensor, shape]): [string, number[]] => [tensor, [...shape]]);
-		return {
-			kind: "trainer",
-			name,
-			code,
-			base,
-			start: brought.start,
-			layout: copied(layout),
-			...(buffers && { buffers: copied(buffers) }),
-			...(flower && { flower: flower.configs }),
 		};
 	}
 
@@ -196,102 +174,10 @@ export class AttachedJobs {
 		return read(await this.#attachments.require(name, waitMs), this.#attachments);
 	}
 
-	/**
-	 * Runs an approved version once, for the `model` section of the jobs that bring it.
-	 * @throws AlthingError `trainer.not_approved`, `trainer.away`, `trainer.cannot_start`
-	 */
-	async #bundled(version: JobCode): Promise<Submitted> {
-		const { name, code } = version;
-		const known = this.#submitted.get(name);
-		if (known?.model.code === code) return known;
-
-		return this.bundles.inspect(version, (attached, sandbox) => {
-			const model = { ...this.modelOf(name, code, sandbox)!, bundle: true as const };
-			const submitted = {
-				...sandbox.brought(name)!,
-				attached,
-				model,
-				parameters: sandbox.parametersOf(name, attached),
-			};
-			this.#submitted.set(name, submitted);
-			this.#noteRecords(version, attached);
-			return submitted;
-		});
-	}
-
 	/** Deletes what trainers' code has stated or printed, since it may come from erased records. */
 	async eraseOutput(): Promise<void> {
 		await this.bundles.eraseLogs();
-		this.#submitted.clear();
-		this.#contents.clear();
-	}
-
-	/** Looks up a trainer's initial parameters by hash, so that a job can start from them. */
-	startWith(hash: string): Float32Array | undefined {
-		const submitted = [...this.#submitted.values()].map((one) => startingParameters(one, hash));
-		return submitted.find((parameters) => parameters !== undefined) ?? this.#attachments.startWith(hash);
-	}
-
-	/**
-	 * Runs a job's approved code once, so that a mismatch shows before the job is accepted.
-	 * @param content the hash of the dataset's records at registration
-	 * @throws AlthingError `data.changed`, or as {@link withProcess} and {@link requireSame}
-	 */
-	async requireFit(
-		version: JobCode,
-		spec: ResolvedSpecification,
-		content: string | undefined,
-	): Promise<void> {
-		const attached = await this.bundles.inspect(version, (found, sandbox) => {
-			requireSame(spec as ResolvedJobSpec, found, sandbox);
-			return found;
-		});
-		this.#noteRecords(version, attached);
-		const error = this.otherRecords(version, spec.data.set, content);
-		if (error !== undefined) throw error;
-	}
-
-	/**
-	 * Returns `data.changed` if a version has run here, and has read other records than a dataset has. Runs nothing.
-	 * @param content the hash of the dataset's records at registration
-	 */
-	otherRecords({ name, code }: JobCode, set: string, content: string | undefined): AlthingError | undefined {
-		const read = this.#contents.get(name)?.get(code);
-		if (read === undefined || read === content) return undefined;
-		return new AlthingError(
-			"data.changed",
-			`version ${code.slice(0, 12)} of trainer ${name} reads other records or features than dataset ${set} has. The operator runs \`althing data rm ${set}\` and \`althing data add ${set} trainer://${name} --schema FILE\`, which keeps the budget. Then try again`,
-		);
-	}
-
-	#noteRecords({ name, code }: JobCode, { records }: Attached): void {
-		this.#contents.set(name, (this.#contents.get(name) ?? new Map()).set(code, records.content));
-	}
-
-	/**
-	 * Completes a job that only names a trainer, using the model of the attached process.
-	 * @param brought the approved version that the job brings; by default the last one, if the trainer has any
-	 * @throws AlthingError `trainer.not_found`, `trainer.away`, `trainer.cannot_start`
-	 */
-	async named(job: OpenJob, brought?: JobCode): Promise<OpenJob> {
-		const trainer = namedTrainerSchema.safeParse(job.model);
-		if (!trainer.success) return job;
-		const { name } = trainer.data;
-		const version = brought ?? this.bundles.latest(name);
-		const stated = version === undefined ? await this.#attachedModel(name) : await this.#bundled(version);
-
-		// Admission refuses such a job if the model cannot do without its buffers.
-		const { buffers: _, ...trainable } = { ...stated.model, start: stated.startWithoutBuffers };
-		const named = { ...job, model: buffersNeed(job) === undefined ? stated.model : trainable };
-		const { flower, learningRateFactors } = stated.attached;
-		return flower === undefined ? withFineTuning(named, learningRateFactors) : withStrategy(named, flower);
-	}
-
-	async #attachedModel(name: string): Promise<Omit<Submitted, "parameters">> {
-		await this.#attachments.require(name);
-		const [brought, model] = [this.#attachments.brought(name), this.modelOf(name)];
-		// The process may have left meanwhile.
-		return brought && model ? { ...brought, model } : await this.#attachedModel(name);
+		this.models.forget();
 	}
 
 	/** Returns the reason why this node cannot train the job, if there is one. */
@@ -383,7 +269,7 @@ export class AttachedJobs {
 		const slots = correlation && (await records.slots(split, correlation.minimumSeparation));
 		const checked = this.#checked.get(attached) ?? new Set();
 		this.#checked.set(attached, checked);
-		const counted = attached.flower && this.#flowerRecordsOf(name, jobId, siteJob.minimumRecords);
+		const counted = isForApp(spec) ? this.#appRecordsOf(name, jobId, siteJob.minimumRecords) : undefined;
 		let hasFailed = false;
 		const patient = attachments.patient(name, { jobId, round, participants }, attached, ask);
 		const questioning: Answering = {
@@ -395,6 +281,12 @@ export class AttachedJobs {
 					keepsSeeds ? { ...message, facts: { ...message.facts, keepsSeeds } } : message,
 				);
 				this.#logFailedRecords(name, jobId, requested, answer);
+				this.#options.onAnswer?.({
+					name,
+					jobId,
+					request: { spec, round, facts: message.facts, requested },
+					answer,
+				});
 				return counted?.admit(message.facts.kind, answer) ?? answer;
 			},
 			isChecked: checked.has(jobId),
@@ -432,6 +324,7 @@ export class AttachedJobs {
 		(sandbox ?? this.#attachments)
 			.of(name)
 			.finish(jobId, parameters)
+			.then((answer) => answer && this.#options.onAnswer?.({ name, jobId, answer }))
 			.catch((error: unknown) =>
 				this.#options.log.warn(
 					{ err: error, trainer: name, jobId },
@@ -451,7 +344,7 @@ export class AttachedJobs {
 		const thread = this.#threads.get(jobId);
 		this.#threads.delete(jobId);
 		this.#failures.delete(jobId);
-		this.#flowerRecords.delete(jobId);
+		this.#appRecords.delete(jobId);
 		this.#withFailedRecords.delete(jobId);
 		await Promise.all([thread?.stop(), this.bundles.forget(jobId)]);
 	}
@@ -470,14 +363,14 @@ export class AttachedJobs {
 		return thread;
 	}
 
-	#flowerRecordsOf(name: string, jobId: string, minimumRecords = 0): FlowerRecords {
+	#appRecordsOf(name: string, jobId: string, minimumRecords = 0): AppRecords {
 		const warn = () =>
 			this.#options.log.warn(
 				{ trainer: name, jobId },
 				"an evaluation is left out, because the app has not yet reported the charter's minimum number of records",
 			);
-		const records = this.#flowerRecords.get(jobId) ?? new FlowerRecords(minimumRecords, warn);
-		this.#flowerRecords.set(jobId, records);
+		const records = this.#appRecords.get(jobId) ?? new AppRecords(minimumRecords, warn);
+		this.#appRecords.set(jobId, records);
 		return records;
 	}
 

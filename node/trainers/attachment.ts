@@ -8,7 +8,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { LearningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
-import type { FlowerApp } from "./apps.ts";
+import type { FlareApp, FlowerApp } from "./apps.ts";
 import type { HeldRecords } from "./heldRecords.ts";
 
 /** A process that is silent for this long counts as gone. The SDK reports progress every ten seconds. */
@@ -47,6 +47,9 @@ export interface Attached {
 	/** The names of the metrics that it defines. */
 	readonly metrics?: readonly string[] | undefined;
 	readonly flower?: FlowerApp | undefined;
+	readonly flare?: FlareApp | undefined;
+	/** Whether it has a training loop of its own for the records that the node names. */
+	readonly epoch?: boolean | undefined;
 }
 
 export interface Question {
@@ -206,12 +209,13 @@ export class Attachment {
 
 	/**
 	 * Delivers the trained model to a process that worked on the job, and waits briefly if it is reattaching.
+	 * @returns its last answer, or undefined if it did not get the model
 	 * @throws AlthingError as {@link ask} does
 	 */
-	async finish(jobId: string, parameters: () => Promise<Float32Array>): Promise<void> {
+	async finish(jobId: string, parameters: () => Promise<Float32Array>): Promise<TrainerMessage | undefined> {
 		this.#endRound(jobId);
-		if ((await this.within(BACK_MS)) === undefined || !this.#rounds.delete(jobId)) return;
-		await this.ask({ facts: { kind: "finished" }, arrays: { parameters: await parameters() } });
+		if ((await this.within(BACK_MS)) === undefined || !this.#rounds.delete(jobId)) return undefined;
+		return await this.ask({ facts: { kind: "finished" }, arrays: { parameters: await parameters() } });
 	}
 
 	/** Fails the open request immediately when the process reports an error. */

@@ -21,7 +21,7 @@ import { learningRateFactors } from "../../src/techniques/training/job/learningR
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { Logger } from "../logging/logger.ts";
 import { type ApprovedCode, TRAINERS_FOLDER } from "./approvals.ts";
-import { flowerAppSchema } from "./apps.ts";
+import { flareAppSchema, flowerAppSchema } from "./apps.ts";
 import { type Attached, Attachment, type Question } from "./attachment.ts";
 import { badAttachment, HeldRecords } from "./heldRecords.ts";
 import { TrainerProcess } from "./trainerProcess.ts";
@@ -57,6 +57,9 @@ const attachSchema = z.strictObject({
 	metrics: z.array(metricName).max(1000).optional(),
 	/** Present for a Flower app, which sends no digests. */
 	flower: flowerAppSchema.optional(),
+	/** The same for a FLARE script. */
+	flare: flareAppSchema.optional(),
+	epoch: z.boolean().optional(),
 });
 
 export interface RoundOfJob {
@@ -268,7 +271,8 @@ export class Attachments implements TrainerRequests {
 		if (!(parameters instanceof Float32Array) || parameters.length !== parameterCount(modelOf(stated)))
 			throw badAttachment("its parameters do not match its layout");
 		const session = toHex(randomBytes(16));
-		const records = stated.flower ? HeldRecords.unknown(name) : await HeldRecords.of(digests, shapes, unit);
+		const isApp = (stated.flower ?? stated.flare) !== undefined;
+		const records = isApp ? HeldRecords.unknown(name) : await HeldRecords.of(digests, shapes, unit);
 		// The trainer may have been removed meanwhile.
 		this.#approvals.require(name);
 		const attached = { ...stated, session, records, clipsLayers };

@@ -5,6 +5,7 @@ import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts"
 import { AlthingError } from "../../crypto/error.ts";
 import { type BundleFile, bundleFile } from "../api/jobs/trainers.ts";
 import { codeHashOf } from "./codeFolder.ts";
+import { MANIFEST, readManifest } from "./manifest.ts";
 
 export const MAX_BUNDLE_BYTES = 512 * 1024;
 export const MAX_BUNDLE_FILES = 256;
@@ -47,11 +48,20 @@ export function bundleOf(given: readonly BundleFile[]): Bundle {
  * Returns how a bundle is started.
  * @throws AlthingError `trainer.bad_bundle` if there is nothing to start
  */
-export function kindOf({ files }: Pick<Bundle, "files">): "script" | "flower" {
+export function kindOf({ files }: Pick<Bundle, "files">): "script" | "flower" | "flare" {
+	// Only a file that asks for FLARE is parsed, so that no other can keep a stored bundle from opening.
+	const namesFlare = files.some(({ path, text }) => path === MANIFEST && /\bflare["']?\s*:/.test(text));
+	const script = namesFlare ? readManifest({ files }).flare?.script : undefined;
+	if (script !== undefined) {
+		if (files.some(({ path }) => path === script)) return "flare";
+		throw badBundle(`its ${MANIFEST} names ${script}, which it lacks. Correct flare.script`);
+	}
 	if (files.some(({ path }) => path === SCRIPT)) return "script";
 	if (files.some(({ path, text }) => path === "pyproject.toml" && text.includes("[tool.flwr.app")))
 		return "flower";
-	throw badBundle(`it has no ${SCRIPT} and is no Flower app. Give the script that the nodes start this name`);
+	throw badBundle(
+		`it has no ${SCRIPT} and is no Flower app. Give the script that the nodes start this name, or name a FLARE script in ${MANIFEST}`,
+	);
 }
 
 export function encodeBundle({ files }: Bundle): Uint8Array {

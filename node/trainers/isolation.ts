@@ -11,7 +11,6 @@ import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import type { BundlesConfig } from "../config/bundles.ts";
 import type { Logger } from "../logging/logger.ts";
-import { type Bundle, kindOf, SCRIPT } from "./bundle.ts";
 import { systemCallFilter } from "./systemCalls.ts";
 
 /** Where the process finds its code, socket and token. */
@@ -59,6 +58,28 @@ export function toolEnvironment({ container }: BundlesConfig): NodeJS.ProcessEnv
 /** Returns the memory of the machine, or of the node's control group if that has less. */
 export function memoryBytes(): number {
 	return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+}
+
+/** An isolated Python, with what has been set aside for it. */
+export interface Isolation {
+	readonly python: readonly string[];
+	/** Called once, after the process has ended or has failed to start. */
+	readonly release: () => void;
+}
+
+/**
+ * Prepares the isolation of a process that runs a bundle's code.
+ * @param closed aborts a wait for resources
+ * @throws AlthingError as {@link testedPython}
+ */
+export async function openIsolation(
+	options: IsolationOptions,
+	name: string,
+	folder: string,
+	closed: AbortSignal,
+): Promise<Isolation> {
+	closed.throwIfAborted();
+	return { python: await testedPython(options, name, folder), release: () => {} };
 }
 
 /**
@@ -110,18 +131,8 @@ export async function testedPython(
 	return python;
 }
 
-/** Returns Python's arguments that start a bundle. */
-export function entryOf(config: BundlesConfig, name: string, bundle: Bundle): string[] {
-	const folder = `${BUNDLE_INSIDE}/${CODE_FOLDER}`;
-	if (kindOf(bundle) === "script") return [`${folder}/${SCRIPT}`];
-	const settings = [
-		`data-path=${JSON.stringify(recordsInsideOf(config, name))}`,
-		config.flowerNodeConfig ?? [],
-	].flat();
-	return ["-m", "althing_node.flower", name, folder, ...settings.map((one) => `--node-config=${one}`)];
-}
-
-function recordsInsideOf({ records }: BundlesConfig, name: string): string {
+/** Returns the path at which the code finds its records. */
+export function recordsInsideOf({ records }: BundlesConfig, name: string): string {
 	return `${SCRATCH}/${basename(records[name]!)}`;
 }
 

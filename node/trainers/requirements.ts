@@ -5,7 +5,12 @@ import { AlthingError } from "../../crypto/error.ts";
 import { privacyUnitOf } from "../../src/data/schema.ts";
 import { buffersNeed } from "../../src/techniques/training/job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
-import { flowerOf, OWNS_ITS_LOOP } from "../../src/techniques/training/job/loopChoice.ts";
+import {
+	isForApp,
+	loopGuarantee,
+	loopOf,
+	loopSubject,
+} from "../../src/techniques/training/job/loopChoice.ts";
 import { clipsExamples, personBounds } from "../../src/techniques/training/job/privacyChoice.ts";
 import type { Attached } from "./attachment.ts";
 import type { Attachments } from "./attachments.ts";
@@ -27,17 +32,30 @@ export function otherUnitError(required: HeldUnit, { unit }: HeldRecords): Althi
 	);
 }
 
+function appOf({ flower, flare }: Pick<Attached, "flower" | "flare">): "flower" | "flare" | undefined {
+	if (flower !== undefined) return "flower";
+	return flare && "flare";
+}
+
 /** Returns the reason why a process of this kind cannot work on a job, if there is one. */
 export function otherKindError(spec: ResolvedJobSpec, attached: Attached): AlthingError | undefined {
-	const isForFlower = flowerOf(spec) !== undefined;
-	if (isForFlower && attached.flower !== undefined) return undefined;
-	if (isForFlower)
-		return new AlthingError(
-			"trainer.other_trainer",
-			"the job is for a Flower app; start the trainer with `python -m althing_node.flower`",
+	const [wanted, app] = [isForApp(spec) ? loopOf(spec) : undefined, appOf(attached)];
+	const refusal = (why: string) => new AlthingError("trainer.other_trainer", why);
+	if (wanted !== undefined)
+		return wanted === app
+			? undefined
+			: refusal(
+					`the job is for ${loopSubject(wanted)}; start the trainer with \`python -m althing_node.${wanted}\``,
+				);
+	if (app !== undefined)
+		return refusal(
+			`the job lacks ${app === "flower" ? "model.flower" : "model.loop flare"}, but ${loopGuarantee(app)}`,
 		);
-	if (attached.flower !== undefined)
-		return new AlthingError("trainer.other_trainer", `the job lacks model.flower, but ${OWNS_ITS_LOOP}`);
+	if (loopOf(spec) === "epoch" && attached.epoch !== true)
+		return refusal(
+			"the job runs the trainer's own loop, but it has none; pass `epoch=` to `althing_node.torch.train`, with the Python package of this release",
+		);
+
 	return (
 		otherUnitError(requiredUnit(spec), attached.records) ??
 		otherMetricsError(spec, attached) ??
@@ -88,12 +106,12 @@ function otherMetricsError(
  * @throws AlthingError `trainer.not_clipped`
  */
 export function requireClipping(
-	attached: Pick<Attached, "unclipped" | "flower">,
+	attached: Pick<Attached, "unclipped" | "flower" | "flare">,
 	source: Pick<Attachments, "quote">,
 ): void {
-	const { flower, unclipped } = attached;
-	if (flower === undefined && unclipped === undefined) return;
-	const why = flower === undefined ? source.quote(unclipped!) : OWNS_ITS_LOOP;
+	const [app, { unclipped }] = [appOf(attached), attached];
+	if (app === undefined && unclipped === undefined) return;
+	const why = app === undefined ? source.quote(unclipped!) : loopGuarantee(app);
 	const message = `the trainer's model cannot be trained with DP-SGD, because it does not support per-record clipping: ${why}`;
 	throw new AlthingError("trainer.not_clipped", message);
 }

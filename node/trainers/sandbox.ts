@@ -16,13 +16,14 @@ import { TRAINERS_FOLDER } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
 import { Attachments } from "./attachments.ts";
 import { type Bundle, visibleText } from "./bundle.ts";
+import { entryOf } from "./entry.ts";
 import {
 	BUNDLE_INSIDE,
 	CODE_FOLDER,
-	entryOf,
+	type Isolation,
 	type IsolationOptions,
 	memoryBytes,
-	testedPython,
+	openIsolation,
 	toolEnvironment,
 } from "./isolation.ts";
 import type { TrainerLog } from "./trainerLog.ts";
@@ -211,19 +212,21 @@ export class Sandbox extends Attachments {
 			uploadMs: UPLOAD_MS,
 			answerBytes: () => MAX_HEADER_BYTES + this.#modelBytes,
 		});
+		let isolation: Isolation | undefined;
 		const remove = async () => {
+			isolation?.release();
 			await server.stop();
 			await rm(folder, { recursive: true, force: true });
 		};
 
 		try {
-			const python = await testedPython(this.#options, version.name, folder);
+			isolation = await openIsolation(this.#options, version.name, folder, this.#closed.signal);
 			await mkdir(join(folder, TRAINERS_FOLDER));
 			await writeFile(join(folder, TRAINERS_FOLDER, `${version.name}.token`), this.#token, { mode: 0o600 });
 			await server.start();
 			this.#closed.signal.throwIfAborted();
 
-			const [program = "", ...given] = [...python, ...entryOf(config, version.name, bundle)];
+			const [program = "", ...given] = [...isolation.python, ...entryOf(config, version, bundle)];
 			const env = toolEnvironment(config);
 			const child = spawn(program, given, { cwd: "/", env, stdio: ["ignore", "pipe", "pipe"] });
 			const ended = this.#watch(child)

@@ -22,6 +22,7 @@ import { Attachments, withoutBuffers } from "./attachments.ts";
 import { bundleOf } from "./bundle.ts";
 import { Bundles, type BundlesOptions, notApproved } from "./bundles.ts";
 import { MAX_HELD_BYTES } from "./heldRecords.ts";
+import { readManifest, requireDeclared } from "./manifest.ts";
 import { requireClipping } from "./requirements.ts";
 import { TRAINER_SOCKET, TrainerServer } from "./trainerServer.ts";
 
@@ -135,7 +136,7 @@ export class Trainers implements TrainerService {
 
 	/** Looks up an attached process's initial parameters by hash, so that a job can start from them. */
 	startWith(hash: string): Float32Array | undefined {
-		return this.jobs.startWith(hash);
+		return this.jobs.models.startWith(hash);
 	}
 
 	async withCode(spec: JsonObject, files: readonly BundleFile[]): Promise<JsonObject> {
@@ -143,16 +144,19 @@ export class Trainers implements TrainerService {
 		if (!model.success)
 			throw new AlthingError(
 				"job.invalid",
-				"model: a job that brings its code needs `{ kind: trainer, name: NAME }`, and no other key of `model`",
+				"model: a job that brings its code needs `{ kind: trainer, name: NAME }`. Of the other keys of `model`, it can have start, arguments, loop and errorReports",
 			);
 		const { name } = model.data;
 		const refusal = this.#bundles.refusal(name);
 		if (refusal !== undefined) throw refusal;
 
 		const bundle = bundleOf(files);
+		// A mistake in either would otherwise show only after a person has reviewed the code.
+		readManifest(bundle);
+		requireDeclared(bundle, model.data.arguments);
 		const version = { name, code: bundle.code };
 		if ((await this.#bundles.versions.approved(version)) !== undefined)
-			return (await this.jobs.named(spec, version)) as JsonObject;
+			return (await this.jobs.models.named(spec, version)) as JsonObject;
 
 		const waiting = await this.#bundles.receive(name, bundle, this.#self);
 		waiting.isListed = true;
@@ -199,7 +203,7 @@ export class Trainers implements TrainerService {
 		const { name } = trainer;
 		const { records, learningRateFactors } = this.#attachments.brought(name)?.attached ?? {};
 		if (records === undefined) return { ...trainer, attached: false };
-		const model = JSON.parse(JSON.stringify(this.jobs.modelOf(name))) as JsonObject;
+		const model = JSON.parse(JSON.stringify(this.jobs.models.modelOf(name))) as JsonObject;
 		return {
 			...trainer,
 			attached: true,

@@ -12,6 +12,9 @@ export const INSTALL_MINUTES = {
 	bubblewrap: 0.1,
 	ray: 0.7,
 	flower: 0.5,
+	oldflower: 0.3,
+	flare: 0.5,
+	tensorboard: 0.3,
 	rclone: 0.3,
 	containers: 0.8,
 } as const;

@@ -9,6 +9,7 @@ import { type Effort, type Link, secondsOf } from "../jobs/effort.ts";
 import type { Participation } from "../jobs/participation.ts";
 import type { Specification } from "../jobs/specification.ts";
 import { readSpecification } from "../jobs/specification.ts";
+import type { JobSpec } from "../techniques/training/job/jobSchema.ts";
 import { namedTrainerSchema } from "../techniques/training/job/modelChoice.ts";
 import { isMapping } from "../yaml/schemaForms.ts";
 import { withOpenPrivacy } from "./openPrivacy.ts";
@@ -98,7 +99,18 @@ export function anyReading(
 
 /** A placeholder for the hashes that the submitting node fills in. */
 const HASH = "0".repeat(64);
-const ANY_TRAINER = { code: HASH, base: HASH, start: HASH, layout: [["any", [1]]] };
+const ANY_TRAINER = { code: HASH, base: HASH, start: HASH, layout: [["any", [1]]], bundle: true };
+
+/** Leaves out the keys whose rules depend on the trainer's loop, which only the submitting node knows. */
+function withoutLoopKeys<Spec extends Specification>(spec: Spec): Spec {
+	const { model, training } = spec as Spec & Pick<JobSpec, "model" | "training">;
+	const keep = { ...training.keep, best: false };
+	return {
+		...spec,
+		model: { ...model, loop: undefined },
+		training: { ...training, keep, patience: undefined },
+	};
+}
 
 /**
  * Parses a job file that may leave its protocol, privacy defaults and the details of its trainer to the submitting node.
@@ -112,7 +124,8 @@ export function parseOpenJob(text: string, file: string): OpenJob {
 	if (trainer.success) {
 		const model = { ...trainer.data, ...ANY_TRAINER, layout: layoutNamedBy(written) };
 		const schema = z.preprocess((value) => ({ ...(value as object), model }), technique.schema);
-		const spec = technique.validated(readSpecification(text, file, schema), file);
+		const spec = readSpecification(text, file, schema);
+		technique.validated(withoutLoopKeys(spec), file);
 		return {
 			...withOpenPrivacy(spec, written),
 			model: trainer.data,

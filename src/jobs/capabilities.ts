@@ -42,6 +42,16 @@ export const JOB_CAPABILITIES = {
 	},
 	"flower-apps": { what: "a Flower app" },
 	bundles: { what: "code that travels with it", avoid: "have each organization run `althing trainer add`" },
+	"own-loops": {
+		what: "the trainer's own loop, as plain FedAvg",
+		avoid: "set training.algorithm to fedavg, if the trainer is no FLARE script",
+	},
+	checkpoints: {
+		what: "checkpoints or early stopping",
+		avoid: "leave out training.keep and training.patience",
+	},
+	"script-arguments": { what: "model.arguments", avoid: "write the values into the script" },
+	"error-reports": { what: "model.errorReports", avoid: "set model.errorReports to false" },
 	// It also covers the charter's `jobDefaults`.
 	waiting: { what: "the keys waitFor and expires", avoid: "leave out waitFor and expires" },
 	"settled-imputation": { what: "imputation that sweeps until it settles", avoid: "leave out `impute`" },

@@ -10,6 +10,8 @@ import type { Specification } from "./specification.ts";
 export interface JobTraits {
 	/** Present if the job brings the code of its trainer. */
 	readonly code?: JobCode | undefined;
+	/** Whether participants tell each other the type of an error that ends their trainer, and its place in the code. */
+	readonly reportsErrors?: boolean;
 	/** The number of rounds if none fails. */
 	readonly rounds: number;
 	/** Whether {@link rounds} is a maximum, because a round can finish the job (`AppliedSum.finished`). */
@@ -224,4 +226,6 @@ export interface JobCode {
 	readonly name: string;
 	/** The hash of the files. */
 	readonly code: string;
+	/** What a job passes to the code. An approval covers all values that the code declares. */
+	readonly arguments?: Readonly<Record<string, number | boolean | string>> | undefined;
 }

@@ -15,6 +15,7 @@ import type { Logger } from "../../logging/logger.ts";
 import type { Network, Packet } from "../../network/port.ts";
 import { type Bundle, decodeBundle, encodeBundle, MAX_BUNDLE_BYTES } from "../../trainers/bundle.ts";
 import { type Bundles, notApproved } from "../../trainers/bundles.ts";
+import { requireDeclared } from "../../trainers/manifest.ts";
 import { type Acceptance, type Refusal, refusalBy } from "./judgement.ts";
 
 const METHOD = "bundle";
@@ -84,6 +85,7 @@ export class TravelingCode {
 
 		try {
 			const bundle = await this.#bundleOf(job, code);
+			requireDeclared(bundle, code.arguments);
 			if (this.#bundles.versions.isApproved(code)) await this.#bundles.requireRunnable(code.name, bundle);
 		} catch (error) {
 			// Even a refusal without a reason would tell the submitter whether a requirement of its choice holds here.
@@ -110,7 +112,7 @@ export class TravelingCode {
 		const { versions } = this.#bundles;
 		if (!versions.isApproved(code)) throw notApproved(code, versions.waiting(code)?.id);
 		const { datasets } = this.#options;
-		await datasets.attachedJobs.requireFit(code, spec, datasets.get(spec.data.set)?.content);
+		await datasets.attachedJobs.models.requireFit(code, spec, datasets.get(spec.data.set)?.content);
 	}
 
 	/** Returns why a job cannot be approved, if its code is already known to read other records than its dataset has. */
@@ -118,7 +120,9 @@ export class TravelingCode {
 		const { code } = traitsOf(spec);
 		const { datasets } = this.#options;
 		const own = datasets.get(spec.data.set);
-		return code && own && datasets.attachedJobs.otherRecords(code, spec.data.set, own.content)?.message;
+		return (
+			code && own && datasets.attachedJobs.models.otherRecords(code, spec.data.set, own.content)?.message
+		);
 	}
 
 	/**

@@ -24,7 +24,7 @@ import { isAdditive } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
-import { flowerOf, OWNS_ITS_LOOP } from "./job/loopChoice.ts";
+import { isForApp, type Loop, loopGuarantee, loopOf } from "./job/loopChoice.ts";
 import { clipsExamples, personBounds } from "./job/privacyChoice.ts";
 import { appendsSums, usesAllRecords } from "./job/statisticsChoice.ts";
 import { followsDeclaredSizes } from "./plan/declaredBatch.ts";
@@ -73,6 +73,7 @@ export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
 				protection: EXACT,
 				assumes: [],
 			},
+			...errorItems(spec),
 			...trialItems(spec),
 			...personalItems(spec).map((item) => assuming(item, ...conditions)),
 			followsDeclaredSizes(spec) ? DECLARED_SIZE : PUBLIC_SIZE,
@@ -82,10 +83,17 @@ export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
 	return { ...statement, overseers: overseersOf(spec) };
 }
 
+function errorItems({ model, privacy }: ResolvedJobSpec): DisclosedItem[] {
+	if (model.kind !== "trainer" || model.errorReports !== true) return [];
+	const what =
+		"if your trainer fails in this job, the type of its error and the files and lines of the job's code at which it arose, without its message; a record can decide these";
+	return [individual(privacy, "trainer_error", what)];
+}
+
 /** A trainer tries its model on records when it attaches (node/trainers/requirements.ts). */
 function trialItems(spec: ResolvedJobSpec): DisclosedItem[] {
 	const { model, privacy } = spec;
-	if (model.kind !== "trainer" || privacy.mechanism !== "none" || flowerOf(spec) !== undefined) return [];
+	if (model.kind !== "trainer" || privacy.mechanism !== "none" || isForApp(spec)) return [];
 	const what =
 		"which of the model's buffers change when your trainer tries a few records, and whether it then mixes records: the job lists the submitter's buffers, and your node refuses the job if yours do not fit it";
 	return [individual(privacy, "learned_buffers", what)];
@@ -204,20 +212,40 @@ function contributionItems({ privacy, robustness }: ResolvedJobSpec): DisclosedI
 	}
 }
 
-function flowerItems({ privacy, aggregation, training }: ResolvedJobSpec): DisclosedItem[] {
+/** How an app's replies state their weight. */
+const APP_WEIGHTS = { flower: "num-examples", flare: "NUM_STEPS_CURRENT_ROUND" } as const;
+
+function loopItems(spec: ResolvedJobSpec, loop: Loop): DisclosedItem[] {
+	const { privacy, aggregation, training } = spec;
 	const summed = summedOver(aggregation);
-	const update = `the global model and the update of each round, ${summed}; a participant can subtract its own part; ${OWNS_ITS_LOOP}`;
-	const metrics = `the app's metrics ${metricList(training)} in each round, weighted by num-examples and ${summed}; if only one of them reports a metric, that organization's exact value and num-examples are revealed`;
-	const counts = `the num-examples that the app reports for training and for each metric, ${summed}${OWN_COUNT}`;
+	const buffers = bufferCount(spec) > 0 ? ", with its buffers," : "";
+	const update = `the global model${buffers} and the update of each round, ${summed}; a participant can subtract its own part; ${loopGuarantee(loop)}`;
+	const named = metricList(training);
+	if (loop === "epoch") {
+		const units = spec.data.description.person === undefined ? "records" : "persons";
+		const own = named === "" ? "" : `, and the sums of the trainer's own metrics ${named}`;
+		const metrics = `in each round, the loss, accuracy and number of held-out ${units}${own}, ${summed}${OWN_COUNT}`;
+		return [
+			aggregated("aggregate", update, privacy),
+			aggregated("held_out_metrics", metrics, privacy),
+			aggregated("record_count", `the number of training ${units}, ${summed}${OWN_COUNT}`, privacy),
+		];
+	}
+
+	const weight = APP_WEIGHTS[loop];
+	const metrics = `the app's metrics ${named} in each round, weighted by ${weight} and ${summed}; if only one of them reports a metric, that organization's exact value and ${weight} are revealed`;
+	const counts = `the ${weight} that the app reports for training and for each metric, ${summed}${OWN_COUNT}`;
 	return [
 		aggregated("aggregate", update, privacy),
-		...(metricList(training) === "" ? [] : [aggregated("held_out_metrics", metrics, privacy)]),
+		...(named === "" ? [] : [aggregated("held_out_metrics", metrics, privacy)]),
 		aggregated("record_count", counts, privacy),
 	];
 }
 
 function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
-	if (flowerOf(spec) !== undefined) return flowerItems(spec);
+	const loop = loopOf(spec);
+	if (loop !== undefined) return loopItems(spec, loop);
+
 	const { privacy, robustness, aggregation, compression, personalization, training } = spec;
 	const isExact = privacy.mechanism === "none";
 	const summed = summedOver(aggregation);

@@ -33,14 +33,16 @@ import { withSingleMomentum } from "./job/defaultRobustness.ts";
 import { gossipDegree } from "./job/gossipChoice.ts";
 import { type JobSpec, jobFileSchema } from "./job/jobSchema.ts";
 import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./job/jobSpec.ts";
-import { flowerOf, OWNS_ITS_LOOP } from "./job/loopChoice.ts";
-import { requireTokens } from "./job/modelChoice.ts";
+import { monitoredMetric } from "./job/keepChoice.ts";
+import { flowerOf, isForApp, loopGuarantee, loopOf } from "./job/loopChoice.ts";
+import { requireTokens, withErrorReports } from "./job/modelChoice.ts";
 import { keepsLocalState } from "./job/personalizationChoice.ts";
 import { personBounds, withTightNoise } from "./job/privacyChoice.ts";
 import { requireNoRetiredOptions, withoutRetiredOptions } from "./job/retiredOptions.ts";
+import { argumentsText } from "./job/scriptArguments.ts";
 import { startingModelOf } from "./job/startingModel.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
-import { flowerRing } from "./ownLoop/loopRound.ts";
+import { loopRing } from "./ownLoop/loopRound.ts";
 import { levelCharged, requireNegligibleSlack, totalCharges, trainingCharges } from "./plan/charges.ts";
 import { followsDeclaredSizes } from "./plan/declaredBatch.ts";
 import { trainingFootprint } from "./plan/footprint.ts";
@@ -66,14 +68,14 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	schema: jobFileSchema,
 	validated,
 	replaced: withoutRetiredOptions,
-	proposed: (spec, allSupport) =>
-		withTightNoise(
-			withDefaultCalibration(
-				withSingleMomentum(withFinalEvaluation(spec, allSupport("full-metrics"))),
-				allSupport("calibration"),
-			),
-			allSupport("tight-noise"),
-		),
+	proposed: (spec, allSupport) => {
+		const evaluated = withSingleMomentum(withFinalEvaluation(spec, allSupport("full-metrics")));
+		const calibrated = withDefaultCalibration(evaluated, allSupport("calibration"));
+		return withErrorReports(
+			withTightNoise(calibrated, allSupport("tight-noise")),
+			allSupport("error-reports"),
+		);
+	},
 	resolved: resolveJobSpec,
 	hash: jobSpecHash,
 	traits,
@@ -83,14 +85,18 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 			"automatic-optimizer": isAutomatic(spec),
 			bundles: "bundle" in spec.model,
 			calibration: spec.training.calibration !== undefined,
+			checkpoints: (spec.training.keep ?? spec.training.patience) !== undefined,
 			"declared-batch": followsDeclaredSizes(spec),
+			"error-reports": "errorReports" in spec.model,
 			"flower-apps": flowerOf(spec) !== undefined,
 			"full-metrics": spec.training.finalMetrics !== undefined,
 			"implied-input-shape": SHAPED_KINDS.includes(spec.model.kind) && !("inputShape" in spec.model),
 			"large-test-sets": spec.training.testRecordsPerSite !== undefined,
 			"learning-rate-factors": spec.training.learningRateFactors !== undefined,
 			"named-metrics": spec.training.metrics !== undefined,
+			"own-loops": "loop" in spec.model,
 			"pipelined-sums": spec.aggregation.pipelined !== undefined,
+			"script-arguments": "arguments" in spec.model,
 			"trainer-buffers": bufferCount(spec) > 0,
 			"wide-sums": spec.training.testRecordsPerSite === MAXIMUM_ROOM,
 			"tight-noise": "tightNoise" in spec.privacy,
@@ -104,18 +110,33 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 			...shapeSettings(spec),
 			...automaticSettings(spec),
 			...personSettings(spec),
-			...(flowerOf(spec) ? [{ label: "guarantee", value: OWNS_ITS_LOOP }] : []),
+			...trainerSettings(spec),
 		],
 	}),
 	plan: planTraining,
 	jobPlan: (spec, who, plan) => {
-		if (flowerOf(spec) !== undefined) return flowerPlan(spec, who, plan);
+		if (loopOf(spec) !== undefined) return loopPlan(spec, who, plan);
 		if (plan.onShares !== undefined) return sharedPlan(spec, who, plan, plan.onShares);
 		return spec.training.schedule === "gossip" ? gossipPlan(spec, who, plan) : sumPlan(spec, who, plan);
 	},
 	unfit,
 	workerTasks: async (sites) => (await import("./workerTasks.ts")).trainingWorkerTasks(sites),
 };
+
+function trainerSettings(spec: ResolvedJobSpec): LabeledValue[] {
+	const { model, training } = spec;
+	const [loop, monitored] = [loopOf(spec), monitoredMetric(spec)];
+	const stop =
+		training.patience === undefined
+			? ""
+			: `; stops after ${training.patience} evaluations without a better one`;
+	const settings = {
+		arguments: model.kind === "trainer" && argumentsText(model.arguments),
+		"best model": monitored && `the ${monitored.goal} ${monitored.name}${stop}`,
+		guarantee: loop && loopGuarantee(loop),
+	};
+	return Object.entries(settings).flatMap(([label, value]) => (value ? [{ label, value }] : []));
+}
 
 function shapeSettings(spec: ResolvedJobSpec): LabeledValue[] {
 	const { inputShape } = modelOf(spec);
@@ -171,9 +192,17 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 		cohortSize: spec.aggregation.cohortSize,
 		model: networkModel(spec, () => parameterCount(modelOf(spec))),
 		start: startingModelOf(spec),
-		countsRecordsLate: flowerOf(spec) !== undefined,
+		countsRecordsLate: isForApp(spec),
+		...(training.patience !== undefined && { finishesEarly: true }),
+		...("errorReports" in model && { reportsErrors: model.errorReports === true }),
 		...(spec.model.kind === "trainer" &&
-			spec.model.bundle && { code: { name: spec.model.name, code: spec.model.code } }),
+			spec.model.bundle && {
+				code: {
+					name: spec.model.name,
+					code: spec.model.code,
+					...(spec.model.arguments && { arguments: spec.model.arguments }),
+				},
+			}),
 		requireSafe: () => {
 			requireNoRetiredOptions(spec);
 			requireTokens(spec);
@@ -271,18 +300,21 @@ function sumPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan):
 	};
 }
 
-function flowerPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan): SumPlan {
+function loopPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan): SumPlan {
 	const usual = sumPlan(spec, who, plan);
-	const ring = flowerRing(spec, plan.parameterCount);
+	const ring = loopRing(spec, plan.parameterCount);
 	const bytes = (ring.length * ring.modulusBits) / 8;
+	// The best model is in the stored state, in the decoded one and in the next.
+	const bestBytes =
+		monitoredMetric(spec) === undefined ? 0 : 3 * Float32Array.BYTES_PER_ELEMENT * plan.parameterCount;
 	return {
 		...usual,
 		...ring,
 		wrapProbability: 0,
-		evaluationRing: plan.final && flowerRing(spec, 0),
+		evaluationRing: plan.final && loopRing(spec, 0),
 		messageBytes: bytes,
 		// The vector and its sum are twice as long as usual, and each is also held as doubles.
-		footprintBytes: (facts) => usual.footprintBytes(facts) + 4 * bytes,
+		footprintBytes: (facts) => usual.footprintBytes(facts) + 4 * bytes + bestBytes,
 		mechanism: () => ({ noiseMultiplier: 0 }),
 	};
 }

@@ -37,7 +37,7 @@ import {
 import { type Exchange, type Exchanged, exchange } from "./gossip/exchange.ts";
 import type { GossipTasks, OwnModel, TrainOwnTask } from "./gossip/gossipPlan.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
-import { flowerOf } from "./job/loopChoice.ts";
+import { isForApp, loopOf } from "./job/loopChoice.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
 import type { AttachedTrainer } from "./local/attachedTrainer.ts";
 import { LocalTrainer, updateMechanism } from "./local/contribution.ts";
@@ -50,7 +50,8 @@ import {
 	type LocalState,
 } from "./local/localState.ts";
 import { type LocalSite, Rehearsal } from "./local/rehearsal.ts";
-import { flowerContribution, flowerMetrics, flowerStateAfter } from "./ownLoop/loopRound.ts";
+import { appLoop, epochLoop } from "./ownLoop/localLoops.ts";
+import { applyLoopRound, loopContribution, loopMetrics } from "./ownLoop/loopRound.ts";
 import { noisedReport } from "./plan/lossReports.ts";
 import { globalParameterCount } from "./plan/plan.ts";
 import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./plan/sharedRounds.ts";
@@ -99,7 +100,7 @@ export function trainingWorkerTasks(
 		contribute: (job: Job, task: ContributeTask) =>
 			sites.use(job, open(job), async (site) => {
 				const { round, state } = task;
-				if (attached && flowerOf(job.spec)) return await contributeFlower(attached, job, task);
+				if (attached && loopOf(job.spec)) return await contributeLoop(attached, site.data, job, task);
 				if (isTallyRound(job, round)) return await contributeTally(site, job, task);
 
 				// One rehearsal times full and fast rounds, so it draws the most noise.
@@ -151,16 +152,18 @@ export function trainingWorkerTasks(
 			{ state: before, ownsState: inPlace = false, ...released }: ApplyTask,
 		): Promise<LocalOutcome<AppliedSum>> {
 			const { spec, plan } = job;
-			const flowerFigures = flowerOf(spec) && flowerMetrics(spec, released.sum);
+			const ownsLoop = loopOf(spec) !== undefined;
 			if (isFinalEvaluation(spec.training, released.round)) {
-				const metrics = flowerFigures ?? evaluated(job, before, released).result.metrics;
+				const metrics = ownsLoop
+					? loopMetrics(job, released.sum)
+					: evaluated(job, before, released).result.metrics;
 				const transfer = inPlace ? [before.buffer as ArrayBuffer] : [];
 				return { result: withHashes(job, { state: before, metrics }), transfer };
 			}
 
 			const state = decodeGlobalState(before, globalParameterCount(plan));
-			const applied = flowerFigures
-				? { state: flowerStateAfter(spec, state, released.sum, inPlace), metrics: flowerFigures }
+			const applied = ownsLoop
+				? applyLoopRound(job, state, released, inPlace)
 				: applyRelease({ spec, plan, state, ...released, inPlace });
 			if (inPlace) releaseMemory(released.sum);
 			const after = inPlace ? encodeGlobalStateInto(before, applied.state) : encodeGlobalState(applied.state);
@@ -333,13 +336,18 @@ async function contributeTally(
 	return { result: { output: seal({ vector }, noise.draws) } };
 }
 
-async function contributeFlower(
+async function contributeLoop(
 	attached: AttachedTrainer,
+	data: LocalData,
 	job: Job,
 	{ round, state, ownsState }: ContributeTask,
 ): Promise<LocalOutcome<LocalContribution>> {
-	const { parameters } = decodeGlobalState(state, job.plan.parameterCount);
-	const vector = await flowerContribution(job, round, parameters, attached.askFlower.bind(attached));
+	const { spec, plan } = job;
+	const loop = isForApp(spec)
+		? appLoop(spec, attached.askApp.bind(attached))
+		: epochLoop(job, attached, data);
+	const vector = await loopContribution(job, round, parametersInState(state, plan.parameterCount), loop);
+
 	attached.releaseAnswers();
 	if (ownsState === true) releaseMemory(state);
 	return { result: { output: seal({ vector }, []) }, transfer: [vector.buffer as ArrayBuffer] };

@@ -14,7 +14,8 @@ import { createTrainer } from "../../../src/learning/trainer.ts";
 import { withFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { LocalTrainer } from "../../../src/techniques/training/local/contribution.ts";
-import { flowerContribution } from "../../../src/techniques/training/ownLoop/loopRound.ts";
+import { appLoop } from "../../../src/techniques/training/ownLoop/localLoops.ts";
+import { loopContribution } from "../../../src/techniques/training/ownLoop/loopRound.ts";
 import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
 import {
 	encodeGlobalState,
@@ -135,14 +136,14 @@ it("a Flower app evaluates the exported arrays last", async () => {
 	const plan = planTraining(spec, WHO);
 	const state = initialState(spec, plan, "job", new Uint8Array(32), Float32Array.of(1, 2, 3));
 	const asked: unknown[] = [];
-	await flowerContribution(
+	await loopContribution(
 		{ spec, plan },
 		spec.training.rounds,
 		state.parameters,
-		async ({ kind }, given) => {
+		appLoop(spec, async ({ kind }, given) => {
 			asked.push([kind, given]);
 			return { weight: 1, metrics: new Map() };
-		},
+		}),
 	);
 
 	const { parameters } = importSafetensors(exportSafetensors(await storedModel(spec, state)));

@@ -353,7 +353,7 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		const jobs = new AttachedJobs(undefined as never, undefined as never, bundles, undefined as never);
 		const modelWith = async (records: string) => {
 			await writeFile(join(base, "records/ward.csv"), records);
-			return (await jobs.named({ model: { kind: "trainer", name: "ward" } })).model;
+			return (await jobs.models.named({ model: { kind: "trainer", name: "ward" } })).model;
 		};
 		expect(await modelWith("Ann")).toMatchObject({ layout: [["Ann", [1]]] });
 

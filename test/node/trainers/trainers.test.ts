@@ -9,7 +9,7 @@ import type { AlthingError } from "../../../crypto/error.ts";
 import { readHeld } from "../../../node/data/firstReading.ts";
 import { PersonSketchBuilder } from "../../../node/data/overlap/personSketch.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
-import { FlowerRecords } from "../../../node/trainers/appRecords.ts";
+import { AppRecords } from "../../../node/trainers/appRecords.ts";
 import { Approvals } from "../../../node/trainers/approvals.ts";
 import { AttachedJobs, refusalOfTrainer } from "../../../node/trainers/attachedJobs.ts";
 import { Attachments } from "../../../node/trainers/attachments.ts";
@@ -216,11 +216,11 @@ describe("an organization's trainers", () => {
 
 	it("stand in a job as they are here, where its file has no more than their name", async () => {
 		const named = { technique: "federated_learning", model: { kind: "trainer", name: "ward" } };
-		await expect(jobs.named(named)).rejects.toMatchObject({ code: "trainer.away" });
+		await expect(jobs.models.named(named)).rejects.toMatchObject({ code: "trainer.away" });
 		await attachments.attach("ward", { facts, arrays: arrays() });
-		const { model } = await jobs.named(named);
+		const { model } = await jobs.models.named(named);
 		expect(model).toMatchObject({ ...named.model, layout: [["w", [3]]], base: HASH });
-		expect(await jobs.named({ model })).toEqual({ model });
+		expect(await jobs.models.named({ model })).toEqual({ model });
 	});
 
 	it("are waited for by a job with others, who are told, and by its latest round alone", async () => {
@@ -366,12 +366,14 @@ describe("an organization's trainers", () => {
 		it("bring them to a job without noise alone", async () => {
 			await attach();
 			const modelFor = async (privacy: object) =>
-				(await jobs.named({ model: { kind: "trainer", name: "ward" }, privacy })).model as { start: string };
+				(await jobs.models.named({ model: { kind: "trainer", name: "ward" }, privacy })).model as {
+					start: string;
+				};
 			const [plain, noised] = [await modelFor({ mechanism: "none" }), await modelFor({ epsilon: 4 })];
 			expect(plain).toMatchObject({ buffers });
 			expect(noised).not.toHaveProperty("buffers");
-			expect(jobs.startWith(plain.start)).toEqual(Float32Array.of(1, 2, 3, 4));
-			expect(jobs.startWith(noised.start)).toEqual(Float32Array.of(1, 2, 3));
+			expect(jobs.models.startWith(plain.start)).toEqual(Float32Array.of(1, 2, 3, 4));
+			expect(jobs.models.startWith(noised.start)).toEqual(Float32Array.of(1, 2, 3));
 		});
 
 		it("get no records of a job that would lose what the buffers learn", async () => {
@@ -442,7 +444,7 @@ describe("an organization's trainers", () => {
 	});
 
 	it("leave out a Flower app's small evaluation until it has trained on enough examples", () => {
-		const records = new FlowerRecords(10, () => {});
+		const records = new AppRecords(10, () => {});
 		const small = { facts: { weight: 3, "metric:loss": 1 }, arrays: {} };
 		expect(records.admit("evaluate", small).facts).toEqual({ weight: 0 });
 		records.admit("train", { facts: { weight: 10 }, arrays: {} });
@@ -509,7 +511,7 @@ describe("an organization's trainers", () => {
 		it("get no records of a job with another unit, and an earlier SDK counts as having records", async () => {
 			await attachments.attach("ward", { facts, arrays: arrays() });
 			const { spec, plan } = personJob();
-			const approved = { spec: { ...spec, model: jobs.modelOf("ward")! }, plan };
+			const approved = { spec: { ...spec, model: jobs.models.modelOf("ward")! }, plan };
 			expect(jobs.refusal("ward", approved)).toMatchObject(otherUnit);
 			await expect(contribute(personJob())).rejects.toMatchObject(otherUnit);
 			await expect(contribute(personJob({ mechanism: "none" }))).rejects.toMatchObject(otherUnit);

@@ -258,7 +258,9 @@ class Answers:
 
         def train(chosen: numpy.ndarray) -> int:
             self._write(parameters)
-            return self._model.update(chosen, facts["epochs"], facts["batch"], facts["learningRate"])
+            weight = facts.get("proximalWeight")
+            with contextlib.nullcontext() if weight is None else getattr(self._model, "proximal")(weight):
+                return self._model.update(chosen, facts["epochs"], facts["batch"], facts["learningRate"])
 
         def computable_records() -> numpy.ndarray:
             self._write(parameters)

@@ -24,6 +24,7 @@ from .connection import AlthingError, SocketConnection, refusal
 from .models import read_safetensors
 from .packed_digests import words_of
 from .persons import Persons
+from .scalars import take_scalars
 
 PROTOCOL = 1
 # In the `shapes` of `serve`: the record may differ from others with its digest in any way.
@@ -68,6 +69,8 @@ class Model(Protocol):
     `read_buffers()` and `write_buffers(values)` exchange them as one vector. Jobs without noise average and export them.
     - `needs_buffers` is true if the model is useless with their initial values. The node then refuses jobs with noise,
     which other participants see, so it must not depend on the records.
+    - `epoch` is true if `update` is the user's own loop. A job without noise then runs it as plain FedAvg by default.
+    For `fedprox`, it runs inside the context manager `proximal(weight)`.
     - `metrics` maps names to functions from one record's index to a number, for jobs with `training.metrics`. Each
     value is clamped to the job's bounds. NaN and a failure count as the lower bound.
     """
@@ -155,8 +158,9 @@ def serve(
         said["learningRateFactors"] = factors
     if metrics := getattr(model, "metrics", {}):
         said["metrics"] = list(metrics)
-    if flower := getattr(model, "flower", None):
-        said["flower"] = flower
+    for kind in ("flower", "flare", "epoch"):
+        if loop := getattr(model, kind, None):
+            said[kind] = loop
     # Jobs may start from these, and not from any that were trained on the records since.
     brought = {"digests": records, "parameters": numpy.array(model.read())}
     if buffers := getattr(model, "buffer_layout", ()):
@@ -196,7 +200,7 @@ def serve(
             if facts["kind"] == "finished":
                 _tell_last(node, place)
                 return
-            question = node.say(f"answer/{place}", *answer)
+            question = node.say(f"answer/{place}", {**answer[0], **take_scalars()}, answer[1])
             # As large as the model: the next sum has the room.
             del answer
         except AlthingError as error:
@@ -235,7 +239,7 @@ def _until_back(attach: Callable[[], tuple[_Node, Question | None]]) -> tuple[_N
 def _tell_last(node: _Node, place: int) -> None:
     """The trained model is here, whether the node hears of it or not."""
     try:
-        node.say(f"answer/{place}", {}, {})
+        node.say(f"answer/{place}", take_scalars(), {})
     except AlthingError as error:
         _log.warning("The model is trained, but the node could not be notified: %s", error)
 

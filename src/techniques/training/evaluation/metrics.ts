@@ -34,6 +34,8 @@ export type RoundMetrics = {
 	readonly lossTooNoisy?: number;
 	/** The noisy number of test records or persons. Present exactly if the metrics are full. */
 	readonly records?: number;
+	/** 1 if `training.patience` ends the job with the model that these metrics describe. */
+	readonly stoppedEarly?: number;
 };
 
 export { LOSS_BOUND };

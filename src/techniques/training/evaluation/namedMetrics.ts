@@ -58,9 +58,14 @@ export function metricsContradiction(spec: {
 
 const VALUE = "own:";
 
+/** Returns the key of a metric's value among a round's metrics. */
+export function namedMetricKey(name: string): string {
+	return VALUE + name;
+}
+
 /** Returns the keys of one metric among a round's metrics. */
 export function metricEntries(name: string, value: number, interval?: readonly [number, number]) {
-	const entries: [string, number][] = [[VALUE + name, value]];
+	const entries: [string, number][] = [[namedMetricKey(name), value]];
 	if (interval) entries.push([`low:${name}`, interval[0]], [`high:${name}`, interval[1]]);
 	return entries;
 }

@@ -40,10 +40,9 @@ export function buffersNeed({ privacy, robustness, training }: Sections): string
 
 /** Returns the conflict between `model.buffers` and a job's other keys, and how to resolve it. */
 export function buffersContradiction(
-	spec: Sections & { readonly model: ModelWithBuffers & { readonly flower?: unknown } },
+	spec: Sections & { readonly model: ModelWithBuffers },
 ): string | undefined {
 	if (spec.model.buffers === undefined) return undefined;
-	if (spec.model.flower !== undefined) return "a Flower app averages all its arrays. Remove model.buffers.";
 	const need = buffersNeed(spec);
 	return need && `model.buffers needs ${need}.`;
 }

@@ -20,8 +20,10 @@ import { compressionContradiction } from "./compressionChoice.ts";
 import { robustnessGap, robustnessOf, sharedContradiction, withRobustness } from "./defaultRobustness.ts";
 import { gossipContradiction } from "./gossipChoice.ts";
 import { type JobSpec, jobFileSchema } from "./jobSchema.ts";
+import { keepContradiction } from "./keepChoice.ts";
 import { factorsContradiction } from "./learningRateFactors.ts";
-import { flowerContradiction } from "./loopChoice.ts";
+import { loopContradiction } from "./loopChoice.ts";
+import { sentCodeContradiction } from "./modelChoice.ts";
 import { personalizationContradiction } from "./personalizationChoice.ts";
 import { contradiction } from "./privacyChoice.ts";
 import { withoutRetiredOptions } from "./retiredOptions.ts";
@@ -72,13 +74,15 @@ export function validated(spec: JobSpec, where: string): JobSpec {
 	const robustness = robustnessOf(spec);
 	const alike = privacy.mechanism !== "none" || weighsAlike({ robustness });
 	const contradicts =
-		flowerContradiction(spec) ??
+		loopContradiction(spec) ??
+		sentCodeContradiction(spec) ??
 		buffersContradiction(spec) ??
 		gossipContradiction(spec) ??
 		trainingContradiction(training) ??
 		statisticsContradiction(spec) ??
 		factorsContradiction(spec) ??
 		metricsContradiction(spec) ??
+		keepContradiction(spec) ??
 		automaticContradiction(spec, privacy.mechanism === "none" ? clientMomentumOf({ robustness }) : 0) ??
 		scheduleContradiction(spec) ??
 		contributionTimeContradiction(spec) ??
@@ -99,10 +103,14 @@ export function validated(spec: JobSpec, where: string): JobSpec {
 /**
  * Fills in the dataset's schema and the default robustness.
  * @param own this organization's schema of the dataset, for a job that states none
- * @throws AlthingError `job.unknown_data`
+ * @throws AlthingError `job.unknown_data`, `job.invalid`
  */
 export function resolveJobSpec(spec: JobSpec, own?: DatasetSchema): ResolvedJobSpec {
-	return withRobustness(described(spec, own));
+	const resolved = withRobustness(described(spec, own));
+	// Only the schema tells whether the test set has an accuracy or an error.
+	const conflict = keepContradiction(resolved);
+	if (conflict !== undefined) throw new AlthingError("job.invalid", `job: ${conflict}`, { where: "job" });
+	return resolved;
 }
 
 /** SHA-256 of the canonical encoding of a resolved specification. */

@@ -24,6 +24,7 @@ import { additiveLayers, curveCount, MAX_CURVES } from "./additiveChoice.ts";
 import { buffersSchema } from "./bufferChoice.ts";
 import { flowerSchema } from "./flowerConfig.ts";
 import { impliedImage, impliedSequence } from "./inputShape.ts";
+import { argumentsSchema } from "./scriptArguments.ts";
 
 const activation = z.enum(["relu", "tanh", "sigmoid"]);
 const size = z.int().min(1).max(MODEL_LIMITS.inputs);
@@ -41,6 +42,21 @@ const start = z
 	.optional()
 	.describe(
 		"The hash of a model to continue from, as printed by `althing model import` or `model show`. Training starts from random parameters by default.",
+	);
+
+/** Jobs for Flower are marked by `model.flower`. */
+const loopSchema = z
+	.enum(["epoch", "flare"])
+	.optional()
+	.describe(
+		"Present if the trainer runs its own loop, whose updates are averaged by the number of records, without clipping or noise: `epoch` for `althing_node.torch.train(epoch=)`, and `flare` for FLARE's Client API. The submitting node sets it, for `epoch` only if the job leaves `training.algorithm`, the optimizer and `robustness` open.",
+	);
+
+const errorReports = z
+	.boolean()
+	.optional()
+	.describe(
+		"Whether participants are told the type of an error that ends another's trainer, and its place in the job's code. It needs `privacy.mechanism: none`, and is then the default for code that travels with the job, if all members support it.",
 	);
 
 const networks = [
@@ -136,7 +152,7 @@ const networks = [
 			.string()
 			.regex(/^[a-z0-9][a-z0-9-]{0,63}$/, "lower-case letters, digits and hyphens, at most 64 characters")
 			.describe(
-				"The name under which every organization added the trainer. If you omit the other keys of `model`, the submitting node fills them in.",
+				"The name under which every organization added the trainer. If you omit `code`, `layout` and `base`, the submitting node fills them in.",
 			),
 		code: hash.describe("The hash of the trainer's code folder, as printed by `althing trainer show`."),
 		bundle: z
@@ -150,7 +166,12 @@ const networks = [
 		base: hash.describe(
 			"The hash of the frozen parameters, which are not exchanged, and of the initial buffers.",
 		),
-		start: hash.describe("The hash of the initial parameters, followed by any `buffers`."),
+		start: hash.describe(
+			"The hash of the initial parameters, followed by any `buffers`. To continue from an earlier model, state its hash beside `name`.",
+		),
+		arguments: argumentsSchema,
+		errorReports,
+		loop: loopSchema,
 		flower: flowerSchema
 			.optional()
 			.describe(
@@ -172,7 +193,40 @@ export const modelChoiceSchema = z.discriminatedUnion("kind", networks, {
 export type ModelChoice = z.infer<typeof modelChoiceSchema>;
 
 /** A trainer as a job file may name it. The submitting node fills in the rest from the attached process. */
-export const namedTrainerSchema = z.strictObject({ kind: z.literal("trainer"), name: z.string() });
+export const namedTrainerSchema = z.strictObject({
+	kind: z.literal("trainer"),
+	name: z.string(),
+	start,
+	arguments: argumentsSchema,
+	errorReports,
+	loop: loopSchema,
+});
+
+interface ModelAndPrivacy {
+	readonly model: ModelChoice;
+	readonly privacy: { readonly mechanism: string };
+}
+
+/** Returns the conflict between a trainer's arguments or error reports and a job's other keys, and how to resolve it. */
+export function sentCodeContradiction({ model, privacy }: ModelAndPrivacy): string | undefined {
+	if (model.kind !== "trainer") return undefined;
+	if (model.arguments !== undefined && model.bundle === undefined)
+		return "model.arguments needs code that travels with the job. Submit it with --code, or give the arguments to the script when you start it.";
+	if (model.errorReports === true && privacy.mechanism !== "none")
+		return "model.errorReports needs privacy.mechanism none, because a record can decide where a script fails. Remove it.";
+	return undefined;
+}
+
+/**
+ * Fills in `model.errorReports` for a new job. Earlier builds refuse the key, so a job has it only if it is true.
+ * @param isSupported whether every member has the capability `error-reports`
+ */
+export function withErrorReports<Spec extends ModelAndPrivacy>(spec: Spec, isSupported: boolean): Spec {
+	if (spec.model.kind !== "trainer") return spec;
+	const isUsual = isSupported && spec.model.bundle === true && spec.privacy.mechanism === "none";
+	const { errorReports: reports = isUsual, ...model } = spec.model;
+	return { ...spec, model: reports ? { ...model, errorReports: true } : model };
+}
 
 /**
  * Refuses an embedding over scaled features. It looks up integers, so scaled values would all map to the same

@@ -6,6 +6,7 @@ import type { OptimizerSettings } from "../../../learning/optimizer.ts";
 import { finalEvaluationShare, finalMetrics, testRecordsPerSite } from "../evaluation/evaluationBudget.ts";
 import { namedMetrics } from "../evaluation/namedMetrics.ts";
 import { gossipSchema } from "./gossipChoice.ts";
+import { keepSchema, patienceSchema } from "./keepKeys.ts";
 import { learningRateFactors } from "./learningRateFactors.ts";
 
 export const trainingSchema = z.strictObject({
@@ -21,7 +22,7 @@ export const trainingSchema = z.strictObject({
 		.max(100_000)
 		.default(100)
 		.describe(
-			"The number of training rounds; 200 by default for a perceptron with the `automatic` optimizer, and for DP-SGD in a trainer if the job sets no optimizer keys.",
+			"The number of training rounds; 10 by default for `model.loop: epoch`, and 200 for a perceptron with the `automatic` optimizer, and for DP-SGD in a trainer if the job sets no optimizer keys.",
 		),
 	records: z
 		.enum(["train", "all"])
@@ -121,6 +122,8 @@ export const trainingSchema = z.strictObject({
 	finalMetrics,
 	metrics: namedMetrics,
 	testRecordsPerSite,
+	keep: keepSchema,
+	patience: patienceSchema,
 	schedule: z
 		.enum(["synchronous", "buffered", "gossip"])
 		.default("synchronous")

@@ -26,8 +26,8 @@ import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clipsExamples, personBounds } from "../job/privacyChoice.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
-import type { FlowerReply, FlowerRequest } from "../ownLoop/loopRound.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
+import type { AppReply, AppRequest } from "./appMessages.ts";
 import { type AskedClipping, measureInfluence, TESTED_RECORDS } from "./influence.ts";
 import { indicesOf } from "./recordIndices.ts";
 import type { Ask, TrainerMessage } from "./trainerMessage.ts";
@@ -43,14 +43,12 @@ export interface Questioning {
 	readonly onFailure: (error: AlthingError) => void;
 }
 
+type LocalEpochs = Pick<LocalTrainingPlan, "epochs" | "batchSize" | "learningRate" | "proximal">;
+
 /** What a model's own code adds: local epochs in place of the node's steps, and named metrics. */
 export interface OwnLoop {
 	/** @throws AlthingError `learning.not_finite` when training diverges */
-	trainEpochs(
-		start: Float32Array,
-		data: Batch,
-		plan: Pick<LocalTrainingPlan, "epochs" | "batchSize" | "learningRate">,
-	): Promise<LocalUpdate>;
+	trainEpochs(start: Float32Array, data: Batch, plan: LocalEpochs): Promise<LocalUpdate>;
 	/** Like `Trainer.evaluate`, and also sums the metrics that the model defines. */
 	evaluate(
 		parameters: Float32Array,
@@ -197,17 +195,14 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	async trainEpochs(
 		start: Float32Array,
 		data: Batch,
-		{
-			epochs,
-			batchSize: batch,
-			learningRate,
-		}: Pick<LocalTrainingPlan, "epochs" | "batchSize" | "learningRate">,
+		{ epochs, batchSize: batch, learningRate, proximal }: LocalEpochs,
 	): Promise<LocalUpdate> {
 		const nothing = () => ({ delta: new Float32Array(this.parameterCount), steps: 0 });
 		if (data.rows === 0) return nothing();
 		return await this.#guarded<LocalUpdate>(async () => {
 			const arrays = { parameters: start, records: indicesOf(data) };
-			const facts = { kind: "update", epochs, batch, learningRate, ...this.#privateFacts };
+			const pull = proximal && { proximalWeight: proximal.weight };
+			const facts = { kind: "update", epochs, batch, learningRate, ...pull, ...this.#privateFacts };
 			const answer = await this.#ask({ facts, arrays });
 			return { delta: this.#vectorIn(answer), steps: countIn(answer, "steps") };
 		}, nothing);
@@ -243,9 +238,9 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		);
 	}
 
-	/** Sends one message to a Flower app. @throws AlthingError as {@link gradientSum} */
-	async askFlower(request: FlowerRequest, parameters: Float32Array): Promise<FlowerReply> {
-		const reply = async (): Promise<FlowerReply> => {
+	/** Sends one message to a Flower app or a FLARE script. @throws AlthingError as {@link gradientSum} */
+	async askApp(request: AppRequest, parameters: Float32Array): Promise<AppReply> {
+		const reply = async (): Promise<AppReply> => {
 			const answer = await this.#ask({ facts: { ...request, metrics: this.#named }, arrays: { parameters } });
 			const metrics = new Map<string, number>();
 			for (const { name } of this.#named) {

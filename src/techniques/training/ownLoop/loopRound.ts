@@ -1,14 +1,16 @@
 /**
- * A round of a Flower app: the weighted mean of Flower's FedAvg, as one secure sum modulo 2^64.
+ * A round of code that owns its training loop: FedAvg (McMahan et al. 2017), as one secure sum modulo 2^64.
  *
- * The vector is [ for each metric: weight x value, weight | weight | weight x update ], where a weight is the
- * `num-examples` of the app's reply. The final evaluation ends after the first `weight`. Nothing is clipped or noised. A
- * participant whose values could overflow the sum sends nothing.
+ * The vector is [ test set's sums | for each metric: weight x value, weight | weight | weight x update ], where a weight
+ * is the number of examples or steps in the loop's reply. Only an `epoch=` loop has the node's test set. The final
+ * evaluation ends after the first `weight`. Nothing is clipped or noised. A participant whose values could overflow the
+ * sum sends nothing.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import { fromWide, toWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
 import { applyGradient, integerPower, type OptimizerSettings } from "../../../learning/optimizer.ts";
+import type { Evaluation } from "../../../learning/trainer.ts";
 import {
 	concatenated,
 	divided,
@@ -18,74 +20,85 @@ import {
 	type Values,
 	valueAt,
 	valuesOf,
+	whole,
 } from "../../../privacy/values.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
+import { metricsOf } from "../evaluation/metrics.ts";
 import { metricEntries, namedMetricsOf } from "../evaluation/namedMetrics.ts";
-import type { FlowerChoice } from "../job/flowerConfig.ts";
+import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { rateFactorsOf } from "../job/learningRateFactors.ts";
-import { flowerOf } from "../job/loopChoice.ts";
-import { optimizerOf, proximalWeightOf } from "../job/trainingChoice.ts";
+import { loopOf } from "../job/loopChoice.ts";
+import { optimizerOf } from "../job/trainingChoice.ts";
+import type { AppReply } from "../local/appMessages.ts";
 import { evaluatesCurve } from "../plan/plan.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import type { GlobalState } from "../release/globalState.ts";
+import { maxErrorOf } from "../release/labelUnit.ts";
+import { bestAfter, stopsEarly } from "./earlyStopping.ts";
 
 /** Integer units for a value of 1. Rounding moves a mean by at most 2^-25 x participants / the total weight. */
 const SCALE = 2 ** 24;
 /** Half of the ring's positive range. */
 const MAX_SUM = 2 ** 62;
+/** The loss, the score and the number of the records in the node's test set. */
+const TEST_SUMS = 3;
 
-/** The app's reply to a train or evaluate message. */
-export interface FlowerReply {
-	readonly weight: number;
-	readonly metrics: ReadonlyMap<string, number>;
-	/** The change in the parameters, after training. */
-	readonly delta?: Float32Array;
+/** A loop's answer after training or evaluating. */
+export interface LoopReply extends AppReply {
+	/** The sums over the node's test set, after an `epoch=` loop's evaluation. */
+	readonly tested?: Evaluation;
 }
 
-export interface FlowerRequest extends Pick<FlowerChoice, "runConfig"> {
-	readonly kind: "train" | "evaluate";
-	readonly config: FlowerChoice["trainConfig"];
+/** One participant's loop. Rounds count from 0, and both methods get the model that the round starts from. */
+export interface LocalLoop {
+	/** @returns undefined if the loop has no evaluation of its own for this model */
+	evaluate(round: number, parameters: Float32Array): Promise<LoopReply | undefined>;
+	train(round: number, parameters: Float32Array): Promise<LoopReply>;
 }
-
-export type AskFlower = (request: FlowerRequest, parameters: Float32Array) => Promise<FlowerReply>;
 
 type Job = { readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan };
 
 /** @param parameters 0 for the final evaluation */
-export function flowerRing({ training }: ResolvedJobSpec, parameters: number) {
-	return { length: 2 * namedMetricsOf(training).length + 1 + parameters, modulusBits: WIDE_BITS };
+export function loopRing(spec: ResolvedJobSpec, parameters: number) {
+	return { length: metricSums(spec) + 1 + parameters, modulusBits: WIDE_BITS };
+}
+
+/** Returns the number of coordinates before the update's weight. */
+function metricSums(spec: ResolvedJobSpec): number {
+	return testSums(spec) + 2 * namedMetricsOf(spec.training).length;
+}
+
+function testSums(spec: ResolvedJobSpec): number {
+	return loopOf(spec) === "epoch" ? TEST_SUMS : 0;
 }
 
 /**
  * Evaluates the round's starting model and then trains it, which is the order of Flower's messages.
- * @throws AlthingError as `ask`; `learning.not_finite` if a value is too large for the sum
+ * @throws AlthingError as `loop`; `learning.not_finite` if a value is too large for the sum
  */
-export async function flowerContribution(
+export async function loopContribution(
 	{ spec, plan }: Job,
 	round: number,
 	parameters: Float32Array,
-	ask: AskFlower,
+	loop: LocalLoop,
 ): Promise<Uint32Array> {
-	const { training } = spec;
-	const { runConfig, trainConfig, evaluateConfig } = flowerOf(spec)!;
-	const isFinal = isFinalEvaluation(training, round);
-	const send = (kind: FlowerRequest["kind"], config: FlowerRequest["config"], serverRound: number) =>
-		ask({ kind, runConfig, config: { ...config, "server-round": serverRound } }, parameters);
+	const isFinal = isFinalEvaluation(spec.training, round);
+	const evaluates = isFinal || evaluatesCurve(spec, plan, round);
+	const evaluated = evaluates ? await loop.evaluate(round, parameters) : undefined;
+	const trained = isFinal ? undefined : await loop.train(round, parameters);
 
-	const evaluates = isFinal || (round > 0 && evaluatesCurve(spec, plan, round));
-	const evaluated = evaluates && evaluateConfig ? await send("evaluate", evaluateConfig, round) : undefined;
-	const proximal = training.algorithm === "fedprox" && { "proximal-mu": proximalWeightOf(training) };
-	const trained = isFinal ? undefined : await send("train", { ...trainConfig, ...proximal }, round + 1);
-
-	const sums = namedMetricsOf(training).flatMap(({ name, low, high }) => {
+	const { lossSum = 0, correct = 0, examples = 0 } = evaluated?.tested ?? {};
+	const tested = [lossSum / plan.lossBound, correct, examples].slice(0, testSums(spec));
+	const named = namedMetricsOf(spec.training).flatMap(({ name, low, high }) => {
 		const reply = [evaluated, trained].find((one) => one?.metrics.has(name));
 		if (reply === undefined) return [0, 0];
 		return [reply.weight * Math.min(high, Math.max(low, reply.metrics.get(name)!)), reply.weight];
 	});
+
 	const { weight = 0, delta = new Float32Array() } = trained ?? {};
-	const values = concatenated([valuesOf(Float64Array.of(...sums, weight)), scaled(valuesOf(delta), weight)]);
-	return encoded(values, plan.participants);
+	const sums = valuesOf(Float64Array.of(...tested, ...named, weight));
+	return encoded(concatenated([sums, scaled(valuesOf(delta), weight)]), plan.participants);
 }
 
 function encoded(values: Values, participants: number): Uint32Array {
@@ -95,7 +108,7 @@ function encoded(values: Values, participants: number): Uint32Array {
 		if (!roundWithin(block, largest))
 			throw new AlthingError(
 				"learning.not_finite",
-				`A change of a parameter, or a metric, times num-examples exceeds ${largest}, so the sum could overflow. Lower the app's learning rate, or narrow the bounds in training.metrics.`,
+				`A change of a parameter, or a metric, times the number of examples exceeds ${largest}, so the sum could overflow. Lower the loop's learning rate, or narrow the bounds in training.metrics.`,
 			);
 		toWide(block, words.subarray(2 * from));
 	});
@@ -114,28 +127,42 @@ function roundWithin(block: Float64Array, largest: number): boolean {
 	return true;
 }
 
-/** Returns the weighted means of the metrics that any participant reported. */
-export function flowerMetrics({ training }: ResolvedJobSpec, sum: Uint32Array): Record<string, number> {
-	const named = namedMetricsOf(training);
-	const sums = fromWide(sum.subarray(0, 4 * named.length));
-	const entries = named.flatMap(({ name }, i) =>
-		sums[2 * i + 1]! > 0 ? metricEntries(name, sums[2 * i]! / sums[2 * i + 1]!) : [],
-	);
-	return Object.fromEntries(entries);
+/** Returns the test set's metrics, and the weighted means of the named metrics that any participant reported. */
+export function loopMetrics({ spec, plan }: Job, sum: Uint32Array): Record<string, number> {
+	const sums = fromWide(sum.subarray(0, 2 * metricSums(spec)));
+	const [loss = 0, score = 0, count = 0] = sums.subarray(0, testSums(spec));
+	const largestError = maxErrorOf(plan.model.task, spec.data.description);
+	const tested = metricsOf({ loss, score, count, noiseVariance: 0 }, largestError);
+
+	const named = namedMetricsOf(spec.training).flatMap(({ name }, i) => {
+		const [total = 0, weight = 0] = sums.subarray(testSums(spec) + 2 * i);
+		return weight > 0 ? metricEntries(name, total / weight) : [];
+	});
+	return { ...tested, ...Object.fromEntries(named) };
 }
 
 /**
- * Steps the global model by the weighted mean update. It stays as it is if no participant had examples.
+ * Applies the sum of a training round. A job that stops early keeps the model that the round has evaluated, and
+ * discards the round's update.
  * @param inPlace whether the next state may overwrite the vectors of `state`
  * @throws AlthingError `learning.not_finite`
  */
-export function flowerStateAfter(
-	spec: ResolvedJobSpec,
+export function applyLoopRound(
+	job: Job,
 	state: GlobalState,
-	sum: Uint32Array,
+	{ round, sum }: { readonly round: number; readonly sum: Uint32Array },
 	inPlace = false,
-): GlobalState {
-	const words = sum.subarray(4 * namedMetricsOf(spec.training).length);
+): { state: GlobalState; metrics: Record<string, number>; finished?: true } {
+	const metrics = loopMetrics(job, sum);
+	const best = bestAfter(job.spec, state, round, metrics);
+	if (stopsEarly(job.spec, best)) return { state, metrics: { ...metrics, stoppedEarly: 1 }, finished: true };
+
+	return { state: { ...stepped(job.spec, state, sum, inPlace), ...(best && { best }) }, metrics };
+}
+
+/** Steps the global model by the weighted mean update. It stays as it is if no participant had examples. */
+function stepped(spec: ResolvedJobSpec, state: GlobalState, sum: Uint32Array, inPlace: boolean): GlobalState {
+	const words = sum.subarray(2 * metricSums(spec));
 	const sums: Values = {
 		length: words.length / 2,
 		read: (from, into) => fromWide(words.subarray(2 * from, 2 * (from + into.length)), into),
@@ -143,9 +170,16 @@ export function flowerStateAfter(
 	const weight = valueAt(sums, 0);
 	if (weight <= 0) return state;
 
-	const gradient = divided(part(sums, 1, sums.length - 1), -weight);
+	const buffers = bufferCount(spec);
+	const trainable = sums.length - 1 - buffers;
+	// Buffers take no optimizer step, which a gradient of zero ensures under every rule.
+	const gradient = concatenated([
+		divided(part(sums, 1, trainable), -weight),
+		valuesOf(new Float32Array(buffers)),
+	]);
+	const usual = optimizerOf(spec);
 	const settings = {
-		...asInFlower(optimizerOf(spec), state.optimizer.step + 1),
+		...(loopOf(spec) === "flower" ? asInFlower(usual, state.optimizer.step + 1) : usual),
 		factors: rateFactorsOf(spec),
 	};
 	const { parameters, state: optimizer } = applyGradient(
@@ -155,6 +189,9 @@ export function flowerStateAfter(
 		gradient,
 		inPlace,
 	);
+
+	for (const [i, change] of whole(divided(part(sums, 1 + trainable, buffers), weight)).entries())
+		parameters[trainable + i]! += change;
 	return { ...state, parameters, optimizer };
 }
 

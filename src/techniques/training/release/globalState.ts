@@ -35,6 +35,7 @@ import {
 import { globalParameterCount } from "../plan/plan.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { validatesInputs } from "../robustness/robustnessChoice.ts";
+import { type BestModel, bestModelSchema } from "./bestModel.ts";
 import { type CompressionState, compressionStateSchema, initialCompression } from "./compressionState.ts";
 
 export interface GlobalState {
@@ -64,6 +65,8 @@ export interface GlobalState {
 	readonly normBound?: number;
 	/** The seed of each round's compression. */
 	readonly compression?: CompressionState;
+	/** With `training.keep.best` or `training.patience`, from the first evaluation of a trained model on. */
+	readonly best?: BestModel;
 }
 
 /**
@@ -161,7 +164,8 @@ function partsOf(state: GlobalState): Uint8Array[] {
 	const byMode =
 		reputations ?? lastAggregate ?? clippingNorm ?? decoder ?? allocation ?? normBound ?? compression;
 	const extended =
-		(byMode ?? controlVariate ?? clusterLosses ?? state.automatic ?? state.additive) !== undefined;
+		(byMode ?? controlVariate ?? clusterLosses ?? state.automatic ?? state.additive ?? state.best) !==
+		undefined;
 	const optimizerParts = optimizerStateParts(optimizer);
 	const rest = encodeCanonical({
 		...(clippingNorm === undefined ? {} : { clippingNorm }),
@@ -176,6 +180,7 @@ function partsOf(state: GlobalState): Uint8Array[] {
 		...(compression === undefined ? {} : { compression }),
 		...(state.automatic && { automatic: z.encode(automaticStateSchema, state.automatic) as never }),
 		...(state.additive && { additive: z.encode(additiveStateSchema, state.additive) }),
+		...(state.best && { best: z.encode(bestModelSchema, state.best) }),
 	});
 	const header = Uint32Array.of(extended ? EXTENDED_MAGIC : PLAIN_MAGIC, parameters.length);
 	const plain = [words(header), float32AsBytes(parameters)];
@@ -196,6 +201,7 @@ const restSchema = z.strictObject({
 	compression: compressionStateSchema.optional(),
 	automatic: automaticStateSchema.optional(),
 	additive: additiveStateSchema.optional(),
+	best: bestModelSchema.optional(),
 });
 
 /**
@@ -220,7 +226,8 @@ export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): Gl
 			const restAt = end + 4 + view.getUint32(end, true);
 			if (restAt >= bytes.length) return damaged();
 			const rest = restSchema.safeParse(decodeCanonical(bytes.subarray(restAt), bytes.length));
-			if (!rest.success) return damaged();
+			if (!rest.success || (rest.data.best ?? { parameters }).parameters.length !== parameterCount)
+				return damaged();
 			const { controlVariate, decoder, lastAggregate, reputations, standings } = rest.data;
 			return {
 				parameters,
@@ -237,6 +244,7 @@ export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): Gl
 				...(rest.data.compression === undefined ? {} : { compression: rest.data.compression }),
 				...(rest.data.automatic && { automatic: rest.data.automatic }),
 				...(rest.data.additive && { additive: rest.data.additive }),
+				...(rest.data.best && { best: rest.data.best }),
 			};
 		}
 		default:

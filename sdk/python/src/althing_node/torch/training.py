@@ -27,6 +27,7 @@ from .evaluation import Evaluation, Metric
 from .fine_tuning import learning_rate_factors
 from .independence import RecordsMix
 from .persons import ClippedMeans
+from .proximal import pulled_toward_start
 from .ranks import Ranks
 from .rendezvous import rendezvous
 from .shared_answers import SharedAnswers
@@ -69,8 +70,8 @@ def train(
         losses: `losses(model, batch)` returns one loss per record. Batches are collated as by a `DataLoader`.
         persons: the ID of each item's person, or the name of the column that holds it. Epsilon then protects all items
             of a person together. The schema must name a `person`.
-        epoch: `epoch(model, loader)`, your own training loop for `fedavg` jobs without record-level privacy.
-            Defaults to plain gradient steps.
+        epoch: `epoch(model, loader)`, your own training loop, optimizer included. A job without noise runs it in each
+            round, and averages the results as FedAvg. `job submit` says so if a job does not run it.
         correct: `correct(model, batch)` returns each record's accuracy from 0 to 1. Several values for one record
             are averaged. It is optional if a batch is inputs and class indices and the model returns one score per
             class. Otherwise, accuracy is reported as 0 without it.
@@ -150,6 +151,7 @@ class TorchModel:
     ):
         self._model, self._records, self._losses = model, records, losses
         self._epoch, self._batch, self._collate = epoch, batch, collate
+        self.epoch = epoch is not None
         named = [(name, one) for name, one in model.named_parameters() if one.requires_grad]
         self._names, self._parameters = [name for name, _ in named], [one for _, one in named]
         self.layout: Sequence[tuple[str, Sequence[int]]] = [(name, list(one.shape)) for name, one in named]
@@ -291,6 +293,10 @@ class TorchModel:
                     self._epoch(self._model, self._batches(records, batch, shuffle=True))
                 self._local.require_frozen()
         return epochs * -(-len(records) // batch)
+
+    def proximal(self, weight: float) -> contextlib.AbstractContextManager[None]:
+        """Inside, the user's loop is pulled toward the present parameters, as in FedProx."""
+        return pulled_toward_start(self._parameters, weight)
 
     def evaluate(self, records: numpy.ndarray, bound: float) -> tuple[float, float]:
         self._set_mode(training=False)

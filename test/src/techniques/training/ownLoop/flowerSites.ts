@@ -5,12 +5,12 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../../../src/techniques/training/job/jobSpec.ts";
+import type { AppRequest } from "../../../../../src/techniques/training/local/appMessages.ts";
+import { appLoop } from "../../../../../src/techniques/training/ownLoop/localLoops.ts";
 import {
-	type FlowerReply,
-	type FlowerRequest,
-	flowerContribution,
-	flowerMetrics,
-	flowerStateAfter,
+	applyLoopRound,
+	type LoopReply,
+	loopContribution,
 } from "../../../../../src/techniques/training/ownLoop/loopRound.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
@@ -45,7 +45,7 @@ export function flowerJob(sections: object = {}): ResolvedJobSpec {
 
 export async function runFlowerJob(
 	spec: ResolvedJobSpec,
-	reply: (site: number, request: FlowerRequest, parameters: Float32Array) => FlowerReply,
+	reply: (site: number, request: AppRequest, parameters: Float32Array) => LoopReply,
 ) {
 	const plan = planTraining(spec, { participants: 3, corruption: 0, minimumSurvivors: 3 });
 	let state = initialState(spec, plan, "job", new Uint8Array(32), new Float32Array(3));
@@ -53,14 +53,19 @@ export async function runFlowerJob(
 	for (let round = 0; round < spec.training.rounds; round++) {
 		const [sum, ...others] = await Promise.all(
 			[0, 1, 2].map((site) =>
-				flowerContribution({ spec, plan }, round, state.parameters, async (...asked) =>
-					reply(site, ...asked),
+				loopContribution(
+					{ spec, plan },
+					round,
+					state.parameters,
+					appLoop(spec, async (...asked) => reply(site, ...asked)),
 				),
 			),
 		);
 		for (const vector of others) addWide(sum!, vector);
-		metrics.push(flowerMetrics(spec, sum!));
-		state = flowerStateAfter(spec, state, sum!);
+		const applied = applyLoopRound({ spec, plan }, state, { round, sum: sum! });
+		metrics.push(applied.metrics);
+		state = applied.state;
+		if (applied.finished) break;
 	}
-	return { parameters: state.parameters, metrics };
+	return { parameters: state.parameters, best: state.best, metrics };
 }

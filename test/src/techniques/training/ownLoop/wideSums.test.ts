@@ -1,9 +1,9 @@
-/** Flower's conversions by block give the same bits as plain loops. */
+/** A loop's conversions by block give the same bits as plain loops. */
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import {
-	flowerContribution,
-	flowerStateAfter,
+	applyLoopRound,
+	loopContribution,
 } from "../../../../../src/techniques/training/ownLoop/loopRound.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import { flowerJob } from "./flowerSites.ts";
@@ -23,21 +23,20 @@ it("encodes and applies an update that is longer than a block", async () => {
 				(value) => Math.round(value * 2 ** 24) + 0,
 			);
 
-			const sum = await flowerContribution({ spec, plan }, 0, parameters, async () => ({
-				weight,
-				delta,
-				metrics: new Map(),
-			}));
+			const sum = await loopContribution({ spec, plan }, 0, parameters, {
+				evaluate: async () => undefined,
+				train: async () => ({ weight, delta, metrics: new Map() }),
+			});
 			const update = sum.subarray(-2 * units.length);
 			expect(
 				Buffer.compare(Buffer.copyBytesFrom(update), Buffer.copyBytesFrom(BigInt64Array.from(units, BigInt))),
 			).toBe(0);
 
 			const expected = parameters.map((value, i) => value - -units[i + 1]! / units[0]!);
-			const after = flowerStateAfter(
-				spec,
+			const { state: after } = applyLoopRound(
+				{ spec, plan },
 				{ parameters, optimizer: { step: 0, velocity: new Float32Array() } },
-				sum,
+				{ round: 0, sum },
 			);
 			expect(Buffer.compare(Buffer.copyBytesFrom(after.parameters), Buffer.copyBytesFrom(expected))).toBe(0);
 		}),

@@ -1,0 +1,90 @@
+/** `althing.yaml`, in which a bundle declares its arguments and how a FLARE script starts. It is reviewed with the code. */
+import { z } from "zod";
+import { AlthingError } from "../../crypto/error.ts";
+import {
+	argumentName,
+	argumentText,
+	MAX_ARGUMENTS,
+	type ScriptArguments,
+	sortedArguments,
+} from "../../src/techniques/training/job/scriptArguments.ts";
+import { readYaml } from "../../src/yaml/read.ts";
+import type { BundleFile } from "../api/jobs/trainers.ts";
+
+export const MANIFEST = "althing.yaml";
+
+const declarationSchema = z.union([
+	z
+		.strictObject({ min: z.number(), max: z.number(), integer: z.boolean().optional() })
+		.refine(({ min, max }) => min <= max, "min must not exceed max"),
+	z.strictObject({ choices: z.array(z.union([z.number(), argumentText])).min(1) }),
+	z.strictObject({ flag: z.literal(true) }),
+]);
+
+const manifestSchema = z.strictObject({
+	arguments: z
+		.record(argumentName, declarationSchema)
+		.refine((all) => Object.keys(all).length <= MAX_ARGUMENTS, `declare at most ${MAX_ARGUMENTS} arguments`)
+		.default({}),
+	flare: z
+		.strictObject({
+			script: z.string().regex(/^\w[\w./-]*\.py$/, "a Python file in the folder, such as client.py"),
+			model: z.string().regex(/^[A-Za-z_][\w.]*:[A-Za-z_]\w*$/, "a module and a class, such as model:Net"),
+		})
+		.optional(),
+});
+
+export type Manifest = z.infer<typeof manifestSchema>;
+type Declaration = z.infer<typeof declarationSchema>;
+type Files = { readonly files: readonly BundleFile[] };
+
+/** @throws AlthingError `trainer.bad_bundle` with the line and the key */
+export function readManifest({ files }: Files): Manifest {
+	const text = files.find(({ path }) => path === MANIFEST)?.text ?? "";
+	return readYaml(text, manifestSchema, { file: MANIFEST, code: "trainer.bad_bundle" }).data;
+}
+
+/**
+ * Checks a job's arguments against the code's declarations. Arguments steer approved code, so any other value would let a
+ * submitter make it do what nobody has reviewed.
+ * @throws AlthingError `trainer.bad_argument`, `trainer.bad_bundle`
+ */
+export function requireDeclared(bundle: Files, values: ScriptArguments | undefined): void {
+	if (values === undefined) return;
+
+	const declared = readManifest(bundle).arguments;
+	for (const [name, value] of sortedArguments(values)) {
+		const declaration = Object.hasOwn(declared, name) ? declared[name] : undefined;
+		if (declaration === undefined) throw undeclared(name, Object.keys(declared));
+		if (isAllowed(declaration, value)) continue;
+		throw new AlthingError(
+			"trainer.bad_argument",
+			`model.arguments.${name} must be ${allowedText(declaration)}, as the code's ${MANIFEST} declares. Change the value, or the declaration, which needs a new review`,
+			{ argument: name },
+		);
+	}
+}
+
+function isAllowed(declaration: Declaration, value: ScriptArguments[string]): boolean {
+	if ("flag" in declaration) return typeof value === "boolean";
+	if ("choices" in declaration) return declaration.choices.some((choice) => choice === value);
+	const { min, max, integer = false } = declaration;
+	return (
+		typeof value === "number" && value >= min && value <= max && (!integer || Number.isSafeInteger(value))
+	);
+}
+
+function allowedText(declaration: Declaration): string {
+	if ("flag" in declaration) return "true or false";
+	if ("choices" in declaration) return `one of ${declaration.choices.join(", ")}`;
+	return `${declaration.integer ? "an integer" : "a number"} from ${declaration.min} to ${declaration.max}`;
+}
+
+function undeclared(name: string, names: readonly string[]): AlthingError {
+	const known = names.length === 0 ? "none" : names.join(", ");
+	return new AlthingError(
+		"trainer.bad_argument",
+		`the code does not declare the argument ${name}; its ${MANIFEST} declares ${known}. Declare it there, as in \`arguments: { ${name}: { min: 0, max: 1 } }\``,
+		{ argument: name },
+	);
+}

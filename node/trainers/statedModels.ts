@@ -1,0 +1,197 @@
+/** What trainers' processes state about their models and records, and the jobs that are completed from it. */
+import { AlthingError } from "../../crypto/error.ts";
+import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
+import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
+import type { JobCode } from "../../src/jobs/traits.ts";
+import { buffersNeed } from "../../src/techniques/training/job/bufferChoice.ts";
+import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { leavesRoundOpen, withEpochDefaults } from "../../src/techniques/training/job/loopChoice.ts";
+import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
+import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
+import { withFineTuning } from "../../src/techniques/training/job/untunedJob.ts";
+import type { Approvals } from "./approvals.ts";
+import { withStrategy } from "./apps.ts";
+import type { Attached } from "./attachment.ts";
+import { type Attachments, type Starts, startingParameters } from "./attachments.ts";
+import type { Bundles } from "./bundles.ts";
+import { epochNotice } from "./epochNotice.ts";
+import { requireSame } from "./requirements.ts";
+
+type TrainerModel = Extract<ModelChoice, { kind: "trainer" }>;
+
+/** What a process stated when it attached. */
+interface Stated extends Starts {
+	readonly attached: Attached;
+	readonly model: TrainerModel;
+}
+
+/** A bundle's process has ended by the time that its job is signed, so its parameters are kept too. */
+interface Submitted extends Stated {
+	readonly run: string;
+	readonly parameters: Float32Array;
+}
+
+/** Any member can propose jobs with new arguments, so only this many runs of a trainer are remembered. */
+const MAX_RUNS = 64;
+
+export class StatedModels {
+	readonly #approvals: Approvals;
+	readonly #attachments: Attachments;
+	readonly #bundles: Bundles;
+	/** By trainer: the model of the bundle that was last submitted here. */
+	readonly #submitted = new Map<string, Submitted>();
+	/** By trainer, and then by {@link runOf}: the hash of the records that it last read. */
+	readonly #contents = new Map<string, Map<string, string>>();
+
+	constructor(approvals: Approvals, attachments: Attachments, bundles: Bundles) {
+		this.#approvals = approvals;
+		this.#attachments = attachments;
+		this.#bundles = bundles;
+	}
+
+	/** Forgets what a trainer's code has stated, or that of all trainers. */
+	forget(name?: string): void {
+		for (const known of [this.#submitted, this.#contents])
+			if (name === undefined) known.clear();
+			else known.delete(name);
+	}
+
+	/** Returns the job file's `model` section for the attached process, or undefined if none is attached. */
+	modelOf(
+		name: string,
+		code = this.#approvals.require(name).code,
+		attachments = this.#attachments,
+	): TrainerModel | undefined {
+		const brought = attachments.brought(name);
+		if (brought === undefined) return undefined;
+		const { layout, buffers, base, flower, flare } = brought.attached;
+		const copied = (tensors: Attached["layout"]) =>
+			tensors.map(([tensor, shape]): [string, number[]] => [tensor, [...shape]]);
+		return {
+			kind: "trainer",
+			name,
+			code,
+			base,
+			start: brought.start,
+			layout: copied(layout),
+			...(buffers && { buffers: copied(buffers) }),
+			...(flower && { flower: flower.configs }),
+			...(flare && { loop: "flare" }),
+		};
+	}
+
+	/**
+	 * Completes a job that only names a trainer, using the model of the attached process. The job's own keys win.
+	 * @param brought the approved version that the job brings; by default the last one, if the trainer has any
+	 * @throws AlthingError `trainer.not_found`, `trainer.away`, `trainer.cannot_start`, `trainer.other_trainer`
+	 */
+	async named(job: OpenJob, brought?: JobCode): Promise<OpenJob> {
+		const trainer = namedTrainerSchema.safeParse(job.model);
+		if (!trainer.success) return job;
+		const written = trainer.data;
+		const version = brought ?? this.#bundles.latest(written.name);
+		const stated = await (version === undefined
+			? this.#attachedModel(written.name)
+			: this.#bundled({ ...version, arguments: written.arguments }));
+
+		// Admission refuses such a job if the model cannot do without its buffers.
+		const { buffers: _, ...trainable } = { ...stated.model, start: stated.startWithoutBuffers };
+		const model = { ...(buffersNeed(job) === undefined ? stated.model : trainable), ...written };
+		const { flower, flare, epoch, learningRateFactors } = stated.attached;
+		const app = flower ?? flare;
+		if (app !== undefined) return withStrategy({ ...job, model }, app);
+		if (written.loop === "epoch" || (epoch === true && written.loop === undefined && leavesRoundOpen(job)))
+			return withEpochDefaults({ ...job, model: { ...model, loop: "epoch" } });
+		return withFineTuning({ ...job, model }, learningRateFactors);
+	}
+
+	/** Returns what the submitter should know about how a job uses its trainer. Runs nothing. */
+	notices(spec: ResolvedSpecification): string[] {
+		const { model } = spec as Partial<ResolvedJobSpec>;
+		if (model?.kind !== "trainer") return [];
+		const stated = model.bundle ? this.#submitted.get(model.name) : this.#attachments.brought(model.name);
+		const notice = stated?.attached.epoch === true ? epochNotice(spec as ResolvedJobSpec) : undefined;
+		return notice === undefined ? [] : [notice];
+	}
+
+	async #attachedModel(name: string): Promise<Stated> {
+		await this.#attachments.require(name);
+		const [brought, model] = [this.#attachments.brought(name), this.modelOf(name)];
+		// The process may have left meanwhile.
+		return brought && model ? { ...brought, model } : await this.#attachedModel(name);
+	}
+
+	/**
+	 * Runs an approved version once, for the `model` section of the jobs that bring it.
+	 * @throws AlthingError `trainer.not_approved`, `trainer.away`, `trainer.cannot_start`
+	 */
+	async #bundled(version: JobCode): Promise<Submitted> {
+		const { name, code } = version;
+		const run = runOf(version);
+		const known = this.#submitted.get(name);
+		if (known?.run === run) return known;
+
+		return this.#bundles.inspect(version, (attached, sandbox) => {
+			const model = { ...this.modelOf(name, code, sandbox)!, bundle: true as const };
+			const parameters = sandbox.parametersOf(name, attached);
+			const submitted = { ...sandbox.brought(name)!, attached, model, run, parameters };
+			this.#submitted.set(name, submitted);
+			this.#noteRecords(version, attached);
+			return submitted;
+		});
+	}
+
+	/** Looks up a trainer's initial parameters by hash, so that a job can start from them. */
+	startWith(hash: string): Float32Array | undefined {
+		const submitted = [...this.#submitted.values()].map((one) => startingParameters(one, hash));
+		return submitted.find((parameters) => parameters !== undefined) ?? this.#attachments.startWith(hash);
+	}
+
+	/**
+	 * Runs a job's approved code once, so that a mismatch shows before the job is accepted.
+	 * @param content the hash of the dataset's records at registration
+	 * @throws AlthingError `data.changed`, or as `Bundles.inspect` and {@link requireSame}
+	 */
+	async requireFit(
+		version: JobCode,
+		spec: ResolvedSpecification,
+		content: string | undefined,
+	): Promise<void> {
+		const attached = await this.#bundles.inspect(version, (found, sandbox) => {
+			requireSame(spec as ResolvedJobSpec, found, sandbox);
+			return found;
+		});
+		this.#noteRecords(version, attached);
+		const error = this.otherRecords(version, spec.data.set, content);
+		if (error !== undefined) throw error;
+	}
+
+	/**
+	 * Returns `data.changed` if a version has run here, and has read other records than a dataset has. Runs nothing.
+	 * @param content the hash of the dataset's records at registration
+	 */
+	otherRecords(version: JobCode, set: string, content: string | undefined): AlthingError | undefined {
+		const { name, code } = version;
+		const read = this.#contents.get(name)?.get(runOf(version));
+		if (read === undefined || read === content) return undefined;
+
+		const differs = `version ${code.slice(0, 12)} of trainer ${name} reads other records or features than dataset ${set} has`;
+		const register = `\`althing data rm ${set}\` and \`althing data add ${set} trainer://${name} --schema FILE\`, which keeps the budget. Then try again`;
+		return new AlthingError(
+			"data.changed",
+			version.arguments === undefined
+				? `${differs}. The operator runs ${register}`
+				: `${differs}. A dataset is registered without model.arguments, so they must not change its records. If the code has changed them, the operator runs ${register}`,
+		);
+	}
+
+	#noteRecords(version: JobCode, { records }: Attached): void {
+		const others = [...(this.#contents.get(version.name) ?? [])].slice(1 - MAX_RUNS);
+		this.#contents.set(version.name, new Map([...others, [runOf(version), records.content]]));
+	}
+}
+
+/** Identifies a version together with its arguments, which may change its model and its records. */
+function runOf({ code, arguments: values }: JobCode): string {
+	return `${code} ${argumentsText(values)}`;
+}

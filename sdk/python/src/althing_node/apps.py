@@ -1,0 +1,66 @@
+"""What the adapters of Flower and FLARE share. Their apps load their own records, and report their own metrics."""
+
+from __future__ import annotations
+
+import ast
+import logging
+import math
+import re
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import Any
+
+from .answers import Facts
+
+# As in the node's namedMetrics.ts.
+METRIC_NAME = re.compile(r"[A-Za-z][\w./-]{0,26}", re.ASCII)
+MAX_METRICS = 16
+# Without noise, wide bounds cost no precision.
+METRIC_BOUND = 1e12
+
+_log = logging.getLogger("althing_node")
+
+
+def metrics_section(names: Iterable[str]) -> dict[str, list[float]]:
+    """Returns `training.metrics` for the first of these names that a job can hold."""
+    return {name: [-METRIC_BOUND, METRIC_BOUND] for name in sorted(filter(METRIC_NAME.fullmatch, names))[:MAX_METRICS]}
+
+
+def parse_own_sources(folder: Path, files: Iterable[str | Path]) -> list[ast.Module]:
+    """Parses those of the files that are Python source of the app in `folder`, and not of an installed package."""
+    root = folder.resolve()
+    return [
+        ast.parse(path.read_bytes())
+        for path in dict.fromkeys(Path(file).resolve() for file in files)
+        if path.suffix == ".py"
+        and path.is_relative_to(root)
+        and "site-packages" not in path.relative_to(root).parts
+        and path.is_file()
+    ]
+
+
+class MetricFilter:
+    """Passes on the metrics that a job names, and tells the operator once about each other one."""
+
+    def __init__(self) -> None:
+        self._warned: set[str] = set()
+
+    def select(self, metrics: Mapping[str, Any], named: list[dict[str, Any]]) -> Facts:
+        """Returns the facts of an answer for an app's `metrics`. `named` is the request's list of them."""
+        bounds = {one["name"]: (one["low"], one["high"]) for one in named}
+        said = {}
+        for name, value in metrics.items():
+            if name not in bounds:
+                self._warn_once(f"The metric {name} stays here, because the job's training.metrics does not name it.")
+            elif not isinstance(value, (int, float)) or not math.isfinite(value):
+                self._warn_once(f"The metric {name} is left out whenever it is not one finite number.")
+            else:
+                said[f"metric:{name}"] = float(value)
+                if not bounds[name][0] <= value <= bounds[name][1]:
+                    self._warn_once(f"The metric {name} is clamped to its bounds in the job's training.metrics.")
+        return said
+
+    def _warn_once(self, text: str) -> None:
+        if text not in self._warned:
+            self._warned.add(text)
+            _log.warning(text)

@@ -1,0 +1,78 @@
+/** The metric that chooses a job's best model, and the rules of `training.keep` and `training.patience`. */
+import { namedMetricKey } from "../evaluation/namedMetrics.ts";
+import type { JobSpec } from "./jobSchema.ts";
+import { MAX_CHECKPOINTS } from "./keepKeys.ts";
+import { flowerOf, loopOf } from "./loopChoice.ts";
+
+export interface Monitored {
+	/** As the job file names it. */
+	readonly name: string;
+	/** Its key among a round's metrics. */
+	readonly key: string;
+	readonly goal: "lowest" | "highest";
+}
+
+/** Returns the metric that a job monitors, or undefined if it keeps no best model. */
+export function monitoredMetric({ training }: Pick<JobSpec, "training">): Monitored | undefined {
+	const { best = training.patience !== undefined } = training.keep ?? {};
+	if (best === false) return undefined;
+
+	const choice = best === true ? { lowest: "loss" } : best;
+	const [goal, name] = "lowest" in choice ? ["lowest", choice.lowest] : ["highest", choice.highest];
+	const isNamed = Object.hasOwn(training.metrics ?? {}, name);
+	return { name, key: isNamed ? namedMetricKey(name) : name, goal } as Monitored;
+}
+
+/** Whether a value of the monitored metric beats another. An equal one does not. */
+export function improvesOn({ goal }: Monitored, value: number, other: number): boolean {
+	return goal === "lowest" ? value < other : value > other;
+}
+
+/** Returns the conflict between `training.keep` or `training.patience` and a job's other keys, and how to resolve it. */
+export function keepContradiction(spec: JobSpec): string | undefined {
+	return checkpointsContradiction(spec) ?? bestContradiction(spec);
+}
+
+function checkpointsContradiction({ training }: JobSpec): string | undefined {
+	const { every } = training.keep ?? {};
+	if (every === undefined) return undefined;
+	if (training.schedule === "gossip")
+		return "training.keep needs a global model, and training.schedule gossip has none. Remove it.";
+
+	const least = Math.floor(training.rounds / (MAX_CHECKPOINTS + 1)) + 1;
+	if (every >= least) return undefined;
+	return `training.keep.every would keep more than ${MAX_CHECKPOINTS} checkpoints. Set it to ${least} or more.`;
+}
+
+function bestContradiction(spec: JobSpec): string | undefined {
+	const { training } = spec;
+	const monitored = monitoredMetric(spec);
+	if (monitored === undefined)
+		return training.patience === undefined
+			? undefined
+			: "training.patience needs a best model to compare with. Remove `best: false` from training.keep.";
+
+	const key = training.patience === undefined ? "training.keep.best" : "training.patience";
+	const loop = loopOf(spec);
+	if (loop === undefined)
+		return `${key} needs a trainer that runs its own loop without noise: a Flower app, a FLARE script, or model.loop epoch. Remove it, or keep checkpoints with training.keep.every.`;
+	if (training.finalEvaluationShare === 1)
+		return `${key} needs a learning curve. Remove training.finalEvaluationShare.`;
+	if (loop === "flower" && flowerOf(spec)?.evaluateConfig === undefined)
+		return `${key} needs a Flower app whose clients evaluate.`;
+
+	const names = [...(loop === "epoch" ? testSetMetrics(spec) : []), ...Object.keys(training.metrics ?? {})];
+	if (names.includes(monitored.name)) return undefined;
+	const remedy =
+		names.length === 0
+			? "Name the trainer's metrics in training.metrics"
+			: `Set training.keep.best to {lowest: NAME} or {highest: NAME}, with one of ${names.join(", ")}`;
+	return `${key} monitors ${monitored.name}, which this job does not report. ${remedy}.`;
+}
+
+/** A job file may leave out the schema. It is checked again once that is filled in. */
+function testSetMetrics({ data }: JobSpec): string[] {
+	const kind = data.description?.label.kind;
+	if (kind === undefined) return ["loss", "accuracy", "error"];
+	return ["loss", kind === "class" ? "accuracy" : "error"];
+}
