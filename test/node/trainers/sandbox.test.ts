@@ -269,6 +269,7 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		expect(await other("attach(name='lab')")).toBe("trainer.bad_token");
 		expect(await other("sorted(os.listdir('/althing'))")).toEqual([
 			"code",
+			"etc",
 			"seccomp",
 			"trainer.sock",
 			"trainers",
@@ -386,7 +387,7 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 	it("is refused without bubblewrap, or without the SDK", async () => {
 		await expect(receive({ environment: {} })).rejects.toThrow("lacks althing-node");
 		vi.stubEnv("PATH", base);
-		await expect(receive({})).rejects.toThrow(/bubblewrap does not start.*bundles.container/);
+		await expect(receive({})).rejects.toThrow("bubblewrap is not installed");
 	});
 
 	it("is refused if it could read the data directory, a secret or other records", async () => {

@@ -6,6 +6,7 @@ members may read the leaks too, so they name no path. Unmet requirements are sho
 
 from __future__ import annotations
 
+import ctypes
 import fcntl
 import importlib
 import importlib.metadata
@@ -64,6 +65,18 @@ def leaks(namespaces: Sequence[str], secrets: Sequence[str], scratch_bytes: int)
     scratch = os.statvfs("/tmp")
     if mounts.get("/tmp") != "tmpfs" or not 0 < scratch.f_blocks * scratch.f_frsize <= scratch_bytes:
         yield "/tmp is not a tmpfs within bundles.scratchMiB"
+
+
+def cuda_problem() -> str | None:
+    """Returns why CUDA cannot use exactly one GPU here, or None if it can. Computes nothing on the GPU."""
+    try:
+        driver = ctypes.CDLL("libcuda.so.1")
+    except OSError:
+        return "libcuda.so.1 cannot be loaded"
+    count = ctypes.c_int()
+    if error := driver.cuInit(0) or driver.cuDeviceGetCount(ctypes.byref(count)):
+        return f"CUDA fails with error {error}"
+    return None if count.value == 1 else f"CUDA finds {count.value} GPUs instead of one"
 
 
 def unmet(folder: Path) -> list[str]:
@@ -153,4 +166,5 @@ def _is_up(interface: str) -> bool:
 if __name__ == "__main__":
     outside = json.loads(sys.argv[1])
     found = list(leaks(outside["namespaces"], outside["secrets"], outside["scratchBytes"]))
-    print(json.dumps({"leaks": found, "unmet": unmet(Path(os.environ["ALTHING_DATA_DIR"], "code"))}))
+    cuda = {"cuda": cuda_problem()} if outside.get("triesCuda") else {}
+    print(json.dumps({"leaks": found, "unmet": unmet(Path(os.environ["ALTHING_DATA_DIR"], "code")), **cuda}))
