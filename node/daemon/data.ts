@@ -12,6 +12,7 @@ import type { AuditProofs } from "../audit/proofs/auditProofs.ts";
 import { Budgets } from "../budget/budgets.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
 import { TightAccountant } from "../budget/tightAccounting.ts";
+import { logModel } from "../compliance/registers/descent.ts";
 import { jobPayloadBytes } from "../config/payloads.ts";
 import { poolWarning, readersOf } from "../config/readers.ts";
 import { Cluster } from "../data/cluster/cluster.ts";
@@ -218,6 +219,7 @@ function createModels(
 				if (hasCode(error, "job.not_found") || hasCode(error, "federation.not_member")) return undefined;
 				throw error;
 			}),
+		onContinued: ({ record, spec }) => logModel(store.audit, record, spec.data.set),
 		attached: (hash) => later.trainers?.startWith(hash),
 		largestStartBytes: jobPayloadBytes(config.network.limits),
 		predict: async (spec, parameters, features, form = "predict") =>

@@ -15,6 +15,7 @@ import { Jobs } from "../jobs/jobs.ts";
 import type { JobsOptions } from "../jobs/jobsOptions.ts";
 import { nobodyElse, ownCharter, ownFederationId } from "../jobs/singleOrganization.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
+import { evaluatesFinalModel } from "../models/recordedModels.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
 
@@ -126,10 +127,17 @@ function modelRecorder(
 	{ store, trainers, data: { models, localStates } }: LocalParts,
 	scope: JobScope,
 ): JobsOptions["onRound"] {
-	return async (job, { round, commonMetrics, stateHash, modelHash, resultHash }, epsilonSpent) => {
+	return async (
+		job,
+		{ round, commonMetrics, stateHash, modelHash, resultHash, isUncertified },
+		epsilonSpent,
+	) => {
 		const { model, promise, personalizes } = traitsOf(job.spec);
 		const spec = networkJobOf(model) ?? treeJobOf(model);
 		if (spec === undefined) return;
+		const isEvaluation = evaluatesFinalModel({ spec, round, metrics: commonMetrics });
+		if (isUncertified && isEvaluation) return;
+
 		const recorded = await models.record({
 			jobId: job.jobId,
 			name: spec.name,
@@ -143,14 +151,17 @@ function modelRecorder(
 			...(promise === undefined ? {} : { epsilonSpent, delta: promise.delta }),
 			participants: job.participants?.length ?? 0,
 			backend: node.config.training.backend,
+			isUncertified,
 		});
+		if (!isEvaluation) logModel(store.audit, recorded, spec.data.set);
+		if (isUncertified) return;
+
 		// The final evaluation round does not change the model, but it still needs the trainer.
-		if (round < spec.training.rounds) logModel(store.audit, recorded, spec.data.set);
-		if (spec.model.kind === "trainer" && round + 1 >= protocolRounds(spec.training)) {
+		if (spec.model.kind === "trainer" && (isEvaluation || round + 1 >= protocolRounds(spec.training))) {
 			const isReady = !personalizes || (await localStates.finished(job.jobId));
 			trainers.jobs.finish(spec.model.name, job.jobId, () => models.parameters(job.jobId), isReady);
 		}
-		if (scope.of === "federation" && round + 1 >= spec.training.rounds)
+		if (scope.of === "federation" && (isEvaluation || round + 1 >= spec.training.rounds))
 			node.later.keyUses?.modelReleased(job.jobId);
 	};
 }

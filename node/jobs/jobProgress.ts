@@ -274,6 +274,7 @@ export class JobProgress {
 		if (states.hasEnded(job.jobId)) {
 			// A run that is still stopping would take its resources again.
 			if (job.paused && state === "aborted") await job.pause();
+			if (job.paused && ends) await this.#keepUncertified(job);
 			this.#forget(job.jobId);
 			withdrawals.forget(job.jobId);
 			departures.forget(job.jobId);
@@ -282,6 +283,22 @@ export class JobProgress {
 		await keeping.recordJob(job, state, state === "completed" ? new Date().toISOString() : undefined);
 		const data = { state, ...(reason === undefined ? {} : { reason }) };
 		this.#publish(job, { type: "job.state", data });
+	}
+
+	/** Only the next round's decision certifies a round, and an hour of training may come before it. */
+	async #keepUncertified(job: JobRuntime): Promise<void> {
+		const model = job.uncertifiedModel;
+		if (model === undefined) return;
+
+		try {
+			const spending = await this.#parts.keeping.spendingOf(job);
+			await this.#options.onRound(job, model, spending?.epsilon ?? 0);
+		} catch (error) {
+			this.#options.log.error(
+				{ job: job.jobId, err: error },
+				"could not keep the model of the job's last round",
+			);
+		}
 	}
 
 	/** Ends a proposal whose time has run out. A job that has started goes on, without further joiners. */

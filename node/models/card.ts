@@ -17,7 +17,7 @@ import { modelOf } from "../../src/techniques/training/plan/plan.ts";
 import { tableOf } from "../../src/techniques/trees/job/table.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
-import { cardMetrics, metricNotes } from "./cardMetrics.ts";
+import { cardMetrics, choiceNotes, metricNotes } from "./cardMetrics.ts";
 import type { ModelSpec } from "./jobModel.ts";
 import type { LoadedModel } from "./recordedModels.ts";
 import { factsOf, type ModelFacts, shownMetrics } from "./records.ts";
@@ -25,9 +25,12 @@ import { factsOf, type ModelFacts, shownMetrics } from "./records.ts";
 /** What a card says of the members. It is unknown once the node has left the job's federation. */
 export type JobMembers = Pick<JobDetail, "coverage" | "assumedCorrupt">;
 
+export const UNCERTIFIED =
+	"The job stopped before the participants had certified this round, so their models may differ. Compare the hash with theirs.";
+
 /** Returns the facts for a card that is not accompanied by exported files. */
 export function cardFacts(
-	{ job, spec, record }: LoadedModel,
+	{ job, spec, record, isBest = false }: LoadedModel & { readonly isBest?: boolean },
 	{ coverage, assumedCorrupt }: JobMembers = {},
 ): ModelCardFacts {
 	const facts = factsOf(record);
@@ -54,9 +57,10 @@ export function cardFacts(
 		),
 		backend: job.backend,
 		...cardMetrics(spec, shown),
-		metricNotes: metricNotes(spec, shown, record.round),
+		metricNotes: [...metricNotes(spec, shown, record.round), ...choiceNotes(spec, shown, isBest)],
 		limits: [
 			...(isRehearsalSchema(description) ? [REHEARSAL_MODEL_WARNING] : []),
+			...(facts.uncertified === undefined ? [] : [UNCERTIFIED]),
 			...mechanismLimits(spec, isSingleOrganization),
 			...startLimits(spec),
 			...trainerLimits(spec),

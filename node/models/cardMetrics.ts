@@ -10,6 +10,7 @@ import {
 } from "../../src/techniques/training/evaluation/qualityText.ts";
 import { keepsOwnLayers } from "../../src/techniques/training/job/personalizationChoice.ts";
 import { usesAllRecords } from "../../src/techniques/training/job/statisticsChoice.ts";
+import { monitoredBy } from "./checkpoints.ts";
 import type { ModelSpec } from "./jobModel.ts";
 import { qualityFigure } from "./qualityFigure.ts";
 import type { ModelMetrics } from "./records.ts";
@@ -84,6 +85,23 @@ export function metricNotes(spec: ModelSpec, shown: ModelMetrics, rounds: number
 			? "The metrics contain noise, and the version that trained this model recorded no interval: they may be far off. `althing model evaluate` measures the model again."
 			: covered,
 	];
+}
+
+/** Says so if the test set has had a part in choosing the model. */
+export function choiceNotes(spec: ModelSpec, { stoppedEarly }: ModelMetrics, isBest: boolean): string[] {
+	const monitored = monitoredBy(spec);
+	if (monitored === undefined) return [];
+
+	const { goal, name } = monitored;
+	if (isBest)
+		return [
+			`This is the job's best model, with the ${goal} ${name}. The test set chose it, so its metrics are optimistic. Measure it on other records before you rely on them.`,
+		];
+	return stoppedEarly
+		? [
+				`The job stopped early, because ${name} on the test set no longer improved. An earlier model is better.`,
+			]
+		: [];
 }
 
 function whoseMetrics(spec: ModelSpec, evaluatedRounds: number, rounds: number): string {

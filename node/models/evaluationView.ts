@@ -21,6 +21,7 @@ export function evaluationView(metrics: Metrics): HeldOutMetrics {
 		meanErrorMargin: metrics.errorMargin,
 		tooNoisy: metrics.tooNoisy === undefined ? undefined : true,
 		lossTooNoisy: metrics.lossTooNoisy === undefined ? undefined : true,
+		stoppedEarly: metrics.stoppedEarly === undefined ? undefined : true,
 		testRecords: metrics.records,
 		auc: metrics.auc,
 		aucInterval: intervalOf(metrics.aucLow, metrics.aucHigh),

@@ -25,8 +25,10 @@ import type {
 	Predictions,
 } from "../api/jobs/models.ts";
 import type { ReleasedModel } from "../threshold/requests/statements.ts";
-import { cardFacts, type JobMembers } from "./card.ts";
+import { cardFacts, type JobMembers, UNCERTIFIED } from "./card.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";
+import { noPersonalModel } from "./jobModel.ts";
+import { type KeptModel, KeptModels } from "./keptModels.ts";
 import { encoderArtifacts } from "./networks/embeddedInputs.ts";
 import { JobNetwork, type NetworkOptions } from "./networks/jobNetwork.ts";
 import { incompleteModelWarning } from "./networks/personal.ts";
@@ -37,7 +39,7 @@ import {
 	RecordedModels,
 	type RecordedModelsOptions,
 } from "./recordedModels.ts";
-import { factsOf, shownMetrics } from "./records.ts";
+import { factsOf, modelId, shownMetrics } from "./records.ts";
 import { outsideCohort } from "./rows.ts";
 import { StartingModels } from "./startingModels.ts";
 import { JobTrees, type TreeOptions } from "./trees/jobTrees.ts";
@@ -49,6 +51,8 @@ export interface ModelsOptions extends RecordedModelsOptions, NetworkOptions, Tr
 	readonly signature?: (jobId: string) => Promise<FederationSignature | undefined>;
 	/** Returns whom a job covers and how far it is, if the node still knows the job. */
 	readonly job?: (jobId: string) => Promise<KnownJob | undefined>;
+	/** Called when a job starts from a model of another. This node may have missed the round that made a best model. */
+	readonly onContinued?: (model: LoadedModel) => void;
 	/** Looks up an attached trainer's initial parameters by hash, so that a job can start from them. */
 	readonly attached?: (hash: string) => Float32Array | undefined;
 	/**
@@ -73,6 +77,7 @@ export class Models implements ModelService {
 	readonly #store: ModelsOptions["store"];
 	readonly #encodersFolder: string | undefined;
 	readonly #recorded: RecordedModels;
+	readonly #kept: KeptModels;
 	readonly #signature: NonNullable<ModelsOptions["signature"]>;
 	readonly #job: ModelsOptions["job"];
 	/**
@@ -94,10 +99,10 @@ export class Models implements ModelService {
 		} = options;
 		this.starting = new StartingModels({
 			store,
-			trained: (hash) => this.#trainedAs(hash),
-			trainedWith: async (hash) => (await this.#withHash(hash))?.spec.data.description,
+			trained: (hash) => this.#trainedAs(hash, options.onContinued),
+			trainedWith: async (hash) => (await this.#kept.withHash(hash))?.spec.data.description,
 			unfinishedWarning: async (hash) => {
-				const record = (await this.#withHash(hash))?.record;
+				const record = (await this.#kept.withHash(hash))?.record;
 				return record && unfinishedWarningOf(record, await this.#job?.(record.jobId));
 			},
 			attached,
@@ -112,11 +117,15 @@ export class Models implements ModelService {
 				? new JobTrees({ ...source, spec }, options)
 				: new JobNetwork({ ...source, spec }, options),
 		);
+		this.#kept = new KeptModels(this.#recorded);
 		this.evaluated = new EvaluatedModels(this.#recorded);
 	}
 
 	/** See {@link RecordedModels.record}. */
 	record(finished: FinishedRound): ReturnType<RecordedModels["record"]> {
+		// A round can change the card, or even the parameters, behind an id that stays the same.
+		if (this.#latest?.key.startsWith(`${modelId(finished.jobId, finished.round + 1)}/`))
+			this.#latest = undefined;
 		return this.#recorded.record(finished);
 	}
 
@@ -142,12 +151,12 @@ export class Models implements ModelService {
 		return await Promise.all(records.map(async (record) => summaryOf(await this.#recorded.load(record))));
 	}
 
-	/** @param params.job the job's id, an unambiguous prefix of it, or the model's id */
+	/** @param params.job the job's id, an unambiguous prefix of it, a model's id, or a job followed by `-best` */
 	async show({ job }: { job: string }, asker = LEAST): Promise<ModelDetail> {
-		const loaded = await this.#recorded.find(job);
+		const { found: loaded, all } = await this.#kept.find(job);
 		const { record, spec, model } = loaded;
-		const personal = await personalView(loaded, asker);
-		const signed = await this.#signed(record.jobId);
+		const personal = loaded.isEarlier ? undefined : await personalView(loaded, asker);
+		const signed = loaded.isEarlier ? {} : await this.#signed(record.jobId);
 		// Every export starts here, so drop cached files that predate the signature.
 		if ("signature" in signed && this.#latest?.key.startsWith(`${record.id}/`) && !this.#latest.isSigned)
 			this.#latest = undefined;
@@ -159,6 +168,7 @@ export class Models implements ModelService {
 			records: spec.data.description as unknown as JsonObject,
 			card: await model.card({ ...cardFacts(loaded, known), ...signed }),
 			formats: [...model.formats],
+			...(keepsModels(spec) && { checkpoints: all.map(checkpointOf) }),
 			...(unfinishedWarning && { unfinishedWarning }),
 			...signed,
 			...(personal === undefined ? {} : { personal }),
@@ -166,7 +176,7 @@ export class Models implements ModelService {
 	}
 
 	async progress({ job }: { job: string }): Promise<Pick<ModelDetail, "job" | "unfinishedWarning">> {
-		const { record } = await this.#recorded.find(job);
+		const { record } = (await this.#kept.find(job)).found;
 		const unfinishedWarning = unfinishedWarningOf(record, await this.#job?.(record.jobId));
 		return { job: record.jobId, ...(unfinishedWarning && { unfinishedWarning }) };
 	}
@@ -188,8 +198,8 @@ export class Models implements ModelService {
 		// A personal model is cached only for the role that it was disclosed to.
 		const variant = asked ? `${format}/${role}` : format;
 		if (this.#latest?.key === `${model}/${variant}`) return this.#latest.artifacts;
-		const loaded = await this.#recorded.find(asked ? model.slice(0, -PERSONAL.length) : model);
-		const signed = asked ? {} : await this.#signed(loaded.record.jobId);
+		const { found: loaded } = await this.#kept.find(asked ? model.slice(0, -PERSONAL.length) : model);
+		const signed = asked || loaded.isEarlier ? {} : await this.#signed(loaded.record.jobId);
 		const id = `${loaded.record.id}${asked ? PERSONAL : ""}`;
 		const key = `${id}/${variant}`;
 		// After the job ends, a personal model can change while the global one does not.
@@ -210,7 +220,7 @@ export class Models implements ModelService {
 		{ job, rows, personal = false }: { job: string; rows: PredictedRow[]; personal?: boolean | undefined },
 		asker = LEAST,
 	): Promise<Predictions> {
-		const loaded = await this.#recorded.find(job);
+		const { found: loaded } = await this.#kept.find(job);
 		const source = personal ? personalSource(loaded, asker) : loaded.model;
 		const predictions = await source.predict(rows, personal);
 		const outside = outsideCohort(rows, loaded.spec.data.description);
@@ -275,22 +285,24 @@ export class Models implements ModelService {
 	}
 
 	/** Finds a job's single global network by the hash on its card. */
-	async #trainedAs(hash: string): Promise<TrainedModel | undefined> {
-		const model = (await this.#withHash(hash))?.model;
-		return model instanceof JobNetwork ? await model.onlyCommon() : undefined;
-	}
+	async #trainedAs(hash: string, onFound: ModelsOptions["onContinued"]): Promise<TrainedModel | undefined> {
+		const found = await this.#kept.withHash(hash);
+		if (!(found?.model instanceof JobNetwork)) return undefined;
 
-	async #withHash(hash: string): Promise<LoadedModel | undefined> {
-		const found = (await this.#store.models.list()).find((model) => factsOf(model).canonicalHash === hash);
-		return found && (await this.#recorded.load(found));
+		if ("isBest" in found) onFound?.(found);
+		return await found.model.onlyCommon();
 	}
 }
 
 /**
  * Returns the model, for a use of its personal model. The refusal depends only on the job file and the role.
- * @throws AlthingError `job.not_disclosed`
+ * @throws AlthingError `job.not_disclosed`, `model.no_personal`
  */
-function personalSource({ spec, model }: LoadedModel, { caller }: Asker): LoadedModel["model"] {
+function personalSource(
+	{ record, spec, model, isEarlier }: KeptModel,
+	{ caller }: Asker,
+): LoadedModel["model"] {
+	if (isEarlier) throw noPersonalModel(record.jobId, "a checkpoint holds only the global model");
 	// Without personalization, the model itself explains that there is none.
 	if (!traitsOf(spec).personalizes) return model;
 	return disclose(disclosureOf(spec), "personal_model", caller.role, model);
@@ -309,12 +321,26 @@ async function personalView(
 	return evaluation && { id: `${record.id}${PERSONAL}`, ...(showsMetrics && evaluation) };
 }
 
-function unfinishedWarningOf(
-	{ round }: LoadedModel["record"],
-	job: KnownJob | undefined,
-): string | undefined {
+function unfinishedWarningOf(record: LoadedModel["record"], job: KnownJob | undefined): string | undefined {
 	if (job === undefined || job.state === "completed") return undefined;
-	return `The job is ${job.state}, so this is its model after ${round} of ${job.rounds} rounds.`;
+	const uncertified = factsOf(record).uncertified === undefined ? "" : ` ${UNCERTIFIED}`;
+	return `The job is ${job.state}, so this is its model after ${record.round} of ${job.rounds} rounds.${uncertified}`;
+}
+
+function keepsModels({ training }: LoadedModel["spec"]): boolean {
+	return "keep" in training || "patience" in training;
+}
+
+function checkpointOf({ record, isBest }: KeptModel): NonNullable<ModelDetail["checkpoints"]>[number] {
+	const facts = factsOf(record);
+	const { evaluatedRounds, ...metrics } = shownMetrics(facts);
+	return {
+		id: record.id,
+		round: record.round,
+		hash: facts.canonicalHash,
+		...(evaluatedRounds === record.round && metrics),
+		...(isBest && { best: true }),
+	};
 }
 
 function summaryOf({ record, job, spec }: LoadedModel): ModelSummary {

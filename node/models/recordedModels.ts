@@ -10,22 +10,24 @@ import { AlthingError } from "../../crypto/error.ts";
 import { checkSignedJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { isFinalEvaluation } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
-import { namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
 import { defineCollection } from "../store/collection.ts";
 import type { Collection, Model, Store } from "../store/index.ts";
+import { Checkpoints } from "./checkpoints.ts";
 import type { JobModel, ModelSource, ModelSpec } from "./jobModel.ts";
 import {
+	evaluationFacts,
 	evaluationFactsSchema,
 	factsOf,
 	type ModelFacts,
 	type ModelJob,
+	modelId,
 	modelJobSchema,
 	recordedFacts,
 } from "./records.ts";
 
 const MODEL_JOBS = defineCollection("model-jobs", modelJobSchema, "keep");
 
-/** A certified round, which the daemon reports once its state is in the blob store. */
+/** A round's result, which the daemon reports once its state is in the blob store. */
 export interface FinishedRound {
 	readonly jobId: string;
 	/** The job's name. */
@@ -50,6 +52,8 @@ export interface FinishedRound {
 	/** The epsilon that the job has spent at this organization. Absent without differential privacy. */
 	readonly epsilonSpent?: number;
 	readonly delta?: number;
+	/** Whether the job has stopped on this node before the round was certified. */
+	readonly isUncertified?: boolean | undefined;
 }
 
 export interface RecordedModelsOptions {
@@ -70,6 +74,7 @@ export interface LoadedModel {
 const SHORTEST_PREFIX = 4;
 
 export class RecordedModels {
+	readonly checkpoints: Checkpoints;
 	readonly #store: RecordedModelsOptions["store"];
 	readonly #held: NonNullable<RecordedModelsOptions["held"]>;
 	readonly #nowMs: () => number;
@@ -87,23 +92,31 @@ export class RecordedModels {
 		this.#nowMs = nowMs;
 		this.#modelOf = modelOf;
 		this.#jobs = store.collection(MODEL_JOBS);
+		this.checkpoints = new Checkpoints(store);
 	}
 
 	/**
 	 * Makes a certified round's state the job's current model, or adds the final evaluation to it. Recording
-	 * the same or an earlier round again, as a restarted node may, has no effect.
+	 * the same or an earlier round again, as a restarted node may, has no effect. A certified round replaces an
+	 * uncertified one.
 	 * @returns the job's current model
 	 * @throws AlthingError `model.missing_state` if the state is not in the blob store;
 	 *   `model.conflicting_round` if the round was recorded with a different state; `training.bad_state`
 	 */
 	async record(finished: FinishedRound): Promise<Model> {
 		const { jobId, spec, stateHash } = finished;
-		const isFinal = isFinalEvaluation(spec.training, finished.round);
+		const isFinal = evaluatesFinalModel(finished);
 		const rounds = isFinal ? finished.round : finished.round + 1;
 		this.#holding ??= this.#holdRecorded();
 		await this.#holding;
 		const before = await this.#store.models.get(jobId);
-		if (before !== undefined && before.round >= rounds) {
+		const known = before === undefined ? undefined : factsOf(before);
+		const isReplaced =
+			known?.uncertified !== undefined && before?.round === rounds && !finished.isUncertified;
+		if (!finished.isUncertified)
+			await this.checkpoints.addEvaluation(spec, jobId, finished.round, finished.metrics);
+		if (before !== undefined && before.round >= rounds && !isReplaced) {
+			if (finished.isUncertified) return before;
 			if (before.round === rounds && before.parametersHash !== stateHash) {
 				throw new AlthingError(
 					"model.conflicting_round",
@@ -116,7 +129,7 @@ export class RecordedModels {
 		const model = this.#modelOf({ jobId, spec, state: () => this.#newState(stateHash) });
 		const isStored = await this.#store.blobs.has(stateHash);
 		const { hash, parameterCount } = await model.identity(isStored ? finished.modelHash : undefined);
-		const known = before === undefined ? undefined : factsOf(before);
+		const certified = known?.uncertified ?? (before === undefined ? [] : statesIn(before));
 		const facts = recordedFacts({
 			...evaluationAfter(finished, known),
 			epsilonSpent: finished.epsilonSpent,
@@ -125,20 +138,25 @@ export class RecordedModels {
 			parameterCount,
 			canonicalHash: toHex(hash),
 			resultHash: finished.resultHash,
-			previousState: before?.parametersHash,
+			previousState: certified[0],
+			uncertified: finished.isUncertified ? certified : undefined,
 		});
 		await this.#recordJob(finished);
-		// Release the oldest state before replacing the record that names it, so that a crash leaves no orphan.
-		await this.#store.blobs.hold(holderOf(jobId), statesIn({ parametersHash: stateHash, metrics: facts }));
-		return await this.#put({
-			id: `${jobId.slice(0, 12)}-r${rounds}`,
+
+		const record = {
+			id: modelId(jobId, rounds),
 			jobId,
 			round: rounds,
 			parametersHash: stateHash,
 			architecture: JSON.parse(JSON.stringify(spec.model)),
 			metrics: facts,
 			createdAt: new Date(this.#nowMs()).toISOString(),
-		});
+		};
+		// First, because a restarted node does not record a round again once it is the job's model.
+		if (!finished.isUncertified) await this.checkpoints.keep(spec, record);
+		// Release the oldest state before replacing the record that names it, so that a crash leaves no orphan.
+		await this.#store.blobs.hold(holderOf(jobId), statesIn(record));
+		return await this.#put(record);
 	}
 
 	async #recordEvaluation(model: Model, finished: FinishedRound): Promise<Model> {
@@ -158,6 +176,7 @@ export class RecordedModels {
 	 * state may be another's model.
 	 */
 	async #holdRecorded(): Promise<void> {
+		await this.checkpoints.hold();
 		for (const model of await this.#store.models.list())
 			await this.#store.blobs.hold(holderOf(model.jobId), statesIn(model));
 	}
@@ -186,6 +205,11 @@ export class RecordedModels {
 		throw new AlthingError("model.not_found", `${why}.`, { model: name });
 	}
 
+	/** Returns the record of each job's latest model. */
+	list(): Promise<Model[]> {
+		return this.#store.models.list();
+	}
+
 	/** @param jobId the full id, not a prefix */
 	async ofJob(jobId: string): Promise<LoadedModel | undefined> {
 		const record = await this.#store.models.get(jobId);
@@ -203,18 +227,26 @@ export class RecordedModels {
 			);
 		}
 		const spec = resolveSpecification(checkSignedJob(job.spec)) as ModelSpec;
-		const state = () => this.#state(record.parametersHash);
+		return this.withRecord({ job, spec }, record);
+	}
+
+	/** Returns another model of a job that is loaded. */
+	withRecord(
+		{ job, spec }: Pick<LoadedModel, "job" | "spec">,
+		record: Model,
+		state = () => this.state(record.parametersHash),
+	): LoadedModel {
 		return { record, job, spec, model: this.#modelOf({ jobId: record.jobId, spec, state }) };
 	}
 
 	/** Returns a copy of a newly written state, from memory if the job still has it. */
 	async #newState(hash: string): Promise<Uint8Array> {
 		const held = (await this.#store.blobs.has(hash)) ? this.#held(hash) : undefined;
-		return held === undefined ? await this.#state(hash) : new Uint8Array(held);
+		return held === undefined ? await this.state(hash) : new Uint8Array(held);
 	}
 
-	/** Returns the state in a buffer that the caller owns. */
-	async #state(hash: string): Promise<Uint8Array> {
+	/** Returns the state in a buffer that the caller owns. @throws AlthingError `model.missing_state` */
+	async state(hash: string): Promise<Uint8Array> {
 		const { blobs } = this.#store;
 		const state = await blobs.get(hash);
 		if (state !== undefined) return state;
@@ -233,21 +265,29 @@ export class RecordedModels {
 
 /** Whether the job is finished, had several participants, and left them all with the same model. */
 export function isReleased({ record, spec, model }: LoadedModel): boolean {
-	return record.round >= spec.training.rounds && model.isCommon && factsOf(record).participants > 1;
+	const { participants, stoppedEarly, uncertified } = factsOf(record);
+	const isLast = record.round >= spec.training.rounds || stoppedEarly !== undefined;
+	return isLast && uncertified === undefined && model.isCommon && participants > 1;
+}
+
+/** Whether a round only evaluates the model that it starts from, with which the job ends. */
+export function evaluatesFinalModel({
+	spec,
+	round,
+	metrics,
+}: Pick<FinishedRound, "spec" | "round" | "metrics">): boolean {
+	return isFinalEvaluation(spec.training, round) || metrics.stoppedEarly !== undefined;
 }
 
 /**
  * Returns the evaluation to store with a model. A learning curve point measures the preceding model, so only
  * the final evaluation counts. Jobs started by older versions have none, and keep their latest point.
  */
-function evaluationAfter({ spec, round, metrics }: FinishedRound, known: ModelFacts | undefined) {
-	const { training } = spec;
-	const counts = training.finalEvaluationShare === undefined || isFinalEvaluation(training, round);
+function evaluationAfter(finished: FinishedRound, known: ModelFacts | undefined) {
+	const { spec, round, metrics } = finished;
+	const counts = spec.training.finalEvaluationShare === undefined || evaluatesFinalModel(finished);
 	const isEvaluated = counts && Object.keys(metrics).length > 0;
-	const full = (metrics.records !== undefined || namedMetricsIn(metrics).length > 0) && { full: metrics };
-	return evaluationFactsSchema.parse(
-		isEvaluated ? { ...metrics, ...full, evaluatedRounds: round } : (known ?? {}),
-	);
+	return isEvaluated ? evaluationFacts(metrics, round) : evaluationFactsSchema.parse(known ?? {});
 }
 
 function holderOf(jobId: string): string {
@@ -256,6 +296,6 @@ function holderOf(jobId: string): string {
 
 /** Returns the hashes of the states that a job's record refers to. */
 function statesIn(model: Pick<Model, "parametersHash" | "metrics">): string[] {
-	const { previousState } = factsOf(model);
-	return [model.parametersHash, ...(previousState === undefined ? [] : [previousState])];
+	const { previousState, uncertified } = factsOf(model);
+	return [model.parametersHash, ...(uncertified ?? (previousState === undefined ? [] : [previousState]))];
 }

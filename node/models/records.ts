@@ -1,6 +1,8 @@
 /** Schemas of the stored metadata of a job's current model. The model state itself is stored as a blob. */
 
 import { z } from "zod";
+import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
+import { namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
 import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 import type { Model } from "../store/index.ts";
 import { evaluationView } from "./evaluationView.ts";
@@ -26,6 +28,8 @@ export const evaluationFactsSchema = z.object({
 	tooNoisy: metric,
 	lossTooNoisy: metric,
 	evaluatedRounds: count.optional(),
+	/** 1 if `training.patience` has ended the job with this model. */
+	stoppedEarly: metric,
 	/** All metrics of a final evaluation with `training.finalMetrics: full` or `training.metrics`. */
 	full: z.record(z.string(), z.number()).optional(),
 });
@@ -46,6 +50,11 @@ const modelFactsSchema = z.strictObject({
 	 * successor again.
 	 */
 	previousState: hash.optional(),
+	/**
+	 * Present if the job stopped here before a later decision certified this round. It lists the states of the last
+	 * certified record, which a resumed job needs.
+	 */
+	uncertified: z.array(hash).max(2).optional(),
 });
 
 /** The facts that stay constant for a job, stored once. */
@@ -63,6 +72,19 @@ export type ModelJob = z.infer<typeof modelJobSchema>;
 
 export function factsOf({ metrics }: Pick<Model, "metrics">): ModelFacts {
 	return modelFactsSchema.parse(metrics);
+}
+
+export function modelId(jobId: string, rounds: number): string {
+	return `${jobId.slice(0, 12)}-r${rounds}`;
+}
+
+/** Returns what a record keeps of the metrics of the model after this many rounds. */
+export function evaluationFacts(
+	metrics: RoundMetrics,
+	rounds: number,
+): z.infer<typeof evaluationFactsSchema> {
+	const full = (metrics.records !== undefined || namedMetricsIn(metrics).length > 0) && { full: metrics };
+	return evaluationFactsSchema.parse({ ...metrics, ...full, evaluatedRounds: rounds });
 }
 
 export type ModelMetrics = HeldOutMetrics & { readonly evaluatedRounds?: number };

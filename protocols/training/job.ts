@@ -125,6 +125,12 @@ export class TrainingJob
 		return this.#chain.certified.last;
 	}
 
+	/** The result that this node continues from, if no decision has certified it yet. */
+	get uncertifiedResult(): RoundResult | undefined {
+		const { head, round } = this.#chain;
+		return head.round > round ? head.last : undefined;
+	}
+
 	/** The round before the one in flight, with the attempt that included this node's input. It may not be certified yet. */
 	get previousRound(): (Omit<RoundResult, "attempt"> & { readonly attempt: number | undefined }) | undefined {
 		const { last } = this.#chain.head;

@@ -23,6 +23,8 @@ export const heldOutMetrics = z.object({
 	tooNoisy: z.boolean().optional(),
 	/** The loss is mostly noise and should not be shown. */
 	lossTooNoisy: z.boolean().optional(),
+	/** `training.patience` has ended the job with the model that these metrics describe. */
+	stoppedEarly: z.boolean().optional(),
 	/** The number of test records or persons, with noise. It and all below come from `training.finalMetrics: full`. */
 	testRecords: z.number().optional(),
 	/** With more than two classes, the mean one-vs-rest area. */

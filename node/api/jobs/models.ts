@@ -44,7 +44,16 @@ const ownFigures = z.object({
 	error: z.number().nonnegative().optional(),
 });
 
+/** A model that a job has kept. Its `id` names it in other calls. */
+const checkpoint = modelSummary
+	.pick({ id: true, round: true, hash: true })
+	.extend({ ...heldOutMetrics.shape, best: z.literal(true).optional() });
+
 export const modelDetail = modelSummary.extend({
+	checkpoints: z
+		.array(checkpoint)
+		.optional()
+		.describe("With `training.keep` or `training.patience`: the job's models on this node, by round."),
 	/** The architecture as in the job spec. */
 	architecture: jsonObject,
 	/** The public schema of the model's input. */
@@ -148,7 +157,7 @@ export interface ModelService {
 	/** Imports a local file as a starting model. Throws `model.unreadable`, `learning.*`. */
 	import(params: { path: string }, context: CallContext): Promise<ImportedModel>;
 	list(context: CallContext): Promise<ModelSummary[]>;
-	/** Returns the latest model of a job. Throws `model.not_found`, as the methods below do. */
+	/** Returns a job's latest model, or the one that `JOB-r5` or `JOB-best` names. Throws `model.not_found`, as the methods below do. */
 	show(params: { job: string }, context: CallContext): Promise<ModelDetail>;
 	/** Returns the part of {@link show} that says whether the model's job has completed, without building the card. */
 	progress(params: { job: string }): Promise<Pick<ModelDetail, "job" | "unfinishedWarning">>;

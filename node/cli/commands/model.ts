@@ -2,15 +2,19 @@
 
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { type Command, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
-import { modelCaveat, scoreText } from "../../../src/techniques/training/evaluation/metricText.ts";
+import {
+	metricsText,
+	modelCaveat,
+	scoreText,
+} from "../../../src/techniques/training/evaluation/metricText.ts";
 import { modelFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelDetail, ModelFormat } from "../../api/jobs/models.ts";
 import { parsePositive } from "../common/arguments.ts";
 import { jobIdOf, namedModels } from "../common/names.ts";
 import type { Bind } from "../common/session.ts";
-import { bytesText, figure, shortId, table, timeText } from "../common/text.ts";
+import { bytesText, figure, printable, shortId, table, timeText } from "../common/text.ts";
 import type { WrittenFile } from "../models/modelExport.ts";
 import { warnAboutModel } from "../models/modelWarnings.ts";
 import { registerEvaluate } from "./evaluate.ts";
@@ -44,14 +48,19 @@ export function registerModel(program: Command, bind: Bind): void {
 			if (erasureWarning !== undefined) out.note(`warning: ${shortId(job)}: ${erasureWarning}`);
 	});
 
-	bind(
+	bind<{ round?: Round }>(
 		model
 			.command("show <job>")
-			.description("show the model card of a job's latest model, and the personalized model's metrics"),
-		async ({ client, out }, [job = ""]) => {
-			const answer = await (await client()).call("model.show", { job });
-			out.result(answer, ({ card, personal }) =>
-				personal === undefined ? card : `${card}\n${personalText(personal)}`,
+			.description(
+				"show the model card of a job's latest model, its checkpoints, and the personalized model's metrics",
+			)
+			.addOption(roundOption()),
+		async ({ client, out }, [job = ""], { round }) => {
+			const answer = await (await client()).call("model.show", { job, ...(round && { round }) });
+			out.result(answer, ({ card, checkpoints, personal }) =>
+				[card, checkpoints && checkpointsText(checkpoints), personal && personalText(personal)]
+					.filter(Boolean)
+					.join("\n"),
 			);
 			warnAboutModel(out, answer);
 		},
@@ -79,18 +88,20 @@ export function registerModel(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ format?: ModelFormat; output: string; force?: boolean; personal?: boolean }>(
+	bind<{ format?: ModelFormat; output: string; force?: boolean; personal?: boolean; round?: Round }>(
 		model
 			.command("export <job>")
-			.description("export a job's latest model")
+			.description("export a job's latest model, or a checkpoint")
+			.addOption(roundOption())
 			.addOption(formatOption("file format"))
 			.option("--output <directory>", "output directory", ".")
 			.option("--personal", "use this organization's personalized model instead of the global model")
 			.option("--force", "overwrite existing files"),
-		async ({ client, out }, [job = ""], { format: given, output, force, personal }) => {
+		async ({ client, out }, [named = ""], { format: given, output, force, personal, round }) => {
 			const { defaultFormatOf, exportModel } = await import("../models/modelExport.ts");
 			const { exportWarnings } = await import("../models/exportWarnings.ts");
 			const node = await client();
+			const job = round === undefined ? named : (await node.call("model.show", { job: named, round })).id;
 			const format = given ?? (await defaultFormatOf(node, job));
 			const written = await exportModel(node, {
 				job,
@@ -181,6 +192,27 @@ function personalText({ id, records, personal, common }: NonNullable<ModelDetail
 		error === undefined ? `accuracy ${figure(accuracy)}, loss ${figure(loss)}` : `error ${figure(error)}`;
 	const beside = common === undefined ? "" : `; global model: ${figures(common)}`;
 	return `Personalized model: ${id}. On ${records} local test records: ${figures(personal)}${beside}.`;
+}
+
+type Round = number | "best";
+
+function roundOption(): Option {
+	return new Option("--round <round>", "the checkpoint after this round, or `best`").argParser(
+		(text): Round => {
+			if (text === "best") return text;
+			if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
+			throw new InvalidArgumentError("Expected the number of a round, or `best`.");
+		},
+	);
+}
+
+function checkpointsText(checkpoints: NonNullable<ModelDetail["checkpoints"]>): string {
+	const rows = checkpoints.map((one) => [
+		`${one.round}${one.best ? " (best)" : ""}`,
+		printable(metricsText(one) ?? "-"),
+		one.hash,
+	]);
+	return `Checkpoints on this node, for --round and for model.start:\n${table(["ROUND", "METRICS", "HASH"], rows, "")}`;
 }
 
 function formatOption(about: string): Option {

@@ -29,17 +29,19 @@ export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, o
 	const { finalEvaluation } = job;
 	const history = smoothed(job.history);
 	const isRegression = [...history, finalEvaluation].some((one) => one?.meanError !== undefined);
-	// Only a Flower app has named metrics in its rounds, and it has no others.
 	const named = [
 		...new Set(history.flatMap(({ namedMetrics = [] }) => namedMetrics.map(({ name }) => name))),
 	].sort();
-	const quality =
-		named.length > 0 ? named.map(printable) : isRegression ? ["MEAN ERROR"] : ["LOSS", "ACCURACY"];
-	const qualityOf = (one: RoundView) => {
-		if (named.length > 0)
-			return named.map((name) => figure(one.namedMetrics?.find((metric) => metric.name === name)?.value));
-		return isRegression ? [errorText(one)] : [lossText(one) ?? figure(one.trainingLoss), accuracyText(one)];
-	};
+	// An app has only its own metrics.
+	const isTested = named.length === 0 || history.some(({ evaluationLoss }) => evaluationLoss !== undefined);
+	const tested = isRegression ? ["MEAN ERROR"] : ["LOSS", "ACCURACY"];
+	const quality = [...(isTested ? tested : []), ...named.map(printable)];
+	const testedIn = (one: RoundView) =>
+		isRegression ? [errorText(one)] : [lossText(one) ?? figure(one.trainingLoss), accuracyText(one)];
+	const qualityOf = (one: RoundView) => [
+		...(isTested ? testedIn(one) : []),
+		...named.map((name) => figure(one.namedMetrics?.find((metric) => metric.name === name)?.value)),
+	];
 	const rounds = table(
 		["ROUND", "COORDINATOR", "IN THE SUM", ...quality, "EPSILON", "SENT", "SECONDS"],
 		history.map((one) => [
@@ -68,7 +70,10 @@ function curveNotes({ history, promise, localMetrics }: JobDetail): string[] {
 	const leftOut = history.filter(({ tooNoisy }) => tooNoisy).length;
 	const fast = history.filter((one) => one.fast).length;
 	const missed = history.length === 0 ? 0 : history.at(-1)!.round - history[0]!.round + 1 - history.length;
+	const stop = history.find(({ stoppedEarly }) => stoppedEarly);
 	return [
+		stop !== undefined &&
+			`The job stopped early, with the model that round ${peoplesRound(stop)} started from. \`althing model show --round best\` shows a better one.`,
 		fast > 0 && `${fast} of ${history.length} rounds were fast rounds. --json marks them.`,
 		missed > 0 &&
 			`This node was away for ${missed} ${missed === 1 ? "round" : "rounds"}, which the table leaves out.`,

@@ -100,6 +100,8 @@ export interface Run {
 	finish?(): Promise<boolean>;
 	/** Returns the last round's state from memory if it has this hash (hex). It may be missing on disk. */
 	held?(hash: string): Uint8Array | undefined;
+	/** Returns the model of a round that this node has computed, and that no decision has certified yet. */
+	uncertifiedModel?(): RoundModel | undefined;
 	/** Returns the run's additions to `job show`. */
 	view(): RunView;
 	/** Resolves when all write-ahead records are durable. */
@@ -155,6 +157,8 @@ export interface RoundModel {
 	/** The canonical hash of the model in that state, if it is already known. */
 	readonly modelHash?: Uint8Array | undefined;
 	readonly resultHash: Uint8Array;
+	/** Whether the job has stopped before a later decision certified the round. */
+	readonly isUncertified?: true;
 }
 
 export interface FinishedRound extends RoundModel {

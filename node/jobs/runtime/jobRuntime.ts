@@ -37,7 +37,14 @@ import { declaredFor, minParticipantsOf, organizationsOf, participationOf } from
 import { knownToLack } from "../admission/upgrades.ts";
 import { waitForOf } from "../admission/waiting.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
-import { channelOf, type Generation, type Run, type RunEvent, type RunSurroundings } from "../runs/run.ts";
+import {
+	channelOf,
+	type Generation,
+	type RoundModel,
+	type Run,
+	type RunEvent,
+	type RunSurroundings,
+} from "../runs/run.ts";
 import type { Runs } from "../runs/runs.ts";
 
 /** The node's services that a job uses. */
@@ -123,6 +130,7 @@ export class JobRuntime {
 	#paused = false;
 	#failing: Promise<void> | undefined;
 	#needsRestart = false;
+	#uncertified: RoundModel | undefined;
 	#lastError: unknown;
 
 	constructor(
@@ -356,10 +364,16 @@ export class JobRuntime {
 	async #stopRun(run: Run | undefined): Promise<void> {
 		try {
 			await run?.stop();
+			if (run !== undefined) this.#uncertified = run.uncertifiedModel?.();
 		} catch (error) {
 			this.#needsRestart = true;
 			this.#report(error, "the job did not stop cleanly");
 		}
+	}
+
+	/** The model that the last run had computed when it stopped, if that round was not certified. */
+	get uncertifiedModel(): RoundModel | undefined {
+		return this.#uncertified;
 	}
 
 	/** Resolves when a failure that is under way has been recorded. */

@@ -191,7 +191,7 @@ export function splitRounds(
 	all: readonly RoundView[],
 ): Pick<JobDetail, "history" | "finalEvaluation"> {
 	const { rounds } = traitsOf(spec);
-	const finalEvaluation = all.find(({ round }) => round === rounds);
+	const finalEvaluation = all.find(({ round, stoppedEarly }) => round === rounds || stoppedEarly);
 	return { history: all.filter(({ round }) => round < rounds), ...(finalEvaluation && { finalEvaluation }) };
 }
 

@@ -21,6 +21,16 @@ const personal = z
 	.optional()
 	.describe("Use this organization's personalized model instead of the global model");
 const job = z.string().min(4).max(128);
+const round = z
+	.union([z.int().min(1), z.literal("best")])
+	.optional()
+	.describe("Use the checkpoint after this round, or the best model, instead of the latest");
+
+/** Returns the name of the model that a call asks for. */
+function modelNamed(params: { job: string; round?: z.infer<typeof round> }): string {
+	if (params.round === undefined) return params.job;
+	return `${params.job}-${params.round === "best" ? "best" : `r${params.round}`}`;
+}
 
 /**
  * Returns a model file's URL path. The main file is served at the format's path, and other files below it.
@@ -53,12 +63,15 @@ export const modelMethods = [
 		name: "model.show",
 		summary: "Show a job's latest model and its model card",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
-		params: z.strictObject({ job }),
+		params: z.strictObject({ job, round }),
 		result: modelDetail,
 		errors: ["model.not_found"],
 		handler: async (context, params) => {
 			const { models, registers } = context.services;
-			return withErasure(await models.show(params, context), await registers.erasureWarnings());
+			return withErasure(
+				await models.show({ job: modelNamed(params) }, context),
+				await registers.erasureWarnings(),
+			);
 		},
 	}),
 	defineMethod({
@@ -84,7 +97,7 @@ export const modelMethods = [
 		name: "model.export",
 		summary: "List the files of a job's latest model in a given format, with their hashes and download paths",
 		roles: ["data_scientist"],
-		params: z.strictObject({ job, format: modelFormat, personal }),
+		params: z.strictObject({ job, format: modelFormat, personal, round }),
 		result: z.object({
 			model: z.string(),
 			format: modelFormat,
@@ -98,7 +111,8 @@ export const modelMethods = [
 			"model.wrong_format",
 			"job.not_disclosed",
 		],
-		handler: async (context, { job, format, personal = false }) => {
+		handler: async (context, { format, personal = false, ...params }) => {
+			const job = modelNamed(params);
 			const warnings = await warningsAbout(job, context.services);
 			const shown = await context.services.models.show({ job }, context);
 			const id = personal ? `${shown.id}-personal` : shown.id;

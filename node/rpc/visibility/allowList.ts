@@ -50,7 +50,7 @@ const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval
 	meanErrorMargin tooNoisy lossTooNoisy testRecords auc aucInterval majorityAccuracy baselineLoss meanPredicted
 	meanPredictedInterval observedRate observedRateInterval roc calibration{ predicted observed interval } r2 r2Interval
 	baselineError errorCap gainCap extremeError bias biasInterval meanPrediction meanPredictionInterval meanLabel
-	meanLabelInterval namedMetrics{ name value interval }`;
+	meanLabelInterval namedMetrics{ name value interval } stoppedEarly`;
 const ROUND = `round attempt term coordinator cohort survivors excluded leftOut fast trainingLoss ${METRICS} epsilonSpent
 	bytesSent bytesReceived seconds finishedAt`;
 const ROUNDS = `history{ ${ROUND} } finalEvaluation{ ${ROUND} }`;
@@ -138,6 +138,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"model.list": `models{ ${MODEL} }`,
 	// A personal model has `rounds` only if the test set has a record.
 	"model.show": `${MODEL} *architecture *records card ${SIGNATURE} formats unfinishedWarning
+		checkpoints{ id round hash best ${METRICS} }
 		personal{ id -rounds -records -personal -common }`,
 	"model.export":
 		"model format files{ name mediaType sizeBytes sha256 path } erasureWarning unfinishedWarning",

@@ -224,6 +224,11 @@ class TrainingRun implements Run {
 		return isAsked && state instanceof Uint8Array ? state : undefined;
 	}
 
+	uncertifiedModel(): RoundModel | undefined {
+		const result = this.#machine.uncertifiedResult;
+		return result?.outcome === "released" ? { ...modelAfter(result), isUncertified: true } : undefined;
+	}
+
 	finish(): Promise<boolean> {
 		const readState = async () => (await this.#read(this.#machine.state)).state;
 		return this.#work.personalize(this.#jobOf(this.generation), this.#machine, readState);

@@ -1,0 +1,130 @@
+/** Finds any model that a job has kept, by its name or its hash: the latest, a checkpoint or the best. */
+import { toHex } from "../../crypto/encoding/cbor.ts";
+import { AlthingError, hasCode } from "../../crypto/error.ts";
+import { parameterCount } from "../../src/learning/model.ts";
+import { initialOptimizerState } from "../../src/learning/optimizer.ts";
+import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { modelOf } from "../../src/techniques/training/plan/plan.ts";
+import type { BestModel } from "../../src/techniques/training/release/bestModel.ts";
+import { canonicalHash } from "../../src/techniques/training/release/canonicalHash.ts";
+import { decodeGlobalState, encodeGlobalState } from "../../src/techniques/training/release/globalState.ts";
+import type { Model } from "../store/index.ts";
+import { type BestInState, monitoredBy } from "./checkpoints.ts";
+import type { LoadedModel, RecordedModels } from "./recordedModels.ts";
+import { factsOf } from "./records.ts";
+
+/** A job's id or its prefix, and the round or `best`. */
+const NAME = /^(.+)-(?:r(\d+)|best)$/;
+
+export interface KeptModel extends LoadedModel {
+	/** Whether the job has a later model. The federation signs only the last. */
+	readonly isEarlier: boolean;
+	readonly isBest: boolean;
+}
+
+export class KeptModels {
+	readonly #recorded: RecordedModels;
+
+	constructor(recorded: RecordedModels) {
+		this.#recorded = recorded;
+	}
+
+	/**
+	 * @param name as for {@link RecordedModels.find}, or a job followed by `-r` and a round, or by `-best`
+	 * @returns that model, and all of its job
+	 * @throws AlthingError `model.not_found`, `model.missing_state`
+	 */
+	async find(name: string): Promise<{ found: KeptModel; all: KeptModel[] }> {
+		const [, job = name, round] = NAME.exec(name) ?? [];
+		const latest = await this.#recorded.find(job);
+		const all = await this.#allOf(latest);
+
+		const isNamed = ({ record, isBest }: KeptModel) =>
+			round === undefined ? isBest : record.round === Number(round);
+		const found = job === name ? all.at(-1) : all.find(isNamed);
+		if (found !== undefined) return { found, all };
+		throw new AlthingError("model.not_found", notKept(latest, all, round), { model: name });
+	}
+
+	/** Returns all models of a job by round, ending with `latest`. */
+	async #allOf(latest: LoadedModel): Promise<KeptModel[]> {
+		const { record, spec } = latest;
+		const { checkpoints } = this.#recorded;
+		const kept = await checkpoints.list(record.jobId);
+		const best = await checkpoints.best(spec, record, () => this.#readBest(latest));
+
+		const byRound = new Map(kept.map((one) => [one.round, this.#recorded.withRecord(latest, one)]));
+		if (best !== undefined && !byRound.has(best.round)) byRound.set(best.round, this.#loadBest(latest, best));
+		byRound.set(record.round, latest);
+		return [...byRound]
+			.sort(([one], [other]) => one - other)
+			.map(([round, loaded]) => ({
+				...loaded,
+				isEarlier: round < record.round,
+				isBest: round === best?.round,
+			}));
+	}
+
+	/** Finds a model by the hash on its card. Jobs' latest models come first, since they need no state to be read. */
+	async withHash(hash: string): Promise<LoadedModel | KeptModel | undefined> {
+		const hasHash = (record: Model) => factsOf(record).canonicalHash === hash;
+		const latest = await this.#recorded.list();
+		const recorded = latest.find(hasHash) ?? (await this.#recorded.checkpoints.list()).find(hasHash);
+		if (recorded !== undefined) return await this.#recorded.load(recorded);
+
+		for (const record of latest.filter(ownsLoop)) {
+			const all = await this.#allOf(await this.#recorded.load(record)).catch((error: unknown) => {
+				if (hasCode(error, "model.missing_state")) return [];
+				throw error;
+			});
+			const found = all.find((one) => hasHash(one.record));
+			if (found !== undefined) return found;
+		}
+		return undefined;
+	}
+
+	async #readBest(latest: LoadedModel): Promise<BestInState | undefined> {
+		const spec = latest.spec as ResolvedJobSpec;
+		const best = await this.#bestIn(latest);
+		return best && { ...best, hash: toHex(canonicalHash(spec, modelOf(spec), best.parameters)) };
+	}
+
+	#loadBest(latest: LoadedModel, record: Model): LoadedModel {
+		return this.#recorded.withRecord(latest, record, async () => {
+			const { parameters } = (await this.#bestIn(latest))!;
+			const optimizer = initialOptimizerState({ learningRate: 1, momentum: 0 }, parameters.length);
+			return encodeGlobalState({ parameters, optimizer });
+		});
+	}
+
+	async #bestIn({ record, spec }: LoadedModel): Promise<BestModel | undefined> {
+		const state = await this.#recorded.state(record.parametersHash);
+		return decodeGlobalState(state, parameterCount(modelOf(spec as ResolvedJobSpec))).best;
+	}
+}
+
+/** Only such a job can keep a best model. The record tells, without the job being parsed. */
+function ownsLoop({ architecture }: Model): boolean {
+	return (architecture.loop ?? architecture.flower) !== undefined;
+}
+
+/** @param round undefined for the best model */
+function notKept(
+	{ record, spec }: LoadedModel,
+	all: readonly KeptModel[],
+	round: string | undefined,
+): string {
+	const job = `Job ${record.jobId.slice(0, 12)}`;
+	if (round === undefined)
+		return monitoredBy(spec) === undefined
+			? `${job} keeps no best model. Set training.keep.best in the next job.`
+			: `${job} has no best model yet, because no trained model has been evaluated.`;
+
+	const rounds = all.map((one) => one.record.round).join(", ");
+	const every = "keep" in spec.training ? spec.training.keep?.every : undefined;
+	const wasMissed = every !== undefined && Number(round) % every === 0 && Number(round) < record.round;
+	const remedy = wasMissed
+		? "This node was away in that round, so export it at another participant"
+		: "To keep more, set training.keep.every in the next job";
+	return `${job} has no model of round ${round} on this node, only of ${all.length === 1 ? "round" : "rounds"} ${rounds}. ${remedy}.`;
+}
