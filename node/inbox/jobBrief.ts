@@ -13,6 +13,7 @@ import { capitalized } from "../../src/jobs/results/presentation.ts";
 import type { Specification } from "../../src/jobs/specification.ts";
 import { plainAnalyses } from "../../src/techniques/study/job/plainAnalyses.ts";
 import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
+import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
 import type { InboxDetail } from "../api/operations/inbox.ts";
 import { factsOf, words } from "./facts.ts";
 
@@ -62,6 +63,7 @@ export function jobBrief(spec: ResolvedSpecification, setting: BriefSetting): Br
 	return [
 		{ name: "Who asks", text: singleSpaced(setting.submitter), isQuoted: true },
 		purposeOf(spec),
+		...argumentsOf(spec),
 		...factsOf({
 			What: taskText(spec, setting.ownColumns),
 			"Your data": setting.bringsRecords
@@ -89,6 +91,12 @@ function purposeOf({ description = "" }: ResolvedSpecification): Brief[number] {
 	return characters.length > MAX_PURPOSE_CHARACTERS
 		? { name: "Why (shortened)", text: `${text}…`, isQuoted: true }
 		: { name: "Why", text, isQuoted: true };
+}
+
+/** Arguments steer code that may already be approved, so the first screen shows them. */
+function argumentsOf(spec: ResolvedSpecification): Brief {
+	const text = argumentsText(traitsOf(spec).code?.arguments);
+	return text === "" ? [] : [{ name: "Arguments", text, isQuoted: true }];
 }
 
 function taskText(spec: ResolvedSpecification, ownColumns: readonly string[]): string {

@@ -18,6 +18,7 @@ import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
 import { unitText } from "../../src/privacy/budget/unitText.ts";
+import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
 import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
 import { factsOf, namesText, settingsText, words } from "./facts.ts";
@@ -121,7 +122,8 @@ function jobFacts(
 ): InboxDetail["facts"] {
 	const { spec } = job;
 	const { detail, self, nameOf } = around;
-	const { promise, rounds, finishesEarly, recorded, bringsRecords, comparesKeys, alignment } = traitsOf(spec);
+	const { promise, rounds, finishesEarly, recorded, bringsRecords, comparesKeys, alignment, code } =
+		traitsOf(spec);
 	const { data, results: { to, ...result } = {} } = spec as Parties;
 	const isLent = bringsRecords?.(self) ?? true;
 	const schema = schemaHere(job, around);
@@ -133,7 +135,13 @@ function jobFacts(
 		Columns: isLent ? columnsText(job, around) : undefined,
 		...Object.fromEntries(derivationFacts(schema).map(({ label, value }) => [capitalized(label), value])),
 		Technique: `${words(spec.technique)}, ${finishesEarly ? "at most " : ""}${rounds} ${rounds === 1 ? "round" : "rounds"}`,
-		Computes: settingsText({ ...recorded.model, privacy: undefined, parameters: detail.parameters }),
+		Computes: settingsText({
+			...recorded.model,
+			privacy: undefined,
+			arguments: undefined,
+			parameters: detail.parameters,
+		}),
+		Arguments: code?.arguments && argumentsText(code.arguments),
 		Privacy:
 			promise === undefined
 				? EXACT_TEXT

@@ -13,6 +13,7 @@ import { outputNames } from "../../src/learning/formats/describedRecords.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import type { Model } from "../../src/learning/model.ts";
 import { informative } from "../../src/techniques/training/evaluation/metricText.ts";
+import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
 import { modelOf } from "../../src/techniques/training/plan/plan.ts";
 import { tableOf } from "../../src/techniques/trees/job/table.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
@@ -174,13 +175,14 @@ const BUFFERS_LIMIT =
 function trainerLimits(spec: ModelSpec): string[] {
 	const { model, privacy } = spec;
 	if (model.kind !== "trainer") return [];
+	const code = `${model.code}${model.arguments === undefined ? "" : ` with the arguments \`${argumentsText(model.arguments)}\``}`;
 	if (privacy.mechanism === "none" || privacy.unit === "client")
 		return [
-			`Each organization trained with its own process, running code ${model.code}.`,
+			`Each organization trained with its own process, running code ${code}.`,
 			...(model.buffers === undefined ? [] : [BUFFERS_LIMIT]),
 		];
 	return [
-		`Each organization computed gradients with its own process, running code ${model.code}. Epsilon holds only if that code clips each ${unitIn(spec)}'s gradient individually. Every node tests this on some of its records before its first private round, and does not take part if the test fails.`,
+		`Each organization computed gradients with its own process, running code ${code}. Epsilon holds only if that code clips each ${unitIn(spec)}'s gradient individually. Every node tests this on some of its records before its first private round, and does not take part if the test fails.`,
 	];
 }
 

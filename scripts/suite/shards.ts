@@ -102,7 +102,7 @@ export const SHARDS: readonly Shard[] = [
 		minutes: 8,
 		tests: [
 			"daemon/trainer{Bundles,Modes,Restart}",
-			"daemon/flower/**",
+			"daemon/{flower,flare,ownLoop}/**",
 			"node/trainers/**",
 			"replay/trainers",
 		],
@@ -112,7 +112,7 @@ export const SHARDS: readonly Shard[] = [
 			"src/techniques/training/{local,ownLoop}",
 			"test/replay/trainers",
 		],
-		needs: ["python", "namespaces", "flower", "bubblewrap"],
+		needs: ["python", "namespaces", "flower", "oldflower", "flare", "bubblewrap"],
 	},
 	{
 		name: "r",

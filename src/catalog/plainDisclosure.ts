@@ -50,11 +50,13 @@ const TOPICS: readonly Topic[] = [
 	{ text: "the number of shared records", items: "common_count" },
 	{ text: "a column's total over shared records", items: "common_sum" },
 	{ text: "your column names and ranges", items: "schema" },
+	{ text: "where in the code your trainer fails", items: "trainer_error" },
 	{ text: "traces of rounding", items: "rounding_trace" },
 	{
 		text: "the outcome of data checks",
 		items: `divergence above_cap threshold_reached intersection_threshold cohort_minimum round_count unusable_keys
-			unusable_column own_key_counts column_checks column_variation coarse_steps flagged_study`,
+			unusable_column own_key_counts column_checks column_variation coarse_steps flagged_study
+			learned_buffers`,
 	},
 ];
 

@@ -53,9 +53,8 @@ describe.skipIf(!canRunIsolated(ENV, "flwr", "torch"))("an epoch= loop", { timeo
 			// A half, a quarter and an eighth of the digits, so that the weights matter.
 			await writeFile(join(node.directory, "digits.csv"), digitsSlice(2 ** place - 1, 2 ** (place + 1)));
 			await node.call("trainer.add", { name: NAME, folder: CODE });
-			python(node.directory, join(CODE, "train.py")).catch(console.error);
+			python(node.directory, join(CODE, "train.py")).catch((error) => error.killed || console.error(error));
 		}
-		await untilAttached();
 
 		const label = { kind: "class", column: "digit", classes: [..."0123456789"] };
 		const description = { name: "digits-v1", label, features: { heldBy: "trainer" } };

@@ -91,7 +91,8 @@ describe.skipIf(!PYTHON.hasNumpy)("a training run", { timeout: TEST_MS }, () => 
 		const { id, request } = await start(
 			jobWith({ arguments: { step: 0.25 } }, { patience: 2, keep: { every: 2 } }),
 		);
-		expect(JSON.stringify(request)).toContain("step=0.25");
+		expect(request.brief).toContainEqual({ name: "Arguments", text: "step=0.25", isQuoted: true });
+		expect(request.facts.Arguments).toBe("step=0.25");
 		expect(request.code?.request).toBeUndefined();
 		const [done] = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 		expect(done!.finalEvaluation).toMatchObject({ stoppedEarly: true, evaluationLoss: 0.5 });
@@ -117,7 +118,7 @@ describe.skipIf(!PYTHON.hasNumpy)("a training run", { timeout: TEST_MS }, () => 
 		expect(best.card).toContain("The test set chose it");
 		expect(best.signature).toBeUndefined();
 		expect(await althing("model", "show", NAME)).toMatch(
-			/3 \(best\) +loss 0 +accuracy 0\.75\d* +[0-9a-f]{64}/,
+			/3 \(best\) +loss 0 +accuracy 75\.0 % +[0-9a-f]{64}/,
 		);
 		expect(await althing("job", "show", NAME)).toContain("stopped early");
 		const output = join(fleet.base, "best");
@@ -129,7 +130,7 @@ describe.skipIf(!PYTHON.hasNumpy)("a training run", { timeout: TEST_MS }, () => 
 		await fleet.node(0).untilCompleted(next.id);
 		expect(await weightOf(fleet.node(0), next.id)).toBe(0.875);
 		expect(await weightOf(fleet.node(0), next.id, "best")).toBe(0.875);
-		for (const one of fleet.nodes) expect(await one.call("audit.verify", {})).toMatchObject({ valid: true });
+		for (const one of fleet.nodes) expect(await one.call("audit.verify", {})).toMatchObject({ holds: true });
 	});
 
 	it("keeps the last computed round when it is aborted, and continues from it", async () => {
