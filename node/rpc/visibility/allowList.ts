@@ -31,7 +31,7 @@ const DATASET = `name path description ~rows ~heldOutRows ~rowsUnit ~persons ~he
 const FORMAT = "decimal dateFormat missingValues";
 const DIFFERENCES = "differences{ part expected found }";
 const TRAINER =
-	"name folder bundle code addedAt start{ command directory } attached ~records unit *model *learningRateFactors";
+	"name folder bundle code addedAt start{ command directory } attached loadingSince ~records unit *model *learningRateFactors";
 const ACCOUNT = `account kind parent ${COST} composition children unit sitesPerPerson requiredUnit
 	byUnit{ unit epsilon } epsilonSpent method epsilonDelegated epsilonRemaining epsilonLifetime exactResults
 	period{ number startedAt endsAt } delegated frozen expiresAt analysts{ analyst name epsilon epsilonSpent }
@@ -173,6 +173,8 @@ export const EVENT_FIELDS: Readonly<Record<string, string>> = {
 	"job.approval_wanted": "message name",
 	"job.response": "message peer accept reason",
 	"job.state": "state reason",
+	// The statement's `trainer_error`.
+	"job.trainer_error": "message peer",
 	// The statement's `intersection`.
 	"job.aligned": "message records",
 	"job.coordinator": "message round term coordinator certified",

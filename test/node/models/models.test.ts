@@ -169,6 +169,47 @@ test("a model whose hash is known is recorded without reading its state", async 
 	await expect(finish(1, { modelHash, stateHash: "00".repeat(32) })).rejects.toThrow("the state was read");
 });
 
+test("checkpoints outlive later rounds and a restart, with the evaluation that followed them", async () => {
+	const spec = { ...classes, training: { ...classes.training, keep: { every: 2 } } };
+	// This node misses the model of round 4.
+	for (const round of [0, 1, 2, 4, 5]) await finish(round, { spec, metrics: { loss: round } });
+	models = new Models({ ...noTrees, store, predict, own });
+	for (const round of [6, 7, 8]) await finish(round, { spec, metrics: { loss: round } });
+
+	const { checkpoints = [] } = await models.show({ job: jobId });
+	expect(checkpoints.map(({ round, evaluationLoss }) => [round, evaluationLoss])).toEqual([
+		[2, 2],
+		[6, 6],
+		[8, 8],
+		[9, undefined],
+	]);
+	expect(await models.show({ job: `${jobId}-r2` })).toMatchObject({ round: 2, epsilon: 0.2 });
+	const [file] = await models.artifacts({ model: checkpoints[0]!.id, format: "safetensors" });
+	expect(importSafetensors(file!.bytes).parameters).toEqual(parametersOf(spec, 1));
+	await expect(models.show({ job: `${jobId}-r4` })).rejects.toThrow("This node was away in that round");
+	await expect(models.show({ job: `${jobId}-best` })).rejects.toThrow("keeps no best model");
+});
+
+test("an uncertified round is never released, and gives way to the certified one", async () => {
+	const certified = [await finish(17), await finish(18)];
+	const uncertified = await finish(19, { isUncertified: true });
+	expect((await models.show({ job: jobId })).card).toContain("before the participants had certified");
+	expect(await models.releasedJobs()).toEqual([]);
+	for (const state of certified) expect(await store.blobs.has(state)).toBe(true);
+
+	await finish(18);
+	await finish(19, {}, 99);
+	const { card, hash } = await models.show({ job: jobId });
+	expect(hash).toBe(toHex(parametersHash(modelOf(classes), parametersOf(classes, 99))));
+	expect(card).not.toContain("before the participants had certified");
+	expect(await models.releasedJobs()).toEqual([jobId]);
+	expect(await Promise.all([...certified, uncertified].map((state) => store.blobs.has(state)))).toEqual([
+		false,
+		true,
+		false,
+	]);
+});
+
 test("a model warns of its unfinished job, also as a starting model, and has no empty metrics table", async () => {
 	let state: JobState = "failed";
 	models = new Models({ ...noTrees, store, predict, own, job: async () => ({ state, rounds: 20 }) });
