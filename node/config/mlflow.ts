@@ -28,6 +28,12 @@ export const mlflowConfig = z.strictObject({
 		.describe(
 			"Hashes of starting models that contain no private information, so that jobs that start from them can be sent. `althing mlflow status` prints the hash to add. A model that was trained with differential privacy on this node needs no entry.",
 		),
+	exactMetrics: z
+		.boolean()
+		.default(false)
+		.describe(
+			"Also send the settings and the federation's metrics of jobs without differential privacy, including earlier jobs. These metrics are exact. The jobs' models, and metrics of this organization's records alone, are never sent.",
+		),
 	...httpDestinationKeys,
 });
 

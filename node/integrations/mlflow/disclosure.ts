@@ -3,6 +3,7 @@
  * default.
  */
 
+import { posix } from "node:path";
 import { z } from "zod";
 import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
 import {
@@ -11,6 +12,7 @@ import {
 } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
 import type { LocalRpc } from "../../api/localRpc.ts";
+import type { MlflowConfig } from "../../config/mlflow.ts";
 
 export interface Metric {
 	readonly key: string;
@@ -38,8 +40,9 @@ const EXPECTED_BATCH = "training.expectedBatch";
  * name.
  */
 const MAPPINGS = ["model.bins.edges", "selection.weights", "selection.strata"];
-/** MLflow's limit. */
+/** MLflow's limits. */
 const LONGEST_PARAMETER = 6000;
+const LONGEST_NAME = 250;
 
 const trainingSpec = z.object({
 	data: z.object({ set: z.string() }),
@@ -54,14 +57,20 @@ export function isTraining({ tracked, decision, state }: JobSummary): boolean {
 /**
  * Returns why a training job must not be sent, or undefined if it may be. Epsilon does not cover what a
  * starting model learned, so every ancestor must be differentially private too, back to random parameters or
- * a public model.
+ * a public model. A job without noise is sent only if the operator allows it, and then without its model.
  */
 export async function whyWithheld(
 	job: JobDetail,
 	rpc: Pick<LocalRpc, "call">,
-	publicModels: readonly string[],
+	{ publicModels, exactMetrics }: Pick<MlflowConfig, "publicModels" | "exactMetrics">,
 ): Promise<string | undefined> {
-	if (job.promise === undefined) return "It trains without differential privacy.";
+	if (job.promise === undefined) {
+		const reason = "It trains without differential privacy";
+		if (job.singleOrganization || job.localMetrics)
+			return `${reason}, and its metrics are of this organization's records alone.`;
+		return exactMetrics ? undefined : `${reason}. To send its settings and metrics, set mlflow.exactMetrics.`;
+	}
+
 	const seen = new Set<string>();
 	for (let child = job; ; ) {
 		const { start } = trainingSpec.parse(child.spec).model;
@@ -91,7 +100,8 @@ export function parametersOf({ spec }: Pick<JobDetail, "spec">): Record<string, 
 
 function flattened(key: string, value: unknown): [string, string][] {
 	if (value === undefined || value === null || key === EXPECTED_BATCH) return [];
-	if (typeof value === "object" && !Array.isArray(value) && !MAPPINGS.includes(key))
+	const isSection = typeof value === "object" && !Array.isArray(value) && !MAPPINGS.includes(key);
+	if (isSection && Object.keys(value).every((name) => isAcceptedName(`${key}.${name}`)))
 		return Object.entries(value).flatMap(([name, inner]) => flattened(`${key}.${name}`, inner));
 	const text = typeof value === "string" ? value : JSON.stringify(value);
 	return [
@@ -100,6 +110,18 @@ function flattened(key: string, value: unknown): [string, string][] {
 			text.length > LONGEST_PARAMETER ? `${text.slice(0, LONGEST_PARAMETER - 3).toWellFormed()}...` : text,
 		],
 	];
+}
+
+/** MLflow refuses a whole request for one other name, such as a key of a Flower app's configuration may give. */
+function isAcceptedName(name: string): boolean {
+	const isPlainPath = posix.normalize(name) === name && !name.endsWith("/");
+	return /^[\w ./-]+$/.test(name) && name.length <= LONGEST_NAME && isPlainPath;
+}
+
+/** A metric's name has no spaces, so the replacement is no other metric's key. */
+function keyOfNamed(name: string): string {
+	const key = `trainer_${name}`;
+	return isAcceptedName(key) ? key : key.replaceAll("/", " ");
 }
 
 /** Returns the test set metrics that are present. Interval bounds become separate metrics. */
@@ -119,34 +141,42 @@ function heldOutValues(view: RoundView): Record<string, number | undefined> {
 		...Object.assign(
 			{},
 			...(view.namedMetrics ?? []).map(({ name, value, interval }) => ({
-				[`trainer_${name}`]: value,
-				...ends(`trainer_${name}`, interval),
+				[keyOfNamed(name)]: value,
+				...ends(keyOfNamed(name), interval),
 			})),
 		),
 	};
 }
 
+type MeasuredJob = Pick<JobDetail, "localMetrics" | "promise">;
+
 /** Returns at most eleven metrics per round, and a trainer's own. Steps start at 1. */
-export function metricsOf(
-	{ localMetrics }: Pick<JobDetail, "localMetrics">,
-	rounds: readonly RoundView[],
-): Metric[] {
-	return rounds.flatMap((view) => {
-		const values = {
-			epsilon: view.epsilonSpent,
+export function metricsOf(job: MeasuredJob, rounds: readonly RoundView[]): Metric[] {
+	return rounds.flatMap((view) =>
+		atStep(view, {
 			contributors: view.survivors.length,
 			bytes_sent: view.bytesSent,
 			bytes_received: view.bytesReceived,
-			// Local metrics have no noise, so they must not leave the node.
-			...(!localMetrics && heldOutValues(informative(view))),
-		};
-		return atStep(view, values);
-	});
+			...evaluatedValues(job, informative(view)),
+		}),
+	);
 }
 
-/** The final model's metrics, as the step after the last round. */
-export function finalMetricsOf(evaluation: RoundView): Metric[] {
-	return atStep(evaluation, { epsilon: evaluation.epsilonSpent, ...heldOutValues(evaluation) });
+/** The final model's metrics, as the step after the last round. A job that stops early has them in its last round. */
+export function finalMetricsOf(
+	job: MeasuredJob & Pick<JobDetail, "history">,
+	evaluation: RoundView,
+): Metric[] {
+	if (job.history.some(({ round }) => round === evaluation.round)) return [];
+	return atStep(evaluation, evaluatedValues(job, evaluation));
+}
+
+function evaluatedValues({ localMetrics, promise }: MeasuredJob, view: RoundView) {
+	const isExact = promise === undefined;
+	// One organization's metrics without noise must not leave the node.
+	const isOwn = localMetrics || (isExact && view.survivors.length < 2);
+	// An exact round is charged nothing, which must not read as epsilon 0.
+	return { ...(!isExact && { epsilon: view.epsilonSpent }), ...(!isOwn && heldOutValues(view)) };
 }
 
 function atStep({ round, finishedAt }: RoundView, values: Record<string, number | undefined>): Metric[] {

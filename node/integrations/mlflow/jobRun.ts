@@ -50,8 +50,8 @@ export const RUN_STATUS: Readonly<Record<JobState, RunStatus>> = {
 const ROUNDS_TAG = "althing.rounds";
 const EVALUATED_TAG = "althing.evaluated";
 const MODEL_TAG = "althing.model";
-/** MLflow accepts 1,000 metrics per request. */
-const ROUNDS_PER_BATCH = 90;
+/** MLflow accepts 1,000 metrics and tags per request. */
+const METRICS_PER_BATCH = 999;
 
 /**
  * @param job a job that may be exported (disclosure.ts)
@@ -68,12 +68,13 @@ export async function updateRun(
 	const logged = Number(run.tags.get(ROUNDS_TAG)) || 0;
 	if (logged === 0) await api.logParameters(run, parametersOf(job));
 	const missing = job.history.filter(({ round }) => round >= logged);
-	for (const rounds of batches(missing, ROUNDS_PER_BATCH))
+	const widest = missing.reduce((most, view) => Math.max(most, metricsOf(job, [view]).length), 1);
+	for (const rounds of batches(missing, Math.floor(METRICS_PER_BATCH / widest)))
 		await api.logMetrics(run, metricsOf(job, rounds), { [ROUNDS_TAG]: `${rounds.at(-1)!.round + 1}` });
 	// MLflow shows the latest step of a metric as the run's, so the final model's metrics come last.
 	const { finalEvaluation } = job;
 	if (finalEvaluation !== undefined && !run.tags.has(EVALUATED_TAG))
-		await api.logMetrics(run, finalMetricsOf(finalEvaluation), { [EVALUATED_TAG]: "true" });
+		await api.logMetrics(run, finalMetricsOf(job, finalEvaluation), { [EVALUATED_TAG]: "true" });
 	try {
 		return { run, ...(model && (await sendModel(job, model, run, parts))) };
 	} finally {
@@ -92,7 +93,7 @@ async function openRun(job: JobDetail, node: NodeStatus, { api, config }: RunPar
 	if (found !== undefined) return found;
 	return await api.createRun(experiment, job.name, Date.parse(job.createdAt), {
 		...identity,
-		privacy_unit: job.promise?.unit ?? "record",
+		privacy_unit: job.promise === undefined ? "none" : (job.promise.unit ?? "record"),
 		"mlflow.user": node.organization,
 		"mlflow.source.name": `althing ${node.version}`,
 		"mlflow.source.type": "LOCAL",
@@ -106,6 +107,8 @@ async function sendModel(
 	parts: RunParts,
 ): Promise<Omit<Outcome, "run">> {
 	const { api, config } = parts;
+	if (job.promise === undefined)
+		return { reason: "Its model has no differential privacy and stays at the node." };
 	if (!hasGlobalModel(job)) return { reason: "Its models are personal and stay at the node." };
 	const folder = `${artifactFolder(run)}/${MODEL_FOLDER}`;
 	// The federation signs shortly after the job ends, which is often after the version is registered.

@@ -181,7 +181,7 @@ export class MlflowTracking implements MlflowService {
 
 	async #send(job: JobDetail): Promise<void> {
 		const [config, rpc] = [this.#config, this.#rpc];
-		const reason = await whyWithheld(job, rpc, config.publicModels);
+		const reason = await whyWithheld(job, rpc, config);
 		if (reason !== undefined) {
 			this.#obstacles.set(job.id, { state: "withheld", reason });
 			return;

@@ -273,6 +273,43 @@ describe.skipIf(IS_SKIPPED)("scripted jobs", () => {
 		expect(states).toEqual(["withheld", "withheld", "sent", "withheld", "sent"]);
 	});
 
+	it("send the metrics of a job without noise if the operator allows it, and never its model", async () => {
+		const site = scripted();
+		const namedMetrics = [..."abcdefghijklmno", "odd//name/"].map((name) => ({ name, value: 2 }));
+		const history = rounds(100).map((view) => ({ ...view, namedMetrics }));
+		history[0] = { ...history[0]!, survivors: ["a"] };
+		const flower = { runConfig: { lr: 0.1 }, trainConfig: { "weight (kg)": 70 } };
+		const spec = { ...SPEC, model: { kind: "trainer", start: "ab".repeat(32), flower } };
+		// It has stopped early. A history that is rebuilt has other times.
+		const finalEvaluation = { ...history[99]!, finishedAt: new Date(0).toISOString() };
+		const job = site.add("exact", { promise: undefined, spec, history, finalEvaluation });
+		const withheld = [
+			site.add("alone", { promise: undefined, singleOrganization: true }),
+			site.add("gossip", { promise: undefined, localMetrics: true }),
+			site.add("heir", { spec: { ...SPEC, model: { start: job } } }),
+		];
+		await site.start();
+		expect((await site.tried(job)).reason).toContain("mlflow.exactMetrics");
+
+		mlflow.gateway.seen.length = 0;
+		await site.start({ exactMetrics: true });
+		expect(await site.tried(job)).toMatchObject({ state: "sent", reason: expect.stringContaining("stays") });
+		for (const other of withheld) expect((await site.tried(other)).state).toBe("withheld");
+		expect(mlflow.gateway.seen.filter(({ path }) => /artifacts|model/.test(path))).toEqual([]);
+
+		const run = await onlyRun(job);
+		const steps = Array.from({ length: 99 }, (_, i) => i + 2);
+		expect(await mlflow.history(run, "accuracy")).toEqual(steps.map((step) => [step, 0.5]));
+		expect(await mlflow.history(run, "trainer_odd  name ")).toHaveLength(99);
+		expect(await mlflow.history(run, "epsilon")).toEqual([]);
+		expect(run).toMatchObject({
+			info: { status: "FINISHED" },
+			data: { tags: expect.arrayContaining([{ key: "privacy_unit", value: "none" }]) },
+		});
+		expect(run.data.params).toContainEqual({ key: "model.flower.runConfig.lr", value: "0.1" });
+		expect(run.data.params).toContainEqual({ key: "model.flower.trainConfig", value: '{"weight (kg)":70}' });
+	});
+
 	it("send no figures of gossip, no personal model, and a trainer's weights without a version", async () => {
 		const site = scripted();
 		await site.start();
