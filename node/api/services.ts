@@ -16,6 +16,7 @@ import type { OpeningService } from "./federation/decryption.ts";
 import type { FederationService } from "./federation/membership.ts";
 import type { KeyService } from "./federation/thresholdKey.ts";
 import type { ApprovalService } from "./jobs/approvals.ts";
+import type { CurveService } from "./jobs/curves.ts";
 import type { EvaluationService } from "./jobs/evaluation.ts";
 import type { JobReportService } from "./jobs/jobReports.ts";
 import type { ForecastService, JobService } from "./jobs/jobService.ts";
@@ -42,6 +43,7 @@ export interface Services {
 	readonly passes: PassService;
 	readonly offers: OfferService;
 	readonly jobs: JobService;
+	readonly curves: CurveService;
 	readonly schedules: ScheduleService;
 	readonly models: ModelService;
 	readonly evaluations: EvaluationService;

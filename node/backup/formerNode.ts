@@ -99,7 +99,8 @@ async function openLocalParts(
 	const auditProofs = started(await openCheckpoints(node, store));
 	const pool = started(startWorkers(node));
 	const data = started(await openData(node, { store, entries, pool, auditProofs }));
-	return { store, entries, auditProofs, pool, data, trainers: started(await openTrainers(node, store)) };
+	const trainers = started(await openTrainers(node, store, data.curves));
+	return { store, entries, auditProofs, pool, data, trainers };
 }
 
 async function readJobs(

@@ -15,6 +15,7 @@ import { TightAccountant } from "../budget/tightAccounting.ts";
 import { logModel } from "../compliance/registers/descent.ts";
 import { jobPayloadBytes } from "../config/payloads.ts";
 import { poolWarning, readersOf } from "../config/readers.ts";
+import { SiteCurves } from "../curves/siteCurves.ts";
 import { Cluster } from "../data/cluster/cluster.ts";
 import { Datasets } from "../data/datasets.ts";
 import { earlierSplits, registerSplits } from "../data/earlierSplits.ts";
@@ -47,6 +48,7 @@ interface DataParts extends Part {
 	readonly privacy: Privacy;
 	readonly tuning: Tunings;
 	readonly localStates: LocalStates;
+	readonly curves: SiteCurves;
 	readonly models: Models;
 	readonly formerJobs: FormerJobs;
 	readonly forecastThread: ForecastThread;
@@ -118,6 +120,7 @@ export async function openData(
 		log: node.log.child({ component: "tuning" }),
 	});
 	const localStates = new LocalStates(store, node.self.peer);
+	const curves = new SiteCurves(store, node.log.child({ component: "trainers" }));
 	const forecastThread = createForecastThread(threadMemoryMiB(node));
 	return {
 		records: state.records,
@@ -128,11 +131,13 @@ export async function openData(
 		privacy,
 		tuning,
 		localStates,
+		curves,
 		models: createModels(node, { store, pool, datasets, localStates }),
 		formerJobs: await FormerJobs.open(store),
 		forecastThread,
 		async stop() {
 			await Promise.all([datasets.streams.stop(), cluster?.stop()]);
+			await curves.settled();
 			await tuning.stop();
 			await accountant.stop();
 			await forecastThread.stop();
@@ -141,7 +146,7 @@ export async function openData(
 	};
 }
 
-export async function openTrainers(node: NodeContext, store: Store): Promise<Trainers> {
+export async function openTrainers(node: NodeContext, store: Store, curves: SiteCurves): Promise<Trainers> {
 	node.later.trainers = await Trainers.open({
 		store,
 		self: node.self.peer,
@@ -153,6 +158,7 @@ export async function openTrainers(node: NodeContext, store: Store): Promise<Tra
 		maximumParameters: node.config.policy.maximumParameters,
 		maximumMemoryMiB: threadMemoryMiB(node),
 		log: node.log.child({ component: "trainers" }),
+		onAnswer: (exchange) => curves.record(exchange),
 	});
 	return node.later.trainers;
 }

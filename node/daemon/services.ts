@@ -10,6 +10,7 @@ import type { Services } from "../api/services.ts";
 import { Approvals } from "../approvals/approvalService.ts";
 import { Registers } from "../compliance/registers/registers.ts";
 import { Reports } from "../compliance/reporting/reports.ts";
+import { Curves } from "../curves/curves.ts";
 import { clusterChecks, withoutCause } from "../data/cluster/checks.ts";
 import type { Federation } from "../federation/federation.ts";
 import { NamedBudgets } from "../federation/namedBudgets.ts";
@@ -43,12 +44,12 @@ export function servicesOf(
 	const { directory, config, self } = node;
 	let jobReports: ReturnType<Services["jobReports"]> | undefined;
 	const { store, pool, auditProofs, trainers, jobs } = parts;
-	const { datasets, budgets, models, privacy, tuning, forecastThread, approvals } = parts.data;
+	const { datasets, budgets, models, privacy, tuning, forecastThread, approvals, curves } = parts.data;
 	const { federation, federationCommands, keys, keyUses: openings } = parts.membership;
 	const status = async () => statusOf(node, federation, jobs);
 	const resources = new Resources({ directory, pool, budgets, federation, threads: config.training.threads });
 	const forecasts = new Forecasts({ store, datasets, jobs, thread: forecastThread });
-	const registers = new Registers({ store, datasets, jobs, trainers, policy: config.policy });
+	const registers = new Registers({ store, datasets, jobs, trainers, curves, policy: config.policy });
 	declareState(node.registry, {
 		store,
 		budgets,
@@ -77,6 +78,7 @@ export function servicesOf(
 		passes: datasets.streams.folders,
 		offers: parts.membership.offers,
 		jobs,
+		curves: new Curves(jobs, curves),
 		schedules,
 		models,
 		evaluations: new Evaluations({

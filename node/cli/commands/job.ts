@@ -16,6 +16,7 @@ import { Awaited, waitFor } from "../common/waiting.ts";
 import { ACCEPT_KEYS, fetchKeyReport, keyReportText, reviewKeys, UNUSABLE_KEYS } from "../data/keyReport.ts";
 import { schemaProblems } from "../data/offerText.ts";
 import { passesOf, passText } from "../data/passProgress.ts";
+import { curvePointer, curveText } from "../jobs/curveText.ts";
 import { disclosureBlocks } from "../jobs/disclosureText.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
 import { jobLine, jobStatusText, jobText, waitsText } from "../jobs/jobText.ts";
@@ -176,7 +177,18 @@ export function registerJob(program: Command, bind: Bind): void {
 			const node = await client();
 			const detail = await node.call("job.show", { job: id });
 			const { now } = await node.call("job.status", { job: detail.id });
-			out.result({ ...detail, now }, (shown) => jobText(shown, out));
+			out.result({ ...detail, now }, (shown) => [jobText(shown, out), ...curvePointer(shown)].join("\n\n"));
+		},
+	);
+
+	bind(
+		job
+			.command("curve <job>")
+			.description(
+				"show how a trainer's model does on this organization's own records, and the script's scalars",
+			),
+		async ({ client, out }, [id = ""]) => {
+			out.result(await (await client()).call("job.curve", { job: id }), (curve) => curveText(curve, out));
 		},
 	);
 

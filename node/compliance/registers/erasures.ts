@@ -8,6 +8,7 @@ import { actorOf, type CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Erased, ErasureView, Retraining } from "../../api/compliance/registers.ts";
 import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
+import type { SiteCurves } from "../../curves/siteCurves.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 import { defineCollection } from "../../store/collection.ts";
@@ -20,6 +21,7 @@ export interface ErasuresOptions {
 	readonly datasets: Pick<Datasets, "get" | "latest" | "list" | "remove" | "eraseSamples">;
 	readonly jobs: Pick<AllJobs, "abort" | "abortable" | "check" | "list" | "show" | "submit" | "using">;
 	readonly trainers: Pick<Trainers, "eraseLogs">;
+	readonly curves: Pick<SiteCurves, "erase">;
 }
 
 /** A retraining that passed every check and is about to be proposed. Without `start` it starts from random parameters. */
@@ -88,7 +90,7 @@ export class Erasures {
 		context: CallContext,
 		shared = false,
 	): Promise<Erased> {
-		const { store, datasets, trainers } = this.#options;
+		const { store, datasets, trainers, curves } = this.#options;
 		const history = await completedDescent(store);
 		const removed = await this.#inAccountOf(dataset, history);
 		if (!shared) this.#requireCopies(dataset, removed);
@@ -103,6 +105,7 @@ export class Erasures {
 		await datasets.eraseSamples({ dataset, account: history.accountOf(dataset) });
 		// Any trainer may have read the same file, whatever dataset it is registered for.
 		await trainers.eraseLogs();
+		await curves.erase(stopped);
 		// Logged last, so that every read of these records has an earlier entry.
 		await store.audit.append({
 			type: "erasure.ordered",

@@ -8,6 +8,7 @@ import { auditLogMethods } from "./auditLog.ts";
 import { auditProofMethods } from "./auditProofs.ts";
 import { budgetMethods } from "./budgets.ts";
 import { controlMethods } from "./controls.ts";
+import { curveMethods } from "./curves.ts";
 import { dashboardMethods } from "./dashboard.ts";
 import { dataMethods } from "./data.ts";
 import { evaluationMethods } from "./evaluations.ts";
@@ -37,6 +38,7 @@ const definitions = [
 	...dataMethods,
 	...offerMethods,
 	...jobMethods,
+	...curveMethods,
 	...scheduleMethods,
 	...modelMethods,
 	...evaluationMethods,

@@ -61,7 +61,8 @@ methods_of <- function(call) {
       reject = function(job, reason = NULL) call("job.reject", list(job = job, reason = reason)),
       abort = function(job, reason = NULL) call("job.abort", list(job = job, reason = reason)),
       resume = function(job) call("job.resume", list(job = job)),
-      continue = function(job) call("job.continue", list(job = job))
+      continue = function(job) call("job.continue", list(job = job)),
+      curve = function(job, first = NULL) call("job.curve", list(job = job, first = first))
     ),
     schedule = list(
       add = function(name, spec, every, yearlyEpsilon, yearlyDelta = NULL, start = NULL) call("schedule.add", list(name = name, spec = as_object(spec), every = every, yearlyEpsilon = yearlyEpsilon, yearlyDelta = yearlyDelta, start = start)),

@@ -250,6 +250,11 @@ error of the class that is named here.
     \code{job}: text.
     Roles: admin, privacy_officer.
     Errors: \code{job.not_found}, \code{job.not_waiting}.}
+  \item{\code{node$job$curve(job, first = NULL)}}{Show a job's figures on this organization's own records and its script's scalars, beside the federation's, from round `first` (zero-based).
+    \code{job}: text.
+    \code{first}: whole number.
+    Roles: admin, privacy_officer, auditor.
+    Errors: \code{job.not_found}, \code{job.not_disclosed}.}
 }}
 \section{schedule}{
 \describe{

@@ -402,6 +402,7 @@ export function fakeServices(): Fakes {
 			evaluate: async () => ({ model: "m-r1", dataset: "digits", records: 100, measures: {} }),
 			propose: async () => fakes.job,
 		},
+		curves: fake(),
 		mlflow: async () => fake(),
 		tuning: fake(),
 		budgets: fake({

@@ -6,6 +6,7 @@ from .follow import follow
 from .frames import frame
 from .jobs import read_code, read_job
 from .models import fetch_weights
+from .scalars import log_scalar
 from .testnet import LocalFederation, start_testnet
 
 __all__ = [
@@ -18,6 +19,7 @@ __all__ = [
     "fetch_weights",
     "follow",
     "frame",
+    "log_scalar",
     "read_code",
     "read_job",
     "start_testnet",

@@ -1112,6 +1112,73 @@ class JobRoundsResult(TypedDict):
     ownFigures: bool
 
 
+class JobCurveResultRoundsFederation(TypedDict):
+    evaluationLoss: NotRequired[float]
+    evaluationLossInterval: NotRequired[List[float]]
+    accuracy: NotRequired[float]
+    accuracyInterval: NotRequired[List[float]]
+    meanError: NotRequired[float]
+    meanErrorInterval: NotRequired[List[float]]
+    meanErrorMargin: NotRequired[float]
+    tooNoisy: NotRequired[bool]
+    lossTooNoisy: NotRequired[bool]
+    testRecords: NotRequired[float]
+    auc: NotRequired[float]
+    aucInterval: NotRequired[List[float]]
+    majorityAccuracy: NotRequired[float]
+    baselineLoss: NotRequired[float]
+    meanPredicted: NotRequired[float]
+    meanPredictedInterval: NotRequired[List[float]]
+    observedRate: NotRequired[float]
+    observedRateInterval: NotRequired[List[float]]
+    roc: NotRequired[List[List[float]]]
+    calibration: NotRequired[List[RoundViewCalibration]]
+    r2: NotRequired[float]
+    r2Interval: NotRequired[List[float]]
+    baselineError: NotRequired[float]
+    errorCap: NotRequired[float]
+    gainCap: NotRequired[float]
+    extremeError: NotRequired[float]
+    bias: NotRequired[float]
+    biasInterval: NotRequired[List[float]]
+    meanPrediction: NotRequired[float]
+    meanPredictionInterval: NotRequired[List[float]]
+    meanLabel: NotRequired[float]
+    meanLabelInterval: NotRequired[List[float]]
+    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
+
+
+class JobCurveResultRoundsSite(TypedDict):
+    evaluationLoss: NotRequired[float]
+    accuracy: NotRequired[float]
+    meanError: NotRequired[float]
+    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
+    testRecords: NotRequired[float]
+
+
+class JobCurveResultRoundsScalars(TypedDict):
+    tag: str
+    count: int
+    mean: float | Literal["NaN", "Infinity", "-Infinity"]
+    points: List[List[int | float | Literal["NaN", "Infinity", "-Infinity"]]]
+
+
+class JobCurveResultRounds(TypedDict):
+    round: int
+    isFinal: NotRequired[Literal[True]]
+    federation: NotRequired[JobCurveResultRoundsFederation]
+    site: NotRequired[JobCurveResultRoundsSite]
+    scalars: NotRequired[List[JobCurveResultRoundsScalars]]
+    droppedScalars: NotRequired[int]
+
+
+class JobCurveResult(TypedDict):
+    job: str
+    name: str
+    rounds: List[JobCurveResultRounds]
+    notes: List[str]
+
+
 class ScheduleAddResultYearlyLimit(TypedDict):
     epsilon: float
     delta: float
@@ -2943,6 +3010,14 @@ class JobMethods(Group):
         Errors: job.not_found, job.not_waiting.
         """
         return self._call("job.continue", {"job": job})
+
+    def curve(self, *, job: str, first: int | None = None) -> JobCurveResult:
+        """Show a job's figures on this organization's own records and its script's scalars, beside the federation's, from round `first` (zero-based).
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: job.not_found, job.not_disclosed.
+        """
+        return self._call("job.curve", {"job": job, "first": first})
 
 
 class ScheduleMethods(Group):

@@ -84,7 +84,8 @@ it("does not erase a copy that has since taken other records", slow, async () =>
 	await grow("e", [visits(numbers(12_000))]);
 	await grow("e2", [visits(numbers(12_000)), visits(numbers(12_100))]);
 	const trainers = { eraseLogs: async () => {} };
-	const erasures = new Erasures({ ...site, trainers, jobs: { abortable: () => [] } as never });
+	const curves = { erase: async () => {} };
+	const erasures = new Erasures({ ...site, trainers, curves, jobs: { abortable: () => [] } as never });
 	await expect(erasures.erase("e", undefined, {} as never)).rejects.toMatchObject({
 		code: "compliance.shared_budget",
 	});

@@ -134,7 +134,8 @@ const assignments = () => Array.fromAsync(store.audit.entries({ types: ["data.bu
 function erase(name: string, shared?: boolean) {
 	const jobs = { abortable: () => [] } as never;
 	const trainers = { eraseLogs: async () => {} };
-	return new Erasures({ store, datasets, jobs, trainers }).erase(name, undefined, context, shared);
+	const curves = { erase: async () => {} };
+	return new Erasures({ store, datasets, jobs, trainers, curves }).erase(name, undefined, context, shared);
 }
 
 /** Names of the sketches that hold cells of records. */

@@ -1,0 +1,18 @@
+/** The method for a training job's curve. */
+import { z } from "zod";
+import { jobCurve } from "../../api/jobs/curves.ts";
+import { defineMethod } from "../registry.ts";
+
+export const curveMethods = [
+	defineMethod({
+		name: "job.curve",
+		summary:
+			"Show a job's figures on this organization's own records and its script's scalars, beside the federation's, from round `first` (zero-based)",
+		// No statement gives data scientists exact metrics. The service decides for the other roles, by job.
+		roles: ["privacy_officer", "auditor"],
+		params: z.strictObject({ job: z.string().min(4).max(128), first: z.int().nonnegative().default(0) }),
+		result: jobCurve,
+		errors: ["job.not_found", "job.not_disclosed"],
+		handler: (context, params) => context.services.curves.show(params, context),
+	}),
+] as const;
