@@ -140,6 +140,11 @@ export class FleetNode {
 		return this.#peer;
 	}
 
+	/** The lines since the last start. */
+	get log(): readonly LogLine[] {
+		return this.#log;
+	}
+
 	get port(): number {
 		return this.#port;
 	}
