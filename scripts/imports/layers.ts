@@ -41,7 +41,7 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 		["audit", "relay", "encoders"],
 		["data", "budget", "federation", "threshold", "models", "trainers"],
 		["jobs"],
-		["analysis", "schedules"],
+		["analysis", "curves", "schedules"],
 		["compliance", "integrations", "inbox", "approvals", "monitoring"],
 		["rpc", "cli", "daemon", "backup", "index.ts"],
 	],
