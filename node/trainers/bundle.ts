@@ -19,6 +19,7 @@ const COMPILED = /\.(py[cod]|so|dll|dylib|zip|egg|whl)$|(^|\/)__pycache__(\/|$)/
 /** PEP 263. Under an encoding such as UTF-7, a comment can hide a statement. */
 const ENCODING = /^\ufeff?[ \t\f]*#.*?coding[:=][ \t]*([-\w.]+)/s;
 export const SCRIPT = "train.py";
+const FLOWER_SCRIPTS = ["client.py", "server.py"];
 
 export interface Bundle {
 	/** The hash of the files, which is that of a trainer's folder with the same files. */
@@ -56,11 +57,16 @@ export function kindOf({ files }: Pick<Bundle, "files">): "script" | "flower" | 
 		if (files.some(({ path }) => path === script)) return "flare";
 		throw badBundle(`its ${MANIFEST} names ${script}, which it lacks. Correct flare.script`);
 	}
-	if (files.some(({ path }) => path === SCRIPT)) return "script";
+	const pair = files.filter(({ path }) => FLOWER_SCRIPTS.includes(path));
+	const isPair = pair.length === FLOWER_SCRIPTS.length && pair.some(({ text }) => /\bflwr\b/.test(text));
+	// Flower projects often have a helper of that name, which could not attach without the SDK.
+	const isHelper = isPair && !files.some(({ text }) => text.includes("althing_node"));
+	if (files.some(({ path }) => path === SCRIPT) && !isHelper) return "script";
+	if (isPair) return "flower";
 	if (files.some(({ path, text }) => path === "pyproject.toml" && text.includes("[tool.flwr.app")))
 		return "flower";
 	throw badBundle(
-		`it has no ${SCRIPT} and is no Flower app. Give the script that the nodes start this name, or name a FLARE script in ${MANIFEST}`,
+		`it has no ${SCRIPT} and is no Flower app, with a pyproject.toml or with ${FLOWER_SCRIPTS.join(" and ")}. Give the script that the nodes start this name, or name a FLARE script in ${MANIFEST}`,
 	);
 }
 

@@ -1,62 +1,32 @@
 /** Unchanged Flower apps on three nodes, compared with Flower's own strategies. */
 
-import { type ChildProcess, execFile } from "node:child_process";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
-import { promisify } from "node:util";
+import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { RoundView } from "../../../node/api/jobs/jobs.ts";
-import { canRunIsolated, ISOLATED } from "../../../testnet/ray/isolation.ts";
 import { flowerJob, runFlowerJob } from "../../src/techniques/training/ownLoop/flowerSites.ts";
 import { approveFromInbox } from "../asPeopleDo.ts";
-import { digitsSlice, Fleet } from "../fleet.ts";
+import { Fleet } from "../fleet.ts";
+import {
+	addWhenAttached,
+	namedMetricsByRound,
+	ROOT,
+	TESTS,
+	useFlower,
+	writeDigits,
+} from "./flowerProcesses.ts";
 
 const TEST_MS = 900_000;
-const ROOT = join(import.meta.dirname, "../../..");
-const REFERENCE = join(import.meta.dirname, "tests/reference.py");
-const { PATH, ALTHING_PYTHON_PACKAGES, ALTHING_FLOWER_PACKAGES } = process.env;
-const ENV = {
-	PATH,
-	PYTHONPATH: [join(ROOT, "sdk/python/src"), ALTHING_FLOWER_PACKAGES, ALTHING_PYTHON_PACKAGES]
-		.filter(Boolean)
-		.join(delimiter),
-	PYTHONDONTWRITEBYTECODE: "1",
-	OMP_NUM_THREADS: "1",
-	FLWR_TELEMETRY_ENABLED: "0",
-	FLWR_DISABLE_UPDATE_CHECK: "1",
-};
-const canRun = canRunIsolated(ENV, "flwr", "torch", "sklearn");
-
-let scratch: string;
-const children: ChildProcess[] = [];
-
-function python(cwd: string, ...args: string[]) {
-	const running = promisify(execFile)("env", [...ISOLATED, "python3", ...args], {
-		cwd,
-		env: { ...ENV, HOME: scratch, ALTHING_DATA_DIR: cwd },
-	});
-	children.push(running.child);
-	return running;
-}
-
-beforeAll(async () => {
-	scratch = await mkdtemp(join(tmpdir(), "flower-"));
-});
-afterAll(async () => {
-	for (const child of children) child.kill("SIGKILL");
-	await rm(scratch, { recursive: true, force: true });
-});
+const REFERENCE = join(TESTS, "reference.py");
+const { python, canRun, scratch } = useFlower(process.env.ALTHING_FLOWER_PACKAGES, "torch", "sklearn");
 
 describe.skipIf(!canRun)("the Flower adapter", { timeout: TEST_MS }, () => {
 	it("passes its cases without a node", async () => {
-		const { stderr } = await python(scratch, join(import.meta.dirname, "tests/adapter_cases.py"));
+		const { stderr } = await python(scratch(), join(TESTS, "adapter_cases.py"));
 		expect(stderr).toMatch(/OK\n$/);
 	});
 
 	it("maps each strategy to a job with Flower's result", async () => {
 		const references: { name: string; job: object; parameters: number[] }[] = JSON.parse(
-			(await python(scratch, REFERENCE)).stdout,
+			(await python(scratch(), REFERENCE)).stdout,
 		);
 		expect(references).toHaveLength(6);
 		for (const { name, job, parameters: expected } of references) {
@@ -76,9 +46,7 @@ describe.skipIf(!canRun)("a Flower app on three nodes", { timeout: TEST_MS }, ()
 	beforeAll(async () => {
 		fleet = await Fleet.start(3);
 		await fleet.found({ privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } });
-		// A half, a quarter and an eighth of the digits, so that the weights matter.
-		for (const [place, node] of fleet.nodes.entries())
-			await writeFile(join(node.directory, "digits.csv"), digitsSlice(2 ** place - 1, 2 ** (place + 1)));
+		for (const [place, node] of fleet.nodes.entries()) await writeDigits(node.directory, place);
 	}, TEST_MS);
 	afterAll(() => fleet?.end());
 
@@ -98,13 +66,7 @@ describe.skipIf(!canRun)("a Flower app on three nodes", { timeout: TEST_MS }, ()
 				),
 			),
 		);
-		const label = { kind: "class", column: "digit", classes: [..."0123456789"] };
-		const description = { name: "digits-v1", label, features: { heldBy: "trainer" } };
-		for (const node of fleet.nodes) {
-			const isAttached = async () => (await node.call("trainer.show", { name })).attached;
-			await Promise.race([apps, expect.poll(isAttached, { timeout: TEST_MS, interval: 500 }).toBe(true)]);
-			await node.call("data.add", { name, path: `trainer://${name}`, description });
-		}
+		await addWhenAttached(fleet, name, apps);
 
 		const node = fleet.node(0);
 		const job = {
@@ -124,11 +86,9 @@ describe.skipIf(!canRun)("a Flower app on three nodes", { timeout: TEST_MS }, ()
 		const { history, finalEvaluation } = await node.untilCompleted(id);
 
 		const directories = fleet.nodes.map(({ directory }) => directory);
-		const flower = JSON.parse((await python(scratch, REFERENCE, folder, ...directories)).stdout);
+		const flower = JSON.parse((await python(scratch(), REFERENCE, folder, ...directories)).stdout);
 		expect(flower.distance).toBeLessThan(1e-4);
-		const named = ({ namedMetrics = [] }: RoundView) =>
-			Object.fromEntries(namedMetrics.map((metric) => [metric.name, metric.value]));
-		const rounds = [...history, finalEvaluation!].map(named);
+		const rounds = namedMetricsByRound([...history, finalEvaluation!]);
 		// A round has Flower's training metrics, and its evaluation of the round before.
 		const expected = [0, 2, 4, 6].map((at) =>
 			Object.entries<number>({ ...flower.metrics[at - 1], ...flower.metrics[at] }),

@@ -23,6 +23,7 @@ config = { share = 1.0, nested = { epochs = 2 } }
 APP = """
 import numpy
 from flwr.app import *
+from flwr.client.mod import secaggplus_mod
 from flwr.clientapp import ClientApp
 from flwr.serverapp import ServerApp
 from flwr.serverapp.strategy import *
@@ -48,7 +49,7 @@ START = "FedAvg().start(grid, initial, train_config=ConfigRecord({'lr': 1.0}))"
 
 def train(model: Any, job: str = "first") -> Any:
     config = {"config": {"lr": 1, "server-round": 2}, "runConfig": {"share": 2, "nested.epochs": 4}}
-    facts = {"kind": "train", "job": job, "metrics": [{"name": "loss", "low": 0, "high": 9}], **config}
+    facts = {"kind": "train", "job": job, "rounds": 3, "metrics": [{"name": "loss", "low": 0, "high": 9}], **config}
     return model.answer(facts, {"parameters": numpy.array([1, 2, 3.5], numpy.float32)})
 
 
@@ -88,6 +89,27 @@ class TestAdapter(unittest.TestCase):
         self.assertEqual(list(stated["job"]["training"]["metrics"]), ["loss", "secret"])
         self.assertEqual(stated["job"]["selection"], {"strategy": "poisson", "probability": 0.5})
 
+    def test_calls_evaluate_fn_under_the_jobs_configuration_and_returns_the_means(self) -> None:
+        def work(model: Any) -> None:
+            train(model)
+            finished = {"kind": "finished", "history": [[1, {"loss": 6}]]}
+            model.answer(finished, {"parameters": numpy.array([4, 5, 6], numpy.float32)})
+
+        score = "lambda _, arrays: MetricRecord({'x': context.run_config['share'] * arrays['0'].numpy()[0]})"
+        self.run_app(f"seen.append(FedAvg().start(grid, initial, evaluate_fn={score}))", work)
+        result = sys.modules["app"].seen[-1]
+        self.assertEqual({at: one["x"] for at, one in result.evaluate_metrics_serverapp.items()}, {1: 2, 3: 8})
+        self.assertEqual(dict(result.train_metrics_clientapp[2]), {"loss": 6})
+
+    def test_follows_an_aggregation_function_that_gives_the_weighted_mean(self) -> None:
+        answers = []
+        values, weights = (f"[one['metrics'][{key}] for one in replies]" for key in ("'secret'", "key"))
+        mean = f"numpy.average({values}, weights={weights})"
+        function = f"lambda replies, key: MetricRecord({{'loss': {mean}}})"
+        main = f"FedAvg(train_metrics_aggr_fn={function}).start(grid, initial)"
+        self.run_app(main, lambda model: answers.append(train(model)))
+        self.assertEqual(answers[0][0], {"weight": 5, "metric:loss": 1})
+
     def test_refuses_by_name(self) -> None:
         for name, main, client in [
             ("FedMedian", "FedMedian().start(grid, initial)", ""),
@@ -99,6 +121,9 @@ class TestAdapter(unittest.TestCase):
             ("Mine", "type('Mine', (FedAvg,), {})().start(grid, initial)", ""),
             ("Own", "type('Own', (FedAvg,), {'start': lambda self: grid.get_node_ids()})().start()", ""),
             ("aggregate_train", "one = FedAvg(); one.aggregate_train = print; one.start(grid, initial)", ""),
+            ("no @app.train", f"client._registered_funcs.clear(); {START}", ""),
+            ("secaggplus_mod", f"client.evaluate(mods=[secaggplus_mod])(print); {START}", ""),
+            ("@app.train.. with a strategy from", "import flwr.server; flwr.server.start_server()", ""),
             ("train_metrics_aggr_fn", "FedAvg(train_metrics_aggr_fn=print).start(grid, initial)", ""),
             ("fraction_train=0", "FedAvg(fraction_train=0).start(grid, initial)", ""),
             ("grid.get_node_ids", "grid.get_node_ids()", ""),
@@ -118,7 +143,7 @@ class TestAdapter(unittest.TestCase):
             mock.patch.dict(os.environ, FLWR_TELEMETRY_ENABLED="1"),
             mock.patch("importlib.metadata.version", lambda _: "1.43.0"),
         ):
-            with self.assertRaisesRegex(ImportError, r"supports flwr 1\.42\.x, but 1\.43\.0"):
+            with self.assertRaisesRegex(ImportError, r"supports flwr 1\.4 to 1\.42\.x, but 1\.43\.0"):
                 importlib.reload(althing_node.flower)
             self.assertEqual(os.environ["FLWR_TELEMETRY_ENABLED"], "0")
 

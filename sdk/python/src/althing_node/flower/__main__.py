@@ -5,19 +5,19 @@ import logging
 import sys
 from pathlib import Path
 
-from flwr.common.config import parse_config_args
-
 from ..errors import AlthingError
+from .configs import parse_configs
+from .projects import Scripts
 from .server import run_app
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(
         prog="python -m althing_node.flower",
-        description="Runs a Flower app as a trainer, with secure aggregation and no record-level privacy.",
+        description="Runs a Flower project as a trainer, with secure aggregation and no record-level privacy.",
     )
     parser.add_argument("name", help="the trainer's name, as given to `althing trainer add`")
-    parser.add_argument("folder", type=Path, help="the app's folder, with its pyproject.toml")
+    parser.add_argument("folder", type=Path, help="the folder with its pyproject.toml, or its client.py and server.py")
     parser.add_argument(
         "--node-config", action="append", help='as for a SuperNode, such as "partition-id=0 num-partitions=3"'
     )
@@ -25,6 +25,11 @@ def main() -> None:
         "--run-config", action="append", help="as for `flwr run`; every organization gets the submitter's"
     )
     parser.add_argument("--data-dir", help="the node's data directory (default: ALTHING_DATA_DIR or ~/.althing)")
+    pair = parser.add_argument_group("for a pair of scripts")
+    pair.add_argument("--client", help="the script in the folder that calls start_client (default: client.py)")
+    pair.add_argument("--server", help="the script in the folder that calls start_server (default: server.py)")
+    pair.add_argument("--client-args", help='this organization\'s own, as in --client-args="--partition-id 0"')
+    pair.add_argument("--server-args", help="likewise; every organization gets the submitter's")
     args = parser.parse_args()
 
     log = logging.getLogger("althing_node")
@@ -34,9 +39,10 @@ def main() -> None:
         run_app(
             args.name,
             args.folder,
-            parse_config_args(args.node_config),
-            parse_config_args(args.run_config),
+            parse_configs(args.node_config),
+            parse_configs(args.run_config),
             args.data_dir,
+            Scripts(args.client, args.server, args.client_args, args.server_args),
         )
     except AlthingError as error:
         sys.exit(f"error: {error}")

@@ -1,16 +1,17 @@
-"""Converts between Flower's `ArrayRecord` and the node's float32 vector."""
+"""Converts between Flower's arrays and the node's float32 vector."""
 
 from __future__ import annotations
 
 import math
 
 import numpy
-from flwr.app import Array, ArrayRecord
 
-from .strategies import unsupported
+from .refusals import unsupported
 
 # float32 holds every integer up to this one.
 MAX_INTEGER = 2**24
+
+Named = dict[str, numpy.ndarray]
 
 
 class ArrayLayout:
@@ -20,8 +21,7 @@ class ArrayLayout:
         AlthingError: `trainer.flower_unsupported` for an array that float32 cannot hold.
     """
 
-    def __init__(self, initial: ArrayRecord):
-        arrays = {name: one.numpy() for name, one in initial.items()}
+    def __init__(self, arrays: Named):
         if not arrays:
             raise unsupported("An empty initial_arrays", "A job needs the model's shapes before its first round.")
         for name, one in arrays.items():
@@ -34,24 +34,22 @@ class ArrayLayout:
         self.shapes = {name: one.shape for name, one in arrays.items()}
         self.types = {name: one.dtype for name, one in arrays.items()}
 
-    def flatten(self, record: ArrayRecord) -> numpy.ndarray:
+    def flatten(self, arrays: Named) -> numpy.ndarray:
         """Returns the arrays as one float64 vector."""
-        arrays = {name: one.numpy() for name, one in record.items()}
         for name in {*arrays, *self.shapes}:
             if name not in arrays or arrays[name].shape != self.shapes.get(name):
                 raise unsupported(
-                    f"A reply that adds, omits or reshapes the array {name}", "Return the arrays of initial_arrays."
+                    f"A reply that adds, omits or reshapes the array {name}", "Return the initial arrays."
                 )
         return numpy.concatenate([arrays[name].ravel() for name in self.shapes], dtype=numpy.float64)
 
-    def unflatten(self, values: numpy.ndarray) -> ArrayRecord:
+    def unflatten(self, values: numpy.ndarray) -> Named:
         """Returns the arrays in their initial types. As in Flower, a mean of integers may be a fraction."""
-        record, at = ArrayRecord(), 0
+        arrays, at = {}, 0
         for name, shape in self.shapes.items():
             part = values[at : at + math.prod(shape)].reshape(shape)
             at += part.size
             typed = part.astype(self.types[name])
-            record[name] = Array(
-                typed if typed.dtype.kind == "f" or numpy.array_equal(typed, part) else part.astype(numpy.float64)
-            )
-        return record
+            is_exact = typed.dtype.kind == "f" or numpy.array_equal(typed, part)
+            arrays[name] = typed if is_exact else part.astype(numpy.float64)
+        return arrays

@@ -1,70 +1,90 @@
-"""Turns the node's requests into messages for a `ClientApp`."""
+"""Answers the node's requests with a Flower client, and shows each global model to the server's code."""
 
 from __future__ import annotations
 
 import json
-import logging
 import math
-from collections.abc import Mapping
-from typing import Any
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any, Protocol
 
 import numpy
-from flwr.app import ArrayRecord, ConfigRecord, Context, Message, RecordDict
-from flwr.clientapp import ClientApp
 
 from ..answers import Answers, Arrays, Facts
-from ..errors import AlthingError
+from ..apps import MetricFilter
 from ..trainer import digest
-from .arrays import ArrayLayout
-from .strategies import unsupported
+from .arrays import ArrayLayout, Named
+from .configs import Config, typed_like
+from .refusals import unsupported
 
-RUN_ID = 1
 
-Config = dict[str, Any]
+@dataclass
+class Reply:
+    """A client's reply. `examples` is stated only if it is not the weight, and `arrays` only after training."""
 
-_log = logging.getLogger("althing_node")
+    weight: float
+    metrics: Mapping[str, Any]
+    arrays: Named | None = None
+    examples: float | None = None
+
+
+class Run(Protocol):
+    """One job's use of a project, in either API."""
+
+    def observe(self, server_round: int, arrays: Callable[[], Named]) -> None:
+        """Passes the global model after this round to the server's code. Round 0 is the starting model."""
+
+    def send(self, kind: str, config: Config, arrays: Named) -> Reply:
+        """Has the client `train` or `evaluate`, with the configuration of the node's request."""
+
+    def result(self, arrays: Named, means: dict[int, dict[str, float]]) -> Any:
+        """Returns what Flower's entry point would. `means` has the metrics of each of the node's rounds, from 0."""
+
+
+@dataclass
+class Offer:
+    """What a project states before any job.
+
+    Attributes:
+        agreed: what must be equal at all organizations, besides the arrays' names, shapes and types.
+        configs: the job's `model.flower`, as this process would submit it.
+        job: the sections that follow from the strategy.
+        begin: starts a job, given its run configuration.
+    """
+
+    initial: Named
+    agreed: list[str]
+    configs: dict[str, Config]
+    job: dict[str, Any]
+    begin: Callable[[Config], Run]
+
+
+@dataclass
+class _Job:
+    run: Run
+    planned_rounds: int
+    observed_round: int = -1
+    observed_digest: bytes = b""
 
 
 class FlowerClient(Answers):
-    """A `ClientApp` as both the model and the answers of :func:`althing_node.trainer.serve`.
+    """A project as both the model and the answers of :func:`althing_node.trainer.serve`."""
 
-    Args:
-        strategy: names the records of a message, and the weight in a reply.
-        configs: the job's `model.flower`, as this process would submit it.
-        job: the sections that follow from the strategy.
-    """
-
-    def __init__(
-        self,
-        app: ClientApp,
-        strategy: Any,
-        initial: ArrayRecord,
-        node: Context,
-        configs: dict[str, Config],
-        job: dict[str, Any],
-    ):
-        self._app, self._node, self._configs = app, node, configs
-        self._arrays_key, self._config_key, self._weight_key = (
-            strategy.arrayrecord_key,
-            strategy.configrecord_key,
-            strategy.weighted_by_key,
-        )
-        self._arrays = ArrayLayout(initial)
-        self._parameters = self._arrays.flatten(initial).astype(numpy.float32)
-        self._contexts: dict[str, Context] = {}
-        self._warned: set[str] = set()
+    def __init__(self, offer: Offer):
+        self._begin, self._run_config = offer.begin, offer.configs["runConfig"]
+        self._arrays = ArrayLayout(offer.initial)
+        self._parameters = self._arrays.flatten(offer.initial).astype(numpy.float32)
+        self._jobs: dict[str, _Job] = {}
+        self._last_job = ""
+        self._filter = MetricFilter()
+        self._finished: Facts = {}
 
         self.layout = list(self._arrays.shapes.items())
-        agreed = [self._arrays_key, self._config_key, self._weight_key, *map(str, self._arrays.types.values())]
-        self.base = digest(json.dumps(agreed).encode()).hex()
-        self.flower = {"configs": configs, "job": job}
+        self.base = digest(json.dumps([*offer.agreed, *map(str, self._arrays.types.values())]).encode()).hex()
+        self.flower = {"configs": offer.configs, "job": offer.job}
 
     def read(self) -> numpy.ndarray:
         return self._parameters
-
-    def arrays(self) -> ArrayRecord:
-        """The initial arrays, or the trained ones once the job has finished."""
-        return self._arrays.unflatten(self._parameters)
 
     def try_out(self, records: int) -> None:
         """The app runs only for a job."""
@@ -72,86 +92,54 @@ class FlowerClient(Answers):
     def answer(self, facts: Facts, arrays: Arrays) -> tuple[Facts, Arrays]:
         kind, parameters = facts["kind"], arrays.pop("parameters")
         if kind == "finished":
-            self._parameters = parameters
+            self._finish(facts, parameters)
             return {}, {}
 
-        config = ConfigRecord(
-            _typed_like(facts["config"], {"proximal-mu": 0.0, **self._configs.get(f"{kind}Config", {})})
-        )
-        content = RecordDict({self._arrays_key: self._arrays.unflatten(parameters), self._config_key: config})
-        reply = self._app(Message(content, dst_node_id=self._node.node_id, message_type=kind), self._context(facts))
-        if reply.has_error():
-            raise AlthingError(
-                f"The app answered a {kind} message with error {reply.error.code}: {reply.error.reason}",
-                code="trainer.failed",
-            )
+        job, server_round = self._job(facts), facts["config"]["server-round"]
+        self._observe(job, server_round - 1 if kind == "train" else server_round, parameters)
+        reply = job.run.send(kind, facts["config"], self._arrays.unflatten(parameters))
 
-        metrics = dict(_only(reply.content.metric_records, "MetricRecord"))
-        weight = metrics.pop(self._weight_key, None)
-        if not isinstance(weight, (int, float)) or not 0 <= weight < math.inf:
-            raise unsupported(
-                f"A reply without a non-negative {self._weight_key}", "The weighted mean needs it in the MetricRecord."
-            )
-        said = {"weight": weight, **self._reported(metrics, facts["metrics"])}
+        said = {"weight": reply.weight, **self._filter.select(reply.metrics, facts["metrics"])}
         # The node applies the charter's minimum to the examples, whatever the strategy weights by.
-        if isinstance(examples := metrics.get("num-examples"), (int, float)) and math.isfinite(examples):
-            said["examples"] = examples
-        if kind == "evaluate":
-            return said, {}
-        return said, {"values": self._arrays.flatten(_only(reply.content.array_records, "ArrayRecord")) - parameters}
+        if isinstance(reply.examples, (int, float)) and math.isfinite(reply.examples):
+            said["examples"] = reply.examples
+        return said, {} if reply.arrays is None else {"values": self._arrays.flatten(reply.arrays) - parameters}
 
-    def _context(self, facts: Facts) -> Context:
-        """Each job has its own state."""
-        if facts["job"] not in self._contexts:
-            own = self._node.run_config
-            if facts["runConfig"].keys() != own.keys():
-                raise unsupported(
-                    "A run configuration with other keys than pyproject.toml", "Submit the job from this app."
-                )
-            self._contexts[facts["job"]] = Context(
-                run_id=RUN_ID,
-                node_id=self._node.node_id,
-                node_config=self._node.node_config,
-                state=RecordDict(),
-                run_config=_typed_like(facts["runConfig"], own),
-            )
-        return self._contexts[facts["job"]]
+    def result(self) -> Any:
+        """Returns the finished job's `Result` or `History`."""
+        job = self._jobs.get(self._last_job)
+        run = self._begin(self._run_config) if job is None else job.run
+        return run.result(self._arrays.unflatten(self._parameters), dict(self._finished.get("history", [])))
 
-    def _reported(self, metrics: Mapping[str, Any], named: list[dict[str, Any]]) -> Facts:
-        """Returns the metrics that the job names, and tells the operator about the others."""
-        bounds = {one["name"]: (one["low"], one["high"]) for one in named}
-        said = {}
-        for name, value in metrics.items():
-            if name not in bounds:
-                self._warn_once(f"The metric {name} stays here, because the job's training.metrics does not name it.")
-            elif isinstance(value, list) or not math.isfinite(value):
-                self._warn_once(f"The metric {name} is left out whenever it is not one finite number.")
-            else:
-                said[f"metric:{name}"] = value
-                if not bounds[name][0] <= value <= bounds[name][1]:
-                    self._warn_once(f"The metric {name} is clamped to its bounds in the job's training.metrics.")
-        return said
-
-    def _warn_once(self, text: str) -> None:
-        if text not in self._warned:
-            self._warned.add(text)
-            _log.warning(text)
-
-
-def _only(records: Mapping[str, Any], kind: str) -> Any:
-    if len(records) != 1:
-        raise unsupported(
-            f"A reply with {len(records)} of {kind}", "As in Flower's strategies, it must have exactly one."
+    def _finish(self, facts: Facts, parameters: numpy.ndarray) -> None:
+        self._parameters, self._finished = parameters, facts
+        self._last_job = facts.get("job", self._last_job)
+        if (job := self._jobs.get(self._last_job)) is None:
+            return
+        # A job that stops early ends with a model that a round has started from.
+        is_known = _digest_of(parameters) == job.observed_digest
+        self._observe(
+            job, facts.get("trainedRounds", job.observed_round if is_known else job.planned_rounds), parameters
         )
-    return next(iter(records.values()))
+
+    def _observe(self, job: _Job, server_round: int, parameters: numpy.ndarray) -> None:
+        """Each model is observed once, although it is both evaluated and trained, and a round may be repeated."""
+        if server_round > job.observed_round:
+            job.run.observe(server_round, lambda: self._arrays.unflatten(parameters))
+            job.observed_round, job.observed_digest = server_round, _digest_of(parameters)
+
+    def _job(self, facts: Facts) -> _Job:
+        """Each job has its own state."""
+        self._last_job = facts["job"]
+        if facts["job"] not in self._jobs:
+            if facts["runConfig"].keys() != self._run_config.keys():
+                raise unsupported(
+                    "A run configuration with other keys than this project's", "Submit the job from this project."
+                )
+            run = self._begin(typed_like(facts["runConfig"], self._run_config))
+            self._jobs[facts["job"]] = _Job(run, facts["rounds"])
+        return self._jobs[facts["job"]]
 
 
-def _typed_like(config: Config, own: Mapping[str, Any]) -> Config:
-    """Restores floats that are whole numbers, which a job cannot tell from integers."""
-
-    def typed(value: Any, like: Any) -> Any:
-        if isinstance(value, list):
-            return [typed(one, like[0] if isinstance(like, list) and like else None) for one in value]
-        return float(value) if isinstance(like, float) and type(value) is int else value
-
-    return {key: typed(value, own.get(key)) for key, value in config.items()}
+def _digest_of(parameters: numpy.ndarray) -> bytes:
+    return digest(numpy.ascontiguousarray(parameters).data.cast("B"))

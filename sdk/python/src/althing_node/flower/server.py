@@ -1,167 +1,214 @@
-"""Runs an app's `ServerApp` at each organization, with a job of the node in place of `Strategy.start`.
+"""Runs a project's server code at each organization, with a job of the node in place of Flower's rounds.
 
-The code before that call builds the initial arrays and the strategy. The code after it gets the trained arrays.
+The code before Flower's entry point builds the strategy. The entry point runs the client's code, and serves one job
+with its client. The code after it gets the job's result.
 """
 
 from __future__ import annotations
 
+import contextlib
 import importlib
 import logging
-import math
 import secrets
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any, NoReturn, cast
+from typing import Any, cast
 from unittest import mock
 
-import tomllib
-from flwr.app import ArrayRecord, Context, RecordDict
-from flwr.clientapp import ClientApp
-from flwr.common.config import flatten_dict
-from flwr.serverapp import ServerApp
-from flwr.serverapp.strategy import FedProx, Result, Strategy
-from flwr.supercore.task_identity import TaskIdentity
-
-from ..errors import AlthingError
 from ..trainer import Model, serve
-from .client import RUN_ID, Config, FlowerClient
-from .metrics import default_metrics
-from .strategies import job_sections, require_supported, unsupported
+from . import INSTALLED_VERSION, RUNS_MESSAGE_API, SUPPORTED_VERSION
+from .client import FlowerClient
+from .configs import Config
+from .metrics import own_sources
+from .older_api import OlderServer
+from .projects import Calls, Project, Scripts, open_project
+from .refusals import refuse_simulation, unsupported
+from .site import Site
+from .versions import converter, replaced, set_identity
 
-# A job holds numbers as doubles.
-MAX_CONFIG_INTEGER = 2**53 - 1
-MESSAGE_API = "Use Flower's Message API: `@app.train()` in the ClientApp, and `strategy.start()` in the ServerApp."
+_ENTRY_POINTS = "Call start_server or strategy.start(), or give the ServerApp a server_fn."
 
 _log = logging.getLogger("althing_node")
 
 
-def run_app(name: str, folder: Path, node_config: Config, overrides: Config, directory: str | None = None) -> None:
-    """Runs the app until its `ServerApp` returns. Each call of `strategy.start` serves one job.
+def run_app(
+    name: str,
+    folder: Path,
+    node_config: Config,
+    overrides: Config,
+    directory: str | None = None,
+    scripts: Scripts | None = None,
+) -> None:
+    """Runs a project until its server's code ends. Each start of a strategy serves one job.
 
     Args:
-        overrides: replace values of the app's run configuration.
+        overrides: replace values of the run configuration.
 
     Raises:
-        AlthingError: `trainer.flower_unsupported`, naming what the node cannot run; the errors of `serve`.
+        AlthingError: `trainer.flower_unsupported`, naming what the node cannot run; `trainer.unreadable_code`; the
+            errors of `serve`.
     """
-    settings = _read_settings(folder)
-    run_config = flatten_dict(settings.get("config", {}))
-    if unknown := sorted(overrides.keys() - run_config.keys()):
-        raise unsupported(f"--run-config {unknown[0]}", "The app's pyproject.toml has no such key.")
-    run_config |= overrides
-
+    project = open_project(folder, node_config, overrides, scripts or Scripts())
     # Bytecode in the folder could later run in place of the approved source.
     sys.dont_write_bytecode = True
     sys.path.insert(0, str(folder.resolve()))
-    node = Context(
-        run_id=RUN_ID,
-        node_id=1 + secrets.randbelow(2**31),
-        node_config=node_config,
-        state=RecordDict(),
-        run_config=run_config,
-    )
-    # Flower's runtime sets these before any message is made.
-    TaskIdentity.run_id, TaskIdentity.task_id, TaskIdentity.node_id = RUN_ID, RUN_ID, node.node_id
-    client, server = _load(settings, "clientapp", ClientApp), _load(settings, "serverapp", ServerApp)
-    if client._call is not None or server._main is None:
-        raise unsupported("An app with client_fn or server_fn", MESSAGE_API)
-    if "train.default" not in client._registered_funcs:
-        raise unsupported("A ClientApp without @app.train()", MESSAGE_API)
 
-    started = []
-
-    def start(strategy: Any, /, *args: Any, **options: Any) -> Result:
-        model = _client_for(strategy, client, node, folder, *args, **options)
-        started.append(strategy)
-        _log.info(
-            "%s is ready as trainer %s. Its jobs get secure aggregation and no record-level privacy.",
-            type(strategy).__name__,
-            name,
-        )
-        serve(name, cast(Model, model), [], directory, answers=model)
-        return Result(arrays=model.arrays())
-
-    with mock.patch.object(Strategy, "start", start):
-        server(
-            _NoGrid(),
-            Context(run_id=RUN_ID, node_id=0, node_config={}, state=RecordDict(), run_config=dict(run_config)),
-        )
-    if not started:
-        raise unsupported("A ServerApp that starts no strategy", MESSAGE_API)
+    runner = _Runner(name, folder, project, node_config, directory)
+    error = None
+    with runner.entry_points():
+        try:
+            project.run_server(project.run_config)
+        except _Ended as ended:
+            error = ended.error
+    if error is not None:
+        raise error
+    if runner.started == 0:
+        raise unsupported("A server that starts no strategy", _ENTRY_POINTS)
 
 
-def _client_for(
-    strategy: Any,
-    app: ClientApp,
-    node: Context,
-    folder: Path,
-    grid: object,
-    initial_arrays: ArrayRecord,
-    num_rounds: int = 3,
-    timeout: float = 3600,
-    train_config: Mapping[str, Any] | None = None,
-    evaluate_config: Mapping[str, Any] | None = None,
-    evaluate_fn: Callable[..., object] | None = None,
-) -> FlowerClient:
-    """From `grid` on, the arguments are those of `Strategy.start`."""
-    job = job_sections(strategy, num_rounds, timeout)
-    if metrics := default_metrics(folder, strategy.weighted_by_key):
-        job["training"]["metrics"] = metrics
-    if evaluate_fn is not None:
-        _log.warning("evaluate_fn is not run, because there is no server. It has no effect on the model.")
+class _Ended(BaseException):
+    """Carries an error through a script that catches every `Exception` to reconnect."""
 
-    # With a positive weight, the node adds this key from the job.
-    proximal = {"proximal-mu": 0.0} if isinstance(strategy, FedProx) and strategy.proximal_mu == 0 else {}
-    configs = {"runConfig": _checked(node.run_config), "trainConfig": _checked({**(train_config or {}), **proximal})}
-    if strategy.fraction_evaluate > 0 and "evaluate.default" in app._registered_funcs:
-        configs["evaluateConfig"] = _checked(evaluate_config or {})
-    return FlowerClient(app, strategy, initial_arrays, node, configs, job)
+    def __init__(self, error: Exception):
+        self.error = error
 
 
-def _checked(config: Mapping[str, Any]) -> Config:
-    for key, value in config.items():
-        for one in value if isinstance(value, list) else [value]:
-            is_number = (isinstance(one, int) and abs(one) <= MAX_CONFIG_INTEGER) or (
-                isinstance(one, float) and math.isfinite(one)
-            )
-            if not is_number and not isinstance(one, str):
+class _Reached(BaseException):
+    """Stops the server's code at Flower's entry point."""
+
+    def __init__(self, server: Any):
+        self.server = server
+
+
+class _Runner:
+    """Stands in for Flower's entry points. None of them opens a connection."""
+
+    def __init__(self, name: str, folder: Path, project: Project, node_config: Config, directory: str | None):
+        self._name, self._folder, self._project = name, folder, project
+        self._node_config, self._directory = node_config, directory
+        self._node_id = 1 + secrets.randbelow(2**31)
+        self._use_client: Callable[[Any], None] | None = None
+        self._is_rerun = False
+        self.started = 0
+
+    @contextlib.contextmanager
+    def entry_points(self) -> Iterator[None]:
+        set_identity(self._node_id)
+        functions: dict[str, Callable[..., Any]] = {
+            **dict.fromkeys(("start_server", "start_driver", "start_grid"), _uncaught(self._start_server)),
+            **dict.fromkeys(("start_client", "start_numpy_client"), _uncaught(self._start_client)),
+            **{name: _uncaught(refuse_simulation, name) for name in ("start_simulation", "run_simulation")},
+        }
+        methods = [
+            ("flwr.serverapp.strategy", "Strategy", "start", self._start_strategy),
+            ("flwr.server.workflow", "DefaultWorkflow", "__call__", self._run_workflow),
+        ]
+        with contextlib.ExitStack() as stack:
+            for module, kind, name, method in methods:
+                # Older versions have neither.
+                with contextlib.suppress(ImportError):
+                    owner = getattr(importlib.import_module(module), kind)
+                    stack.enter_context(mock.patch.object(owner, name, _uncaught(method)))
+            stack.enter_context(replaced(functions))
+            yield
+
+    def _start_server(
+        self, *, server: Any = None, config: Any = None, strategy: Any = None, client_manager: Any = None, **_: Any
+    ) -> Any:
+        outcome = self._serve_job(OlderServer(server, config, strategy, client_manager))
+        if server is not None:
+            server.parameters = outcome.parameters
+        return outcome.history
+
+    def _run_workflow(self, workflow: Any, /, grid: object = None, context: Any = None, driver: object = None) -> None:
+        for part in (workflow.fit_workflow, workflow.evaluate_workflow):
+            if not getattr(part, "__module__", "").endswith(".default_workflows"):
                 raise unsupported(
-                    f"The value of {key}",
-                    "A job's configuration holds strings, booleans, finite floats and integers below 2^53.",
+                    f"The workflow {getattr(part, '__name__', type(part).__name__)}",
+                    "The node runs the rounds itself, with secure aggregation. Use a plain DefaultWorkflow().",
                 )
-    return dict(config)
+        outcome = self._serve_job(OlderServer(None, context.config, context.strategy, context.client_manager))
+
+        context.history = outcome.history
+        if hasattr(context.state, "array_records"):
+            context.state["parameters"] = converter("parameters_to_arrayrecord")(outcome.parameters, True)
+        else:
+            record = converter("parameters_to_parametersrecord")(outcome.parameters, True)
+            context.state.parameters_records["parameters"] = record
+
+    def _start_strategy(self, *args: Any, **options: Any) -> Any:
+        if not RUNS_MESSAGE_API:
+            raise unsupported(f"The Message API of flwr {INSTALLED_VERSION}", f"Install flwr {SUPPORTED_VERSION}.x.")
+        from .message_api import MessageServer
+
+        return self._serve_job(MessageServer(*args, **options))
+
+    def _start_client(self, *, client: Any = None, client_fn: Any = None, **_: Any) -> None:
+        Calls.count += 1
+        use, self._use_client = self._use_client, None
+        if use is None:
+            raise unsupported(
+                "start_client in the server's code, or a second time,",
+                "Each organization runs one client. Call it once, in the client's script.",
+            )
+        if (client is None) == (client_fn is None):
+            raise unsupported("start_client without exactly one of client and client_fn", "Flower needs one too.")
+        use(client_fn if client is None else client)
+
+    def _serve_job(self, server: Any) -> Any:
+        """Runs the client's code, serves a job with its client, and returns the job's result."""
+        if self._is_rerun:
+            raise _Reached(server)
+        Calls.count += 1
+        self.started += 1
+        project, results = self._project, []
+
+        def server_for(run_config: Config) -> Any:
+            # A later strategy cannot be reached again. In the Message API, the job has all that its clients get.
+            keeps_own = self.started > 1 and not isinstance(server, OlderServer)
+            return server if keeps_own or run_config == project.run_config else self._rerun_server(run_config)
+
+        def use(client: Any) -> None:
+            site = Site(client, self._node_id, self._node_config, own_sources(self._folder, project.files))
+            model = FlowerClient(server.offer(site, project.run_config, server_for))
+            _log.info(
+                "%s is ready as trainer %s. Its jobs get secure aggregation and no record-level privacy.",
+                type(server.strategy).__name__,
+                self._name,
+            )
+            serve(self._name, cast(Model, model), [], self._directory, answers=model)
+            results.append(model.result())
+
+        self._use_client = use
+        project.run_client(use)
+        if not results:
+            raise unsupported("A client's script that starts no client", "Call start_client or start_numpy_client.")
+        return results[0]
+
+    def _rerun_server(self, run_config: Config) -> Any:
+        """Runs the server's code again up to the entry point, so that its functions follow a job's configuration."""
+        if self.started > 1:
+            raise unsupported(
+                "A later strategy of a server whose configuration differs from the job's",
+                "Start this process with the submitter's --run-config or --server-args.",
+            )
+        _log.warning("The job has another configuration than this process, so the server's code starts again with it.")
+        self._is_rerun = True
+        try:
+            self._project.run_server(run_config)
+        except _Reached as reached:
+            return reached.server
+        finally:
+            self._is_rerun = False
+        raise unsupported("A server that starts no strategy under the job's configuration", _ENTRY_POINTS)
 
 
-def _read_settings(folder: Path) -> dict[str, Any]:
-    path = folder / "pyproject.toml"
-    try:
-        return dict(tomllib.loads(path.read_text(encoding="utf-8"))["tool"]["flwr"]["app"])
-    except (OSError, ValueError, KeyError) as error:
-        raise AlthingError(
-            f"Cannot read [tool.flwr.app] from {path}. Pass the folder of a Flower app.", code="trainer.unreadable_code"
-        ) from error
+def _uncaught(function: Callable[..., Any], *first: Any) -> Callable[..., Any]:
+    def call(*args: Any, **options: Any) -> Any:
+        try:
+            return function(*first, *args, **options)
+        except Exception as error:
+            raise _Ended(error) from None
 
-
-def _load(settings: Mapping[str, Any], component: str, kind: type) -> Any:
-    module, _, attribute = settings.get("components", {}).get(component, "").partition(":")
-    found = getattr(importlib.import_module(module), attribute, None) if module else None
-    if not isinstance(found, kind):
-        message = (
-            f"tool.flwr.app.components.{component} in pyproject.toml must name a {kind.__name__}, as module:attribute."
-        )
-        raise AlthingError(message, code="trainer.unreadable_code")
-    return found
-
-
-class _NoGrid:
-    """Refuses a `ServerApp` that talks to nodes itself, since no organization's reply is ever visible alone."""
-
-    def __getattr__(self, name: str) -> NoReturn:
-        # A strategy with its own `start` is best refused by its name.
-        frame = sys._getframe(1)
-        while frame is not None:
-            if isinstance(caller := frame.f_locals.get("self"), Strategy):
-                require_supported(caller)
-            frame = frame.f_back  # type: ignore[assignment]
-        raise unsupported(f"A ServerApp that uses grid.{name}", "Only a strategy's `start` may use the grid.")
+    return call
