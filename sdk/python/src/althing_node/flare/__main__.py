@@ -1,0 +1,50 @@
+"""The command `python -m althing_node.flare`."""
+
+import argparse
+import logging
+import os
+import sys
+from pathlib import Path
+
+from ..errors import AlthingError
+from .script import Script, serve_script
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(
+        prog="python -m althing_node.flare",
+        description="Runs a script for FLARE's Client API as a trainer, with secure aggregation and no record-level "
+        "privacy. The script's own arguments follow `--`.",
+    )
+    parser.add_argument("name", help="the trainer's name, as given to `althing trainer add`")
+    parser.add_argument("script", type=Path, help="the script that calls flare.receive() and flare.send()")
+    parser.add_argument(
+        "--model",
+        required=True,
+        metavar="MODULE:CLASS",
+        help="a class or function that returns the first model: a PyTorch module, or a dictionary of arrays",
+    )
+    parser.add_argument("--folder", type=Path, help="the folder of the script's own modules (default: the script's)")
+    parser.add_argument("--data-dir", help="the node's data directory (default: ALTHING_DATA_DIR or ~/.althing)")
+    parser.add_argument("--site-name", help="what flare.get_site_name() returns (default: ALTHING_SITE_NAME, or NAME)")
+    given = sys.argv[1:]
+    end = given.index("--") if "--" in given else len(given)
+    args = parser.parse_args(given[:end])
+
+    log = logging.getLogger("althing_node")
+    log.addHandler(logging.StreamHandler())
+    log.setLevel(logging.INFO)
+    # The script may give the root logger a handler, which would repeat each line.
+    log.propagate = False
+
+    path = args.script.absolute()
+    site = args.site_name or os.environ.get("ALTHING_SITE_NAME") or args.name
+    script = Script(path, (args.folder or path.parent).absolute(), given[end + 1 :], args.model, site)
+    try:
+        serve_script(args.name, script, args.data_dir)
+    except AlthingError as error:
+        sys.exit(f"error: {error}")
+
+
+if __name__ == "__main__":
+    main()

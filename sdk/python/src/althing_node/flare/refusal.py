@@ -1,0 +1,7 @@
+"""The error for what the FLARE adapter cannot run."""
+
+from ..errors import AlthingError
+
+
+def unsupported(what: str, advice: str) -> AlthingError:
+    return AlthingError(f"{what} is not supported. {advice}", code="trainer.flare_unsupported")
