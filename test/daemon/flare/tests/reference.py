@@ -31,4 +31,7 @@ if __name__ == "__main__":
     recipe.execute(SimEnv(clients=list(sites), workspace_root=str(workspace)))
 
     trained = torch.load(next(workspace.rglob("FL_global_model.pt")), weights_only=False)["model"]
-    print(trained.keys())
+    lines = next(workspace.rglob("round_metrics.jsonl")).read_text().splitlines()
+    metrics = [{one["name"]: one["value"] for one in json.loads(line)["aggregated_metrics"]} for line in lines]
+    tensors = {name: one.flatten().tolist() for name, one in trained.items()}
+    Path("reference.json").write_text(json.dumps({"tensors": tensors, "metrics": metrics}))

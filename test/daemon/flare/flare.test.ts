@@ -1,0 +1,219 @@
+/** Unchanged scripts for FLARE's Client API on three nodes, compared with FLARE's own FedAvg. */
+
+import { type ChildProcess, execFile } from "node:child_process";
+import { appendFile, cp, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import type { RoundView } from "../../../node/api/jobs/jobs.ts";
+import { readCodeFolder } from "../../../node/cli/jobs/codeFolder.ts";
+import { canRunIsolated, ISOLATED } from "../../../testnet/ray/isolation.ts";
+import { findPython } from "../../python.ts";
+import { approveFromInbox } from "../asPeopleDo.ts";
+import { digitsSlice, Fleet, type FleetNode } from "../fleet.ts";
+
+const TEST_MS = 900_000;
+const ROUNDS = 3;
+const ROOT = join(import.meta.dirname, "../../..");
+const SDK = join(ROOT, "sdk/python/src");
+const TESTS = join(import.meta.dirname, "tests");
+/** The nodes' Python has no nvflare. */
+const PLAIN = { PYTHONPATH: SDK, PYTHONDONTWRITEBYTECODE: "1", OMP_NUM_THREADS: "1" };
+const WITH_FLARE = {
+	...PLAIN,
+	PATH: process.env.PATH,
+	PYTHONPATH: [SDK, process.env.ALTHING_FLARE_PACKAGES].filter(Boolean).join(delimiter),
+};
+const SCHEMA = {
+	name: "digits-v1",
+	label: { kind: "class", column: "digit", classes: [..."0123456789"] },
+	features: { heldBy: "trainer" },
+};
+const canRun = canRunIsolated(WITH_FLARE, "nvflare", "torch", "pytorch_lightning");
+
+type Tensors = Record<string, number[]>;
+type Metrics = Record<string, number>;
+
+let scratch: string;
+const children: ChildProcess[] = [];
+
+function python(cwd: string, env: NodeJS.ProcessEnv, ...args: string[]) {
+	const running = promisify(execFile)("env", [...ISOLATED, "python3", ...args], {
+		cwd,
+		env: { ...WITH_FLARE, HOME: cwd, ...env },
+		maxBuffer: 2 ** 24,
+	});
+	children.push(running.child);
+	return running;
+}
+
+/** Runs a program in a new folder, and returns the JSON file that it writes there. */
+async function resultOf(file: string, program: string, ...args: string[]) {
+	const cwd = await mkdtemp(join(scratch, "run-"));
+	await python(cwd, {}, join(TESTS, program), ...args);
+	const result: { tensors: Tensors; metrics: Metrics[]; steps?: number[] } = JSON.parse(
+		await readFile(join(cwd, file), "utf8"),
+	);
+	return result;
+}
+
+function underFlare(folder: string, sites: readonly string[]) {
+	return resultOf("reference.json", "reference.py", folder, `${ROUNDS}`, ...sites);
+}
+
+/** Returns the largest difference of a value. */
+function distance(own: Tensors, flare: Tensors): number {
+	expect(Object.keys(own).sort()).toEqual(Object.keys(flare).sort());
+	const differences = Object.entries(own).flatMap(([name, values]) =>
+		values.map((value, i) => value - flare[name]![i]!),
+	);
+	return Math.max(...differences.map(Math.abs));
+}
+
+function near(rounds: readonly Metrics[]) {
+	return rounds.map((round) =>
+		Object.fromEntries(Object.entries(round).map(([key, value]) => [key, expect.closeTo(value, 4)])),
+	);
+}
+
+function named({ namedMetrics = [] }: RoundView): Metrics {
+	return Object.fromEntries(namedMetrics.map(({ name, value }) => [name, value]));
+}
+
+function jobOf(name: string, training: object, model: object = {}) {
+	return {
+		name,
+		data: { set: name },
+		model: { kind: "trainer", name, ...model },
+		training,
+		privacy: { mechanism: "none" },
+		aggregation: { phaseTimeoutMs: 30_000 },
+	};
+}
+
+beforeAll(async () => {
+	scratch = await mkdtemp(join(tmpdir(), "flare-"));
+});
+afterAll(async () => {
+	for (const child of children) child.kill("SIGKILL");
+	await rm(scratch, { recursive: true, force: true });
+});
+
+describe.skipIf(!canRun)("the FLARE adapter", { timeout: TEST_MS }, () => {
+	it("passes its cases without a node", async () => {
+		const { stderr } = await python(scratch, {}, join(TESTS, "adapter_cases.py"));
+		expect(stderr).toMatch(/OK\n$/);
+	});
+
+	it("patches a Lightning trainer as FLARE does", async ({ annotate }) => {
+		const folder = join(TESTS, "lightning");
+		const [flare, own] = await Promise.all([
+			underFlare(folder, [""]),
+			resultOf("althing.json", "local_node.py", folder, `${ROUNDS}`),
+		]);
+
+		expect(distance(own.tensors, flare.tensors)).toBeLessThan(1e-5);
+		expect(own.metrics).toEqual([...near(flare.metrics), { val_loss: expect.any(Number) }]);
+		expect(own.steps).toEqual([10, 10, 10, 10]);
+		await annotate(`distance ${distance(own.tensors, flare.tensors)}`);
+	});
+});
+
+describe.skipIf(!canRun)("a FLARE script on three nodes", { timeout: TEST_MS }, () => {
+	let fleet: Fleet;
+	const recordsOf = (place: number) => join(fleet.base, `site-${place}`, "digits.csv");
+	const register = (node: FleetNode, name: string) =>
+		node.call("data.add", { name, path: `trainer://${name}`, description: SCHEMA });
+
+	async function weightsOf(job: string): Promise<Tensors> {
+		const env = { ALTHING_DATA_DIR: fleet.node(0).directory };
+		return JSON.parse((await python(scratch, env, join(TESTS, "weights.py"), job)).stdout);
+	}
+
+	beforeAll(async () => {
+		fleet = await Fleet.empty();
+		for (const place of [0, 1, 2]) {
+			await mkdir(dirname(recordsOf(place)));
+			// A half, a quarter and an eighth of the digits, so that the weights matter.
+			await writeFile(recordsOf(place), digitsSlice(2 ** place - 1, 2 ** (place + 1)));
+			const environment = { ...PLAIN, ALTHING_SITE_NAME: `site-${place + 1}` };
+			const records = { digits: recordsOf(place) };
+			await fleet.add({ bundles: { records, python: findPython().program, readOnly: [SDK], environment } });
+		}
+		await Promise.all(fleet.nodes.map((node) => node.start()));
+		await fleet.found({ privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } });
+	}, TEST_MS);
+	afterAll(() => fleet?.end());
+
+	it("matches FLARE's FedAvg as sent code with arguments", async ({ annotate }) => {
+		const folder = join(scratch, "example");
+		await cp(join(ROOT, "examples/flare-pytorch"), folder, { recursive: true });
+		// Both systems must start from the same model.
+		await appendFile(join(folder, "model.py"), "torch.manual_seed(0)\n");
+		const sites = [0, 1, 2].map((place) => `--data ${recordsOf(place)} --epochs 2 --lr 0.02`);
+		const flare = await underFlare(folder, sites);
+
+		const own = fleet.node(0);
+		const spec = jobOf("digits", { rounds: ROUNDS }, { arguments: { epochs: 2, lr: 0.02 } });
+		const submission = { spec, code: [...(await readCodeFolder(folder)).files] };
+		const admit = async (node: FleetNode, request: string) => {
+			await node.call("trainer.approve", { request });
+			await register(node, "digits");
+		};
+		await admit(own, (await own.call("job.submit", submission).catch((thrown) => thrown)).facts.request);
+		const { id: job } = await own.call("job.submit", submission);
+		await Promise.all(
+			fleet.nodes.slice(1).map(async (node) => {
+				await node.untilEvent("job.approval_wanted", (event) => event.job === job);
+				await admit(node, (await node.call("inbox.show", { request: job })).code!.request!);
+				await node.call("job.approve", { job });
+			}),
+		);
+		const { history, finalEvaluation } = await own.untilCompleted(job);
+
+		const largest = distance(await weightsOf(job), flare.tensors);
+		expect(largest).toBeLessThan(1e-4);
+		expect(history.map(named)).toEqual(near(flare.metrics));
+		expect(named(finalEvaluation!).val_loss).toBeLessThan(flare.metrics.at(-1)!.val_loss!);
+		await expect
+			.poll(async () => (await fleet.node(1).call("trainer.log", { name: "digits" })).text, {
+				timeout: 60_000,
+			})
+			.toMatch(/site-2 has trained in round 2\n.*exit code 0\n$/);
+		await annotate(JSON.stringify({ largest, althing: history.map(named), flare: flare.metrics }));
+	});
+
+	it("continues after a script's exception, and stops early", async () => {
+		const folder = join(TESTS, "arrays");
+		const start = (place: number, ...own: string[]) =>
+			python(
+				scratch,
+				{ TARGET: "4.5" },
+				...["-m", "althing_node.flare", "arrays", join(folder, "client.py"), "--model", "model:zeros"],
+				...["--data-dir", fleet.node(place).directory, "--site-name", `site-${place + 1}`, "--", ...own],
+			);
+		for (const node of fleet.nodes) await node.call("trainer.add", { name: "arrays", folder });
+		const others = Promise.all([start(0), start(1)]);
+		const failed = start(2, "--fail-in-round", "1").catch((error) => error);
+		for (const node of fleet.nodes) await Promise.race([others, register(node, "arrays")]);
+
+		const node = fleet.node(0);
+		const spec = jobOf("arrays", { rounds: 20, patience: 1, keep: { best: { lowest: "distance" } } });
+		await expect(node.call("job.submit", { spec: { ...spec, privacy: { epsilon: 4 } } })).rejects.toThrow(
+			"no record-level privacy",
+		);
+		const { id: job } = await node.call("job.submit", { spec });
+		await approveFromInbox(fleet.nodes.slice(1), job);
+		expect(await failed).toMatchObject({
+			code: 1,
+			stderr: expect.stringMatching(/client.py", line \d+.*\n.*\nZeroDivisionError: in the script\n$/),
+		});
+		await Promise.all([others, start(2)]);
+
+		// Each round adds (1 + 2 + 2 x 3) / 4, so none has gone without the third site.
+		const { history } = await node.untilCompleted(job);
+		expect(history.map(named)).toEqual(near([4.5, 2.25, 0, 2.25].map((value) => ({ distance: value }))));
+		expect(await weightsOf(job)).toEqual({ numpy_key: [6.75, 6.75] });
+	});
+});

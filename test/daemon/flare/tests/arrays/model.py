@@ -1,0 +1,5 @@
+import numpy
+
+
+def zeros():
+    return numpy.zeros((1, 2))
