@@ -199,7 +199,11 @@ describe.skipIf(!canRun)("a FLARE script on three nodes", { timeout: TEST_MS }, 
 		for (const node of fleet.nodes) await Promise.race([others, register(node, "arrays")]);
 
 		const node = fleet.node(0);
-		const spec = jobOf("arrays", { rounds: 20, patience: 1, keep: { best: { lowest: "distance" } } });
+		const spec = {
+			...jobOf("arrays", { rounds: 20, patience: 1, keep: { best: { lowest: "distance" } } }),
+			// A round that needs the failed site starts again only after several of these.
+			aggregation: { phaseTimeoutMs: 2000 },
+		};
 		await expect(node.call("job.submit", { spec: { ...spec, privacy: { epsilon: 4 } } })).rejects.toThrow(
 			"no record-level privacy",
 		);

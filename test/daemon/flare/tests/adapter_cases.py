@@ -281,14 +281,14 @@ class Names(Case):
             SummaryWriter().add_scalars("b", {"c": 2})
             MLflowWriter().log_metric("d", 3, 4)
             MLflowWriter().log_params({"lr": 0.1})
-            WandBWriter().log({"e": 4, "picture": "5"}, step=5)
+            WandBWriter().log({"e": 4}, step=5)
             flare.log("f", 5, flare.AnalyticsDataType.SCALAR, global_step=6)
         """
         with mock.patch.object(tracking, "log_scalar") as log_scalar, self.assertLogs("althing_node") as logs:
             self.run_script(textwrap.dedent(text) + LOOP)
         recorded = [call.args for call in log_scalar.call_args_list]
         self.assertEqual(recorded, [("a", 1, 2), ("b/c", 2, None), ("d", 3, 4), ("e", 4, 5), ("f", 5, 6)])
-        self.assertRegex("".join(logs.output), "'lr': 0.1.*picture is not recorded")
+        self.assertIn("'lr': 0.1", logs.output[0])
 
 
 class Metrics(Case):

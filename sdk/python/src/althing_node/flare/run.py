@@ -61,13 +61,13 @@ class ScriptRun:
         change = self.params.change(model.params, start) if task.needs_change else None
         meta = model.meta or {}
         metrics = model.metrics or meta.get(FLMetaKey.INITIAL_METRICS) or {}
-        numbers = {name: as_number(value) for name, value in metrics.items()}
+        numbers = {name: _as_number(value) for name, value in metrics.items()}
 
         self._exchange.reply(Result(_steps_in(meta), numbers, change))
         self._received, self.has_sent = None, True
 
 
-def as_number(value: Any) -> float | None:
+def _as_number(value: Any) -> float | None:
     """Returns a number, or a tensor or array with one element, as a float. Anything else is None."""
     try:
         number = value.item() if hasattr(value, "item") else value

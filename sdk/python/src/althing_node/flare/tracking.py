@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import functools
 import logging
 from collections.abc import Mapping
 from typing import Any
 
 from ..scalars import log_scalar
 from .fl_model import AnalyticsDataType
-from .run import as_number
 
 _log = logging.getLogger("althing_node")
 
@@ -26,17 +24,8 @@ def log(key: str, value: Any, data_type: AnalyticsDataType, ctx: object = None, 
         _log.info("%s: %s", key, value)
         return
 
-    step = options.get("global_step")
     for tag, one in values.items():
-        if (number := as_number(one)) is None:
-            _warn_once(f"{tag} is not recorded whenever it is not one number.")
-        else:
-            log_scalar(tag, number, None if step is None else int(step))
-
-
-@functools.cache
-def _warn_once(text: str) -> None:
-    _log.warning(text)
+        log_scalar(tag, one, options.get("global_step"))
 
 
 def get_logger(subject: object = None, name: str | None = None) -> logging.Logger:
