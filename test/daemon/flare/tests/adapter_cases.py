@@ -238,6 +238,20 @@ class Names(Case):
         self.run_script(textwrap.dedent(text) + LOOP, files={"job.py": "from nvflare.recipe import SimEnv"})
         self.assertEqual(self.seen, [True, 4.5, "NUM_STEPS_CURRENT_ROUND", "numpy"])
 
+    def test_a_spawned_worker_can_import_the_script(self):
+        text = """
+            import multiprocessing
+            import nvflare.client as flare
+            def find():
+                return flare.FLModel.__module__
+            if __name__ == "__main__":
+                multiprocessing.set_start_method("spawn")
+                with multiprocessing.Pool(1) as pool:
+                    assert pool.apply(find) == "althing_node.flare.fl_model"
+                flare.send(flare.FLModel(params=flare.receive().params))
+        """
+        self.assertEqual(self.run_script(text, requests(2), head="").said("weight"), [1, 1, 0])
+
     def test_others_are_refused_by_name(self):
         for line, words in {
             "from nvflare.app_opt.pt.scaffold import PTScaffoldHelper": "PTScaffoldHelper is not supported. The node",
@@ -312,7 +326,8 @@ class Metrics(Case):
         """
         with self.assertLogs("althing_node") as logs:
             node = self.run_script(text, files={"own.py": own})
-        self.assertEqual(list(node.client.flare["job"]["training"]["metrics"]), "accuracy auc f1 loss recall".split())
+        names = list(node.client.flare["job"]["training"]["metrics"])
+        self.assertEqual(names, ["accuracy", "auc", "f1", "loss", "recall"])
         self.assertEqual(
             node.answers[0], {"weight": 1, "metric:loss": 1, "metric:auc": 2, "metric:f1": 3, "metric:recall": 4}
         )

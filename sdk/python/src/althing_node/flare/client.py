@@ -68,20 +68,21 @@ class FlareClient(Answers):
         if kind == "evaluate" and not facts["metrics"]:
             return {"weight": 0, **self._examples}, {}
 
-        result, weight = self._train(task) if kind == "train" or not self._validates else self._validate(task)
+        is_validation = kind == "evaluate" and self._validates
+        result, weight = self._ask_to_validate(task) if is_validation else self._ask_to_train(task)
         said = {"weight": weight, **self._examples, **self._metric_filter.select(result.metrics, facts["metrics"])}
         return said, {} if result.change is None else {"values": result.change}
 
-    def _train(self, task: Task) -> tuple[Result, float]:
+    def _ask_to_train(self, task: Task) -> tuple[Result, float]:
         result = self._ask(task)
         self._weights[task.job] = result.steps or DEFAULT_WEIGHT
         return result, self._weights[task.job]
 
-    def _validate(self, task: Task) -> tuple[Result, float]:
+    def _ask_to_validate(self, task: Task) -> tuple[Result, float]:
         """A result without steps gets the weight of the rounds, so that the final metrics continue the curve."""
         result = self._ask(dataclasses.replace(task, name=AppConstants.TASK_VALIDATION))
         weight = result.steps or self._weights.get(task.job)
         if weight is None:
             _log.info("This process has trained in no round. It trains once for its weight, and discards the model.")
-            _, weight = self._train(task)
+            _, weight = self._ask_to_train(task)
         return result, weight

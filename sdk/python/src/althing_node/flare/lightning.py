@@ -76,7 +76,7 @@ class _Rounds(Callback):  # type: ignore[misc]
         if received is None:
             return False
         if received.params.keys().isdisjoint(module.state_dict()):
-            raise unsupported("A first model with none of the module's tensors", "Let --model name the LightningModule.")
+            raise unsupported("A first model with none of the module's tensors", "Let --model name the module.")
         module.load_state_dict(received.params, strict=self._is_strict)
         return True
 

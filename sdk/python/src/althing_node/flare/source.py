@@ -6,7 +6,6 @@ import ast
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from ..apps import parse_own_sources
 from .fl_model import FLMetaKey
 from .names import require_known
 from .refusal import unsupported
@@ -28,17 +27,16 @@ class Source:
         files = [script, *(file for root in roots for file in _files_of(root, model_module))]
         # The list grows meanwhile.
         for file in files:
-            home = next(root for root in (*roots, file.parent) if file.resolve().is_relative_to(root.resolve()))
-            for tree in parse_own_sources(home, [file]):
-                self.trees.append(tree)
-                files += [one for one in dict.fromkeys(_imported_files(tree, file, roots)) if one not in files]
+            tree = ast.parse(file.read_bytes(), file)
+            self.trees.append(tree)
+            files += [one for one in dict.fromkeys(_imported_files(tree, file, roots)) if one not in files]
         self.flare_names = sorted({name for tree in self.trees for name in _flare_names(tree)})
 
     @property
     def validates(self) -> bool:
         """Whether the script asks if a task is an evaluation."""
-        names = (node for tree in self.trees for node in ast.walk(tree) if isinstance(node, ast.Name | ast.Attribute))
-        return any(last_name(node) == "is_evaluate" for node in names)
+        calls = (node for tree in self.trees for node in ast.walk(tree) if isinstance(node, ast.Call))
+        return any(last_name(call.func) == "is_evaluate" for call in calls)
 
     @property
     def uses_lightning(self) -> bool:
@@ -50,9 +48,9 @@ class Source:
             require_known(name)
         if not any(name.startswith(_CLIENT_MODULES) for name in self.flare_names):
             raise unsupported("A script that does not import nvflare.client", "Name the script that trains at a site.")
-        for key in sorted(key for tree in self.trees for key in _required_meta(tree) - _KNOWN_META):
+        if unknown := {key for tree in self.trees for key in _required_meta(tree)} - _KNOWN_META:
             raise unsupported(
-                f'Reading meta["{key}"] of a received model',
+                f'Reading meta["{min(unknown)}"] of a received model',
                 "Only a custom server sends it. Make it an argument of the script.",
             )
 
@@ -103,7 +101,8 @@ def _flare_names(tree: ast.Module) -> Iterator[str]:
     for node in _executed(tree):
         attributes: list[str] = []
         while isinstance(node, ast.Attribute):
-            node, attributes = node.value, [node.attr, *attributes]
+            attributes.insert(0, node.attr)
+            node = node.value
         if isinstance(node, ast.Name) and node.id in bound:
             yield ".".join([bound[node.id], *attributes])
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import sys
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, TypeAlias
 
 import numpy
 from numpy.typing import NDArray
@@ -13,7 +13,7 @@ from numpy.typing import NDArray
 from .fl_model import ExchangeFormat, NPConstants
 from .refusal import unsupported
 
-Vector = NDArray[numpy.float32]
+Vector: TypeAlias = NDArray[numpy.float32]
 
 # float32 holds every integer up to this one.
 MAX_INTEGER = 2**24
@@ -72,14 +72,17 @@ class ParamsLayout:
         if not isinstance(params, Mapping) or not params:
             raise unsupported("A result of training without a dictionary of params", "Send the trained model.")
         sent = _flattened(params)
-        for name in sent.keys() - self.shapes.keys():
+        if extra := sent.keys() - self.shapes.keys():
+            name = min(map(str, extra))
             raise unsupported(f"Sending {name}, which the first model lacks,", "Let --model return every tensor.")
         # FLARE would drop an omitted tensor from the global model. Here, its first value would overwrite the script's.
-        for name in self.shapes.keys() - sent.keys() if start is not None else ():
+        if start is not None and (omitted := self.shapes.keys() - sent.keys()):
+            name = min(omitted)
             raise unsupported(f"Sending FULL params without {name}", "Let --model return only the shared tensors.")
 
         change = numpy.zeros(len(self.initial), numpy.float32)
-        parts, starts = self._parts(change), {} if start is None else self._parts(start)
+        parts = self._parts(change)
+        starts: dict[str, Vector] = {} if start is None else self._parts(start)
         for name, value in sent.items():
             array = _array_of(name, value)
             if array.shape != self.shapes[name]:
@@ -155,5 +158,5 @@ def _require_exchangeable(name: str, array: NDArray[Any]) -> None:
     if array.size == 0 or not -largest <= float(array.min()) <= float(array.max()) <= largest:
         raise unsupported(
             f"The tensor {name}",
-            f"The model is held in float32, so each needs one or more finite numbers, and integers up to {MAX_INTEGER}.",
+            f"The model is held in float32, so each must hold finite numbers, and integers only up to {MAX_INTEGER}.",
         )
