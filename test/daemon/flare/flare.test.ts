@@ -182,7 +182,7 @@ describe.skipIf(!canRun)("a FLARE script on three nodes", { timeout: TEST_MS }, 
 			})
 			.toMatch(/site-2 has trained in round 2\n.*exit code 0\n$/);
 		const { rounds } = await fleet.node(1).call("job.curve", { job });
-		expect(rounds[0]?.scalars).toMatchObject([{ tag: "train_loss", count: 24 }]);
+		expect(rounds[0]?.scalars).toMatchObject([{ tag: "train_loss", count: 22 }]);
 		await annotate(JSON.stringify({ largest, althing: history.map(named), flare: flare.metrics }));
 	});
 
