@@ -18,6 +18,7 @@ import { rosterOf } from "../federation/roster.ts";
 import { Inbox } from "../inbox/inbox.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import { examineNode } from "../monitoring/doctor.ts";
+import { isolationChecks } from "../monitoring/isolationChecks.ts";
 import { Resources } from "../monitoring/resources.ts";
 import { declareState } from "../monitoring/scrape.ts";
 import { certificateChecks, proxyChecks } from "../outbound/checks.ts";
@@ -25,6 +26,7 @@ import type { TokenStore } from "../rpc/tokens.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
 import type { Membership } from "./federation.ts";
+import { secretFilesOf } from "./secretFiles.ts";
 import { statusOf } from "./status.ts";
 
 export interface RunningParts extends LocalParts {
@@ -136,11 +138,12 @@ export function servicesOf(
 }
 
 async function examined(
-	{ directory, config, connector, certificate }: NodeContext,
+	node: NodeContext,
 	parts: RunningParts,
 	schedules: Services["schedules"],
 	isForOperator: boolean,
 ) {
+	const { directory, config, connector, certificate } = node;
 	const { store, auditProofs } = parts;
 	const { budgets, datasets, cluster } = parts.data;
 	const { federation, keys } = parts.membership;
@@ -149,6 +152,12 @@ async function examined(
 		const set = datasets.source(name);
 		return set.location.kind === "folder" ? [set] : [];
 	});
+	// Each may take most of the call's time limit.
+	const [ofCluster, isolation] = await Promise.all([
+		cluster && clusterChecks(cluster, folders),
+		config.bundles &&
+			isolationChecks({ config: config.bundles, directory, secretFiles: secretFilesOf(node) }, isForOperator),
+	]);
 	return examineNode({
 		directory,
 		config,
@@ -165,8 +174,8 @@ async function examined(
 		datasets,
 		isForOperator,
 		witnessing: await auditProofs.doctorChecks(),
-		cluster:
-			cluster && (await clusterChecks(cluster, folders)).map(isForOperator ? (check) => check : withoutCause),
+		cluster: isForOperator ? ofCluster : ofCluster?.map(withoutCause),
+		isolation,
 		key: keys.status,
 		connections: [...proxyChecks(connector), ...(await certificateChecks(certificate))],
 	});

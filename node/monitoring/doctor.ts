@@ -57,6 +57,8 @@ export async function examineNode(node: {
 	/** The checks of the proxy and the certificates. */
 	readonly connections?: readonly Check[];
 	readonly cluster?: readonly Check[] | undefined;
+	/** The trials of sent code's isolation. */
+	readonly isolation?: readonly Check[] | undefined;
 	readonly witnessing?: readonly Check[] | undefined;
 }): Promise<DoctorReport> {
 	const checks = [
@@ -72,6 +74,7 @@ export async function examineNode(node: {
 		...(await backends(node.config)),
 		...(node.datasets === undefined ? [] : await dataChecks(node.datasets, node.isForOperator === true)),
 		...(node.cluster ?? []),
+		...(node.isolation ?? []),
 		...budgets(node.accounts ?? []),
 		...scheduleChecks(node.schedules ?? []),
 		...policyChecks(node.config.policy),

@@ -83,6 +83,7 @@ const valuesSchema = z.strictObject({
 		egress: objects,
 	}),
 	resources: object,
+	userNamespace: z.boolean().optional(),
 	podSecurityContext: object,
 	securityContext: object,
 	podAnnotations: texts,

@@ -102,6 +102,8 @@ resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 6Gi } # allow more than config.policy.maximumMemoryMiB per training thread
 
+# Give the pod a user namespace (hostUsers: false). Sent code needs it: see configs/sent-code/values.yaml.
+userNamespace: false
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001

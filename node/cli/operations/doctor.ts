@@ -102,6 +102,13 @@ async function startable(dataDirectory: string): Promise<Check[]> {
 		const { requireListenable } = await import("../../network/libp2p/discovery/addresses.ts");
 		await requireListenable(listen);
 	});
+	if (config.bundles !== undefined)
+		checks.push({
+			name: "sent code",
+			state: "warning",
+			detail: "not tried: only the running node has the restrictions of its unit or container",
+			remedy: "Start the node, and run althing doctor again.",
+		});
 	return [...checks, ...(await connections(dataDirectory, config))];
 }
 

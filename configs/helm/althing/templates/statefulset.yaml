@@ -27,6 +27,9 @@ spec:
       # EKS mounts its own token for a role regardless.
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if .Values.userNamespace }}
+      hostUsers: false
+      {{- end }}
       # The node exits within 10 s after draining.
       terminationGracePeriodSeconds: {{ add .Values.config.jobs.drainSeconds 20 }}
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
