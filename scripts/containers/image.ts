@@ -8,6 +8,7 @@ import type { Podman } from "./podman.ts";
 import { run } from "./programs.ts";
 
 export const IMAGE = "localhost/althing:trial";
+export const PYTHON_IMAGE = "localhost/althing:python";
 const BASE_IMAGE = "localhost/althing-base";
 /** The mount point of npm's cache during the build. */
 const NPM_CACHE = "/npm-cache";
@@ -22,11 +23,13 @@ const LIBRARIES =
 /**
  * Creates the base image.
  * @param root a new folder for the root file system
+ * @param withApt whether images can install packages in it, which takes minutes more
  */
-export async function makeBaseImage(podman: Podman, root: string): Promise<void> {
-	await unpackDebian(root);
+export async function makeBaseImage(podman: Podman, root: string, withApt = false): Promise<void> {
+	await (withApt ? installDebian(root) : unpackDebian(root));
 	await addNode(root);
-	const unused = ["proc", "dev", "var/cache", "var/lib", "usr/share"].map((path) => `--exclude=./${path}`);
+	const left = withApt ? ["var/cache/apt/archives/*.deb"] : ["var/cache", "var/lib", "usr/share"];
+	const unused = ["proc", "dev", ...left].map((path) => `--exclude=./${path}`);
 	await run("tar", ["--create", `--file=${root}.tar`, ...unused, "."], root);
 	await podman.call(
 		"import",
@@ -41,15 +44,26 @@ export async function makeBaseImage(podman: Podman, root: string): Promise<void>
  * needed.
  */
 async function unpackDebian(root: string): Promise<void> {
-	const mirrors = await run("apt-get", ["indextargets", "--format", "$(REPO_URI)", "Label: Debian"]);
-	const [mirror] = mirrors.split("\n");
-	if (!mirror) throw new Error("apt has no Debian mirror. Run apt-get update.");
 	const options = ["--variant=minbase", "--foreign", "--no-merged-usr", "--no-resolve-deps"];
-	await run("debootstrap", [...options, `--include=${LIBRARIES}`, "bookworm", root, mirror]);
+	await run("debootstrap", [...options, `--include=${LIBRARIES}`, "bookworm", root, await debianMirror()]);
 	for await (const file of glob(join(root, `var/cache/apt/archives/{${LIBRARIES}}_*.deb`)))
 		await run("dpkg-deb", ["--extract", file, root]);
 	for (const list of ["passwd", "group"])
 		await cp(join(root, `usr/share/base-passwd/${list}.master`), join(root, "etc", list));
+}
+
+/** Installs Debian, with this machine's settings of apt and its CA certificates for pip. */
+async function installDebian(root: string): Promise<void> {
+	await run("debootstrap", ["--variant=minbase", "bookworm", root, await debianMirror()]);
+	await cp("/etc/apt/apt.conf.d", join(root, "etc/apt/apt.conf.d"), { recursive: true });
+	await writeFile(join(root, "etc/pip.conf"), "[global]\ncert = /usr/local/etc/ca.pem\n");
+}
+
+async function debianMirror(): Promise<string> {
+	const mirrors = await run("apt-get", ["indextargets", "--format", "$(REPO_URI)", "Label: Debian"]);
+	const [mirror] = mirrors.split("\n");
+	if (!mirror) throw new Error("apt has no Debian mirror. Run apt-get update.");
+	return mirror;
 }
 
 /** Adds Node.js and npm, with this machine's registry setting and CA certificates. */
@@ -83,5 +97,14 @@ export async function buildImage(podman: Podman, tarball?: string): Promise<void
 		`--volume=${await run("npm", ["config", "get", "cache"])}:${NPM_CACHE}`,
 		`--tag=${IMAGE}`,
 		...(tarball === undefined ? [ROOT] : [`--build-arg=TARBALL=${basename(tarball)}`, dirname(tarball)]),
+	);
+}
+
+/** Builds configs/sent-code/Dockerfile on {@link IMAGE}, whose base must have apt. */
+export async function buildPythonImage(podman: Podman): Promise<void> {
+	await podman.build(
+		`--build-arg=BASE_IMAGE=${IMAGE}`,
+		`--tag=${PYTHON_IMAGE}`,
+		join(ROOT, "configs/sent-code"),
 	);
 }

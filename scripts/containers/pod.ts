@@ -20,6 +20,7 @@ interface Container {
 		allowPrivilegeEscalation: boolean;
 		readOnlyRootFilesystem: boolean;
 		capabilities: { drop: string[] };
+		procMount?: string;
 	};
 }
 
@@ -29,7 +30,12 @@ interface Probed extends Container, Record<ProbeName, { httpGet: { path: string;
 
 interface PodSpec {
 	readonly terminationGracePeriodSeconds: number;
-	readonly securityContext: { runAsUser: number; runAsGroup: number; fsGroup: number };
+	readonly securityContext: {
+		runAsUser: number;
+		runAsGroup: number;
+		fsGroup: number;
+		seccompProfile: { localhostProfile?: string };
+	};
 	readonly initContainers: Container[];
 	readonly containers: [Probed];
 	readonly volumes: {
@@ -47,7 +53,7 @@ export class Pod {
 	readonly #contents: Readonly<Record<string, Files>>;
 
 	/**
-	 * @param folder where the volumes are stored
+	 * @param folder where the volumes are stored, and in `seccomp` the machine's profiles
 	 * @param contents the files of ConfigMaps and Secrets, by name
 	 */
 	constructor(podman: Podman, folder: string, spec: PodSpec, contents: Readonly<Record<string, Files>>) {
@@ -107,13 +113,16 @@ export class Pod {
 	}
 
 	#argumentsOf({ image, command, args = [], env = [], volumeMounts, securityContext }: Container): string[] {
-		const { runAsUser, runAsGroup, fsGroup } = this.#spec.securityContext;
+		const { runAsUser, runAsGroup, fsGroup, seccompProfile } = this.#spec.securityContext;
+		const profile = seccompProfile.localhostProfile;
 		return [
 			`--user=${runAsUser}:${runAsGroup}`,
 			`--group-add=${fsGroup}`,
 			`--read-only=${securityContext.readOnlyRootFilesystem}`,
 			...securityContext.capabilities.drop.map((name) => `--cap-drop=${name}`),
 			...(securityContext.allowPrivilegeEscalation ? [] : ["--security-opt=no-new-privileges"]),
+			...(securityContext.procMount === "Unmasked" ? ["--security-opt=unmask=ALL"] : []),
+			...(profile === undefined ? [] : [`--security-opt=seccomp=${join(this.#folder, "seccomp", profile)}`]),
 			...env.map(({ name, value }) => `--env=${name}=${value}`),
 			...volumeMounts.map(
 				({ name, mountPath, readOnly }) =>

@@ -12,8 +12,8 @@ import { IMAGE } from "./image.ts";
 import { Pod } from "./pod.ts";
 import type { Podman } from "./podman.ts";
 
-const CONFINED = ["--read-only", "--tmpfs=/tmp", "--cap-drop=ALL", "--security-opt=no-new-privileges"];
-const PASSPHRASE = "a passphrase for trials\n";
+export const CONFINED = ["--read-only", "--tmpfs=/tmp", "--cap-drop=ALL", "--security-opt=no-new-privileges"];
+export const PASSPHRASE = "a passphrase for trials\n";
 const START_MS = 120_000;
 const PACKAGE = "/app/node_modules/althing";
 const DIGITS = `${PACKAGE}/data/digits-8x8.csv.gz`;
@@ -26,12 +26,17 @@ const JOB = {
 	privacy: { mechanism: "distributed_gaussian", epsilon: 4, delta: 1e-6, samplingRate: 0.4, clippingNorm: 1 },
 };
 
+/** Writes a passphrase that only the image's user can read. */
+export async function writePassphrase(path: string): Promise<void> {
+	await writeFile(path, PASSPHRASE, { mode: 0o600 });
+	await chown(path, 10_001, 10_001);
+}
+
 /** The `docker run` of docs/how-to/deploy.md. */
 export async function tryContainer(podman: Podman, folder: string): Promise<void> {
 	const name = "plain";
 	const passphrase = join(folder, "passphrase");
-	await writeFile(passphrase, PASSPHRASE, { mode: 0o600 });
-	await chown(passphrase, 10_001, 10_001);
+	await writePassphrase(passphrase);
 	const volumes = ["--volume=althing:/data", `--volume=${passphrase}:/run/secrets/passphrase:ro`];
 	const start = ["start", "--init", "--organization=Hospital A", "--passphrase-file=/run/secrets/passphrase"];
 	await podman.run("--detach", `--name=${name}`, ...CONFINED, ...volumes, IMAGE, ...start);
@@ -109,7 +114,11 @@ async function assertConfined(podman: Podman, name: string): Promise<void> {
  * Probes a container as a container engine does.
  * @throws Error with the container's log if it exits or times out
  */
-async function untilPasses(podman: Podman, name: string, probe: () => Promise<unknown>): Promise<void> {
+export async function untilPasses(
+	podman: Podman,
+	name: string,
+	probe: () => Promise<unknown>,
+): Promise<void> {
 	const deadline = Date.now() + START_MS;
 	for (;;) {
 		await delay(1000);
