@@ -6,15 +6,20 @@
  * chart's pod, unless `--no-image` is given. With ALTHING_TEST_ALL=1, a missing program is a failure. The image
  * installs the same tarball. With `--from-source`, it builds its own, which takes much longer.
  *
- * Usage: `npm run try:package -- [--no-image | --from-source]`.
+ * `--sent-code` also builds the image with Python, and trains with sent code in a container, in the pod and under
+ * systemd. It downloads Debian's and Python's packages, and takes about eight minutes more.
+ *
+ * Usage: `npm run try:package -- [--no-image | --from-source] [--sent-code]`.
  */
-import { mkdtemp, rm } from "node:fs/promises";
+import { chmod, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { buildImage, makeBaseImage } from "./containers/image.ts";
+import { buildImage, buildPythonImage, makeBaseImage } from "./containers/image.ts";
 import { Podman } from "./containers/podman.ts";
 import { isInstalled } from "./containers/programs.ts";
+import { tryContainerWithCode, tryPodWithCode } from "./containers/sentCode.ts";
+import { tryUnit } from "./containers/systemd.ts";
 import { tryContainer, tryPod } from "./containers/trials.ts";
 import { checkCluster, checkSdks, install, pack, train } from "./package/installation.ts";
 import { reviewInstallation } from "./package/review.ts";
@@ -48,19 +53,33 @@ async function tryInFolder(folder: string, packed: Promise<string>): Promise<voi
 	await step("three nodes", () => train(folder));
 }
 
-async function tryInImage(folder: string, packed: Promise<string> | undefined): Promise<void> {
+async function tryInImage(
+	folder: string,
+	packed: Promise<string> | undefined,
+	withSentCode: boolean,
+): Promise<void> {
 	const podman = new Podman(folder);
 	try {
-		await step("base image", () => makeBaseImage(podman, join(folder, "base")));
+		await step("base image", () => makeBaseImage(podman, join(folder, "base"), withSentCode));
 		const tarball = await packed;
 		await step("image", () => buildImage(podman, tarball));
 		await allOf([
 			step("container", () => tryContainer(podman, folder)),
 			step("pod", () => tryPod(podman, join(folder, "pod"))),
 		]);
+		if (withSentCode) await trySentCode(podman, folder);
 	} finally {
 		await podman.close();
 	}
+}
+
+async function trySentCode(podman: Podman, folder: string): Promise<void> {
+	await step("image with Python", () => buildPythonImage(podman));
+	await step("sent code in a container", () => tryContainerWithCode(podman, join(folder, "container-code")));
+	await step("sent code in the pod", () => tryPodWithCode(podman, join(folder, "pod-code")));
+	// The user namespace's root must reach the images.
+	await chmod(folder, 0o711);
+	await step("sent code under systemd", () => tryUnit(podman, join(folder, "unit-code")));
 }
 
 function canBuildImage(): boolean {
@@ -74,7 +93,11 @@ function canBuildImage(): boolean {
 }
 
 const { values } = parseArgs({
-	options: { image: { type: "boolean", default: true }, "from-source": { type: "boolean", default: false } },
+	options: {
+		image: { type: "boolean", default: true },
+		"from-source": { type: "boolean", default: false },
+		"sent-code": { type: "boolean", default: false },
+	},
 	allowNegative: true,
 });
 const withImage = values.image && canBuildImage();
@@ -83,7 +106,9 @@ try {
 	const packed = step("pack", () => pack(join(folder, "packed")));
 	await allOf([
 		tryInFolder(join(folder, AWKWARD_FOLDER), packed),
-		...(withImage ? [tryInImage(folder, values["from-source"] ? undefined : packed)] : []),
+		...(withImage
+			? [tryInImage(folder, values["from-source"] ? undefined : packed, values["sent-code"])]
+			: []),
 	]);
 } finally {
 	await rm(folder, { recursive: true, force: true });

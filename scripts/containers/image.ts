@@ -104,6 +104,7 @@ export async function buildImage(podman: Podman, tarball?: string): Promise<void
 export async function buildPythonImage(podman: Podman): Promise<void> {
 	await podman.build(
 		`--build-arg=BASE_IMAGE=${IMAGE}`,
+		"--build-arg=PACKAGES=scikit-learn",
 		`--tag=${PYTHON_IMAGE}`,
 		join(ROOT, "configs/sent-code"),
 	);

@@ -15,18 +15,11 @@ export const INPUTS = "/srv/inputs";
 export const BUNDLES = { python: "/opt/ml/bin/python3", records: { net: `${INPUTS}/records.csv` } };
 const SCRIPT = `
 import getpass, numpy
-from althing_node.trainer import digest, serve
-class Model:
-    layout, base, weights = [("w", [4])], "00" * 32, numpy.zeros(4, "f4")
-    def read(self): return self.weights
-    def write(self, weights): self.weights = weights.copy()
-    def gradient_sum(self, records): return numpy.ones(4)
-    def evaluate(self, records, bound): return 0.0, 0
-    def update(self, records, epochs, batch, rate):
-        print("trains as", getpass.getuser())
-        self.weights = self.weights + 0.1
-        return 1
-serve("net", Model(), [digest(line) for line in open("records.csv", "rb")])
+from althing_node.sklearn import train
+from sklearn.linear_model import SGDClassifier
+print("trains as", getpass.getuser())
+numbers = numpy.loadtxt("records.csv")
+train("net", SGDClassifier(loss="log_loss"), numbers[:, None] / 500, numpy.where(numbers < 250, "a", "b"), classes=["a", "b"])
 `;
 const SCHEMA = {
 	name: "net-v1",
@@ -35,11 +28,11 @@ const SCHEMA = {
 };
 const JOB = {
 	name: "net",
-	technique: "federated_learning",
+	technique: "differential_privacy",
 	data: { set: "net" },
 	model: { kind: "trainer", name: "net" },
-	training: { algorithm: "fedavg", rounds: 2 },
-	privacy: { mechanism: "none" },
+	training: { rounds: 2, expectedBatch: 100 },
+	privacy: { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6, samplingRate: 0.2 },
 };
 
 /** Runs `althing` beside a node, and returns its standard output. */
@@ -79,6 +72,7 @@ export async function trainSentCode(althing: Althing): Promise<void> {
 
 	const { id } = JSON.parse(await submit());
 	await althing("job", "watch", id, "--timeout=120");
+	assert.ok(JSON.parse(await althing("--json", "model", "show", id)).hash);
 	assert.match(await althing("trainer", "log", "net"), /^trains as trainer$/m);
 }
 
@@ -105,14 +99,17 @@ export async function tryContainerWithCode(podman: Podman, folder: string): Prom
 	assert.match(await adviceWith(unmasked), /^failed: the node's container has a seccomp/);
 	assert.match(await adviceWith(profile, unmasked), /^ok/);
 	await trainSentCode(althing);
+	assert.doesNotMatch(await podman.call("top", name, "state"), /Z/, "no process is left unreaped");
 	await podman.call("stop", name);
+	assert.equal(await podman.call("wait", name), "0");
 }
 
 /** The chart's pod with the values in configs/sent-code. Its user namespace is not imitated. */
 export async function tryPodWithCode(podman: Podman, folder: string): Promise<void> {
+	const { config, ...values } = parse(await readFile(join(CONFIGS, "values.yaml"), "utf8"));
 	const chart = await render({
-		...parse(await readFile(join(CONFIGS, "values.yaml"), "utf8")),
-		"config.bundles.records": BUNDLES.records,
+		...values,
+		"config.bundles": { ...config.bundles, records: BUNDLES.records },
 		"image.tag": PYTHON_IMAGE.split(":")[1],
 		extraVolumes: [{ name: "inputs", persistentVolumeClaim: { claimName: "inputs" } }],
 		extraVolumeMounts: [{ name: "inputs", mountPath: INPUTS, readOnly: true }],
