@@ -5,7 +5,7 @@ import { count } from "../common.ts";
 import { heldOutMetrics } from "./metrics.ts";
 
 /** JSON has no numbers that are not finite. `Number` and Python's `float` read these names. */
-export const scalarValue = z.union([z.number(), z.enum(["NaN", "Infinity", "-Infinity"])]);
+const scalarValue = z.union([z.number(), z.enum(["NaN", "Infinity", "-Infinity"])]);
 
 export const scalarSeries = z.object({
 	tag: z.string(),
