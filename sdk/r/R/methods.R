@@ -72,9 +72,9 @@ methods_of <- function(call) {
     ),
     model = list(
       list = function() call("model.list", list()),
-      show = function(job) call("model.show", list(job = job)),
+      show = function(job, round = NULL) call("model.show", list(job = job, round = round)),
       import = function(path) call("model.import", list(path = path)),
-      export = function(job, format, personal = NULL) call("model.export", list(job = job, format = format, personal = personal)),
+      export = function(job, format, personal = NULL, round = NULL) call("model.export", list(job = job, format = format, personal = personal, round = round)),
       predict = function(job, rows, personal = NULL) call("model.predict", list(job = job, rows = as_array(rows), personal = personal)),
       evaluate = function(job, dataset = NULL, by = NULL, where = NULL, against = NULL, personal = NULL) call("model.evaluate", list(job = job, dataset = dataset, by = by, where = where, against = against, personal = personal)),
       proposeEvaluation = function(job, epsilon, delta, dataset = NULL, by = NULL, where = NULL, against = NULL, unit = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, sites = NULL, maximumRecordsPerSite = NULL) call("model.proposeEvaluation", list(job = job, epsilon = epsilon, delta = delta, dataset = dataset, by = by, where = where, against = against, unit = unit, rowsPerPerson = rowsPerPerson, sitesPerPerson = sitesPerPerson, sites = sites, maximumRecordsPerSite = maximumRecordsPerSite))

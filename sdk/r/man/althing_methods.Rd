@@ -282,18 +282,20 @@ error of the class that is named here.
 \describe{
   \item{\code{node$model$list()}}{List models, newest first.
     Roles: admin, data_scientist, privacy_officer, auditor.}
-  \item{\code{node$model$show(job)}}{Show a job's latest model and its model card.
+  \item{\code{node$model$show(job, round = NULL)}}{Show a job's latest model and its model card.
     \code{job}: text.
+    \code{round}: whole number or "best".
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{model.not_found}.}
   \item{\code{node$model$import(path)}}{Import a model from a file, for use as a job's starting model.
     \code{path}: text.
     Roles: admin.
     Errors: \code{model.unreadable}, \code{learning.invalid_onnx}, \code{learning.invalid_safetensors}, \code{learning.invalid_layers_model}, \code{learning.invalid_model}, \code{learning.not_finite}.}
-  \item{\code{node$model$export(job, format, personal = NULL)}}{List the files of a job's latest model in a given format, with their hashes and download paths.
+  \item{\code{node$model$export(job, format, personal = NULL, round = NULL)}}{List the files of a job's latest model in a given format, with their hashes and download paths.
     \code{job}: text.
     \code{format}: "onnx", "tfjs", "safetensors", "xgboost".
     \code{personal}: TRUE or FALSE.
+    \code{round}: whole number or "best".
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.no_personal}, \code{model.clustered}, \code{model.wrong_format}, \code{job.not_disclosed}.}
   \item{\code{node$model$predict(job, rows, personal = NULL)}}{Apply a job's latest model to rows of features.

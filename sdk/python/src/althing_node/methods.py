@@ -867,6 +867,7 @@ class RoundView(TypedDict):
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
     lossTooNoisy: NotRequired[bool]
+    stoppedEarly: NotRequired[bool]
     testRecords: NotRequired[float]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
@@ -1122,6 +1123,7 @@ class JobCurveResultRoundsFederation(TypedDict):
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
     lossTooNoisy: NotRequired[bool]
+    stoppedEarly: NotRequired[bool]
     testRecords: NotRequired[float]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
@@ -1243,6 +1245,7 @@ class ModelSummary(TypedDict):
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
     lossTooNoisy: NotRequired[bool]
+    stoppedEarly: NotRequired[bool]
     testRecords: NotRequired[float]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
@@ -1279,6 +1282,47 @@ class ModelListResult(TypedDict):
     models: List[ModelSummary]
 
 
+class ModelDetailCheckpoints(TypedDict):
+    id: str
+    round: int
+    hash: str
+    evaluationLoss: NotRequired[float]
+    evaluationLossInterval: NotRequired[List[float]]
+    accuracy: NotRequired[float]
+    accuracyInterval: NotRequired[List[float]]
+    meanError: NotRequired[float]
+    meanErrorInterval: NotRequired[List[float]]
+    meanErrorMargin: NotRequired[float]
+    tooNoisy: NotRequired[bool]
+    lossTooNoisy: NotRequired[bool]
+    stoppedEarly: NotRequired[bool]
+    testRecords: NotRequired[float]
+    auc: NotRequired[float]
+    aucInterval: NotRequired[List[float]]
+    majorityAccuracy: NotRequired[float]
+    baselineLoss: NotRequired[float]
+    meanPredicted: NotRequired[float]
+    meanPredictedInterval: NotRequired[List[float]]
+    observedRate: NotRequired[float]
+    observedRateInterval: NotRequired[List[float]]
+    roc: NotRequired[List[List[float]]]
+    calibration: NotRequired[List[RoundViewCalibration]]
+    r2: NotRequired[float]
+    r2Interval: NotRequired[List[float]]
+    baselineError: NotRequired[float]
+    errorCap: NotRequired[float]
+    gainCap: NotRequired[float]
+    extremeError: NotRequired[float]
+    bias: NotRequired[float]
+    biasInterval: NotRequired[List[float]]
+    meanPrediction: NotRequired[float]
+    meanPredictionInterval: NotRequired[List[float]]
+    meanLabel: NotRequired[float]
+    meanLabelInterval: NotRequired[List[float]]
+    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
+    best: NotRequired[Literal[True]]
+
+
 class ModelDetailPersonalPersonal(TypedDict):
     loss: float
     accuracy: float
@@ -1310,6 +1354,7 @@ class ModelDetail(TypedDict):
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
     lossTooNoisy: NotRequired[bool]
+    stoppedEarly: NotRequired[bool]
     testRecords: NotRequired[float]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
@@ -1340,6 +1385,7 @@ class ModelDetail(TypedDict):
     unit: NotRequired[Literal["record", "person", "organization"]]
     sitesPerPerson: NotRequired[int]
     erasureWarning: NotRequired[str]
+    checkpoints: NotRequired[List[ModelDetailCheckpoints]]
     architecture: dict[str, Any]
     records: NotRequired[dict[str, Any]]
     card: str
@@ -3061,13 +3107,13 @@ class ModelMethods(Group):
         """
         return self._call("model.list", {})
 
-    def show(self, *, job: str) -> ModelDetail:
+    def show(self, *, job: str, round: int | Literal["best"] | None = None) -> ModelDetail:
         """Show a job's latest model and its model card.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: model.not_found.
         """
-        return self._call("model.show", {"job": job})
+        return self._call("model.show", {"job": job, "round": round})
 
     def import_(self, *, path: str) -> ImportedModel:
         """Import a model from a file, for use as a job's starting model.
@@ -3077,13 +3123,13 @@ class ModelMethods(Group):
         """
         return self._call("model.import", {"path": path})
 
-    def export(self, *, job: str, format: Literal["onnx", "tfjs", "safetensors", "xgboost"], personal: bool | None = None) -> ModelExportResult:
+    def export(self, *, job: str, format: Literal["onnx", "tfjs", "safetensors", "xgboost"], personal: bool | None = None, round: int | Literal["best"] | None = None) -> ModelExportResult:
         """List the files of a job's latest model in a given format, with their hashes and download paths.
 
         Roles: admin, data_scientist.
         Errors: model.not_found, model.no_personal, model.clustered, model.wrong_format, job.not_disclosed.
         """
-        return self._call("model.export", {"job": job, "format": format, "personal": personal})
+        return self._call("model.export", {"job": job, "format": format, "personal": personal, "round": round})
 
     def predict(self, *, job: str, rows: List[List[Any] | dict[str, Any]], personal: bool | None = None) -> ModelPredictResult:
         """Apply a job's latest model to rows of features.
