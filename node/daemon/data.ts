@@ -33,6 +33,7 @@ import { Trainers } from "../trainers/trainers.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import type { NodeEntries } from "./auditEntries.ts";
 import { MiB, type NodeContext } from "./context.ts";
+import { secretFilesOf } from "./secretFiles.ts";
 
 const COPIES_FOLDER = defineDataFile("copies", "discard");
 
@@ -151,9 +152,7 @@ export async function openTrainers(node: NodeContext, store: Store, curves: Site
 		store,
 		self: node.self.peer,
 		config: node.config.bundles,
-		secretFiles: [node.passphraseFile ?? [], secretFilesIn(node.config)]
-			.flat()
-			.map((path) => resolve(node.directory, path)),
+		secretFiles: secretFilesOf(node),
 		directory: node.directory,
 		maximumParameters: node.config.policy.maximumParameters,
 		maximumMemoryMiB: threadMemoryMiB(node),
@@ -161,14 +160,6 @@ export async function openTrainers(node: NodeContext, store: Store, curves: Site
 		onAnswer: (exchange) => curves.record(exchange),
 	});
 	return node.later.trainers;
-}
-
-/** Returns the paths of the sockets, keys, passwords and tokens that a part of the configuration names. */
-function secretFilesIn(settings: object): string[] {
-	return Object.entries(settings).flatMap(([key, value]: [string, unknown]) => {
-		if (typeof value === "string") return /^(key|socket|\w+File)$/.test(key) ? [value] : [];
-		return typeof value === "object" && value !== null ? secretFilesIn(value) : [];
-	});
 }
 
 async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): Promise<Datasets> {
