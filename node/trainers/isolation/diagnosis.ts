@@ -106,11 +106,7 @@ function kernelAdvice(output: string, around: Surroundings): Advice | undefined 
 				"in /etc/sysctl.d, set user.max_user_namespaces=15000 and, if the kernel has it, kernel.unprivileged_userns_clone=1. Then run `sysctl --system`",
 		};
 	// Under the rule, a namespace is created, and the first use of a capability in it fails.
-	if (
-		around.hasAppArmorRule &&
-		/setting up uid map|RTM_NEWADDR/.test(output) &&
-		around.startedBy !== "container"
-	)
+	if (around.hasAppArmorRule && /setting up uid map|RTM_NEWADDR/.test(output))
 		return {
 			what: "AppArmor restricts user namespaces",
 			remedy:

@@ -62,6 +62,19 @@ describe.runIf(isInstalled("helm"))("the chart", () => {
 		expect(cluster!.match(/(?<=althing-ray:)\S+/g)).toEqual([VERSION, VERSION]);
 	});
 
+	it("takes the values for sent code, and still drops every privilege", async () => {
+		const { config, ...values } = parse(readFileSync(join(CHART, "../../sent-code/values.yaml"), "utf8"));
+		const chart = await render({ ...values, "config.bundles": { ...config.bundles, records: { a: "/a" } } });
+		expect(configOf(chart).bundles?.python).toBe("/opt/ml/bin/python3");
+		const confined = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
+		expect(chart["StatefulSet/althing"].spec.template.spec).toMatchObject({
+			hostUsers: false,
+			securityContext: { runAsNonRoot: true, seccompProfile: { type: "Localhost" } },
+			containers: [{ securityContext: { ...confined, procMount: "Unmasked" } }],
+		});
+		expect((await render())["StatefulSet/althing"].spec.template.spec).not.toHaveProperty("hostUsers");
+	});
+
 	it("lets its one pod be evicted, with time to drain and within the members' reach", async () => {
 		const chart = await render({ "config.jobs.drainSeconds": 900 });
 		const { replicas, template } = chart["StatefulSet/althing"].spec;
