@@ -7,6 +7,7 @@
  * | `job.evaluated` | a {@link RoundView} and `message`: the final model was evaluated |
  * | `job.state` | `{ state, reason? }`: the job changed state |
  * | `job.stage` | `{ round, attempt, stage }`: an aggregation phase began |
+ * | `job.trainer_error` | `{ peer, message }`: a participant's trainer failed, in a job with `model.errorReports` |
  * | `compliance.control` | `{ control, state, before, message }`: a control changed state |
  * | `alert.firing`, `alert.resolved` | `{ alert }`: the alert's ID; `alert.list` has the details |
  * | `alert.delivery` | `{ route, delivered }`: a delivery attempt finished |
@@ -22,6 +23,7 @@ export const JOB_ROUND_EVENT = "job.round";
 export const JOB_EVALUATED_EVENT = "job.evaluated";
 export const JOB_STATE_EVENT = "job.state";
 export const JOB_STAGE_EVENT = "job.stage";
+export const JOB_TRAINER_ERROR_EVENT = "job.trainer_error";
 export const GAP_EVENT = "stream.gap";
 
 /** Returns the round of a `job.round` event, or undefined for any other event. */

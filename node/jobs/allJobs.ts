@@ -5,6 +5,7 @@ import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
+import { explainingTo } from "../api/jobs/codeFailure.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobPlan, JobPlanRequest, JobSummary } from "../api/jobs/jobs.ts";
@@ -32,7 +33,9 @@ export class AllJobs implements JobService {
 
 	async check({ file }: { file: string }, context?: CallContext): Promise<JobCheck> {
 		const text = await textWithPeerIds(file, async () => this.#federated()?.roster ?? []);
-		return checkJobFile(text, (spec) => this.#taking({ spec }).judge(spec, context?.caller));
+		return checkJobFile(text, (spec) =>
+			explainingTo(context?.caller, this.#taking({ spec }).judge(spec, context?.caller)),
+		);
 	}
 
 	async keys(...[params, context]: Parameters<JobService["keys"]>): ReturnType<JobService["keys"]> {

@@ -51,6 +51,7 @@ export function routeMessages({ network, log }: JobsOptions, parts: Parts): (() 
 		starting.serve(jobOf),
 		code.serve(jobOf),
 		waits.serve(jobOf),
+		parts.trainerErrors.serve(jobOf),
 		absences.serve((jobId, asker) => ownAbsence(jobId, asker, parts)),
 		network.onAnnouncement(ROUNDS_TOPIC, receiveRoundAnnouncement),
 		network.onPeerChange((peer, connected) => {

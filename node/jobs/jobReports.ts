@@ -23,7 +23,10 @@ import { detailOf, detailWithResult, noticesOf, splitRounds, summaryOf } from ".
 import { lostFilesOf } from "./status/lostFiles.ts";
 
 interface Parts
-	extends Pick<SharedParts, "history" | "states" | "answers" | "waits" | "slots" | "clock" | "withdrawals"> {
+	extends Pick<
+		SharedParts,
+		"history" | "states" | "answers" | "waits" | "slots" | "clock" | "withdrawals" | "code" | "trainerErrors"
+	> {
 	readonly decisions: JobDecisions;
 	readonly progress: Pick<JobProgress, "shortfall" | "ownHindrance">;
 }
@@ -72,6 +75,7 @@ export class JobReports {
 			...(here === undefined ? [] : this.#charterNotices(job)),
 			...noticesOf(job.spec, this.#options.datasets.get(job.spec.data.set)),
 			...foreseen,
+			...this.#parts.trainerErrors.notices(job),
 			...spentNotices(job.spec.data.set, deliveries),
 			...(this.#parts.states.hasEnded(job.jobId) ? [] : this.#upgradeNotices(job)),
 			...(excess === undefined ? [] : [excess]),
@@ -156,7 +160,10 @@ export class JobReports {
 		const now = jobNow(job, known);
 		return {
 			...summary,
-			now: now && { ...now, message: [now.message, ...this.#upgradeNotices(job)].join(" ") },
+			now: now && {
+				...now,
+				message: [this.#parts.code.notice(job) ?? now.message, ...this.#upgradeNotices(job)].join(" "),
+			},
 		};
 	}
 
@@ -176,8 +183,10 @@ export class JobReports {
 		const summary = summaryOf(job, this.#parts.states, roundsOver);
 		if (!answers || summary.state !== "proposed") return summary;
 
+		const loading = this.#parts.code.notice(job);
 		return {
 			...summary,
+			...(loading !== undefined && { reason: loading }),
 			awaited: awaitedDecisions(job, answers).map((peer) => organizationOf(job.charter, peer)),
 			...(job.expiryMs !== undefined && { expiresAt: new Date(job.expiryMs).toISOString() }),
 		};

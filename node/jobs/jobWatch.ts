@@ -12,7 +12,8 @@ const CHECK_MS = 5_000;
 /** How long a node that has just started listens before it lets proposals expire. They may have started in time. */
 const CATCH_UP_MS = 20_000;
 
-interface Parts extends Pick<SharedParts, "known" | "states" | "absences" | "withdrawals" | "shutdown"> {
+interface Parts
+	extends Pick<SharedParts, "known" | "states" | "absences" | "trainerErrors" | "withdrawals" | "shutdown"> {
 	readonly progress: JobProgress;
 	readonly launcher: JobLauncher;
 	readonly resumptions: Resumptions;
@@ -32,9 +33,10 @@ export class JobWatch {
 
 	/** @returns a function that stops the periodic checks */
 	start(): () => void {
-		const { shares, launcher } = this.#parts;
+		const { shares, launcher, trainerErrors } = this.#parts;
 		const timer = setInterval(() => {
 			void this.checkStalled();
+			void trainerErrors.deliver();
 			shares.settleEnded();
 			launcher.admitNext();
 			launcher.adjustClock();

@@ -9,6 +9,7 @@ import {
 	verifyProposal,
 } from "../../protocols/agreement/index.ts";
 import { memberOf } from "../../protocols/federation/index.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import { isExcused } from "../network/excuses.ts";
 import { hasRoom, outdated } from "./admission/proposalLimits.ts";
 import { SupersededProposals } from "./admission/supersededProposals.ts";
@@ -28,7 +29,7 @@ export class Proposals {
 	readonly #options: JobsOptions;
 	readonly #parts: Parts;
 	readonly #superseded = new SupersededProposals();
-	#dropped: Promise<unknown> = Promise.resolve();
+	#underWay: Promise<unknown> = Promise.resolve();
 
 	constructor(options: JobsOptions, parts: Parts) {
 		this.#options = options;
@@ -87,9 +88,16 @@ export class Proposals {
 	/** Answers by policy, or with the refusal that an abort could not send while the job was set aside or had failed. */
 	async answer(job: JobRuntime): Promise<void> {
 		const { states, decisions } = this.#parts;
-		if (states.of(job.jobId) !== "aborted") return decisions.decide(job);
+		if (states.of(job.jobId) !== "aborted") return this.#decide(job);
 		if (job.needsRestart) return;
 		await decisions.respond(job, false, states.reasonOf(job.jobId) ?? "", { by: "person" });
+	}
+
+	/** A job's code may load for an hour, during which its agreement must go on, so that an abort still arrives. */
+	async #decide(job: JobRuntime): Promise<void> {
+		const decided = this.#parts.decisions.decide(job);
+		if (traitsOf(job.spec).code === undefined) return decided;
+		this.#underWay = Promise.all([this.#underWay, job.guard(() => decided)]).then(() => {});
 	}
 
 	/** Call when a job is no longer proposed. If it is this node's, the others have room for one that they dropped. */
@@ -115,11 +123,11 @@ export class Proposals {
 		const forgotten = job.guard(async () => {
 			await Promise.all([job.stop(), states.forget(job), answers.forget(jobId)]);
 		});
-		this.#dropped = Promise.all([this.#dropped, forgotten]);
+		this.#underWay = Promise.all([this.#underWay, forgotten]);
 	}
 
-	/** Resolves when the pruned jobs are forgotten, so that the store can close. */
+	/** Resolves when the pruned jobs are forgotten and the decisions are over, so that the store can close. */
 	async settled(): Promise<void> {
-		await this.#dropped;
+		await this.#underWay;
 	}
 }

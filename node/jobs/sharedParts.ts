@@ -13,6 +13,7 @@ import { AttendedClock } from "./runtime/attendedClock.ts";
 import { Departures } from "./runtime/departures.ts";
 import { JobSlots } from "./runtime/jobSlots.ts";
 import { StartBeacons } from "./runtime/startBeacons.ts";
+import { TrainerErrors } from "./runtime/trainerErrors.ts";
 import { Withdrawals } from "./runtime/withdrawals.ts";
 import { Shutdown } from "./shutdown.ts";
 import { JobEntries } from "./state/auditEntries.ts";
@@ -23,6 +24,7 @@ import { RoundHistory } from "./state/roundHistory.ts";
 import { SetAsideJobs } from "./state/setAsideJobs.ts";
 import { UnreadJobs } from "./state/unreadJobs.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
+import { trainerDelayText } from "./status/trainerDelay.ts";
 import { LocalWork } from "./tasks/localWork.ts";
 
 const SLOT_PATIENCE = { firstRoundMs: 5_000, anyRoundMs: 120_000 };
@@ -57,7 +59,8 @@ export async function openSharedParts(options: JobsOptions) {
 		slots: new JobSlots(limits.running, SLOT_PATIENCE),
 		startBeacons: new StartBeacons(store, options.beacons),
 		waits: new CoordinatorWaits(options),
-		departures: new Departures(runs, absences),
+		departures: new Departures(runs, absences, (job) => trainerDelayText(options.datasets.attachedJobs, job)),
+		trainerErrors: new TrainerErrors(options),
 		withdrawals: new Withdrawals(),
 		clock: new AttendedClock(),
 		shutdown: new Shutdown(states, log),

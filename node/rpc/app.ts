@@ -14,6 +14,7 @@ import type { CallContext, Caller } from "../api/call.ts";
 import type { Role } from "../api/common.ts";
 import { problemOf, problemReply } from "../api/http/problems.ts";
 import { jsonReply, type Reply, sendReply } from "../api/http/reply.ts";
+import { explainingTo } from "../api/jobs/codeFailure.ts";
 import { modelFormat } from "../api/jobs/models.ts";
 import type { Services } from "../api/services.ts";
 import type { CallEntries } from "./auditEntries.ts";
@@ -147,7 +148,7 @@ export class RpcApp {
 		if (!params.success) throw invalidParams(method.name, explainIssues(method.params, given, params.error));
 		await calls?.logCall(exchange.caller, method.name);
 		const result = await this.#withinTime(exchange, method.timeoutMs ?? limits.callTimeoutMs, (call) =>
-			method.handler({ ...call, services, tokens, dashboard }, params.data),
+			explainingTo(call.caller, method.handler({ ...call, services, tokens, dashboard }, params.data)),
 		);
 		return jsonReply(visibleResult(method, result, exchange.caller.role));
 	}

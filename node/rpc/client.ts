@@ -12,6 +12,7 @@
 import type { IncomingMessage } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";
 import type { NodeEvent, ProblemDocument } from "../api/call.ts";
+import { STARTING_CALL_MS, STARTING_METHODS } from "../api/jobs/slowStarts.ts";
 import { USER_HEADER } from "../api/user.ts";
 import { sseEvents } from "./eventStreamReader.ts";
 import type { MethodName, ParamsOf, ResultOf } from "./methods/index.ts";
@@ -48,6 +49,10 @@ const STREAM_SILENCE_MS = 60_000;
 /** Just under the longest string that Node.js can parse. A job's CSV report repeats its labels on every row. */
 const MAX_ANSWER_BYTES = 500 * 1024 * 1024;
 const MAX_DOWNLOAD_BYTES = 2 * 1024 * 1024 * 1024;
+
+function timeoutMsOf(method: MethodName): number {
+	return CALL_TIMEOUT_MS + (STARTING_METHODS.has(method) ? STARTING_CALL_MS : 0);
+}
 
 /** @param options.user the name to record with the data directory's token. Other tokens have their own. */
 export function createRpcClient(options: {
@@ -118,7 +123,7 @@ export function createRpcClient(options: {
 	}
 
 	return {
-		async call(method, params, { signal, timeoutMs = CALL_TIMEOUT_MS } = {}) {
+		async call(method, params, { signal, timeoutMs = timeoutMsOf(method) } = {}) {
 			const response = await open("POST", `/rpc/v1/${method}`, {
 				headers: { "content-type": "application/json" },
 				body: JSON.stringify(params),

@@ -12,16 +12,18 @@ import { clipsExamples } from "../../src/techniques/training/job/privacyChoice.t
 import { hidesFailures, NO_ANSWER } from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
+import { CodeFailure } from "../api/jobs/codeFailure.ts";
 import type { Logger } from "../logging/logger.ts";
 import { AppRecords } from "./appRecords.ts";
 import type { Approvals } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
-import type { Attachments, RoundOfJob } from "./attachments.ts";
+import type { Attachments, Delay, RoundOfJob } from "./attachments.ts";
 import type { Bundles } from "./bundles.ts";
 import { type HeldSplit, type HeldUnit, heldSplitOf } from "./heldRecords.ts";
 import type { Answering } from "./jobRequests.ts";
 import { JobThread } from "./jobThread.ts";
 import { otherKindError, otherUnitError, requireSame } from "./requirements.ts";
+import { ScriptErrors } from "./scriptErrors.ts";
 import { StatedModels } from "./statedModels.ts";
 
 /** The number of consecutive failures after which an operator must intervene. */
@@ -99,6 +101,7 @@ export function refusalOfTrainer({
 export class AttachedJobs {
 	readonly bundles: Bundles;
 	readonly models: StatedModels;
+	readonly errors: ScriptErrors;
 	readonly #approvals: Approvals;
 	readonly #attachments: Attachments;
 	readonly #options: AttachedJobsOptions;
@@ -124,6 +127,7 @@ export class AttachedJobs {
 	) {
 		this.bundles = bundles;
 		this.models = new StatedModels(approvals, attachments, bundles);
+		this.errors = new ScriptErrors(approvals, bundles, () => options.log);
 		this.#approvals = approvals;
 		this.#attachments = attachments;
 		this.#options = options;
@@ -146,7 +150,11 @@ export class AttachedJobs {
 	async survey(name: string, split: HeldSplit, unit: HeldUnit): Promise<HeldSurvey> {
 		// A bundle's model may depend on its records.
 		this.models.forget(name);
-		const { records } = await this.withProcess(name, (attached) => attached, ARRIVAL_MS);
+		const version = this.bundles.latest(name);
+		const { records } =
+			version === undefined
+				? await this.#attachments.require(name, ARRIVAL_MS)
+				: (await this.models.bundled(version)).attached;
 		const mismatch = otherUnitError(unit, records);
 		if (mismatch !== undefined) throw mismatch;
 		const { train, heldOut } = await records.dealt(split);
@@ -161,17 +169,15 @@ export class AttachedJobs {
 	/**
 	 * Calls `read` with a trainer's process outside any job. For code that came with jobs, that is a process of the last
 	 * approved version, which ends afterward.
-	 * @param waitMs see {@link Attachments.require}
 	 * @throws AlthingError `trainer.not_found`, `trainer.away`, `trainer.cannot_start`
 	 */
 	async withProcess<T>(
 		name: string,
 		read: (attached: Attached, attachments: Attachments) => T | Promise<T>,
-		waitMs?: number,
 	): Promise<T> {
 		const version = this.bundles.latest(name);
 		if (version !== undefined) return this.bundles.inspect(version, read);
-		return read(await this.#attachments.require(name, waitMs), this.#attachments);
+		return read(await this.#attachments.require(name), this.#attachments);
 	}
 
 	/** Deletes what trainers' code has stated or printed, since it may come from erased records. */
@@ -216,7 +222,28 @@ export class AttachedJobs {
 		if ((this.#failures.get(job.jobId) ?? 0) >= MAX_FAILURES) throw keepsFailing(name);
 		const attachments = this.#attachmentsOf(job);
 		attachments.of(name).beginRound(job.jobId, job.round);
-		await attachments.forRound(name, job, onAway);
+		const onFailure = (error: unknown) => {
+			this.#report(job, error);
+			onAway?.();
+		};
+		await attachments.forRound(name, job, onFailure).catch((error: unknown) => {
+			this.#report(job, error);
+			throw error;
+		});
+	}
+
+	#report({ jobId, spec }: JobWithCode, error: unknown): void {
+		if (error instanceof CodeFailure) void this.errors.report(jobId, spec, error.lastWords);
+	}
+
+	/** Returns why a job's trainer is not attached, if the node starts it and the job's readers may know. */
+	delayOf({ jobId, spec }: Required<JobWithCode>): Delay & { readonly name?: string } {
+		const { model, privacy } = spec as ResolvedJobSpec;
+		if (model?.kind !== "trainer") return {};
+		// Once it has worked on such a job, a new start would show that it has failed.
+		if (hidesFailures(privacy) && this.#threads.has(jobId)) return {};
+		const attachments = model.bundle ? this.bundles.running(jobId) : this.#attachments;
+		return { name: model.name, ...attachments?.delayOf(model.name) };
 	}
 
 	/** See {@link Attachments.nextAttachment}. */
@@ -227,7 +254,9 @@ export class AttachedJobs {
 	/** A job that brings its code has a process of its own. */
 	#attachmentsOf({ jobId, spec }: JobWithCode): Attachments {
 		const code = spec && traitsOf(spec).code;
-		return code === undefined ? this.#attachments : this.bundles.sandboxFor(jobId, code);
+		if (code === undefined) return this.#attachments;
+		// Any other process may also serve a job with noise, so its errors count only with this job's own requests.
+		return this.bundles.sandboxFor(jobId, code, (words) => void this.errors.report(jobId, spec, words));
 	}
 
 	/**
@@ -279,7 +308,10 @@ export class AttachedJobs {
 				const keepsSeeds = message.facts.private === true && !clipsExamples(spec.privacy);
 				const answer = await patient(
 					keepsSeeds ? { ...message, facts: { ...message.facts, keepsSeeds } } : message,
-				);
+				).catch((error: unknown) => {
+					this.#report(siteJob, error);
+					throw error;
+				});
 				this.#logFailedRecords(name, jobId, requested, answer);
 				this.#options.onAnswer?.({
 					name,

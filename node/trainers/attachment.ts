@@ -7,6 +7,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { LearningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
+import { CodeFailure } from "../api/jobs/codeFailure.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import type { FlareApp, FlowerApp } from "./apps.ts";
 import type { HeldRecords } from "./heldRecords.ts";
@@ -96,12 +97,13 @@ export class Attachment {
 		return this.#attached;
 	}
 
-	/** Returns the attachment, waiting up to `waitMs` for one. */
-	async within(waitMs: number): Promise<Attached | undefined> {
+	/** Returns the attachment, waiting for one up to `waitMs`, or until `over` resolves. */
+	async within(waitMs: number, over?: Promise<unknown>): Promise<Attached | undefined> {
 		if (this.#attached !== undefined) return this.#attached;
 		const { promise, resolve } = Promise.withResolvers<void>();
 		const timer = setTimeout(resolve, waitMs);
 		this.#awaited.add(resolve);
+		void over?.then(() => resolve());
 		await promise;
 		clearTimeout(timer);
 		this.#awaited.delete(resolve);
@@ -218,13 +220,19 @@ export class Attachment {
 		return await this.ask({ facts: { kind: "finished" }, arrays: { parameters: await parameters() } });
 	}
 
-	/** Fails the open request immediately when the process reports an error. */
-	failed(session: string, id: number): void {
+	/**
+	 * Fails the open request immediately when the process reports an error.
+	 * @param traceback as the process states it
+	 */
+	failed(session: string, id: number, traceback = ""): void {
 		this.#require(session);
 		this.#attached = undefined;
 		if (this.#open?.id !== id) return;
 		const message = `the process of trainer ${this.#name} exited with an error; see its output`;
-		this.#open.settle.reject(new AlthingError("trainer.failed", message, { trainer: this.#name }));
+		const facts = { trainer: this.#name };
+		this.#open.settle.reject(
+			new CodeFailure({ code: "trainer.failed", message, facts }, { output: traceback }),
+		);
 	}
 
 	/** Detaches a process that disconnected while idle. One with an open request may still restart in time. */

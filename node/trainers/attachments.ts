@@ -24,13 +24,12 @@ import { type ApprovedCode, TRAINERS_FOLDER } from "./approvals.ts";
 import { flareAppSchema, flowerAppSchema } from "./apps.ts";
 import { type Attached, Attachment, type Question } from "./attachment.ts";
 import { badAttachment, HeldRecords } from "./heldRecords.ts";
+import { ProcessStart, type StartedProcess, startMinutesOf } from "./processStart.ts";
 import { TrainerProcess } from "./trainerProcess.ts";
 import type { TrainerRequests } from "./trainerServer.ts";
 
 /** The version of the protocol between node and SDK. */
 const PROTOCOL = 1;
-/** How long a managed process may take to load its libraries and records. */
-const START_MS = 60_000;
 
 const hashSchema = z.string().regex(/^[0-9a-f]{64}$/);
 
@@ -74,6 +73,14 @@ export interface Starts {
 	readonly startWithoutBuffers: string;
 }
 
+/** Why a process that the node starts is not attached. */
+export interface Delay {
+	/** Present while a process is loading. */
+	readonly loadingSince?: Date | undefined;
+	/** Why the last one did not attach. */
+	readonly failure?: AlthingError | undefined;
+}
+
 type AskOfRound = ReturnType<Attachment["beginRound"]>;
 
 export class Attachments implements TrainerRequests {
@@ -83,10 +90,15 @@ export class Attachments implements TrainerRequests {
 	readonly #onAttached: () => void;
 	readonly #attachments = new Map<string, Attachment>();
 	readonly #processes = new Map<string, TrainerProcess>();
+	readonly #startMinutes: number;
+	/** By trainer: the latest process that the node has started, and why none has attached since the last one did. */
+	readonly #watched = new Map<string, ProcessStart>();
+	readonly #startFailures = new Map<string, AlthingError>();
 	readonly #arrivals = new Map<string, PromiseWithResolvers<void>>();
 	/** Each process's initial parameters, kept until it works on a job, and their hashes. */
 	readonly #parameters = new WeakMap<Attached, Float32Array>();
 	readonly #starts = new WeakMap<Attached, Starts>();
+	#isClosed = false;
 
 	/** @param directory the node's data directory */
 	constructor(
@@ -94,7 +106,9 @@ export class Attachments implements TrainerRequests {
 		directory: string,
 		log: Pick<Logger, "warn">,
 		onAttached: () => void = () => {},
+		startMinutes = startMinutesOf(undefined),
 	) {
+		this.#startMinutes = startMinutes;
 		this.#onAttached = onAttached;
 		this.#approvals = approvals;
 		this.#directory = directory;
@@ -113,46 +127,90 @@ export class Attachments implements TrainerRequests {
 	 * @throws AlthingError `trainer.away`, `trainer.cannot_start`
 	 */
 	async require(name: string, waitMs = 0): Promise<Attached> {
-		const { start } = this.#approvals.require(name);
+		this.#approvals.require(name);
 		const attachment = this.of(name);
-		if (start !== undefined && attachment.attached === undefined) {
-			const log = join(this.#directory, TRAINERS_FOLDER, `${name}.log`);
-			const process = this.#processes.get(name) ?? new TrainerProcess(start, this.#directory, log);
-			this.#processes.set(name, process);
-			await process.start();
-		}
-		const limitMs = start === undefined ? waitMs : START_MS;
-		const attached = limitMs === 0 ? attachment.attached : await attachment.within(limitMs);
+		const starting = attachment.attached === undefined ? this.startProcess(name) : undefined;
+		if (starting !== undefined) await this.#untilLoaded(name, await starting);
+
+		const waits = starting === undefined && waitMs > 0;
+		const attached = waits ? await attachment.within(waitMs) : attachment.attached;
 		if (attached !== undefined) return attached;
-		throw new AlthingError(
-			"trainer.away",
-			start === undefined
-				? `no process is attached for trainer ${name}: start it first`
-				: `the process of trainer ${name} did not attach within ${START_MS / 1000} s; see why with \`althing trainer log ${name}\``,
-			{ name },
-		);
+		const advice = starting === undefined ? "start it first" : "it has left again";
+		throw new AlthingError("trainer.away", `no process is attached for trainer ${name}: ${advice}`, { name });
+	}
+
+	async #untilLoaded(name: string, first: ProcessStart): Promise<void> {
+		let start: ProcessStart | undefined = first;
+		if (first.hasAttached) {
+			// That process has failed or has its model, and is about to end. Or it attaches again.
+			if (await this.of(name).within(60_000 * this.#startMinutes, first.process.ended)) return;
+			this.#approvals.require(name);
+			start = this.#isClosed ? undefined : await this.startProcess(name);
+		}
+
+		const failure = await start?.outcome;
+		this.#approvals.require(name);
+		if (failure !== undefined) throw failure;
+	}
+
+	/** Starts a trainer's process unless it runs. Returns undefined if the node does not manage it. */
+	protected startProcess(name: string): Promise<ProcessStart> | undefined {
+		const { start } = this.#approvals.require(name);
+		if (start === undefined) return undefined;
+		const known = this.#watched.get(name);
+		if (known?.isLoading) return Promise.resolve(known);
+
+		const log = join(this.#directory, TRAINERS_FOLDER, `${name}.log`);
+		const process = this.#processes.get(name) ?? new TrainerProcess(start, this.#directory, log);
+		this.#processes.set(name, process);
+		return process.start().then((started) => this.watch(name, started));
+	}
+
+	/** Limits the time that a process may load, and notes what becomes of it. */
+	protected watch(name: string, process: StartedProcess): ProcessStart {
+		const known = this.#watched.get(name);
+		if (known?.process === process) return known;
+
+		const start = new ProcessStart(name, process, this.#startMinutes, () => this.stopProcess(name));
+		this.#watched.set(name, start);
+		void start.outcome.then((failure) => {
+			if (failure !== undefined && this.#watched.get(name) === start) this.#startFailures.set(name, failure);
+		});
+		return start;
+	}
+
+	delayOf(name: string): Delay {
+		const start = this.#watched.get(name);
+		return {
+			loadingSince: start?.isLoading ? start.since : undefined,
+			failure: this.#startFailures.get(name),
+		};
 	}
 
 	/**
 	 * Returns the process for a round. A job with several participants waits for an absent one, because the
-	 * round may be unable to finish without it.
-	 * @param onAway called when the wait starts
+	 * round may be unable to finish without it. A process that is loading counts as at work, and not as away.
+	 * @param onAway called with the cause when the wait starts
 	 * @throws AlthingError as {@link require} does for a single-organization job; `trainer.away` once the job
 	 *   has moved on
 	 */
 	async forRound(
 		name: string,
 		{ jobId, round, participants }: RoundOfJob,
-		onAway?: () => void,
+		onAway?: (cause: unknown) => void,
 	): Promise<Attached> {
-		try {
-			return await this.require(name);
-		} catch (error) {
-			if (participants === 1 || this.#approvals.get(name) === undefined) throw error;
+		const required = this.require(name);
+		if (participants === 1 || this.of(name).attached !== undefined) return required;
+
+		// Each waiting round holds a model, so its wait ends with the round, however long the process loads.
+		const back = this.of(name).forRound(jobId, round);
+		const started = required.catch((error: unknown) => {
+			if (this.#approvals.get(name) === undefined) throw error;
 			this.#log.warn({ err: error, trainer: name, jobId }, "a job is waiting for its trainer on this node");
-			onAway?.();
-			return await this.of(name).forRound(jobId, round);
-		}
+			onAway?.(error);
+			return back;
+		});
+		return Promise.race([started, back]);
 	}
 
 	/** Returns what an error may say in place of text that the process chose. */
@@ -206,9 +264,12 @@ export class Attachments implements TrainerRequests {
 		this.#attachments.delete(name);
 		this.stopProcess(name);
 		this.#processes.delete(name);
+		this.#watched.delete(name);
+		this.#startFailures.delete(name);
 	}
 
 	close(): void {
+		this.#isClosed = true;
 		for (const attachment of this.#attachments.values()) attachment.close();
 		for (const process of this.#processes.values()) process.stop();
 	}
@@ -282,6 +343,8 @@ export class Attachments implements TrainerRequests {
 			parameters.length < records.digests.length ? parameters.slice() : parameters,
 		);
 		this.of(name).attach(attached);
+		this.#watched.get(name)?.noteAttached();
+		this.#startFailures.delete(name);
 		this.#arrivals.get(name)?.resolve();
 		this.#arrivals.delete(name);
 		this.#onAttached();
@@ -300,8 +363,8 @@ export class Attachments implements TrainerRequests {
 		return this.of(name).progress(session, question);
 	}
 
-	failed(name: string, session: string, question: number): void {
-		this.of(name).failed(session, question);
+	failed(name: string, session: string, question: number, traceback?: string): void {
+		this.of(name).failed(session, question, traceback);
 	}
 
 	left(name: string, session: string): void {

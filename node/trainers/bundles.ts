@@ -1,12 +1,13 @@
 /** Code that travels with jobs: which of it this node takes, its review, and the sandboxes that run it. */
 
 import { existsSync } from "node:fs";
-import { mkdir, readdir, rm } from "node:fs/promises";
+import { mkdir, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { JobCode } from "../../src/jobs/traits.ts";
 import type { Caller } from "../api/call.ts";
+import { CodeFailure, type LastWords } from "../api/jobs/codeFailure.ts";
 import type { CodeReview } from "../api/jobs/trainers.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { RESTART_THE_NODE } from "../api/restartText.ts";
@@ -22,13 +23,17 @@ import {
 	type WaitingVersion,
 } from "./bundleVersions.ts";
 import { type IsolationOptions, testedPython } from "./isolation.ts";
-import { SANDBOXES_FOLDER, Sandbox, unpack } from "./sandbox.ts";
+import { SANDBOXES_FOLDER, Sandbox, type SandboxOptions, unpack } from "./sandbox.ts";
+import { type Asker, StartQueue } from "./startQueue.ts";
 import { TrainerLog } from "./trainerLog.ts";
+import { findMistake } from "./trialWithoutRecords.ts";
 
 /** The files that declare a bundle's requirements. */
 const DECLARATIONS = ["requirements.txt", "pyproject.toml"];
-/** How long code may work outside a job, once it has attached. All other code waits meanwhile. */
+/** How long code may work outside a job, once it has attached. */
 const INSPECT_MS = 120_000;
+/** How often a start outside a job is checked for being still wanted. */
+const WANTED_MS = 1000;
 
 export interface BundlesOptions extends Omit<IsolationOptions, "config"> {
 	/** Undefined unless the operator has enabled bundles. */
@@ -50,8 +55,9 @@ export class Bundles {
 	readonly #arriving = new Map<PeerId, Map<string, Promise<WaitingVersion>>>();
 	/** By version: the trials that are queued or running. */
 	readonly #trials = new Map<string, Promise<void>>();
-	/** Any member can propose jobs, so the processes that examine them run one at a time. */
+	/** Any member can propose jobs, so the trials, which are short, run one at a time. */
 	readonly #inTurn = oneAtATime();
+	readonly #queue = new StartQueue();
 	#isStopped = false;
 
 	private constructor(options: BundlesOptions, versions: BundleVersions) {
@@ -152,29 +158,61 @@ export class Bundles {
 	 * Runs an approved version outside any job, until `read` is done.
 	 * @throws AlthingError `trainer.silent` if `read` takes longer than `limitMs`, or as {@link Sandbox.require}
 	 */
-	inspect<T>(
+	async inspect<T>(
 		version: JobCode,
 		read: (attached: Attached, sandbox: Sandbox) => T | Promise<T>,
 		limitMs = INSPECT_MS,
+		{ member, isWanted }: Asker = {},
 	): Promise<T> {
-		return this.#inTurn(async () => {
-			const sandbox = this.#sandbox(version, "outside a job");
-			const late = Promise.withResolvers<never>();
-			let timer: NodeJS.Timeout | undefined;
-			try {
-				const attached = await sandbox.require(version.name);
-				timer = setTimeout(() => late.reject(unfinished(version, limitMs)), limitMs);
-				return await Promise.race([read(attached, sandbox), late.promise]);
-			} finally {
-				clearTimeout(timer);
-				await this.#end(sandbox);
-			}
-		});
+		const unwanted = new AbortController();
+		const check = () => isWanted?.() === false && unwanted.abort(notWanted(version));
+		const checking = setInterval(check, WANTED_MS);
+		const run = () => this.#runAlone(this.#sandbox(version, "outside a job"), read, limitMs, unwanted.signal);
+		try {
+			return await this.#queue.run(member, unwanted.signal, run);
+		} catch (error) {
+			const hasCrashed = error instanceof CodeFailure && error.lastWords.exitCode !== undefined;
+			throw hasCrashed ? new CodeFailure(error, error.lastWords, () => this.#findMistake(version)) : error;
+		} finally {
+			clearInterval(checking);
+		}
 	}
 
-	/** Returns a job's sandbox, whose process starts when it is first required. */
-	sandboxFor(jobId: string, version: JobCode): Sandbox {
-		const sandbox = this.#byJob.get(jobId) ?? this.#sandbox(version, `in job ${jobId.slice(0, 12)}`);
+	async #runAlone<T>(
+		sandbox: Sandbox,
+		read: (attached: Attached, sandbox: Sandbox) => T | Promise<T>,
+		limitMs: number,
+		unwanted?: AbortSignal,
+	): Promise<T> {
+		const { version } = sandbox;
+		const over = Promise.withResolvers<never>();
+		unwanted?.addEventListener("abort", () => over.reject(unwanted.reason));
+		let timer: NodeJS.Timeout | undefined;
+		try {
+			const attached = await Promise.race([sandbox.require(version.name), over.promise]);
+			timer = setTimeout(() => over.reject(unfinished(version, limitMs)), limitMs);
+			return await Promise.race([read(attached, sandbox), over.promise]);
+		} finally {
+			clearTimeout(timer);
+			await this.#end(sandbox);
+		}
+	}
+
+	#findMistake(version: JobCode): Promise<string | undefined> {
+		const start = (config: BundlesConfig) =>
+			this.#runAlone(this.#sandbox(version, "without records", { config }), () => {}, INSPECT_MS);
+		return this.#queue.run(undefined, new AbortController().signal, () =>
+			findMistake(this.#isolationFor(version.name).config, version.name, start),
+		);
+	}
+
+	/**
+	 * Returns a job's sandbox, whose process starts when it is first required.
+	 * @param onEnded called whenever that process has ended
+	 */
+	sandboxFor(jobId: string, version: JobCode, onEnded?: (words: LastWords) => void): Sandbox {
+		const sandbox =
+			this.#byJob.get(jobId) ?? this.#sandbox(version, `in job ${jobId.slice(0, 12)}`, { onEnded });
 		this.#byJob.set(jobId, sandbox);
 		return sandbox;
 	}
@@ -187,6 +225,20 @@ export class Bundles {
 		return [...this.#byJob.values()].some(
 			(one) => one.version.name === name && one.of(name).attached !== undefined,
 		);
+	}
+
+	/** Returns a text that changes when a trainer's file of records does, or the entries of its folder. */
+	async recordsStamp(name: string): Promise<string | undefined> {
+		const path = this.#options.config?.records[name];
+		// The start of the code reports a missing path.
+		const status = path === undefined ? undefined : await stat(path, { bigint: true }).catch(() => undefined);
+		return status && [status.dev, status.ino, status.size, status.ctimeNs].join();
+	}
+
+	/** Returns when the earliest of a trainer's processes that are still loading was started. */
+	loadingSince(name: string): Date | undefined {
+		const starts = [...this.#sandboxes].flatMap((sandbox) => sandbox.delayOf(name).loadingSince ?? []);
+		return starts.sort((a, b) => a.getTime() - b.getTime())[0];
 	}
 
 	/** Stops a job's process, whose scratch folder ends with it. */
@@ -231,7 +283,11 @@ export class Bundles {
 		return { ...this.#options, config: this.#options.config! };
 	}
 
-	#sandbox(version: JobCode, purpose: string): Sandbox {
+	#sandbox(
+		version: JobCode,
+		purpose: string,
+		more: Partial<Pick<SandboxOptions, "config" | "onEnded">> = {},
+	): Sandbox {
 		const approved = async () => {
 			const bundle = await this.versions.approved(version);
 			if (bundle === undefined) throw notApproved(version);
@@ -245,6 +301,7 @@ export class Bundles {
 			purpose,
 			approved,
 			output,
+			...more,
 		});
 		this.#sandboxes.add(sandbox);
 		return sandbox;
@@ -259,6 +316,11 @@ export class Bundles {
 function unfinished({ name }: JobCode, limitMs: number): AlthingError {
 	const message = `the code of trainer ${name} did not finish within ${limitMs / 1000} s, and was stopped; the operator sees its output with \`althing trainer log ${name}\``;
 	return new AlthingError("trainer.silent", message, { trainer: name });
+}
+
+export function notWanted({ name }: JobCode): AlthingError {
+	const message = `the job was decided or has ended while the code of trainer ${name} was loading. \`althing job show\` gives its state`;
+	return new AlthingError("job.decided", message);
 }
 
 function keyOf({ name, code }: JobCode): string {

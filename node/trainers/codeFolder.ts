@@ -48,7 +48,8 @@ export async function removeCompiled(folder: string): Promise<void> {
 	}
 }
 
-async function filesIn(folder: string, below: string): Promise<string[]> {
+/** Returns the paths of the files that the hash covers. @throws AlthingError as {@link hashCode} */
+export async function filesIn(folder: string, below: string): Promise<string[]> {
 	const files: string[] = [];
 	const entries = await readdir(join(folder, below), { withFileTypes: true }).catch((cause) => {
 		throw unreadable(folder, whyNotListed(cause), cause);

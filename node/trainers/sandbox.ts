@@ -11,9 +11,9 @@ import { sha256 } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { JobCode } from "../../src/jobs/traits.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
+import type { LastWords } from "../api/jobs/codeFailure.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import { TRAINERS_FOLDER } from "./approvals.ts";
-import type { Attached } from "./attachment.ts";
 import { Attachments } from "./attachments.ts";
 import { type Bundle, visibleText } from "./bundle.ts";
 import { entryOf } from "./entry.ts";
@@ -26,14 +26,15 @@ import {
 	openIsolation,
 	toolEnvironment,
 } from "./isolation.ts";
+import type { ProcessStart } from "./processStart.ts";
 import type { TrainerLog } from "./trainerLog.ts";
 import { MAX_HEADER_BYTES } from "./trainerMessage.ts";
 import { TRAINER_SOCKET, TrainerServer } from "./trainerServer.ts";
 
 /** The folder in the data directory with one folder for each process. */
 export const SANDBOXES_FOLDER = defineDataFile("sandboxes", "discard");
-/** How long the code may take to load its libraries and records. */
-const START_MS = 90_000;
+/** The code's folder, as its process sees it. */
+export const CODE_INSIDE = `${BUNDLE_INSIDE}/${CODE_FOLDER}`;
 /** The wait before a restart doubles from the first to the longest, and starts over after a run of that length. */
 const RESTART_MS = { first: 1000, longest: 300_000 };
 /** How long a process gets to end by itself. */
@@ -55,12 +56,15 @@ export interface SandboxOptions extends IsolationOptions {
 	/** The maximum size of the message with which the process attaches, if the memory allows it. */
 	readonly largestBytes: number;
 	readonly onAttached: () => void;
+	/** Called when a process has ended. */
+	readonly onEnded?: ((words: LastWords) => void) | undefined;
 }
 
 interface Running {
 	readonly child: ChildProcess;
 	/** Resolves once the process has ended, its output is in the log, and its socket and files are gone. */
-	readonly ended: Promise<void>;
+	readonly ended: Promise<LastWords>;
+	readonly start: ProcessStart;
 }
 
 /** Writes a bundle's files into a new folder, which the caller removes. */
@@ -104,7 +108,7 @@ export class Sandbox extends Attachments {
 			// The process cannot write its copy, which was checked against the hash.
 			requireSameCode: async () => {},
 		};
-		super(approval, options.directory, options.log, options.onAttached);
+		super(approval, options.directory, options.log, options.onAttached, options.config.startMinutes);
 		this.#options = options;
 		this.#token = token;
 		this.#closed = closed;
@@ -114,22 +118,10 @@ export class Sandbox extends Attachments {
 		return this.#options.version;
 	}
 
-	/**
-	 * Returns the attached process, starting it first if necessary.
-	 * @throws AlthingError `trainer.away`, `trainer.cannot_start`, `trainer.not_approved`
-	 */
-	override async require(name: string): Promise<Attached> {
+	/** @throws AlthingError `trainer.cannot_start`, `trainer.not_approved` */
+	protected override async startProcess(): Promise<ProcessStart> {
 		this.#closed.signal.throwIfAborted();
-		const attachment = this.of(name);
-		if (attachment.attached !== undefined) return attachment.attached;
-
-		const { ended } = await this.#start();
-		const attached = await Promise.race([attachment.within(START_MS), ended]);
-		if (attached !== undefined) return attached;
-
-		this.stopProcess();
-		const message = `the code of trainer ${name} ended, or did not attach within ${START_MS / 1000} s; the operator sees why with \`althing trainer log ${name}\``;
-		throw new AlthingError("trainer.away", message, { name });
+		return (await this.#start()).start;
 	}
 
 	override async attach(name: string, message: TrainerMessage): Promise<string> {
@@ -198,7 +190,7 @@ export class Sandbox extends Attachments {
 			this.#restart = setTimeout(() => void this.#start(), this.#restartMs);
 			this.#restartMs = Math.min(2 * this.#restartMs, RESTART_MS.longest);
 		};
-		void running.then(({ ended }) => ended).then(onEnded, onEnded);
+		void running.then(({ ended }) => ended.then(onEnded), onEnded);
 		return running;
 	}
 
@@ -229,12 +221,14 @@ export class Sandbox extends Attachments {
 			const [program = "", ...given] = [...isolation.python, ...entryOf(config, version, bundle)];
 			const env = toolEnvironment(config);
 			const child = spawn(program, given, { cwd: "/", env, stdio: ["ignore", "pipe", "pipe"] });
-			const ended = this.#watch(child)
-				.finally(remove)
-				.catch((err: unknown) =>
+			const ended = this.#follow(child).then(async (words) => {
+				await remove().catch((err: unknown) =>
 					log.warn({ err, trainer: version.name }, "could not clean up after a trainer"),
 				);
-			return { child, ended };
+				this.#options.onEnded?.(words);
+				return words;
+			});
+			return { child, ended, start: this.watch(version.name, { ended }) };
 		} catch (cause) {
 			await remove();
 			if (!(cause instanceof AlthingError)) throw cause;
@@ -244,7 +238,7 @@ export class Sandbox extends Attachments {
 	}
 
 	/** Logs a process's start, output and end. A log that cannot be written does not stop the supervision. */
-	async #watch(child: ChildProcess): Promise<void> {
+	async #follow(child: ChildProcess): Promise<LastWords> {
 		const { output } = this.#options;
 		const exited = new Promise<string>((resolve) => {
 			child.once("exit", (code, signal) => resolve(signal === null ? `exit code ${code}` : "stopped"));
@@ -259,9 +253,12 @@ export class Sandbox extends Attachments {
 
 		// A container that outlives its client would keep the pipes open.
 		const cut = setTimeout(() => child.stdio.map((stream) => stream?.destroy()), GRACE_MS);
-		await copied;
+		const [, , errors] = await copied;
 		clearTimeout(cut);
-		await this.#note(how);
+		await this.#note(how).catch((err: unknown) =>
+			this.#options.log.warn({ err, trainer: this.version.name }, "could not write a trainer's log"),
+		);
+		return { exitCode: child.exitCode, output: errors.status === "fulfilled" ? errors.value : "" };
 	}
 
 	#note(what: string): Promise<void> {

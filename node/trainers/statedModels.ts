@@ -16,6 +16,7 @@ import { type Attachments, type Starts, startingParameters } from "./attachments
 import type { Bundles } from "./bundles.ts";
 import { epochNotice } from "./epochNotice.ts";
 import { requireSame } from "./requirements.ts";
+import type { Asker } from "./startQueue.ts";
 
 type TrainerModel = Extract<ModelChoice, { kind: "trainer" }>;
 
@@ -25,12 +26,27 @@ interface Stated extends Starts {
 	readonly model: TrainerModel;
 }
 
-/** A bundle's process has ended by the time that its job is signed, so its parameters are kept too. */
-interface Submitted extends Stated {
+/** What one process of a bundle stated. It has ended since. */
+interface Statement {
 	readonly run: string;
+	readonly attached: Attached;
+	/** See {@link Bundles.recordsStamp}. */
+	readonly stamp: string | undefined;
+	readonly atMs: number;
+}
+
+/** The process has ended by the time that its job is signed, so its parameters are kept too. */
+interface Submitted extends Stated, Statement {
 	readonly parameters: Float32Array;
 }
 
+interface Loading {
+	readonly askers: Asker[];
+	readonly loaded: Promise<{ readonly stated: Submitted; readonly source: Pick<Attachments, "quote"> }>;
+}
+
+/** How long a statement can admit a job. A change deep in a folder of records does not show in its stamp. */
+const FRESH_MS = 86_400_000;
 /** Any member can propose jobs with new arguments, so only this many runs of a trainer are remembered. */
 const MAX_RUNS = 64;
 
@@ -38,8 +54,12 @@ export class StatedModels {
 	readonly #approvals: Approvals;
 	readonly #attachments: Attachments;
 	readonly #bundles: Bundles;
-	/** By trainer: the model of the bundle that was last submitted here. */
+	/** By trainer: the model of the bundle that was last submitted or registered here. */
 	readonly #submitted = new Map<string, Submitted>();
+	/** By trainer: the last statement that was needed to admit a job. */
+	readonly #admitted = new Map<string, Statement>();
+	/** By trainer and {@link runOf}: the processes that are loading or wait for their turn. */
+	readonly #loading = new Map<string, Loading>();
 	/** By trainer, and then by {@link runOf}: the hash of the records that it last read. */
 	readonly #contents = new Map<string, Map<string, string>>();
 
@@ -51,7 +71,7 @@ export class StatedModels {
 
 	/** Forgets what a trainer's code has stated, or that of all trainers. */
 	forget(name?: string): void {
-		for (const known of [this.#submitted, this.#contents])
+		for (const known of [this.#submitted, this.#admitted, this.#contents])
 			if (name === undefined) known.clear();
 			else known.delete(name);
 	}
@@ -92,7 +112,7 @@ export class StatedModels {
 		const version = brought ?? this.#bundles.latest(written.name);
 		const stated = await (version === undefined
 			? this.#attachedModel(written.name)
-			: this.#bundled({ ...version, arguments: written.arguments }));
+			: this.bundled({ ...version, arguments: written.arguments }));
 
 		// Admission refuses such a job if the model cannot do without its buffers.
 		const { buffers: _, ...trainable } = { ...stated.model, start: stated.startWithoutBuffers };
@@ -125,20 +145,42 @@ export class StatedModels {
 	 * Runs an approved version once, for the `model` section of the jobs that bring it.
 	 * @throws AlthingError `trainer.not_approved`, `trainer.away`, `trainer.cannot_start`
 	 */
-	async #bundled(version: JobCode): Promise<Submitted> {
+	async bundled(version: JobCode): Promise<Submitted> {
+		const stamp = await this.#bundles.recordsStamp(version.name);
+		const known = this.#submitted.get(version.name);
+		if (known?.run === runOf(version) && known.stamp === stamp) return known;
+
+		const { stated } = await this.#load(version, stamp, {});
+		return stated;
+	}
+
+	/** Starts a version, or joins a start that is under way with the same arguments and records. */
+	#load(version: JobCode, stamp: string | undefined, asker: Asker): Loading["loaded"] {
 		const { name, code } = version;
 		const run = runOf(version);
-		const known = this.#submitted.get(name);
-		if (known?.run === run) return known;
+		const key = `${name} ${run} ${stamp}`;
+		const known = this.#loading.get(key);
+		known?.askers.push(asker);
+		if (known !== undefined) return known.loaded;
 
-		return this.#bundles.inspect(version, (attached, sandbox) => {
-			const model = { ...this.modelOf(name, code, sandbox)!, bundle: true as const };
-			const parameters = sandbox.parametersOf(name, attached);
-			const submitted = { ...sandbox.brought(name)!, attached, model, run, parameters };
-			this.#submitted.set(name, submitted);
+		const askers = [asker];
+		const read = (attached: Attached, source: Attachments) => {
+			const statement = { run, attached, stamp, atMs: Date.now() };
+			const model = { ...this.modelOf(name, code, source)!, bundle: true as const };
+			const parameters = source.parametersOf(name, attached);
+			const stated = { ...source.brought(name)!, ...statement, model, parameters };
+			// A proposal must not displace the parameters that a job of this node starts from.
+			if (askers.some(({ isWanted }) => isWanted === undefined)) this.#submitted.set(name, stated);
+			else this.#admitted.set(name, statement);
 			this.#noteRecords(version, attached);
-			return submitted;
-		});
+			return { stated, source };
+		};
+		const isWanted = () => askers.some((one) => one.isWanted?.() !== false);
+		const loaded = this.#bundles
+			.inspect(version, read, undefined, { member: asker.member, isWanted })
+			.finally(() => this.#loading.delete(key));
+		this.#loading.set(key, { askers, loaded });
+		return loaded;
 	}
 
 	/** Looks up a trainer's initial parameters by hash, so that a job can start from them. */
@@ -148,7 +190,8 @@ export class StatedModels {
 	}
 
 	/**
-	 * Runs a job's approved code once, so that a mismatch shows before the job is accepted.
+	 * Runs a job's approved code, so that a mismatch shows before the job is accepted. A recent statement of the same
+	 * version and arguments can pass the job, but not fail it. The job's own process is checked again in every round.
 	 * @param content the hash of the dataset's records at registration
 	 * @throws AlthingError `data.changed`, or as `Bundles.inspect` and {@link requireSame}
 	 */
@@ -156,12 +199,19 @@ export class StatedModels {
 		version: JobCode,
 		spec: ResolvedSpecification,
 		content: string | undefined,
+		asker: Asker & Required<Pick<Asker, "isWanted">>,
 	): Promise<void> {
-		const attached = await this.#bundles.inspect(version, (found, sandbox) => {
-			requireSame(spec as ResolvedJobSpec, found, sandbox);
-			return found;
-		});
-		this.#noteRecords(version, attached);
+		const stamp = await this.#bundles.recordsStamp(version.name);
+		const vouches = (known: Statement | undefined) =>
+			known?.run === runOf(version) &&
+			known.stamp === stamp &&
+			Date.now() - known.atMs < FRESH_MS &&
+			known.attached.records.content === content &&
+			fits(spec as ResolvedJobSpec, known.attached);
+		if ([this.#submitted, this.#admitted].some((known) => vouches(known.get(version.name)))) return;
+
+		const { stated, source } = await this.#load(version, stamp, asker);
+		requireSame(spec as ResolvedJobSpec, stated.attached, source);
 		const error = this.otherRecords(version, spec.data.set, content);
 		if (error !== undefined) throw error;
 	}
@@ -188,6 +238,16 @@ export class StatedModels {
 	#noteRecords(version: JobCode, { records }: Attached): void {
 		const others = [...(this.#contents.get(version.name) ?? [])].slice(1 - MAX_RUNS);
 		this.#contents.set(version.name, new Map([...others, [runOf(version), records.content]]));
+	}
+}
+
+function fits(spec: ResolvedJobSpec, attached: Attached): boolean {
+	try {
+		requireSame(spec, attached, { quote: () => "" });
+		return true;
+	} catch (error) {
+		if (error instanceof AlthingError) return false;
+		throw error;
 	}
 }
 

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { removeDurably } from "../store/durableFiles.ts";
 import { visibleText } from "./bundle.ts";
+import { TRACEBACK_CHARACTERS } from "./traceback.ts";
 
 /** A full log replaces the one before it, so about twice this is kept. */
 const MAX_LOG_BYTES = 2 ** 20;
@@ -22,12 +23,16 @@ export class TrainerLog {
 		this.#path = path;
 	}
 
-	/** Copies a process's output until it ends. */
-	async follow(output: Readable): Promise<void> {
+	/** Copies a process's output until it ends, and returns its last part. */
+	async follow(output: Readable): Promise<string> {
+		let end = "";
 		for await (const text of output.setEncoding("utf8") as AsyncIterable<string>) {
-			await this.write(visibleText(text.replace(/\r\n?/g, "\n")));
+			const visible = visibleText(text.replace(/\r\n?/g, "\n"));
+			end = (end + visible).slice(-TRACEBACK_CHARACTERS);
+			await this.write(visible);
 			await sleep(text.length / CHARACTERS_PER_MS);
 		}
+		return end;
 	}
 
 	write(text: string): Promise<void> {

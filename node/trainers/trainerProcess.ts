@@ -1,7 +1,13 @@
 /** A trainer process that the node starts automatically when a job needs it. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { open, rename } from "node:fs/promises";
+import { type FileHandle, open, rename } from "node:fs/promises";
 import { AlthingError } from "../../crypto/error.ts";
+import { visibleText } from "./bundle.ts";
+import type { StartedProcess } from "./processStart.ts";
+import { TRACEBACK_CHARACTERS } from "./traceback.ts";
+
+/** How long a trainer may take to attach after the command that launched it, such as `docker run -d`, has ended. */
+const LAUNCHED_MS = 60_000;
 
 export interface TrainerCommand {
 	/** An argument list, which is not passed through a shell. */
@@ -15,8 +21,8 @@ export class TrainerProcess {
 	readonly #dataDirectory: string;
 	readonly #logPath: string;
 	#child: ChildProcess | undefined;
-	/** The start in progress, if any. */
-	#starting: Promise<void> | undefined;
+	/** The process, from the moment that its start begins. */
+	#running: Promise<StartedProcess> | undefined;
 
 	/**
 	 * @param logPath receives the process's output, which may reveal records and is readable only by the node's
@@ -32,21 +38,25 @@ export class TrainerProcess {
 	 * Starts the process unless it is already running.
 	 * @throws AlthingError `trainer.cannot_start`
 	 */
-	async start(): Promise<void> {
-		if (this.#child !== undefined) return;
-		this.#starting ??= this.#start().finally(() => {
-			this.#starting = undefined;
-		});
-		await this.#starting;
+	start(): Promise<StartedProcess> {
+		if (this.#running !== undefined) return this.#running;
+
+		const running = this.#start();
+		this.#running = running;
+		const forget = () => {
+			if (this.#running === running) this.#running = undefined;
+		};
+		running.then(({ ended }) => ended.then(forget), forget);
+		return running;
 	}
 
-	async #start(): Promise<void> {
+	async #start(): Promise<StartedProcess> {
 		const { command, directory } = this.#command;
 		const [program = "", ...given] = command;
 		const { PATH = "", HOME = "" } = process.env;
 		// The previous output says why that process failed. A first start has none.
 		await rename(this.#logPath, `${this.#logPath}.1`).catch(() => {});
-		const log = await open(this.#logPath, "w", 0o600);
+		const log = await open(this.#logPath, "w+", 0o600);
 		try {
 			const child = spawn(program, given, {
 				cwd: directory,
@@ -55,20 +65,19 @@ export class TrainerProcess {
 				stdio: ["ignore", log.fd, log.fd],
 			});
 			this.#child = child;
-			child.once("exit", () => {
-				if (this.#child === child) this.#child = undefined;
-			});
+			const exited = new Promise<number | null>((resolve) => child.once("exit", resolve));
 			await new Promise((started, failed) => child.once("spawn", started).once("error", failed));
+			const ended = exited.then(async (exitCode) => ({ exitCode, output: await readEndAndClose(log) }));
+			return { ended, launchesMs: LAUNCHED_MS };
 		} catch (cause) {
 			this.#child = undefined;
+			await log.close();
 			throw new AlthingError(
 				"trainer.cannot_start",
 				`the trainer's command failed to start (${cause instanceof Error ? cause.message : cause}): ${program} in ${directory}`,
 				{ program },
 				{ cause },
 			);
-		} finally {
-			await log.close();
 		}
 	}
 
@@ -79,8 +88,22 @@ export class TrainerProcess {
 	stop(graceMs = 0): void {
 		const child = this.#child;
 		this.#child = undefined;
-		if (graceMs === 0) return void child?.kill();
-		const kill = setTimeout(() => child?.kill(), graceMs).unref();
-		child?.once("exit", () => clearTimeout(kill));
+		this.#running = undefined;
+		if (child?.exitCode !== null || graceMs === 0) return void child?.kill();
+		const kill = setTimeout(() => child.kill(), graceMs).unref();
+		child.once("exit", () => clearTimeout(kill));
+	}
+}
+
+/** Reads through the handle, because the next start renames the file. A log that cannot be read has no text. */
+async function readEndAndClose(log: FileHandle): Promise<string> {
+	try {
+		const position = Math.max(0, (await log.stat()).size - TRACEBACK_CHARACTERS);
+		const { buffer, bytesRead } = await log.read(Buffer.alloc(TRACEBACK_CHARACTERS), { position });
+		return visibleText(buffer.toString("utf8", 0, bytesRead).replace(/\r\n?/g, "\n"));
+	} catch {
+		return "";
+	} finally {
+		await log.close().catch(() => {});
 	}
 }

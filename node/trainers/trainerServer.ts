@@ -14,6 +14,8 @@ import { oneAtATime } from "../api/oneAtATime.ts";
 import { checkSocketPath } from "../api/paths.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import type { Question } from "./attachment.ts";
+import { visibleText } from "./bundle.ts";
+import { TRACEBACK_CHARACTERS } from "./traceback.ts";
 import { packMessage, unpackMessage } from "./trainerMessage.ts";
 
 /** The socket's name in the data directory. */
@@ -30,8 +32,8 @@ export interface TrainerRequests {
 	next(name: string, session: string, waitMs: number): Promise<Question | undefined>;
 	answer(name: string, session: string, question: number, message: TrainerMessage): boolean;
 	progress(name: string, session: string, question: number): boolean;
-	/** Called when the process exits with an error. */
-	failed(name: string, session: string, question: number): void;
+	/** Called when the process exits with an error. Earlier SDKs send no traceback. */
+	failed(name: string, session: string, question: number, traceback?: string): void;
 	/** Reports that the process disconnected while waiting. */
 	left(name: string, session: string): void;
 }
@@ -138,7 +140,7 @@ export class TrainerServer {
 			return;
 		}
 		if (action === "failed") {
-			this.#requests.failed(name, session, Number(question));
+			this.#requests.failed(name, session, Number(question), await this.#readTraceback(request));
 			response.writeHead(204).end();
 			return;
 		}
@@ -186,6 +188,12 @@ export class TrainerServer {
 		} catch {
 			return { facts: {}, arrays: {} };
 		}
+	}
+
+	/** The failure counts even if its text is missing or too long. */
+	async #readTraceback(request: IncomingMessage): Promise<string> {
+		const body = await this.#body(request, TRACEBACK_CHARACTERS).catch(() => undefined);
+		return visibleText(new TextDecoder().decode(body));
 	}
 
 	/** Isolated code could otherwise make the node hold a whole message for each connection. */

@@ -23,6 +23,7 @@ import { bundleOf } from "./bundle.ts";
 import { Bundles, type BundlesOptions, notApproved } from "./bundles.ts";
 import { MAX_HELD_BYTES } from "./heldRecords.ts";
 import { readManifest, requireDeclared } from "./manifest.ts";
+import { startMinutesOf } from "./processStart.ts";
 import { requireClipping } from "./requirements.ts";
 import { TRAINER_SOCKET, TrainerServer } from "./trainerServer.ts";
 
@@ -56,7 +57,13 @@ export class Trainers implements TrainerService {
 		this.#self = options.self;
 		this.#bundles = bundles;
 		this.#approvals = approvals;
-		this.#attachments = new Attachments(approvals, directory, log, () => this.jobs.prepare());
+		this.#attachments = new Attachments(
+			approvals,
+			directory,
+			log,
+			() => this.jobs.prepare(),
+			startMinutesOf(options.config),
+		);
 		this.jobs = new AttachedJobs(approvals, this.#attachments, bundles, options);
 		this.#server = new TrainerServer(join(directory, TRAINER_SOCKET), this.#attachments, largestBytes);
 	}
@@ -196,13 +203,23 @@ export class Trainers implements TrainerService {
 		const latest = this.#bundles.versions.latest(name);
 		if (latest === undefined) return undefined;
 		const { code, approvedAt: addedAt } = latest;
-		return { name, folder: "", bundle: true, code, addedAt, attached: this.#bundles.isAttached(name) };
+		const attached = this.#bundles.isAttached(name);
+		return {
+			name,
+			folder: "",
+			bundle: true,
+			code,
+			addedAt,
+			attached,
+			...loadingField(this.#bundles.loadingSince(name)),
+		};
 	}
 
 	#view(trainer: ApprovedTrainer): TrainerView {
 		const { name } = trainer;
 		const { records, learningRateFactors } = this.#attachments.brought(name)?.attached ?? {};
-		if (records === undefined) return { ...trainer, attached: false };
+		if (records === undefined)
+			return { ...trainer, attached: false, ...loadingField(this.#attachments.delayOf(name).loadingSince) };
 		const model = JSON.parse(JSON.stringify(this.jobs.models.modelOf(name))) as JsonObject;
 		return {
 			...trainer,
@@ -213,4 +230,8 @@ export class Trainers implements TrainerService {
 			...(learningRateFactors && { learningRateFactors }),
 		};
 	}
+}
+
+function loadingField(since: Date | undefined): Pick<TrainerView, "loadingSince"> {
+	return since === undefined ? {} : { loadingSince: since.toISOString() };
 }

@@ -19,6 +19,7 @@ export const trainerView = z.object({
 	start: z.object({ command: z.array(z.string()), directory: z.string() }).optional(),
 	/** Whether a process is attached. */
 	attached: z.boolean(),
+	loadingSince: time.optional().describe("Present while a process that the node started has yet to attach"),
 	records: count.optional(),
 	/** What `records` counts, which is the attached process's unit of privacy. */
 	unit: z.enum(["record", "person"]).optional(),

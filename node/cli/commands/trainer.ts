@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import type { Command } from "commander";
 import type { TrainerView } from "../../api/jobs/trainers.ts";
 import type { Bind } from "../common/session.ts";
-import { fields, figure, printable, shortId, table } from "../common/text.ts";
+import { fields, figure, printable, shortId, table, timeText } from "../common/text.ts";
 
 export function registerTrainer(program: Command, bind: Bind): void {
 	const trainer = program
@@ -30,7 +30,7 @@ export function registerTrainer(program: Command, bind: Bind): void {
 				["NAME", "ATTACHED", "RECORDS", "CODE", "FOLDER"],
 				trainers.map((one) => [
 					one.name,
-					one.attached ? "yes" : "no",
+					one.attached ? "yes" : one.loadingSince === undefined ? "no" : "loading",
 					one.unit === "person" ? `${one.records} persons` : one.records,
 					one.code.slice(0, 12),
 					one.bundle ? "(came with a job)" : one.folder,
@@ -110,23 +110,24 @@ export function registerTrainer(program: Command, bind: Bind): void {
 	);
 }
 
+function processText({ attached, loadingSince, bundle, start }: TrainerView): string {
+	if (loadingSince !== undefined)
+		return `${attached ? "attached; another is " : ""}loading since ${timeText(loadingSince)}`;
+	if (attached) return "attached";
+	if (bundle) return "started in isolation for each job";
+	return start === undefined
+		? "none; start your training script"
+		: `started when needed: ${start.command.join(" ")}`;
+}
+
 async function trainerText(trainer: TrainerView): Promise<string> {
-	const { name, folder, code, addedAt, attached, records, unit, model, start } = trainer;
+	const { name, folder, code, addedAt, records, unit, model } = trainer;
 	const about = fields([
 		["trainer", name],
 		["folder", folder],
 		["code", code],
 		["added", addedAt],
-		[
-			"process",
-			attached
-				? "attached"
-				: trainer.bundle
-					? "started in isolation for each job"
-					: start === undefined
-						? "none; start your training script"
-						: `started when needed: ${start.command.join(" ")}`,
-		],
+		["process", processText(trainer)],
 		[unit === "person" ? "persons" : "records", records],
 	]);
 	if (model === undefined) return about;

@@ -8,6 +8,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { ADMIN_TOKEN_FILE, CONFIG_FILE, SOCKET_NAME } from "../../api/paths.ts";
 import { currentUser } from "../../api/user.ts";
 import { createRpcClient, type Endpoint, type RpcClient } from "../../rpc/client.ts";
+import { withLoadingNotes } from "./loadingNotes.ts";
 import type { Output } from "./output.ts";
 
 export interface GlobalOptions {
@@ -54,11 +55,12 @@ export function createSession(options: GlobalOptions, out: Output): Session {
 			const tokenPath =
 				options.tokenFile ?? environment.ALTHING_TOKEN_FILE ?? join(dataDirectory, ADMIN_TOKEN_FILE);
 			const endpoint: Endpoint = url === undefined ? { socketPath } : { url: checkedUrl(url) };
-			return createRpcClient({
+			const client = createRpcClient({
 				endpoint,
 				token: await readToken(tokenPath, dataDirectory),
 				user: currentUser(),
 			});
+			return withLoadingNotes(client, out);
 		},
 	};
 }

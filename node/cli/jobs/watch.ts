@@ -20,6 +20,7 @@ import {
 	GAP_EVENT,
 	JOB_EVALUATED_EVENT,
 	JOB_STAGE_EVENT,
+	JOB_TRAINER_ERROR_EVENT,
 	jobRoundEvent,
 	jobStateEvent,
 } from "../../api/eventTypes.ts";
@@ -43,6 +44,8 @@ const exitCodeOfEnd: Partial<Record<JobState, ExitCode>> = {
 };
 /** These repeat for as long as a job waits, and would push its reason off the screen. */
 const ATTEMPT_EVENTS = new Set(["job.retry", "job.coordinator", "job.withdrawn"]);
+/** The notices that repeat an event of the type {@link JOB_TRAINER_ERROR_EVENT}. */
+const TRAINER_ERROR = /'s trainer raised /;
 const RETRY_FIRST_MS = 250;
 const RETRY_MAX_MS = 5_000;
 
@@ -153,6 +156,7 @@ class Progress {
 	#lastRound = -1;
 	/** The last notice printed about the job exceeding its epsilon. */
 	#excess: unknown;
+	readonly #trainerErrors = new Set<string>();
 	#state: JobState | undefined;
 	#reason: string | undefined;
 
@@ -170,6 +174,8 @@ class Progress {
 		for (const round of job.history) this.#round(round);
 		if (job.finalEvaluation !== undefined) this.#evaluated(job.finalEvaluation);
 		this.excess(job);
+		for (const message of job.notices?.filter((notice) => TRAINER_ERROR.test(notice)) ?? [])
+			this.#trainerError({ message });
 		return this.#enter(job.state, job.reason);
 	}
 
@@ -189,6 +195,10 @@ class Progress {
 		}
 		if (event.type === JOB_EVALUATED_EVENT) {
 			this.#evaluated(event.data as RoundView);
+			return undefined;
+		}
+		if (event.type === JOB_TRAINER_ERROR_EVENT) {
+			this.#trainerError(event.data);
 			return undefined;
 		}
 		const change = jobStateEvent(event);
@@ -216,6 +226,13 @@ class Progress {
 			),
 		);
 		return undefined;
+	}
+
+	#trainerError(data: NodeEvent["data"]): void {
+		const message = String(data.message);
+		if (this.#trainerErrors.has(message)) return;
+		this.#trainerErrors.add(message);
+		this.#out.line({ type: JOB_TRAINER_ERROR_EVENT, data }, () => printable(message));
 	}
 
 	#since(round: unknown): string {

@@ -14,8 +14,9 @@ import type { Datasets } from "../../data/datasets.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network, Packet } from "../../network/port.ts";
 import { type Bundle, decodeBundle, encodeBundle, MAX_BUNDLE_BYTES } from "../../trainers/bundle.ts";
-import { type Bundles, notApproved } from "../../trainers/bundles.ts";
+import { type Bundles, notApproved, notWanted } from "../../trainers/bundles.ts";
 import { requireDeclared } from "../../trainers/manifest.ts";
+import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import { type Acceptance, type Refusal, refusalBy } from "./judgement.ts";
 
 const METHOD = "bundle";
@@ -30,6 +31,8 @@ interface Proposed {
 	readonly proposal: { readonly submitter: PeerId };
 }
 
+type Undecided = Proposed & Pick<JobRuntime, "agreement" | "paused">;
+
 interface Options {
 	readonly network: Network;
 	readonly datasets: Pick<Datasets, "attachedJobs" | "get">;
@@ -38,6 +41,8 @@ interface Options {
 
 export class TravelingCode {
 	readonly #options: Options;
+	/** The jobs whose code is being started, once for each check. */
+	readonly #checking: Proposed[] = [];
 
 	constructor(options: Options) {
 		this.#options = options;
@@ -75,7 +80,7 @@ export class TravelingCode {
 	 * person only if a person has approved that version.
 	 */
 	async verdictOn<Verdict extends Acceptance>(
-		job: Proposed,
+		job: Undecided,
 		verdict: Verdict,
 	): Promise<Verdict | Acceptance> {
 		const { code } = traitsOf(job.spec);
@@ -94,7 +99,7 @@ export class TravelingCode {
 		}
 		if (verdict.decision !== "accept") return { decision: "ask" };
 
-		return this.requireReady(job).then(
+		return this.requireReady(job, job.proposal.submitter).then(
 			() => verdict,
 			// The others would read a refusal's reason, and this one may come from the code.
 			(): Acceptance => ({ decision: "ask" }),
@@ -103,16 +108,33 @@ export class TravelingCode {
 
 	/**
 	 * Checks that a job's code is approved, starts in isolation, and has the job's model and the registered records.
-	 * @throws AlthingError `trainer.needs_approval`, `trainer.not_approved`, or as `AttachedJobs.requireFit`
+	 * @param member whose proposal causes the start, unless a person here does
+	 * @throws AlthingError `trainer.needs_approval`, `trainer.not_approved`, `job.decided` if the job was decided or ended
+	 *   meanwhile, or as `StatedModels.requireFit`
 	 */
-	async requireReady({ spec }: Proposed): Promise<void> {
+	async requireReady(job: Undecided, member?: PeerId): Promise<void> {
+		const { spec } = job;
 		const { code } = traitsOf(spec);
 		if (code === undefined) return;
 
 		const { versions } = this.#bundles;
 		if (!versions.isApproved(code)) throw notApproved(code, versions.waiting(code)?.id);
 		const { datasets } = this.#options;
-		await datasets.attachedJobs.models.requireFit(code, spec, datasets.get(spec.data.set)?.content);
+		const content = datasets.get(spec.data.set)?.content;
+		const isWanted = () => !job.paused && job.agreement.isOpen && job.agreement.ownResponse === undefined;
+		this.#checking.push(job);
+		try {
+			await datasets.attachedJobs.models.requireFit(code, spec, content, { member, isWanted });
+		} finally {
+			this.#checking.splice(this.#checking.indexOf(job), 1);
+		}
+		if (!isWanted()) throw notWanted(code);
+	}
+
+	/** Returns the status text of a proposal whose answer waits for its code. */
+	notice(job: Proposed): string | undefined {
+		if (!this.#checking.includes(job)) return undefined;
+		return `The code of trainer ${traitsOf(job.spec).code?.name} is loading here, to check that it fits the job.`;
 	}
 
 	/** Returns why a job cannot be approved, if its code is already known to read other records than its dataset has. */

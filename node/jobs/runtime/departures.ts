@@ -27,18 +27,21 @@ const ABSENCE_TEXT: Readonly<Record<Absence, (names: string) => string>> = {
 export class Departures {
 	readonly #runs: Runs;
 	readonly #absences: Pick<Absences, "of">;
+	readonly #ownDelay: (job: JobRuntime) => string | undefined;
 	/** For each job that lacks a member, where it stands and since when. */
 	readonly #stalled = new Map<string, { readonly standing: string; readonly sinceMs: number }>();
 
-	constructor(runs: Runs, absences: Pick<Absences, "of">) {
+	/** @param ownDelay returns the status text of a job that lacks this organization, whose trainer has yet to attach */
+	constructor(runs: Runs, absences: Pick<Absences, "of">, ownDelay: (job: JobRuntime) => string | undefined) {
+		this.#ownDelay = ownDelay;
 		this.#absences = absences;
 		this.#runs = runs;
 	}
 
-	/** Returns the status text of a job that lacks a member, until it fails. */
+	/** Returns the status text of a job that lacks a member, until it fails, or that lacks its trainer here. */
 	notice(job: JobRuntime): string | undefined {
 		const lacked = this.#lacked(job);
-		if (lacked.length === 0) return undefined;
+		if (lacked.length === 0) return this.#ownDelay(job);
 		return `${this.#explain(job, lacked)} Unless the remaining members can finish the job, it fails shortly and must be proposed again.`;
 	}
 

@@ -15,6 +15,7 @@ import {
 	roundView,
 	submittedJob,
 } from "../../api/jobs/jobs.ts";
+import { STARTING_CALL_MS } from "../../api/jobs/slowStarts.ts";
 import { bundleFile } from "../../api/jobs/trainers.ts";
 import type { Services } from "../../api/services.ts";
 import { defineMethod } from "../registry.ts";
@@ -60,7 +61,7 @@ export const jobMethods = [
 			"federation.none",
 			"federation.ambiguous_member",
 		],
-		timeoutMs: 120_000,
+		timeoutMs: STARTING_CALL_MS,
 		handler: async (context, { spec, code }) => {
 			const { jobs, trainers } = context.services;
 			return jobs.submit({ spec: code === undefined ? spec : await trainers.withCode(spec, code) }, context);
@@ -75,6 +76,7 @@ export const jobMethods = [
 			file: z.string().max(65_536).describe("The contents of the file, in YAML or JSON"),
 		}),
 		result: jobCheck,
+		timeoutMs: STARTING_CALL_MS,
 		handler: (context, params) => context.services.jobs.check(params, context),
 	}),
 	defineMethod({
@@ -90,7 +92,7 @@ export const jobMethods = [
 			.refine(({ job, spec }) => (job === undefined) !== (spec === undefined), "give either job or spec"),
 		result: z.object({ keys: keyReportSchema.optional() }),
 		errors: ["job.not_found", "job.invalid", "federation.ambiguous_member"],
-		timeoutMs: 600_000,
+		timeoutMs: STARTING_CALL_MS,
 		handler: async (context, { job, spec = {} }) => ({
 			keys: await context.services.jobs.keys(job === undefined ? { spec } : { job }, context),
 		}),
@@ -109,7 +111,7 @@ export const jobMethods = [
 			"federation.none",
 			"federation.ambiguous_member",
 		],
-		timeoutMs: 120_000,
+		timeoutMs: STARTING_CALL_MS,
 		handler: async (context, params) => ({
 			...(await context.services.jobs.plan(params, context)),
 			...(await context.services.forecasts.make(params, context)),
@@ -201,8 +203,9 @@ export const jobMethods = [
 			"job.refused_by_policy",
 			"job.member_gone",
 			"trainer.needs_approval",
+			"trainer.away",
 		],
-		timeoutMs: 120_000,
+		timeoutMs: STARTING_CALL_MS,
 		handler: (context, params) => context.services.jobs.approve(params, context),
 	}),
 	defineMethod({

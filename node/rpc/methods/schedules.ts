@@ -1,6 +1,7 @@
 /** The `schedule.*` methods. */
 import { z } from "zod";
 import { addedSchedule, scheduleName, scheduleRequest, scheduleView } from "../../api/jobs/schedules.ts";
+import { STARTING_CALL_MS } from "../../api/jobs/slowStarts.ts";
 import { defineMethod } from "../registry.ts";
 
 const one = z.strictObject({ name: scheduleName });
@@ -13,7 +14,7 @@ export const scheduleMethods = [
 		params: scheduleRequest,
 		result: addedSchedule,
 		errors: ["schedule.exists", "schedule.too_many", "schedule.no_privacy", "budget.exceeded", "job.invalid"],
-		timeoutMs: 120_000,
+		timeoutMs: STARTING_CALL_MS,
 		handler: (context, params) => context.services.schedules.add(params, context),
 	}),
 	defineMethod({

@@ -1,6 +1,7 @@
 /** The `trainer.*` methods: custom trainers. */
 import { z } from "zod";
 import { shortName } from "../../api/common.ts";
+import { STARTING_CALL_MS } from "../../api/jobs/slowStarts.ts";
 import { trainerView } from "../../api/jobs/trainers.ts";
 import { defineMethod, type MethodContext } from "../registry.ts";
 import { withPublicRecords, withPublicValues } from "../visibility/publicValues.ts";
@@ -76,7 +77,7 @@ export const trainerMethods = [
 			"trainer.silent",
 			"trainer.changed",
 		],
-		timeoutMs: 120_000,
+		timeoutMs: STARTING_CALL_MS,
 		handler: async (context, params) => {
 			const checked = await context.services.trainers.check(params);
 			// The largest observed contribution is that of a single record.

@@ -1,6 +1,9 @@
 # These wait for a pass over a dataset, for which the node allows a day.
 PASS_METHODS <- c("data.extend", "query.ask", "query.release")
 PASS_SECONDS <- 86430
+# These may wait for a trainer's code to load, for up to the node's `bundles.startMinutes`.
+STARTING_METHODS <- c("job.approve", "job.check", "job.keys", "job.plan", "job.submit", "schedule.add", "trainer.check")
+STARTING_SECONDS <- 90150
 # As long as any other method of the node may take, and a little more.
 CALL_SECONDS <- 150
 
@@ -114,6 +117,7 @@ accepted <- function(response) {
 call_method <- function(wire, method, parameters) {
   body <- list(bytes = charToRaw(json_of(parameters)), type = "application/json")
   seconds <- if (method %in% PASS_METHODS) PASS_SECONDS else CALL_SECONDS
+  if (method %in% STARTING_METHODS) seconds <- STARTING_SECONDS
   response <- accepted(perform(wire, paste0("/rpc/v1/", method), seconds, body))
   warn_about(answer_of(httr2::resp_body_string(response)))
 }

@@ -22,6 +22,9 @@ from .study.calls import StudyCalls
 # These wait for a pass over a dataset, for which the node allows a day.
 PASS_METHODS = ("data.extend", "query.ask", "query.release")
 PASS_SECONDS = 86_430
+# These may wait for a trainer's code to load, for up to the node's `bundles.startMinutes`.
+STARTING_METHODS = ("job.approve", "job.check", "job.keys", "job.plan", "job.submit", "schedule.add", "trainer.check")
+STARTING_SECONDS = 90_150
 # As long as any other method of the node may take, and a little more.
 CALL_SECONDS = 150
 # The node says something every 15 s.
@@ -80,6 +83,8 @@ class Node(Methods, StudyCalls):
 
     def _request(self, method: str, /, **parameters: Any) -> Any:
         timeout = PASS_SECONDS if method in PASS_METHODS else CALL_SECONDS
+        if method in STARTING_METHODS:
+            timeout = STARTING_SECONDS
         return json.loads(self._fetch("POST", f"/rpc/v1/{method}", json.dumps(parameters).encode(), timeout))
 
     def _fetch(self, method: str, path: str, body: bytes | None = None, timeout: float = CALL_SECONDS) -> bytes:

@@ -14,6 +14,7 @@ import os
 import struct
 import threading
 import time
+import traceback
 from pathlib import Path
 from typing import Any, Callable, Protocol, Sequence
 
@@ -34,6 +35,8 @@ PROGRESS_SECONDS = 10
 WAIT_SECONDS = 120
 # That limit applies to each call that sends, and a message may have gigabytes.
 SENT_BYTES = 2**24
+# The end of a traceback that the node takes.
+TRACEBACK_BYTES = 32_768
 # Between attempts to reach a node that is away.
 AGAIN_SECONDS = 2
 # What a node that was started again says, or one that is about to be.
@@ -195,7 +198,7 @@ def serve(
                 with node.progress(place):
                     answer = answers.answer(facts, arrays)
             except BaseException:
-                node.give_up(place)
+                node.give_up(place, traceback.format_exc())
                 raise
             if facts["kind"] == "finished":
                 _tell_last(node, place)
@@ -271,10 +274,14 @@ class _Node:
         question = {name: json.loads(text) for name, text in metadata.items()}
         return int(response.headers["althing-question"]), question, tensors
 
-    def give_up(self, question: int) -> None:
-        """Notifies the node that no answer will come, so that it need not wait for the one-minute timeout."""
+    def give_up(self, question: int, error: str = "") -> None:
+        """Notifies the node that no answer will come, so that it need not wait for the one-minute timeout.
+
+        Args:
+            error: the traceback. Only admins read it. Others get its type and places, in a job with `model.errorReports`.
+        """
         with contextlib.suppress(AlthingError):
-            self._send(f"failed/{question}", [])
+            self._send(f"failed/{question}", [error.encode(errors="replace")[-TRACEBACK_BYTES:]])
 
     def progress(self, question: int) -> _Progress:
         return _Progress(lambda: self._send(f"progress/{question}", []))
