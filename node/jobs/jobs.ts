@@ -106,7 +106,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		const draft = await drafts.draftFor(context?.caller, params.spec, charter);
 		const { spec: resolved } = draft;
 		// A trainer may have loaded for an hour. A caller who has left would submit the job a second time.
-		if (context?.signal?.aborted)
+		if (context?.signal.aborted && "model" in resolved && resolved.model.kind === "trainer")
 			throw new AlthingError("rpc.cancelled", "The job was not submitted, because its caller has left.");
 		const refusal = await ownRefusal(draft, decisions);
 		const notices = [...draft.notices, ...(refusal.notices ?? [])];

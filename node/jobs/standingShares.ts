@@ -1,5 +1,6 @@
 /** Lets waiting jobs take a share of a standing approval, and settles the shares of the jobs that have ended. */
 
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import { hasStartedWith } from "./admission/standing.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
@@ -23,8 +24,15 @@ export class StandingShares {
 	async reconsider(): Promise<void> {
 		const { known, states, decisions, shutdown } = this.#parts;
 		const undecided = known.all().filter(({ agreement }) => agreement.ownResponse === undefined);
-		for (const job of undecided)
-			if (!shutdown.hasBegun && !states.hasEnded(job.jobId)) await job.guard(() => decisions.reconsider(job));
+		const loading: Promise<void>[] = [];
+		for (const job of undecided) {
+			if (shutdown.hasBegun || states.hasEnded(job.jobId)) continue;
+			const decided = job.guard(() => decisions.reconsider(job));
+			// A job's code may load for an hour, which must not hold up the other jobs.
+			if (traitsOf(job.spec).code === undefined) await decided;
+			else loading.push(decided);
+		}
+		await Promise.all(loading);
 	}
 
 	/** Settles the shares of standing approvals whose jobs can no longer run. */

@@ -28,6 +28,8 @@ export class ScriptErrors {
 	readonly #approvals: Approvals;
 	readonly #bundles: Bundles;
 	readonly #log: () => Pick<Logger, "warn">;
+	/** By job, so that a member's reports cannot make the node read the code again and again. */
+	readonly #codes = new WeakMap<ResolvedSpecification, Promise<Code | undefined>>();
 	readonly #listeners = new Set<Listener>();
 
 	constructor(approvals: Approvals, bundles: Bundles, log: () => Pick<Logger, "warn">) {
@@ -64,7 +66,14 @@ export class ScriptErrors {
 	}
 
 	/** @throws AlthingError `trainer.changed`, `trainer.unreadable_code` */
-	async #codeOf(spec: ResolvedSpecification): Promise<Code | undefined> {
+	#codeOf(spec: ResolvedSpecification): Promise<Code | undefined> {
+		const code = this.#codes.get(spec) ?? this.#read(spec);
+		this.#codes.set(spec, code);
+		code.catch(() => this.#codes.delete(spec));
+		return code;
+	}
+
+	async #read(spec: ResolvedSpecification): Promise<Code | undefined> {
 		const { model } = spec as ResolvedJobSpec;
 		if (model.kind !== "trainer") return undefined;
 		if (model.bundle) {

@@ -71,16 +71,10 @@ export function lastTraceback(output: string, folders: readonly string[]): Trace
 /** Keeps of an error only the places that the code has, and its type if that is well known or the code names it. */
 export function confined({ type, frames }: ScriptError, files: readonly BundleFile[]): ScriptError {
 	const sources = files.filter(({ path }) => path.endsWith(".py"));
-	const exists = ({ path, line }: ScriptError["frames"][number]) =>
-		line >= 1 &&
-		line <=
-			(sources
-				.find((file) => file.path === path)
-				?.text.trimEnd()
-				.split("\n").length ?? 0);
+	const linesOf = (path: string) => sources.find((file) => file.path === path)?.text.split("\n").length ?? 0;
 	return {
 		type: type !== null && isPublicType(type, sources) ? type : null,
-		frames: frames.filter(exists).slice(0, MAX_FRAMES),
+		frames: frames.filter(({ path, line }) => line >= 1 && line <= linesOf(path)).slice(0, MAX_FRAMES),
 	};
 }
 

@@ -31,7 +31,7 @@ interface Proposed {
 	readonly proposal: { readonly submitter: PeerId };
 }
 
-type Undecided = Proposed & Pick<JobRuntime, "agreement" | "paused">;
+type Undecided = Proposed & Pick<JobRuntime, "agreement" | "paused" | "hasExpired">;
 
 interface Options {
 	readonly network: Network;
@@ -121,7 +121,9 @@ export class TravelingCode {
 		if (!versions.isApproved(code)) throw notApproved(code, versions.waiting(code)?.id);
 		const { datasets } = this.#options;
 		const content = datasets.get(spec.data.set)?.content;
-		const isWanted = () => !job.paused && job.agreement.isOpen && job.agreement.ownResponse === undefined;
+		const isOpen = () => job.agreement.isOpen && job.agreement.ownResponse === undefined && !job.hasExpired;
+		// A person may approve a paused job, but the policy does not answer one.
+		const isWanted = () => isOpen() && (member === undefined || !job.paused);
 		this.#checking.push(job);
 		try {
 			await datasets.attachedJobs.models.requireFit(code, spec, content, { member, isWanted });

@@ -19,6 +19,8 @@ import type { JobRuntime } from "./jobRuntime.ts";
 const METHOD = "error-reports";
 const TIMEOUT_MS = 4000;
 const MAX_BODY_BYTES = 4096;
+/** A participant may not know of the job's start yet. Each new connection starts the count again. */
+const ATTEMPTS = 12;
 /** For one member in one job. It bounds what the code can say through its choice of errors. */
 export const MAX_REPORTS = 4;
 
@@ -31,8 +33,8 @@ export class TrainerErrors {
 	readonly #options: Options;
 	/** By job and member, oldest first. */
 	readonly #reports = new WeakMap<Job, Map<PeerId, ScriptError[]>>();
-	/** By job: the participants that may lack one of this node's reports. */
-	readonly #untold = new Map<Job, Set<PeerId>>();
+	/** By job: the participants that may lack one of this node's reports, each with the attempts that are left. */
+	readonly #untold = new Map<Job, Map<PeerId, number>>();
 
 	constructor(options: Options) {
 		this.#options = options;
@@ -48,7 +50,8 @@ export class TrainerErrors {
 			datasets.attachedJobs.errors.subscribe((jobId, error) => {
 				const job = jobOf(jobId);
 				if (job === undefined || !this.#keep(job, job.self, error)) return;
-				this.#untold.set(job, new Set(job.participants?.filter((peer) => peer !== job.self)));
+				const others = job.participants?.filter((peer) => peer !== job.self) ?? [];
+				this.#untold.set(job, new Map(others.map((peer) => [peer, ATTEMPTS])));
 				void this.deliver();
 			}),
 			network.onRequest(METHOD, async (from, { body }) => {
@@ -63,7 +66,7 @@ export class TrainerErrors {
 			// A member that has restarted has forgotten them.
 			network.onPeerChange((peer, connected) => {
 				for (const [job, untold] of this.#untold)
-					if (connected && job.participants?.includes(peer)) untold.add(peer);
+					if (connected && job.participants?.includes(peer)) untold.set(peer, ATTEMPTS);
 			}),
 		];
 		return () => {
@@ -82,20 +85,23 @@ export class TrainerErrors {
 		if (this.#untold.size === 0) return;
 		const connected = this.#options.network.peers().flatMap((one) => (one.connected ? one.peer : []));
 		const due = [...this.#untold].flatMap(([job, untold]) =>
-			connected.filter((peer) => untold.delete(peer)).map((peer) => this.#tell(job, peer)),
+			connected.filter((peer) => untold.has(peer)).map((peer) => this.#tell(job, peer, untold)),
 		);
 		await Promise.all(due);
 	}
 
-	async #tell(job: Job, peer: PeerId): Promise<void> {
+	async #tell(job: Job, peer: PeerId, untold: Map<PeerId, number>): Promise<void> {
 		const { network, log } = this.#options;
+		const attemptsLeft = untold.get(peer)! - 1;
+		untold.delete(peer);
+
 		try {
 			for (const error of this.#reports.get(job)?.get(job.self) ?? []) {
 				const body = encodeCanonical({ jobId: job.jobId, error });
 				await network.request(peer, METHOD, { body }, { timeoutMs: TIMEOUT_MS });
 			}
 		} catch (err) {
-			this.#untold.get(job)?.add(peer);
+			if (attemptsLeft > 0) untold.set(peer, attemptsLeft);
 			log.debug({ job: job.jobId, peer, err }, "a participant did not take the trainer's error report");
 		}
 	}
