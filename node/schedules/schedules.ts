@@ -66,12 +66,15 @@ export class Schedules implements ScheduleService {
 	 * Stores a schedule, and submits its first job if that is due.
 	 * @throws AlthingError `schedule.*`, `budget.exceeded`, `rpc.forbidden`, and the problems that `job.check` finds
 	 */
-	add(request: ScheduleRequest, { caller }: CallContext): Promise<AddedSchedule> {
+	async add(request: ScheduleRequest, { caller }: CallContext): Promise<AddedSchedule> {
+		const { name, every, start, yearlyEpsilon, yearlyDelta } = request;
+		const owner = { tokenName: tokenHolderOf(caller), person: caller.person };
+		await this.#requireFree(name);
+		// A trainer may load for an hour, which must hold up neither other schedules nor the node's stop.
+		const { spec, cost, ...shown } = await this.#checked(JSON.stringify(request.spec));
+
 		return this.#inTurn(async () => {
-			const { name, every, start, yearlyEpsilon, yearlyDelta } = request;
-			const owner = { tokenName: tokenHolderOf(caller), person: caller.person };
 			await this.#requireFree(name);
-			const { spec, cost, ...shown } = await this.#checked(JSON.stringify(request.spec));
 			const yearlyLimit = yearlyLimitOf(cost, every, yearlyEpsilon, yearlyDelta);
 			const nowMs = this.#confirmedMs();
 			const startMs = start === undefined ? nowMs : Date.parse(start);

@@ -222,13 +222,9 @@ export class AttachedJobs {
 		if ((this.#failures.get(job.jobId) ?? 0) >= MAX_FAILURES) throw keepsFailing(name);
 		const attachments = this.#attachmentsOf(job);
 		attachments.of(name).beginRound(job.jobId, job.round);
-		const onFailure = (error: unknown) => {
-			this.#report(job, error);
+		await attachments.forRound(name, job, (cause) => {
+			this.#report(job, cause);
 			onAway?.();
-		};
-		await attachments.forRound(name, job, onFailure).catch((error: unknown) => {
-			this.#report(job, error);
-			throw error;
 		});
 	}
 

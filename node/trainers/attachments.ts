@@ -24,7 +24,7 @@ import { type ApprovedCode, TRAINERS_FOLDER } from "./approvals.ts";
 import { flareAppSchema, flowerAppSchema } from "./apps.ts";
 import { type Attached, Attachment, type Question } from "./attachment.ts";
 import { badAttachment, HeldRecords } from "./heldRecords.ts";
-import { ProcessStart, type StartedProcess, startMinutesOf } from "./processStart.ts";
+import { ProcessStart, type StartedProcess, startMinutesOf, USUAL_START_MS } from "./processStart.ts";
 import { TrainerProcess } from "./trainerProcess.ts";
 import type { TrainerRequests } from "./trainerServer.ts";
 
@@ -191,8 +191,8 @@ export class Attachments implements TrainerRequests {
 	 * Returns the process for a round. A job with several participants waits for an absent one, because the
 	 * round may be unable to finish without it. A process that is loading counts as at work, and not as away.
 	 * @param onAway called with the cause when the wait starts
-	 * @throws AlthingError as {@link require} does for a single-organization job; `trainer.away` once the job
-	 *   has moved on
+	 * @throws AlthingError as {@link require} does for a single-organization job, and `trainer.away` if its process
+	 *   loads for long; otherwise `trainer.away` once the job has moved on
 	 */
 	async forRound(
 		name: string,
@@ -200,7 +200,8 @@ export class Attachments implements TrainerRequests {
 		onAway?: (cause: unknown) => void,
 	): Promise<Attached> {
 		const required = this.require(name);
-		if (participants === 1 || this.of(name).attached !== undefined) return required;
+		if (this.of(name).attached !== undefined) return required;
+		if (participants === 1) return this.#briefly(name, required, onAway);
 
 		// Each waiting round holds a model, so its wait ends with the round, however long the process loads.
 		const back = this.of(name).forRound(jobId, round);
@@ -211,6 +212,18 @@ export class Attachments implements TrainerRequests {
 			return back;
 		});
 		return Promise.race([started, back]);
+	}
+
+	/** A job of one organization cannot stop during a round, so it waits out a long start between its attempts. */
+	async #briefly(
+		name: string,
+		required: Promise<Attached>,
+		onAway?: (cause: unknown) => void,
+	): Promise<Attached> {
+		const settled = required.catch((error: unknown) => onAway?.(error));
+		const attached = await Promise.race([required, this.of(name).within(USUAL_START_MS, settled)]);
+		if (attached !== undefined) return attached;
+		throw new AlthingError("trainer.away", `the code of trainer ${name} is loading`, { name });
 	}
 
 	/** Returns what an error may say in place of text that the process chose. */

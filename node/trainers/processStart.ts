@@ -2,6 +2,9 @@
 import { CodeFailure, type LastWords } from "../api/jobs/codeFailure.ts";
 import { type BundlesConfig, bundlesConfig } from "../config/bundles.ts";
 
+/** A shorter start is no reason for a job to count as waiting. */
+export const USUAL_START_MS = 10_000;
+
 export interface StartedProcess {
 	/** Never rejects. */
 	readonly ended: Promise<LastWords>;

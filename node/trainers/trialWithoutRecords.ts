@@ -31,7 +31,7 @@ export async function findMistake(
 	try {
 		await mkdir(empty);
 		const startMinutes = Math.min(TRIAL_MINUTES, config.startMinutes);
-		await start({ ...config, startMinutes, records: { ...config.records, [name]: empty } });
+		await start({ ...config, startMinutes, gpus: [], records: { ...config.records, [name]: empty } });
 		return undefined;
 	} catch (error) {
 		const found =

@@ -1,10 +1,8 @@
 /** Says that a job waits for the process that this node starts for its trainer. */
 import { minuteText } from "../../../src/compliance/sentences.ts";
 import type { AttachedJobs } from "../../trainers/attachedJobs.ts";
+import { USUAL_START_MS } from "../../trainers/processStart.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
-
-/** A shorter start is no reason for a job to count as waiting. */
-const USUAL_START_MS = 10_000;
 
 /** Returns the job's status text while its trainer loads for long, or fails to. */
 export function trainerDelayText(
