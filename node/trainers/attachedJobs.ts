@@ -428,7 +428,9 @@ export class AttachedJobs {
 		);
 		// A hung or exiting process would look alive, so stop it. The next round restarts it.
 		const attachments = this.bundles.running(jobId) ?? this.#attachments;
-		if (error.code === "trainer.silent") attachments.stopProcess(name);
+		// After a crash, the silence is that of the next process, which is still loading.
+		const isLoading = attachments.delayOf(name).loadingSince !== undefined;
+		if (error.code === "trainer.silent" && !isLoading) attachments.stopProcess(name);
 		if (error.code === "trainer.failed") attachments.stopProcess(name, LAST_WORDS_MS);
 	}
 }

@@ -30,6 +30,7 @@ class Model:
     def read(self): return self.w
     def write(self, w): self.w = w.copy()
     def gradient_sum(self, records): return numpy.zeros(4)
+    def clipped_sum(self, records, norm): return numpy.zeros(4), 0
     def evaluate(self, records, bound): return 0.0, 0
     def update(self, records, epochs, batch, rate):
         return {}["Ann has sepsis"] if has("fail-round") else 1
@@ -55,7 +56,8 @@ function settingsOf(organization: string, more: object = {}): NodeSettings {
 		environment: { PYTHONPATH: SDK, FLAGS: flags, OMP_NUM_THREADS: 1 },
 		...more,
 	};
-	return { organization, bundles };
+	const policy = { autoApproveJobs: organization !== "Summit" };
+	return { organization, bundles, policy, budgets: { epsilon: 8, delta: 1e-5 } };
 }
 
 function specOf(model: object = {}, name = "net") {
@@ -76,14 +78,29 @@ async function approveCode(node: FleetNode, code = CODE, name = "net"): Promise<
 
 const register = (node: FleetNode, name = "net") =>
 	node.call("data.add", { name, path: `trainer://${name}`, description: SCHEMA });
-const submit = async (model?: object) =>
-	(await harbor.call("job.submit", { spec: specOf(model), code: CODE })).id;
 const isLoading = async (node: FleetNode, name = "net") =>
 	(await node.call("trainer.show", { name })).loadingSince !== undefined;
 const startsAt = async (node: FleetNode) =>
 	(await node.call("trainer.log", { name: "net" })).text.match(/: started$/gm)?.length;
 const noticesAt = async (client: Pick<RpcClient, "call">, job: string) =>
 	(await client.call("job.show", { job })).notices?.filter((notice) => notice.includes("raised")) ?? [];
+
+/** A job without noise always needs a person at the other members. */
+async function submit(model?: object): Promise<string> {
+	const { id: job } = await harbor.call("job.submit", { spec: specOf(model), code: CODE });
+	for (const node of fleet.nodes.slice(1)) {
+		await node.untilEvent("job.approval_wanted", (event) => event.job === job);
+		await node.call("job.approve", { job });
+	}
+	return job;
+}
+
+/** Lakeside accepts such a job by its policy, and Summit under its standing approval. */
+async function submitWithNoise(model?: object): Promise<string> {
+	const privacy = { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6, samplingRate: 0.2 };
+	const spec = { ...specOf(model), training: { rounds: 2, expectedBatch: 48 }, privacy };
+	return (await harbor.call("job.submit", { spec, code: CODE })).id;
+}
 
 async function scientistAt(node: FleetNode, name: string): Promise<RpcClient> {
 	const { token } = await node.call("token.create", { name, role: "data_scientist" });
@@ -105,25 +122,26 @@ describe("a trainer's start", { timeout: TEST_MS }, () => {
 		for (const name of ["Harbor", "Lakeside", "Summit"])
 			await mkdir(flagsOf(await fleet.add(settingsOf(name))), { recursive: true });
 		await Promise.all(fleet.nodes.map((node) => node.start()));
-		await fleet.found({ privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } });
+		await fleet.found({
+			privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
+		});
 		[harbor, lakeside] = fleet.nodes as [FleetNode, FleetNode];
 
 		await Promise.all(fleet.nodes.map((node) => approveCode(node).then(() => register(node))));
 		const until = new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 10);
-		for (const node of fleet.nodes.slice(1))
-			await node.call("approval.grant", {
-				purpose: "Sepsis",
-				members: ["Harbor"],
-				dataset: "net",
-				columns: "all",
-				techniques: ["federated_learning"],
-				exactAnalyses: 20,
-				until,
-			});
+		await fleet.node(2).call("approval.grant", {
+			purpose: "Sepsis",
+			members: ["Harbor"],
+			dataset: "net",
+			columns: "all",
+			techniques: ["federated_learning"],
+			epsilon: 4,
+			until,
+		});
 	}, TEST_MS);
 	afterAll(() => fleet?.end());
 
-	it("is needed once more for a job, which says that it waits, also under a standing approval", async () => {
+	it("is needed once more for a job, which says that it waits", async () => {
 		await raise(lakeside, "hold");
 		const job = await submit();
 
@@ -143,7 +161,7 @@ describe("a trainer's start", { timeout: TEST_MS }, () => {
 
 	it("for a proposal holds up no other code, and ends with the proposal", async () => {
 		await raise(lakeside, "hold");
-		const job = await submit({ arguments: { seed: 1 } });
+		const job = await submitWithNoise({ arguments: { seed: 1 } });
 		await expect.poll(() => isLoading(lakeside), POLL).toBe(true);
 		expect((await lakeside.call("job.show", { job })).reason).toContain("is loading here");
 
@@ -176,7 +194,7 @@ describe("a trainer's start", { timeout: TEST_MS }, () => {
 	it("that fails in a job, or a later round, is reported to the submitter without its message", async () => {
 		const scientist = await scientistAt(harbor, "carol");
 		await raise(lakeside, "fail-round");
-		// The verdict uses what the code states here, so only the job's own process fails.
+		// The approval uses what the code states here, so only the job's own process fails.
 		await lakeside.call("job.check", { file: JSON.stringify(specOf()) });
 		await raise(lakeside, "fail-start");
 		const job = await submit();
@@ -186,22 +204,27 @@ describe("a trainer's start", { timeout: TEST_MS }, () => {
 		await lower(lakeside, "fail-start");
 		await lakeside.untilJob(job, ({ state }) => state === "failed");
 
-		const inRound = expect.stringMatching(/^Lakeside's trainer raised KeyError at train.py:15/);
+		const inRound = expect.stringMatching(/^Lakeside's trainer raised KeyError at train.py:16/);
 		for (const reader of [scientist, lakeside, fleet.node(2)])
 			await expect.poll(() => noticesAt(reader, job), POLL).toEqual([atStart, inRound]);
-		expect(await althing(lakeside, "job", "watch", job).text).toMatch(/train.py:5\n.*train.py:15.*\nfailed/);
+		expect(await althing(lakeside, "job", "watch", job).text).toMatch(/train.py:5\n.*train.py:16.*\nfailed/);
 		expect(JSON.stringify(fleet.nodes.map(({ events }) => events))).not.toContain("sepsis");
 		await harbor.call("job.abort", { job });
 	});
 
-	it("that fails in a job without error reports is told to nobody", async () => {
-		await raise(lakeside, "fail-round");
-		const job = await submit({ errorReports: false });
+	it("that fails in a job with noise, or without error reports, is told to nobody", async () => {
+		await raise(lakeside, "fail-start");
+		for (const start of [() => submitWithNoise(), () => submit({ errorReports: false })]) {
+			const job = await start();
+			await lakeside.untilJob(job, ({ reason = "" }) => reason.includes("ended before it attached"));
 
-		await lakeside.untilJob(job, ({ state }) => state === "failed");
-		for (const node of fleet.nodes) expect(await noticesAt(node, job)).toEqual([]);
-		await harbor.call("job.abort", { job });
-		await lower(lakeside, "fail-round");
+			for (const node of fleet.nodes) {
+				const seen = [await node.call("job.show", { job }), node.events.filter((event) => event.job === job)];
+				expect(JSON.stringify(seen)).not.toMatch(/ValueError|train\.py|trainer_error/);
+			}
+			await harbor.call("job.abort", { job });
+		}
+		await lower(lakeside, "fail-start");
 	});
 
 	it("that fails outside a job shows admins the traceback, and others what needs no records", async () => {

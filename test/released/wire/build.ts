@@ -28,6 +28,7 @@ export const SCHEMAS = {
 	"reconciliation answer": ["protocols/audit/reconciliation/messages.ts", "answerSchema"],
 	"absence question": ["node/jobs/runtime/absences.ts", "questionSchema"],
 	"absence answer": ["node/jobs/runtime/absences.ts", "answerSchema"],
+	"error report": ["node/jobs/runtime/trainerErrors.ts", "reportSchema"],
 	offers: ["protocols/offers/messages.ts", "offerMessageSchema"],
 	"offered schema": ["src/data/schema.ts", "registeredSchemaShape"],
 } as const;
