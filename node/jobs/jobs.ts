@@ -7,6 +7,7 @@ import { jobIdOf, signProposal } from "../../protocols/agreement/index.ts";
 import { charterHash } from "../../protocols/federation/index.ts";
 import type { NamedMember } from "../../src/audit/memberNames.ts";
 import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
+import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { CallContext, Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import { isFinal } from "../api/jobs/jobEnds.ts";
@@ -106,7 +107,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		const draft = await drafts.draftFor(context?.caller, params.spec, charter);
 		const { spec: resolved } = draft;
 		// A trainer may have loaded for an hour. A caller who has left would submit the job a second time.
-		if (context?.signal.aborted && "model" in resolved && resolved.model.kind === "trainer")
+		if (context?.signal.aborted && (resolved as Partial<ResolvedJobSpec>).model?.kind === "trainer")
 			throw new AlthingError("rpc.cancelled", "The job was not submitted, because its caller has left.");
 		const refusal = await ownRefusal(draft, decisions);
 		const notices = [...draft.notices, ...(refusal.notices ?? [])];

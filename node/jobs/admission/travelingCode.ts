@@ -6,6 +6,7 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { JobAgreement } from "../../../protocols/agreement/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobCode } from "../../../src/jobs/traits.ts";
@@ -16,7 +17,6 @@ import type { Network, Packet } from "../../network/port.ts";
 import { type Bundle, decodeBundle, encodeBundle, MAX_BUNDLE_BYTES } from "../../trainers/bundle.ts";
 import { type Bundles, notApproved, notWanted } from "../../trainers/bundles.ts";
 import { requireDeclared } from "../../trainers/manifest.ts";
-import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import { type Acceptance, type Refusal, refusalBy } from "./judgement.ts";
 
 const METHOD = "bundle";
@@ -31,7 +31,11 @@ interface Proposed {
 	readonly proposal: { readonly submitter: PeerId };
 }
 
-type Undecided = Proposed & Pick<JobRuntime, "agreement" | "paused" | "hasExpired">;
+interface Undecided extends Proposed {
+	readonly agreement: Pick<JobAgreement, "isOpen" | "ownResponse">;
+	readonly paused: boolean;
+	readonly hasExpired: boolean;
+}
 
 interface Options {
 	readonly network: Network;

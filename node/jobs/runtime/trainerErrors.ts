@@ -8,10 +8,13 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { JsonObject } from "../../api/common.ts";
 import { JOB_TRAINER_ERROR_EVENT } from "../../api/eventTypes.ts";
+import type { Datasets } from "../../data/datasets.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { Network } from "../../network/port.ts";
 import { reportsErrors } from "../../trainers/scriptErrors.ts";
 import { type ScriptError, scriptErrorSchema, scriptErrorText } from "../../trainers/traceback.ts";
-import type { JobsOptions } from "../jobsOptions.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 
@@ -27,7 +30,13 @@ export const MAX_REPORTS = 4;
 export const reportSchema = z.strictObject({ jobId: z.string().length(32), error: scriptErrorSchema });
 
 type Job = Pick<JobRuntime, "jobId" | "spec" | "charter" | "participants" | "self">;
-type Options = Pick<JobsOptions, "network" | "datasets" | "log" | "publish">;
+
+interface Options {
+	readonly network: Network;
+	readonly datasets: Pick<Datasets, "attachedJobs">;
+	readonly log: Pick<Logger, "debug">;
+	readonly publish: (event: { type: string; job?: string; data: JsonObject }) => void;
+}
 
 export class TrainerErrors {
 	readonly #options: Options;
