@@ -16,6 +16,13 @@ import { JobCache } from "../../../src/jobs/jobCache.ts";
 export const FEDERATION = "ab".repeat(32);
 const ignored = { inc() {}, set() {}, observe() {} };
 export const log = { child: () => log, info() {}, warn() {}, debug() {}, error() {} } as never;
+/** The `attachedJobs` of a node without trainers. */
+export const NO_TRAINERS = {
+	forget: async () => {},
+	models: { named: async (job: unknown) => job, notices: () => [] },
+	errors: { subscribe: () => () => {} },
+	delayOf: () => ({}),
+};
 
 /** @param own what this node has, its folder among it, and whatever else is to differ */
 export function jobsOptions({

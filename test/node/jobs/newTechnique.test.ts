@@ -24,7 +24,7 @@ import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import { blankRows } from "../../../src/data/blankRecords.ts";
 import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
 import { dealKey } from "../../crypto/threshold/dealtKey.ts";
-import { FEDERATION, jobsOptions, log } from "./jobsOptions.ts";
+import { FEDERATION, jobsOptions, log, NO_TRAINERS } from "./jobsOptions.ts";
 import { charterOf } from "./oneNode.ts";
 
 vi.mock("../../../src/catalog/allTechniques.ts", async (original) => ({
@@ -86,7 +86,7 @@ async function openNode(self: SigningKey, records: number) {
 				requireUnchanged: async () => {},
 				records: async () => blankRows(1, { rows: records }),
 				streams: { forget: async () => {} },
-				attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
+				attachedJobs: NO_TRAINERS,
 				deliveries: { pin: async () => {}, rangeOf: () => undefined },
 			} as never,
 			onFatal: (error) => fatal.push(error),

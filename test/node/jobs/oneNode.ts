@@ -30,6 +30,7 @@ import { type Charter, charterHash, rulesSchema } from "../../../protocols/feder
 import { recordsThatCount } from "../../../protocols/training/index.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
+import { NO_TRAINERS } from "./jobsOptions.ts";
 
 const OFFERED = { trainingRows: 400, heldOutRows: 100, description: digitsJob().data.description };
 const FEDERATION = "ab".repeat(32);
@@ -107,7 +108,7 @@ export class OneNode {
 				get: () => undefined,
 				forAdmission: () => (this.hasData ? OFFERED : undefined),
 				streams: { forget: async () => {} },
-				attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
+				attachedJobs: NO_TRAINERS,
 				deliveries: { pin: async () => {}, rangeOf: () => undefined },
 			} as never,
 			budgets: {

@@ -15,7 +15,7 @@ import { Jobs } from "../../../node/jobs/jobs.ts";
 import type { WorkerTask } from "../../../node/jobs/tasks/trainingTasks.ts";
 import { openStore } from "../../../node/store/index.ts";
 import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
-import { jobsOptions, onThisThread } from "./jobsOptions.ts";
+import { jobsOptions, NO_TRAINERS, onThisThread } from "./jobsOptions.ts";
 import { charterOf } from "./oneNode.ts";
 
 vi.mock("../../../src/catalog/allTechniques.ts", async (original) => ({
@@ -80,7 +80,7 @@ async function openNode(self: SigningKey) {
 			requireUnchanged: async () => {},
 			records: async () => ({ rows: 10 }),
 			streams: { forget: async () => {} },
-			attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
+			attachedJobs: NO_TRAINERS,
 			deliveries: { pin: async () => {}, rangeOf: () => undefined },
 		} as never,
 		onFatal: (error) => fatal.push(error),

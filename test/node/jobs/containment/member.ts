@@ -13,7 +13,7 @@ import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
 import { openStore } from "../../../../node/store/index.ts";
 import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
 import { keysForTests } from "../../../protocols/aggregation/cohortSimulation.ts";
-import { jobsOptions, onThisThread } from "../jobsOptions.ts";
+import { jobsOptions, NO_TRAINERS, onThisThread } from "../jobsOptions.ts";
 import { charterOf } from "../oneNode.ts";
 import { faults, pass } from "./faultyTechnique.ts";
 
@@ -26,7 +26,7 @@ export const datasets = {
 	requireUnchanged: async () => {},
 	records: async () => ({}),
 	streams: { forget: async () => {} },
-	attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
+	attachedJobs: NO_TRAINERS,
 	deliveries: { pin: async () => {}, rangeOf: () => undefined },
 };
 const pool = {

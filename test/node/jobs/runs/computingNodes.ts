@@ -21,7 +21,7 @@ import type { Dataset } from "../../../../src/data/dataset.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { columnIn, type KeyPass, passOverKeys } from "../../../../src/techniques/psi/lists/keyPasses.ts";
 import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
-import { jobsOptions } from "../jobsOptions.ts";
+import { jobsOptions, NO_TRAINERS } from "../jobsOptions.ts";
 import { charterOf } from "../oneNode.ts";
 
 /** What an organization has registered under one name. */
@@ -45,8 +45,6 @@ interface Node {
 	/** In force: a test changes it as a restart with another configuration would. */
 	readonly policy: { -readonly [Key in keyof JobPolicy]: JobPolicy[Key] };
 }
-
-const NO_TRAINERS = { forget: async () => {}, named: async (job: unknown) => job };
 
 async function* inTwoBlocks(keys: readonly string[]): AsyncIterable<readonly string[]> {
 	yield keys.slice(0, 2);

@@ -9,7 +9,7 @@ import { failureOf } from "../../../../node/jobs/runs/training/fixedSet.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
 import { keysForTests } from "../../../protocols/aggregation/cohortSimulation.ts";
-import { jobsOptions } from "../jobsOptions.ts";
+import { jobsOptions, NO_TRAINERS } from "../jobsOptions.ts";
 import { charterOf } from "../oneNode.ts";
 
 vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
@@ -52,7 +52,7 @@ beforeAll(async () => {
 				requireUnchanged: async () => {},
 				records: async () => ({}),
 				streams: { forget: async () => {} },
-				attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
+				attachedJobs: NO_TRAINERS,
 				deliveries: { pin: async () => {}, rangeOf: () => undefined },
 			} as never,
 			publish: (event) => void (place === 0 && events.push(event)),

@@ -25,7 +25,7 @@ import type { Noised } from "../../../../src/privacy/kernel/opaque.ts";
 import { seal, unseal } from "../../../../src/privacy/kernel/sealing.ts";
 import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
 import { digitsJob, digitsSites } from "../../../src/techniques/training/federation.ts";
-import { jobsOptions, onThisThread } from "../jobsOptions.ts";
+import { jobsOptions, NO_TRAINERS, onThisThread } from "../jobsOptions.ts";
 import { charterOf } from "../oneNode.ts";
 
 const SITES = 4;
@@ -94,7 +94,7 @@ async function openNode(self: SigningKey, place: number) {
 				get: () => dataset,
 				forAdmission: () => dataset,
 				streamed: () => undefined,
-				attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
+				attachedJobs: NO_TRAINERS,
 				deliveries: { pin: async () => {}, rangeOf: () => undefined },
 				requireUnchanged: async () => {},
 				parts: async () => ({ train, heldOut }),
