@@ -1,0 +1,2 @@
+arguments:
+  lr: { min: 0.00001, max: 0.1 }
