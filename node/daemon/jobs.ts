@@ -5,6 +5,8 @@ import { toHex } from "../../crypto/encoding/cbor.ts";
 import { DEFAULT_TIMING } from "../../protocols/aggregation/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { protocolRounds } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
+import { namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
+import { isForApp } from "../../src/techniques/training/job/loopChoice.ts";
 import { networkJobOf } from "../../src/techniques/training/plan/opaque.ts";
 import { treeJobOf } from "../../src/techniques/trees/job/opaque.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
@@ -14,8 +16,10 @@ import { AllJobs } from "../jobs/allJobs.ts";
 import { Jobs } from "../jobs/jobs.ts";
 import type { JobsOptions } from "../jobs/jobsOptions.ts";
 import { nobodyElse, ownCharter, ownFederationId } from "../jobs/singleOrganization.ts";
+import { RoundHistory } from "../jobs/state/roundHistory.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
 import { evaluatesFinalModel } from "../models/recordedModels.ts";
+import { appOutcome } from "../trainers/apps.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
 
@@ -159,7 +163,11 @@ function modelRecorder(
 		// The final evaluation round does not change the model, but it still needs the trainer.
 		if (spec.model.kind === "trainer" && (isEvaluation || round + 1 >= protocolRounds(spec.training))) {
 			const isReady = !personalizes || (await localStates.finished(job.jobId));
-			trainers.jobs.finish(spec.model.name, job.jobId, () => models.parameters(job.jobId), isReady);
+			const last = { round, namedMetrics: namedMetricsIn(commonMetrics) };
+			const earlier =
+				isForApp({ model: spec.model }) && (await new RoundHistory(store, scope.of).of(job.jobId));
+			const outcome = earlier ? appOutcome(job.jobId, earlier, last, isEvaluation) : {};
+			trainers.jobs.finish(spec.model.name, job.jobId, () => models.parameters(job.jobId), isReady, outcome);
 		}
 		if (scope.of === "federation" && (isEvaluation || round + 1 >= spec.training.rounds))
 			node.later.keyUses?.modelReleased(job.jobId);

@@ -3,6 +3,7 @@ import { z } from "zod";
 import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
 import { flowerSchema } from "../../src/techniques/training/job/flowerConfig.ts";
 import { isMapping } from "../../src/yaml/schemaForms.ts";
+import type { RoundView } from "../api/jobs/jobs.ts";
 
 /** The job's own schema checks the values. */
 const section = z.record(z.string(), z.json());
@@ -33,4 +34,26 @@ export function withStrategy(
 		training: merged(training, job.training),
 		aggregation: merged(aggregation, job.aggregation),
 	};
+}
+
+type RoundMeans = Pick<RoundView, "round" | "namedMetrics">;
+
+/**
+ * Returns what an app learns with its trained model: the means of each round, which every participant sees.
+ * @param stored the job's rounds so far, with or without `last`
+ * @param isEvaluation whether the last round left the model as it was
+ */
+export function appOutcome(
+	job: string,
+	stored: readonly RoundMeans[],
+	last: RoundMeans,
+	isEvaluation: boolean,
+) {
+	const history = [...stored.filter(({ round }) => round < last.round), last].map(
+		({ round, namedMetrics = [] }) => [
+			round,
+			Object.fromEntries(namedMetrics.map(({ name, value }) => [name, value])),
+		],
+	);
+	return { job, trainedRounds: last.round + (isEvaluation ? 0 : 1), history };
 }

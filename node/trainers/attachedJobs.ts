@@ -340,8 +340,15 @@ export class AttachedJobs {
 	/**
 	 * Delivers the trained model to the process. A detached process can get it with `althing model export`.
 	 * @param isReady false if a personal model is still training; {@link finishOwn} then delivers it
+	 * @param outcome further facts for an app, which has no personal model
 	 */
-	finish(name: string, jobId: string, parameters: () => Promise<Float32Array>, isReady = true): void {
+	finish(
+		name: string,
+		jobId: string,
+		parameters: () => Promise<Float32Array>,
+		isReady = true,
+		outcome: object = {},
+	): void {
 		const sandbox = this.bundles.running(jobId);
 		if (sandbox === undefined && this.#approvals.get(name) === undefined) return;
 		if (!isReady) {
@@ -351,7 +358,7 @@ export class AttachedJobs {
 		sandbox?.expectEnd();
 		(sandbox ?? this.#attachments)
 			.of(name)
-			.finish(jobId, parameters)
+			.finish(jobId, parameters, outcome)
 			.then((answer) => answer && this.#options.onAnswer?.({ name, jobId, answer }))
 			.catch((error: unknown) =>
 				this.#options.log.warn(

@@ -214,10 +214,17 @@ export class Attachment {
 	 * @returns its last answer, or undefined if it did not get the model
 	 * @throws AlthingError as {@link ask} does
 	 */
-	async finish(jobId: string, parameters: () => Promise<Float32Array>): Promise<TrainerMessage | undefined> {
+	async finish(
+		jobId: string,
+		parameters: () => Promise<Float32Array>,
+		outcome: object = {},
+	): Promise<TrainerMessage | undefined> {
 		this.#endRound(jobId);
 		if ((await this.within(BACK_MS)) === undefined || !this.#rounds.delete(jobId)) return undefined;
-		return await this.ask({ facts: { kind: "finished" }, arrays: { parameters: await parameters() } });
+		return await this.ask({
+			facts: { kind: "finished", ...outcome },
+			arrays: { parameters: await parameters() },
+		});
 	}
 
 	/**

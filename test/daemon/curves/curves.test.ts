@@ -256,7 +256,7 @@ describe.skipIf(!HAS_TENSORBOARD)("curves", { timeout: TEST_MS }, () => {
 			Array(3).fill([3, 0]),
 		);
 
-		const { site, scalars, droppedScalars } = curve!.rounds[1]!;
+		const { site, scalars, droppedScalars } = curve!.rounds[0]!;
 		expect(site!.accuracy! * site!.testRecords!).toBeCloseTo(
 			Math.round(site!.accuracy! * site!.testRecords!),
 			9,
@@ -271,6 +271,13 @@ describe.skipIf(!HAS_TENSORBOARD)("curves", { timeout: TEST_MS }, () => {
 		expect(federation!.epsilon!.slice(0, 3)).toEqual(
 			history.map(({ round, epsilonSpent }) => [round + 1, Math.fround(epsilonSpent)]),
 		);
+	});
+
+	it("leave out the evaluations of personal models", async () => {
+		const training = { algorithm: "fedavg", rounds: 2, evaluateEveryRounds: 1 };
+		const { id } = await submit({ training, personalization: { method: "ditto" } });
+		await approve(id);
+		expectWeightedMeans(await curvesOf(id), 3);
 	});
 
 	it("are deleted by an erasure", async () => {

@@ -157,6 +157,9 @@ describe.skipIf(!canRun)("the older API on three nodes", { timeout: TEST_MS }, (
 		for (const directory of directories) {
 			const own: History = JSON.parse(await readFile(join(directory, "history.json"), "utf8"));
 			expect(own.losses_centralized).toEqual(near(history.losses_centralized));
+			expect(own.losses_distributed).toEqual(near(history.losses_distributed));
+			for (const key of ["metrics_distributed", "metrics_distributed_fit"] as const)
+				expect(own[key]).toEqual({ accuracy: near(history[key].accuracy!) });
 		}
 		await annotate(JSON.stringify({ althing: rounds.at(-1), flower: history.losses_distributed, distance }));
 

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import math
 import operator
 import os
 import threading
 import time
+from collections.abc import Iterator
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any, SupportsFloat, SupportsIndex
 
@@ -60,6 +63,7 @@ class _Waiting:
 
 _waiting = _Waiting()
 _warned: set[str] = set()
+_is_trial = ContextVar("is_trial", default=False)
 # A data loader's worker may be forked while another thread holds the lock.
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_waiting.renew_lock)
@@ -79,6 +83,9 @@ def log_scalar(tag: str, value: SupportsFloat, step: SupportsIndex | None = None
         value: a number, or a tensor or array with one element. It may be NaN or infinite.
         step: the script's own counter, such as the number of batches so far.
     """
+    if _is_trial.get():
+        return None
+
     number, whole = _number(value), None if step is None else _step(step)
     if not _is_tag(tag):
         return _drop(f"its tag is not a text of 1 to {MAX_TAG_BYTES} bytes")
@@ -91,6 +98,16 @@ def log_scalar(tag: str, value: SupportsFloat, step: SupportsIndex | None = None
         if tag in _waiting.series or len(_waiting.series) < MAX_TAGS:
             return _waiting.series.setdefault(tag, _Series()).add(number, whole)
     return _drop(f"a round has at most {MAX_TAGS} tags")
+
+
+@contextlib.contextmanager
+def unrecorded(is_trial: bool = True) -> Iterator[None]:
+    """Ignores this thread's scalars while the model is tested, which gives it outliers and NaN."""
+    before = _is_trial.set(is_trial)
+    try:
+        yield
+    finally:
+        _is_trial.reset(before)
 
 
 def take_scalars() -> dict[str, object]:

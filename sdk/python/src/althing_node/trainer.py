@@ -25,7 +25,7 @@ from .connection import AlthingError, SocketConnection, refusal
 from .models import read_safetensors
 from .packed_digests import words_of
 from .persons import Persons
-from .scalars import take_scalars
+from .scalars import take_scalars, unrecorded
 
 PROTOCOL = 1
 # In the `shapes` of `serve`: the record may differ from others with its digest in any way.
@@ -173,7 +173,9 @@ def serve(
     if shapes is not None:
         brought["shapes"] = numpy.asarray(shapes, numpy.uint32)
     answers = answers or Answers(model, persons)
-    if (unclipped := answers.try_out(len(digests))) is not None:
+    with unrecorded():
+        unclipped = answers.try_out(len(digests))
+    if unclipped is not None:
         said["unclipped"] = unclipped
     # Jobs that this process has worked for: a node that was started again does not know.
     jobs: set[str] = set()
@@ -195,7 +197,7 @@ def serve(
             # A large model's parameters are not to be here twice.
             question = None
             try:
-                with node.progress(place):
+                with node.progress(place), unrecorded(bool(facts.get("steady"))):
                     answer = answers.answer(facts, arrays)
             except BaseException:
                 node.give_up(place, traceback.format_exc())

@@ -216,8 +216,11 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		parameters: Float32Array,
 		batch: Batch,
 		lossBound: number,
-		named: readonly NamedMetric[] = [],
+		curveMetrics?: readonly NamedMetric[],
 	): Promise<NamedEvaluation> {
+		const named = curveMetrics ?? [];
+		// The node keeps these answers as this organization's curve, and not those about other models (node/curves).
+		const curve = curveMetrics && { curve: true };
 		const examples = batch.rows;
 		if (examples === 0) return { lossSum: 0, correct: 0, examples };
 		const asked = named.length > 0 && { metrics: named };
@@ -225,7 +228,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 			async () => {
 				const arrays = { parameters, records: indicesOf(batch) };
 				const answer = await this.#ask({
-					facts: { ...this.#evaluationFacts, bound: lossBound, ...asked },
+					facts: { ...this.#evaluationFacts, bound: lossBound, ...asked, ...curve },
 					arrays,
 				});
 				const lossSum = countIn(answer, "lossSum", examples * lossBound);

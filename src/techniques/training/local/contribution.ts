@@ -245,7 +245,7 @@ export class LocalTrainer {
 		const named = isFinalEvaluation(this.#spec.training, round) ? final?.named : undefined;
 		const evaluate = async () => {
 			const { parameters } = await modelHere(this.#site, round, state, own);
-			if (named && ownLoop) return await ownLoop.evaluate(parameters, this.#data.heldOut, lossBound, named);
+			if (ownLoop) return await ownLoop.evaluate(parameters, this.#data.heldOut, lossBound, named ?? []);
 			return await trainer.evaluate(parameters, this.#data.heldOut, lossBound);
 		};
 		// Only then can records make the model unusable, through personal layers that are trained without noise.

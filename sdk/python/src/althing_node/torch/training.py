@@ -17,6 +17,7 @@ from torch.utils.data import ConcatDataset, DataLoader, Dataset, Subset
 
 from ..isolation import computable
 from ..persons import Persons, persons_in
+from ..scalars import unrecorded
 from ..trainer import local_node, serve
 from .agreement import require_plain, require_same
 from .batches import Batches, Collate, PersonBatches, in_parts
@@ -97,9 +98,10 @@ def train(
 
     def adapt() -> tuple[TorchModel, Persons | None]:
         grouped = persons_in(records, persons)
-        trained = TorchModel(
-            model, records, losses, persons=grouped, epoch=epoch, correct=correct, metrics=metrics, batch=batch, collate=collate, pretrained=pretrained
-        )
+        with unrecorded():
+            trained = TorchModel(
+                model, records, losses, persons=grouped, epoch=epoch, correct=correct, metrics=metrics, batch=batch, collate=collate, pretrained=pretrained
+            )
         return trained, grouped
 
     with rendezvous(name, directory, distributed) as meeting:
