@@ -36,7 +36,9 @@ const settings = z.strictObject({
 		.positive()
 		.max(1440)
 		.default(120)
-		.describe("How long the code may take to load its libraries and records before the node stops it."),
+		.describe(
+			"How long the code may take to load its libraries and records before the node stops it. It also applies to the trainers that the node starts from `trainer add -- COMMAND`.",
+		),
 	scratchMiB: z
 		.int()
 		.min(1)

@@ -1,6 +1,6 @@
 /** The command line that starts a bundle's code inside its isolation. */
 import type { JobCode } from "../../src/jobs/traits.ts";
-import { sortedArguments } from "../../src/techniques/training/job/scriptArguments.ts";
+import { commandLineOptions, sortedArguments } from "../../src/techniques/training/job/scriptArguments.ts";
 import type { BundlesConfig } from "../config/bundles.ts";
 import { type Bundle, kindOf, SCRIPT } from "./bundle.ts";
 import { BUNDLE_INSIDE, CODE_FOLDER, recordsInsideOf } from "./isolation.ts";
@@ -15,11 +15,7 @@ export function entryOf(config: BundlesConfig, version: JobCode, bundle: Bundle)
 
 	const { name } = version;
 	const folder = `${BUNDLE_INSIDE}/${CODE_FOLDER}`;
-	const given = sortedArguments(version.arguments);
-	const options = given.flatMap(([key, value]) => {
-		if (typeof value === "boolean") return value ? [`--${key}`] : [];
-		return [`--${key}=${value}`];
-	});
+	const options = commandLineOptions(version.arguments);
 	switch (kindOf(bundle)) {
 		case "script":
 			return [`${folder}/${SCRIPT}`, ...options];
@@ -36,7 +32,9 @@ export function entryOf(config: BundlesConfig, version: JobCode, bundle: Bundle)
 			return [
 				...["-m", "althing_node.flower", name, folder],
 				...own.flat().map((one) => `--node-config=${one}`),
-				...given.map(([key, value]) => `--run-config=${key}=${JSON.stringify(value)}`),
+				...sortedArguments(version.arguments).map(
+					([key, value]) => `--run-config=${key}=${JSON.stringify(value)}`,
+				),
 			];
 		}
 	}

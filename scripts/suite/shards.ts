@@ -73,8 +73,9 @@ export const ALWAYS = {
 	/** Files of unit tests, of which those run that are not tagged `slow`. */
 	unitTests: [
 		"{adversary,crypto,protocols,scripts,src,web}/**",
-		"node/{api,audit,config,jobs,keystore,logging,monitoring,rpc,store}/**",
+		"node/{api,audit,config,curves,jobs,keystore,logging,monitoring,rpc,store}/**",
 		"node/data/files/header",
+		"node/trainers/{entry,startQueue,traceback}",
 		"node/cli/{common/*,**/*Arguments,**/*Text}",
 		"released/{surface,wire}",
 		"replay/harness",
@@ -101,8 +102,8 @@ export const SHARDS: readonly Shard[] = [
 		name: "trainers",
 		minutes: 8,
 		tests: [
-			"daemon/trainer{Bundles,Modes,Restart}",
-			"daemon/{flower,flare,ownLoop}/**",
+			"daemon/trainer{Bundles,Modes,Restart,Starts}",
+			"daemon/ownLoop/trainingRuns",
 			"node/trainers/**",
 			"replay/trainers",
 		],
@@ -112,7 +113,19 @@ export const SHARDS: readonly Shard[] = [
 			"src/techniques/training/{local,ownLoop}",
 			"test/replay/trainers",
 		],
-		needs: ["python", "namespaces", "flower", "oldflower", "flare", "bubblewrap"],
+		needs: ["python", "namespaces", "flower", "bubblewrap"],
+	},
+	{
+		name: "frameworks",
+		minutes: 6,
+		tests: ["daemon/{curves,flare,flower,ownLoop}/**"],
+		sources: [
+			"sdk/python/src/althing_node/{flare,flower,apps.py,scalars.py,tensorboard*}",
+			"examples/{flare,flower}-*",
+			"node/curves",
+			"src/techniques/training/ownLoop",
+		],
+		needs: ["python", "namespaces", "flower", "oldflower", "flare", "tensorboard", "bubblewrap"],
 	},
 	{
 		name: "r",

@@ -157,6 +157,20 @@ describe("the trainer's job", () => {
 		expect(training.training).toMatchObject({ optimizer: "adam", expectedBatch: 400 });
 	});
 
+	it("runs the script's own loop with its arguments if the file asks for it", async () => {
+		const model = "model: { kind: trainer, name: any, loop: epoch, arguments: { lr: 0.5 } }";
+		const path = await file(
+			"job.yaml",
+			`${model}\nprivacy: { mechanism: none }\ntraining: { patience: 2 }\n`,
+		);
+		const { training: spec, options } = await trainerJob({ ...request, file: path });
+		expect(spec).toMatchObject({ model: { loop: "epoch" }, training: { rounds: 10, patience: 2 } });
+		expect(options).toEqual(["--lr=0.5"]);
+		await expect(trainerJob({ ...request, file: await file("noise.yaml", model) })).rejects.toThrow(
+			"mechanism: none",
+		);
+	});
+
 	it("is what its file says, and suits that where the file says nothing", async () => {
 		const path = await file(
 			"job.yaml",

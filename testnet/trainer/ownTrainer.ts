@@ -66,7 +66,7 @@ export class OwnTrainer {
 		const onFailure = (error: AlthingError) => stopping.abort(error);
 		this.#scripts = daemons.map(({ organization }) => {
 			const folder = join(organization.home, WORK_FOLDER);
-			return new Script({ organization, command, folder }, onFailure);
+			return new Script({ organization, command: [...command, ...this.job.options], folder }, onFailure);
 		});
 		const views = await Promise.all(
 			daemons.map(async ({ client }, index) => {
@@ -87,7 +87,9 @@ export class OwnTrainer {
 		);
 		const learningRateFactors = this.job.hasDefaultRate ? views[0]?.learningRateFactors : undefined;
 		const training = { ...(learningRateFactors && { learningRateFactors }), ...this.job.training.training };
-		return checkJobSpec({ ...this.job.training, training, model });
+		const planned = this.job.training.model;
+		const loop = "loop" in planned && { loop: planned.loop };
+		return checkJobSpec({ ...this.job.training, training, model: { ...model, ...loop } });
 	}
 
 	/**

@@ -1,11 +1,15 @@
 /** Builds the job for a user's own model from its job file and general-purpose defaults. */
 import { readFile } from "node:fs/promises";
 import { parse } from "yaml";
+import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { checkSpecification } from "../../src/jobs/specification.ts";
 import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
 import { checkJobSpec, resolveJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { withEpochDefaults } from "../../src/techniques/training/job/loopChoice.ts";
+import { argumentsSchema, commandLineOptions } from "../../src/techniques/training/job/scriptArguments.ts";
 import {
 	TRAINER_ROUNDS,
 	TRAINER_SAMPLING_RATE,
@@ -44,10 +48,15 @@ const CONTRIBUTION_TIMEOUT_MS = 600_000;
 /** A placeholder for hashes that are known only after a process has attached. */
 const NO_HASH = "0".repeat(64);
 
+/** The keys of `model` that the testnet takes from a job file. The others follow from the script. */
+const ownKeysSchema = z.object({ loop: z.literal("epoch").optional(), arguments: argumentsSchema });
+
 export interface TrainerJob extends TestnetJob {
 	readonly training: JobSpec;
 	/** Whether the job gets the trainer's factors for pretrained layers. */
 	readonly hasDefaultRate: boolean;
+	/** The job file's `model.arguments`, for the script's command line. */
+	readonly options: readonly string[];
 }
 
 export interface TrainerJobRequest {
@@ -76,7 +85,9 @@ export async function trainerJob(request: TrainerJobRequest): Promise<TrainerJob
 	];
 	const defaults = choices.every((choice) => choice === undefined) ? UNTUNED : PARTLY_TUNED;
 	const privacy = withEpsilon(privacyOf(stated, defaults), options.epsilon);
-	const spec = checkJobSpec({
+	const { loop, arguments: values } = checkSpecification(keysAt(written, "model") ?? {}, ownKeysSchema);
+	const given = keysAt(written, "training") ?? {};
+	const job = {
 		name: trainer,
 		technique: "federated_learning",
 		...written,
@@ -88,17 +99,25 @@ export async function trainerJob(request: TrainerJobRequest): Promise<TrainerJob
 			base: NO_HASH,
 			start: NO_HASH,
 			layout: [["unknown", [1]]],
+			...(loop && { loop }),
 		},
 		training: {
-			...trainingOf(keysAt(written, "training") ?? {}, privacy, records, defaults),
+			...(loop === undefined ? trainingOf(given, privacy, records, defaults) : given),
 			...(options.rounds === undefined ? {} : { rounds: options.rounds }),
 		},
 		privacy,
 		aggregation: { contributionTimeoutMs: CONTRIBUTION_TIMEOUT_MS, ...keysAt(written, "aggregation") },
-	});
-	const hasDefaultRate =
-		spec.training.optimizer === "adam" && leavesRateOpen(keysAt(written, "training") ?? {});
-	return { spec, training: spec, traits: traitsOf(resolveJobSpec(spec)), hasDefaultRate };
+	};
+	const spec = checkJobSpec(loop === undefined ? job : withEpochDefaults(job));
+
+	const hasDefaultRate = spec.training.optimizer === "adam" && loop === undefined && leavesRateOpen(given);
+	return {
+		spec,
+		training: spec,
+		traits: traitsOf(resolveJobSpec(spec)),
+		hasDefaultRate,
+		options: commandLineOptions(values),
+	};
 }
 
 /**

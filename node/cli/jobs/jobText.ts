@@ -35,8 +35,10 @@ export function jobLine(job: JobStatus & Pick<JobDetail, "submittedBy" | "decide
 }
 
 /** A round counts once the next one certifies it, which takes as long as that round's training. */
-function roundText({ round, rounds, finishesEarly, now }: JobStatus): string {
-	const counted = finishesEarly ? `${round} so far` : `${round} of ${rounds}`;
+function roundText({ round, rounds, finishesEarly, tracked, now }: JobStatus): string {
+	// A study ends long before its limit, which a training job may well reach.
+	const limit = tracked ? `of at most ${rounds}` : "so far";
+	const counted = `${round} ${finishesEarly ? limit : `of ${rounds}`}`;
 	if (now?.round === undefined || now.round <= round) return counted;
 	return `${counted} certified; round ${now.round + 1} is under way`;
 }

@@ -101,6 +101,6 @@ export class GpuPool {
 function noFreeGpu(): AlthingError {
 	return new AlthingError(
 		"trainer.no_free_gpu",
-		"other code is using every GPU of this node. Wait until its job has ended, or pause that job",
+		"other code is using every GPU of this node. Wait until its job has ended, or abort that job",
 	);
 }

@@ -231,7 +231,7 @@ error of the class that is named here.
   \item{\code{node$job$approve(job)}}{Accept a job on behalf of this organization.
     \code{job}: text.
     Roles: admin, privacy_officer.
-    Errors: \code{job.not_found}, \code{job.decided}, \code{job.ended}, \code{job.refused_by_policy}, \code{job.member_gone}, \code{trainer.needs_approval}.}
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.ended}, \code{job.refused_by_policy}, \code{job.member_gone}, \code{trainer.needs_approval}, \code{trainer.away}.}
   \item{\code{node$job$reject(job, reason = NULL)}}{Reject a job on behalf of this organization.
     \code{job}: text.
     \code{reason}: text.

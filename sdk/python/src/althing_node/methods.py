@@ -1537,6 +1537,7 @@ class TrainerView(TypedDict):
     addedAt: str
     start: NotRequired[TrainerViewStart]
     attached: bool
+    loadingSince: NotRequired[str]
     records: NotRequired[int]
     unit: NotRequired[Literal["record", "person"]]
     model: NotRequired[dict[str, Any]]
@@ -3021,7 +3022,7 @@ class JobMethods(Group):
         """Accept a job on behalf of this organization.
 
         Roles: admin, privacy_officer.
-        Errors: job.not_found, job.decided, job.ended, job.refused_by_policy, job.member_gone, trainer.needs_approval.
+        Errors: job.not_found, job.decided, job.ended, job.refused_by_policy, job.member_gone, trainer.needs_approval, trainer.away.
         """
         return self._call("job.approve", {"job": job})
 

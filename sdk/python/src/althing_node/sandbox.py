@@ -119,6 +119,9 @@ def _problem(line: str) -> str | None:
         required = requirements.Requirement(line) if len(line) <= _MAX_LINE_LENGTH else None
         if required is None or required.url:
             raise ValueError
+        # A FLARE script imports the SDK's stand-in.
+        if required.name.lower() == "nvflare":
+            return None
         if required.marker is not None and not required.marker.evaluate():
             return None
         is_met = required.specifier.contains(importlib.metadata.version(required.name), prereleases=True)

@@ -185,7 +185,8 @@ def serve(
         node = _Node(name, directory)
         return node, node.say("attach", {**said, "jobs": sorted(jobs)}, brought)
 
-    node, question = attach()
+    # The node answers with its first request, and may restart before it has one.
+    node, question = attach() if local_node(directory) is None else _until_back(attach)
     while True:
         try:
             if question is None:

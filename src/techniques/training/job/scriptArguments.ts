@@ -26,6 +26,14 @@ export function sortedArguments(values: ScriptArguments = {}): [string, ScriptAr
 	return Object.entries(values).sort(([one], [other]) => (one < other ? -1 : 1));
 }
 
+/** Returns arguments as a script's options: `--lr=0.01`, and `--augment` for a flag that is true. */
+export function commandLineOptions(values: ScriptArguments | undefined): string[] {
+	return sortedArguments(values).flatMap(([name, value]) => {
+		if (typeof value === "boolean") return value ? [`--${name}`] : [];
+		return [`--${name}=${value}`];
+	});
+}
+
 /** Writes arguments for people, as `epochs=2 lr=0.01`. */
 export function argumentsText(values: ScriptArguments | undefined): string {
 	return sortedArguments(values)
