@@ -88,7 +88,7 @@ export class OwnTrainer {
 		const learningRateFactors = this.job.hasDefaultRate ? views[0]?.learningRateFactors : undefined;
 		const training = { ...(learningRateFactors && { learningRateFactors }), ...this.job.training.training };
 		const planned = this.job.training.model;
-		const loop = "loop" in planned && { loop: planned.loop };
+		const loop = "loop" in planned ? { loop: planned.loop } : {};
 		return checkJobSpec({ ...this.job.training, training, model: { ...model, ...loop } });
 	}
 
@@ -179,7 +179,7 @@ async function dealt(
 }
 
 /** @throws AlthingError `testnet.models_differ` */
-function sameModel(daemons: readonly Daemon[], views: readonly TrainerView[]): unknown {
+function sameModel(daemons: readonly Daemon[], views: readonly TrainerView[]): TrainerView["model"] {
 	const [first] = views;
 	for (const [index, { model }] of views.entries())
 		for (const key of ["layout", "base"] as const) {
