@@ -222,6 +222,28 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		expect(await next).toEqual([["w", [1]]]);
 	});
 
+	it("gets a job's GPU once that job has ended, and stops waiting when it is ended itself", async () => {
+		for (const name of ["nvidia0", "nvidiactl", "nvidia-uvm"]) await symlink("/dev/null", join(base, name));
+		await open({ gpus: [join(base, "nvidia0")] });
+		const version = await approve();
+		expect(await (await started("one"))("os.path.exists('/dev/nvidia0')")).toBe(true);
+
+		const waiting = started("other").catch((thrown) => thrown);
+		await bundles.requireRunnable("ward", bundleWith());
+		const outside = bundles.inspect(version, () => bundles.isAttached("ward"));
+		await bundles.forget("other");
+		expect(await waiting).toBeInstanceOf(Error);
+
+		await bundles.forget("one");
+		expect(await outside).toBe(false);
+		expect((await bundles.logOf("ward").read()).match(/started|stopped/g)).toEqual([
+			"started",
+			"stopped",
+			"started",
+			"stopped",
+		]);
+	});
+
 	it("cannot attach with more than a sixteenth of the memory", async () => {
 		vi.spyOn(process, "constrainedMemory").mockReturnValue(2 ** 34);
 		await open({}, 2 ** 32);
