@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { CodeFailure } from "../../../node/api/jobs/codeFailure.ts";
-import { MAX_REPORTS, TrainerErrors } from "../../../node/jobs/runtime/trainerErrors.ts";
+import { MAX_REPORTS, reportSchema, TrainerErrors } from "../../../node/jobs/runtime/trainerErrors.ts";
 import { ScriptErrors } from "../../../node/trainers/scriptErrors.ts";
 import { confined, lastTraceback, MAX_FRAMES, scriptErrorText } from "../../../node/trainers/traceback.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -122,7 +122,7 @@ describe("error reports", () => {
 			onPeerChange: () => {},
 			request: async (peer: string, _: string, { body }: { body: Uint8Array }) => {
 				if (!link.isUp) throw new Error("down");
-				link.sent.push([peer, decodeCanonical(body)]);
+				link.sent.push([peer, reportSchema.parse(decodeCanonical(body))]);
 			},
 		};
 		const options = { network, datasets: { attachedJobs: { errors } }, log: { debug() {} }, publish() {} };
