@@ -25,7 +25,6 @@ def pulled_toward_start(parameters: Sequence[torch.Tensor], weight: float) -> It
     anchors = {id(one): one.detach().clone() for one in parameters}
     has_stepped = False
 
-    @torch.no_grad()
     def pull(optimizer: torch.optim.Optimizer, _args: object, _options: object) -> None:
         nonlocal has_stepped
         if isinstance(optimizer, torch.optim.LBFGS) or getattr(optimizer, "grad_scale", None) is not None:
@@ -35,7 +34,7 @@ def pulled_toward_start(parameters: Sequence[torch.Tensor], weight: float) -> It
             )
         for one in (one for group in optimizer.param_groups for one in group["params"]):
             if id(one) in anchors and one.grad is not None:
-                one.grad = (one - anchors[id(one)]).mul_(weight).add_(one.grad)
+                one.grad = (one.detach() - anchors[id(one)]).mul_(weight).add_(one.grad)
                 has_stepped = True
 
     hook = register_optimizer_step_pre_hook(pull)

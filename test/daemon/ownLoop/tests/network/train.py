@@ -1,4 +1,4 @@
-"""Serves two jobs with its own loop, and notes the rows that it trained on. Batches are whole, so order is no matter."""
+"""Serves two jobs with its own loop, and notes the rows that it trained on. One batch holds them all."""
 
 import json
 from pathlib import Path
