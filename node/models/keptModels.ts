@@ -54,7 +54,8 @@ export class KeptModels {
 		const best = await checkpoints.best(spec, record, () => this.#readBest(latest));
 
 		const byRound = new Map(kept.map((one) => [one.round, this.#recorded.withRecord(latest, one)]));
-		if (best !== undefined && !byRound.has(best.round)) byRound.set(best.round, this.#loadBest(latest, best));
+		// It replaces a checkpoint of its round, whose evaluation this node may have missed.
+		if (best !== undefined) byRound.set(best.round, this.#loadBest(latest, best));
 		byRound.set(record.round, latest);
 		return [...byRound]
 			.sort(([one], [other]) => one - other)

@@ -39,7 +39,7 @@ import {
 	RecordedModels,
 	type RecordedModelsOptions,
 } from "./recordedModels.ts";
-import { factsOf, modelId, shownMetrics } from "./records.ts";
+import { factsOf, shownMetrics } from "./records.ts";
 import { outsideCohort } from "./rows.ts";
 import { StartingModels } from "./startingModels.ts";
 import { JobTrees, type TreeOptions } from "./trees/jobTrees.ts";
@@ -85,7 +85,7 @@ export class Models implements ModelService {
 	 * consistent even if the job advances in between.
 	 */
 	#latest:
-		| { readonly key: string; readonly isSigned: boolean; readonly artifacts: readonly ModelFile[] }
+		| { readonly key: string; readonly facts: string; readonly artifacts: readonly ModelFile[] }
 		| undefined;
 	/** The signed facts of released models, cached so that their files are hashed only once. */
 	readonly #released = new Map<string, { readonly state: string; readonly model: ReleasedModel }>();
@@ -123,9 +123,6 @@ export class Models implements ModelService {
 
 	/** See {@link RecordedModels.record}. */
 	record(finished: FinishedRound): ReturnType<RecordedModels["record"]> {
-		// A round can change the card, or even the parameters, behind an id that stays the same.
-		if (this.#latest?.key.startsWith(`${modelId(finished.jobId, finished.round + 1)}/`))
-			this.#latest = undefined;
 		return this.#recorded.record(finished);
 	}
 
@@ -157,8 +154,8 @@ export class Models implements ModelService {
 		const { record, spec, model } = loaded;
 		const personal = loaded.isEarlier ? undefined : await personalView(loaded, asker);
 		const signed = loaded.isEarlier ? {} : await this.#signed(record.jobId);
-		// Every export starts here, so drop cached files that predate the signature.
-		if ("signature" in signed && this.#latest?.key.startsWith(`${record.id}/`) && !this.#latest.isSigned)
+		// Every export starts here, so drop cached files that predate the signature, an evaluation or a better model.
+		if (this.#latest?.key.startsWith(`${record.id}/`) && this.#latest.facts !== changingFacts(loaded, signed))
 			this.#latest = undefined;
 		const known = await this.#job?.(record.jobId);
 		const unfinishedWarning = unfinishedWarningOf(record, known);
@@ -211,7 +208,7 @@ export class Models implements ModelService {
 		if (format === "onnx" && this.#encodersFolder !== undefined)
 			files.push(...(await encoderArtifacts(loaded.spec.data.description, this.#encodersFolder)));
 		const artifacts = files.map((file) => ({ ...file, model: id, job: loaded.record.jobId }));
-		this.#latest = { key, isSigned: "signature" in signed, artifacts };
+		this.#latest = { key, facts: changingFacts(loaded, signed), artifacts };
 		return artifacts;
 	}
 
@@ -325,6 +322,11 @@ function unfinishedWarningOf(record: LoadedModel["record"], job: KnownJob | unde
 	if (job === undefined || job.state === "completed") return undefined;
 	const uncertified = factsOf(record).uncertified === undefined ? "" : ` ${UNCERTIFIED}`;
 	return `The job is ${job.state}, so this is its model after ${record.round} of ${job.rounds} rounds.${uncertified}`;
+}
+
+/** Returns what can change about a model while its id stays the same. */
+function changingFacts({ record, isBest }: KeptModel, signed: object): string {
+	return JSON.stringify([record.metrics, isBest, "signature" in signed]);
 }
 
 function keepsModels({ training }: LoadedModel["spec"]): boolean {

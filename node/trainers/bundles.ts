@@ -162,12 +162,15 @@ export class Bundles {
 		version: JobCode,
 		read: (attached: Attached, sandbox: Sandbox) => T | Promise<T>,
 		limitMs = INSPECT_MS,
-		{ member, isWanted }: Asker = {},
+		{ member, isWanted, onTurn }: Asker = {},
 	): Promise<T> {
 		const unwanted = new AbortController();
 		const check = () => isWanted?.() === false && unwanted.abort(notWanted(version));
 		const checking = setInterval(check, WANTED_MS);
-		const run = () => this.#runAlone(this.#sandbox(version, "outside a job"), read, limitMs, unwanted.signal);
+		const run = () => {
+			onTurn?.();
+			return this.#runAlone(this.#sandbox(version, "outside a job"), read, limitMs, unwanted.signal);
+		};
 		try {
 			return await this.#queue.run(member, unwanted.signal, run);
 		} catch (error) {

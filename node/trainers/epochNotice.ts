@@ -15,8 +15,8 @@ export function epochNotice(spec: ResolvedJobSpec): string | undefined {
 		return `${SKIPS}, because DP-SGD clips each record's gradient. The node takes the steps with the job's optimizer.`;
 
 	const isExact = privacy.mechanism === "none";
-	// As `epochsFrom` in src/techniques/training/local/localSteps.ts decides.
-	const runs = ["fedavg", "fednova"].includes(training.algorithm) && training.localMomentum === 0;
+	// As `plainSteps` and `epochsFrom` in src/techniques/training/local/localSteps.ts decide.
+	const runs = training.algorithm === "fedavg" && training.localMomentum === 0;
 	if (!runs) {
 		const cause =
 			training.localMomentum > 0 ? "training.localMomentum" : `training.algorithm ${training.algorithm}`;

@@ -1,6 +1,9 @@
 /** `althing.yaml`, in which a bundle declares its arguments and how a FLARE script starts. It is reviewed with the code. */
+import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
+import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
+import { flowerOf } from "../../src/techniques/training/job/loopChoice.ts";
 import {
 	argumentName,
 	argumentText,
@@ -10,6 +13,7 @@ import {
 } from "../../src/techniques/training/job/scriptArguments.ts";
 import { readYaml } from "../../src/yaml/read.ts";
 import type { BundleFile } from "../api/jobs/trainers.ts";
+import type { FlowerApp } from "./apps.ts";
 
 export const MANIFEST = "althing.yaml";
 
@@ -63,6 +67,24 @@ export function requireDeclared(bundle: Files, values: ScriptArguments | undefin
 			{ argument: name },
 		);
 	}
+}
+
+/**
+ * Returns an error if a Flower job's signed configuration is not what its code and arguments give. It reaches the app too,
+ * and would be a way around the declared ranges. Code without a manifest declares none.
+ */
+export function otherConfigError(
+	{ files }: Files,
+	spec: Pick<JobSpec, "model">,
+	{ flower }: { readonly flower?: FlowerApp | undefined },
+): AlthingError | undefined {
+	const signed = flowerOf(spec);
+	if (signed === undefined || !files.some(({ path }) => path === MANIFEST)) return undefined;
+	if (isDeepStrictEqual(signed, flower?.configs)) return undefined;
+	return new AlthingError(
+		"trainer.bad_argument",
+		`model.flower is not the configuration that the code has here with the job's arguments. Leave model.flower to the node, and choose values with model.arguments`,
+	);
 }
 
 function isAllowed(declaration: Declaration, value: ScriptArguments[string]): boolean {

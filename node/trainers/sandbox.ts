@@ -46,6 +46,9 @@ const UPLOAD_MS = 300_000;
 /** The share of the memory for one attachment. The node also holds the previous one, and tables of their records. */
 const ATTACHMENT_SHARE = 1 / 16;
 
+const CONTAINER_MAY_RUN =
+	"a trainer's container may still be running; if it had a GPU, stop the container and restart the node to use that GPU again";
+
 export interface SandboxOptions extends IsolationOptions {
 	readonly version: JobCode;
 	/** What the process is for, as the log states it. */
@@ -205,8 +208,8 @@ export class Sandbox extends Attachments {
 			answerBytes: () => MAX_HEADER_BYTES + this.#modelBytes,
 		});
 		let isolation: Isolation | undefined;
-		const remove = async () => {
-			isolation?.release();
+		const remove = async (mayLiveOn = false) => {
+			if (!mayLiveOn) isolation?.release();
 			await server.stop();
 			await rm(folder, { recursive: true, force: true });
 		};
@@ -222,7 +225,10 @@ export class Sandbox extends Attachments {
 			const env = toolEnvironment(config);
 			const child = spawn(program, given, { cwd: "/", env, stdio: ["ignore", "pipe", "pipe"] });
 			const ended = this.#follow(child).then(async (words) => {
-				await remove().catch((err: unknown) =>
+				// A killed client leaves its container running, which must not share a GPU with the next process.
+				const mayLiveOn = config.container !== undefined && child.signalCode === "SIGKILL";
+				if (mayLiveOn) log.warn({ trainer: version.name }, CONTAINER_MAY_RUN);
+				await remove(mayLiveOn).catch((err: unknown) =>
 					log.warn({ err, trainer: version.name }, "could not clean up after a trainer"),
 				);
 				this.#options.onEnded?.(words);

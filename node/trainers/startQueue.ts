@@ -10,6 +10,8 @@ export interface Asker {
 	readonly member?: PeerId | undefined;
 	/** Asked every second. Once it is false, the process is stopped, or never started. */
 	readonly isWanted?: () => boolean;
+	/** Called when the wait for a place is over. */
+	readonly onTurn?: () => void;
 }
 
 interface Place {

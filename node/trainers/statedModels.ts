@@ -15,6 +15,7 @@ import type { Attached } from "./attachment.ts";
 import { type Attachments, type Starts, startingParameters } from "./attachments.ts";
 import type { Bundles } from "./bundles.ts";
 import { epochNotice } from "./epochNotice.ts";
+import { otherConfigError } from "./manifest.ts";
 import { requireSame } from "./requirements.ts";
 import type { Asker } from "./startQueue.ts";
 
@@ -41,7 +42,9 @@ interface Submitted extends Stated, Statement {
 }
 
 interface Loading {
+	readonly key: string;
 	readonly askers: Asker[];
+	readonly hasBegun: () => boolean;
 	readonly loaded: Promise<{ readonly stated: Submitted; readonly source: Pick<Attachments, "quote"> }>;
 }
 
@@ -58,8 +61,8 @@ export class StatedModels {
 	readonly #submitted = new Map<string, Submitted>();
 	/** By trainer: the last statement that was needed to admit a job. */
 	readonly #admitted = new Map<string, Statement>();
-	/** By trainer and {@link runOf}: the processes that are loading or wait for their turn. */
-	readonly #loading = new Map<string, Loading>();
+	/** The processes that are loading or wait for their turn. */
+	readonly #loading = new Set<Loading>();
 	/** By trainer, and then by {@link runOf}: the hash of the records that it last read. */
 	readonly #contents = new Map<string, Map<string, string>>();
 
@@ -159,7 +162,10 @@ export class StatedModels {
 		const { name, code } = version;
 		const run = runOf(version);
 		const key = `${name} ${run} ${stamp}`;
-		const known = this.#loading.get(key);
+		// Joining a start that still waits would put this asker behind another's slow code.
+		const known = [...this.#loading].find(
+			(one) => one.key === key && (one.hasBegun() || one.askers[0]?.member === asker.member),
+		);
 		known?.askers.push(asker);
 		if (known !== undefined) return known.loaded;
 
@@ -176,10 +182,15 @@ export class StatedModels {
 			return { stated, source };
 		};
 		const isWanted = () => askers.some((one) => one.isWanted?.() !== false);
+		let hasBegun = false;
+		const onTurn = () => {
+			hasBegun = true;
+		};
 		const loaded = this.#bundles
-			.inspect(version, read, undefined, { member: asker.member, isWanted })
-			.finally(() => this.#loading.delete(key));
-		this.#loading.set(key, { askers, loaded });
+			.inspect(version, read, undefined, { member: asker.member, isWanted, onTurn })
+			.finally(() => this.#loading.delete(loading));
+		const loading: Loading = { key, askers, hasBegun: () => hasBegun, loaded };
+		this.#loading.add(loading);
 		return loaded;
 	}
 
@@ -193,7 +204,7 @@ export class StatedModels {
 	 * Runs a job's approved code, so that a mismatch shows before the job is accepted. A recent statement of the same
 	 * version and arguments can pass the job, but not fail it. The job's own process is checked again in every round.
 	 * @param content the hash of the dataset's records at registration
-	 * @throws AlthingError `data.changed`, or as `Bundles.inspect` and {@link requireSame}
+	 * @throws AlthingError `data.changed`, `trainer.bad_argument`, or as `Bundles.inspect` and {@link requireSame}
 	 */
 	async requireFit(
 		version: JobCode,
@@ -202,17 +213,21 @@ export class StatedModels {
 		asker: Asker & Required<Pick<Asker, "isWanted">>,
 	): Promise<void> {
 		const stamp = await this.#bundles.recordsStamp(version.name);
+		const bundle = await this.#bundles.versions.approved(version);
+		const configError = (attached: Attached) =>
+			bundle && otherConfigError(bundle, spec as ResolvedJobSpec, attached);
 		const vouches = (known: Statement | undefined) =>
 			known?.run === runOf(version) &&
 			known.stamp === stamp &&
 			Date.now() - known.atMs < FRESH_MS &&
 			known.attached.records.content === content &&
-			fits(spec as ResolvedJobSpec, known.attached);
+			fits(spec as ResolvedJobSpec, known.attached) &&
+			configError(known.attached) === undefined;
 		if ([this.#submitted, this.#admitted].some((known) => vouches(known.get(version.name)))) return;
 
 		const { stated, source } = await this.#load(version, stamp, asker);
 		requireSame(spec as ResolvedJobSpec, stated.attached, source);
-		const error = this.otherRecords(version, spec.data.set, content);
+		const error = configError(stated.attached) ?? this.otherRecords(version, spec.data.set, content);
 		if (error !== undefined) throw error;
 	}
 

@@ -84,7 +84,7 @@ class _JobWriter:
     """Copies one job's rounds to its runs."""
 
     def __init__(self, node: Node, job: str, logdir: Path, script_steps: bool):
-        detail = node.call("job.show", job=job)
+        detail = node.call("job.show", job=_job_id(node, job))
         if not detail.get("tracked"):
             message = f"Job {detail['id'][:12]} has no training curve. `althing job show` has its result."
             raise AlthingError(message, code="job.no_curve")
@@ -190,6 +190,20 @@ def _say(text: str) -> None:
     print(printable(text), file=sys.stderr, flush=True)
 
 
+def _job_id(node: Node, text: str) -> str:
+    """Returns the ID of the only job with this name, or else the text, which the node takes for an ID."""
+    jobs = node.call("job.list")["jobs"]
+    if not any(job["name"] == text for job in jobs):
+        return text
+
+    # Any member can name a job, also like the start of another's ID.
+    ids = [job["id"] for job in jobs if job["name"] == text or (len(text) >= 4 and job["id"].startswith(text))]
+    if len(ids) > 1:
+        message = f"{text} could be any of the jobs {', '.join(one[:12] for one in ids)}. Give its ID."
+        raise AlthingError(message, code="job.ambiguous")
+    return str(ids[0])
+
+
 def main(arguments: Sequence[str] | None = None) -> int:
     """Runs the command, and returns its exit code."""
     parser = argparse.ArgumentParser(
@@ -197,7 +211,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         description="Write a job's curves as TensorBoard's event files.",
         epilog="Like `althing`, it also reads ALTHING_DATA_DIR, ALTHING_URL, ALTHING_SOCKET and ALTHING_TOKEN_FILE.",
     )
-    parser.add_argument("job", help="the job's ID, or its start")
+    parser.add_argument("job", help="the job's name, its ID, or the start of its ID")
     parser.add_argument("--logdir", default="runs", help="the folder that TensorBoard reads (default: runs)")
     parser.add_argument("--follow", action="store_true", help="go on until the job ends")
     parser.add_argument("--script-steps", action="store_true", help="also write scalars at the script's own steps")
