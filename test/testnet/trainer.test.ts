@@ -189,6 +189,14 @@ describe("the trainer's job", () => {
 });
 
 describe("the trainer's script", () => {
+	it("finds its records as sent code does", async () => {
+		const organization = { name: "North Clinic", home: folder, dataDirectory: folder } as Organization;
+		const failure = Promise.withResolvers<AlthingError>();
+		const command = [process.execPath, "--eval", "console.log(process.env.ALTHING_RECORDS)"];
+		new Script({ organization, command, folder, records: "/north/wards.csv" }, failure.resolve).start(1);
+		expect((await failure.promise).message).toContain("/north/wards.csv");
+	});
+
 	it.each([
 		["throw new Error('No such patient')", /exit code 1[\s\S]*No such patient/],
 		["console.error(`ModuleNotFoundError: No module named 'xgboost'`); process.exit(1)", /has no xgboost/],

@@ -64,9 +64,13 @@ export class OwnTrainer {
 			},
 		);
 		const onFailure = (error: AlthingError) => stopping.abort(error);
-		this.#scripts = daemons.map(({ organization }) => {
+		this.#scripts = daemons.map(({ organization }, index) => {
+			const records = join(organization.home, this.records[index]!.name);
 			const folder = join(organization.home, WORK_FOLDER);
-			return new Script({ organization, command: [...command, ...this.job.options], folder }, onFailure);
+			return new Script(
+				{ organization, command: [...command, ...this.job.options], folder, records },
+				onFailure,
+			);
 		});
 		const views = await Promise.all(
 			daemons.map(async ({ client }, index) => {

@@ -48,6 +48,8 @@ interface ScriptSetting {
 	readonly command: readonly string[];
 	/** The script's working directory. */
 	readonly folder: string;
+	/** Its organization's share of the records, which sent code finds in the same way. */
+	readonly records?: string;
 }
 
 export class Script {
@@ -70,7 +72,7 @@ export class Script {
 
 	/** @param sharers the number of processes that share this machine's cores */
 	start(sharers: number): void {
-		const { command, folder, organization } = this.#setting;
+		const { command, folder, organization, records } = this.#setting;
 		const [program = "", ...given] = command;
 		const threads = String(Math.max(1, Math.floor(availableParallelism() / sharers)));
 		const others = process.env.PYTHONPATH === undefined ? [] : [process.env.PYTHONPATH];
@@ -81,6 +83,7 @@ export class Script {
 				OMP_NUM_THREADS: threads,
 				...process.env,
 				ALTHING_DATA_DIR: organization.dataDirectory,
+				ALTHING_RECORDS: records,
 				PYTHONPATH: (existsSync(PACKAGE) ? [PACKAGE, ...others] : others).join(delimiter),
 				PYTHONUNBUFFERED: "1",
 				// Do not write to the user's folder.

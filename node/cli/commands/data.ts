@@ -269,17 +269,23 @@ async function printDataset(set: DatasetDetail, out: Output): Promise<void> {
 	out.result(set, () => datasetText(set, columnsText(set), readingTexts(set)));
 }
 
+function rowFields(set: DatasetDetail): [string, string | number | undefined][] {
+	// A Flower app or a FLARE script tells the node nothing of its records.
+	if (set.rows === 0 && set.path?.startsWith("trainer://"))
+		return [["rows", "unknown: the app loads and splits its own"]];
+	if (!hasRowCounts(set)) return [];
+	return [
+		["rows", set.rows],
+		["test rows", set.heldOutRows],
+	];
+}
+
 function datasetText(set: DatasetDetail, columns: string, reading: readonly string[]): string {
 	const about = fields([
 		["dataset", set.name],
 		["path", set.path],
 		["schema", set.description],
-		...(hasRowCounts(set)
-			? ([
-					["rows", set.rows],
-					["test rows", set.heldOutRows],
-				] as const)
-			: []),
+		...rowFields(set),
 		...(set.persons === undefined
 			? []
 			: ([

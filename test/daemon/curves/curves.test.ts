@@ -238,7 +238,7 @@ describe.skipIf(!HAS_TENSORBOARD)("curves", { timeout: TEST_MS }, () => {
 	});
 
 	it("are the federation's alone in a data scientist's TensorBoard", async () => {
-		const { stderr } = await writeEvents("data_scientist", exact, "--logdir", "shared");
+		const { stderr } = await writeEvents("data_scientist", "exact", "--logdir", "shared");
 		expect(stderr).toContain("may not read this organization's own figures");
 		expect(await readdir(join(fleet.base, `shared/exact-${exact.slice(0, 12)}`))).toEqual(["federation"]);
 		await expect(writeEvents("data_scientist", "f".repeat(12))).rejects.toMatchObject({

@@ -200,7 +200,7 @@ def _job_id(node: Node, text: str) -> str:
     ids = [job["id"] for job in jobs if job["name"] == text or (len(text) >= 4 and job["id"].startswith(text))]
     if len(ids) > 1:
         message = f"{text} could be any of the jobs {', '.join(one[:12] for one in ids)}. Give its ID."
-        raise AlthingError(message, code="job.ambiguous")
+        raise AlthingError(message, code="usage.ambiguous_name")
     return str(ids[0])
 
 
