@@ -5,10 +5,14 @@ from __future__ import annotations
 import ast
 import logging
 import math
+import random
 import re
+import sys
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
+
+import numpy
 
 from .answers import Facts
 
@@ -37,6 +41,14 @@ def parse_own_sources(folder: Path, files: Iterable[str | Path]) -> list[ast.Mod
         and "site-packages" not in path.relative_to(root).parts
         and path.is_file()
     ]
+
+
+def seed_from_system() -> None:
+    """Seeds the global generators of `random`, NumPy and PyTorch as in a new process."""
+    random.seed()
+    numpy.random.seed()
+    if "torch" in sys.modules:
+        sys.modules["torch"].seed()
 
 
 class MetricFilter:

@@ -22,13 +22,14 @@ config = { share = 1.0, nested = { epochs = 2 } }
 """
 APP = """
 import numpy
+from builtins import seen
 from flwr.app import *
 from flwr.client.mod import secaggplus_mod
 from flwr.clientapp import ClientApp
 from flwr.serverapp import ServerApp
 from flwr.serverapp.strategy import *
 
-client, server, seen = ClientApp(), ServerApp(), []
+client, server = ClientApp(), ServerApp()
 initial = ArrayRecord([numpy.zeros(2), numpy.array(3)])
 
 @client.train()
@@ -43,6 +44,8 @@ def train(message, context):
 @server.main()
 def main(grid, context):
     %s
+
+%s
 """
 START = "FedAvg().start(grid, initial, train_config=ConfigRecord({'lr': 1.0}))"
 
@@ -55,20 +58,27 @@ def train(model: Any, job: str = "first") -> Any:
 
 class TestAdapter(unittest.TestCase):
     def run_app(
-        self, main: str = START, work: Callable[[Any], object] = train, client: str = "", **overrides: Any
+        self,
+        main: str = START,
+        work: Callable[[Any], object] = train,
+        client: str = "",
+        top: str = "",
+        **overrides: Any,
     ) -> None:
+        self.seen: list[Any] = []
         with (
+            mock.patch("builtins.seen", self.seen, create=True),
             tempfile.TemporaryDirectory() as folder,
             mock.patch.object(server, "serve", lambda _, model, *__, **___: work(model)),
         ):
             Path(folder, "pyproject.toml").write_text(PROJECT)
-            Path(folder, "app.py").write_text(APP % (client, main))
+            Path(folder, "app.py").write_text(APP % (client, main, top))
             sys.modules.pop("app", None)
             server.run_app("app", Path(folder), {}, overrides)
 
     def test_passes_the_jobs_configuration_and_keeps_state_for_each_job(self) -> None:
         self.run_app(work=lambda model: [train(model, job) for job in ("first", "first", "second")])
-        seen = sys.modules["app"].seen
+        seen = self.seen
         self.assertEqual(repr(seen[0][:2]), repr(({"lr": 1.0, "server-round": 2}, {"share": 2.0, "nested.epochs": 4})))
         self.assertEqual([has_state for _, _, has_state in seen], [False, True, False])
 
@@ -97,9 +107,39 @@ class TestAdapter(unittest.TestCase):
 
         score = "lambda _, arrays: MetricRecord({'x': context.run_config['share'] * arrays['0'].numpy()[0]})"
         self.run_app(f"seen.append(FedAvg().start(grid, initial, evaluate_fn={score}))", work)
-        result = sys.modules["app"].seen[-1]
+        result = self.seen[-1]
         self.assertEqual({at: one["x"] for at, one in result.evaluate_metrics_serverapp.items()}, {1: 2, 3: 8})
         self.assertEqual(dict(result.train_metrics_clientapp[2]), {"loss": 6})
+
+    def test_goes_on_without_an_evaluate_fn_that_fails(self) -> None:
+        def work(model: Any) -> None:
+            self.assertEqual(train(model)[0]["weight"], 5)
+            model.answer({"kind": "finished"}, {"parameters": numpy.array([4, 5, 6], numpy.float32)})
+
+        with self.assertLogs("althing_node", "ERROR") as logs:
+            self.run_app("FedAvg().start(grid, initial, evaluate_fn=lambda *_: open('central-test.csv'))", work)
+        (logged,) = logs.output
+        self.assertRegex(logged, "(?s)evaluate_fn has failed.*Traceback.*central-test.csv")
+
+    def test_evaluate_fn_leaves_a_seeded_client_and_its_module_alone(self) -> None:
+        self.run_app(
+            "FedAvg().start(grid, initial, evaluate_fn=lambda *_: drawn.append(numpy.random.rand()))",
+            client="seen.append((numpy.random.rand(), drawn))",
+            top="numpy.random.seed(0); drawn = []",
+        )
+        self.assertEqual(self.seen[-1], (numpy.random.RandomState(0).rand(), []))
+
+    def test_each_side_has_its_own_generator_of_pytorch(self) -> None:
+        def drawn(main: str, top: str = "") -> list[float]:
+            start = "FedAvg().start(grid, initial, evaluate_fn=lambda *_: seen.append(torch.rand(1).item()))"
+            client = "import torch; seen.append(torch.rand(1).item())"
+            self.run_app(f"import torch; {main}; {start}; seen.append(torch.rand(1).item())", client=client, top=top)
+            return [one for one in self.seen if isinstance(one, float)]
+
+        first, second = (drawn("torch.manual_seed(1)") for _ in range(2))
+        self.assertEqual(first[::2], second[::2])
+        self.assertNotEqual(first[1], second[1])
+        self.assertEqual(drawn("pass", "import torch; torch.manual_seed(1)"), [first[0], first[0], first[2]])
 
     def test_follows_an_aggregation_function_that_gives_the_weighted_mean(self) -> None:
         answers = []
@@ -121,8 +161,6 @@ class TestAdapter(unittest.TestCase):
             ("Mine", "type('Mine', (FedAvg,), {})().start(grid, initial)", ""),
             ("Own", "type('Own', (FedAvg,), {'start': lambda self: grid.get_node_ids()})().start()", ""),
             ("aggregate_train", "one = FedAvg(); one.aggregate_train = print; one.start(grid, initial)", ""),
-            ("no @app.train", f"client._registered_funcs.clear(); {START}", ""),
-            ("secaggplus_mod", f"client.evaluate(mods=[secaggplus_mod])(print); {START}", ""),
             ("@app.train.. with a strategy from", "import flwr.server; flwr.server.start_server()", ""),
             ("train_metrics_aggr_fn", "FedAvg(train_metrics_aggr_fn=print).start(grid, initial)", ""),
             ("fraction_train=0", "FedAvg(fraction_train=0).start(grid, initial)", ""),
@@ -135,6 +173,12 @@ class TestAdapter(unittest.TestCase):
         ]:
             with self.subTest(name), self.assertRaisesRegex(AlthingError, f"{name}.* is not supported"):
                 self.run_app(main, client=client)
+        for name, top in [
+            ("no @app.train", "client._registered_funcs.clear()"),
+            ("secaggplus_mod", "client.evaluate(mods=[secaggplus_mod])(print)"),
+        ]:
+            with self.subTest(name), self.assertRaisesRegex(AlthingError, f"{name}.* is not supported"):
+                self.run_app(top=top)
         with self.assertRaisesRegex(AlthingError, "--run-config other"):
             self.run_app(other=1)
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import io
+import multiprocessing
 import os
 import sys
 import tempfile
@@ -14,7 +15,7 @@ from unittest import mock
 import flwr.client
 import numpy
 from althing_node.errors import AlthingError
-from althing_node.flower import metrics, server
+from althing_node.flower import RUNS_MESSAGE_API, metrics, server
 from althing_node.flower.configs import parse_configs
 from althing_node.flower.projects import Scripts
 
@@ -89,6 +90,7 @@ class TestOlderApi(unittest.TestCase):
         self.seen = sys.modules["seen"] = types.SimpleNamespace(configs=[], calls=[], __spec__=None)
         with tempfile.TemporaryDirectory() as folder, mock.patch.object(server, "serve", node):
             for name, text in {"server.py": HEAD + main, "client.py": HEAD + code, **(files or {})}.items():
+                Path(folder, name).parent.mkdir(exist_ok=True, parents=True)
                 Path(folder, name).write_text(text)
                 sys.modules.pop(name.removesuffix(".py"), None)
             server.run_app("app", Path(folder), {"partition-id": 4}, overrides or {}, None, Scripts(**scripts))
@@ -156,6 +158,64 @@ def main(grid, context):
         self.assertAlmostEqual(numpy.linalg.norm(node.answers[0][1]["values"]), 0.1, 5)
         for name in ("secaggplus_mod", "fixedclipping_mod"):
             self.assert_refused(name, "start()", app % f"fl.client.mod.{name}")
+
+    @unittest.skipUnless(RUNS_MESSAGE_API, "the LocalDpMod of flwr 1.12 discards its noise")
+    def test_the_servers_seed_does_not_fix_the_clients_noise(self):
+        app = "app = ClientApp(lambda cid: Mine(), mods=[fl.client.mod.LocalDpMod(1.0, 1.0, 1.0, 1e-5)])"
+        main = "numpy.random.seed(42)\nstart(FedAvg(evaluate_fn=lambda *_: numpy.random.seed(42)))"
+        first, second = (self.run_project(main, app).answers for _ in range(2))
+        for place in (0, 2):
+            self.assertNotEqual(first[place][1]["values"].tolist(), second[place][1]["values"].tolist())
+
+    def test_each_side_has_its_own_generators(self):
+        draw = "import random\ndef draw(*_):\n    seen.calls.append((random.random(), numpy.random.rand()))\n"
+        seed = "random.seed(3); numpy.random.seed(3)\n"
+        main = f"{draw}{seed}start(FedAvg(evaluate_fn=draw))"
+        fit = "Mine.fit = lambda _, arrays, config: draw() or (arrays, 1, {})\n" + CLIENT
+
+        self.run_project(main, draw + fit)
+        seeded, unseeded = self.seen.calls[::2], self.seen.calls[1::2]
+        self.assertFalse({*numpy.ravel(seeded)} & {*numpy.ravel(unseeded)})
+        self.run_project(main, draw + seed + fit)
+        self.assertEqual((self.seen.calls[::2], self.seen.calls[1::2]), (seeded, seeded[:2]))
+
+    def test_each_side_has_its_own_modules(self):
+        task = "import multiprocessing\nmultiprocessing.set_start_method('spawn')\nnet = {'head': 0}"
+        main = """
+def evaluate(*_):
+    from parts.task import net
+    net["head"] -= 10
+    seen.calls.append((net["head"], sys.argv[1:]))
+start(FedAvg(evaluate_fn=evaluate))
+"""
+        client = """
+import parts.task, pickle
+def fit(self, parameters, config):
+    from parts.task import net
+    pickle.dumps(self)
+    net["head"] += 1
+    return [parameters[0] + parts.task.net["head"]], 7, {}
+Mine.fit = fit
+"""
+        self.addCleanup(multiprocessing.set_start_method, None, force=True)
+        node = self.run_project(main, client + CLIENT, files={"parts/task.py": task}, server_args="-s")
+        self.assertEqual([node.answers[place][1]["values"][0] for place in (0, 2)], [1, 2])
+        self.assertEqual(self.seen.calls, [(head, ["-s"]) for head in (-10, -20, -30)])
+
+    def test_loads_a_library_that_is_installed_in_the_folder_once(self):
+        files = {"deps/library.py": "import seen\nseen.calls.append(1)", "deps/library-1.dist-info/METADATA": ""}
+        load = "import os\nsys.path.append(os.path.dirname(__file__) + '/deps')\nimport library\n"
+        self.run_project(load + "start()", load + CLIENT, files=files)
+        self.assertEqual(self.seen.calls, [1])
+
+    def test_goes_on_without_an_evaluate_fn_that_fails(self):
+        options = "evaluate_fn=lambda at, *_: open('central-test.csv') if at else (1.0, {})"
+        with self.assertLogs("althing_node", "ERROR") as logs:
+            node = self.run_project(subclass("seen.calls.append(at)", f"return {SUPER}", options=options))
+        (logged,) = logs.output
+        self.assertRegex(logged, "(?s)evaluate_fn has failed.*Traceback.*central-test.csv")
+        self.assertEqual((len(node.answers), self.seen.calls), (4, [1, 2]))
+        self.assertEqual(self.seen.history.losses_centralized, [(0, 1)])
 
     def test_passes_only_the_configurations_of_the_functions(self):
         options = (

@@ -7,7 +7,6 @@ import inspect
 import logging
 import multiprocessing
 import os
-import random
 import runpy
 import sys
 from collections.abc import Sequence
@@ -15,8 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, cast
 
-import numpy
-
+from ..apps import seed_from_system
 from ..errors import AlthingError
 from ..trainer import Model, serve
 from . import api
@@ -137,10 +135,7 @@ def _execute(script: Script, run: ScriptRun) -> None:
 
 def _reset_process() -> None:
     """FLARE gives each run a new process. A seed from the first model or an earlier run must not fix the script's."""
-    random.seed()
-    numpy.random.seed()
-    if "torch" in sys.modules:
-        sys.modules["torch"].seed()
+    seed_from_system()
     # A process may choose its start method only once.
     multiprocessing.set_start_method(None, force=True)
 

@@ -16,6 +16,7 @@ from ..trainer import digest
 from .arrays import ArrayLayout, Named
 from .configs import Config, typed_like
 from .refusals import unsupported
+from .sides import Sides
 
 
 @dataclass
@@ -70,7 +71,8 @@ class _Job:
 class FlowerClient(Answers):
     """A project as both the model and the answers of :func:`althing_node.trainer.serve`."""
 
-    def __init__(self, offer: Offer):
+    def __init__(self, offer: Offer, sides: Sides):
+        self._sides = sides
         self._begin, self._run_config = offer.begin, offer.configs["runConfig"]
         self._arrays = ArrayLayout(offer.initial)
         self._parameters = self._arrays.flatten(offer.initial).astype(numpy.float32)
@@ -90,6 +92,11 @@ class FlowerClient(Answers):
         """The app runs only for a job."""
 
     def answer(self, facts: Facts, arrays: Arrays) -> tuple[Facts, Arrays]:
+        # `Site` changes sides for the client's own part.
+        with self._sides.as_server():
+            return self._answer(facts, arrays)
+
+    def _answer(self, facts: Facts, arrays: Arrays) -> tuple[Facts, Arrays]:
         kind, parameters = facts["kind"], arrays.pop("parameters")
         if kind == "finished":
             self._finish(facts, parameters)
@@ -108,8 +115,9 @@ class FlowerClient(Answers):
     def result(self) -> Any:
         """Returns the finished job's `Result` or `History`."""
         job = self._jobs.get(self._last_job)
-        run = self._begin(self._run_config) if job is None else job.run
-        return run.result(self._arrays.unflatten(self._parameters), dict(self._finished.get("history", [])))
+        with self._sides.as_server():
+            run = self._begin(self._run_config) if job is None else job.run
+            return run.result(self._arrays.unflatten(self._parameters), dict(self._finished.get("history", [])))
 
     def _finish(self, facts: Facts, parameters: numpy.ndarray) -> None:
         self._parameters, self._finished = parameters, facts

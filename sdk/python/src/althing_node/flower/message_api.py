@@ -15,7 +15,7 @@ from ..apps import metrics_section
 from .arrays import Named
 from .client import Offer, Reply
 from .configs import Config, checked, typed_like
-from .metrics import Means, keys_beside, log_evaluation, probe_means, renamed
+from .metrics import Means, ServerEvaluation, keys_beside, log_evaluation, probe_means, renamed
 from .refusals import unsupported
 from .site import Site
 from .strategies import job_sections, require_supported
@@ -46,7 +46,7 @@ class MessageServer:
             )
         strategy = self.strategy
         job = job_sections(strategy, self.num_rounds, self.timeout)
-        keys = keys_beside(site.sources, strategy.weighted_by_key)
+        keys = keys_beside([*site.sources, *site.server_sources], strategy.weighted_by_key)
         means = {kind: _means(strategy, f"{kind}_metrics_aggr_fn", keys) for kind in ("train", "evaluate")}
         if metrics := metrics_section({name for one in means.values() for name in one or keys}):
             job["training"]["metrics"] = metrics
@@ -76,11 +76,14 @@ class _Run:
         means: dict[str, Means],
     ):
         self._server, self._site, self._context, self._configs, self._means = server, site, context, configs, means
-        self._result = Result()
+        self._result, self._evaluation = Result(), ServerEvaluation()
         # The names in each reply, by its kind and the node's round.
         self._names: dict[tuple[str, int], set[str]] = {}
 
     def observe(self, server_round: int, arrays: Callable[[], Named]) -> None:
+        self._evaluation.attempt(lambda: self._evaluate(server_round, arrays))
+
+    def _evaluate(self, server_round: int, arrays: Callable[[], Named]) -> None:
         evaluate = self._server.evaluate_fn
         if evaluate is not None and (metrics := evaluate(server_round, _record(arrays()))) is not None:
             self._result.evaluate_metrics_serverapp[server_round] = metrics

@@ -110,6 +110,22 @@ def log_evaluation(server_round: int, metrics: Mapping[str, Any]) -> None:
             log_scalar(f"evaluate_fn/{name}", float(value), server_round)
 
 
+class ServerEvaluation:
+    """Runs the server's evaluation until it first fails, as it does where it needs a file that only the server had."""
+
+    def __init__(self) -> None:
+        self._has_failed = False
+
+    def attempt(self, evaluate: Callable[[], None]) -> None:
+        if self._has_failed:
+            return
+        try:
+            evaluate()
+        except Exception:
+            self._has_failed = True
+            _log.exception("The server's evaluate_fn has failed here. The job goes on, and does not call it again.")
+
+
 class _Invented(dict[str, float]):
     """One reply's metrics, from 0 to 1. It has every key that is asked for."""
 

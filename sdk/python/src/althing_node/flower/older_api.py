@@ -17,7 +17,7 @@ from .arithmetic import require_same_step
 from .arrays import Named
 from .client import Offer, Reply
 from .configs import Config, checked
-from .metrics import Means, keys_within, log_evaluation, probe_means, renamed
+from .metrics import Means, ServerEvaluation, keys_within, log_evaluation, probe_means, renamed
 from .refusals import unsupported
 from .round_configs import RoundConfigs
 from .site import Site
@@ -113,7 +113,7 @@ class _Run:
         self._strategy, self._round_configs = server.strategy, server.round_configs
         self._site, self._context, self._metrics = site, context, metrics
         self._base = flower_class(self._strategy)
-        self._history = History()
+        self._history, self._evaluation = History(), ServerEvaluation()
 
     def observe(self, server_round: int, arrays: Callable[[], Named]) -> None:
         strategy = self._strategy
@@ -123,13 +123,16 @@ class _Run:
         before = self._settings()
         if server_round > 0:
             show_aggregate(strategy, self._base, server_round, list(arrays().values()))
-        if (evaluated := strategy.evaluate(server_round, parameters=_parameters(arrays()))) is not None:
+        self._evaluation.attempt(lambda: self._evaluate(server_round, arrays()))
+        if self._settings() != before:
+            raise unsupported("A strategy that changes its settings between rounds", "The job has fixed them.")
+
+    def _evaluate(self, server_round: int, arrays: Named) -> None:
+        if (evaluated := self._strategy.evaluate(server_round, parameters=_parameters(arrays))) is not None:
             loss, metrics = evaluated
             self._history.add_loss_centralized(server_round, loss)
             self._history.add_metrics_centralized(server_round, metrics)
             log_evaluation(server_round, {**metrics, LOSS: loss})
-        if self._settings() != before:
-            raise unsupported("A strategy that changes its settings between rounds", "The job has fixed them.")
 
     def send(self, kind: str, config: Config, arrays: Named) -> Reply:
         server_round, own = config["server-round"], self._round_configs[kind].of_request(config)

@@ -39,8 +39,8 @@ class Scripts:
 class Project(Protocol):
     run_config: Config
     """What this process would put in a job."""
-    files: list[Path]
-    """Its source files that are not imported as modules."""
+    client_files: list[Path]
+    """The client's source files that are not imported as modules."""
 
     def run_server(self, run_config: Config) -> None:
         """Runs the server's code, which should reach one of Flower's entry points."""
@@ -70,7 +70,7 @@ class _App:
         if unknown := sorted(overrides.keys() - own.keys()):
             raise unsupported(f"--run-config {unknown[0]}", "The app's pyproject.toml has no such key.")
         self.run_config = own | typed_like(overrides, own)
-        self.files: list[Path] = []
+        self.client_files: list[Path] = []
         self._components = settings.get("components", {})
 
     def run_server(self, run_config: Config) -> None:
@@ -95,7 +95,7 @@ class _Pair:
     def __init__(self, folder: Path, node_config: Config, overrides: Config, scripts: Scripts):
         self._client = _script(folder, scripts.client or "client.py")
         self._server = _script(folder, scripts.server or "server.py")
-        self.files = [self._client, self._server]
+        self.client_files = [self._client]
         self._own_args = _split(scripts.client_args or str(node_config.get(CLIENT_ARGS, "")))
 
         self.run_config: Config = {CLIENT_ARGS: [], SERVER_ARGS: _split(scripts.server_args or "")}

@@ -1,7 +1,7 @@
 """Runs a project's server code at each organization, with a job of the node in place of Flower's rounds.
 
 The code before Flower's entry point builds the strategy. The entry point runs the client's code, and serves one job
-with its client. The code after it gets the job's result.
+with its client. The code after it gets the job's result. `Sides` keeps the two apart.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from .metrics import own_sources
 from .older_api import OlderServer
 from .projects import Calls, Project, Scripts, open_project
 from .refusals import refuse_simulation, unsupported
+from .sides import Sides
 from .site import Site
 from .versions import converter, replaced, set_identity
 
@@ -89,6 +90,7 @@ class _Runner:
         self._node_config, self._directory = node_config, directory
         self._node_id = 1 + secrets.randbelow(2**31)
         self._use_client: Callable[[Any], None] | None = None
+        self._sides = Sides(folder)
         self._is_rerun = False
         self.started = 0
 
@@ -162,7 +164,8 @@ class _Runner:
             raise _Reached(server)
         Calls.count += 1
         self.started += 1
-        project, results = self._project, []
+        project, sides, results = self._project, self._sides, []
+        server_sources = own_sources(self._folder, [])
 
         def server_for(run_config: Config) -> Any:
             # A later strategy cannot be reached again. In the Message API, the job has all that its clients get.
@@ -170,8 +173,10 @@ class _Runner:
             return server if keeps_own or run_config == project.run_config else self._rerun_server(run_config)
 
         def use(client: Any) -> None:
-            site = Site(client, self._node_id, self._node_config, own_sources(self._folder, project.files))
-            model = FlowerClient(server.offer(site, project.run_config, server_for))
+            sources = own_sources(self._folder, project.client_files)
+            site = Site(client, self._node_id, self._node_config, sides, sources, server_sources)
+            with sides.as_server():
+                model = FlowerClient(server.offer(site, project.run_config, server_for), sides)
             _log.info(
                 "%s is ready as trainer %s. Its jobs get secure aggregation and no record-level privacy.",
                 type(server.strategy).__name__,
@@ -181,7 +186,8 @@ class _Runner:
             results.append(model.result())
 
         self._use_client = use
-        project.run_client(use)
+        with sides.as_client():
+            project.run_client(use)
         if not results:
             raise unsupported("A client's script that starts no client", "Call start_client or start_numpy_client.")
         return results[0]

@@ -13,6 +13,7 @@ import flwr.client
 from ..errors import AlthingError
 from .configs import Config
 from .refusals import unsupported
+from .sides import Sides
 from .versions import converter, new_context, new_message
 
 _SECURE = "The node aggregates securely itself, so remove it."
@@ -38,13 +39,16 @@ class Site:
 
     Attributes:
         client: a `ClientApp`, a `Client`, a `NumPyClient`, or a `client_fn` that returns one of the last two.
-        sources: the project's own code.
+        sources: the project's own code that the client has loaded.
+        server_sources: the modules that the server has loaded, which the client may import later.
     """
 
     client: Any
     node_id: int
     node_config: Config
+    sides: Sides
     sources: list[ast.Module]
+    server_sources: list[ast.Module]
 
     def __post_init__(self) -> None:
         handlers = [getattr(self.client, "_call", None), *self.handlers.values()] if self.is_app else []
@@ -70,7 +74,8 @@ class Site:
 
     def exchange(self, kind: str, content: object, server_round: int, context: object) -> Any:
         """Sends the `ClientApp` a message, and returns the content of its reply."""
-        reply = self.client(new_message(content, kind, server_round, self.node_id, self.node_config), context)
+        with self.sides.as_client():
+            reply = self.client(new_message(content, kind, server_round, self.node_id, self.node_config), context)
         if reply.has_error():
             raise AlthingError(
                 f"The app answered a {kind} message with error {reply.error.code}: {reply.error.reason}",
@@ -83,7 +88,8 @@ class Site:
         if not self.is_app:
             # These give a status for a method that the client lacks.
             call = getattr(inspect.getmodule(flwr.client.Client), f"maybe_call_{method}")
-            return call(self._built(context), instructions)
+            with self.sides.as_client():
+                return call(self._built(context), instructions)
 
         kind, prefix = _MESSAGES[method]
         content = _convert(f"{prefix}ins_to_recorddict", instructions)
