@@ -60,7 +60,7 @@ class Loops(Case):
     def test_each_shape_trains_every_round_and_evaluates_the_last_model(self):
         for text in [
             LOOP,
-            f"for _ in range(3):\n    got = flare.receive()\n    {STEP}",
+            f"for _ in range(4):\n    got = flare.receive()\n    {STEP}",
             f"for _ in range(100):\n    got = flare.receive()\n    {STEP}",
             f"while (got := flare.receive()) is not None:\n    {STEP}",
             f"got = flare.receive()\n{STEP}",
@@ -70,6 +70,17 @@ class Loops(Case):
                 node = self.run_script(text)
                 self.assertEqual(node.said("metric:w"), [0, 1, 2, 3])
                 self.assertEqual(node.parameters.tolist(), [3, 3])
+
+    def test_a_loop_that_has_ended_does_not_run_again_for_the_final_model(self):
+        text = f"for _ in range(2):\n    got = flare.receive()\n    {STEP}\nseen.append('saved')\n"
+        for ending in ("", "False and flare.is_evaluate()"):
+            with self.subTest(ending):
+                node = self.run_script(text + ending, requests(2))
+                self.assertEqual((node.said("metric:w"), node.said("weight")), ([0, 1, None], [1, 1, 0]))
+                self.assertEqual(self.seen, ["saved"])
+
+        node = self.run_script(text, [*requests(4), *requests(2, job="job-2")])
+        self.assertEqual((node.said("weight"), self.seen), ([1, 1, 1, 1, 0, 1, 1, 0], ["saved"] * 3))
 
     def test_a_job_that_ends_early_lets_the_script_finish(self):
         self.run_script(LOOP + "seen.append(flare.receive())", requests(9, trained=2))

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable
 from ..answers import Answers, Arrays, Facts
 from ..apps import MetricFilter, metrics_section
 from ..trainer import digest
-from .exchange import Result, Task
+from .exchange import NOT_EVALUATED, Result, Task
 from .fl_model import AppConstants
 from .tensors import ParamsLayout, Vector
 
@@ -70,6 +70,8 @@ class FlareClient(Answers):
 
         is_validation = kind == "evaluate" and self._validates
         result, weight = self._ask_to_validate(task) if is_validation else self._ask_to_train(task)
+        if result is NOT_EVALUATED:
+            weight = 0
         said = {"weight": weight, **self._examples, **self._metric_filter.select(result.metrics, facts["metrics"])}
         return said, {} if result.change is None else {"values": result.change}
 

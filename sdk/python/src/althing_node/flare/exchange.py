@@ -33,6 +33,10 @@ class Result:
     change: Vector | None
 
 
+# For the final model, from a script that has ended.
+NOT_EVALUATED = Result(None, {}, None)
+
+
 class Exchange:
     """Holds at most one open task.
 

@@ -20,6 +20,7 @@ class ScriptRun:
         self.job: str | None = None
         self.task_name: str | None = None
         self.has_sent = False
+        self._trained_rounds: set[int] = set()
         self.is_over = False
 
     def wait(self, timeout_seconds: float | None = None) -> Task | None:
@@ -65,6 +66,12 @@ class ScriptRun:
 
         self._exchange.reply(Result(_steps_in(meta), numbers, change))
         self._received, self.has_sent = None, True
+        if task.needs_change:
+            self._trained_rounds.add(task.round)
+
+    def has_state_for(self, task: Task) -> bool:
+        """Whether `task` evaluates the final model of a job from which this run has kept several rounds' state."""
+        return not task.needs_change and task.job == self.job and len(self._trained_rounds) > 1
 
 
 def _as_number(value: Any) -> float | None:

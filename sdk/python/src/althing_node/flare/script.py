@@ -19,7 +19,7 @@ from ..errors import AlthingError
 from ..trainer import Model, serve
 from . import api
 from .client import FlareClient
-from .exchange import Exchange
+from .exchange import NOT_EVALUATED, Exchange
 from .fl_model import FLModel
 from .metrics import metric_names
 from .refusal import unsupported
@@ -50,6 +50,8 @@ class Script:
 def serve_script(name: str, script: Script, directory: str | None = None) -> None:
     """Runs a script as the trainer `name`, until its job has finished. If it ends earlier, it runs again.
 
+    One that has ended after several rounds does not run again just to evaluate the final model.
+
     Raises:
         AlthingError: `trainer.flare_unsupported` or `trainer.cannot_start` before it attaches; `trainer.failed` if it
             ends without a result; and as :func:`althing_node.trainer.serve`.
@@ -72,7 +74,11 @@ def serve_script(name: str, script: Script, directory: str | None = None) -> Non
             if not run.has_sent and not exchange.has_finished:
                 message = f"{script.path.name} ended without calling flare.send(). It must answer each task."
                 raise AlthingError(message, code="trainer.failed")
-            if exchange.wait() is None:
+            while (task := exchange.wait()) is not None and run.has_state_for(task):
+                # A new run would evaluate without that state, and overwrite what this one has saved.
+                _log.info("%s has ended, so this organization does not evaluate the final model.", script.path.name)
+                exchange.reply(NOT_EVALUATED)
+            if task is None:
                 return
             _log.info("%s has ended, and runs again for the next task.", script.path.name)
     except BaseException as error:
