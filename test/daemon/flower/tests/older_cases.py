@@ -49,6 +49,7 @@ class Mine(NumPyClient):
         return 2.0, 3, {"acc": 0.5}
 """
 CLIENT = "start_numpy_client(server_address='', client=Mine())"
+AVERAGE = "start(FedAvg(evaluate_metrics_aggregation_fn=average))"
 SUBCLASS = """
 class Own(FedAvg):
     def aggregate_fit(self, at, results, failures):
@@ -88,7 +89,11 @@ class TestOlderApi(unittest.TestCase):
     def run_project(self, main="start()", code=CLIENT, node=None, files=None, overrides=None, **scripts):
         node = node or Node()
         self.seen = sys.modules["seen"] = types.SimpleNamespace(configs=[], calls=[], __spec__=None)
-        with tempfile.TemporaryDirectory() as folder, mock.patch.object(server, "serve", node):
+        with (
+            tempfile.TemporaryDirectory() as folder,
+            mock.patch.object(server, "serve", node),
+            mock.patch.object(sys, "path", list(sys.path)),
+        ):
             for name, text in {"server.py": HEAD + main, "client.py": HEAD + code, **(files or {})}.items():
                 Path(folder, name).parent.mkdir(exist_ok=True, parents=True)
                 Path(folder, name).write_text(text)
@@ -321,6 +326,65 @@ seen.calls.append(os.path.exists(__file__ + ".csv"))
         self.assertEqual(self.run_project(main).answers[1][0]["metric:acc"], 0.5)
         self.assertEqual(self.seen.calls, [False])
 
+    def test_leaves_no_invented_value_in_the_projects_logs(self):
+        with tempfile.TemporaryDirectory() as folder:
+            main = f"""
+import logging, os
+own, file = logging.Logger("own"), open("{folder}/open", "w")
+own.addHandler(logging.FileHandler("{folder}/early"))
+own.addHandler(logging.FileHandler("{folder}/late", delay=True))
+def average(replies):
+    own.error("invented")
+    print("invented", file=file, flush=True)
+    os.write(os.open("{folder}/raw", os.O_WRONLY | os.O_CREAT), b"invented")
+    return {{"acc": mean(replies, "acc")}}
+file.write("before ")
+{AVERAGE}
+own.error("real")
+print("after", file=file, flush=True)
+"""
+            self.run_project(main)
+            written = {one.name: one.read_text() for one in Path(folder).iterdir()}
+        self.assertEqual(written, {"open": "before after\n", "early": "real\n", "late": "real\n"})
+
+    def test_refuses_a_function_that_is_a_mean_only_of_usual_values(self):
+        for replies in [
+            "[(n, {'acc': min(m['acc'], 10)}) for n, m in replies]",
+            "[(n, {'acc': min(m['acc'], 1e6)}) for n, m in replies]",
+            "[(n, {'acc': abs(m['acc'])}) for n, m in replies]",
+            "[(n, m) for n, m in replies if m['acc']]",
+        ]:
+            main = f"def average(replies):\n    return {{'acc': mean({replies}, 'acc')}}\n{AVERAGE}"
+            self.assert_refused("whose acc is no weighted mean", main)
+
+    def test_follows_a_function_that_rounds_checks_or_looks_for_its_key(self):
+        helper = "def score():\n    return dict(top=0.25)\n"
+        helper += "def evaluate(*_):\n    return 2.0, 3, {'acc': 0.5, **score()}\nMine.evaluate = evaluate\n"
+        for value, wanted in [
+            ("round(mean(replies, 'acc'), 4)", 0.5),
+            ("round(100 * mean(replies, 'acc'), 1)", 50),
+            ("mean(replies, 'acc') if 0 <= first['acc'] <= 1 else 1 / 0", 0.5),
+            ("mean(replies, 'accuracy' if 'accuracy' in first else 'acc')", 0.5),
+            ("mean(replies, 'top' if 'top' in first else 'acc')", 0.25),
+            ("mean([(n, {0: m.get('accuracy', m.get('acc'))}) for n, m in replies], 0)", 0.5),
+        ]:
+            with self.subTest(value):
+                main = f"def average(replies):\n    first = replies[0][1]\n    return {{'accuracy': {value}}}\n"
+                main += "def evaluate(*_):\n    return 0.0, {'accuracy': 1}\n"
+                answers = self.run_project(main + AVERAGE, helper + CLIENT).answers
+                self.assertEqual(answers[1][0]["metric:accuracy"], wanted)
+
+    def test_fedavgm_follows_server_opt(self):
+        for options, change, wanted in [
+            ("", "server_momentum = 0.9", (1, 0)),
+            ("server_momentum=0.9, server_learning_rate=2", "server_opt = False", (1, 0)),
+            ("server_learning_rate=2", "server_momentum = 0.9", (2, 0.9)),
+        ]:
+            with self.subTest(change):
+                main = f"one = FedAvgM(initial_parameters=initial, {options})\none.{change}\nstart(one)"
+                training = self.run_project(main).stated["job"]["training"]
+                self.assertEqual((training["serverLearningRate"], training["momentum"]), wanted)
+
     def test_keeps_an_evaluations_metric_apart_from_the_trainings(self):
         node = self.run_project("start(FedAvg(fit_metrics_aggregation_fn=lambda one: {'acc': mean(one, 'acc')}))")
         self.assertEqual([facts.get("metric:acc") for facts, _ in node.answers[:2]], [0.75, None])
@@ -330,6 +394,8 @@ seen.calls.append(os.path.exists(__file__ + ".csv"))
         for lines in [
             ("if not results:", "    return None, {}", f"model, rest = {SUPER}", save % "model", "return model, rest"),
             (f"pair = {SUPER}", save % "pair[0]", "return pair"),
+            ("if failures and at:", "    return None, {}", f"pair = {SUPER}", save % "pair[0]", "return pair"),
+            (f"model, _ = {SUPER}", "if model is not None:", "    " + save % "model", "    return model, {}"),
             (f"pair = {SUPER}", "model, _ = pair", save % "model", "return model, {}"),
         ]:
             with self.subTest(lines):
@@ -342,6 +408,9 @@ seen.calls.append(os.path.exists(__file__ + ".csv"))
             ("reads the single results", "print(len(results))", f"return {SUPER}"),
             ("changes the arguments", "return super().aggregate_fit(at, results[:2], failures)"),
             ("returns another model", f"model, rest = {SUPER}", "model = initial", "return model, rest"),
+            ("may return None", "if at > 1:", "    return None, {}", f"return {SUPER}"),
+            ("may return None", "if not results or at > 1:", "    return", f"return {SUPER}"),
+            ("may return None", f"pair = {SUPER}", "if at < 2:", "    return pair"),
             ("returns another model", SUPER, "return initial, {}"),
         ]:
             self.assert_refused(f"Own.aggregate_fit, which {why}", subclass(*lines))

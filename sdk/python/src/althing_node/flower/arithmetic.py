@@ -33,6 +33,8 @@ def require_same_step(strategy: Any) -> None:
     if "momentum" in step and hasattr(fresh, "beta_1"):
         # FedAdagrad takes no beta_1, but a project may have set it.
         fresh.beta_1 = strategy.beta_1
+    if hasattr(fresh, "server_opt"):
+        fresh.server_opt = strategy.server_opt
 
     random, moments = numpy.random.default_rng(0), numpy.zeros((2, len(model)))
     for server_round in range(1, _ROUNDS + 1):

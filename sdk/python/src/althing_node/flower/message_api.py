@@ -130,7 +130,7 @@ def _means(strategy: Any, option: str, keys: set[str]) -> Means:
         records = [MetricRecord({**metrics, weight_key: weight}) for weight, metrics in replies]
         return function([RecordDict({"metrics": one}) for one in records], weight_key)
 
-    return probe_means(option, aggregate, keys)
+    return probe_means(option, aggregate, keys, keys)
 
 
 def _named(record: ArrayRecord) -> Named:

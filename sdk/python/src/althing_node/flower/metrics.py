@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import ast
+import contextlib
 import itertools
 import logging
 import math
 import numbers
 import random
 import sys
-from collections.abc import Callable, Container, Iterable, Mapping
+from collections.abc import Callable, Collection, Container, Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -20,8 +21,13 @@ from .trial import try_apart
 
 # For each metric that an aggregation function returns: the key in a reply, and a factor.
 Means = dict[str, tuple[str, float]]
+Aggregate = Callable[[list[tuple[int, Any]]], Any]
 
 _WEIGHTS = (3, 170, 41)
+# The size of each reply's values. The others show a function that caps values, or leaves some out.
+_USUAL_SCALES = (1, 1, 1)
+_UNUSUAL_SCALES = ((1e3, 1e3, 1e3), (1e11, 1e11, 1e11), (1, 0, 1), (-1e3, -1e3, -1e3))
+_ROUNDED_DIGITS = range(2, 10)
 # A mean may be given in percent.
 _FACTORS = (1, 100)
 
@@ -53,41 +59,73 @@ def keys_within(sources: list[ast.Module], function: str) -> set[str]:
     return keys
 
 
-def probe_means(option: str, aggregate: Callable[[list[tuple[int, Any]]], Any], keys: Iterable[str]) -> Means:
-    """Calls an aggregation function once with invented replies, and returns which means it computes.
+def keys_reached(sources: list[ast.Module], function: str) -> set[str]:
+    """Returns the keys that functions of this name may report: also those of `dict(...)`, and of what they call."""
+    bodies = [node for source in sources for node in ast.walk(source) if isinstance(node, ast.FunctionDef)]
+    keys: set[str] = set()
+    reached = [function]
+    for name in reached:
+        for call in (node for body in bodies if body.name == name for node in ast.walk(body)):
+            if isinstance(call, ast.Call):
+                callee = getattr(call.func, "id", getattr(call.func, "attr", ""))
+                if callee in ("dict", "update"):
+                    keys |= {keyword.arg for keyword in call.keywords if keyword.arg}
+                if callee not in reached and any(body.name == callee for body in bodies):
+                    reached.append(callee)
+    return keys.union(*(keys_within(sources, name) for name in reached))
+
+
+def probe_means(option: str, aggregate: Aggregate, keys: Collection[str], possible: Collection[str]) -> Means:
+    """Calls an aggregation function with invented replies, and returns which means it computes.
 
     Args:
         option: the strategy's name for the function.
         aggregate: takes the number of examples and the metrics of each reply.
         keys: the metrics in each reply. Any other is invented when the function asks for it.
+        possible: the keys for which `key in metrics` holds.
 
     Raises:
         AlthingError: `trainer.flower_unsupported` if it fails, or returns anything but weighted means.
     """
     advice = "Secure aggregation reveals only the mean of each metric, weighted by the number of examples."
-    found, error = try_apart(lambda: _means_in(aggregate, keys))
+    found, error = try_apart(lambda: _means_in(aggregate, keys, possible))
     if error is not None:
         raise unsupported(f"{option}, which fails on invented replies with {error},", advice)
     for name, mean in found.items():
         if mean is None:
             raise unsupported(f"{option}, whose {name} is no weighted mean,", advice)
 
-    _log.info("%s gives weighted means. The node computes those, and does not call it.", option)
+    _log.info("%s gives weighted means. The node computes those, unrounded, and does not call it.", option)
     return {name: (key, factor) for name, (key, factor) in found.items()}
 
 
-def _means_in(aggregate: Callable[[list[tuple[int, Any]]], Any], keys: Iterable[str]) -> dict[str, Any]:
-    replies = [(weight, _Invented(weight, keys)) for weight in _WEIGHTS]
+def _means_in(aggregate: Aggregate, keys: Collection[str], possible: Collection[str]) -> dict[str, Any]:
+    trials = [_matches(aggregate, keys, possible, _USUAL_SCALES)]
+    for scales in _UNUSUAL_SCALES:
+        # Where it fails, as in a check that an accuracy is at most 1, Flower has no result that could differ.
+        with contextlib.suppress(Exception):
+            trials.append(_matches(aggregate, keys, possible, scales))
+
+    names = dict.fromkeys(name for trial in trials for name in trial)
+    return {name: min(set.intersection(*(trial.get(name, set()) for trial in trials)), default=None) for name in names}
+
+
+def _matches(
+    aggregate: Aggregate, keys: Collection[str], possible: Collection[str], scales: tuple[float, ...]
+) -> dict[str, set[tuple[str, float]]]:
+    """Returns, for each metric that the function gives, the keys and factors of the means that equal it."""
+    replies = [
+        (weight, _Invented(weight, scale, keys, possible)) for weight, scale in zip(_WEIGHTS, scales, strict=True)
+    ]
     found = dict(aggregate(list(replies)))
 
-    def mean_of(value: object) -> tuple[str, float] | None:
-        for key, factor in itertools.product(list(replies[0][1]), _FACTORS):
-            mean = sum(weight * reply[key] for weight, reply in replies) / sum(_WEIGHTS)
-            if isinstance(value, numbers.Real) and math.isclose(value, factor * mean, rel_tol=1e-6):
-                return key, factor
-        return None
+    def is_mean(value: object, key: str, factor: float) -> bool:
+        mean = sum(weight * reply[key] for weight, reply in replies) / sum(_WEIGHTS)
+        forms = [mean, *(round(mean, digits) for digits in _ROUNDED_DIGITS)]
+        return isinstance(value, numbers.Real) and any(math.isclose(value, factor * one, rel_tol=1e-6) for one in forms)
 
-    return {name: mean_of(value) for name, value in found.items()}
+    means = list(itertools.product({key for _, reply in replies for key in reply}, _FACTORS))
+    return {name: {mean for mean in means if is_mean(value, *mean)} for name, value in found.items()}
 
 
 def renamed(metrics: Mapping[str, Any], means: Means, taken: Container[str], prefix: str = "") -> dict[str, Any]:
@@ -127,22 +165,24 @@ class ServerEvaluation:
 
 
 class _Invented(dict[str, float]):
-    """One reply's metrics, from 0 to 1. It has every key that is asked for."""
+    """One reply's metrics, from 0 to `scale`. It has every key that is read, but admits only to the `possible` ones."""
 
-    def __init__(self, seed: int, keys: Iterable[str]):
-        self._seed = seed
+    def __init__(self, seed: int, scale: float, keys: Iterable[str], possible: Collection[str]):
+        self._seed, self._scale, self._possible = seed, scale, possible
         for key in sorted(keys):
             self.__missing__(key)
 
     def __missing__(self, key: str) -> float:
-        self[key] = random.Random(f"{self._seed} {key}").uniform(0.05, 0.95)
+        self[key] = self._scale * random.Random(f"{self._seed} {key}").uniform(0.05, 0.95)
         return self[key]
 
     def __contains__(self, key: object) -> bool:
-        return True
+        # If the source shows no key at all, the client computes them.
+        return key in self._possible or not self._possible
 
     def get(self, key: str, default: Any = None) -> Any:
-        return self[key]
+        # The first call in `m.get("accuracy", m.get("acc"))` must not hide the second.
+        return default if default and key not in self else self[key]
 
 
 def _plain(value: Any, factor: float = 1) -> Any:

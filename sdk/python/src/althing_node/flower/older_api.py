@@ -17,7 +17,7 @@ from .arithmetic import require_same_step
 from .arrays import Named
 from .client import Offer, Reply
 from .configs import Config, checked
-from .metrics import Means, ServerEvaluation, keys_within, log_evaluation, probe_means, renamed
+from .metrics import Means, ServerEvaluation, keys_reached, keys_within, log_evaluation, probe_means, renamed
 from .refusals import unsupported
 from .round_configs import RoundConfigs
 from .site import Site
@@ -178,7 +178,8 @@ def _probe_metrics(strategy: Any, sources: list[ast.Module]) -> _Metrics:
         if (function := getattr(strategy, option)) is None:
             return {}
         means: Means = {}
-        for own, mean in probe_means(option, function, keys_within(sources, method)).items():
+        found = probe_means(option, function, keys_within(sources, method), keys_reached(sources, method))
+        for own, mean in found.items():
             name = own
             while name in own_names:
                 name = prefix + name

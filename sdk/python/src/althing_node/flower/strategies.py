@@ -87,7 +87,9 @@ def server_step(strategy: Any) -> dict[str, Any]:
     if name == "FedProx" and strategy.proximal_mu != 0:
         return {**usual, "algorithm": "fedprox", "proximalWeight": strategy.proximal_mu}
     if name == "FedAvgM":
-        return {**usual, "serverLearningRate": strategy.server_learning_rate, "momentum": strategy.server_momentum}
+        # Flower's constructor sets server_opt. Without it, the step is FedAvg's, whatever has been assigned since.
+        rate, momentum = (strategy.server_learning_rate, strategy.server_momentum) if strategy.server_opt else (1, 0)
+        return {**usual, "serverLearningRate": rate, "momentum": momentum}
     if name not in ADAPTIVE:
         return usual
 

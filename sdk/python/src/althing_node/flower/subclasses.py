@@ -15,13 +15,14 @@ from unittest import mock
 from flwr.common import ndarrays_to_parameters
 
 from ..errors import AlthingError
+from .reachable import may_return_none
 from .refusals import unsupported
 
 # Each organization runs these as they are.
 _LOCAL_METHODS = ("initialize_parameters", "evaluate", "aggregate_fit")
 _ADVICE = {
     "aggregate_fit": "It may only pass its arguments to super(), look at the aggregate, and return that. "
-    "The job's training.keep also keeps checkpoints and the best model.",
+    "The job's training.keep also keeps checkpoints and the best model, and training.patience ends it early.",
     "aggregate_evaluate": "Secure aggregation reveals only weighted means. Use evaluate_metrics_aggregation_fn.",
     "configure_fit": "The job selects the organizations. Use on_fit_config_fn.",
     "configure_evaluate": "The job selects the organizations. Use on_evaluate_config_fn.",
@@ -125,6 +126,10 @@ def _objections_to_returns(function: ast.FunctionDef, call: ast.Call, has_metric
     is_rebound = any(name.id in kept and isinstance(name.ctx, ast.Store) for name in names)
     if is_rebound or not firsts or not firsts <= kept:
         yield "returns another model"
+    # As `show_aggregate` calls it: with results and without failures.
+    arguments = dict(zip((one.arg for one in function.args.args[2:]), (True, False), strict=False))
+    if may_return_none(function, dict.fromkeys(kept, True) | arguments):
+        yield "may return None"
 
     in_returns = [node for one in returned for node in ast.walk(one)]
     if has_metrics and any(name.id in metrics and name not in in_returns for name in names):
