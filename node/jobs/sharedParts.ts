@@ -40,6 +40,7 @@ export async function openSharedParts(options: JobsOptions) {
 	const runs = new Runs(work, options.of);
 	const absences = new Absences(options);
 
+	const trainerErrors = new TrainerErrors(options);
 	return {
 		states,
 		setAside,
@@ -59,8 +60,13 @@ export async function openSharedParts(options: JobsOptions) {
 		slots: new JobSlots(limits.running, SLOT_PATIENCE),
 		startBeacons: new StartBeacons(store, options.beacons),
 		waits: new CoordinatorWaits(options),
-		departures: new Departures(runs, absences, (job) => trainerDelayText(options.datasets.attachedJobs, job)),
-		trainerErrors: new TrainerErrors(options),
+		departures: new Departures(
+			runs,
+			absences,
+			(job) => trainerDelayText(options.datasets.attachedJobs, job),
+			trainerErrors,
+		),
+		trainerErrors,
 		withdrawals: new Withdrawals(),
 		clock: new AttendedClock(),
 		shutdown: new Shutdown(states, log),

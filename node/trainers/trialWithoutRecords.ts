@@ -14,10 +14,14 @@ import { lastTraceback } from "./traceback.ts";
 const TRIAL_MINUTES = 2;
 /** Any other error probably comes from the missing records, and would mislead. */
 const MISTAKE = /^(Syntax|Indentation|Tab|Import|ModuleNotFound|Name)Error$/;
+/** How argparse ends. Its other errors may be about the missing records. */
+const USAGE_EXIT_CODE = 2;
+const USAGE_MISTAKE = /: error: ((?:unrecognized arguments|the following arguments are required): .*)/;
 const MAX_SUMMARY_LENGTH = 300;
 
 /**
- * Returns a sentence on a syntax error, a failed import or an undefined name, if the code has one before it needs records.
+ * Returns a sentence on a syntax error, a failed import, an undefined name or an unknown argument, if the code has one
+ * before it needs records.
  * @param start runs the code under these settings until it attaches
  */
 export async function findMistake(
@@ -34,8 +38,13 @@ export async function findMistake(
 		await start({ ...config, startMinutes, gpus: [], records: { ...config.records, [name]: empty } });
 		return undefined;
 	} catch (error) {
-		const found =
-			error instanceof CodeFailure ? lastTraceback(error.lastWords.output, [CODE_INSIDE]) : undefined;
+		if (!(error instanceof CodeFailure)) return undefined;
+		const { output, exitCode } = error.lastWords;
+		const [, usage] = (exitCode === USAGE_EXIT_CODE && USAGE_MISTAKE.exec(output)) || [];
+		if (usage !== undefined)
+			return `Started without any records, it refuses its arguments: ${usage.slice(0, MAX_SUMMARY_LENGTH)}`;
+
+		const found = lastTraceback(output, [CODE_INSIDE]);
 		if (found === undefined || !MISTAKE.test(found.type)) return undefined;
 		const [frame] = found.frames;
 		const place = frame === undefined ? "" : ` at ${frame.path}:${frame.line}`;

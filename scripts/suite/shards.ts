@@ -75,7 +75,7 @@ export const ALWAYS = {
 		"{adversary,crypto,protocols,scripts,src,web}/**",
 		"node/{api,audit,config,curves,jobs,keystore,logging,monitoring,rpc,store}/**",
 		"node/data/files/header",
-		"node/trainers/{entry,startQueue,statedModels,traceback}",
+		"node/trainers/{entry,startQueue,statedModels,traceback,trialWithoutRecords}",
 		"node/cli/{common/*,**/*Arguments,**/*Text}",
 		"released/{surface,wire}",
 		"replay/harness",

@@ -52,6 +52,10 @@ interface ScriptSetting {
 	readonly records?: string;
 }
 
+function isWarning(line = ""): boolean {
+	return /\.py:\d+: \w*Warning: /.test(line);
+}
+
 export class Script {
 	readonly #setting: ScriptSetting;
 	readonly #onFailure: (error: AlthingError) => void;
@@ -132,7 +136,10 @@ export class Script {
 	async untilEnded(signal: AbortSignal): Promise<string | undefined> {
 		const what = `${this.#what} to end after its job`;
 		await within(this.#gone, { what, timeoutMs: END_TIMEOUT_MS, signal });
-		return (await this.#printed()).at(-1);
+		// Python follows a warning with the indented line that caused it.
+		return (await this.#printed()).findLast(
+			(line, i, all) => !isWarning(line) && !(/^\s/.test(line) && isWarning(all[i - 1])),
+		);
 	}
 
 	async stop(): Promise<void> {

@@ -18,7 +18,7 @@ import {
 import { smoothed, smoothingNote } from "../../../src/techniques/training/evaluation/smoothing.ts";
 import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
-import { bytesText, figure, peoplesRound, printable, shortPeer, table } from "../common/text.ts";
+import { bytesText, figure, peoplesRound, printable, shortId, shortPeer, table } from "../common/text.ts";
 import { revealsExactly } from "./disclosureText.ts";
 
 /**
@@ -65,7 +65,7 @@ export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, o
 	];
 }
 
-function curveNotes({ history, promise, localMetrics }: JobDetail): string[] {
+function curveNotes({ id, history, promise, localMetrics }: JobDetail): string[] {
 	const hasNoise = promise !== undefined && !localMetrics;
 	const leftOut = history.filter(({ tooNoisy }) => tooNoisy).length;
 	const fast = history.filter((one) => one.fast).length;
@@ -73,7 +73,7 @@ function curveNotes({ history, promise, localMetrics }: JobDetail): string[] {
 	const stop = history.find(({ stoppedEarly }) => stoppedEarly);
 	return [
 		stop !== undefined &&
-			`The job stopped early, with the model that round ${peoplesRound(stop)} started from. \`althing model show --round best\` shows a better one.`,
+			`The job stopped early, with the model that round ${peoplesRound(stop)} started from. \`althing model show ${shortId(id)} --round best\` shows a better one.`,
 		fast > 0 && `${fast} of ${history.length} rounds were fast rounds. --json marks them.`,
 		missed > 0 &&
 			`This node was away for ${missed} ${missed === 1 ? "round" : "rounds"}, which the table leaves out.`,

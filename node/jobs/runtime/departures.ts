@@ -11,6 +11,7 @@ import { organizationOf } from "../runs/jobEvents.ts";
 import type { Runs } from "../runs/runs.ts";
 import type { Absence, Absences } from "./absences.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
+import type { TrainerErrors } from "./trainerErrors.ts";
 
 /**
  * How long such a job may go without completing a round. A node that was down gets this long to fetch what the others
@@ -28,11 +29,18 @@ export class Departures {
 	readonly #runs: Runs;
 	readonly #absences: Pick<Absences, "of">;
 	readonly #ownDelay: (job: JobRuntime) => string | undefined;
+	readonly #errors: Pick<TrainerErrors, "lastNotice">;
 	/** For each job that lacks a member, where it stands and since when. */
 	readonly #stalled = new Map<string, { readonly standing: string; readonly sinceMs: number }>();
 
 	/** @param ownDelay returns the status text of a job that lacks this organization, whose trainer has yet to attach */
-	constructor(runs: Runs, absences: Pick<Absences, "of">, ownDelay: (job: JobRuntime) => string | undefined) {
+	constructor(
+		runs: Runs,
+		absences: Pick<Absences, "of">,
+		ownDelay: (job: JobRuntime) => string | undefined,
+		errors: Pick<TrainerErrors, "lastNotice">,
+	) {
+		this.#errors = errors;
 		this.#ownDelay = ownDelay;
 		this.#absences = absences;
 		this.#runs = runs;
@@ -56,6 +64,10 @@ export class Departures {
 		const hasEnoughInputs = participants.length - out.length >= (participation?.minimumSurvivors ?? 0);
 		const lacked = this.#lacked(job, hasEnoughInputs ? this.#absent(job, ["aborted", "failed"]) : out);
 		if (lacked.length === 0) return undefined;
+
+		const errors = lacked.flatMap((peer) => this.#errors.lastNotice(job, peer) ?? []);
+		if (errors.length === lacked.length)
+			return `${this.#explain(job, lacked)} ${errors.join(". ")}. A node asks its trainer again, and stops the job after three failures in a row. If the code is at fault, abort the job, correct it and submit it again.`;
 		return `${this.#explain(job, lacked)} The other participants cannot continue alone. Ask for the reason, which \`althing job show\` gives there, and have the job resumed there; or abort it. A job that waits for budget there continues once the limit is raised.`;
 	}
 

@@ -89,6 +89,12 @@ export class TrainerErrors {
 		return reports.flatMap(([peer, errors]) => errors.map((error) => noticeOf(job, peer, error)));
 	}
 
+	/** Returns the sentence for a participant's last report, if it has made one. */
+	lastNotice(job: Job, peer: PeerId): string | undefined {
+		const error = this.#reports.get(job)?.get(peer)?.at(-1);
+		return error && noticeOf(job, peer, error);
+	}
+
 	/** Sends this node's reports to the connected participants that lack them. Never rejects. */
 	async deliver(): Promise<void> {
 		if (this.#untold.size === 0) return;

@@ -131,6 +131,7 @@ function trainerSettings(spec: ResolvedJobSpec): LabeledValue[] {
 			? ""
 			: `; stops after ${training.patience} evaluations without a better one`;
 	const settings = {
+		code: "bundle" in model && `version ${model.code.slice(0, 12)} of trainer ${model.name}`,
 		arguments: model.kind === "trainer" && argumentsText(model.arguments),
 		"best model": monitored && `the ${monitored.goal} ${monitored.name}${stop}`,
 		guarantee: loop && loopGuarantee(loop),

@@ -159,8 +159,11 @@ def main(grid, context):
         self.run_project(code=mod + "    return go(message, context)\n" + app % "mod")
         self.assertEqual(self.seen.calls, ["get_parameters", "train", "evaluate", "train", "evaluate"])
 
-        node = self.run_project(code=app % "fl.client.mod.LocalDpMod(0.1, 1e-9, 1.0, 0.1)")
-        self.assertAlmostEqual(numpy.linalg.norm(node.answers[0][1]["values"]), 0.1, 5)
+        noising = app % "fl.client.mod.LocalDpMod(0.1, 1e-9, 1.0, 0.1)"
+        if RUNS_MESSAGE_API:
+            self.assertAlmostEqual(numpy.linalg.norm(self.run_project(code=noising).answers[0][1]["values"]), 0.1, 5)
+        else:
+            self.assert_refused("discards its noise", "start()", noising)
         for name in ("secaggplus_mod", "fixedclipping_mod"):
             self.assert_refused(name, "start()", app % f"fl.client.mod.{name}")
 

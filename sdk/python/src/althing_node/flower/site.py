@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import ast
 import inspect
+import re
+import inspect
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
@@ -55,6 +57,8 @@ class Site:
         for mod in (mod for handler in handlers for mod in _mods_around(handler)):
             if (name := getattr(mod, "__name__", "")) in _REFUSED_MODS:
                 raise unsupported(f"The mod {name}", _REFUSED_MODS[name])
+            if _discards_its_noise(mod):
+                raise unsupported("The LocalDpMod of this flwr version", "It discards its noise. Upgrade flwr.")
 
     @property
     def is_app(self) -> bool:
@@ -123,3 +127,9 @@ def _mods_around(handler: object) -> Iterator[object]:
     while inspect.isfunction(handler) and "_mod" in (held := inspect.getclosurevars(handler).nonlocals):
         yield held["_mod"]
         handler = held["_ffn"]
+
+
+def _discards_its_noise(mod: object) -> bool:
+    """Whether this is a `LocalDpMod` that calls for noise and leaves the result unused, as that of flwr 1.12 does."""
+    own = [kind for kind in type(mod).__mro__ if kind.__name__ == "LocalDpMod" and kind.__module__.startswith("flwr.")]
+    return any(re.search(r"^\s*add_localdp_gaussian_noise_to_params\(", inspect.getsource(kind), re.M) for kind in own)
