@@ -117,7 +117,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "frameworks",
-		minutes: 6,
+		minutes: 7,
 		tests: ["daemon/{curves,flare,flower,ownLoop}/**"],
 		sources: [
 			"sdk/python/src/althing_node/{flare,flower,apps.py,scalars.py,tensorboard*}",

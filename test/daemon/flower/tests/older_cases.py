@@ -163,7 +163,7 @@ def main(grid, context):
         if RUNS_MESSAGE_API:
             self.assertAlmostEqual(numpy.linalg.norm(self.run_project(code=noising).answers[0][1]["values"]), 0.1, 5)
         else:
-            self.assert_refused("discards its noise", "start()", noising)
+            self.assert_refused("LocalDpMod", "start()", noising)
         for name in ("secaggplus_mod", "fixedclipping_mod"):
             self.assert_refused(name, "start()", app % f"fl.client.mod.{name}")
 
