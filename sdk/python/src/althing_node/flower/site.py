@@ -5,7 +5,6 @@ from __future__ import annotations
 import ast
 import inspect
 import re
-import inspect
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any

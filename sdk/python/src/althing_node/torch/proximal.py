@@ -75,7 +75,7 @@ class _Term:
 
     def _has_term(self, one: torch.Tensor) -> bool:
         """An optimizer that wraps or extends another passes the same gradients through two steps."""
-        if one.grad is None or id(one) not in self.pulled:
+        if (gradient := one.grad) is None or id(one) not in self.pulled:
             return False
-        gradient, version = self.pulled[id(one)]
-        return gradient() is one.grad and one.grad._version == version
+        pulled, version = self.pulled[id(one)]
+        return gradient._version == version and pulled() is gradient
