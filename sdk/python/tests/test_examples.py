@@ -117,8 +117,8 @@ class TestExamples(unittest.TestCase):
             "sdk/python/examples/risk_scores.ipynb": (of_notebook, shipped("breast-cancer")),
         }
         patterns = ["examples/*/train.py", "examples/*/pyproject.toml", "sdk/python/examples/*.ipynb"]
-        # This one hands the node whole files.
-        others = {ROOT / "sdk/python/examples/budgets.ipynb"}
+        # These hand the node whole files or folders.
+        others = {ROOT / "sdk/python/examples/budgets.ipynb", ROOT / "examples/resnet-timm/train.py"}
         every = {path for pattern in patterns for path in ROOT.glob(pattern)}
         self.assertEqual({ROOT / name for name in examples}, every - others)
         self.replace_modules(stand_ins())
