@@ -52,7 +52,10 @@ it("refuses a job above the limit, and a sign-in that could escape it", async ()
 	);
 	const spec = { name: "job", technique: "tally", data: { set: "patients" } };
 	const as = (tokenName: string, person?: string) =>
-		({ caller: { tokenId: tokenName, tokenName, role: "data_scientist", person } }) as CallContext;
+		({
+			caller: { tokenId: tokenName, tokenName, role: "data_scientist", person },
+			signal: new AbortController().signal,
+		}) as CallContext;
 
 	expect((await site.jobs.judge(spec, as("bob").caller)).problems).toEqual([]);
 	expect((await site.jobs.judge(spec, as("ann").caller)).problems).toMatchObject([

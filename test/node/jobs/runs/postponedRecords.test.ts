@@ -33,12 +33,16 @@ it("logs a round's release before the abort that follows it", async () => {
 	const [site] = (await startSites()).members;
 	const aborted = Promise.withResolvers<unknown>();
 	const { spendingOf } = RecordKeeping.prototype;
+	// The abort reads the spending too, for the model that it keeps.
+	let isAborting = false;
 	vi.spyOn(RecordKeeping.prototype, "spendingOf").mockImplementation(async function (
 		this: RecordKeeping,
 		...given
 	) {
 		const spending = await spendingOf.apply(this, given);
-		if (given[0].self === site.peer) setImmediate(() => aborted.resolve(site.jobs.abort({ job })));
+		if (given[0].self !== site.peer || isAborting) return spending;
+		isAborting = true;
+		setImmediate(() => aborted.resolve(site.jobs.abort({ job })));
 		return spending;
 	});
 	const job = await site.submit();
