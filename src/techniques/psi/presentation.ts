@@ -24,6 +24,8 @@ interface PsiAnswer {
 	/** The length of the list in `file`. Both are absent if the job reveals only a number. */
 	readonly records?: number;
 	readonly file?: string;
+	/** Replaces `file` once an operator has removed the job's data. */
+	readonly listRemoved?: true;
 	/** Present for a number with noise. */
 	readonly standardError?: number;
 }
@@ -55,12 +57,14 @@ export function presentPsi({ data, results }: Recipients, outcome: JobOutcome): 
 function psiSummary(answer: PsiAnswer): string[] {
 	const { matches, sum, records, unreadable = 0, ambiguous, file, standardError } = answer;
 	const unread = unreadable === 0 ? "" : ` The keys of ${unreadable} records could not be read.`;
-	if (file === undefined) {
+	if (file === undefined && !answer.listRemoved) {
 		const error = standardError === undefined ? "" : ` (standard error ${shortened(standardError)})`;
 		const found = sum === undefined ? `${matches} keys in common` : `The sum is ${shortened(sum)}`;
 		return [`${found}${error}.${unread}`];
 	}
-	const list = `The list is stored on the node's machine: ${file}`;
+	const list = answer.listRemoved
+		? "The list was removed from the node's machine."
+		: `The list is stored on the node's machine: ${file}`;
 	if (ambiguous === undefined)
 		return [`${records} records here are in the intersection, matched by ${matches} keys.${unread}`, list];
 	const shared = ambiguous === 0 ? "" : ` ${ambiguous} records could not be told apart from others here.`;
