@@ -32,6 +32,8 @@ const NODE_CAPABILITIES = [
 	"job-absences",
 	// The node states when each part of a payload arrived, and reads such receipts.
 	"payload-receipts",
+	// The node reads the answer that a participant has removed a job's data from its disk.
+	"removed-jobs",
 ] as const;
 
 export type Capability = JobCapability | (typeof NODE_CAPABILITIES)[number];

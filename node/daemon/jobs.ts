@@ -19,6 +19,7 @@ import { nobodyElse, ownCharter, ownFederationId } from "../jobs/singleOrganizat
 import { RoundHistory } from "../jobs/state/roundHistory.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
 import { evaluatesFinalModel } from "../models/recordedModels.ts";
+import { removedJobs } from "../models/removedJobs.ts";
 import { appOutcome } from "../trainers/apps.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
@@ -52,7 +53,7 @@ export async function openOwnJobs(
 	federatedJobs: () => Jobs | undefined,
 ): Promise<Part & { jobs: AllJobs }> {
 	const own = await openJobs(node, local, ownScope(node));
-	const jobs = new AllJobs(own, federatedJobs, local.data.formerJobs);
+	const jobs = new AllJobs(own, federatedJobs, local.data.formerJobs, removedJobs(local.store));
 	node.later.jobs = jobs;
 	return { jobs, stop: () => own.stop() };
 }

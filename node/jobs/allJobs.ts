@@ -11,17 +11,28 @@ import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobPlan, JobPlanRequest, JobSummary } from "../api/jobs/jobs.ts";
 import type { LocalTrial } from "../api/operations/inbox.ts";
 import { textWithPeerIds } from "../federation/namesInJobFiles.ts";
+import type { Removal } from "../models/removedJobs.ts";
+import type { Collection } from "../store/index.ts";
 import { type FormerJobs, noSuchJob } from "./formerJobs.ts";
 import type { Jobs } from "./jobs.ts";
+import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import { checkJobFile } from "./status/jobCheck.ts";
+import { withRemoval } from "./status/removalView.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
 
 export class AllJobs implements JobService {
 	readonly #own: Jobs;
 	readonly #federated: () => Jobs | undefined;
 	readonly #former: FormerJobs;
+	readonly #removed: Collection<Removal>;
 
-	constructor(own: Jobs, federated: () => Jobs | undefined, former: FormerJobs) {
+	constructor(
+		own: Jobs,
+		federated: () => Jobs | undefined,
+		former: FormerJobs,
+		removed: Collection<Removal>,
+	) {
+		this.#removed = removed;
 		this.#former = former;
 		this.#own = own;
 		this.#federated = federated;
@@ -80,7 +91,14 @@ export class AllJobs implements JobService {
 	}
 
 	async show(params: { job: string }, context?: CallContext): Promise<JobDetail> {
-		return this.#showing(params).show(params, context);
+		const detail = await this.#showing(params).show(params, context);
+		const removal = await this.#removed.get(detail.id);
+		return removal === undefined ? detail : withRemoval(detail, removal);
+	}
+
+	/** Returns the runtime of the job with this whole id. Undefined for one that is unreadable, or from before a restore. */
+	async runtimeOf(jobId: string): Promise<JobRuntime | undefined> {
+		return this.#each((jobs) => [jobs.known.get(jobId)]).find((job) => job !== undefined);
 	}
 
 	async code(params: { job: string }): ReturnType<Jobs["code"]> {

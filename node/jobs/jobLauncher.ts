@@ -8,6 +8,7 @@ import { requireMinimumRecords } from "./admission/minimumRecords.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobProgress } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
+import { removedRunOf } from "./runs/removedRun.ts";
 import { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
 
@@ -75,6 +76,7 @@ export class JobLauncher {
 					(this.#parts.slots.holds(runtime.jobId) || (this.#isCompleted(runtime) && !this.#isOver(runtime))),
 				isOver: (runtime) => this.#isOver(runtime),
 				runs,
+				removedRun: () => removedRunOf(options.store, jobId, states.of(jobId) === "completed"),
 				onEvent: (runtime, event) => {
 					if (this.#needsClock(runtime) && !shutdown.hasBegun) clock.start();
 					if (event.kind === "agreement" && event.output.kind === "started") this.#parts.onStarted(runtime);

@@ -4,6 +4,7 @@ import { z } from "zod";
 import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { memberOf } from "../../protocols/federation/index.ts";
+import { removedJobs } from "../models/removedJobs.ts";
 import { messageIn } from "../network/longMessages.ts";
 import { MAX_ANNOUNCEMENT_BYTES } from "../network/port.ts";
 import { type JobProgress, ROUNDS_TOPIC } from "./jobProgress.ts";
@@ -20,7 +21,7 @@ interface Parts extends SharedParts {
 }
 
 /** @returns the functions that stop the routing */
-export function routeMessages({ network, log }: JobsOptions, parts: Parts): (() => void)[] {
+export function routeMessages({ network, log, store }: JobsOptions, parts: Parts): (() => void)[] {
 	const { known, runs, starting, code, waits, absences, progress, proposals, shutdown } = parts;
 	const jobOf = (jobId: string) => known.get(jobId);
 
@@ -52,7 +53,11 @@ export function routeMessages({ network, log }: JobsOptions, parts: Parts): (() 
 		code.serve(jobOf),
 		waits.serve(jobOf),
 		parts.trainerErrors.serve(jobOf),
-		absences.serve((jobId, asker) => ownAbsence(jobId, asker, parts)),
+		absences.serve(async (jobId, asker) => {
+			const absence = ownAbsence(jobId, asker, parts);
+			const removal = absence === "aborted" ? undefined : await removedJobs(store).get(jobId);
+			return removal?.participants.includes(asker) ? "removed" : absence;
+		}),
 		network.onAnnouncement(ROUNDS_TOPIC, receiveRoundAnnouncement),
 		network.onPeerChange((peer, connected) => {
 			for (const job of known.all()) {

@@ -3,6 +3,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { isFinal } from "../api/jobs/jobEnds.ts";
 import { RESTART_COMMANDS } from "../api/restartText.ts";
+import { jobRemoved, removedJobs } from "../models/removedJobs.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobLauncher } from "./jobLauncher.ts";
 import type { JobProgress } from "./jobProgress.ts";
@@ -47,6 +48,8 @@ export class Resumptions {
 		const state = states.of(job.jobId);
 		if (state !== "waiting" && state !== "failed") return;
 
+		const removal = await removedJobs(this.#options.store).get(job.jobId);
+		if (removal !== undefined) throw jobRemoved(job.jobId, removal);
 		if (state === "failed") await this.#requireMembers(job);
 
 		await job.pause();

@@ -20,8 +20,11 @@ const PEERS_PER_POLL = 64;
 const JOBS_PER_QUESTION = 256;
 const MAX_BODY_BYTES = 64 * JOBS_PER_QUESTION;
 
-const absenceSchema = z.enum(["aborted", "failed", "withdrawn"]);
-/** `aborted` is final, a `failed` job can be resumed, and a `withdrawn` member votes but has no contribution. */
+const absenceSchema = z.enum(["aborted", "failed", "withdrawn", "removed"]);
+/**
+ * `aborted` is final, a `failed` job can be resumed, and a `withdrawn` member votes but has no contribution. A member that
+ * has `removed` an ended job's data cannot help another to catch up.
+ */
 export type Absence = z.infer<typeof absenceSchema>;
 
 export const questionSchema = z.array(z.string().length(32)).max(JOBS_PER_QUESTION);
@@ -51,10 +54,17 @@ export class Absences {
 	 * @param ownAbsence must return undefined unless the asker participates in the job
 	 * @returns a function that stops serving
 	 */
-	serve(ownAbsence: (jobId: string, asker: PeerId) => Absence | undefined): () => void {
-		return this.#network.onRequest(METHOD, (from, { body }) => {
+	serve(ownAbsence: (jobId: string, asker: PeerId) => Promise<Absence | undefined>): () => void {
+		return this.#network.onRequest(METHOD, async (from, { body }) => {
 			const jobIds = questionSchema.parse(decodeCanonical(body, MAX_BODY_BYTES));
-			return { body: encodeCanonical(jobIds.map((jobId) => ownAbsence(jobId, from) ?? null)) };
+			const absences = await Promise.all(jobIds.map((jobId) => ownAbsence(jobId, from)));
+
+			const { versions } = this.#network;
+			const readsRemoved =
+				versions === undefined ||
+				lackedBy<Capability>(versions.of(from) ?? {}, ["removed-jobs"]).length === 0;
+			const told = absences.map((absence) => (absence === "removed" && !readsRemoved ? "failed" : absence));
+			return { body: encodeCanonical(told.map((absence) => absence ?? null)) };
 		});
 	}
 

@@ -23,6 +23,7 @@ const ABSENCE_TEXT: Readonly<Record<Absence, (names: string) => string>> = {
 	aborted: (names) => `${names} aborted the job.`,
 	failed: (names) => `The job has failed at ${names}.`,
 	withdrawn: (names) => `${names} declined or failed to contribute to this round.`,
+	removed: (names) => `${names} ended the job and removed its data.`,
 };
 
 export class Departures {
@@ -58,11 +59,14 @@ export class Departures {
 		const { participants = [], participation } = job;
 		if (this.#absences.of(job).size === 0) return undefined;
 
-		const out = this.#absent(job, ["aborted", "failed", "withdrawn"]).filter((peer) =>
+		const out = this.#absent(job, ["aborted", "failed", "withdrawn", "removed"]).filter((peer) =>
 			participants.includes(peer),
 		);
 		const hasEnoughInputs = participants.length - out.length >= (participation?.minimumSurvivors ?? 0);
-		const lacked = this.#lacked(job, hasEnoughInputs ? this.#absent(job, ["aborted", "failed"]) : out);
+		const lacked = this.#lacked(
+			job,
+			hasEnoughInputs ? this.#absent(job, ["aborted", "failed", "removed"]) : out,
+		);
 		if (lacked.length === 0) return undefined;
 
 		const errors = lacked.flatMap((peer) => this.#errors.lastNotice(job, peer) ?? []);
@@ -104,6 +108,13 @@ export class Departures {
 		return [...new Set([...job.departed, ...reported])];
 	}
 
+	/** A member that has removed the job counts only once no other participant is left to catch up from. */
+	#goneForGood(job: JobRuntime): PeerId[] {
+		const gone = this.#absent(job, ["aborted", "removed"]);
+		const isAlone = job.participants?.every((peer) => peer === job.self || gone.includes(peer));
+		return isAlone ? gone : this.#absent(job, ["aborted"]);
+	}
+
 	#memberGone(job: JobRuntime, lacked: readonly PeerId[]): AlthingError {
 		return new AlthingError(
 			"job.member_gone",
@@ -125,7 +136,7 @@ export class Departures {
 	}
 
 	/** Returns the absent members that a job cannot do without; by default, among those that are gone for good. */
-	#lacked(job: JobRuntime, absent = this.#absent(job, ["aborted"])): readonly PeerId[] {
+	#lacked(job: JobRuntime, absent = this.#goneForGood(job)): readonly PeerId[] {
 		const { agreement, run, spec, charter } = job;
 		// A job that closed without this organization is not its concern.
 		if (absent.length === 0 || !(job.participates || agreement.isOpen)) return [];

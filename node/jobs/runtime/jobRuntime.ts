@@ -57,6 +57,8 @@ export interface JobSurroundings
 	readonly currentCharter: () => Charter;
 	readonly plan: Planner;
 	readonly runs: Runs;
+	/** Returns what replaces the run once the job's data is removed. @throws AlthingError `job.removed` */
+	readonly removedRun: () => Promise<Run | undefined>;
 	/**
 	 * Returns the beacon of a job's first start.
 	 * @throws AlthingError as {@link StartBeacons.draw}
@@ -465,8 +467,15 @@ export class JobRuntime {
 		const later = await this.#planAsFarAsPossible(laterStarts);
 		this.#generations = [first, ...later];
 		await this.#stopped;
+		const removed = await this.#around.removedRun();
 		// An abort or a refusal must come before any record is read.
 		if (this.#turn !== turn) return;
+		if (removed !== undefined) {
+			this.#run = removed;
+			this.#lastError = undefined;
+			this.#records = undefined;
+			return;
+		}
 		if (!this.#around.isOver(this)) {
 			await this.#around.onEvent(this, { kind: "takenUp" });
 			if (this.#turn !== turn) return;

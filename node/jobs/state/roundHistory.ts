@@ -8,6 +8,7 @@ import { roundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, MechanismExecution, Store } from "../../store/index.ts";
+import { roundKey } from "../../store/roundKeys.ts";
 import type { ProvenRound } from "../runs/run.ts";
 import type { JobsOf } from "../runs/runs.ts";
 
@@ -52,16 +53,16 @@ export class RoundHistory {
 	/** Returns a job's rounds in order. */
 	async of(jobId: string): Promise<RoundView[]> {
 		let rounds = 0;
-		for await (const _ of this.#stored.keys(keyOf(jobId))) rounds += 1;
+		for await (const _ of this.#stored.keys(roundKey(jobId))) rounds += 1;
 		const views: RoundView[] = [];
-		for await (const [, view] of this.#stored.entries(keyOf(jobId))) views.push(view);
+		for await (const [, view] of this.#stored.entries(roundKey(jobId))) views.push(view);
 		// Some rounds were damaged. The next startup rebuilds them from the journal.
 		if (views.length < rounds) await this.#completion.delete(this.#completionKey);
 		return views;
 	}
 
 	at(jobId: string, round: number): Promise<RoundView | undefined> {
-		return this.#stored.get(keyOf(jobId, round));
+		return this.#stored.get(roundKey(jobId, round));
 	}
 
 	/** Returns the rounds from `first` on, without reading the earlier ones. */
@@ -88,19 +89,19 @@ export class RoundHistory {
 
 	async #storedOver(jobId: string): Promise<number> {
 		let last: string | undefined;
-		for await (const key of this.#stored.keys(keyOf(jobId))) last = key;
-		return last === undefined ? 0 : Number(last.slice(keyOf(jobId).length)) + 1;
+		for await (const key of this.#stored.keys(roundKey(jobId))) last = key;
+		return last === undefined ? 0 : Number(last.slice(roundKey(jobId).length)) + 1;
 	}
 
 	/** Stores a round, replacing any earlier view of it. */
 	async put(jobId: string, view: RoundView): Promise<void> {
-		await this.#stored.put(keyOf(jobId, view.round), view);
+		await this.#stored.put(roundKey(jobId, view.round), view);
 		this.#noteOver(jobId, Math.max(view.round + 1, await this.roundsOver(jobId)));
 	}
 
 	/** Like {@link put}, for a round that the protocol's records do not describe. It survives the loss of the index. */
 	async putUncertified(jobId: string, view: RoundView): Promise<void> {
-		await this.#uncertified.put(keyOf(jobId, view.round), view);
+		await this.#uncertified.put(roundKey(jobId, view.round), view);
 		await this.put(jobId, view);
 	}
 
@@ -119,12 +120,12 @@ export class RoundHistory {
 	 * @param rounds the rounds that the journal proves certified, in order
 	 */
 	async complete(jobId: string, rounds: readonly ProvenRound[]): Promise<void> {
-		for await (const [key, view] of this.#uncertified.entries(keyOf(jobId)))
+		for await (const [key, view] of this.#uncertified.entries(roundKey(jobId)))
 			if ((await this.#stored.get(key)) === undefined) await this.put(jobId, view);
 
 		const missing: ProvenRound[] = [];
 		for (const proven of rounds)
-			if ((await this.#stored.get(keyOf(jobId, proven.round))) === undefined) missing.push(proven);
+			if ((await this.#stored.get(roundKey(jobId, proven.round))) === undefined) missing.push(proven);
 		if (missing.length === 0) return;
 		const job = await this.#store.jobs.get(jobId);
 		const executions = (await this.#store.mechanismExecutions.list()).filter(({ budgetId }) =>
@@ -133,11 +134,6 @@ export class RoundHistory {
 		for (const content of missing)
 			await this.put(jobId, roundFromJournal(content, executions, job?.startedAt ?? job?.createdAt));
 	}
-}
-
-/** Returns a key that sorts by round, or the job's key prefix if no round is given. */
-function keyOf(jobId: string, round?: number): string {
-	return `${jobId}/${round === undefined ? "" : String(round).padStart(7, "0")}`;
 }
 
 /**

@@ -37,7 +37,7 @@ const recordSchema = z.strictObject({
 	),
 });
 type Kept = z.infer<typeof recordSchema>;
-const LOCAL_STATES = defineCollection("site-states", recordSchema, "keep");
+export const LOCAL_STATES = defineCollection("site-states", recordSchema, "keep");
 
 const orderSchema = z.strictObject({ rows: z.instanceof(Uint8Array), digest: z.instanceof(Uint8Array) });
 
@@ -172,7 +172,8 @@ export class LocalStates {
 	}
 }
 
-function statesIn({ state, order, proposals }: Kept): Set<string> {
+/** Returns the hashes of the blobs that a job's record names. */
+export function statesIn({ state, order, proposals }: Kept): Set<string> {
 	const named = [state, order, ...proposals.map((proposal) => proposal.state)];
 	return new Set(named.filter((hash) => hash !== undefined));
 }
