@@ -28,6 +28,8 @@ const storedSchema = z.object({
 	mayHaveExactResult: z.boolean(),
 	/** Whether it had started with an exact disclosure of this organization's records. */
 	hasExactResult: z.boolean(),
+	/** The most keys that it may have answered after the backup. */
+	missedKeys: z.int().min(0).optional(),
 });
 type Stored = z.infer<typeof storedSchema>;
 const FORMER_JOBS = defineCollection("former-jobs", storedSchema, "keep");
@@ -39,6 +41,8 @@ export type FormerJob = Omit<Stored, "detail"> & { readonly detail?: JobDetail |
 
 type Known = Stored & { readonly resolved: ResolvedSpecification | undefined };
 
+type JobStore = Pick<Store, "collection" | "blobs">;
+
 type Named = { readonly job: string };
 
 /** Stores the jobs of the identity that a restore retires, and the names of its federation's members. */
@@ -47,34 +51,50 @@ export async function keepFormerJobs(
 	jobs: readonly FormerJob[],
 	names: ReadonlyMap<PeerId, string>,
 ): Promise<void> {
-	for (const { detail, ...job } of jobs) {
-		const hash = detail && (await store.blobs.put(Buffer.from(JSON.stringify(detail))));
-		await store.collection(FORMER_JOBS).put(job.summary.id, { ...job, detail: hash });
-	}
+	for (const job of jobs) await keepJob(store, job);
 	const members = store.collection(FORMER_MEMBERS);
 	await Promise.all([...names].map(([peer, organization]) => members.put(peer, { organization })));
+}
+
+async function keepJob(store: JobStore, { detail, ...job }: FormerJob): Promise<Stored> {
+	const stored = { ...job, detail: detail && (await store.blobs.put(Buffer.from(JSON.stringify(detail)))) };
+	await store.collection(FORMER_JOBS).put(job.summary.id, stored);
+	return stored;
 }
 
 export class FormerJobs {
 	/** The members of earlier federations, by peer id. */
 	readonly names: ReadonlyMap<PeerId, string>;
-	readonly #blobs: Store["blobs"];
-	readonly #jobs: ReadonlyMap<string, Known>;
+	readonly #store: JobStore;
+	readonly #jobs: Map<string, Known>;
 
-	private constructor(blobs: Store["blobs"], jobs: readonly Known[], names: ReadonlyMap<PeerId, string>) {
-		this.#blobs = blobs;
+	private constructor(store: JobStore, jobs: readonly Known[], names: ReadonlyMap<PeerId, string>) {
+		this.#store = store;
 		this.#jobs = new Map(jobs.map((job) => [job.summary.id, job]));
 		this.names = names;
 	}
 
-	static async open(store: Pick<Store, "collection" | "blobs">): Promise<FormerJobs> {
+	static async open(store: JobStore): Promise<FormerJobs> {
 		const jobs = await store.collection(FORMER_JOBS).list();
 		jobs.sort((a, b) => (a.summary.createdAt < b.summary.createdAt ? -1 : 1));
 		const members = await Array.fromAsync(store.collection(FORMER_MEMBERS).entries());
 		return new FormerJobs(
-			store.blobs,
+			store,
 			jobs.map((job) => ({ ...job, resolved: readableSpec(job) })),
 			new Map(members.map(([peer, { organization }]) => [peer, organization])),
+		);
+	}
+
+	/** Stores a job that other members have reported, in place of what the backup knew of it. */
+	async add(job: FormerJob): Promise<void> {
+		const stored = await keepJob(this.#store, job);
+		this.#jobs.set(job.summary.id, { ...stored, resolved: readableSpec(stored) });
+	}
+
+	/** Returns the jobs that may have answered keys after the backup. */
+	withMissedKeys(): { jobId: string; dataset: string; keys: number; countedMs: number }[] {
+		return [...this.#jobs].flatMap(([jobId, { summary, missedKeys: keys, knownSince = "" }]) =>
+			keys ? { jobId, dataset: summary.dataset ?? "", keys, countedMs: Date.parse(knownSince) } : [],
 		);
 	}
 
@@ -127,7 +147,7 @@ export class FormerJobs {
 	/** @throws AlthingError `job.not_found`, `job.unreadable` */
 	async show({ job }: Named): Promise<JobDetail> {
 		const { detail, summary } = this.#find(job);
-		const bytes = detail === undefined ? undefined : await this.#blobs.get(detail);
+		const bytes = detail === undefined ? undefined : await this.#store.blobs.get(detail);
 		if (bytes !== undefined) return JSON.parse(Buffer.from(bytes).toString());
 
 		const message = `The details of job ${summary.id} were lost in or after a restore. Ask another participant for its report.`;

@@ -30,7 +30,7 @@ export interface JobsOptions extends JobProgressOptions {
 	readonly evaluatedModels: EvaluatedModels;
 	readonly siteStates: LocalStates;
 	readonly startingModels: StartingModels;
-	readonly former?: Pick<FormerJobs, "has" | "withExactResults" | "knownSince">;
+	readonly former?: Pick<FormerJobs, "has" | "withExactResults" | "withMissedKeys" | "knownSince">;
 	readonly policy: JobPolicy;
 	/** The characteristics that this organization declares for participant selection. */
 	readonly characteristics: Characteristics;
