@@ -15,6 +15,8 @@ import type { Removal } from "../models/removedJobs.ts";
 import type { Collection } from "../store/index.ts";
 import { type FormerJobs, noSuchJob } from "./formerJobs.ts";
 import type { Jobs } from "./jobs.ts";
+import type { OpenProposal } from "./knownJobs.ts";
+import { exactResultsBefore } from "./runtime/exactResults.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import { checkJobFile } from "./status/jobCheck.ts";
 import { withRemoval } from "./status/removalView.ts";
@@ -191,6 +193,17 @@ export class AllJobs implements JobService {
 			...this.#former.datasetsWithExactResults(),
 			...this.#each((jobs) => jobs.known.datasetsWithExactResults()),
 		];
+	}
+
+	/** Counts the jobs with exact results on a dataset's records within a year, as `policy.exactResultsPerYear` does. */
+	exactResultsThisYear(dataset: string): number {
+		const known = this.#federated()?.known;
+		return known ? exactResultsBefore({ spec: { data: { set: dataset } } }, ...known.exactJobs()) : 0;
+	}
+
+	/** Returns the federation's jobs that have neither started nor ended, whoever they wait for. */
+	openProposals(): OpenProposal[] {
+		return this.#federated()?.known.openProposals() ?? [];
 	}
 
 	#each<T>(read: (jobs: Jobs) => readonly T[]): T[] {

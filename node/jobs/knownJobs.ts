@@ -17,6 +17,14 @@ interface Parts {
 	readonly unread: UnreadJobs;
 }
 
+export interface OpenProposal {
+	readonly jobId: string;
+	readonly name: string;
+	readonly submitter: PeerId;
+	readonly createdAt: string;
+	readonly expiryMs: number | undefined;
+}
+
 export class KnownJobs {
 	readonly #options: JobsOptions;
 	readonly #parts: Parts;
@@ -115,6 +123,21 @@ export class KnownJobs {
 			knownSince: (jobId: string) => this.#parts.states.knownSince(jobId) ?? former?.knownSince(jobId),
 		};
 		return [[...jobs, ...this.#jobs.values()], known] as const;
+	}
+
+	/** Returns the jobs that have neither started nor ended. */
+	openProposals(): OpenProposal[] {
+		return this.all()
+			.filter(
+				({ jobId, agreement }) => agreement.started === undefined && !this.#parts.states.hasEnded(jobId),
+			)
+			.map(({ jobId, spec: { name }, proposal: { submitter, createdAt }, expiryMs }) => ({
+				jobId,
+				name,
+				submitter,
+				createdAt,
+				expiryMs,
+			}));
 	}
 
 	/** Returns a member's unstarted jobs, oldest first. */

@@ -30,7 +30,7 @@ interface Known {
  * or still may, and those that await an answer.
  */
 export function otherExactJobs(
-	job: Pick<JobRuntime, "spec">,
+	job: { readonly spec: { readonly data: { readonly set: string } } },
 	all: readonly ExactJob[],
 	{ ledger, knownSince, setAside = [] }: Known,
 ): { readonly jobs: ExactJob[]; readonly unreadable: string[] } {
