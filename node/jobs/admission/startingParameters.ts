@@ -42,10 +42,10 @@ export class StartingParameters {
 	 * Serves the starting models of known jobs.
 	 * @returns a function that stops serving
 	 */
-	serve(jobOf: (jobId: string) => StartedFrom | undefined): () => void {
+	serve(jobOf: (jobId: string) => StartedFrom | undefined | Promise<StartedFrom | undefined>): () => void {
 		return this.#network.onRequest(METHOD, async (_, { body }): Promise<Packet> => {
 			const { jobId } = questionSchema.parse(decodeCanonical(body, 1024));
-			const spec = jobOf(jobId)?.spec;
+			const spec = (await jobOf(jobId))?.spec;
 			const start = spec && traitsOf(spec).start;
 			const blob = start && (await this.#bytesOf(start));
 			if (blob === undefined) return { body: encodeCanonical({ found: false }) };

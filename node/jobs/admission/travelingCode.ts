@@ -60,9 +60,9 @@ export class TravelingCode {
 	 * Serves the code of known jobs. Code that nobody here has approved never leaves.
 	 * @returns a function that stops serving
 	 */
-	serve(jobOf: (jobId: string) => Proposed | undefined): () => void {
+	serve(jobOf: (jobId: string) => Proposed | undefined | Promise<Proposed | undefined>): () => void {
 		return this.#options.network.onRequest(METHOD, async (_, { body }): Promise<Packet> => {
-			const spec = jobOf(questionSchema.parse(decodeCanonical(body, 1024)).jobId)?.spec;
+			const spec = (await jobOf(questionSchema.parse(decodeCanonical(body, 1024)).jobId))?.spec;
 			const version = spec && traitsOf(spec).code;
 			const bundle = version && (await this.#bundles.versions.approved(version));
 			return {
