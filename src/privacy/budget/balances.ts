@@ -145,7 +145,7 @@ export class Balances {
 
 	/** Returns the epsilon that an analyst has spent, or 0 if the analyst has no limit. */
 	analystEpsilon(account: Account, analyst: string, deliveries?: readonly number[]): number {
-		const limited = account.analysts.get(analyst);
+		const limited = account.analysts.get(this.#tree.seatOf(analyst));
 		if (limited === undefined) return 0;
 		const limits = { epsilon: limited.epsilonLimit, delta: account.limits.delta };
 		const { filterWeights } = account.period;
@@ -210,7 +210,7 @@ export class Balances {
 
 	/** Returns those whose limits a charge counts against. */
 	#analystsOf({ analyst, jobId = "", token = this.tokens.get(jobId) }: Partial<Charged>): string[] {
-		return [...new Set([analyst, token])].filter((name) => name !== undefined);
+		return [...new Set([analyst && this.#tree.seatOf(analyst), token])].filter((name) => name !== undefined);
 	}
 
 	/** Returns one tight accountant query for each partition of a dataset's or job's current period. */

@@ -60,6 +60,8 @@ export function requireAllowed(change: ChangeRecord, context: ChangeContext): vo
 		case "renew":
 			requireRenewal(tree.require(change.account), context);
 			return;
+		case "succeed":
+			return;
 		default:
 			tree.require(change.account);
 	}
@@ -134,14 +136,30 @@ export function carryOut(change: ChangeRecord, at: string, context: ChangeContex
 			return;
 		case "analyst": {
 			const account = tree.require(change.account);
-			if (change.epsilonLimit === undefined) account.analysts.delete(change.analyst);
-			else {
-				const { window } = account.period;
-				account.analysts.set(change.analyst, { epsilonLimit: change.epsilonLimit, window });
-				context.recount(account);
-			}
+			const analyst = tree.seatOf(change.analyst);
+			if (change.epsilonLimit === undefined) account.analysts.delete(analyst);
+			else limitAnalyst(account, analyst, change.epsilonLimit, context);
 			return;
 		}
+		case "succeed":
+			passOnLimits(change.former, tree.seatOf(change.successor), context);
+			return;
+	}
+}
+
+function limitAnalyst(account: Account, analyst: string, epsilonLimit: number, context: ChangeContext): void {
+	account.analysts.set(analyst, { epsilonLimit, window: account.period.window });
+	context.recount(account);
+}
+
+/** If both peer ids have a limit on an account, the lower one stays. */
+function passOnLimits(former: string, successor: string, context: ChangeContext): void {
+	context.tree.succeed(former, successor);
+
+	for (const account of context.tree.all()) {
+		const limits = [former, successor].flatMap((peer) => account.analysts.get(peer)?.epsilonLimit ?? []);
+		account.analysts.delete(former);
+		if (limits.length > 0) limitAnalyst(account, successor, Math.min(...limits), context);
 	}
 }
 

@@ -11,7 +11,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Account, isExpired, periodEndsAt } from "./account.ts";
-import { Balances, type SupposedCharge } from "./balances.ts";
+import { Balances, type Cost, type SupposedCharge } from "./balances.ts";
 import { type ChangeContext, type ChangeRecord, carryOut, requireAllowed } from "./changes.ts";
 import {
 	ChargeBook,
@@ -22,6 +22,7 @@ import {
 	viewOf,
 } from "./charges.ts";
 import { JobTotals } from "./jobTotals.ts";
+import { outstanding } from "./outstanding.ts";
 import { Plans } from "./plans.ts";
 import { type ChargeRecord, entryOf, type LedgerEntry, parseEntry, type Stamp } from "./records.ts";
 import { PriceList } from "./spending.ts";
@@ -136,6 +137,34 @@ export class BudgetLedger {
 	 */
 	prepareCharges(requests: readonly ChargeRequest[], stamp: Stamp, latest = stamp.at): LedgerEntry[] {
 		return this.#prepareAll(requests, stamp, latest, []);
+	}
+
+	/**
+	 * Counts a release that may already have happened, so no freeze, expiry or limit refuses it. Write the returned
+	 * entry to the journal immediately.
+	 * @param dealing the train/test split that was read, if it may not be the present one
+	 * @throws AlthingError `budget.not_found`, `budget.conflict`, `budget.bad_record`, `privacy.unsupported_event`
+	 */
+	preparePastCharge(request: ChargeRequest, stamp: Stamp, dealing?: string): LedgerEntry {
+		const resolved = { ...this.#tree.resolve(request), ...(dealing !== undefined && { dealing }) };
+		const entry = entryOf(stamp, { ...resolved, type: "charge" });
+		this.#tree.pathOf(resolved.dataset, resolved.jobId);
+		this.apply(entry);
+
+		// The journal has no infinity.
+		const epsilonAfter = Math.min(this.totals.spent(resolved.dataset).epsilon, Number.MAX_VALUE);
+		this.#charges.require(request.chargeId).epsilonAfter = epsilonAfter;
+		return { ...entry, epsilonAfter };
+	}
+
+	/** Returns the part of a job's planned costs that its charges do not cover yet. */
+	unpaid(jobId: string, costs: readonly Cost[]): Cost[] {
+		return outstanding({ costs }, [...this.#charges.ofJob(jobId)].filter(counts)).costs;
+	}
+
+	/** Whether a charge was ever made under this ID. */
+	hasCharge(chargeId: string): boolean {
+		return this.#charges.get(chargeId) !== undefined;
 	}
 
 	/** Throws the errors that {@link prepareCharges} would throw, without charging anything. */
@@ -288,6 +317,11 @@ export class BudgetLedger {
 	/** Returns the name of the access token that submitted a job on this node. */
 	tokenOf(jobId: string): string | undefined {
 		return this.#balances.tokens.get(jobId);
+	}
+
+	/** Resolves a member's earlier peer id to its latest. Any other analyst is returned unchanged. */
+	seatOf(analyst: string): string {
+		return this.#tree.seatOf(analyst);
 	}
 
 	/** Returns all accounts, sorted by name. */

@@ -1,4 +1,4 @@
-/** What an unfinished job has yet to be charged. Admission uses it; no limit is enforced with it. */
+/** What an unfinished job has yet to be charged. Admission uses it, and a restored node charges it. */
 import { composed, type Leaf, leavesOf, selfComposed } from "../accounting/events.ts";
 import type { Cost } from "./balances.ts";
 import type { Charge } from "./charges.ts";

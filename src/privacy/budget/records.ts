@@ -169,6 +169,13 @@ const analystSchema = z.strictObject({
 	epsilonLimit: epsilon.optional(),
 });
 
+/** Says that a member has a new peer id. Its limits as an analyst, and its spending against them, pass to that id. */
+const succeedSchema = z.strictObject({
+	type: z.literal("succeed"),
+	former: identifier,
+	successor: identifier,
+});
+
 /** Names the access token that submitted a job on this node. The job's charges also count against that token's limits. */
 const submitSchema = z.strictObject({ type: z.literal("submit"), jobId: identifier, token: identifier });
 
@@ -226,6 +233,7 @@ const recordSchema = z.discriminatedUnion("type", [
 	expireSchema,
 	renewSchema,
 	analystSchema,
+	succeedSchema,
 	submitSchema,
 	timeSchema,
 	chargeSchema,

@@ -36,6 +36,8 @@ export interface TreeState {
 	readonly children: ReadonlyMap<string, readonly string[]>;
 	readonly datasets: ReadonlyMap<string, Registration>;
 	readonly unnamed: ReadonlyMap<string, UnnamedSplit>;
+	/** Absent in snapshots of earlier releases. */
+	readonly successors?: ReadonlyMap<string, string>;
 }
 
 /** A dataset's account and train/test split. */
@@ -51,9 +53,12 @@ export class AccountTree implements TreeShape {
 	readonly #datasets = new Map<string, Registration>();
 	/** The split of each account's unnamed charges. */
 	readonly #unnamed = new Map<string, UnnamedSplit>();
+	/** The latest peer id of each member's earlier ones. */
+	readonly #successors = new Map<string, string>();
 
 	/** Loads saved accounts into an empty tree. */
-	restore({ accounts, children, datasets, unnamed }: TreeState): void {
+	restore({ accounts, children, datasets, unnamed, successors }: TreeState): void {
+		for (const [former, successor] of successors ?? []) this.#successors.set(former, successor);
 		for (const state of accounts) this.#accounts.set(state.id, accountOf(state, this));
 		for (const [parent, below] of children) this.#children.set(parent, below);
 		for (const [name, registration] of datasets) this.#datasets.set(name, registration);
@@ -66,6 +71,7 @@ export class AccountTree implements TreeShape {
 			children: this.#children,
 			datasets: this.#datasets,
 			unnamed: this.#unnamed,
+			successors: this.#successors,
 		};
 	}
 
@@ -77,6 +83,17 @@ export class AccountTree implements TreeShape {
 	/** Resolves a dataset's name to its account. Any other name is returned unchanged. */
 	accountOf(id: string): string {
 		return this.#datasets.get(id)?.account ?? id;
+	}
+
+	/** Resolves a member's earlier peer id to its latest. Any other analyst is returned unchanged. */
+	seatOf(analyst: string): string {
+		return this.#successors.get(analyst) ?? analyst;
+	}
+
+	succeed(former: string, successor: string): void {
+		for (const [earlier, latest] of this.#successors)
+			if (latest === former) this.#successors.set(earlier, successor);
+		this.#successors.set(former, successor);
 	}
 
 	registrationOf(dataset: string): Registration | undefined {
