@@ -11,6 +11,7 @@ import { StandingApprovals } from "../approvals/standingApprovals.ts";
 import type { AuditProofs } from "../audit/proofs/auditProofs.ts";
 import { Budgets } from "../budget/budgets.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
+import { warnWhileRenewalIsPaused } from "../budget/pausedRenewal.ts";
 import { TightAccountant } from "../budget/tightAccounting.ts";
 import { logModel } from "../compliance/registers/descent.ts";
 import { jobPayloadBytes } from "../config/payloads.ts";
@@ -100,6 +101,7 @@ export async function openData(
 	node.later.budgets = budgets;
 	await budgets.freezeIfRolledBack();
 	const stopBudgetClock = budgets.keepTime(node.fail);
+	const stopClockWarnings = warnWhileRenewalIsPaused(() => budgets.time, node.log);
 	const datasets = await openDatasets(node, store, budgets);
 	const { ray } = node.config.data;
 	const cluster = ray && new Cluster({ ...ray, keyFile: resolve(node.directory, ray.keyFile) });
@@ -142,6 +144,7 @@ export async function openData(
 			await tuning.stop();
 			await accountant.stop();
 			await forecastThread.stop();
+			stopClockWarnings();
 			await stopBudgetClock();
 		},
 	};

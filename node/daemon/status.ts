@@ -1,6 +1,7 @@
 /** Reports the node's state, to `node.status` and on the health endpoints. */
 
 import type { NodeStatus } from "../api/operations/node.ts";
+import { pausedRenewalText } from "../budget/pausedRenewal.ts";
 import type { Federation } from "../federation/federation.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import { createHealthServer } from "../lifecycle/healthServer.ts";
@@ -11,6 +12,7 @@ import type { NodeContext } from "./context.ts";
 export function statusOf(node: NodeContext, federation: Federation, jobs: AllJobs): NodeStatus {
 	const { chain, network, unconfirmed } = federation;
 	const { queued, uses } = jobs.load();
+	const pausedRenewal = node.later.budgets && pausedRenewalText(node.later.budgets.time);
 	return {
 		peer: node.self.peer,
 		organization: node.config.organization.name,
@@ -29,6 +31,7 @@ export function statusOf(node: NodeContext, federation: Federation, jobs: AllJob
 						charterVersion: chain.head.version,
 						...(unconfirmed && { unconfirmed }),
 					},
+		...(pausedRenewal && { pausedRenewal }),
 		connectedPeers: (network?.peers() ?? []).filter(({ connected }) => connected).length,
 		runningJobs: jobs.running,
 		queuedJobs: [...queued],

@@ -25,6 +25,8 @@ export const nodeStatus = z.object({
 			unconfirmed: z.string().optional(),
 		})
 		.nullable(),
+	/** Present while budget renewal and schedules wait for a person to confirm the date. See `budget.clock`. */
+	pausedRenewal: z.string().optional(),
 	connectedPeers: count,
 	runningJobs: count,
 	/** The queued jobs, in order. */

@@ -176,6 +176,7 @@ function statusText(status: NodeStatus): string {
 			federation === null ? "none" : `${federation.name} (charter version ${federation.charterVersion})`,
 		],
 		...(federation?.unconfirmed ? [["warning", federation.unconfirmed] as const] : []),
+		...(status.pausedRenewal ? [["warning", status.pausedRenewal] as const] : []),
 		["connected peers", status.connectedPeers],
 		["running jobs", status.runningJobs],
 		["queued jobs", status.queuedJobs.length],
