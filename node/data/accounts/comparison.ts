@@ -50,22 +50,30 @@ export async function* compareRows(
 	isWanted: (earlier: Sketched) => boolean,
 	context: ComparisonContext,
 ): AsyncIterable<Compared> {
-	const reread = new Map<string, AddedRows>();
+	const known: Known = { reread: new Map(), notations: new Map() };
 	const batch: Sketched[] = [];
 	for await (const earlier of sketches)
 		if (isWanted(earlier) && batch.push(earlier) === BATCH)
-			yield* await compareBatch(rows, batch.splice(0), reread, context);
-	if (batch.length > 0) yield* await compareBatch(rows, batch, reread, context);
+			yield* await compareBatch(rows, batch.splice(0), known, context);
+	if (batch.length > 0) yield* await compareBatch(rows, batch, known, context);
 }
 
-/** @param reread the new rows in each notation or unit that has been needed so far */
+/** What earlier batches have found. */
+interface Known {
+	/** The new rows in each notation or unit that has been needed so far. */
+	readonly reread: Map<string, AddedRows>;
+	/** The notations to try for each dataset with like columns, and under `undefined` for any other. */
+	readonly notations: Map<string | undefined, ReturnType<typeof otherNotations>>;
+}
+
 async function compareBatch(
 	rows: AddedRows,
 	batch: readonly Sketched[],
-	reread: Map<string, AddedRows>,
+	known: Known,
 	context: ComparisonContext,
 ): Promise<Compared[]> {
 	const { streams, key, locationOf } = context;
+	const { reread } = known;
 	const compare = async (reading: AddedRows, some: readonly Compared[]) => {
 		const found = await streams.overlapping({
 			...reading,
@@ -88,15 +96,25 @@ async function compareBatch(
 	const location = inColumnsNotation(voted) ?? voted;
 	await compare({ added, set: { ...set, location } }, all);
 
+	const notationsOf = (dataset: string | undefined) => {
+		const sources = [voted, dataset === undefined ? undefined : locationOf(dataset)];
+		const found =
+			known.notations.get(dataset) ??
+			otherNotations(
+				location,
+				sources.filter((source) => source !== undefined),
+			);
+		known.notations.set(dataset, found);
+		return found;
+	};
 	const retries = all
 		.filter(({ relation }) => relation !== "overlaps")
 		.flatMap((one) => {
 			const { dataset, sketch } = one.earlier;
-			const sources = [voted, hasLikeColumns(sketch, added) ? locationOf(dataset) : undefined];
-			return otherNotations(
-				location,
-				sources.filter((source) => source !== undefined),
-			).map((notation) => ({ one, notation }));
+			return notationsOf(hasLikeColumns(sketch, added) ? dataset : undefined).map((notation) => ({
+				one,
+				notation,
+			}));
 		});
 	for (const [name, some] of Map.groupBy(retries, ({ notation }) => JSON.stringify(notation))) {
 		if (!reread.has(name))

@@ -88,8 +88,13 @@ export class RecordIndex {
 		const unsketched: RegisteredDataset[] = [];
 		for (const dataset of this.#options.registered()) {
 			const state = await this.#sketches.state(recordsOf(dataset));
-			if (state !== "final" && !(await this.#sketchAgain(dataset)) && state === "missing")
-				unsketched.push(dataset);
+			const isSketched = state === "final" || (await this.#sketchAgain(dataset));
+			if (state !== "missing") continue;
+
+			const grown = this.#options.grown().find(({ name }) => name === dataset.name);
+			if (!isSketched) unsketched.push(dataset);
+			// Its union was made without it.
+			else if (grown !== undefined) await this.addUnion(grown);
 		}
 		for (const grown of this.#options.grown()) await this.#completeDeliveries(grown);
 		return unsketched;
@@ -214,11 +219,15 @@ export class RecordIndex {
 		return { ...sketch, files: sketchedFiles(await this.key(), locationOf(dataset), rows) };
 	}
 
-	/** Stores the sketch of all of a dataset's deliveries together. Each must have been added. */
-	addUnion(grown: RegisteredDataset): Promise<void> {
+	/**
+	 * Stores the sketch of all of a dataset's deliveries together. Each must have been added.
+	 * @param before the dataset without its last delivery, if that is new. Its stored union is then continued
+	 */
+	addUnion(grown: RegisteredDataset, before?: RegisteredDataset): Promise<void> {
 		return this.#write(async () => {
-			let union: Sketch | undefined;
-			for (const part of this.#options.partsOf(grown)) {
+			const parts = this.#options.partsOf(grown);
+			let union = before?.deliveries && (await this.#sketches.get(unionRecordsOf(before)));
+			for (const part of union === undefined ? parts : parts.slice(-1)) {
 				const sketch = await this.#sketches.get(recordsOf(part));
 				if (sketch !== undefined) union = union === undefined ? sketch : unionOf(union, sketch);
 			}

@@ -125,10 +125,11 @@ export class SketchStore {
 		}
 	}
 
+	/** Returns undefined also for a union of other records, which a crash during an extension can leave. */
 	async get(records: SketchedRecords): Promise<Sketch | undefined> {
 		const id = await this.#idOf(records);
 		const stored = await this.#sketches.get(id);
-		return stored && this.#decoded(id, stored);
+		return stored?.content === records.content ? this.#decoded(id, stored) : undefined;
 	}
 
 	async #decoded(id: string, stored: z.infer<typeof sketchSchema>): Promise<Sketch> {

@@ -113,6 +113,7 @@ export class DeliveryStore {
 
 /** Returns the deliveries after one was added, or has replaced others. */
 export function withDelivery(deliveries: readonly Delivery[], added: Delivery): readonly Delivery[] {
+	if (added.first > (deliveries.at(-1)?.last ?? 0)) return [...deliveries, added];
 	return [...deliveries.filter((one) => !isWithin(one, added)), added].sort((a, b) => a.first - b.first);
 }
 

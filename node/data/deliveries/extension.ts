@@ -203,7 +203,7 @@ async function commitDelivery(
 	const alone = joined(dataset, [delivery]);
 	await index.add(alone, sketch);
 	const grown = joined(dataset, withDelivery(kept, delivery));
-	await index.addUnion(grown);
+	await index.addUnion(grown, change === "added" ? dataset : undefined);
 	await Promise.all([
 		audit.append(dataExtended(grown, delivery, { actor, change, reason })),
 		context.keep(delivery),

@@ -96,8 +96,9 @@ export function correctionWarnings(replaced: readonly Delivery[], related: reado
 
 /** An overlap that is too small to be refused still doubles the sensitivity of its records. */
 function repetitionWarning({ kept, related }: Compared): string[] {
+	const repeating = related.filter(({ equalRows }) => equalRows > 0);
 	const repeated = kept.flatMap((one) => {
-		const rows = equalRowsOf(one, related);
+		const rows = equalRowsOf(one, repeating);
 		return rows === 0 ? [] : `about ${rows} of ${deliveriesText(one)}`;
 	});
 	if (repeated.length === 0) return [];
@@ -108,7 +109,8 @@ function repetitionWarning({ kept, related }: Compared): string[] {
 
 /** Each delivery's own survey sees only the ids that repeat within it. */
 function returningWarning({ dataset, kept, related }: Compared): string[] {
-	const column = kept.map((one) => sharedIdOf(one, related)).find(Boolean);
+	const sharing = related.filter(({ sharedId }) => sharedId !== undefined);
+	const column = kept.map((one) => sharedIdOf(one, sharing)).find(Boolean);
 	if (column === undefined || dataset.description.person !== undefined) return [];
 	return [
 		`Ids in column "${column}" also occur in earlier deliveries, but the schema names no person. ${personSteps(column)}`,

@@ -57,7 +57,7 @@ export async function newFiles(
 	const kept = deliveries.filter((one) => !replaced.some(({ first }) => first === one.first));
 	const byPath = (some: readonly Delivery[]) => Map.groupBy(some.flatMap(filesOf), (file) => file.path);
 	const [known, reread] = [byPath(kept), byPath(replaced)];
-	const layout = new FolderLayout(located.path);
+	const layout = new FolderLayout(located.path, { has: (file) => known.has(file) || reread.has(file) });
 	const all = (await isFolder(located.path)) ? await listFolder(located, settings, layout) : [located];
 	const listed = all.map((file) => file.path);
 	// A known workbook gives another sheet only if it is named itself, or read again.

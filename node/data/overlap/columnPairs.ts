@@ -1,5 +1,6 @@
 /** Guesses which columns of two sketched tables are the same. A wrong guess costs time only: no rows will match. */
 import { scramble } from "../../../src/data/hashing/scramble.ts";
+import { derivedOnce } from "./derived.ts";
 import { type ColumnProfile, DIGEST_RANGE, type Sketch } from "./sketch.ts";
 
 /** Indices of a column in the earlier table and in the added one. */
@@ -134,7 +135,7 @@ const CONTEXT_BITS = 32;
 function pairedByContext(earlier: Sketch, added: Sketch): Pair[] {
 	const isComplete = earlier.threshold === DIGEST_RANGE && added.threshold === DIGEST_RANGE;
 	if (!isComplete || earlier.columns.length !== added.columns.length) return [];
-	const [first, second] = [contextsOf(earlier), contextsOf(added)];
+	const [first, second] = [contextsOf(earlier), derivedOnce(added, contextsOf)];
 	const nearest = first.map((one, a): Pair => {
 		const distances = second.map((other) => one.reduce((sum, x, bit) => sum + Math.abs(x - other[bit]!), 0));
 		return [a, distances.indexOf(Math.min(...distances))];

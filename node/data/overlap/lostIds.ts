@@ -3,6 +3,7 @@
  * no test can tell such a copy from new records, so the question is whether the rows rule a copy out.
  */
 import { type Pair, pairedBy } from "./columnPairs.ts";
+import { derivedOnce } from "./derived.ts";
 import { MIN_MATCHES } from "./evidence.ts";
 import { DIGEST_RANGE, type Sketch } from "./sketch.ts";
 
@@ -34,7 +35,7 @@ export function pairsWithoutIds(earlier: Sketch, added: Sketch): WithoutIds | un
 	const named = pairedBy(earlier, added, "name");
 	if (named.length === 0 || earlier.detail === undefined || added.detail === undefined) return undefined;
 
-	const tables = [columnsOf(earlier), columnsOf(added)] as const;
+	const tables = [columnsOf(earlier), derivedOnce(added, columnsOf)] as const;
 	const pairs = named.filter(([a, b]) => {
 		const [one, other] = [tables[0][a]!, tables[1][b]!];
 		const isBlanked = (one.hasIds && other.isBlank) || (other.hasIds && one.isBlank);

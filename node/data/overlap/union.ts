@@ -4,7 +4,6 @@ import { BottomK } from "./bottomK.ts";
 import { MAX_PERSONS } from "./personSketch.ts";
 import {
 	type ColumnProfile,
-	DIGEST_RANGE,
 	estimatedRows,
 	maxSampledRows,
 	type PersonSketch,
@@ -22,30 +21,51 @@ const MAX_FILES = 100_000;
  */
 export function unionOf(one: Sketch, other: Sketch): Sketch {
 	const { columns } = one;
-	const both = [one, other];
 	const width = columns.length;
-	const rows = new BottomK<Uint32Array | undefined>(maxSampledRows(width), DIGEST_RANGE);
-	for (const { threshold, digests, counts, detail } of both) {
-		const tokensOf = (row: number) => detail?.tokens.subarray(row * width, (row + 1) * width);
-		const entries = Array.from(digests, (hash, row) => ({ hash, count: counts[row]!, item: tokensOf(row) }));
-		rows.merge({ threshold, entries });
-	}
-	const sample = rows.sample();
+	const { threshold, digests, counts, sources } = mergedRows(one, other, maxSampledRows(width));
 	const union = {
 		columns,
-		threshold: rows.threshold,
-		digests: Float64Array.from(sample, ({ hash }) => hash),
-		counts: Float64Array.from(sample, ({ count }) => count),
+		threshold,
+		digests,
+		counts,
 		...(other.files && { files: [...(one.files ?? []), ...other.files].slice(-MAX_FILES) }),
 		...(one.persons && { persons: merged(one.persons, other.persons) }),
 		...(one.images && { images: merged(one.images, other.images) }),
 	};
-	if (both.some(({ detail }) => detail === undefined)) return union;
-	const tokens = new Uint32Array(sample.length * width);
-	for (const [row, { item }] of sample.entries()) tokens.set(item!, row * width);
+	if (one.detail === undefined || other.detail === undefined) return union;
+	const tokens = new Uint32Array(digests.length * width);
+	for (let row = 0; row < digests.length; row++) {
+		const source = sources[row]!;
+		const [from, start] =
+			source >= 0 ? [one.detail.tokens, source * width] : [other.detail.tokens, ~source * width];
+		for (let column = 0; column < width; column++) tokens[row * width + column] = from[start + column]!;
+	}
 	const share = estimatedRows(one) / (estimatedRows(one) + estimatedRows(other));
-	const profiles = one.detail!.profiles.map((own, i) => mixed(own, other.detail!.profiles[i]!, share));
+	const profiles = one.detail.profiles.map((own, i) => mixed(own, other.detail!.profiles[i]!, share));
 	return { ...union, detail: { tokens, profiles } };
+}
+
+/**
+ * Merges two ascending samples into the one of at most `limit` rows.
+ * @returns `sources` has each row's index in the first sample, or the complement of its index in the second
+ */
+function mergedRows(one: Sketch, other: Sketch, limit: number) {
+	const [digests, counts, sources] = [
+		new Float64Array(limit),
+		new Float64Array(limit),
+		new Int32Array(limit),
+	];
+	const below = Math.min(one.threshold, other.threshold);
+	for (let size = 0, i = 0, j = 0; ; size++) {
+		const next = Math.min(one.digests[i] ?? below, other.digests[j] ?? below, below);
+		if (next === below || size === limit)
+			return { threshold: next, digests: digests.slice(0, size), counts: counts.slice(0, size), sources };
+
+		digests[size] = next;
+		sources[size] = one.digests[i] === next ? i : ~j;
+		if (one.digests[i] === next) counts[size]! += one.counts[i++]!;
+		if (other.digests[j] === next) counts[size]! += other.counts[j++]!;
+	}
 }
 
 function merged(...samples: (PersonSketch | undefined)[]): PersonSketch {

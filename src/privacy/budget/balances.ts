@@ -1,9 +1,11 @@
 /**
  * Maintains the running sums that each charge contributes to, and checks them against the accounts' limits.
  */
+import type { FilterWeights } from "../accounting/filter.ts";
 import type { Account, Limits } from "./account.ts";
 import { type Charge, type ChargeRequest, counts } from "./charges.ts";
 import type { Branches } from "./deliveries.ts";
+import { covers, type Loss } from "./loss.ts";
 import type { ChargeRecord } from "./records.ts";
 import type { PriceList } from "./spending.ts";
 import { adaptiveEpsilon, plannedEpsilon, type Stated, TightBounds, type TightQuery } from "./statement.ts";
@@ -128,7 +130,7 @@ export class Balances {
 		if (account.composition === "adaptive") {
 			const { filterEpsilon, filterWeights } = account.period;
 			const fitted = { epsilon: filterEpsilon, delta: limits.delta };
-			const epsilon = largest(losses.map((loss) => adaptiveEpsilon(loss, fitted, filterWeights)));
+			const epsilon = largestAdaptive(losses, fitted, filterWeights);
 			return { epsilon, method: "rdp-filter" };
 		}
 		const queries = this.queries(account, limits.delta, scope.deliveries);
@@ -150,14 +152,14 @@ export class Balances {
 		const limits = { epsilon: limited.epsilonLimit, delta: account.limits.delta };
 		const { filterWeights } = account.period;
 		const losses = lossesOf(account, limited.window, { deliveries });
-		return largest(losses.map((loss) => adaptiveEpsilon(loss, limits, filterWeights)));
+		return largestAdaptive(losses, limits, filterWeights);
 	}
 
 	/** Returns the filter's epsilon over all periods. */
 	lifetimeEpsilon(account: Account, lifetime = account.lifetime): number {
 		const { odometerEpsilon: epsilon, odometerWeights } = account;
 		const limits = { epsilon, delta: account.limits.delta };
-		return largest(lifetime.branches().map((loss) => adaptiveEpsilon(loss, limits, odometerWeights)));
+		return largestAdaptive(lifetime.branches(), limits, odometerWeights);
 	}
 
 	/** Returns the filter's epsilon for some of an account's charges alone. */
@@ -180,7 +182,7 @@ export class Balances {
 		}
 		const { filterEpsilon: epsilon, filterWeights } = account.period;
 		const limits = { epsilon, delta: account.limits.delta };
-		return largest(window.branches().map((loss) => adaptiveEpsilon(loss, limits, filterWeights)));
+		return largestAdaptive(window.branches(), limits, filterWeights);
 	}
 
 	/** Whether any charge counts in the account's current period or lifetime. */
@@ -279,13 +281,35 @@ export function queriesOf(spending: Branches, delta: number): readonly TightQuer
 }
 
 /** Returns the branches of one of an account's windows. A group composes all deliveries, whatever the scope. */
-function lossesOf(account: Account, window: Window, { dataset, deliveries }: Scope): Branches["parts"] {
+export function lossesOf(
+	account: Account,
+	window: Window,
+	{ dataset, deliveries }: Scope,
+): Branches["parts"] {
 	return window.spendingOf(datasetOf(account))?.branches(deliveries).parts ?? window.branches(dataset);
 }
 
 /** Returns the dataset that a dataset's or job's account protects. */
 function datasetOf(account: Account): string {
 	return account.kind === "job" ? (account.parent ?? "") : account.id;
+}
+
+/** How many of the losses before it a loss is compared with: those of both partitions of two delivery accounts. */
+const COMPARED_LOSSES = 4;
+
+/**
+ * Returns the filter's largest epsilon for these losses. One that another covers at every order cannot be larger, and is
+ * not converted. That is usual among thousands of deliveries, because the older ones have been read more often.
+ */
+function largestAdaptive(
+	losses: readonly Loss[],
+	limits: Limits,
+	weights: FilterWeights | undefined,
+): number {
+	const converted: Loss[] = [];
+	for (const loss of new Set(losses))
+		if (!converted.slice(-COMPARED_LOSSES).some((one) => covers(one, loss))) converted.push(loss);
+	return largest(converted.map((loss) => adaptiveEpsilon(loss, limits, weights)));
 }
 
 export function largest(values: readonly number[]): number {

@@ -5,7 +5,6 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { FilterWeights } from "../accounting/filter.ts";
 import { type Account, decimal, held, type Limits, leftOf } from "./account.ts";
-import { deliveriesOf } from "./deliveries.ts";
 import { type ChildrenRule, type LedgerRecord, MAX_DELIVERIES } from "./records.ts";
 import type { AccountTree } from "./tree.ts";
 
@@ -164,7 +163,7 @@ function passOnLimits(former: string, successor: string, context: ChangeContext)
 }
 
 function requireDelivery(account: Account, composes: ChildrenRule): void {
-	if (account.kind !== "dataset" || deliveriesOf(account).length >= MAX_DELIVERIES)
+	if (account.kind !== "dataset" || 1 + (account.deliveries?.length ?? 0) >= MAX_DELIVERIES)
 		throw new AlthingError(
 			"budget.bad_place",
 			`Budget "${account.id}" cannot have another delivery account. A dataset's budget has at most ${MAX_DELIVERIES}. Register further records as a new dataset.`,

@@ -46,19 +46,33 @@ export interface DeliveriesState extends SpendingState {
 	readonly later?: readonly SpendingState[];
 }
 
-/** The spending of a dataset's account, by delivery. */
+/**
+ * The spending of a dataset's account, by delivery. Accounts that have had the same charges share one sum until a charge
+ * names only some of them, so a job that reads thousands of deliveries has one sum.
+ */
 export class DeliverySpending {
-	readonly #accounts: DatasetSpending[];
+	#accounts: DatasetSpending[];
+	/** How many accounts have each sum. Those that a {@link fork} has borrowed are absent. */
+	readonly #holders = new Map<DatasetSpending, number>();
 
 	/** @param from the initial state, which is copied; defaults to empty */
 	constructor(from?: DeliveriesState) {
-		this.#accounts = [from, ...(from?.later ?? [])].map((state) => new DatasetSpending(state));
+		this.#accounts = mapOnce([from, ...(from?.later ?? [])], (state) => new DatasetSpending(state));
+		for (const spending of this.#accounts)
+			this.#holders.set(spending, (this.#holders.get(spending) ?? 0) + 1);
 	}
 
 	/** A live view of the state as plain data. */
 	get state(): DeliveriesState {
-		const [first, ...later] = this.#accounts.map(({ state }) => state);
+		const [first, ...later] = mapOnce(this.#accounts, ({ state }) => state);
 		return later.length === 0 ? first! : { ...first!, later };
+	}
+
+	/** Returns a copy that borrows each sum until it changes it. The original must not change while the copy is used. */
+	fork(): DeliverySpending {
+		const copy = new DeliverySpending();
+		copy.#accounts = [...this.#accounts];
+		return copy;
 	}
 
 	/** @returns the increase of the envelope, or undefined if it must be recomputed */
@@ -68,38 +82,68 @@ export class DeliverySpending {
 		dealing?: string,
 		deliveries = FIRST_DELIVERY,
 	): LossSum | undefined {
-		const growth = new LossSum();
-		for (const delivery of deliveries) {
-			while (this.#accounts.length < delivery) this.#accounts.push(new DatasetSpending());
-			this.#accounts[delivery - 1]!.add(partition, priced, dealing, growth);
+		const missing = deliveries.reduce((last, one) => Math.max(last, one), 0) - this.#accounts.length;
+		if (missing > 0) {
+			const empty = new DatasetSpending();
+			this.#accounts = this.#accounts.concat(Array(missing).fill(empty));
+			this.#holders.set(empty, missing);
 		}
+
+		const growth = new LossSum();
+		for (const spending of this.#setApart(deliveries)) spending.add(partition, priced, dealing, growth);
 		return this.#accounts.length === 1 ? growth : undefined;
 	}
 
 	remove(partition: Partition, priced: PricedEvent, dealing?: string, deliveries = FIRST_DELIVERY): void {
-		for (const delivery of deliveries) this.#accounts[delivery - 1]?.remove(partition, priced, dealing);
+		const charged = deliveries.filter((delivery) => delivery <= this.#accounts.length);
+		for (const spending of this.#setApart(charged)) spending.remove(partition, priced, dealing);
+	}
+
+	/** Returns the distinct sums of these accounts, after copying each that another account or the original has too. */
+	#setApart(deliveries: readonly number[]): DatasetSpending[] {
+		const bySum = Map.groupBy(deliveries, (delivery) => this.#accounts[delivery - 1]!);
+		return Array.from(bySum, ([shared, named]) => {
+			const holders = this.#holders.get(shared);
+			if (holders === named.length) return shared;
+
+			const own = new DatasetSpending(shared.state);
+			if (holders !== undefined) this.#holders.set(shared, holders - named.length);
+			this.#holders.set(own, named.length);
+			for (const delivery of named) this.#accounts[delivery - 1] = own;
+			return own;
+		});
 	}
 
 	/** @param deliveries defaults to all */
 	branches(deliveries?: readonly number[]): Branches {
 		const chosen = deliveries?.flatMap((delivery) => this.#accounts[delivery - 1] ?? []) ?? this.#accounts;
 		return {
-			parts: chosen.flatMap(({ parts }) => parts),
+			parts: mapOnce(chosen, ({ parts }) => parts).flat(),
 			get events() {
-				return chosen.flatMap(({ events }) => events);
+				return mapOnce(chosen, ({ events }) => events).flat();
 			},
 		};
 	}
 
 	/** Returns the bound that parent accounts compose. No person of a disjoint delivery is in an earlier one. */
 	envelope(rules: DeliveryRules): Loss {
-		const [first, ...later] = this.#accounts;
-		if (later.length === 0) return first!.envelope;
-		const bound = new LossSum(first!.envelope);
-		for (const [i, { envelope }] of later.entries()) {
-			if (rules[i] === "disjoint") bound.raise(envelope, new LossSum());
-			else bound.add(envelope);
+		const [first, ...later] = mapOnce(this.#accounts, ({ envelope }) => envelope);
+		if (later.length === 0) return first!;
+		const [bound, growth] = [new LossSum(first), new LossSum()];
+		for (const [i, envelope] of later.entries()) {
+			if (rules[i] !== "disjoint") bound.add(envelope);
+			// The bound already covers the account before this one.
+			else if (envelope !== later[i - 1]) bound.raise(envelope, growth);
 		}
 		return bound;
 	}
+}
+
+/** Maps a list, and computes one result for each run of the same item. */
+function mapOnce<Item, Result>(items: readonly Item[], resultOf: (item: Item) => Result): Result[] {
+	let result: Result;
+	return items.map((item, i) => {
+		if (i === 0 || item !== items[i - 1]) result = resultOf(item);
+		return result;
+	});
 }

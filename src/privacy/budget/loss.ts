@@ -21,7 +21,7 @@ export class LossSum implements Loss {
 
 	/** @param from the initial loss, which is copied; defaults to zero */
 	constructor(from?: Loss) {
-		this.curve = from === undefined ? new Float64Array(RDP_ORDERS.length) : Float64Array.from(from.curve);
+		this.curve = from === undefined ? new Float64Array(RDP_ORDERS.length) : new Float64Array(from.curve);
 		this.slackDelta = from?.slackDelta ?? 0;
 	}
 
@@ -46,6 +46,12 @@ export class LossSum implements Loss {
 		growth.slackDelta = difference(loss.slackDelta, this.slackDelta);
 		this.slackDelta = Math.max(this.slackDelta, loss.slackDelta);
 	}
+}
+
+/** Whether a loss is at least another one at every order, and in its slack. */
+export function covers(one: Loss, other: Loss): boolean {
+	for (let i = 0; i < one.curve.length; i++) if (!(one.curve[i]! >= other.curve[i]!)) return false;
+	return one.slackDelta >= other.slackDelta;
 }
 
 function plus(a: number, b: number): number {

@@ -48,8 +48,8 @@ export const chargeUnitFields = {
 	paired: z.literal(true).optional(),
 };
 
-/** The time of a charge grows with the number of delivery accounts that it names. */
-export const MAX_DELIVERIES = 1000;
+/** 27 years of daily deliveries. The time and size of a charge grow with the number of accounts that it names. */
+export const MAX_DELIVERIES = 10_000;
 
 /** The numbers of delivery accounts. See deliveries.ts. */
 export const deliveryAccountsSchema = z
@@ -57,6 +57,18 @@ export const deliveryAccountsSchema = z
 	.min(1)
 	.refine((numbers) => numbers.every((number, i) => number > (numbers[i - 1] ?? 0)), "must ascend")
 	.readonly();
+
+const KEPT_LISTS = 16;
+const recentLists: (readonly number[])[] = [];
+
+/** Returns an equal list of a recent charge, so that all rounds of a job hold one list in memory. */
+function sharedList(numbers: readonly number[]): readonly number[] {
+	const isEqual = (list: readonly number[]) =>
+		list.length === numbers.length && list.every((number, i) => number === numbers[i]);
+	const known = recentLists.find(isEqual);
+	if (known === undefined && recentLists.unshift(numbers) > KEPT_LISTS) recentLists.pop();
+	return known ?? numbers;
+}
 
 /** The legacy record that opened an account before accounts formed a tree. It is read but never written. */
 const accountSchema = z.strictObject({
@@ -205,7 +217,7 @@ const chargeSchema = z.strictObject({
 	/** The dataset's train/test split at the time of the charge. Absent in charges from older releases. */
 	dealing: identifier.optional(),
 	/** The delivery accounts of the records that were read. Absent means the first alone. */
-	deliveries: deliveryAccountsSchema.optional(),
+	deliveries: deliveryAccountsSchema.overwrite(sharedList).optional(),
 	...chargeUnitFields,
 });
 

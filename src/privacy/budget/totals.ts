@@ -1,6 +1,6 @@
 /** What each account has spent and has left, and whom that total protects. */
 import { type AccountUnits, unitsOf } from "./accountUnits.ts";
-import { type Balances, largest } from "./balances.ts";
+import { type Balances, largest, lossesOf } from "./balances.ts";
 import { type ChargeBook, type ChargeView, counts, viewOf } from "./charges.ts";
 import { isChargedTo } from "./deliveries.ts";
 import type { AccountUnit, Partition } from "./records.ts";
@@ -53,7 +53,8 @@ export class Totals {
 	): { readonly epsilon: number; readonly delta: number } {
 		const account = this.#tree.require(id);
 		const left = this.#tree.undelegated(account);
-		const slack = largest(account.period.window.branches().map(({ slackDelta }) => slackDelta));
+		const losses = lossesOf(account, account.period.window, { deliveries });
+		const slack = largest(losses.map(({ slackDelta }) => slackDelta));
 		return {
 			epsilon: Math.max(0, left.epsilon - this.#balances.state(account, left, { deliveries }).epsilon),
 			delta: Math.max(0, left.delta - slack),

@@ -101,17 +101,17 @@ export class Window {
 	/**
 	 * Saves the sums that a charge to a dataset can change. Undoing a charge with `remove` would sum in a
 	 * different order, and the last bits of epsilon would then reveal which what-if queries were made.
-	 * @returns a function that restores the sums
+	 * @returns a function that restores the sums. Several must be called in reverse order
 	 */
 	remember(dataset: string): () => void {
 		const spending = this.#datasets.get(dataset);
-		const copy = spending && new DeliverySpending(spending.state);
+		if (spending !== undefined) this.#datasets.set(dataset, spending.fork());
 		const sums = this.#groupsAbove(dataset).map((group) => {
 			const sum = this.#sums.get(group);
 			return [group, sum && new LossSum(sum)] as const;
 		});
 		return () => {
-			restore(this.#datasets, dataset, copy);
+			restore(this.#datasets, dataset, spending);
 			for (const [group, sum] of sums) restore(this.#sums, group, sum);
 		};
 	}

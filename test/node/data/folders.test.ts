@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { Datasets } from "../../../node/data/datasets.ts";
 import { accountOf } from "../../../node/data/registered.ts";
+import { FolderLayout } from "../../../node/data/sources/folders/layout.ts";
 import { listFolder } from "../../../node/data/sources/folders/listing.ts";
 import { openLocation } from "../../../node/data/sources/openLocation.ts";
 import { isSeparable } from "../../../node/data/streaming/shards.ts";
@@ -311,10 +312,13 @@ describe("a folder", { tags: "slow" }, () => {
 		await expect(add("void")).rejects.toMatchObject({ code: "data.bad_folder" });
 	});
 
-	it("has at most 10,000 files", async () => {
+	it("has at most 10,000 new files", async () => {
 		const path = await write("many", { 0: "" });
 		for (let i = 1; i < 10_000; i++) writeFileSync(join(path, String(i)), "");
 		expect(await listFolder({ path })).toHaveLength(10_000);
 		await expect(listFolder({ path: await write("many", { more: "" }) })).rejects.toThrow("more than 10000");
+		// Files of earlier deliveries do not count.
+		const layout = new FolderLayout(path, new Set([join(path, "0")]));
+		expect(await listFolder({ path }, {}, layout)).toHaveLength(10_001);
 	});
 });

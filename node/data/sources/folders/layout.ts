@@ -44,8 +44,13 @@ export class FolderLayout {
 	/** The Databricks write in each subfolder. */
 	readonly #writes = new Map<string, { id: string; isCommitted: boolean }>();
 
-	constructor(folder: string) {
+	readonly #delivered: Pick<ReadonlySet<string>, "has">;
+	#newFiles = 0;
+
+	/** @param delivered the paths of files that a dataset has already. They do not count toward the limit */
+	constructor(folder: string, delivered: Pick<ReadonlySet<string>, "has"> = new Set()) {
 		this.#folder = folder;
+		this.#delivered = delivered;
 	}
 
 	/** Whether a file or subfolder may hold records. @param names its path within the folder */
@@ -69,8 +74,13 @@ export class FolderLayout {
 	}
 
 	add(file: ListedFile): void {
-		if (this.#files.set(file.path, file).size > MAX_FILES)
-			throw badFolder(this.#folder, `it has more than ${MAX_FILES} files. Merge them into larger ones`);
+		if (!this.#files.has(file.path) && !this.#delivered.has(file.path)) this.#newFiles += 1;
+		this.#files.set(file.path, file);
+		if (this.#newFiles > MAX_FILES)
+			throw badFolder(
+				this.#folder,
+				`it has more than ${MAX_FILES} files that are new to the dataset. Merge them into larger ones, or add them in several deliveries`,
+			);
 	}
 
 	/** Returns the added files depth first and in the order of their names, whatever the locale or server. */

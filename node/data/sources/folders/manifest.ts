@@ -82,7 +82,7 @@ export async function manifestOf(
 ): Promise<Manifest> {
 	const { path: folder, mapping } = unread;
 	const known = new Set(except);
-	const layout = new FolderLayout(folder);
+	const layout = new FolderLayout(folder, known);
 	const paths = (await listFolder(unread, options, layout)).filter(({ path }) => !known.has(path));
 	const files: FolderFile[] = [];
 	const columns = new CommonColumns(expected);

@@ -64,6 +64,7 @@ it("agrees with the worst of all possible persons, also after refunds, a replay 
 	const release = fc.record({
 		noise: fc.integer({ min: 2, max: 9 }),
 		from: fc.nat(),
+		gap: fc.nat(6),
 		isRefunded: fc.boolean(),
 	});
 	fc.assert(
@@ -79,7 +80,12 @@ it("agrees with the worst of all possible persons, also after refunds, a replay 
 					persons = step === "disjoint" ? [...persons, [added]] : persons.map((own) => [...own, added]);
 					continue;
 				}
-				const read = [...rhos.keys()].slice(step.from % rhos.length);
+				const read = [...rhos.keys()]
+					.slice(step.from % rhos.length)
+					.filter((i, at) => at === 0 || i !== step.gap);
+				// A question about other accounts must leave no trace in the sums that they share.
+				const asked = { partition: "train", event: gaussian(3), extraDelta: 0 } as const;
+				ledger.plans.affords("d", [{ ...asked, deliveries: [1 + (step.gap % rhos.length)] }]);
 				const id = charge(
 					step.noise,
 					read.map((i) => i + 1),
@@ -145,4 +151,15 @@ it("charges the most delivery accounts that it opens", () => {
 	expect(() => deliver("disjoint")).toThrow(failing("budget.bad_place"));
 	charge(9);
 	expect(ledger.totals.spent("d", [MAX_DELIVERIES])).toEqual(ledger.totals.spent("d", [1]));
+});
+
+it("keeps one sum and one list for the accounts that a job's rounds read together", () => {
+	const { ledger, deliver, charge } = opened(50);
+	for (let count = 1; count < 3700; count++) deliver("disjoint");
+	const [one, other] = [charge(9), charge(9)].map((id) => ledger.charge(id).deliveries);
+	expect(one).toHaveLength(3700);
+	expect(other).toBe(one);
+
+	const restored = BudgetLedger.fromState(structuredClone(ledger.state));
+	expect(new Set(restored.account("d")!.period.window.branches()).size).toBeLessThanOrEqual(4);
 });
