@@ -49,31 +49,41 @@ function asRounds({ losses_distributed, metrics_distributed, metrics_distributed
 }
 
 describe.skipIf(!canRun).for([
-	{ version: "1.42", flower: current, refused: [] },
-	{ version: "1.12", flower: older, refused: ["FedAdam of flwr 1.12.0 is not supported"] },
-])("the older API of flwr $version", { timeout: TEST_MS }, ({ flower: { python, scratch }, refused }) => {
-	it("passes its cases without a node", async () => {
-		const { stderr } = await python(scratch(), join(TESTS, "older_cases.py"));
-		expect(stderr).toMatch(/OK\n$/);
-	});
+	{ version: "1.42", flower: current, refused: [], outcome: "OK" },
+	// Its LocalDpMod is refused, so the case that measures the noise does not apply.
+	{
+		version: "1.12",
+		flower: older,
+		refused: ["FedAdam of flwr 1.12.0 is not supported"],
+		outcome: "OK (skipped=1)",
+	},
+])(
+	"the older API of flwr $version",
+	{ timeout: TEST_MS },
+	({ flower: { python, scratch }, refused, outcome }) => {
+		it("passes its cases without a node", async () => {
+			const { stderr } = await python(scratch(), join(TESTS, "older_cases.py"));
+			expect(stderr.trimEnd().split("\n").at(-1)).toBe(outcome);
+		});
 
-	it("maps each strategy to a job with Flower's result, or refuses it", async () => {
-		const references: { name: string; job?: object; parameters: number[]; refusal?: string }[] = JSON.parse(
-			(await python(scratch(), REFERENCE)).stdout,
-		);
-		expect(references).toHaveLength(6);
-		expect(references.flatMap(({ refusal }) => refusal?.split(". ")[0] ?? [])).toEqual(refused);
-		for (const { name, job, parameters: expected } of references.filter((one) => one.job)) {
-			// The clients of older_reference.py.
-			const { parameters } = await runFlowerJob(flowerJob(job), (site, { config }, values) => {
-				const factor = site + Number(config["server-round"]) + Number(config["proximal-mu"] ?? 0);
-				const delta = values.map((value, i) => 0.5 * ([50, -0.001, 1][i]! * factor - value));
-				return { weight: [1, 700, 3e6][site]!, metrics: new Map(), delta };
-			});
-			for (const [i, value] of parameters.entries()) expect(value / expected[i]!, name).toBeCloseTo(1, 5);
-		}
-	});
-});
+		it("maps each strategy to a job with Flower's result, or refuses it", async () => {
+			const references: { name: string; job?: object; parameters: number[]; refusal?: string }[] = JSON.parse(
+				(await python(scratch(), REFERENCE)).stdout,
+			);
+			expect(references).toHaveLength(6);
+			expect(references.flatMap(({ refusal }) => refusal?.split(". ")[0] ?? [])).toEqual(refused);
+			for (const { name, job, parameters: expected } of references.filter((one) => one.job)) {
+				// The clients of older_reference.py.
+				const { parameters } = await runFlowerJob(flowerJob(job), (site, { config }, values) => {
+					const factor = site + Number(config["server-round"]) + Number(config["proximal-mu"] ?? 0);
+					const delta = values.map((value, i) => 0.5 * ([50, -0.001, 1][i]! * factor - value));
+					return { weight: [1, 700, 3e6][site]!, metrics: new Map(), delta };
+				});
+				for (const [i, value] of parameters.entries()) expect(value / expected[i]!, name).toBeCloseTo(1, 5);
+			}
+		});
+	},
+);
 
 describe.skipIf(!canRun)("the older API on three nodes", { timeout: TEST_MS }, () => {
 	let fleet: Fleet;
