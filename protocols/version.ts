@@ -34,6 +34,8 @@ const NODE_CAPABILITIES = [
 	"payload-receipts",
 	// The node reads the answer that a participant has removed a job's data from its disk.
 	"removed-jobs",
+	// The node reads charters in which a restored node takes its predecessor's seat.
+	"succession",
 ] as const;
 
 export type Capability = JobCapability | (typeof NODE_CAPABILITIES)[number];

@@ -20,10 +20,10 @@ export const MAX_MOTIONS = 8;
  * The number of open requests when every member of the largest federation fills all its slots. A status
  * message lists all of them.
  */
-export const MAX_OPEN_REQUESTS = (MIN_JOIN_SLOTS + MAX_MOTIONS + 1) * MAX_MEMBERS;
+export const MAX_OPEN_REQUESTS = (MIN_JOIN_SLOTS + MAX_MOTIONS + 2) * MAX_MEMBERS;
 /** The hourly limit on a member's new requests, and separately on those from its invitations. */
 export const HOURLY_REQUESTS = 256;
-/** How long an amendment or expulsion stays open. It is also the longest life of a ticket. */
+/** How long an amendment, expulsion or succession stays open. It is also the longest life of a ticket. */
 export const REQUEST_LIFETIME_MS = 30 * 86_400_000;
 /** How far ahead of this member's clock a request may be dated. */
 export const REQUEST_CLOCK_TOLERANCE_MS = 7 * 86_400_000;

@@ -14,6 +14,7 @@
  */
 
 export { expiryOf } from "./approval/expiry.ts";
+export type { Claim } from "./candidate.ts";
 export {
 	type ChainLink,
 	CharterChain,
@@ -35,8 +36,10 @@ export {
 	type Declaration,
 	declarationSchema,
 } from "./charter/declaration.ts";
+export { type Grant, grantSchema, signGrant, verifyGrant } from "./charter/grant.ts";
 export { protectionOf } from "./charter/protection.ts";
 export { enlarges, isLarge, rulesSchema } from "./charter/rules.ts";
+export { needsHandover, predecessorIn, predecessorsOf } from "./charter/succession.ts";
 export {
 	formatTicket,
 	issueTicket,

@@ -13,16 +13,18 @@ import { EffectCollector } from "../effects.ts";
 import { GossipPace } from "../gossipPace.ts";
 import type { MembershipPolicy } from "./approval/approvals.ts";
 import { Approvals } from "./approval/approvals.ts";
-import { Candidate, type CandidateAnswer } from "./candidate.ts";
+import { Candidate, type CandidateAnswer, type Claim } from "./candidate.ts";
 import { type ChainLink, type CharterChain, isVoted } from "./charter/chain.ts";
 import { type Change, type ChangeRequest, requestIdOf, signChangeRequest } from "./charter/changeRequest.ts";
 import { charterHash, memberOf } from "./charter/charter.ts";
 import type { Declaration } from "./charter/declaration.ts";
 import { isLarge, type Rules } from "./charter/rules.ts";
+import { predecessorIn } from "./charter/succession.ts";
 import { formatTicket, issueTicket, requireUsable, type Ticket } from "./charter/ticket.ts";
 import { CharterDecision } from "./charterDecision.ts";
 import { DECISION_TICK_MS, GOSSIP_MS } from "./constants.ts";
 import { blame, forkFaults, messageOf } from "./faults.ts";
+import { Handover } from "./handover.ts";
 import { Links } from "./links.ts";
 import type { FederationMessage, StatusMessage } from "./messages.ts";
 import type { FederationOutput, Out, PendingRequest } from "./outputs.ts";
@@ -35,6 +37,8 @@ export interface MembershipInit {
 	readonly self: SigningKey;
 	/** The verified chain of this node; undefined for a node that belongs to no federation yet. */
 	readonly chain: CharterChain | undefined;
+	/** Makes a restored node without a chain ask for its predecessor's seat. */
+	readonly claim?: Claim | undefined;
 	readonly policy: MembershipPolicy;
 	/** Every record this machine ever asked to persist, in order. */
 	readonly writeAheads: readonly Uint8Array[];
@@ -59,7 +63,9 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	/** Undefined until this node is a member. */
 	#chain: CharterChain | undefined;
 	#candidate: Candidate | undefined;
+	readonly #claim: Claim | undefined;
 	#decision: CharterDecision | undefined;
+	#handover: Handover | undefined;
 	#isTicking = false;
 
 	/** @throws AlthingError `federation.corrupt_promise` */
@@ -69,6 +75,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		this.#unixMs = init.unixMs;
 		this.#links = new Links(init.self.peer, init.random);
 		this.#chain = init.chain;
+		this.#claim = init.claim;
 		this.#journal = init.writeAheads.map(decodeWriteAhead);
 		this.#approvals = new Approvals({ ...init, isQuorumLinked: () => this.#isQuorumLinked() });
 	}
@@ -81,6 +88,11 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	/** Id of this node's own request to join, while it waits. */
 	get joining(): string | undefined {
 		return this.#candidate === undefined ? undefined : requestIdOf(this.#candidate.request);
+	}
+
+	/** Whether this member has signed FINAL for the next version, which rules out a handover in its place. */
+	get hasFinalized(): boolean {
+		return this.#decision?.hasFinalized === true;
 	}
 
 	/** See {@link Approvals.stored}. */
@@ -103,7 +115,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			const writeAheads = this.#journal;
 			for (const writeAhead of writeAheads) {
 				if (writeAhead.kind === "joining" && this.#chain === undefined)
-					this.#candidate = new Candidate(writeAhead.request, this.#self.peer);
+					this.#candidate = new Candidate(writeAhead.request, this.#self.peer, this.#claim);
 			}
 			if (this.#chain !== undefined) {
 				this.#open(out, this.#chain);
@@ -120,7 +132,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			const [chain, decision] = [this.#chain, this.#decision];
 			if (!isUp || decision === undefined || !chain?.hasMember(peer) || !this.#links.greets(chain)) return;
 			this.#sendStatus(out, peer, true);
-			decision.greet(out, peer);
+			if (!this.#handover?.isBound) decision.greet(out, peer);
 		});
 	}
 
@@ -152,7 +164,10 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			case "decision":
 			case "proposal":
 			case "earlier_vote":
-				this.#onDecision(out, chain, decision, from, message);
+				if (!this.#handover?.isBound) this.#onDecision(out, chain, decision, from, message);
+				break;
+			case "consent":
+				this.#handover?.receive(out, from, message.version, message.signed);
 				break;
 			case "proposal_request": {
 				const proposal = decision.proposalOf(message.hash);
@@ -178,7 +193,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			if (timerId === GOSSIP) this.#gossip(out);
 			if (timerId === TICK) {
 				this.#isTicking = false;
-				this.#decision?.tick(out, nowMs);
+				if (!this.#handover?.isBound) this.#decision?.tick(out, nowMs);
 			}
 		});
 	}
@@ -311,14 +326,31 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		for (;;) {
 			const [chain, decision] = [this.#chain, this.#decision];
 			if (chain === undefined || decision === undefined) return;
-			if (decision.link === undefined) this.#propose(out, chain, decision, nowMs);
-			const { link } = decision;
-			if (link === undefined) {
-				this.#keepTime(out, chain, decision);
-				return;
-			}
+			const link = this.#handOver(out, chain, decision)
+				? this.#handover?.link
+				: this.#decide(out, chain, decision, nowMs);
+			if (link === undefined) return;
 			this.#adopt(out, chain.extend(link));
 		}
+	}
+
+	/** Consents to a handover that is due, and returns whether this member is bound to one. */
+	#handOver(out: Out, chain: CharterChain, decision: CharterDecision): boolean {
+		if (this.#handover?.isBound) return true;
+
+		const request = this.#approvals.handover(chain);
+		if (request === undefined || predecessorIn(request) === this.#self.peer) return false;
+		if (decision.hasFinalized || decision.link !== undefined) return false;
+
+		this.#handover?.consent(out, request);
+		return true;
+	}
+
+	/** Takes this member's part in consensus, and returns the next link once it is decided. */
+	#decide(out: Out, chain: CharterChain, decision: CharterDecision, nowMs: number): ChainLink | undefined {
+		if (decision.link === undefined) this.#propose(out, chain, decision, nowMs);
+		if (decision.link === undefined) this.#keepTime(out, chain, decision);
+		return decision.link;
 	}
 
 	#propose(out: Out, chain: CharterChain, decision: CharterDecision, nowMs: number): void {
@@ -352,7 +384,10 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			({ change }) => change.kind === "expel" && change.peer === this.#self.peer,
 		)?.change;
 		const expelledFor = expulsion?.kind === "expel" ? expulsion.reason : undefined;
-		out.output({ kind: "left", version: chain.head.version, expelledFor });
+		const successor = chain.head.changes.find(
+			(request) => predecessorIn(request) === this.#self.peer,
+		)?.author;
+		out.output({ kind: "left", version: chain.head.version, expelledFor, ...(successor && { successor }) });
 	}
 
 	/** Starts consensus on the version after the chain's head, restoring any persisted records for it. */
@@ -363,7 +398,10 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		this.#approvals.restartGathering();
 		this.#journal = this.#journal.filter((writeAhead) => (versionOf(writeAhead) ?? 0) > chain.head.version);
 		this.#decision = undefined;
+		this.#handover = undefined;
 		if (memberOf(chain.head, this.#self.peer) === undefined) return;
+
+		this.#handover = new Handover(this.#self, chain, this.#journal);
 		this.#decision = new CharterDecision({
 			self: this.#self,
 			chain,
@@ -376,7 +414,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			isQuorumLinked: () => this.#isQuorumLinked(),
 			draw: () => this.#links.draw(chain),
 		});
-		this.#decision.resume(out);
+		if (!this.#handover.isBound) this.#decision.resume(out);
 	}
 
 	#isQuorumLinked(): boolean {
@@ -469,7 +507,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			out.send(from, { kind: "chain_request", fromVersion: longer.head.version + 1 });
 	}
 
-	/** A peer outside the charter may only ask to join or, if it is a former member, learn how it left. */
+	/** A peer outside the charter may only ask to join or for a seat or, if it is a former member, learn how it left. */
 	#receiveFromOutside(
 		out: Out,
 		chain: CharterChain,
@@ -482,12 +520,13 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			if (message.kind === "chain") this.#onChain(out, chain, from, message.links);
 			return;
 		}
-		if (
-			message.kind === "request" &&
-			message.request.author === from &&
-			message.request.change.kind === "join"
-		) {
-			this.#onRequest(out, chain, from, message.request, nowMs);
+		if (message.kind === "request" && message.request.author === from) {
+			const { kind } = message.request.change;
+			if (kind === "join" || kind === "succeed") this.#onRequest(out, chain, from, message.request, nowMs);
+			return;
+		}
+		if (message.kind === "chain" && this.#approvals.pending.isClaimant(from)) {
+			this.#onChain(out, chain, from, message.links.slice(0, 1));
 			return;
 		}
 		const removedIn = lastMembershipOf(chain, from) + 1;
@@ -519,6 +558,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	#gossip(out: Out): void {
 		const chain = this.#chain;
 		if (chain === undefined) {
+			this.#renewClaim(out);
 			if (this.#candidate === undefined) return;
 			for (const message of this.#candidate.retry()) out.sendAll(this.#candidate.peers, message);
 		} else {
@@ -531,11 +571,22 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		out.timer(GOSSIP, (chain === undefined && this.#candidate?.retryMs) || GOSSIP_MS);
 	}
 
+	/** Signs a restored node's request, and again whenever it has expired. */
+	#renewClaim(out: Out): void {
+		const [claim, now] = [this.#claim, new Date(this.#unixMs()).toISOString()];
+		if (claim === undefined || this.#candidate?.isStale(now) === false) return;
+
+		const request = signChangeRequest(this.#self, claim.federationId, now, claim.change);
+		this.#candidate = new Candidate(request, this.#self.peer, claim);
+		out.persist(encodeWriteAhead({ kind: "joining", request }));
+	}
+
 	#sendStatus(out: Out, to: PeerId, asks: boolean): void {
 		const [chain, decision] = [this.#chain, this.#decision];
 		if (chain === undefined || decision === undefined) return;
 		out.send(to, statusOf(chain, this.#approvals.pending, asks));
 		for (const vote of decision.earlierVotes) out.send(to, { kind: "earlier_vote", vote });
+		this.#handover?.repeat(out, to);
 	}
 
 	#sendChain(out: Out, chain: CharterChain, to: PeerId, fromVersion: number, toVersion: number): void {

@@ -1,7 +1,7 @@
 /** Wire messages of the membership protocol: canonical CBOR, checked by schema on arrival. */
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
-import { decisionMessageSchema } from "../decision/index.ts";
+import { decisionMessageSchema, signedStatementSchema } from "../decision/index.ts";
 import { bytesUpTo, decodeMessageOf, hashBytes, MAX_LONG_MESSAGE_BYTES } from "../wire.ts";
 import { chainLinkSchema } from "./charter/chain.ts";
 import { changeRequestSchema, verdictSchema } from "./charter/changeRequest.ts";
@@ -39,6 +39,8 @@ export const federationMessageSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("proposal"), proposal: proposalSchema }),
 	/** A vote from before protocol 2, about a version that is not certified yet. */
 	z.strictObject({ kind: z.literal("earlier_vote"), vote: earlierVoteSchema }),
+	/** The sender's consent to a handover. Only members that have approved the succession are sent one. */
+	z.strictObject({ kind: z.literal("consent"), version, signed: signedStatementSchema }),
 	/** The sender's state. The receiver replies with whatever the sender lacks. */
 	z.strictObject({
 		kind: z.literal("status"),

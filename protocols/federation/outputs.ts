@@ -26,7 +26,12 @@ export type FederationOutput =
 	/** A member refused the join request. This is only a hint, because other members may disagree. */
 	| { readonly kind: "refused"; readonly by: PeerId; readonly code: string; readonly reason: string }
 	/** This node has ceased to be a member. */
-	| { readonly kind: "left"; readonly version: number; readonly expelledFor?: string | undefined }
+	| {
+			readonly kind: "left";
+			readonly version: number;
+			readonly expelledFor?: string | undefined;
+			readonly successor?: PeerId;
+	  }
 	/** Two different charters are certified for one version. Neither can be trusted. */
 	| { readonly kind: "fork"; readonly proof: ForkProof };
 

@@ -32,6 +32,8 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 	}),
 	/** This organization's verdict, or another member's that arrived while no quorum was connected. */
 	z.strictObject({ kind: z.literal("verdict"), verdict: verdictSchema }),
+	/** This member's consent to a handover. */
+	z.strictObject({ kind: z.literal("consent"), version, request: changeRequestSchema }),
 	/** This node's own request to join, repeated until it is a member. */
 	z.strictObject({ kind: z.literal("joining"), request: changeRequestSchema }),
 	earlierVoteRecordSchema,

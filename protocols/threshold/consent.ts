@@ -40,7 +40,7 @@ export function requestsNeedingConsent(
 	return applied.filter((one) => {
 		const { change, author } = one.request;
 		if (change.kind === "rules") return isPrepared && affectsThreshold(one);
-		return change.kind === "join" && newHolders.includes(author);
+		return (change.kind === "join" || change.kind === "succeed") && newHolders.includes(author);
 	});
 }
 

@@ -13,7 +13,8 @@ import {
 	type Verdict,
 	verifyChangeRequest,
 } from "../charter/changeRequest.ts";
-import { MAX_CHANGES, memberOf } from "../charter/charter.ts";
+import { MAX_CHANGES } from "../charter/charter.ts";
+import { verifyGrant } from "../charter/grant.ts";
 import { isLarge } from "../charter/rules.ts";
 import { type Ticket, verifyTicket } from "../charter/ticket.ts";
 import { blame } from "../faults.ts";
@@ -21,7 +22,7 @@ import type { Out } from "../outputs.ts";
 import { approvalsNeededFor, type Outline, type Proposal } from "../version/proposal.ts";
 import { encodeWriteAhead, type FederationWriteAhead } from "../writeAhead.ts";
 import { earliestAmendmentMs } from "./amendments.ts";
-import { isPostdated } from "./expiry.ts";
+import { isClaimedAhead, isPostdated } from "./expiry.ts";
 import { Gathering } from "./gathering.ts";
 import { PendingRequests } from "./pendingRequests.ts";
 
@@ -118,7 +119,13 @@ export class Approvals {
 	/** Accepts a request that is not yet in the chain, from its author or a forwarding member. */
 	receive(out: Out, chain: CharterChain, from: PeerId, request: ChangeRequest, nowMs: number): void {
 		const now = this.#createdAt(chain);
-		if (this.pending.get(requestIdOf(request)) !== undefined || isPostdated(request, now)) return;
+		if (this.pending.get(requestIdOf(request)) !== undefined) return;
+		if (isClaimedAhead(request, now)) {
+			const message = "The request is dated in the future. Check the clocks of both machines.";
+			refuse(out, chain, from, request, new AlthingError("federation.invalid_change", message));
+			return;
+		}
+		if (isPostdated(request, now)) return;
 		if (!verifyChangeRequest(request)) {
 			out.fault(blame(from, "federation.bad_signature", "sent a request whose signature does not match"));
 			return;
@@ -165,6 +172,11 @@ export class Approvals {
 	/** Whether there is something to decide, as far as this member knows. */
 	isRipe(chain: CharterChain): boolean {
 		return this.pending.countApproved(chain) > 0;
+	}
+
+	/** Returns an approved succession that only a handover can certify. */
+	handover(chain: CharterChain): ChangeRequest | undefined {
+		return this.pending.handover(chain, this.#createdAt(chain));
 	}
 
 	/**
@@ -236,12 +248,19 @@ export class Approvals {
 	}
 }
 
-/** Sends a refusal to a candidate with a valid ticket of this federation. Other peers get no answer. */
+/** Sends a refusal to a candidate with a valid ticket or grant of this federation. Other peers get no answer. */
 function refuse(out: Out, chain: CharterChain, from: PeerId, request: ChangeRequest, error: unknown): void {
-	const { change, author } = request;
-	if (change.kind !== "join" || from !== author || !(error instanceof AlthingError)) return;
-	if (change.ticket.federationId !== chain.federationId || !verifyTicket(change.ticket)) return;
-	if (!chain.links.some(({ charter }) => memberOf(charter, change.ticket.inviter) !== undefined)) return;
+	if (from !== request.author || !(error instanceof AlthingError) || !hasSponsor(chain, request)) return;
 	const reason = error.message.slice(0, 512);
 	out.send(from, { kind: "refusal", requestId: requestIdOf(request), code: error.code, reason });
+}
+
+function hasSponsor({ federationId, usedPeers }: CharterChain, { change, author }: ChangeRequest): boolean {
+	if (change.kind === "succeed")
+		return (
+			usedPeers.has(change.grant.predecessor) &&
+			verifyGrant(change.grant, { federationId, successor: author })
+		);
+	if (change.kind !== "join" || change.ticket.federationId !== federationId) return false;
+	return verifyTicket(change.ticket) && usedPeers.has(change.ticket.inviter);
 }

@@ -5,7 +5,7 @@
  */
 
 import type { ChangeRequest } from "../charter/changeRequest.ts";
-import { REQUEST_CLOCK_TOLERANCE_MS, REQUEST_LIFETIME_MS } from "../constants.ts";
+import { CLOCK_TOLERANCE_MS, REQUEST_CLOCK_TOLERANCE_MS, REQUEST_LIFETIME_MS } from "../constants.ts";
 
 /** Returns the Unix time in ms at which a request expires. A request to leave needs no approval, and never does. */
 export function expiryOf({ change, requestedAt }: ChangeRequest): number | undefined {
@@ -17,6 +17,11 @@ export function expiryOf({ change, requestedAt }: ChangeRequest): number | undef
 /** @param now ISO 8601 */
 export function hasExpired(request: ChangeRequest, now: string): boolean {
 	return Date.parse(now) > (expiryOf(request) ?? Number.POSITIVE_INFINITY);
+}
+
+/** Whether a succession is dated too far ahead to date a version, which a handover makes it do. @param now ISO 8601 */
+export function isClaimedAhead({ change, requestedAt }: ChangeRequest, now: string): boolean {
+	return change.kind === "succeed" && Date.parse(requestedAt) > Date.parse(now) + CLOCK_TOLERANCE_MS;
 }
 
 /** Whether a request is dated so far ahead that its approvals would outlast the limit. @param now ISO 8601 */

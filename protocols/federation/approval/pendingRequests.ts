@@ -2,9 +2,10 @@
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type CharterChain, requireSignedTicket } from "../charter/chain.ts";
+import { type CharterChain, requireSponsored } from "../charter/chain.ts";
 import { type ChangeRequest, requestIdOf, type Verdict, verifyVerdict } from "../charter/changeRequest.ts";
 import { MAX_CHANGES } from "../charter/charter.ts";
+import { needsHandover, predecessorIn } from "../charter/succession.ts";
 import { type Ticket, ticketKey } from "../charter/ticket.ts";
 import { JOIN_SLOTS, MAX_JOINS_PER_TICKET, MAX_MOTIONS, MIN_JOIN_SLOTS } from "../constants.ts";
 import type { PendingRequest } from "../outputs.ts";
@@ -39,10 +40,8 @@ export class PendingRequests implements Verified {
 		if (this.#requests.has(id)) return false;
 		chain.outcomeOf([request], createdAt);
 		if (this.isOutdated(chain, [request], createdAt)) return false;
-		if (request.change.kind === "join") {
-			this.#requirePlace(chain, request.change.ticket);
-			requireSignedTicket(request.change.ticket);
-		}
+		if (request.change.kind === "join") this.#requirePlace(chain, request.change.ticket);
+		requireSponsored(request);
 		const older = this.#rivalOf(request);
 		if (older !== undefined && !isNewer(request, older)) return false;
 		if (!this.#pace.take(request, Date.parse(createdAt))) throw tooMany("arrived in the last hour");
@@ -59,6 +58,8 @@ export class PendingRequests implements Verified {
 	judge(chain: CharterChain, verdict: Verdict): boolean | undefined {
 		const entry = this.#requests.get(verdict.requestId);
 		if (entry === undefined || !chain.hasMember(verdict.member)) return false;
+		// A stolen key could otherwise approve its own succession.
+		if (verdict.approve && verdict.member === predecessorIn(entry.request)) return false;
 		const earlier = entry.verdicts.get(verdict.member);
 		if (earlier !== undefined && (earlier.approve || !verdict.approve)) return false;
 		if (verdict.federationId !== chain.federationId || !verifyVerdict(verdict)) return undefined;
@@ -91,12 +92,23 @@ export class PendingRequests implements Verified {
 		return this.#requests.size;
 	}
 
-	/** Counts the requests that have all the approvals they need, without reading their verdicts. */
+	/** Counts the requests that have all the approvals that consensus needs, without reading their verdicts. */
 	countApproved(chain: CharterChain): number {
 		let count = 0;
 		for (const { request, approvals } of this.#requests.values())
-			if (approvals >= approvalsNeededFor(chain, request)) count++;
+			if (approvals >= approvalsNeededFor(chain, request) && !needsHandover(chain.electorate, request))
+				count++;
 		return count;
+	}
+
+	/** Returns an approved succession that only a handover can certify. */
+	handover(chain: CharterChain, now: string): ChangeRequest | undefined {
+		for (const { request, approvals } of this.#requests.values()) {
+			if (!needsHandover(chain.electorate, request) || approvals < approvalsNeededFor(chain, request))
+				continue;
+			if (this.#applies(chain, [request], now)) return request;
+		}
+		return undefined;
 	}
 
 	/** Returns the approved requests that together form the next version, ordered by id. */
@@ -104,6 +116,7 @@ export class PendingRequests implements Verified {
 		const chosen: ChangeRequest[] = [];
 		for (const { request, approvals, approvalsNeeded } of this.list(chain)) {
 			if (approvals.length < approvalsNeeded || chosen.length >= MAX_CHANGES) continue;
+			if (needsHandover(chain.electorate, request)) continue;
 			// Requests can conflict, such as two amendments, or two joins with the same ticket.
 			if (this.#applies(chain, [...chosen, request], createdAt)) chosen.push(request);
 		}
@@ -128,6 +141,13 @@ export class PendingRequests implements Verified {
 
 	get(requestId: string): ChangeRequest | undefined {
 		return this.#requests.get(requestId)?.request;
+	}
+
+	/** Whether the peer has asked for a member's seat. */
+	isClaimant(peer: PeerId): boolean {
+		return [...this.#requests.values()].some(
+			({ request }) => request.author === peer && request.change.kind === "succeed",
+		);
 	}
 
 	hasRequest(request: ChangeRequest): boolean {
@@ -180,12 +200,14 @@ export class PendingRequests implements Verified {
 
 	/**
 	 * Returns the pending request that this one would replace. A member has one request per subject and at most
-	 * MAX_MOTIONS subjects besides leaving.
+	 * MAX_MOTIONS subjects besides leaving, and its seat has one claim.
 	 */
 	#rivalOf(request: ChangeRequest): ChangeRequest | undefined {
-		const own = [...this.#requests.values()]
-			.map((known) => known.request)
-			.filter(({ author, change }) => author === request.author && change.kind !== "join");
+		const open = [...this.#requests.values()].map((known) => known.request);
+		const predecessor = predecessorIn(request);
+		if (predecessor !== undefined) return open.find((known) => predecessorIn(known) === predecessor);
+
+		const own = open.filter(({ author, change }) => author === request.author && change.kind !== "join");
 		const same = own.find((known) => questionOf(known) === questionOf(request));
 		if (request.change.kind === "join" || request.change.kind === "leave" || same !== undefined) return same;
 		const motions = own.filter(({ change }) => change.kind !== "leave");

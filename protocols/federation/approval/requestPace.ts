@@ -21,8 +21,9 @@ export class RequestPace {
 	}
 }
 
-/** Join requests count against the inviter. Leaving has its own quota, so it is always possible. */
+/** Join requests count against the inviter, and successions against the seat. Leaving has its own quota, so it is always possible. */
 function ownerOf({ author, change }: ChangeRequest): string {
 	if (change.kind === "join") return `join ${change.ticket.inviter}`;
+	if (change.kind === "succeed") return `succeed ${change.grant.predecessor}`;
 	return change.kind === "leave" ? `leave ${author}` : author;
 }

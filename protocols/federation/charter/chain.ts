@@ -5,6 +5,7 @@
  * |-|-|
  * | version 1 | the founder's signature; its hash is the federation id |
  * | version v > 1 | the decision of version v-1's members on the hash of version v |
+ * | a succession that no quorum can decide | the consent of all other members (handover.ts) |
  *
  * Versions created under protocol 1 have a single-phase certificate instead, which consists of a quorum's
  * votes. They remain valid.
@@ -38,10 +39,13 @@ import {
 	charterHashText,
 	charterSchema,
 	electorateOf,
+	memberOf,
 } from "./charter.ts";
 import type { Declaration } from "./declaration.ts";
+import { verifyGrant } from "./grant.ts";
 import type { Rules } from "./rules.ts";
-import { type Ticket, ticketKey, verifyTicket } from "./ticket.ts";
+import { handoverSlot, needsHandover, predecessorIn } from "./succession.ts";
+import { ticketKey, verifyTicket } from "./ticket.ts";
 
 export const chainLinkSchema = z.strictObject({
 	charter: charterSchema,
@@ -71,15 +75,18 @@ export function isVoted({ certificate }: ChainLink): boolean {
 	return certificate !== null && "votes" in certificate;
 }
 
-/** @throws AlthingError `federation.invalid_change` when a signature of the request or its ticket does not match */
+/** @throws AlthingError `federation.invalid_change` when a signature of the request, its ticket or its grant does not match */
 export function requireSigned(request: ChangeRequest): void {
 	if (!verifyChangeRequest(request)) throw invalidChange(`the signature of ${request.author} does not match`);
-	if (request.change.kind === "join") requireSignedTicket(request.change.ticket);
+	requireSponsored(request);
 }
 
-/** @throws AlthingError `federation.invalid_change` */
-export function requireSignedTicket(ticket: Ticket): void {
-	if (!verifyTicket(ticket)) throw invalidChange("its ticket is not signed by the inviter");
+/** Checks the signature of the member behind an outsider's request. @throws AlthingError `federation.invalid_change` */
+export function requireSponsored({ change, federationId, author }: ChangeRequest): void {
+	if (change.kind === "join" && !verifyTicket(change.ticket))
+		throw invalidChange("its ticket is not signed by the inviter");
+	if (change.kind === "succeed" && !verifyGrant(change.grant, { federationId, successor: author }))
+		throw invalidChange("its grant is not signed by the member that it would replace");
 }
 
 /** A verified chain. Immutable: {@link CharterChain.extend} returns a longer one. */
@@ -171,6 +178,10 @@ export class CharterChain implements ChainHistory {
 	get lastAmended(): Charter {
 		const amends = ({ charter }: ChainLink) => charter.changes.some(({ change }) => change.kind === "rules");
 		return (this.links.findLast(amends) ?? (this.links[0] as ChainLink)).charter;
+	}
+
+	get usedPeers(): ChainHistory["usedPeers"] {
+		return { has: (peer) => this.links.some(({ charter }) => memberOf(charter, peer) !== undefined) };
 	}
 
 	/** Whether the newest version lists the peer. It takes constant time, so it can be asked for every message. */
@@ -325,7 +336,7 @@ export class CharterChain implements ChainHistory {
 		const isValid =
 			"votes" in certificate
 				? this.#isVotedFor(certificate, slot, hash)
-				: this.#isDecided(certificate, slot, hash);
+				: this.#isDecided(certificate, slot, hash) || this.#isHandedOver(charter, certificate);
 		return isValid
 			? undefined
 			: `its certificate is not that of a quorum of version ${this.head.version}'s members`;
@@ -335,6 +346,38 @@ export class CharterChain implements ChainHistory {
 		const { statement } = certificate;
 		if (statement.kind !== "final" || !equalBytes(statement.value, hash)) return false;
 		return isCertified(this.electorate.members, quorumOfAll(this.electorate), slot, certificate);
+	}
+
+	/** Without the grant, one of two partners could certify a version alone, and so forge a proof of a fork. */
+	#isHandedOver(charter: Charter, certificate: Certificate): boolean {
+		const [request, another] = charter.changes;
+		const { statement } = certificate;
+		if (request?.change.kind !== "succeed" || another !== undefined) return false;
+		if (statement.kind !== "final" || !equalBytes(statement.value, charterHash(charter))) return false;
+		if (!needsHandover(this.electorate, request)) return false;
+
+		const { federationId, electorate } = this;
+		const others = electorate.members.filter((peer) => peer !== predecessorIn(request));
+		if (others.length === 0 || others.length === electorate.members.length) return false;
+
+		const slot = handoverSlot(federationId, this.head.version + 1);
+		return (
+			isCertified(
+				electorate.members,
+				(signers) => others.every((peer) => signers.has(peer)),
+				slot,
+				certificate,
+			) && this.#derives(charter)
+		);
+	}
+
+	/** Whether a version is what its changes make of the newest one. */
+	#derives(charter: Charter): boolean {
+		try {
+			return equalBytes(charterHash(this.next(charter.changes, charter.createdAt)), charterHash(charter));
+		} catch {
+			return false;
+		}
 	}
 
 	/** A legacy certificate cannot follow a version that was decided by consensus. */

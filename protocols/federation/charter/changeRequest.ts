@@ -8,6 +8,7 @@ import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { type SigningKey, verifySignature } from "../../../crypto/primitives/identity.ts";
 import { peerId, signatureBytes } from "../../wire.ts";
 import { declarationSchema, federationIdText, organizationName } from "./declaration.ts";
+import { grantSchema } from "./grant.ts";
 import { rulesSchema } from "./rules.ts";
 import { ticketSchema } from "./ticket.ts";
 
@@ -29,6 +30,8 @@ const changeSchema = z.discriminatedUnion("kind", [
 		reason: organizationName.max(512),
 	}),
 	z.strictObject({ kind: z.literal("rules"), rules: rulesSchema }),
+	/** The author asks for the seat of the member whose backup it was restored from. */
+	z.strictObject({ kind: z.literal("succeed"), grant: grantSchema, declaration: declarationSchema }),
 ]);
 
 export const changeRequestSchema = z.strictObject({

@@ -87,6 +87,8 @@ export interface ChainHistory {
 	readonly federationId: string;
 	readonly usedTickets: ReadonlySet<string>;
 	readonly usedRequests: ReadonlySet<string>;
+	/** All current and former members. */
+	readonly usedPeers: Pick<ReadonlySet<PeerId>, "has">;
 }
 
 /**
@@ -151,6 +153,20 @@ export function applyChanges(
 				if (isLarge(rules) && !isLarge(change.rules)) throw invalidChange("a large federation stays large");
 				rules = change.rules;
 				break;
+			case "succeed": {
+				const { predecessor, joinedVersion } = change.grant;
+				const seat = members.find(({ peer }) => peer === predecessor);
+				if (seat?.joinedVersion !== joinedVersion || joinedVersion === version)
+					throw invalidChange(`${predecessor} has left, was expelled, or already has a successor`);
+				if (seat.organization !== change.declaration.organization)
+					throw invalidChange(`the seat is that of "${seat.organization}"`);
+				if (history.usedPeers.has(author) || members.some(({ peer }) => peer === author))
+					throw invalidChange("a successor must have a key that was never a member's");
+				if (before.members.length === 1) throw invalidChange("nobody is left to approve a succession");
+				const successor = { peer: author, joinedVersion: version, ...change.declaration };
+				members = members.map((member) => (member === seat ? successor : member));
+				break;
+			}
 		}
 	}
 	if (

@@ -16,6 +16,7 @@ import {
 import { charterHashText, charterSchema, MAX_CHANGES } from "../charter/charter.ts";
 import { federationIdText } from "../charter/declaration.ts";
 import { MAX_MEMBERS } from "../charter/rules.ts";
+import { predecessorIn } from "../charter/succession.ts";
 
 export const proposalSchema = z.strictObject({
 	charter: charterSchema,
@@ -83,8 +84,10 @@ export function restoredProposal(chain: CharterChain, { charter, approvals }: Pr
 	};
 }
 
+/** A succession needs a quorum of the other members, or all of them if they are fewer. */
 export function approvalsNeededFor({ electorate }: CharterChain, { change }: ChangeRequest): number {
-	return change.kind === "leave" ? 0 : quorum(electorate);
+	if (change.kind === "leave") return 0;
+	return Math.min(quorum(electorate), electorate.members.length - Number(change.kind === "succeed"));
 }
 
 function requiredApprovals(
@@ -110,7 +113,7 @@ function countedApprovals(
 ): Verdict[] {
 	if (request.change.kind === "leave") return [];
 	const id = requestIdOf(request);
-	const members = new Set(electorate.members);
+	const members = new Set(electorate.members.filter((peer) => peer !== predecessorIn(request)));
 	const approving = new Map<PeerId, Verdict>();
 	for (const verdict of approvals) {
 		const { requestId, approve, member } = verdict;

@@ -7,6 +7,7 @@ import { type Statement, signStatement } from "../../../protocols/decision/index
 import {
 	type ChangeRequest,
 	CharterChain,
+	type Claim,
 	charterHashText,
 	charterSlot,
 	type Declaration,
@@ -55,6 +56,7 @@ export interface Node {
 	online: boolean;
 	readonly writeAheads: Uint8Array[];
 	chain: CharterChain | undefined;
+	claim?: Claim;
 	readonly outputs: FederationOutput[];
 	readonly faults: Fault[];
 	/** How far its wall clock is off, in ms. */
@@ -180,6 +182,7 @@ export class Simulation {
 		node.machine = new Membership({
 			self: node.key,
 			chain: node.chain,
+			claim: node.claim,
 			policy: { autoApprove: (request) => this.autoApprove(node, request) },
 			writeAheads: [...node.writeAheads],
 			random: this.#random,
