@@ -29,8 +29,14 @@ import { Connector } from "../outbound/connector.ts";
 import type { Store } from "../store/index.ts";
 import { TRAINERS } from "../trainers/approvals.ts";
 
-const UNFINISHED =
-	"The job had not finished on this node when its backup was taken, and a restored node resumes no job. Ask the other participants for its outcome.";
+/** Why an unfinished job has failed, by what became of its node. */
+export const UNFINISHED = {
+	restored:
+		"The job had not finished on this node when its backup was taken, and a restored node resumes no job. Ask the other participants for its outcome.",
+	abandoned: "The job had not finished when this node abandoned its federation.",
+};
+
+type Ending = keyof typeof UNFINISHED;
 
 /** A damaged job has no details, or its result may be incomplete. */
 type ReadJob = FormerJob & { readonly isDamaged: boolean };
@@ -45,18 +51,20 @@ export interface FormerNode {
 
 /**
  * @param directories `scratch` holds only `store`, and is to be discarded afterwards. Results name files in `restored`.
+ * @param ending an abandoned federation leaves the organization's own jobs as they are, so those are not read
  * @throws AlthingError `store.*`
  */
 export async function readFormerNode(
 	directories: { readonly scratch: string; readonly restored: string },
 	store: Store,
 	secrets: Keystore,
+	ending: Ending = "restored",
 ): Promise<FormerNode> {
 	const fatal = Promise.withResolvers<never>();
 	const node = await offlineContext(directories.scratch, store, secrets, fatal.reject);
 	const parts = new AsyncDisposableStack();
 	const reading = openLocalParts(node, store, parts).then((local) =>
-		readJobs({ ...node, directory: directories.restored }, local, parts),
+		readJobs({ ...node, directory: directories.restored }, local, parts, ending),
 	);
 	return Promise.race([reading, fatal.promise]).finally(() => parts.disposeAsync());
 }
@@ -107,16 +115,17 @@ async function readJobs(
 	node: NodeContext,
 	local: LocalParts,
 	parts: AsyncDisposableStack,
+	ending: Ending,
 ): Promise<FormerNode> {
 	const { records } = local.data;
 	const states = await JobStates.open(local.store, node.clock.nowMs);
 	const unfinished = [...records.keys()]
 		.flatMap((kind) => (kind.startsWith(`${AGREEMENT}/`) ? kind.slice(AGREEMENT.length + 1) : []))
 		.filter((jobId) => !states.hasEnded(jobId) && !states.isForgotten(jobId));
-	await Promise.all(unfinished.map((jobId) => states.set({ jobId }, "failed", UNFINISHED)));
+	await Promise.all(unfinished.map((jobId) => states.set({ jobId }, "failed", UNFINISHED[ending])));
 
 	const chain = storedChain(records);
-	const scopes = [ownScope(node)];
+	const scopes = ending === "restored" ? [ownScope(node)] : [];
 	if (chain !== undefined)
 		scopes.push({
 			of: "federation",

@@ -2,13 +2,13 @@
  * Creates a new node from a backup.
  *
  * The old node may have voted and spent privacy budget after the backup was taken, so the new node cannot
- * take its place. It gets a new identity and must join the federation again. Its budget accounts show the
+ * use its key. It gets a new identity, to which the old key grants its seat in the federation. Its budget accounts show the
  * spending up to the backup and stay frozen until an operator has confirmed what remains.
  */
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { type PeerId, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import type { Executed } from "../../src/privacy/budget/audit.ts";
 import { chargesReleased } from "../../src/privacy/budget/settlement.ts";
 import type { JobSummary } from "../api/jobs/jobs.ts";
@@ -19,6 +19,7 @@ import { readExecuted } from "../budget/executed.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
 import { keepProofs } from "../budget/restoredProofs.ts";
 import { freezeRestored } from "../budget/restoreFreeze.ts";
+import { grantSeat, keepSeat, type Seat } from "../federation/seat.ts";
 import { keepFormerJobs } from "../jobs/formerJobs.ts";
 import { RecordKeeping } from "../jobs/state/recordKeeping.ts";
 import { createKeystore, KEYSTORE_FILE, type Keystore, unsealKeystore } from "../keystore/keystore.ts";
@@ -45,6 +46,8 @@ export interface Restored {
 	/** The new identity and the retired one. */
 	readonly peer: string;
 	readonly formerPeer: string;
+	/** The federation in which the node will ask for its former seat, if it had other members. */
+	readonly federation?: string;
 	/** The frozen top-level accounts. The freeze also applies to their descendants. */
 	readonly frozen: readonly string[];
 	/** Everything in which the node differs from the backed-up one, ordered by subject. */
@@ -71,20 +74,21 @@ export async function restore(options: {
 	const dataDirectory = await claimDataDirectory(options.dataDirectory);
 	try {
 		return await inPlace(dataDirectory, async () => {
-			const { frozen, losses } = await restoreStore(backup, manifest, dataDirectory, former);
-			for (const name of keptEntries())
-				if (name !== CONFIG_FILE) await copyIfThere(join(backup, name), join(dataDirectory, name));
 			const { peer } = await createKeystore({
 				directory: dataDirectory,
 				passphrase,
 				storeKey: former.storeKey,
 			});
+			const { frozen, losses, seat } = await restoreStore(backup, manifest, dataDirectory, former, peer);
+			for (const name of keptEntries())
+				if (name !== CONFIG_FILE) await copyIfThere(join(backup, name), join(dataDirectory, name));
 			losses.push(...(await restoreConfiguration(backup, dataDirectory)));
 			return {
 				dataDirectory,
 				takenAt: manifest.takenAt,
 				peer,
 				formerPeer: former.peer,
+				...(seat?.members.length && { federation: seat.head.charter.federation }),
 				frozen,
 				losses: listed(losses),
 			};
@@ -170,7 +174,8 @@ async function restoreStore(
 	{ takenAt, entries }: Manifest,
 	dataDirectory: string,
 	former: Keystore,
-): Promise<{ frozen: string[]; losses: Loss[] }> {
+	successor: PeerId,
+): Promise<{ frozen: string[]; losses: Loss[]; seat: Seat | undefined }> {
 	const copyStoreInto = async (parent: string): Promise<StoreOptions> => {
 		const directory = join(parent, STORE_FOLDER);
 		await copyIfThere(join(backup, SEALED), directory, (name) => name !== KEYSTORE_FILE);
@@ -183,7 +188,9 @@ async function restoreStore(
 
 	const scratch = join(dataDirectory, RESTORING_FILE, "former");
 	await removeDurably(scratch);
-	const { executed, node } = await withStore(await copyStoreInto(scratch), async (store) => ({
+	const formerKey = signingKeyFromSeed(former.identitySeed);
+	const { seat, executed, node } = await withStore(await copyStoreInto(scratch), async (store) => ({
+		seat: await grantSeat(store, formerKey, successor),
 		executed: await executedIn(store, former.peer),
 		node: await readFormerNode({ scratch, restored: dataDirectory }, store, former),
 	}));
@@ -193,6 +200,7 @@ async function restoreStore(
 	const losses = [...(await applyRules(location)), ...lostFilesAmong(entries), ...lostJobsOf(node)];
 	const frozen = await withStore(location, async (store) => {
 		await keepFormerJobs(store, node.jobs, node.names);
+		if (seat !== undefined) await keepSeat(store.journal, seat);
 		if (executed !== undefined) await keepProofs(store.journal, executed);
 		await store.audit.append({ type: "backup.restored", facts: { takenAt, formerPeer: former.peer } });
 		for (const { id: job, dataset } of node.unfinished)
@@ -208,7 +216,7 @@ async function restoreStore(
 		losses.push(...earlierFreezesOf(budgets));
 		return freezeRestored(budgets, takenAt);
 	});
-	return { frozen, losses };
+	return { frozen, losses, seat };
 }
 
 /** A configuration that is already there may be newer than the backup's, or be a link that a Helm chart manages. */

@@ -22,7 +22,7 @@ import { MiB, type NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
 import { openJobs } from "./jobs.ts";
 
-const KEYS_FOLDER = defineDataFile("keys", {
+export const KEYS_FOLDER = defineDataFile("keys", {
 	subject: "Key share",
 	advice: "The node gets a new share of the federation's key when the members reshare it.",
 });

@@ -97,7 +97,8 @@ export class AddressExchange {
 	}
 }
 
-function fitting(addresses: readonly string[]): string[] {
+/** Returns as many of these addresses as a member is told or remembers. */
+export function fitting(addresses: readonly string[]): string[] {
 	return addresses.filter(({ length }) => length <= MAX_ADDRESS_LENGTH).slice(0, MAX_ADDRESSES);
 }
 

@@ -5,9 +5,10 @@ import { parseTicket } from "../../protocols/federation/index.ts";
 import { failureText } from "../network/diagnosis/failureText.ts";
 import { TURNED_AWAY } from "../network/diagnosis/findings.ts";
 import type { LinkFailure, PeerState } from "../network/port.ts";
+import { seatReport } from "./seatRequest.ts";
 
 /** The state of a request to join, in words for the operator. */
-interface CandidacyReport {
+export interface CandidacyReport {
 	readonly state: "undelivered" | "delivered" | "refused" | "expired";
 	/** A clause. */
 	readonly detail: string;
@@ -26,18 +27,19 @@ const ERROR_CODES = {
 };
 
 export class Candidacy {
-	readonly ticket: string;
-	readonly #expiresAt: string;
+	/** Undefined for a restored node that asks for its former seat. */
+	readonly ticket: string | undefined;
+	readonly #requestId: () => string;
 	readonly #peers: () => readonly PeerState[];
 	readonly #answered = Promise.withResolvers<void>();
 	#isDelivered = false;
 	/** The reason that a member gave, which is untrusted text. */
 	#refusal: string | undefined;
 
-	/** @param peers returns the members that the ticket names */
-	constructor(ticket: string, peers: () => readonly PeerState[]) {
+	/** @param peers returns the members that the ticket or the backup names */
+	constructor(ticket: string | undefined, peers: () => readonly PeerState[], requestId = () => "") {
 		this.ticket = ticket;
-		this.#expiresAt = parseTicket(ticket).expiresAt;
+		this.#requestId = requestId;
 		this.#peers = peers;
 	}
 
@@ -60,6 +62,9 @@ export class Candidacy {
 
 	/** Whether another request may take this one's place. Members must not admit a request that was dropped. */
 	get isReplaceable(): boolean {
+		// The operator did not ask for the seat, and a node that is granted it after all takes it.
+		if (this.ticket === undefined) return true;
+
 		const { state } = this.report();
 		return state === "undelivered" ? !this.#isLinked : state !== "delivered";
 	}
@@ -78,13 +83,28 @@ export class Candidacy {
 		if (state !== "delivered") throw this.error(ERROR_CODES[state]);
 	}
 
-	/** Returns the report as an error, with the facts `candidacy` and `failure`. */
+	/** Returns the report as an error, with the facts `candidacy`, `failure` and, for a seat, `request`. */
 	error(code: string): AlthingError {
 		const { state, detail, remedy, failure } = this.report();
-		return new AlthingError(code, `${detail}. ${remedy}`, { candidacy: state, ...(failure && { failure }) });
+		const seat = this.ticket === undefined && { request: this.#requestId() };
+		return new AlthingError(code, `${detail}. ${remedy}`, {
+			candidacy: state,
+			...(failure && { failure }),
+			...seat,
+		});
 	}
 
 	report(): CandidacyReport {
+		if (this.ticket === undefined) {
+			const request = {
+				requestId: this.#requestId(),
+				isDelivered: this.#isDelivered,
+				refusal: this.#refusal,
+			};
+			return seatReport(request, this.#peers());
+		}
+
+		const { expiresAt } = parseTicket(this.ticket);
 		if (this.#refusal !== undefined)
 			return refusal(
 				`a member refused this node's request to join, and answered ${JSON.stringify(this.#refusal)}`,
@@ -98,7 +118,7 @@ export class Candidacy {
 				"the members have dropped this node's request to join, because its ticket has expired or another node has used it",
 			);
 		// A member that is linked reports the expiry itself, by its own clock.
-		if (!this.#isLinked && Date.parse(this.#expiresAt) < Date.now()) return this.#expiry(failure);
+		if (!this.#isLinked && Date.parse(expiresAt) < Date.now()) return this.#expiry(expiresAt, failure);
 		if (!this.#isDelivered) {
 			const why = failure === undefined ? "none has answered yet" : failureText(failure);
 			const remedy = failure === undefined ? RETRIED : `${failure.advice} ${RETRIED}`;
@@ -116,8 +136,8 @@ export class Candidacy {
 		return { state: "delivered", detail: lost, remedy: failure.advice, failure };
 	}
 
-	#expiry(failure: LinkFailure | undefined): CandidacyReport {
-		const detail = `this node's ticket expired at ${this.#expiresAt}, and no member is connected`;
+	#expiry(expiresAt: string, failure: LinkFailure | undefined): CandidacyReport {
+		const detail = `this node's ticket expired at ${expiresAt}, and no member is connected`;
 		const remedy = `Unless the members approved the request before then, ${NEW_TICKET}`;
 		if (failure === undefined) return { state: "expired", detail, remedy };
 		return {

@@ -35,7 +35,7 @@ import type { Input, MembershipDriver } from "./membershipDriver.ts";
 import { findRequest } from "./pendingView.ts";
 import { peerNamed } from "./roster.ts";
 import { draftedRules, requireChange, requireCurrent, requireWorkable } from "./rules/draft.ts";
-import { requireUpgradedMembers } from "./rules/enlargement.ts";
+import { requireSuccessionReadable, requireUpgradedMembers } from "./rules/enlargement.ts";
 import { reviewAmendment } from "./rules/review.ts";
 import { rulesFileOf } from "./rules/rulesFile.ts";
 
@@ -241,13 +241,15 @@ export class FederationCommands implements FederationService {
 		);
 		const change = machine.pending().find((one) => one.requestId === found.requestId)?.request.change;
 		if (approve && change?.kind === "rules") this.#requireUpgraded(machine, change.rules);
+		if (approve && change?.kind === "succeed") this.#requireReturnable(machine, change.grant.predecessor);
 		if (approve) requireWorkable(found.review);
 		else if (found.approvals.includes(this.#options.self.peer))
 			throw new AlthingError(
 				"federation.already_approved",
 				"This organization has already approved the request, and an approval cannot be withdrawn. Ask the other members to reject it.",
 			);
-		const { requestId: id, kind, subject, review } = found;
+		const { requestId: id, subject, review } = found;
+		const kind = found.replaces === undefined ? found.kind : "succession";
 
 		// Log the answer before the verdict is persisted and sent. The verdict itself has no field for the
 		// reason.
@@ -284,6 +286,18 @@ export class FederationCommands implements FederationService {
 			return step;
 		});
 		return { requestId };
+	}
+
+	/** @throws AlthingError `federation.unworkable_rules`, `federation.undecided_version` */
+	#requireReturnable({ chain, hasFinalized }: Membership, predecessor: string): void {
+		const { head, electorate } = chain as CharterChain;
+		requireSuccessionReadable(head, predecessor, this.#options.self.peer, this.#federation.network?.versions);
+
+		if (hasFinalized && quorum(electorate) === electorate.members.length)
+			throw new AlthingError(
+				"federation.undecided_version",
+				`This node has signed charter version ${head.version + 1}, and only the lost node knew whether it was decided. Another version in its place could fork the charter. If this lasts, run \`althing federation abandon\` and found a new federation.`,
+			);
 	}
 
 	#requireUpgraded({ chain }: Membership, rules: Charter["rules"]): void {

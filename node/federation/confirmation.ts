@@ -16,9 +16,9 @@ import { defineRecordKind } from "../api/restoreRules.ts";
 import type { Store } from "../store/index.ts";
 
 /** Whether the charter is confirmed. The last record counts, and a node without one needs no confirmation. */
-const CONFIRMED = defineRecordKind("charter-confirmed", "discard");
+export const CONFIRMED = defineRecordKind("charter-confirmed", "discard");
 /** Whether jobs wait for that confirmation, as the last request to join asked. */
-const HOLDS_JOBS = defineRecordKind("charter-holds-jobs", "discard");
+export const HOLDS_JOBS = defineRecordKind("charter-holds-jobs", "discard");
 
 export const HOW_TO_CONFIRM =
 	"Ask the other members, not only your inviter, for the charter hash that their `althing federation show` prints. Use a channel that you trust, then run `althing federation confirm HASH`.";

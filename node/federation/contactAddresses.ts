@@ -8,7 +8,10 @@ import { byRelay, circuitTo, isRelayed, relaysIn } from "../network/libp2p/wire/
 const LOOPBACK = /^\/(?:ip4\/127\.|ip6\/::1\/)/;
 
 /** Returns the relays in node.yaml or, if it lists none, those of the ticket with which the node joins or joined. */
-export function relaysOf(configured: readonly string[] = [], ticket?: Ticket): readonly string[] {
+export function relaysOf(
+	configured: readonly string[] = [],
+	ticket?: Pick<Ticket, "addresses">,
+): readonly string[] {
 	return configured.length > 0 ? configured : relaysIn(ticket?.addresses ?? []);
 }
 

@@ -3,13 +3,14 @@
  * The network exists only within a federation, because the federation id is part of every handshake.
  */
 
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { peersOf } from "../../protocols/federation/charter/ticket.ts";
 import {
 	type Charter,
 	CharterChain,
+	type Claim,
 	charterHashText,
 	type Declaration,
 	declarationSchema,
@@ -17,6 +18,7 @@ import {
 	type Membership,
 	memberOf,
 	parseTicket,
+	predecessorsOf,
 	requestIdOf,
 	requireUsable,
 	type Ticket,
@@ -24,26 +26,28 @@ import {
 import type { AppliedRequest } from "../../protocols/threshold/index.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JoinParams, PendingRequest as PendingView } from "../api/federation/membership.ts";
-import { defineRecordKind } from "../api/restoreRules.ts";
 import {
 	createLibp2pNetwork,
 	type Libp2pNetwork,
 	type NetworkOptions,
 	requireListenable,
 } from "../network/libp2p/index.ts";
+import { requireNotAbandoned } from "./abandoned.ts";
 import { AddressExchange } from "./addressExchange.ts";
 import { charterChanged } from "./auditEntries.ts";
 import { Candidacy } from "./candidacy.ts";
 import { Confirmation, needsConfirmation } from "./confirmation.ts";
 import { contactAddresses, relaysOf } from "./contactAddresses.ts";
+import { LastAddresses } from "./lastAddresses.ts";
 import { type DriverOptions, MembershipDriver } from "./membershipDriver.ts";
 import { MembershipView } from "./membershipView.ts";
 import { pendingView } from "./pendingView.ts";
 import { namesIn } from "./roster.ts";
 import { foundingRules } from "./rules/rulesFile.ts";
+import { type Seat, storedSeat, withBootstrap } from "./seat.ts";
 import { charterWithHash, LINKS, storedChain } from "./storedChain.ts";
+import { keepTicket, storedTickets } from "./storedTickets.ts";
 
-const TICKETS = defineRecordKind("ticket", "discard");
 /** The least time between two reports of the pending requests. Each lists them all, and each verdict changes them. */
 const REPORT_PAUSE_MS = 1_000;
 
@@ -72,10 +76,13 @@ export class Federation {
 	readonly confirmation: Confirmation;
 	readonly #options: FederationOptions;
 	readonly #view = new MembershipView();
+	/** Set if this node was restored from a member's backup. */
+	readonly #seat: Seat | undefined;
 	#chain: CharterChain | undefined;
 	#protocol: MembershipDriver | undefined;
 	#network: Libp2pNetwork | undefined;
 	#addresses: AddressExchange | undefined;
+	#lastAddresses: LastAddresses | undefined;
 	/** Set during the pause after a report of the pending requests. */
 	#lastReport: { isOutdated: boolean; readonly pause: NodeJS.Timeout } | undefined;
 	#isMember = false;
@@ -86,6 +93,8 @@ export class Federation {
 	private constructor(options: FederationOptions) {
 		this.#options = options;
 		this.confirmation = new Confirmation(options.store.journal, options.records);
+		const seat = storedSeat(options.records);
+		this.#seat = seat && withBootstrap(seat, options.network.bootstrap);
 	}
 
 	/** Resumes the federation recorded in the journal, if any. */
@@ -93,11 +102,8 @@ export class Federation {
 		const federation = new Federation(options);
 		const { records } = options;
 		const chain = storedChain(records);
-		const tickets = (records.get(TICKETS) ?? []).map(
-			(body) => decodeCanonical(body) as { issued: boolean; text: string; delivered?: boolean },
-		);
-		for (const { issued, text } of tickets) if (issued) federation.#view.addInvitation(parseTicket(text));
-		const used = tickets.findLast(({ issued }) => !issued);
+		const { issued, used } = storedTickets(records);
+		for (const { text } of issued) federation.#view.addInvitation(parseTicket(text));
 		if (chain !== undefined) {
 			federation.#setChain(chain);
 			const { federationId, head } = chain;
@@ -107,6 +113,7 @@ export class Federation {
 				await federation.#takePart(await federation.#connect(federationId, head.federation, ticket));
 		} else {
 			if (used !== undefined) await federation.#becomeCandidate(used.text);
+			else if (federation.#seat?.members.length) await federation.#claimSeat(federation.#seat);
 			// Report an unusable listen address at startup rather than when a federation is created.
 			else await requireListenable(options.network.listen);
 			if (used?.delivered === true) federation.#candidacy?.noteDelivery();
@@ -185,19 +192,23 @@ export class Federation {
 	async stop(): Promise<void> {
 		this.#addresses?.stop();
 		await this.#protocol?.stop();
+		await this.#lastAddresses?.stop();
 		clearTimeout(this.#lastReport?.pause);
 		this.#lastReport = undefined;
 		await this.#network?.stop();
 	}
 
 	async found(params: { name: string; rules: JsonObject }): Promise<void> {
-		this.#requireNone();
+		const asksForSeat = this.#candidacy !== undefined && this.#candidacy.ticket === undefined;
+		if (this.#isStartingJoin || !asksForSeat) this.#requireNone();
 		const chain = CharterChain.found(this.#options.self, {
 			federation: params.name,
 			rules: foundingRules(params.rules),
 			declaration: this.#declaration({}),
 			createdAt: new Date().toISOString(),
 		});
+		if (asksForSeat) await this.#abandonCandidacy();
+
 		// Persist only once the network is up, so that a port conflict does not leave an unreachable federation.
 		this.#view.chain = chain;
 		let network: Libp2pNetwork;
@@ -214,7 +225,7 @@ export class Federation {
 
 	/** Stores an invitation, and lets its holder connect. */
 	async addInvitation({ ticket, text }: ReturnType<Membership["invite"]>): Promise<void> {
-		await this.#options.store.journal.append(TICKETS, encodeCanonical({ issued: true, text }));
+		await keepTicket(this.#options.store.journal, { issued: true, text });
 		this.#view.addInvitation(ticket);
 	}
 
@@ -223,6 +234,7 @@ export class Federation {
 		if (this.#isStartingJoin || this.#candidacy?.isReplaceable !== true) this.#requireNone();
 		const ticket = parseTicket(params.ticket);
 		const declaration = this.#declaration(params.declaration, ticket);
+		requireNotAbandoned(this.#options.records, ticket.federationId);
 		// Checked first, so that the wrong ticket does not end an earlier request.
 		requireUsable(ticket, declaration.organization, Date.now());
 		this.#isStartingJoin = true;
@@ -248,9 +260,40 @@ export class Federation {
 	}
 
 	/** Records the ticket with which this node asks to join, and whether a member holds the request. */
-	async #recordTicket(text: string, delivered: boolean): Promise<void> {
-		const record = { issued: false, text, ...(delivered && { delivered }) };
-		await this.#options.store.journal.append(TICKETS, encodeCanonical(record));
+	async #recordTicket(text: string | undefined, delivered: boolean): Promise<void> {
+		if (text !== undefined)
+			await keepTicket(this.#options.store.journal, { issued: false, text, ...(delivered && { delivered }) });
+	}
+
+	/** Asks the members that the backup names for the predecessor's seat. */
+	async #claimSeat(seat: Seat): Promise<void> {
+		const { federationId, grant, head, members } = seat;
+		const { organization } = memberOf(head.charter, grant.predecessor) ?? this.#options;
+		const declaration = this.#declaration({ organization }, { addresses: seat.ticketAddresses });
+		const change = { kind: "succeed", grant, declaration } as const;
+
+		this.#view.seat = seat;
+		const network = await this.#connect(federationId, head.charter.federation);
+		const requestId = () => this.#protocol?.machine.joining ?? "";
+		this.#candidacy = new Candidacy(undefined, () => network.peers(), requestId);
+		await this.#takePart(network, undefined, {
+			federationId,
+			change,
+			head,
+			peers: members.map(({ peer }) => peer),
+		});
+	}
+
+	/** A successor's chain continues its backup's, so it is as confirmed as that was. */
+	async #recordAdmission(chain: CharterChain): Promise<void> {
+		const seat = this.#seat;
+		const known = seat && chain.at(seat.head.charter.version);
+		const isSuccessor = predecessorsOf(chain, this.#options.self.peer).length > 0;
+		if (!isSuccessor || !known || charterHashText(known) !== charterHashText(seat.head.charter))
+			return this.confirmation.record(!needsConfirmation(chain, this.#options.self.peer));
+
+		await this.confirmation.recordHold(seat.holdsJobs);
+		await this.confirmation.record(seat.isConfirmed);
 	}
 
 	async #becomeCandidate(ticketText: string, writeAheads?: readonly Uint8Array[]): Promise<void> {
@@ -272,6 +315,7 @@ export class Federation {
 		this.#protocol = undefined;
 		this.#network = undefined;
 		this.#view.ticket = undefined;
+		this.#view.seat = undefined;
 	}
 
 	/** @param used the last ticket that this node used */
@@ -279,10 +323,12 @@ export class Federation {
 		const options = this.#options;
 		const ticket = used?.federationId === federationId ? used : undefined;
 		const addresses = this.#chain === undefined ? (ticket?.addresses ?? []) : [];
+		const seat = this.#seat?.federationId === federationId ? this.#seat : undefined;
+		const joinedBy = ticket ?? (seat && { addresses: seat.ticketAddresses });
 		const network = await createLibp2pNetwork({
 			...options.network,
 			bootstrap: [...options.network.bootstrap, ...addresses],
-			relay: { ...options.network.relay, use: relaysOf(options.network.relay?.use, ticket) },
+			relay: { ...options.network.relay, use: relaysOf(options.network.relay?.use, joinedBy) },
 			identitySeed: options.identitySeed,
 			federationId,
 			federationName: name,
@@ -299,17 +345,21 @@ export class Federation {
 					peer,
 					ticket.addresses.filter((address) => address.endsWith(`/p2p/${peer}`)),
 				);
+		// They are not yet in a successor's address book if it restarts before it has reached every member.
+		for (const { peer, addresses: last } of seat?.members ?? [])
+			if (this.#view.classify(peer) === "member") network.learn(peer, last);
 		return network;
 	}
 
 	/** Runs the membership protocol on the federation's network. */
-	async #takePart(network: Libp2pNetwork, writeAheads?: readonly Uint8Array[]): Promise<void> {
+	async #takePart(network: Libp2pNetwork, writeAheads?: readonly Uint8Array[], claim?: Claim): Promise<void> {
 		const candidacy = this.#candidacy;
 		this.#network = network;
 		this.#protocol = new MembershipDriver({
 			...this.#options,
 			network,
 			writeAheads,
+			claim,
 			chain: () => this.#chain,
 			onOutput: (output) => this.#onOutput(output),
 			onAnswered: async () => {
@@ -326,12 +376,14 @@ export class Federation {
 		this.#isMember = true;
 		this.#addresses = new AddressExchange(this.#network);
 		this.#addresses.hurry();
+		this.#lastAddresses = new LastAddresses(this.#network, this.#options.store, this.#options.onFatal);
 		await this.#options.onMember(this.#network, this);
 	}
 
 	/** Shuts down a former member's network once its last messages are delivered. */
 	async #closeNetwork(): Promise<void> {
 		this.#addresses?.stop();
+		await this.#lastAddresses?.stop();
 		await this.#protocol?.drain();
 		const network = this.#network;
 		this.#network = undefined;
@@ -343,8 +395,7 @@ export class Federation {
 		switch (output.kind) {
 			case "charter": {
 				// Before the links, so that a crash cannot leave a member that skipped the confirmation.
-				if (this.#chain === undefined)
-					await this.confirmation.record(!needsConfirmation(output.chain, self.peer));
+				if (this.#chain === undefined) await this.#recordAdmission(output.chain);
 				await this.#persistLinks(output.chain);
 				this.#setChain(output.chain);
 				const { head } = output.chain;
@@ -381,10 +432,7 @@ export class Federation {
 						...(output.expelledFor === undefined ? {} : { expelledFor: output.expelledFor }),
 					},
 				});
-				log.warn(
-					{ version: output.version },
-					output.expelledFor === undefined ? "this node left the federation" : "this node was expelled",
-				);
+				log.warn({ version: output.version }, departureText(output));
 				await onLeft();
 				await this.#closeNetwork();
 				return;
@@ -437,10 +485,11 @@ export class Federation {
 		this.#candidacy = undefined;
 		this.#view.chain = chain;
 		this.#addresses?.hurry();
+		if (this.#isMember) this.#lastAddresses?.update();
 		this.#options.onCharter(chain.head.version);
 	}
 
-	#declaration(given: JsonObject, ticket?: Ticket): Declaration {
+	#declaration(given: JsonObject, ticket?: Pick<Ticket, "addresses">): Declaration {
 		const { self, organization, software, declaredRecords, network } = this.#options;
 		const parsed = declarationSchema.safeParse({
 			organization,
@@ -460,7 +509,13 @@ export class Federation {
 		if (this.#chain === undefined && this.#network === undefined && !this.#isStartingJoin) return;
 		throw new AlthingError(
 			"federation.already_member",
-			"this data directory already belongs to a federation or has asked to join one. Use a separate data directory for each federation",
+			"this data directory already belongs to a federation or has asked to join one. Use a separate data directory for each federation, or end this membership with `althing federation abandon`",
 		);
 	}
+}
+
+function departureText({ expelledFor, successor }: Extract<FederationOutput, { kind: "left" }>): string {
+	if (successor !== undefined)
+		return `${successor}, which was restored from this node's backup, has taken its seat`;
+	return expelledFor === undefined ? "this node left the federation" : "this node was expelled";
 }

@@ -4,6 +4,7 @@ import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import {
 	type CharterChain,
+	type Claim,
 	encodeFederationMessage,
 	type FederationMessage,
 	type FederationOutput,
@@ -20,7 +21,7 @@ import type { Store } from "../store/index.ts";
 import { MessageReader } from "./messageReader.ts";
 import { unreadableRuleText } from "./rules/enlargement.ts";
 
-const WRITE_AHEAD_KIND = defineRecordKind("federation", "discard");
+export const WRITE_AHEAD_KIND = defineRecordKind("federation", "discard");
 
 /** How long a departing node waits for its last messages to be delivered. */
 const LAST_WORDS_MS = 3_000;
@@ -45,6 +46,7 @@ interface Deps extends DriverOptions {
 	readonly network: Libp2pNetwork;
 	/** Replaces the machine's stored records. */
 	readonly writeAheads: readonly Uint8Array[] | undefined;
+	readonly claim: Claim | undefined;
 	/** Returns the stored chain, which a candidate lacks. */
 	readonly chain: () => CharterChain | undefined;
 	readonly onOutput: (output: FederationOutput) => Promise<void>;
@@ -68,6 +70,7 @@ export class MembershipDriver {
 		this.machine = new Membership({
 			self: deps.self,
 			chain: deps.chain(),
+			claim: deps.claim,
 			policy: { autoApprove: ({ change }) => deps.autoApproveMembers && change.kind === "join" },
 			writeAheads: deps.writeAheads ?? deps.records.get(WRITE_AHEAD_KIND) ?? [],
 			random: randomBytes,

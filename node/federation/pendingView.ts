@@ -5,6 +5,7 @@ import {
 	type CharterChain,
 	expiryOf,
 	type PendingRequest,
+	predecessorIn,
 	requestIdOf,
 } from "../../protocols/federation/index.ts";
 import type { JsonObject } from "../api/common.ts";
@@ -16,18 +17,20 @@ import { reviewAmendment } from "./rules/review.ts";
 export function pendingView(pending: PendingRequest, head: Charter, autoApproveJobs: boolean): PendingView {
 	const { request, requestId, approvals, rejections, approvalsNeeded } = pending;
 	const { change, author } = request;
-	const joins = change.kind === "join";
+	const joins = change.kind === "join" || change.kind === "succeed";
+	const replaces = predecessorIn(request);
 	const subject = change.kind === "expel" ? change.peer : author;
 	const departs = change.kind === "expel" || change.kind === "leave";
 	const member = departs ? head.members.find(({ peer }) => peer === subject) : undefined;
 	const expiresMs = expiryOf(request);
 	return {
 		requestId,
-		kind: change.kind === "rules" ? "amend" : change.kind,
+		kind: change.kind === "rules" ? "amend" : change.kind === "succeed" ? "join" : change.kind,
 		subject,
+		...(replaces && { replaces }),
 		...(member && { memberName: member.organization }),
 		...(joins ? { organization: change.declaration.organization } : {}),
-		sponsor: joins ? change.ticket.inviter : author,
+		sponsor: change.kind === "join" ? change.ticket.inviter : (replaces ?? author),
 		...(change.kind === "expel" ? { reason: change.reason } : {}),
 		requestedAt: request.requestedAt,
 		...(expiresMs === undefined ? {} : { expiresAt: new Date(expiresMs).toISOString() }),

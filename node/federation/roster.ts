@@ -28,6 +28,7 @@ export function namesIn({ links }: CharterChain): Map<PeerId, string> {
 	const names = new Map(links[0]?.charter.members.map(({ peer, organization }) => [peer, organization]));
 	for (const { charter } of links)
 		for (const { author, change } of charter.changes)
-			if (change.kind === "join") names.set(author, change.declaration.organization);
+			if (change.kind === "join" || change.kind === "succeed")
+				names.set(author, change.declaration.organization);
 	return names;
 }

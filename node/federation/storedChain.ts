@@ -10,7 +10,7 @@ import { defineRecordKind } from "../api/restoreRules.ts";
 
 export const LINKS = defineRecordKind("charter-link", {
 	subject: "Membership",
-	advice: "The node belongs to no federation until it joins again.",
+	advice: "The node is no member until the other members have approved its return.",
 });
 
 /**

@@ -6,6 +6,7 @@ import type { OpeningRequest } from "../api/federation/decryption.ts";
 import type { FederationView, PendingRequest } from "../api/federation/membership.ts";
 import type { InboxDetail } from "../api/operations/inbox.ts";
 import { AWAITED_BY_KEY } from "../federation/awaitedByKey.ts";
+import { successionWarnings } from "../federation/successionWarnings.ts";
 import { requestIdOf } from "../threshold/requests/openingRequestId.ts";
 import { factsOf } from "./facts.ts";
 
@@ -27,36 +28,41 @@ function charterRequest(request: PendingRequest, members: Members): InboxDetail 
 	const nameOf = (id: string) => distinctName(members, id);
 	const { organization = nameOf(subject) } = request;
 	const declared = (request.declaration as Declaration | undefined)?.declared;
+	const { replaces } = request;
 	const joins = kind === "join";
+	const isInvited = joins && replaces === undefined;
 	const weakens = review?.differences.some(({ risk }) => risk !== undefined) === true;
 	const progress = request.awaitedByKey
 		? "in force, but the threshold key waits for approval"
 		: `${approvals.length} of ${approvalsNeeded} approvals`;
-	const warnings = joins
+	const warnings = isInvited
 		? ["Anyone who holds the invitation can ask to join. Confirm the peer ID with the organization."]
-		: (review?.warnings ?? []);
+		: (review?.warnings ?? successionWarnings(request, members));
 	// The other members' answers to a decided request are not kept.
-	const deciding = request.awaitedByKey ? members.filter(({ self }) => self) : members;
+	const deciding = members.filter(({ self, peer }) => (request.awaitedByKey ? self : peer !== replaces));
 	return {
 		id: request.requestId,
 		kind: "charter",
 		title:
 			kind === "amend"
 				? "Amend the charter"
-				: `${joins ? "Admit" : "Expel"} ${joins ? organization : nameOf(subject)}`,
+				: replaces !== undefined
+					? `Let ${organization} return from its backup`
+					: `${joins ? "Admit" : "Expel"} ${joins ? organization : nameOf(subject)}`,
 		askedBy: joins ? organization : nameOf(sponsor),
 		askedAt: request.requestedAt,
 		summary: `${progress}${weakens ? "; weakens privacy or security" : ""}`,
 		facts: factsOf({
-			"Invited by": joins ? nameOf(sponsor) : undefined,
+			"Invited by": isInvited ? nameOf(sponsor) : undefined,
 			"Peer ID": kind === "amend" ? undefined : subject,
+			"Former peer ID": replaces,
 			"Declared records": declared?.records?.toString(),
 			"Declared software": declared?.software,
-			[joins ? "Invitation expires" : "Request expires"]: request.expiresAt,
+			[isInvited ? "Invitation expires" : "Request expires"]: request.expiresAt,
 			Reason: request.reason,
 			"Approvals needed": request.awaitedByKey
 				? undefined
-				: `${approvalsNeeded} of ${members.length} members`,
+				: `${approvalsNeeded} of ${deciding.length}${replaces === undefined ? "" : " other"} members`,
 		}),
 		stated: [],
 		warnings: request.awaitedByKey ? [AWAITED_BY_KEY, ...warnings] : warnings,

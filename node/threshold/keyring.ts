@@ -33,7 +33,7 @@ import { ShareFile } from "./shareFile.ts";
 
 const CHANNEL = "keys";
 /** The journal record kind for write-ahead records. */
-const WRITE_AHEAD_KIND = defineRecordKind("threshold-key", "discard");
+export const KEY_WRITE_AHEAD_KIND = defineRecordKind("threshold-key", "discard");
 
 export interface KeyringOptions {
 	readonly self: SigningKey;
@@ -72,7 +72,7 @@ export class Keyring {
 		const machine = new ThresholdKeys({
 			self,
 			chain,
-			writeAheads: records.get(WRITE_AHEAD_KIND) ?? [],
+			writeAheads: records.get(KEY_WRITE_AHEAD_KIND) ?? [],
 			secrets,
 			hasApproved: options.hasApproved,
 			random: randomBytes,
@@ -221,7 +221,7 @@ export class Keyring {
 		return this.#write(async () => {
 			await this.#enterChange();
 			if (!isSecret) {
-				await this.#options.journal.append(WRITE_AHEAD_KIND, record);
+				await this.#options.journal.append(KEY_WRITE_AHEAD_KIND, record);
 				return;
 			}
 			await this.#file.write(record);

@@ -189,9 +189,8 @@ it("shows the results, and lets nobody continue or reuse anything", async () => 
 
 it("replaces the old identity in the federation", async () => {
 	await althing(north, "federation", "expel", "Harbor Hospital", "--reason", "lost its disk");
-	const request = await lakeside.until(
-		"the expulsion",
-		async () => (await lakeside.call("federation.pending", {})).pending[0],
+	const request = await lakeside.until("the expulsion", async () =>
+		(await lakeside.call("federation.pending", {})).pending.find(({ kind }) => kind === "expel"),
 	);
 	await althing(lakeside, "federation", "approve", request.requestId);
 	await north.untilFederation("two members", ({ members }) => members.length === 2);

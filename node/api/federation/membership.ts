@@ -64,6 +64,8 @@ export const pendingRequest = z.object({
 	subject: peerId,
 	/** The member that made the request or issued the invitation. */
 	sponsor: peerId.optional(),
+	/** Set if the peer was restored from this member's backup, and asks for its seat. `kind` is then `join`. */
+	replaces: peerId.optional(),
 	/** The name of the member that would leave or be expelled. `organization` names only a newcomer. */
 	memberName: z.string().optional(),
 	/** The reason for an expulsion. */

@@ -8,7 +8,13 @@ import { parseInteger, parsePositive, repeated } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { timeText } from "../common/text.ts";
 import { waitOption } from "../common/waiting.ts";
-import { decisionText, federationText, pendingText } from "../federation/federationText.ts";
+import type { AbandonFlags } from "../federation/abandoning.ts";
+import {
+	decisionText,
+	federationText,
+	noteMissingQuorum,
+	pendingText,
+} from "../federation/federationText.ts";
 import type { CreateFlags } from "../federation/founding.ts";
 import type { JoinFlags } from "../federation/joining.ts";
 import { awaitMembers } from "../federation/members.ts";
@@ -150,8 +156,11 @@ export function registerFederation(program: Command, bind: Bind): void {
 	bind(
 		federation.command("pending").description("list requests that are waiting for approval"),
 		async ({ client, out }) => {
-			const answer = await (await client()).call("federation.pending", {});
-			out.result(answer, ({ pending }) => pendingText(pending, out));
+			const node = await client();
+			const answer = await node.call("federation.pending", {});
+			const isReturning = answer.pending.some(({ replaces }) => replaces !== undefined);
+			const members = isReturning ? (await node.call("federation.show", {})).members : [];
+			out.result(answer, ({ pending }) => pendingText(pending, out, members));
 		},
 	);
 
@@ -232,9 +241,27 @@ export function registerFederation(program: Command, bind: Bind): void {
 	);
 
 	bind(federation.command("leave").description("leave the federation"), async ({ client, out }) => {
-		const left = await (await client()).call("federation.leave", {});
+		const node = await client();
+		const view = await node.call("federation.show", {});
+		const left = await node.call("federation.leave", {});
 		out.result(left, ({ requestId }) => `Asked to leave; request ${requestId}.`);
+		noteMissingQuorum(view, out);
 	});
+
+	bind<AbandonFlags>(
+		federation
+			.command("abandon")
+			.description("end a stopped node's membership without the others, and keep its ledger and results")
+			.option(
+				"--passphrase-file <file>",
+				"file with the node's passphrase (default: ALTHING_PASSPHRASE or a prompt)",
+			)
+			.option("--yes", "do not ask for confirmation; required without a terminal"),
+		async (session, _, flags) => {
+			const { abandon } = await import("../federation/abandoning.ts");
+			await abandon(session, flags);
+		},
+	);
 
 	bind<{ reason: string }>(
 		federation
@@ -242,7 +269,9 @@ export function registerFederation(program: Command, bind: Bind): void {
 			.description("propose expelling a member, by name, peer ID or short ID; requires a quorum's approval")
 			.requiredOption("--reason <text>", "reason to send to the other members"),
 		async ({ client, out }, [peer = ""], { reason }) => {
-			const proposed = await (await client()).call("federation.expel", { peer, reason });
+			const node = await client();
+			const proposed = await node.call("federation.expel", { peer, reason });
+			noteMissingQuorum(await node.call("federation.show", {}), out);
 			out.result(
 				proposed,
 				({ requestId }) => `Proposed. Request ${requestId} is waiting for the members' approval.`,

@@ -2,6 +2,7 @@
 import type { Rules } from "../../../protocols/federation/charter/rules.ts";
 import type { FederationView, PendingRequest } from "../../api/federation/membership.ts";
 import { AWAITED_BY_KEY } from "../../federation/awaitedByKey.ts";
+import { successionWarnings } from "../../federation/successionWarnings.ts";
 import type { Output } from "../common/output.ts";
 import { fields, printable, shortId, shortPeer, table, timeText } from "../common/text.ts";
 import { reviewText } from "../operations/reviewText.ts";
@@ -14,9 +15,13 @@ export function decisionText(request: PendingRequest): string {
 	const counts = `approved by ${approvals.length}, rejected by ${rejections.length}; ${approvalsNeeded} must approve.`;
 	const effect = approvals.length < approvalsNeeded ? "" : " It takes effect with the next charter version.";
 	return [
-		`${request.kind} of ${printable(subjectText(request))}: ${counts}${effect}`,
+		`${kindText(request)} of ${printable(subjectText(request))}: ${counts}${effect}`,
 		...reasonLines(request),
 	].join("\n");
+}
+
+function kindText({ kind, replaces }: PendingRequest): string {
+	return replaces === undefined ? kind : "return";
 }
 
 /** A member comes with its peer ID, because a restored node joins under the name of the one that is expelled. */
@@ -31,16 +36,24 @@ function reasonLines({ requestId, reason }: PendingRequest): string[] {
 	return [`Request ${shortId(requestId)} gives the reason ${printable(JSON.stringify(reason))}.`];
 }
 
-export function pendingText(pending: readonly PendingRequest[], out: Output): string {
+export function pendingText(
+	pending: readonly PendingRequest[],
+	out: Output,
+	members: FederationView["members"] = [],
+): string {
 	const amendments = pending.flatMap(({ requestId, review }) =>
 		review === undefined ? [] : `Request ${shortId(requestId)} changes:\n${reviewText(review, out)}`,
 	);
 	const decided = pending.flatMap(({ requestId, awaitedByKey }) =>
 		awaitedByKey ? `Request ${shortId(requestId)}: ${AWAITED_BY_KEY}` : [],
 	);
-	return [pendingTable(pending, out), ...pending.flatMap(reasonLines), ...decided, ...amendments].join(
-		"\n\n",
+	const returns = pending.flatMap((request) =>
+		successionWarnings(request, members).map((text) =>
+			printable(`Request ${shortId(request.requestId)}: ${text}`),
+		),
 	);
+	const reasons = pending.flatMap(reasonLines);
+	return [pendingTable(pending, out), ...reasons, ...returns, ...decided, ...amendments].join("\n\n");
 }
 
 function pendingTable(pending: readonly PendingRequest[], out: Output): string {
@@ -48,7 +61,7 @@ function pendingTable(pending: readonly PendingRequest[], out: Output): string {
 		["REQUEST", "KIND", "ORGANIZATION", "PEER", "APPROVALS", "NEEDED", "REQUESTED"],
 		pending.map((request) => [
 			shortId(request.requestId),
-			request.kind,
+			kindText(request),
 			request.organization ?? request.memberName,
 			shortPeer(request.subject),
 			request.approvals.length,
@@ -57,6 +70,16 @@ function pendingTable(pending: readonly PendingRequest[], out: Output): string {
 		]),
 		"No pending requests.",
 		out.colors.bold,
+	);
+}
+
+/** Says that a request will wait, and names the ways out if the absent members are lost. */
+export function noteMissingQuorum({ members, quorum }: FederationView, out: Output): void {
+	const connected = members.filter((member) => member.connected).length;
+	if (connected >= quorum) return;
+
+	out.note(
+		`The request needs the votes of ${quorum} members, and ${connected} ${connected === 1 ? "is" : "are"} connected. A member that has lost its disk returns with \`althing restore\`. If it has no backup, run \`althing federation abandon\`.`,
 	);
 }
 
@@ -97,6 +120,7 @@ export function federationText(view: FederationView, out: Output): string {
 		),
 		termsText(view.rules as Rules),
 	];
-	if (view.pending.length > 0) parts.push(`Waiting for approval:\n${pendingText(view.pending, out)}`);
+	if (view.pending.length > 0)
+		parts.push(`Waiting for approval:\n${pendingText(view.pending, out, view.members)}`);
 	return parts.join("\n\n");
 }

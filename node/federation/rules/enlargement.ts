@@ -1,16 +1,24 @@
 /** Keeps a rule out of the charter while a member could not read it, and keeps out a candidate that could not. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type Charter, type CharterChain, isLarge } from "../../../protocols/federation/index.ts";
+import {
+	type Charter,
+	type CharterChain,
+	isLarge,
+	predecessorIn,
+} from "../../../protocols/federation/index.ts";
 import { type Capability, lackedBy } from "../../../protocols/version.ts";
 import type { PeerRelease, Versions } from "../../network/port.ts";
 
 const MAX_NAMES = 5;
 
-/** A rule that earlier releases refuse. */
-interface NewerRule {
+/** Something in a charter that earlier releases refuse. */
+interface Addition {
 	readonly key: string;
 	readonly capability: Capability;
+}
+
+interface NewerRule extends Addition {
 	readonly isIn: (rules: Charter["rules"]) => boolean;
 }
 
@@ -39,9 +47,23 @@ export function requireUpgradedMembers(
 		requireReadable(added, head, self, versions);
 }
 
+/**
+ * Checks a succession before this member approves it.
+ * @throws AlthingError `federation.unworkable_rules`
+ */
+export function requireSuccessionReadable(
+	{ members }: Charter,
+	predecessor: PeerId,
+	self: PeerId,
+	versions: Pick<Versions, "of"> | undefined,
+): void {
+	const remaining = { members: members.filter(({ peer }) => peer !== predecessor) };
+	requireReadable({ key: "A restored member's return", capability: "succession" }, remaining, self, versions);
+}
+
 function requireReadable(
-	added: NewerRule,
-	head: Charter,
+	added: Addition,
+	head: Pick<Charter, "members">,
 	self: PeerId,
 	versions: Pick<Versions, "of"> | undefined,
 ): void {
@@ -61,6 +83,10 @@ function requireReadable(
 
 /** Returns why a candidate's release could not read the charter's versions, if it could not. */
 export function unreadableRuleText({ links }: CharterChain, release: PeerRelease): string | undefined {
+	const hasSuccession = links.some(({ charter }) => charter.changes.some(predecessorIn));
+	if (hasSuccession && lackedBy<Capability>(release, ["succession"]).length > 0)
+		return "this node's release cannot read a charter in which a member was restored. Upgrade the node, then join again";
+
 	const unreadable = NEWER_RULES.find(
 		({ capability, isIn }) =>
 			lackedBy(release, [capability]).length > 0 && links.some(({ charter }) => isIn(charter.rules)),

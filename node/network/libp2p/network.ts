@@ -172,6 +172,7 @@ export class Libp2pNetwork implements Network {
 			versions: this.versions,
 			payloads: new AheadReceiver({ payloads: this.#received, conduct: this.#conduct, members }),
 			classify,
+			introduce: (peer, introduction) => membership.introduce?.(peer, introduction),
 			hello: () => this.#hello(),
 			sendPayload: async (peer, blob, replyTo) => await sender.send(peer, await offerOf(blob, replyTo), blob),
 			onHello: ({ remotePeer }, hello) => {
@@ -406,7 +407,9 @@ export class Libp2pNetwork implements Network {
 	}
 
 	#hello(): Hello {
+		const { introduction } = this.#options.membership;
 		return {
+			...(introduction && { introduction }),
 			...this.versions.announced,
 			federation: this.#names.tag,
 			charterVersion: this.#options.charterVersion(),

@@ -15,6 +15,10 @@ export interface Membership {
 	classify(peer: PeerId): PeerClass;
 	/** Whether the peer has left or was expelled, and has not joined again. */
 	isFormerMember(peer: PeerId): boolean;
+	/** Considers what a peer that is no member sent in its hello. A restored node becomes a candidate this way. */
+	introduce?(peer: PeerId, introduction: Uint8Array): void;
+	/** What this node sends in its own hello, to be introduced. */
+	readonly introduction?: Uint8Array | undefined;
 	/** Returns the members, with addresses from the charter or the last run. May include this node. */
 	members(): readonly {
 		readonly peer: PeerId;

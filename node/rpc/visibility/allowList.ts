@@ -20,7 +20,7 @@ const RANGE = "deliveries{ first last }";
 const UPGRADE = "upgrade{ who to }";
 const SIGNATURE = "signature{ statement signature publicKey }";
 const REVIEW = "differences{ key before after risk } warnings refusal";
-const PENDING = `requestId kind subject sponsor memberName reason organization requestedAt expiresAt approvals rejections
+const PENDING = `requestId kind subject sponsor replaces memberName reason organization requestedAt expiresAt approvals rejections
 	approvalsNeeded awaitedByKey *declaration changes review{ ${REVIEW} }`;
 const FILES = "files{ name sizeBytes } sealedAt note";
 const OPENING = `id ${FILES} state reason needed agreed{ ${MEMBER} } waiting{ ${MEMBER} } refused{ ${MEMBER} reason } key`;

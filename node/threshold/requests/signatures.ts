@@ -41,6 +41,12 @@ const SIGNATURES = defineCollection("federation-signatures", signedStatementSche
 
 export type SignedStatement = z.infer<typeof signedStatementSchema>;
 
+/** Whether a stored value is a signature on a charter version, whose number the next federation would use again. */
+export function isCharterSignature({ collection, value }: { collection: string; value: unknown }): boolean {
+	const signed = collection === SIGNATURES.name ? signedStatementSchema.safeParse(value).data : undefined;
+	return signed !== undefined && subjectOf(signed.statement)?.kind === "charter";
+}
+
 /** Also works while this node is not a member. */
 export function storedSignature(
 	store: Pick<Store, "collection">,

@@ -23,6 +23,11 @@ export const federationEntries = {
 	"charter.confirmed": z
 		.object({ version: count, charterHash: digest })
 		.describe("A person confirmed that another member has this version of the charter."),
+	"charter.abandoned": z
+		.object({ federationId: label, version: count, charterHash: digest })
+		.describe(
+			"An operator ended this node's membership without the other members, at this version of the charter.",
+		),
 	"charter.proposed": z
 		.object({ request: label, charterVersion: count, ...amendment.shape })
 		.describe("A person proposed an amendment of the charter's rules, and thereby approved it."),

@@ -9,6 +9,7 @@ import {
 	newestOf,
 	type Spoken,
 } from "../../../../protocols/version.ts";
+import { bytesUpTo } from "../../../../protocols/wire.ts";
 import { malformed } from "../wire/frames.ts";
 
 /** The fields of a hello that describe the node's build. */
@@ -30,6 +31,8 @@ export interface Hello extends SpokenVersion {
 	readonly maxBlobBytes: number;
 	/** The memory that all members share for payload bytes without a grant. Stated with `payloads-ahead`. */
 	readonly aheadMemoryBytes?: number | undefined;
+	/** What makes a stranger a candidate without an invitation: see `Membership.introduce`. */
+	readonly introduction?: Uint8Array | undefined;
 }
 
 // Must be readable in every version, so that a mismatch can be explained.
@@ -55,6 +58,17 @@ const helloSchema = versionSchema.extend({
 	maxBlobBytes: z.number().int().positive(),
 	aheadMemoryBytes: z.number().int().nonnegative().optional(),
 });
+
+const introducedSchema = z.object({ introduction: bytesUpTo(512) });
+
+/** Returns the introduction in a stranger's hello, or undefined if the bytes hold none. */
+export function readIntroduction(bytes: Uint8Array): Uint8Array | undefined {
+	try {
+		return introducedSchema.safeParse(decodeOrThrow(bytes)).data?.introduction;
+	} catch {
+		return undefined;
+	}
+}
 
 /** Whether the parts of payloads get receipts between these two nodes. */
 export function usesReceipts(...both: readonly [Spoken, Spoken]): boolean {

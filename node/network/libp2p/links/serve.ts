@@ -31,6 +31,7 @@ import {
 	mismatchText,
 	type Refusal,
 	readHello,
+	readIntroduction,
 	usesReceipts,
 	VersionMismatch,
 } from "./hello.ts";
@@ -58,6 +59,8 @@ export interface ServeDeps {
 	readonly versions: Versions;
 	readonly payloads: PayloadIntake;
 	readonly classify: (peer: PeerId) => PeerClass;
+	/** See `Membership.introduce`. */
+	readonly introduce?: ((peer: PeerId, introduction: Uint8Array) => void) | undefined;
 	readonly hello: () => Hello;
 	/** Sends the payload of a response; resolves with its transfer id. */
 	readonly sendPayload: (peer: PeerId, blob: Uint8Array, replyTo: number) => Promise<string>;
@@ -85,6 +88,7 @@ export class ControlServer {
 		let greeted = false;
 		const wire: Wire = new Wire(stream, MAX_FRAME_BYTES, {
 			onFrame: (bytes) => {
+				if (!greeted && this.#deps.classify(peer) !== "member") this.#hearIntroduction(peer, bytes);
 				// Looked up at each message: the charter may have changed since the last one.
 				const peerClass = this.#deps.classify(peer);
 				if (peerClass === "stranger") {
@@ -135,6 +139,18 @@ export class ControlServer {
 			this.#deps.conduct.fault(peer, "network.malformed", FAULT_POINTS.serious);
 			throw error;
 		}
+	}
+
+	#hearIntroduction(peer: PeerId, bytes: Uint8Array): void {
+		let frame: Frame;
+		try {
+			frame = decodeFrame(bytes);
+		} catch {
+			// A stranger is turned away, and a candidate is blamed, as for any other frame.
+			return;
+		}
+		const introduction = frame.type === FRAME.hello ? readIntroduction(frame.body) : undefined;
+		if (introduction !== undefined) this.#deps.introduce?.(peer, introduction);
 	}
 
 	#turnAway(wire: Wire, peer: PeerId): void {

@@ -1,0 +1,57 @@
+/** `althing federation abandon`. */
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { type Abandoned, abandonFederation } from "../../backup/abandon.ts";
+import { readPassphrase } from "../../keystore/passphrase.ts";
+import { confirmOnTerminal } from "../common/prompt.ts";
+import type { Session } from "../common/session.ts";
+import { printable, shortId } from "../common/text.ts";
+
+export interface AbandonFlags {
+	readonly passphraseFile?: string;
+	readonly yes?: boolean;
+}
+
+const MAX_NAMES = 5;
+
+/** @throws AlthingError `usage.invalid`, `usage.cancelled`, and those of {@link abandonFederation} */
+export async function abandon({ dataDirectory, out }: Session, flags: AbandonFlags): Promise<void> {
+	if (!flags.yes && (out.json || !process.stdin.isTTY || !process.stdout.isTTY))
+		throw new AlthingError(
+			"usage.invalid",
+			"Abandoning a federation cannot be undone. To confirm it, pass --yes.",
+		);
+
+	const passphrase = await readPassphrase({ file: flags.passphraseFile });
+	const confirm = async (outcome: Abandoned) => {
+		if (!flags.yes) await confirmOnTerminal(out, questionText(outcome));
+	};
+	const abandoned = await abandonFederation({ dataDirectory, passphrase, confirm }).catch(
+		(error: unknown) => {
+			if (!hasCode(error, "lifecycle.already_running")) throw error;
+			throw new AlthingError(
+				"lifecycle.already_running",
+				"The node is running. Stop it, then repeat this command.",
+			);
+		},
+	);
+	out.result(abandoned, abandonedText);
+}
+
+function questionText({ federation, members, unfinished }: Abandoned): string {
+	const rest = members.length > MAX_NAMES ? ` and ${members.length - MAX_NAMES} more` : "";
+	const others =
+		members.length === 0 ? "" : ` with ${printable(members.slice(0, MAX_NAMES).join(", "))}${rest}`;
+	const jobs = unfinished.length === 0 ? "" : `, and its unfinished jobs (${unfinished.length}) fail`;
+	return `Abandon "${federation}"${others} for good? This node's key share is erased${jobs}.`;
+}
+
+function abandonedText({ federation, jobs, unfinished }: Abandoned): string {
+	return [
+		`This node has abandoned "${federation}". It keeps its datasets, ledger, audit log, models and jobs (${jobs}).`,
+		...(unfinished.length === 0
+			? []
+			: [`These jobs had not ended, and have failed: ${unfinished.map(shortId).join(", ")}.`]),
+		"Published schemas and standing approvals do not carry over to another federation. Schedules do.",
+		"Next, start the node, and run `althing federation create` or `althing federation join`.",
+	].join("\n");
+}

@@ -1,0 +1,27 @@
+/** The charters of the federations that this node has abandoned. */
+import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import { type ChainLink, charterHashText } from "../../protocols/federation/index.ts";
+import { defineRecordKind } from "../api/restoreRules.ts";
+
+/** A restored node has a new identity, which has never voted in them. */
+export const ABANDONED_LINKS = defineRecordKind("abandoned-charter-link", "discard");
+
+/**
+ * The node has dropped its votes in such a federation, so it could contradict them there.
+ * @param records the journal's records by kind
+ * @throws AlthingError `federation.abandoned`
+ */
+export function requireNotAbandoned(
+	records: ReadonlyMap<string, readonly Uint8Array[]>,
+	federationId: string,
+): void {
+	for (const record of records.get(ABANDONED_LINKS) ?? []) {
+		const { charter } = decodeCanonical(record) as unknown as ChainLink;
+		if (charter.version === 1 && charterHashText(charter) === federationId)
+			throw new AlthingError(
+				"federation.abandoned",
+				`This node has abandoned "${charter.federation}", and its identity cannot return there. For a new identity with the same ledger, back the node up and restore it.`,
+			);
+	}
+}
