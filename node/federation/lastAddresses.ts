@@ -19,13 +19,15 @@ const SECOND_LOOK_MS = 2_000;
 const MAX_DAILY_CHANGES = 8;
 const DAY_MS = 86_400_000;
 
+type Links = Pick<Libp2pNetwork, "allAddressesOf" | "peers" | "onPeerChange">;
+
 export async function readLastAddresses(store: Pick<Store, "collection">): Promise<Map<PeerId, string[]>> {
 	const entries = await Array.fromAsync(store.collection(LAST_ADDRESSES).entries());
 	return new Map(entries.map(([peer, { addresses }]) => [peer, addresses]));
 }
 
 export class LastAddresses {
-	readonly #network: Pick<Libp2pNetwork, "peers" | "onPeerChange">;
+	readonly #network: Links;
 	readonly #store: Pick<Store, "collection">;
 	readonly #onError: (error: unknown) => void;
 	readonly #unsubscribe: () => void;
@@ -34,11 +36,7 @@ export class LastAddresses {
 	#timer: NodeJS.Timeout | undefined;
 	#writing = Promise.resolve();
 
-	constructor(
-		network: Pick<Libp2pNetwork, "peers" | "onPeerChange">,
-		store: Pick<Store, "collection">,
-		onError: (error: unknown) => void,
-	) {
+	constructor(network: Links, store: Pick<Store, "collection">, onError: (error: unknown) => void) {
 		this.#network = network;
 		this.#store = store;
 		this.#onError = onError;
@@ -63,16 +61,19 @@ export class LastAddresses {
 	}
 
 	#enqueue(): void {
-		const peers = this.#network.peers().filter(({ connected }) => connected);
+		const peers = this.#network.peers().flatMap(({ peer, connected }) => (connected ? peer : []));
 		this.#writing = this.#writing.then(() => this.#write(peers)).catch(this.#onError);
 	}
 
-	async #write(peers: ReturnType<Libp2pNetwork["peers"]>): Promise<void> {
+	async #write(peers: readonly PeerId[]): Promise<void> {
 		this.#stored ??= await readLastAddresses(this.#store);
 		const day = Math.floor(Date.now() / DAY_MS);
+		const known = await Promise.all(
+			peers.map(async (peer) => [peer, await this.#network.allAddressesOf(peer)] as const),
+		);
 
 		const writes: Promise<unknown>[] = [];
-		for (const { peer, addresses: all } of peers) {
+		for (const [peer, all] of known) {
 			const [addresses, before = []] = [fitting(all), this.#stored.get(peer)];
 			const changes = this.#changes.get(peer);
 			const count = changes?.day === day ? changes.count : 0;

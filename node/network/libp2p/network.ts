@@ -370,6 +370,11 @@ export class Libp2pNetwork implements Network {
 		return found;
 	}
 
+	/** Returns every address that this node knows for a peer, starting with the last one that worked. */
+	async allAddressesOf(peer: PeerId): Promise<string[]> {
+		return [...new Set(await this.#dialer.allAddressesOf(peer))];
+	}
+
 	/** Adds addresses for a peer, e.g. from a ticket. Invalid multiaddrs are dropped. */
 	learn(peer: PeerId, addresses: readonly string[]): void {
 		if (this.#dialer.learn(peer, addresses) && !this.#links.open.has(peer)) this.#links.redialer.poke(peer);

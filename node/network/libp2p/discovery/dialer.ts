@@ -144,17 +144,20 @@ export class Dialer {
 		return connection;
 	}
 
-	/** Returns the addresses to dial, starting with the last one that worked. */
 	async #candidates(peer: PeerId): Promise<Multiaddr[]> {
+		const routes = this.#deps.relays.routesTo(peer, await this.allAddressesOf(peer));
+		return parseAll([...new Set(routes.map((address) => withPeer(address, peer)))]);
+	}
+
+	/** Like {@link addressesOf}, with those in the address book, and starting with the last one that worked. */
+	async allAddressesOf(peer: PeerId): Promise<string[]> {
 		const { working, announced } = await this.#deps.book().read(peer);
-		const known = [
+		return [
 			this.#reachedAt.get(peer) ?? [],
 			working,
 			this.addressesOf(peer),
 			announced.slice(0, MAX_LEARNED_ADDRESSES),
 		].flat();
-		const routes = this.#deps.relays.routesTo(peer, known);
-		return parseAll([...new Set(routes.map((address) => withPeer(address, peer)))]);
 	}
 }
 
