@@ -37,9 +37,11 @@ async function completed(name: string, members: FleetNode[]): Promise<string> {
 	return id;
 }
 
+const peerOf = async (node: FleetNode) => (await node.call("node.status", {})).peer;
+
 /** Resolves once these members, and no others, hold the federation's key. */
 async function keyOf(members: FleetNode[]): Promise<void> {
-	const wanted = members.map(({ peer }) => peer).sort();
+	const wanted = (await Promise.all(members.map(peerOf))).sort();
 	for (const node of members)
 		await node.until("a key", async () => {
 			const holders = (await node.call("keys.show", {})).key?.holders ?? [];
@@ -72,15 +74,16 @@ it("gives the founder its seat back after the partner's approval", async () => {
 
 	await althing(founder, "restore", join(fleet.base, "backup"), "--passphrase-file", founder.passphraseFile);
 	await founder.start();
+	const peer = await peerOf(founder);
 	const [request] = (await partner.untilFederation("a request", ({ pending }) => pending.length > 0)).pending;
 	// The fleet's nodes admit newcomers by policy, which must not extend to a seat.
 	expect(request).toMatchObject({
 		replaces: former,
-		subject: founder.peer,
+		subject: peer,
 		approvals: [],
 		approvalsNeeded: 1,
 	});
-	expect(await althing(partner, "federation", "pending")).toContain(`new peer ID is ${founder.peer}`);
+	expect(await althing(partner, "federation", "pending")).toContain(`new peer ID is ${peer}`);
 	expect(await althing(partner, "inbox")).toContain("return from its backup");
 
 	await founder.stop();
