@@ -4,6 +4,7 @@ import type { z } from "zod";
 import type { requestRecordSchema } from "../../src/compliance/registers/requests.ts";
 import type { NodeEvent } from "./call.ts";
 import type { WitnessingView } from "./compliance/auditProofs.ts";
+import type { CheckView } from "./compliance/automaticChecks.ts";
 import type { assessmentView } from "./compliance/controls.ts";
 import type { BudgetAccount } from "./data/budget.ts";
 import type { FederationView } from "./federation/membership.ts";
@@ -18,6 +19,7 @@ type NoParams = Record<string, never>;
 
 /** The methods that integrations use. A test checks these types against the method registry. */
 export interface LocalMethods {
+	"audit.checks": { params: NoParams; result: { checks: CheckView[] } };
 	"audit.witnesses": { params: NoParams; result: WitnessingView };
 	"budget.tree": { params: NoParams; result: { accounts: BudgetAccount[] } };
 	"compliance.status": { params: { observe?: boolean }; result: z.output<typeof assessmentView> };

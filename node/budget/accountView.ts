@@ -1,6 +1,5 @@
 /** Converts ledger accounts to the admin RPC's types. */
 import { type Account, periodEndsAt } from "../../src/privacy/budget/account.ts";
-import type { ChargeView } from "../../src/privacy/budget/charges.ts";
 import { deliveriesOf } from "../../src/privacy/budget/deliveries.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { mechanismOf } from "../../src/privacy/budget/report.ts";
@@ -75,19 +74,22 @@ export function deliveryBalance(ledger: BudgetLedger, id: string, deliveries: re
 	};
 }
 
-const MAX_CHARGES = 1000;
+const CHARGES_PER_PAGE = 1000;
 
 /**
  * @param id the name of an existing account
- * @param charges the charges under it, oldest first
+ * @param before lists the last charges among this many of the oldest. By default, the latest are listed.
  */
-export function budgetView(ledger: BudgetLedger, id: string, charges: readonly ChargeView[]): Budget {
+export function budgetView(ledger: BudgetLedger, id: string, before = Infinity): Budget {
+	const { charges, count } = ledger.totals.latestCharges(id, CHARGES_PER_PAGE, before);
+	const olderCharges = Math.min(before, count) - charges.length;
 	return {
 		...accountView(ledger, id),
 		dataset: id,
 		epsilonPlanned: finite(ledger.totals.epsilonIfPlanned(id)),
-		chargeCount: charges.length,
-		charges: charges.slice(-MAX_CHARGES).map((charge) => ({
+		chargeCount: count,
+		...(olderCharges > 0 && { olderCharges }),
+		charges: charges.map((charge) => ({
 			at: charge.at,
 			job: charge.jobId,
 			round: charge.round,

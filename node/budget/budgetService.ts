@@ -1,13 +1,11 @@
 /** The budget service behind the admin RPC, which shows, changes and audits privacy budgets. */
 
-import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { SigningKey } from "../../crypto/primitives/identity.ts";
 import type { Account } from "../../src/privacy/budget/account.ts";
-import { auditLedger } from "../../src/privacy/budget/audit.ts";
 import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
-import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
-import { type LedgerEntry, parseEntry } from "../../src/privacy/budget/records.ts";
+import { excessNotice } from "../../src/privacy/budget/excess.ts";
+import type { LedgerEntry } from "../../src/privacy/budget/records.ts";
 import type { CallContext } from "../api/call.ts";
 import type {
 	Budget,
@@ -16,6 +14,7 @@ import type {
 	BudgetDelegation,
 	BudgetLimits,
 	BudgetOpening,
+	BudgetQuery,
 	BudgetReport,
 	BudgetReportQuery,
 	BudgetService,
@@ -27,9 +26,8 @@ import type {
 } from "../api/data/budget.ts";
 import type { Store } from "../store/index.ts";
 import { accountView, budgetView } from "./accountView.ts";
+import { LedgerAudits } from "./audits/ledgerAudits.ts";
 import type { Budgets } from "./budgets.ts";
-import { readExecuted } from "./executed.ts";
-import { BUDGET_KIND } from "./ledgerRecords.ts";
 import { reportOf } from "./reporting.ts";
 import { isFrozenByRestore, UNFREEZE_NOTICE } from "./restoreFreeze.ts";
 import { statedBudget } from "./statedBudget.ts";
@@ -39,22 +37,24 @@ export interface LocalBudgetServiceOptions {
 	readonly store: Store;
 	/** This node's signing key. */
 	readonly key: SigningKey;
+	/** The audits that the node also runs by itself. By default, the service has its own. */
+	readonly audits?: LedgerAudits;
 }
 
 export class LocalBudgetService implements BudgetService {
 	readonly #options: LocalBudgetServiceOptions;
+	#audits: LedgerAudits | undefined;
 
 	constructor(options: LocalBudgetServiceOptions) {
 		this.#options = options;
+		this.#audits = options.audits;
 	}
 
-	async show({ dataset }: { dataset?: string | undefined }): Promise<Budget[]> {
-		const { budgets } = this.#options;
-		if (dataset !== undefined) return this.completed([await this.#detail(dataset)]);
-		const { ledger } = budgets;
-		const charges = Map.groupBy(ledger.history(), (charge) => charge.dataset);
+	async show({ dataset, chargesBefore }: BudgetQuery): Promise<Budget[]> {
+		if (dataset !== undefined) return this.completed([await this.#detail(dataset, chargesBefore)]);
+		const { ledger } = this.#options.budgets;
 		const datasets = ledger.accounts().filter(({ kind }) => kind === "dataset");
-		return this.completed(datasets.map(({ id }) => budgetView(ledger, id, charges.get(id) ?? [])));
+		return this.completed(datasets.map(({ id }) => budgetView(ledger, id)));
 	}
 
 	async tree(): Promise<BudgetAccount[]> {
@@ -152,17 +152,19 @@ export class LocalBudgetService implements BudgetService {
 		return timeView(await this.#options.budgets.confirmTime(personOf(context)));
 	}
 
-	/**
-	 * Audits the ledger. A round may settle while records are being read, so a difference counts only if a
-	 * second pass confirms it.
-	 */
-	async audit(): Promise<BudgetAudit> {
-		const log = this.#options.store.audit;
-		const logSize = log.size;
-		const found = await this.#auditTwice();
-		const facts = { differences: found.differences.length, overdrawn: found.overdrawn.length, logSize };
-		await log.append({ type: "observed.ledger", facts });
-		return found;
+	async audit({ signal }: Pick<CallContext, "signal"> = new AbortController()): Promise<BudgetAudit> {
+		const { budgets, store, key } = this.#options;
+		this.#audits ??= new LedgerAudits({ budgets, store, self: key.peer });
+		const { differences, overdrawn, uncheckedRefunds = 0, ...counted } = await this.#audits.auditAll(signal);
+
+		const unchecked = `Refunds that cannot be checked: ${uncheckedRefunds}. They precede a restore that did not keep the rounds' decisions. To audit them, restore the same backup into another directory with this release.`;
+		const notices = [...(uncheckedRefunds === 0 ? [] : [unchecked]), ...(await this.#excesses())];
+		return {
+			...counted,
+			differences: [...differences],
+			overdrawn: [...overdrawn],
+			...(notices.length === 0 ? {} : { notices }),
+		};
 	}
 
 	/** Every account that the service returns passes through here, so that a subclass can add what the ledger lacks. */
@@ -170,60 +172,27 @@ export class LocalBudgetService implements BudgetService {
 		return views;
 	}
 
-	async #auditTwice(): Promise<BudgetAudit> {
-		const first = await this.#auditOnce();
-		if (first.differences.length === 0) return first;
-		const second = await this.#auditOnce();
-		const before = new Set(first.differences.map(({ message }) => message));
-		return { ...second, differences: second.differences.filter(({ message }) => before.has(message)) };
-	}
-
-	async #auditOnce(): Promise<BudgetAudit> {
-		const { store, key } = this.#options;
-		const executed = await readExecuted(store, key.peer);
-		const records: Uint8Array[] = [];
-		for await (const { body } of store.journal.replay(BUDGET_KIND)) records.push(body);
-		const {
-			differences,
-			overdrawn,
-			uncheckedRefunds = 0,
-			...counted
-		} = auditLedger(entriesIn(records), executed);
-		const unchecked = `Refunds that cannot be checked: ${uncheckedRefunds}. They precede a restore that did not keep the rounds' decisions. To audit them, restore the same backup into another directory with this release.`;
-		const notices = [...(uncheckedRefunds === 0 ? [] : [unchecked]), ...(await this.#excesses())];
-		return {
-			...counted,
-			differences: differences.map((one) => ({ ...one })),
-			overdrawn: [...overdrawn],
-			...(notices.length === 0 ? {} : { notices }),
-		};
-	}
-
 	/** Returns a notice for each job that has cost more than its stated epsilon. */
 	async #excesses(): Promise<string[]> {
 		const { budgets, store } = this.#options;
 		const notices: string[] = [];
-		for (const [jobId, charges] of Map.groupBy(budgets.ledger.history(), (charge) => charge.jobId)) {
-			if (!mayExceed(charges)) continue;
+		for (const [jobId, dataset] of budgets.ledger.totals.jobsThatMayExceed()) {
 			const { epsilon, delta } = (await store.jobs.get(jobId))?.privacyParameters ?? {};
 			if (typeof epsilon !== "number" || typeof delta !== "number") continue;
-			const notice = excessNotice(
-				await budgets.spentBy(charges[0]!.dataset, jobId, { epsilon, delta }),
-				epsilon,
-			);
+			const notice = excessNotice(await budgets.spentBy(dataset, jobId, { epsilon, delta }), epsilon);
 			if (notice !== undefined) notices.push(`Job ${jobId}: ${notice}`);
 		}
 		return notices;
 	}
 
 	/** Returns an account with its tight epsilon and its history of changes. */
-	async #detail(id: string): Promise<Budget> {
+	async #detail(id: string, chargesBefore?: number): Promise<Budget> {
 		this.#require(id);
 		const { budgets } = this.#options;
 		// Cache the tight accountant's results, which the view then uses.
 		await budgets.answers(budgets.ledger.totals.periodQueries(id));
 		return {
-			...budgetView(budgets.ledger, id, budgets.ledger.history(id)),
+			...budgetView(budgets.ledger, id, chargesBefore),
 			changes: budgets.changesOf(id).map(changeView),
 		};
 	}
@@ -252,11 +221,6 @@ export class LocalBudgetService implements BudgetService {
 function timeView({ wallMs, trustedMs, hasJumped }: Budgets["time"]): BudgetTime {
 	const text = (ms: number) => new Date(ms).toISOString();
 	return { clock: text(wallMs), trusted: text(trustedMs), jumped: hasJumped };
-}
-
-/** Parses entries lazily, because a long history would not fit in memory. */
-function* entriesIn(records: readonly Uint8Array[]): Generator<LedgerEntry> {
-	for (const record of records) yield parseEntry(decodeCanonical(record));
 }
 
 function changeView({ at, by, record: { type, ...details } }: LedgerEntry) {

@@ -18,10 +18,11 @@ import type {
 	RecordedExecution,
 } from "../../src/privacy/budget/audit.ts";
 import { ENTRY_KIND } from "../store/auditLog/tiles.ts";
-import { CHANGE_KIND, decodeChange, type Store } from "../store/index.ts";
+import type { Store } from "../store/index.ts";
 import { ALONE, decodeReleased } from "../store/jobRecords/centralRounds.ts";
 import { hasCohorts } from "../store/jobRecords/cohortJobs.ts";
-import { linesOf } from "../store/journal.ts";
+import { type JournalRecord, linesOf } from "../store/journal.ts";
+import { CHANGE_KIND, decodeChange } from "../store/reconcile.ts";
 import { BUDGET_KIND } from "./ledgerRecords.ts";
 import { decodeProofs, PROOFS_KIND } from "./restoredProofs.ts";
 
@@ -37,135 +38,191 @@ const MPC = "mpc/";
 const PSI = "psi/";
 /** Training jobs with secret-shared updates. */
 const ON_SHARES = "training_on_shares/";
+const JOB_KINDS: ReadonlySet<string> = new Set([TRAINING, AGREEMENT, GOSSIP, ALONE, MPC, PSI, ON_SHARES]);
+/** The collections that hold evidence, by job ID and by charge ID. */
+const JOBS = "jobs";
+const EXECUTIONS = "mechanism-executions";
 const RELEASED = { outcome: "released", attempt: 0, included: true, evaluated: false } as const;
 
-/** The fields of a recorded execution that the audit needs. */
+/** The fields of a recorded execution and of a job that the audit needs. */
 const executionSchema = z.object({ parameters: z.object({ event: z.unknown() }) });
+const withoutNoiseSchema = z.object({ privacyParameters: z.object({ mechanism: z.literal("none") }) });
+
+type Written = Pick<JournalRecord, "kind" | "body">;
+/** A round whose `isPrivate` is absent if it depends on the job's record, which may come later. */
+type ReadRound = Omit<CertifiedRound, "isPrivate"> & { readonly isPrivate?: boolean };
 
 /**
  * Reads all evidence in one pass over the journal. The index encrypts each execution separately, so reading
  * from it would be several times slower.
  * @param self this node's peer ID
  */
-export async function readExecuted(
-	store: Pick<Store, "journal" | "jobs" | "mechanismExecutions">,
-	self: PeerId,
-): Promise<Executed> {
-	const rounds: CertifiedRound[] = [];
-	const dead: DeadAttempt[] = [];
-	const readers = new Map<string, CertifiedRounds>();
-	const withCohorts = new Set<string>();
-	const computations = new Map<string, CompleteStages>();
-	const privacyOf = new Map<string, boolean>();
-	const isPrivate = async (jobId: string): Promise<boolean> => {
-		// A job without a record is treated as private, so its rounds must be paid for.
-		const known =
-			privacyOf.get(jobId) ?? (await store.jobs.get(jobId))?.privacyParameters.mechanism !== "none";
-		privacyOf.set(jobId, known);
-		return known;
-	};
-	const executions = new Map<string, RecordedExecution>();
-	let ledgerEntries = 0;
-	let entriesWithoutProofs = 0;
-	let restoreKeptProofs = false;
-	for await (const { kind, body } of store.journal.replay()) {
-		if (kind === BUDGET_KIND) ledgerEntries++;
-		if (kind === ENTRY_KIND && logsRestore(body) && !restoreKeptProofs) entriesWithoutProofs = ledgerEntries;
-		if (kind === PROOFS_KIND) {
-			// A restore writes these after the entries of all earlier restores, and drops their proofs.
-			const proofs = decodeProofs(body);
-			rounds.push(...proofs.rounds);
-			dead.push(...proofs.dead);
-			({ entriesWithoutProofs } = proofs);
-			restoreKeptProofs = true;
-			continue;
+export async function readExecuted(store: Pick<Store, "journal">, self: PeerId): Promise<Executed> {
+	const reader = new ExecutedReader(self);
+	for await (const record of store.journal.replay()) reader.take(record);
+	return reader.executed;
+}
+
+/** Returns the IDs of the jobs and charges about which {@link ExecutedReader} may learn from a record. */
+export function idsInEvidence({ kind, body }: Written): string[] {
+	if (kind === PROOFS_KIND) {
+		const { rounds, dead } = decodeProofs(body);
+		return [...new Set([...rounds, ...dead].map(({ jobId }) => jobId))];
+	}
+	if (kind === CHANGE_KIND) {
+		const { collection, key } = decodeChange(body);
+		return collection === JOBS || collection === EXECUTIONS ? [key] : [];
+	}
+	const [family, jobId] = splitKind(kind);
+	return JOB_KINDS.has(family) ? [jobId] : [];
+}
+
+/** Whether a restore wrote this record, which changes what the earlier ones have to prove. */
+export function marksRestore({ kind, body }: Written): boolean {
+	if (kind !== ENTRY_KIND) return kind === PROOFS_KIND;
+
+	// A byte search avoids parsing most batches of entries.
+	const type = "backup.restored";
+	if (!Buffer.from(body.buffer, body.byteOffset, body.length).includes(type)) return false;
+	return linesOf(body).some((line) => JSON.parse(Buffer.from(line).toString()).type === type);
+}
+
+/** Consumes journal records in order: all of them, or all that concern some jobs. */
+export class ExecutedReader {
+	readonly #self: PeerId;
+	readonly #rounds: ReadRound[] = [];
+	readonly #dead: DeadAttempt[] = [];
+	readonly #executions = new Map<string, RecordedExecution>();
+	readonly #trainings = new Map<string, CertifiedRounds>();
+	readonly #computations = new Map<string, CompleteStages>();
+	readonly #withCohorts = new Set<string>();
+	/** A job without a record is treated as private, so its rounds must be paid for. */
+	readonly #withoutNoise = new Set<string>();
+	#ledgerEntries = 0;
+	#entriesWithoutProofs = 0;
+	#restoreKeptProofs = false;
+
+	/** @param self this node's peer ID */
+	constructor(self: PeerId) {
+		this.#self = self;
+	}
+
+	get executed(): Executed {
+		return {
+			rounds: this.#rounds.map((round) => ({ isPrivate: !this.#withoutNoise.has(round.jobId), ...round })),
+			dead: this.#dead,
+			executions: [...this.#executions.values()],
+			entriesWithoutProofs: this.#entriesWithoutProofs,
+		};
+	}
+
+	/** @throws AlthingError if the record cannot be decoded */
+	take({ kind, body }: Written): void {
+		const [family, jobId] = splitKind(kind);
+		// Copied, because a view would keep its whole journal block in memory.
+		if (JOB_KINDS.has(family)) this.#takeOfJob(family, jobId, new Uint8Array(body));
+		else if (kind === BUDGET_KIND) this.#ledgerEntries++;
+		else if (kind === CHANGE_KIND) this.#takeChange(body);
+		else if (kind === PROOFS_KIND) this.#takeProofs(body);
+		else if (!this.#restoreKeptProofs && marksRestore({ kind, body }))
+			this.#entriesWithoutProofs = this.#ledgerEntries;
+	}
+
+	/** A restore writes these after the entries of all earlier restores, and drops their proofs. */
+	#takeProofs(body: Uint8Array): void {
+		const { rounds, dead, entriesWithoutProofs } = decodeProofs(body);
+		this.#rounds.push(...rounds);
+		this.#dead.push(...dead);
+		this.#entriesWithoutProofs = entriesWithoutProofs;
+		this.#restoreKeptProofs = true;
+	}
+
+	#takeChange(body: Uint8Array): void {
+		const { collection, key, value } = decodeChange(body);
+		if (collection === JOBS) {
+			if (withoutNoiseSchema.safeParse(value).success) this.#withoutNoise.add(key);
+			else this.#withoutNoise.delete(key);
+		} else if (collection === EXECUTIONS) {
+			if (value === undefined) this.#executions.delete(key);
+			else this.#executions.set(key, { chargeId: key, ...eventOf(value) });
 		}
-		if (kind === CHANGE_KIND) {
-			const { collection, key: chargeId, value } = decodeChange(body);
-			if (collection !== store.mechanismExecutions.name) continue;
-			if (value === undefined) executions.delete(chargeId);
-			else executions.set(chargeId, { chargeId, ...eventOf(value) });
-			continue;
+	}
+
+	#takeOfJob(family: string, jobId: string, body: Uint8Array): void {
+		const rounds = this.#rounds;
+		switch (family) {
+			case AGREEMENT:
+				if (hasCohorts([body])) this.#withCohorts.add(jobId);
+				return;
+			case GOSSIP:
+				for (const round of roundsReleased([body])) rounds.push({ ...RELEASED, jobId, round });
+				return;
+			case ALONE: {
+				const { round, attempt, metrics } = decodeReleased(body);
+				rounds.push({ ...RELEASED, jobId, round, attempt, evaluated: hasAny(metrics), isPrivate: true });
+				// A round is retried only if no earlier attempt recorded a release.
+				this.#buryBefore({ jobId, round, attempt });
+				return;
+			}
+			case MPC: {
+				const complete = this.#computations.get(jobId) ?? new CompleteStages();
+				this.#computations.set(jobId, complete);
+				const stage = complete.take(body);
+				if (stage?.attempt === undefined) return;
+				const { stage: round, attempt } = stage;
+				rounds.push({ ...RELEASED, jobId, round, attempt, othersUnopened: true, isPrivate: true });
+				// All parties have stored this attempt, so no other attempt will be revealed.
+				this.#buryBefore({ jobId, round, attempt });
+				return;
+			}
+			case PSI: {
+				const attempt = paidAnswerIn(body);
+				if (attempt !== undefined) rounds.push({ ...RELEASED, jobId, round: 0, attempt, isPrivate: true });
+				return;
+			}
+			case ON_SHARES: {
+				const applied = appliedIn(body);
+				if (applied === undefined) return;
+				const { round, attempt, metrics } = applied;
+				rounds.push({ ...RELEASED, jobId, round, attempt, evaluated: hasAny(metrics) });
+				return;
+			}
+			default:
+				this.#takeOfTraining(jobId, body);
 		}
-		if (kind.startsWith(AGREEMENT)) {
-			if (hasCohorts([body])) withCohorts.add(kind.slice(AGREEMENT.length));
-			continue;
-		}
-		if (kind.startsWith(GOSSIP)) {
-			const jobId = kind.slice(GOSSIP.length);
-			for (const round of roundsReleased([body]))
-				rounds.push({ ...RELEASED, jobId, round, isPrivate: await isPrivate(jobId) });
-			continue;
-		}
-		if (kind.startsWith(ALONE)) {
-			const jobId = kind.slice(ALONE.length);
-			const { round, attempt, metrics } = decodeReleased(body);
-			const evaluated = Object.keys(metrics).length > 0;
-			rounds.push({ ...RELEASED, jobId, round, attempt, evaluated, isPrivate: true });
-			// A round is retried only if no earlier attempt recorded a release.
-			for (let earlier = 0; earlier < attempt; earlier++) dead.push({ jobId, round, attempt: earlier });
-			continue;
-		}
-		if (kind.startsWith(MPC)) {
-			const jobId = kind.slice(MPC.length);
-			const complete = computations.get(jobId) ?? new CompleteStages();
-			computations.set(jobId, complete);
-			const stage = complete.take(body);
-			if (stage?.attempt === undefined) continue;
-			const { stage: round, attempt } = stage;
-			rounds.push({ ...RELEASED, jobId, round, attempt, othersUnopened: true, isPrivate: true });
-			// All parties have stored this attempt, so no other attempt will be revealed.
-			for (let earlier = 0; earlier < attempt; earlier++) dead.push({ jobId, round, attempt: earlier });
-			continue;
-		}
-		if (kind.startsWith(PSI)) {
-			const attempt = paidAnswerIn(body);
-			const jobId = kind.slice(PSI.length);
-			if (attempt !== undefined) rounds.push({ ...RELEASED, jobId, round: 0, attempt, isPrivate: true });
-			continue;
-		}
-		if (kind.startsWith(ON_SHARES)) {
-			const jobId = kind.slice(ON_SHARES.length);
-			const applied = appliedIn(body);
-			if (applied === undefined) continue;
-			const { round, attempt, metrics } = applied;
-			const evaluated = Object.keys(metrics).length > 0;
-			rounds.push({
-				...RELEASED,
-				jobId,
-				round,
-				attempt,
-				evaluated,
-				isPrivate: await isPrivate(jobId),
-			});
-			continue;
-		}
-		if (!kind.startsWith(TRAINING)) continue;
-		const jobId = kind.slice(TRAINING.length);
-		const certified = readers.get(jobId) ?? new CertifiedRounds(withCohorts.has(jobId));
-		readers.set(jobId, certified);
+	}
+
+	#takeOfTraining(jobId: string, body: Uint8Array): void {
+		const certified = this.#trainings.get(jobId) ?? new CertifiedRounds(this.#withCohorts.has(jobId));
+		this.#trainings.set(jobId, certified);
+
 		for (const { content, opened, unopened } of certified.take(decodeWriteAhead(body))) {
 			const { round, outcome, survivors, metrics } = content;
-			for (const attempt of unopened) dead.push({ jobId, round, attempt });
-			rounds.push({
+			for (const attempt of unopened) this.#dead.push({ jobId, round, attempt });
+			this.#rounds.push({
 				jobId,
 				round,
 				outcome,
 				...(opened === undefined ? {} : { attempt: opened, othersUnopened: true }),
-				included: survivors.includes(self),
-				evaluated: Object.keys(metrics).length > 0,
-				isPrivate: await isPrivate(jobId),
+				included: survivors.includes(this.#self),
+				evaluated: hasAny(metrics),
 			});
 		}
 	}
-	return { rounds, dead, executions: [...executions.values()], entriesWithoutProofs };
+
+	#buryBefore({ jobId, round, attempt }: DeadAttempt): void {
+		for (let earlier = 0; earlier < attempt; earlier++) this.#dead.push({ jobId, round, attempt: earlier });
+	}
 }
 
-/** Whether a batch of audit entries includes a restore. A byte search avoids parsing most batches. */
-function logsRestore(body: Uint8Array): boolean {
-	const type = "backup.restored";
-	if (!Buffer.from(body.buffer, body.byteOffset, body.length).includes(type)) return false;
-	return linesOf(body).some((line) => JSON.parse(Buffer.from(line).toString()).type === type);
+/** Splits a record kind after its first slash. The first part is empty if it has none. */
+function splitKind(kind: string): [family: string, jobId: string] {
+	const end = kind.indexOf("/") + 1;
+	return [kind.slice(0, end), kind.slice(end)];
+}
+
+function hasAny(metrics: object): boolean {
+	return Object.keys(metrics).length > 0;
 }
 
 /** Returns the execution's event, if the record stored one. */

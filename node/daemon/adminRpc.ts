@@ -2,7 +2,7 @@
 
 import { join, resolve } from "node:path";
 import { SOCKET_NAME } from "../api/paths.ts";
-import { LocalBudgetService } from "../budget/budgetService.ts";
+import { LedgerAudits } from "../budget/audits/ledgerAudits.ts";
 import { type Controls, startControls } from "../compliance/controls/controls.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import { type Integrations, startIntegrations } from "../integrations/integrations.ts";
@@ -22,6 +22,13 @@ export function socketPathOf(directory: string, { rpc }: NodeConfig): string {
 export async function startAdminRpc(node: NodeContext, parts: RunningParts, start: StartPart): Promise<void> {
 	const { directory, config, log, clock, events } = node;
 	const { audit } = parts.store;
+	const audits = new LedgerAudits({
+		store: parts.store,
+		budgets: parts.data.budgets,
+		self: node.self.peer,
+		watch: parts.auditProofs.watch,
+		runningJobs: () => parts.jobs.running,
+	});
 	const { server, rpc } = await start("rpc services", async () => {
 		const tokens = await openTokenStore({ directory, clock, audit });
 		const schedules = startSchedules(node, parts, tokens);
@@ -29,6 +36,7 @@ export async function startAdminRpc(node: NodeContext, parts: RunningParts, star
 		const services = servicesOf(node, parts, {
 			tokens,
 			schedules,
+			audits,
 			controls: () => controls.office(),
 			alerts: () => integrations.alerts(),
 			mlflow: () => integrations.mlflow(),
@@ -48,7 +56,9 @@ export async function startAdminRpc(node: NodeContext, parts: RunningParts, star
 		});
 		return { server, rpc, stop: () => schedules.stop() };
 	});
-	const controls: Controls = await start("controls", () => startNodeControls(node, parts, rpc.tokens));
+	const controls: Controls = await start("controls", () =>
+		startNodeControls(node, parts, rpc.tokens, audits),
+	);
 	const integrations: Integrations = await start("integrations", () =>
 		startIntegrations(
 			config,
@@ -85,18 +95,23 @@ function startSchedules(
 	});
 }
 
-function startNodeControls(node: NodeContext, parts: RunningParts, tokens: TokenStore): Controls {
-	const { store, data, membership, jobs } = parts;
+function startNodeControls(
+	node: NodeContext,
+	parts: RunningParts,
+	tokens: TokenStore,
+	audits: LedgerAudits,
+): Controls {
+	const { store, data, membership, jobs, auditProofs } = parts;
 	return startControls({
 		directory: node.directory,
 		store,
 		tokens,
 		datasets: data.datasets,
-		budgets: new LocalBudgetService({ budgets: data.budgets, store, key: node.self }),
+		audits,
+		watch: auditProofs.watch,
 		// Members count a candidate's request for their time as a fault.
 		network: () => membership.federation.chain && membership.federation.network,
 		runningJobs: () => jobs.running,
 		publish: (event) => node.events.publish(event),
-		log: node.log.child({ component: "controls" }),
 	});
 }

@@ -8,6 +8,7 @@ import { TrainAccounts } from "../analysis/trainAccounts.ts";
 import type { PeerView } from "../api/operations/node.ts";
 import type { Services } from "../api/services.ts";
 import { Approvals } from "../approvals/approvalService.ts";
+import type { LedgerAudits } from "../budget/audits/ledgerAudits.ts";
 import { Registers } from "../compliance/registers/registers.ts";
 import { Reports } from "../compliance/reporting/reports.ts";
 import { Curves } from "../curves/curves.ts";
@@ -40,8 +41,12 @@ export function servicesOf(
 	{
 		tokens,
 		schedules,
+		audits,
 		...onDemand
-	}: { tokens: TokenStore } & Pick<Services, "alerts" | "controls" | "mlflow" | "schedules">,
+	}: { tokens: TokenStore; audits: LedgerAudits } & Pick<
+		Services,
+		"alerts" | "controls" | "mlflow" | "schedules"
+	>,
 ): Services {
 	const { directory, config, self } = node;
 	let jobReports: ReturnType<Services["jobReports"]> | undefined;
@@ -114,7 +119,7 @@ export function servicesOf(
 		queries: new Queries({ store, pool: () => pool, datasets, budgets, policy: config.policy }),
 		train: new TrainAccounts({ self, config, store, pool, datasets, budgets }),
 		budgets: new NamedBudgets(
-			{ budgets, store, key: self, jobs },
+			{ budgets, store, key: self, jobs, audits },
 			{
 				organizations: () => new Map([...parts.data.formerJobs.names, ...federation.organizations()]),
 				roster: () => (federation.chain === undefined ? [] : rosterOf(federation.chain.head)),

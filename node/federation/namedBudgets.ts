@@ -8,6 +8,7 @@ import type {
 	Budget,
 	BudgetAccount,
 	BudgetLimits,
+	BudgetQuery,
 	BudgetReport,
 	BudgetReportQuery,
 } from "../api/data/budget.ts";
@@ -37,7 +38,7 @@ export class NamedBudgets extends LocalBudgetService {
 		this.#parts = options;
 	}
 
-	override async show(params: { dataset?: string | undefined }): Promise<Budget[]> {
+	override async show(params: BudgetQuery): Promise<Budget[]> {
 		const organizations = this.#names.organizations();
 		const budgets = await super.show(params);
 		return budgets.map((budget) => ({

@@ -17,6 +17,7 @@ import { jsonReply, type Reply, sendReply } from "../api/http/reply.ts";
 import { explainingTo } from "../api/jobs/codeFailure.ts";
 import { modelFormat } from "../api/jobs/models.ts";
 import type { Services } from "../api/services.ts";
+import { UNTIMED_METHODS } from "../api/untimedMethods.ts";
 import type { CallEntries } from "./auditEntries.ts";
 import type { DashboardOnDemand } from "./dashboard/onDemand.ts";
 import type { EventHub } from "./events.ts";
@@ -147,7 +148,8 @@ export class RpcApp {
 		const params = method.params.safeParse(given);
 		if (!params.success) throw invalidParams(method.name, explainIssues(method.params, given, params.error));
 		await calls?.logCall(exchange.caller, method.name);
-		const result = await this.#withinTime(exchange, method.timeoutMs ?? limits.callTimeoutMs, (call) =>
+		const timeoutMs = UNTIMED_METHODS.has(name) ? Infinity : (method.timeoutMs ?? limits.callTimeoutMs);
+		const result = await this.#withinTime(exchange, timeoutMs, (call) =>
 			explainingTo(call.caller, method.handler({ ...call, services, tokens, dashboard }, params.data)),
 		);
 		return jsonReply(visibleResult(method, result, exchange.caller.role));
@@ -217,7 +219,7 @@ export class RpcApp {
 	}
 
 	/**
-	 * Runs `work` under a time limit. Its signal also aborts when the client disconnects or the server stops.
+	 * Runs `work` under a time limit, or Infinity. Its signal also aborts when the client disconnects or the server stops.
 	 */
 	async #withinTime<T>(
 		{ request, caller }: Authenticated,
@@ -228,14 +230,15 @@ export class RpcApp {
 		const timeout = new AbortController();
 		const signal = AbortSignal.any([timeout.signal, request.signal, stopping]);
 		const late = Promise.withResolvers<never>();
-		const timer = setTimeout(() => {
+		const expire = () => {
 			late.reject(
 				new AlthingError("rpc.timeout", `The node did not finish within ${timeoutMs / 1000} s.`, {
 					timeoutMs,
 				}),
 			);
 			timeout.abort();
-		}, timeoutMs);
+		};
+		const timer = timeoutMs === Infinity ? undefined : setTimeout(expire, timeoutMs);
 		const stop = () => late.reject(new AlthingError("rpc.stopping", "The node is stopping."));
 		stopping.addEventListener("abort", stop, { once: true });
 		try {

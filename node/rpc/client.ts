@@ -13,6 +13,7 @@ import type { IncomingMessage } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";
 import type { NodeEvent, ProblemDocument } from "../api/call.ts";
 import { STARTING_CALL_MS, STARTING_METHODS } from "../api/jobs/slowStarts.ts";
+import { UNTIMED_METHODS } from "../api/untimedMethods.ts";
 import { USER_HEADER } from "../api/user.ts";
 import { sseEvents } from "./eventStreamReader.ts";
 import type { MethodName, ParamsOf, ResultOf } from "./methods/index.ts";
@@ -50,7 +51,9 @@ const STREAM_SILENCE_MS = 60_000;
 const MAX_ANSWER_BYTES = 500 * 1024 * 1024;
 const MAX_DOWNLOAD_BYTES = 2 * 1024 * 1024 * 1024;
 
+/** @returns 0 for no limit */
 function timeoutMsOf(method: MethodName): number {
+	if (UNTIMED_METHODS.has(method)) return 0;
 	return CALL_TIMEOUT_MS + (STARTING_METHODS.has(method) ? STARTING_CALL_MS : 0);
 }
 

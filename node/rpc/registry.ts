@@ -61,7 +61,7 @@ export interface Method<
 	readonly result: Result;
 	/** The method's error codes, in addition to those that all methods share. */
 	readonly errors?: readonly string[];
-	/** Overrides the server's default time limit. */
+	/** Overrides the server's default time limit. The methods of api/untimedMethods.ts have none. */
 	readonly timeoutMs?: number;
 	handler(context: MethodContext, params: z.output<Params>): Promise<z.input<Result>>;
 }

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { alarmReason } from "../../../src/audit/entryTypes/checkpoints.ts";
 import type { CallContext } from "../call.ts";
+import type { CheckView } from "./automaticChecks.ts";
 
 const note = z.string().describe("A signed note: c2sp.org/tlog-checkpoint");
 const required = z.int().describe("The number of cosignatures that the federation's policy requires");
@@ -66,4 +67,6 @@ export interface AuditProofService {
 	leaves(params: { from: number; to: number }): Promise<{ lines: string; next: number }>;
 	prove(params: { index: number }): Promise<{ proof: string; checkpoint: CheckpointView }>;
 	verify(): Promise<VerificationView>;
+	/** Returns how each automatic check stands. */
+	checks(): CheckView[];
 }

@@ -85,7 +85,9 @@ export const budget = budgetAccount.extend({
 	 */
 	epsilonPlanned: stated,
 	chargeCount: count,
-	/** The latest 1,000 charges, oldest first. Reports cover all charges. */
+	/** The number of charges before the listed ones, if any. Pass it as `chargesBefore` to get the next 1,000. */
+	olderCharges: count.optional(),
+	/** Up to 1,000 charges, oldest first. By default, the latest. */
 	charges: z.array(
 		z.object({
 			at: time,
@@ -109,6 +111,18 @@ export const budget = budgetAccount.extend({
 	/** Changes to the account, oldest first. Present only when a single account is requested. */
 	changes: z.array(z.object({ at: time, by: z.string(), change: z.string() })).optional(),
 });
+
+export const budgetQuery = z
+	.strictObject({
+		dataset: accountName.optional(),
+		chargesBefore: count
+			.optional()
+			.describe("List older charges: pass `olderCharges` of the previous answer"),
+	})
+	.refine(({ dataset, chargesBefore }) => chargesBefore === undefined || dataset !== undefined, {
+		path: ["chargesBefore"],
+		error: "requires `dataset`",
+	});
 
 export const unfrozenAccount = budgetAccount.extend({
 	/** Present if the freeze was a restore's: what the ledger lacks, and what to do about it. */
@@ -251,6 +265,7 @@ export const budgetAudit = z.object({
 
 export type BudgetAccount = z.infer<typeof budgetAccount>;
 export type Budget = z.infer<typeof budget>;
+export type BudgetQuery = z.infer<typeof budgetQuery>;
 export type BudgetLimits = z.infer<typeof budgetLimits>;
 export type BudgetDelegation = z.infer<typeof budgetDelegation>;
 export type UnfrozenAccount = z.infer<typeof unfrozenAccount>;
@@ -265,7 +280,7 @@ export type BudgetTime = z.infer<typeof budgetTime>;
 
 export interface BudgetService {
 	/** Returns the budgets of all datasets, or one account with its charges. Throws `budget.not_found`. */
-	show(params: { dataset?: string | undefined }, context: CallContext): Promise<Budget[]>;
+	show(params: BudgetQuery, context: CallContext): Promise<Budget[]>;
 	/** Returns all accounts, parents before their children. */
 	tree(context: CallContext): Promise<BudgetAccount[]>;
 	/** Throws `budget.below_spent` if the new limit is below the amount spent. */
@@ -292,6 +307,6 @@ export interface BudgetService {
 	state(params: BudgetStatementRequest, context: CallContext): Promise<StatedBudget>;
 	clock(context: CallContext): Promise<BudgetTime>;
 	confirmClock(context: CallContext): Promise<BudgetTime>;
-	/** Replays the journal and compares charges with executions. */
+	/** Replays the whole journal and compares charges with executions. */
 	audit(context: CallContext): Promise<BudgetAudit>;
 }

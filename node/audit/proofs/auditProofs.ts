@@ -8,6 +8,7 @@ import { logKeyOf, noteOf, witnessKeyOf } from "../../../protocols/audit/witness
 import type { CosignedHead, MemberKeys } from "../../../protocols/audit/witnessing/messages.ts";
 import { writeBundleHeader } from "../../../src/audit/bundle/bundleHeader.ts";
 import { formatEntryProof } from "../../../src/audit/bundle/entryProof.ts";
+import type { Entry } from "../../../src/audit/entry.ts";
 import { ambiguity, membersNamed } from "../../../src/audit/memberNames.ts";
 import { formatPolicy } from "../../../src/audit/notes/policy.ts";
 import { inclusionProof } from "../../../src/audit/tree/proofs.ts";
@@ -20,27 +21,38 @@ import type {
 	VerificationView,
 	WitnessingView,
 } from "../../api/compliance/auditProofs.ts";
+import type { CheckView } from "../../api/compliance/automaticChecks.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";
 import { noSuchEntry } from "../../store/auditLog/journalLog.ts";
+import { CheckWatch, type OnProgress, reportedByWatch } from "../checkWatch.ts";
 import { alarmView, witnessingChecks } from "./alarms.ts";
 import { Checkpoints, type CheckpointsOptions } from "./checkpoints.ts";
 import { verifyStoredLog } from "./storedLog.ts";
+import { type PartialVerification, partAfter } from "./verificationPlan.ts";
 
 const HOUR_MS = 3_600_000;
+/** Soon enough for a node that never runs for an hour, and late enough not to slow its start. */
+const FIRST_LOOK_MS = 10 * 60_000;
 const VERIFY_EVERY_MS = 24 * HOUR_MS;
 /** A page of leaves ends with the block that exceeds this many characters. */
 const PAGE_CHARACTERS = 2 ** 22;
 
 export class AuditProofs implements AuditProofService {
 	readonly checkpoints: Checkpoints;
+	/** Watches this verification, and the node's other automatic checks. */
+	readonly watch: CheckWatch;
 	readonly #options: CheckpointsOptions;
 	readonly #log: AuditLog;
 	readonly #stopping = new AbortController();
+	readonly #first = setTimeout(() => void this.#verifyWhenDue(), FIRST_LOOK_MS);
 	readonly #hourly = setInterval(() => void this.#verifyWhenDue(), HOUR_MS);
+	readonly #inTurn = oneAtATime();
 	#verifying: Promise<VerificationView> | undefined;
 
 	private constructor(options: CheckpointsOptions, checkpoints: Checkpoints) {
 		this.checkpoints = checkpoints;
+		this.watch = new CheckWatch(options.log);
 		this.#options = options;
 		this.#log = options.store.audit;
 	}
@@ -50,9 +62,10 @@ export class AuditProofs implements AuditProofService {
 	}
 
 	async stop(): Promise<void> {
+		clearTimeout(this.#first);
 		clearInterval(this.#hourly);
 		this.#stopping.abort();
-		await Promise.allSettled([this.#verifying]);
+		await this.#inTurn(() => {});
 		await this.checkpoints.stop();
 	}
 
@@ -117,14 +130,21 @@ export class AuditProofs implements AuditProofService {
 	}
 
 	async doctorChecks(): Promise<DoctorReport["checks"]> {
-		const checks = witnessingChecks(await this.witnesses(), this.checkpoints.lacksWitnesses);
-		const [last] = await this.#log.latest(1, { types: ["log.verified", "backup.restored"] });
-		if (last?.type !== "log.verified" || last.facts.holds) return checks;
+		const checks = [
+			...witnessingChecks(await this.witnesses(), this.checkpoints.lacksWitnesses),
+			...this.watch.doctorChecks(),
+		];
+		const last = await this.#lastVerification();
+		if (last === undefined || last.facts.holds) return checks;
 		const detail = `the verification of ${last.time} found ${last.facts.flaw}`;
 		return [
 			...checks,
 			{ name: "audit entries", state: "failed", detail, remedy: "run `althing audit verify` for details" },
 		];
+	}
+
+	checks(): CheckView[] {
+		return this.watch.list();
 	}
 
 	/**
@@ -170,17 +190,23 @@ export class AuditProofs implements AuditProofService {
 		return { proof: formatEntryProof({ leaf, index, hashes, note: checkpoint.note }), checkpoint };
 	}
 
-	/** Verifies the stored log and logs the result. Concurrent callers share one pass. */
+	/** Verifies the whole stored log and logs the result. Concurrent callers share one pass. */
 	verify(): Promise<VerificationView> {
-		this.#verifying ??= this.#verify().finally(() => {
+		this.#verifying ??= this.#watched((onProgress) => this.#verify(undefined, onProgress)).finally(() => {
 			this.#verifying = undefined;
 		});
 		return this.#verifying;
 	}
 
-	async #verify(): Promise<VerificationView> {
+	#watched<T>(check: (onProgress: OnProgress) => Promise<T>): Promise<T> {
+		return this.#inTurn(() => this.watch.run("log", check, this.#stopping.signal));
+	}
+
+	async #verify(partial: PartialVerification | undefined, onProgress: OnProgress): Promise<VerificationView> {
 		const { self, signed, alarms } = this.checkpoints.state;
-		let found = await verifyStoredLog(this.#log, logKeyOf(this.#keysOf(self)), signed, this.#stopping.signal);
+		const key = logKeyOf(this.#keysOf(self));
+		const { signal } = this.#stopping;
+		let found = await verifyStoredLog({ log: this.#log, key, signed, partial, signal, onProgress });
 		const alarm = alarms.get(self);
 		if (found.holds && alarm !== undefined) {
 			const { reason, message, remedy } = alarmView(alarm, this.#options.organization);
@@ -188,21 +214,23 @@ export class AuditProofs implements AuditProofService {
 			found = { ...found, holds: false, flaw: { code, message: `${message} ${remedy}` } };
 		}
 		if (found.flaw !== undefined) this.#options.log.error({ code: found.flaw.code }, found.flaw.message);
-		await this.#log.append({ type: "log.verified", facts: { ...found, flaw: found.flaw?.code } });
+		await this.#log.append({ type: "log.verified", facts: { ...found, flaw: found.flaw?.code, partial } });
 		return found;
 	}
 
 	async #verifyWhenDue(): Promise<void> {
-		try {
-			const recent = await this.#log.latest(1, {
-				types: ["log.verified"],
-				sinceMs: Date.now() - VERIFY_EVERY_MS + HOUR_MS,
-			});
-			if (recent.length === 0) await this.verify();
-		} catch (error) {
-			if (!this.#stopping.signal.aborted)
-				this.#options.log.error({ err: error }, "the audit log was not verified");
-		}
+		await this.#watched(async (onProgress) => {
+			const last = await this.#lastVerification();
+			// A time in the future, from a clock that was wrong, must not suspend the verification until then.
+			const ageMs = last === undefined ? Infinity : Math.abs(Date.now() - Date.parse(last.time));
+			if (ageMs > VERIFY_EVERY_MS - HOUR_MS) await this.#verify(partAfter(last?.facts), onProgress);
+		}).catch(reportedByWatch);
+	}
+
+	/** Returns the latest verification, unless the node was restored since. */
+	async #lastVerification(): Promise<Entry<"log.verified"> | undefined> {
+		const [last] = await this.#log.latest(1, { types: ["log.verified", "backup.restored"] });
+		return last?.type === "log.verified" ? last : undefined;
 	}
 
 	/**

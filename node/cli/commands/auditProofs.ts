@@ -2,6 +2,7 @@
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { CheckpointView, WitnessingView } from "../../api/compliance/auditProofs.ts";
+import { progressOf } from "../analyze/progress.ts";
 import { parseInteger } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { readInput } from "../common/inputFile.ts";
@@ -98,10 +99,13 @@ async function exportBundle({ client, out }: Session, options: ExportOptions): P
 	});
 	async function* pieces() {
 		yield header;
+		let show: ReturnType<typeof progressOf> | undefined;
 		for (let next = from; next < to; ) {
 			const page = await node.call("audit.leaves", { from: next, to });
 			yield page.lines;
 			next = page.next;
+			if (next < to && !out.json) show ??= progressOf("Exporting", process.stderr, undefined, "entries");
+			show?.(next - from, to - from);
 		}
 	}
 	await writeEvidence(output, pieces());

@@ -3,6 +3,7 @@ import { createReadStream } from "node:fs";
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { parseTime } from "../common/arguments.ts";
+import { withCheckProgress } from "../common/checkProgress.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind, Session } from "../common/session.ts";
@@ -39,7 +40,8 @@ export function registerAuditVerify(audit: Command, bind: Bind): void {
 }
 
 async function verifyStored({ client, out }: Session): Promise<void> {
-	const { flaw, ...found } = await (await client()).call("audit.verify", {});
+	const node = await client();
+	const { flaw, ...found } = await withCheckProgress(node, out, ["log"], node.call("audit.verify", {}));
 	if (flaw !== undefined) throw new AlthingError(flaw.code, flaw.message, found);
 	out.result(
 		found,

@@ -5,6 +5,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { unitNotes } from "../../../src/privacy/budget/unitText.ts";
 import type { Budget, BudgetAccount } from "../../api/data/budget.ts";
+import type { RpcClient } from "../../rpc/client.ts";
 import { parseDelta, parseInteger, parsePositive, parseTime } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
@@ -24,19 +25,26 @@ const LEGEND = [
 export function registerBudget(program: Command, bind: Bind): void {
 	const budget = program.command("budget").description("manage this organization's privacy budgets");
 
-	bind<{ charges?: true }>(
+	bind<{ charges?: true; all?: true }>(
 		budget
 			.command("show [account]")
 			.description("show limits and spending for one account or for all datasets")
-			.option("--charges", "list the account's charges one by one, instead of its latest jobs"),
-		async ({ client, out }, [dataset], { charges }) => {
+			.option("--charges", "list the account's charges one by one, instead of its latest jobs")
+			.addOption(
+				new Option("--all", "list all charges, instead of the latest 1,000").implies({ charges: true }),
+			),
+		async ({ client, out }, [dataset], { charges, all }) => {
 			if (charges && dataset === undefined)
 				throw new AlthingError(
 					"usage.invalid",
 					"--charges requires an account. `althing budget tree` lists them.",
 				);
 
-			const answer = await (await client()).call("budget.show", { dataset });
+			const node = await client();
+			const shown = await node.call("budget.show", { dataset });
+			const answer = all
+				? { budgets: await Promise.all(shown.budgets.map((one) => withAllCharges(node, one))) }
+				: shown;
 			out.result(answer, ({ budgets }) => {
 				const overview = [budgetTable(budgets, out), ...(budgets.length === 0 ? [] : LEGEND)].join("\n");
 				const [only] = budgets;
@@ -67,6 +75,16 @@ export function registerBudget(program: Command, bind: Bind): void {
 	registerAccounts(budget, bind);
 	registerBudgetReview(budget, bind);
 	registerBudgetProof(budget, bind);
+}
+
+async function withAllCharges(node: RpcClient, { olderCharges, ...budget }: Budget): Promise<Budget> {
+	const pages = [budget.charges];
+	for (let chargesBefore = olderCharges; chargesBefore !== undefined; ) {
+		const [page] = (await node.call("budget.show", { dataset: budget.dataset, chargesBefore })).budgets;
+		pages.unshift(page?.charges ?? []);
+		chargesBefore = page?.olderCharges;
+	}
+	return { ...budget, charges: pages.flat() };
 }
 
 /** Registers the commands that create and change accounts. */
@@ -386,7 +404,7 @@ function jobsText(budget: Budget, out: Output): string {
 
 function omissionText(shown: number, { chargeCount }: Budget): string {
 	if (shown >= chargeCount) return "";
-	return `\nThis covers ${shown} of ${chargeCount} charges. \`althing budget report\` covers all.`;
+	return `\nThis covers ${shown} of ${chargeCount} charges. \`--all\` lists all, and \`althing budget report\` sums them up.`;
 }
 
 function chargedUnit({ unit, sitesPerPerson }: Budget["charges"][number]): string | undefined {

@@ -4,6 +4,7 @@ import { type Command, Option } from "commander";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { BudgetAudit, BudgetReport } from "../../api/data/budget.ts";
 import { parseTime } from "../common/arguments.ts";
+import { withCheckProgress } from "../common/checkProgress.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
@@ -65,7 +66,8 @@ export function registerBudgetReview(budget: Command, bind: Bind): void {
 			.command("audit")
 			.description("replay the journal and check that charges match executions; exit code 1 if they differ"),
 		async ({ client, out }) => {
-			const audit = await (await client()).call("budget.audit", {});
+			const node = await client();
+			const audit = await withCheckProgress(node, out, ["ledger"], node.call("budget.audit", {}));
 			out.result(audit, auditText);
 			return audit.differences.length === 0 ? exitCodes.ok : exitCodes.failed;
 		},

@@ -16,6 +16,7 @@ import {
 } from "../../../src/compliance/reporting/formats.ts";
 import type { VerifiedReport } from "../../compliance/reporting/verifyReport.ts";
 import { parseInteger, parseTime } from "../common/arguments.ts";
+import { withCheckProgress } from "../common/checkProgress.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
 import { requireNew, unwritable, writeOutput } from "../common/outputFiles.ts";
@@ -99,7 +100,9 @@ async function report({ client, out }: Session, _: string[], options: ReportOpti
 	// Check first, so that the node does not log a report that is never delivered.
 	requireNew(output, force);
 	const asked = { laws: law, format, table, job, account, federation, from, to, logSize: entries };
-	const { base64, name, ...made } = await (await client()).call("compliance.report", asked);
+	const node = await client();
+	const making = node.call("compliance.report", asked);
+	const { base64, name, ...made } = await withCheckProgress(node, out, ["log", "controls"], making);
 	const file = output ?? basename(name);
 	await writeOutput(file, base64, force);
 	out.result({ file, ...made }, ({ logSize }) =>

@@ -5,6 +5,7 @@ import { LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
 import type { Scope } from "../../../src/compliance/assessment.ts";
 import { RECORD_KINDS, type RecordKind } from "../../api/compliance/recordKinds.ts";
 import { parseTime } from "../common/arguments.ts";
+import { withCheckProgress } from "../common/checkProgress.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind } from "../common/session.ts";
 import { fields } from "../common/text.ts";
@@ -23,7 +24,13 @@ export function registerStatus(compliance: Command, bind: Bind): void {
 			.option("--to <time>", "end of the period (exclusive)", parseTime),
 		async ({ client, out }, [id], { law, job, account, federation, from, to }) => {
 			const asked = { laws: law && [law], job, account, federation, from, to };
-			const assessment = await (await client()).call("compliance.status", asked);
+			const node = await client();
+			const assessment = await withCheckProgress(
+				node,
+				out,
+				["controls"],
+				node.call("compliance.status", asked),
+			);
 			const shown = assessment.laws
 				.flatMap(({ controls }) => controls)
 				.filter((control) => id === undefined || control.id === id.toUpperCase());

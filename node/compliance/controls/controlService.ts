@@ -29,9 +29,13 @@ export class LocalControlService implements ControlService {
 	readonly monitor: Monitor;
 	readonly #store: ControlParts["store"];
 
-	constructor(parts: ControlParts, stopping: AbortSignal) {
-		this.monitor = new Monitor(parts, stopping);
-		this.#store = parts.store;
+	private constructor(store: ControlParts["store"], monitor: Monitor) {
+		this.monitor = monitor;
+		this.#store = store;
+	}
+
+	static async open(parts: ControlParts, stopping: AbortSignal): Promise<LocalControlService> {
+		return new LocalControlService(parts.store, await Monitor.open(parts, stopping));
 	}
 
 	/** Logs the verdict of a privacy audit before the caller receives it. */

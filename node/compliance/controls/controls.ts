@@ -5,6 +5,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ControlService } from "../../api/compliance/controls.ts";
+import { reportedByWatch } from "../../audit/checkWatch.ts";
 import type { LocalControlService } from "./controlService.ts";
 import type { ControlParts } from "./parts.ts";
 
@@ -22,10 +23,12 @@ export function startControls(parts: ControlParts, pauseMs = PAUSE_MS): Controls
 	const stopping = new AbortController();
 	const { signal } = stopping;
 	let loaded: Promise<LocalControlService> | undefined;
+	const load = async () => (await import("./controlService.ts")).LocalControlService.open(parts, signal);
 	const office = () => {
-		loaded ??= import("./controlService.ts").then(
-			({ LocalControlService }) => new LocalControlService(parts, signal),
-		);
+		loaded ??= parts.watch.run("controls", load, signal).catch((error: unknown) => {
+			loaded = undefined;
+			throw error;
+		});
 		return loaded;
 	};
 
@@ -35,17 +38,14 @@ export function startControls(parts: ControlParts, pauseMs = PAUSE_MS): Controls
 		const { size } = audit;
 		await monitor.refresh(false);
 		const due = new AbortController();
-		const sleepMs = Math.min(LONGEST_SLEEP_MS, Math.max(0, monitor.nextDeadlineMs - Date.now()));
+		const sleepMs = Math.min(LONGEST_SLEEP_MS, Math.max(0, monitor.dueInMs));
 		const timer = setTimeout(() => due.abort(), sleepMs);
 		await audit.grownBeyond(size, AbortSignal.any([signal, due.signal]));
 		clearTimeout(timer);
 	}
 
 	async function watch(): Promise<void> {
-		while (!signal.aborted)
-			await pass().catch((error: unknown) => {
-				if (!signal.aborted) parts.log.warn({ err: error }, "failed to assess the compliance controls");
-			});
+		while (!signal.aborted) await pass().catch(reportedByWatch);
 	}
 
 	const watching = watch();
@@ -54,7 +54,7 @@ export function startControls(parts: ControlParts, pauseMs = PAUSE_MS): Controls
 		async stop() {
 			stopping.abort();
 			await watching;
-			await (await loaded)?.monitor.settled();
+			await (await loaded?.catch(reportedByWatch))?.monitor.settled();
 		},
 	};
 }

@@ -6,9 +6,10 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import { leafHash } from "../../../crypto/primitives/merkle.ts";
 import { decodeEntry, type Entry } from "../../../src/audit/entry.ts";
-import { Frontier } from "../../../src/audit/tree/frontier.ts";
+import { Frontier, type FrontierState } from "../../../src/audit/tree/frontier.ts";
 import type { LogIntegrity } from "../../../src/compliance/assessment.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
+import type { OnProgress } from "../../audit/checkWatch.ts";
 
 /** Reading this many entries blocks the event loop for a few milliseconds. */
 const ENTRIES_PER_TURN = 256;
@@ -16,17 +17,23 @@ const ENTRIES_PER_TURN = 256;
 export class LogReader {
 	readonly #log: Pick<AuditLog, "head" | "leaves">;
 	readonly #onEntry: (entry: Entry) => void;
-	readonly #tree = new Frontier();
+	readonly #tree: Frontier;
 	/** The result of the integrity check. Reading stops after a failure. */
 	integrity: LogIntegrity = { verified: true };
 
-	constructor(log: Pick<AuditLog, "head" | "leaves">, onEntry: (entry: Entry) => void) {
+	/** @param read the tree of the entries that were read before */
+	constructor(log: Pick<AuditLog, "head" | "leaves">, onEntry: (entry: Entry) => void, read?: FrontierState) {
+		this.#tree = new Frontier(read);
 		this.#log = log;
 		this.#onEntry = onEntry;
 	}
 
+	get read(): FrontierState {
+		return this.#tree.state();
+	}
+
 	/** Reads to the current end of the log. Calls must not overlap. Rejects when the signal aborts. */
-	async catchUp(signal: AbortSignal): Promise<void> {
+	async catchUp(signal: AbortSignal, onProgress?: OnProgress): Promise<void> {
 		if (!this.integrity.verified) return;
 		const tree = this.#tree;
 		const { size, root } = this.#log.head();
@@ -35,7 +42,9 @@ export class LogReader {
 				for (const leaf of leaves) {
 					this.#onEntry(decodeEntry(leaf));
 					tree.append(leafHash(leaf));
-					if (tree.size % ENTRIES_PER_TURN === 0) await setImmediate(undefined, { signal });
+					if (tree.size % ENTRIES_PER_TURN !== 0) continue;
+					onProgress?.(tree.size, size);
+					await setImmediate(undefined, { signal });
 				}
 			if (!equalBytes(tree.head().root, root))
 				this.integrity = { verified: false, problem: `its first ${size} entries do not give its root.` };

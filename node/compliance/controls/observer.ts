@@ -7,6 +7,7 @@ import { hasCode } from "../../../crypto/error.ts";
 import type { NewEntry } from "../../../src/audit/entry.ts";
 import { isDateOrHighAge } from "../../../src/compliance/checks/identifiers.ts";
 import { DAY_MS, type Evidence, type KeptType } from "../../../src/compliance/evidence/evidence.ts";
+import type { CheckName } from "../../api/compliance/automaticChecks.ts";
 import { locationOf } from "../../data/registered.ts";
 import { isOnDisk } from "../../data/sources/location.ts";
 import { askTime } from "../../federation/memberClocks.ts";
@@ -18,43 +19,40 @@ const MINUTE_MS = 60_000;
 /** The interval between checks of files and other members, unless a caller asks. */
 const THOROUGH_EVERY_MS = 10 * MINUTE_MS;
 const SOUGHT_TEXTS = 8;
-/** A replay blocks the event loop, so a longer journal is left to `althing budget audit`. */
-const MAX_REPLAYED_RECORDS = 20_000;
-/** The share of the node's time that automatic ledger replays may use. */
-const REPLAY_SHARE = 0.01;
 
 export class Observer {
 	readonly #parts: ControlParts;
 	readonly #known: Evidence;
+	readonly #stopping: AbortSignal;
 	#nextThoroughMs = 0;
-	#nextReplayMs = 0;
 
 	/**
 	 * @param known the evidence from the whole log, which must be current whenever {@link observe} is called
 	 */
-	constructor(parts: ControlParts, known: Evidence) {
+	constructor(parts: ControlParts, known: Evidence, stopping: AbortSignal) {
 		this.#parts = parts;
 		this.#known = known;
+		this.#stopping = stopping;
 	}
 
 	/**
-	 * Logs new observations. A failed one is skipped, so its last entry eventually goes stale and counts as no
+	 * Logs new observations. The watch reports one that fails, whose last entry eventually goes stale and counts as no
 	 * evidence.
 	 */
 	async observe(isAsked: boolean): Promise<void> {
 		const isThorough = isAsked || performance.now() >= this.#nextThoroughMs;
 		if (isThorough) this.#nextThoroughMs = performance.now() + THOROUGH_EVERY_MS;
-		const results = await Promise.allSettled([
-			this.#tokens(),
-			this.#connections(),
-			this.#datasets(isThorough),
-			this.#ledger(isAsked),
-			(isThorough || this.#known.latest("observed.clock") === undefined) && this.#clock(),
-			isThorough && this.#storage(),
-			isThorough && this.#cryptography(),
+		const { watch } = this.#parts;
+		const run = (name: CheckName, observe: () => Promise<void>) => watch.run(name, observe, this.#stopping);
+		await Promise.allSettled([
+			run("tokens", () => this.#tokens()),
+			run("connections", () => this.#connections()),
+			// A run that looks at no file must not clear the failure of one that did.
+			(isThorough || !watch.hasFailed("datasets")) && run("datasets", () => this.#datasets(isThorough)),
+			(isThorough || this.#known.latest("observed.clock") === undefined) && run("clock", () => this.#clock()),
+			isThorough && run("storage", () => this.#storage()),
+			isThorough && run("cryptography", () => this.#cryptography()),
 		]);
-		for (const result of results)
-			if (result.status === "rejected") this.#parts.log.warn({ err: result.reason }, "an observation failed");
 	}
 
 	async #tokens(): Promise<void> {
@@ -124,25 +122,6 @@ export class Observer {
 			if (hasCode(error, "data.changed")) return false;
 			throw error;
 		}
-	}
-
-	/** The ledger audit logs its own result. */
-	async #ledger(isAsked: boolean): Promise<void> {
-		const { budgets, store, runningJobs } = this.#parts;
-		const startMs = performance.now();
-		if (runningJobs() > 0 || store.journal.lastSequence > MAX_REPLAYED_RECORDS) return;
-		if (!isAsked && startMs < this.#nextReplayMs) return;
-		if (!this.#isReplayDue()) return;
-		await budgets.audit();
-		this.#nextReplayMs = startMs + (performance.now() - startMs) / REPLAY_SHARE;
-	}
-
-	#isReplayDue(): boolean {
-		const [last, before] = this.#known.all("observed.ledger").slice(-2).reverse();
-		// A query in progress looks like a difference, so a new difference triggers a second replay.
-		if (last?.facts.differences && !before?.facts.differences) return true;
-		const replayed = last?.facts.logSize ?? 0;
-		return [...this.#known.activities.values()].some(({ worked }) => worked && worked.last.index >= replayed);
 	}
 
 	async #enter(entry: NewEntry<KeptType>): Promise<void> {

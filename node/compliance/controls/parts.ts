@@ -2,8 +2,8 @@
 
 import type { TokenView } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
+import type { CheckWatch } from "../../audit/checkWatch.ts";
 import type { Datasets } from "../../data/datasets.ts";
-import type { Logger } from "../../logging/logger.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
 import type { Store } from "../../store/index.ts";
 
@@ -12,9 +12,10 @@ export interface ControlParts {
 	readonly store: Store;
 	readonly tokens: { list(): TokenView[]; isLive(tokenId: string): boolean };
 	readonly datasets: Pick<Datasets, "list" | "get" | "requireUnchanged">;
-	readonly budgets: { audit(): Promise<unknown> };
+	/** An audit logs its own result, and tells the watch of a failure. */
+	readonly audits: { auditNew(signal: AbortSignal): Promise<unknown> };
+	readonly watch: Pick<CheckWatch, "run" | "hasFailed">;
 	readonly network: () => Pick<Libp2pNetwork, "encryption" | "request" | "peers"> | undefined;
 	readonly runningJobs: () => number;
 	readonly publish: (event: { type: string; data: JsonObject }) => void;
-	readonly log: Pick<Logger, "warn">;
 }

@@ -1,6 +1,7 @@
 /** Methods that produce verifiable evidence from the audit log. */
 import { z } from "zod";
 import { checkpointView, verificationView, witnessingView } from "../../api/compliance/auditProofs.ts";
+import { checkView } from "../../api/compliance/automaticChecks.ts";
 import { defineMethod } from "../registry.ts";
 
 const roles = ["privacy_officer", "auditor"] as const;
@@ -87,7 +88,14 @@ export const auditProofMethods = [
 		roles,
 		params: z.strictObject({}),
 		result: verificationView,
-		timeoutMs: 140_000,
 		handler: ({ services }) => services.auditProofs.verify(),
+	}),
+	defineMethod({
+		name: "audit.checks",
+		summary: "Show whether each of the node's automatic checks can run, and how far a running one has read",
+		roles,
+		params: z.strictObject({}),
+		result: z.object({ checks: z.array(checkView) }),
+		handler: async ({ services }) => ({ checks: services.auditProofs.checks() }),
 	}),
 ] as const;

@@ -4,10 +4,8 @@ import { profileSchema, reason } from "../../../src/audit/declarations/organizat
 import * as schemas from "../../api/compliance/controls.ts";
 import { defineMethod } from "../registry.ts";
 
-/** The first call after start-up may have to read the whole log. */
-const timeoutMs = 140_000;
-const reading = { roles: ["privacy_officer", "auditor"], timeoutMs } as const;
-const declaring = { roles: ["privacy_officer"], timeoutMs } as const;
+const reading = { roles: ["privacy_officer", "auditor"] } as const;
+const declaring = { roles: ["privacy_officer"] } as const;
 
 export const controlMethods = [
 	defineMethod({

@@ -22,7 +22,6 @@ export const reportMethods = [
 			"compliance.entries_not_found",
 			"compliance.report_too_large",
 		],
-		timeoutMs: 600_000,
 		handler: async (context, { format, table, logSize, ...asked }) => {
 			const { auditProofs, controls, reports } = context.services;
 			// Both calls write their findings to the audit log, so the report reflects the node's current state.

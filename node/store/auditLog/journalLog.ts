@@ -72,7 +72,9 @@ export class JournalLog implements AuditLog {
 		const marks = written
 			.map((body) => decodeCanonical(body) as unknown as Mark)
 			.filter((mark) => mark.journal === journal.id);
-		const log = new JournalLog(journal, marks, earlierRecords);
+		// A tile without its list of jobs would be read in every search for a job, so such marks are rebuilt once.
+		const isComplete = marks.every(({ previous }) => previous?.topics.jobs !== null);
+		const log = new JournalLog(journal, isComplete ? marks : [], earlierRecords);
 		if (written.length > 0) await log.#readFromLastMark();
 		return log;
 	}
@@ -129,7 +131,10 @@ export class JournalLog implements AuditLog {
 		if (tile === undefined || this.#lastTile.size === TILE_ENTRIES) {
 			const previous = tile && { hash: this.#lastTile.head().root, topics: tile.topics };
 			const mark: Mark = { journal: this.#journal.id, after, previous };
-			this.#journal.append(MARK_KIND, encodeCanonical(mark as never)).catch(reportedByNextAppend);
+			const replaces = previous === undefined;
+			this.#journal
+				.append(MARK_KIND, encodeCanonical(mark as never), { replaces })
+				.catch(reportedByNextAppend);
 			tile = { after, topics: noTopics() };
 			this.#tiles.push(tile);
 			this.#lastTile = new Frontier();

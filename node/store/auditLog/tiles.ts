@@ -22,12 +22,11 @@ export const RECENT_ENTRIES = 8 * TILE_ENTRIES;
 
 /** An id prefix of this length distinguishes most jobs, even after `tuning-`. */
 const JOB_CHARACTERS = 10;
-const MAX_JOBS = 32;
 
 /** The types, jobs and time range of a tile's entries, which let a search skip the tile. */
 export interface Topics {
 	readonly types: string[];
-	/** Job id prefixes, or null if there are too many to list. */
+	/** Job id prefixes. Earlier releases wrote null for more than 32. */
 	jobs: string[] | null;
 	earliestMs: number;
 	latestMs: number;
@@ -49,8 +48,7 @@ export function noTopics(): Topics {
 export function addTopics(topics: Topics, { type, job, time }: Entry): void {
 	if (!topics.types.includes(type)) topics.types.push(type);
 	const beginning = job?.slice(0, JOB_CHARACTERS);
-	if (beginning !== undefined && topics.jobs?.includes(beginning) === false)
-		topics.jobs = topics.jobs.length < MAX_JOBS ? [...topics.jobs, beginning] : null;
+	if (beginning !== undefined && topics.jobs?.includes(beginning) === false) topics.jobs.push(beginning);
 	const timeMs = Date.parse(time);
 	topics.earliestMs = Math.min(topics.earliestMs, timeMs);
 	topics.latestMs = Math.max(topics.latestMs, timeMs);

@@ -4,6 +4,12 @@ PASS_SECONDS <- 86430
 # These may wait for a trainer's code to load, for up to the node's `bundles.startMinutes`.
 STARTING_METHODS <- c("job.approve", "job.check", "job.keys", "job.plan", "job.submit", "schedule.add", "trainer.check")
 STARTING_SECONDS <- 90150
+# These may read the node's whole journal or audit log, and have no time limit.
+UNTIMED_METHODS <- c(
+  "audit.verify", "budget.audit", "compliance.agreement", "compliance.applicability", "compliance.attest",
+  "compliance.profile", "compliance.records", "compliance.report", "compliance.review", "compliance.status",
+  "compliance.withdraw"
+)
 # As long as any other method of the node may take, and a little more.
 CALL_SECONDS <- 150
 
@@ -103,7 +109,7 @@ perform <- function(wire, path, seconds, body = NULL, headers = list()) {
   request <- do.call(httr2::req_options, c(list(request), wire$options))
   request <- httr2::req_headers(request, Authorization = paste("Bearer", wire$token), `Althing-User` = user_header())
   if (length(headers) > 0) request <- do.call(httr2::req_headers, c(list(request), headers))
-  request <- httr2::req_timeout(request, seconds)
+  if (is.finite(seconds)) request <- httr2::req_timeout(request, seconds)
   request <- httr2::req_error(request, is_error = function(response) FALSE)
   if (!is.null(body)) request <- httr2::req_body_raw(request, body$bytes, body$type)
   tryCatch(httr2::req_perform(request), error = function(error) stop(unreachable(wire$where, error)))
@@ -118,6 +124,7 @@ call_method <- function(wire, method, parameters) {
   body <- list(bytes = charToRaw(json_of(parameters)), type = "application/json")
   seconds <- if (method %in% PASS_METHODS) PASS_SECONDS else CALL_SECONDS
   if (method %in% STARTING_METHODS) seconds <- STARTING_SECONDS
+  if (method %in% UNTIMED_METHODS) seconds <- Inf
   response <- accepted(perform(wire, paste0("/rpc/v1/", method), seconds, body))
   warn_about(answer_of(httr2::resp_body_string(response)))
 }

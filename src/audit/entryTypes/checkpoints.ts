@@ -30,8 +30,12 @@ export const checkpointEntries = {
 			holds: z.boolean(),
 			/** The error code, if verification failed. */
 			flaw: label.optional(),
+			/** Present if only the entries from `newFrom` on, and from `olderFrom` up to `olderTo`, were read. */
+			partial: z.object({ olderFrom: count, olderTo: count, newFrom: count }).optional(),
 		})
-		.describe("All entries were rehashed and compared with every checkpoint."),
+		.describe(
+			"The entries were rehashed and compared with their checkpoints: all of them, unless `partial` names a part.",
+		),
 	"log.alarm": z
 		.object({
 			/** Whose log it is. */

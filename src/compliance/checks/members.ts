@@ -71,17 +71,17 @@ export const memberChecks = {
 		holds: (jobs) =>
 			`The logged messages of ${jobs} were addressed only to organizations in a charter. This check does not cover relays or proxies, which carry messages in encrypted form.`,
 		cases: eachJob(({ name, recipients }, proposed, { log }) => {
-			if (recipients.size === 0) return [];
+			if (recipients.length === 0) return [];
 			const charters = log
 				.all("charter.changed")
 				.filter(({ facts }) => facts.federationId === proposed.facts.federationId);
 			const members = new Set(charters.flatMap(({ facts }) => facts.members.map(({ peer }) => peer)));
-			const strangers = [...recipients.keys()].filter((peer) => !members.has(peer));
+			const strangers = recipients.map(({ peer }) => peer).filter((peer) => !members.has(peer));
 			return judged(
 				name,
 				anyOf(strangers, (peers) => `sent messages to ${peers}, which no charter names`, "sent to"),
 				...charters,
-				...recipients.values(),
+				...recipients,
 			);
 		}),
 	},

@@ -3,7 +3,7 @@
  * kept in memory.
  */
 
-import type { Entry, FactsOf } from "../../audit/entry.ts";
+import type { Entry, EntryType, FactsOf } from "../../audit/entry.ts";
 import type { EntryRange } from "../assessment.ts";
 import { minuteText, quoted } from "../sentences.ts";
 import { type Phrase, reworded } from "../wordings.ts";
@@ -17,6 +17,38 @@ export interface Tally {
 	/** The index of the first entry that violated the rule. */
 	readonly brokenAt: number | undefined;
 }
+
+/** Where an entry is, which is all that a finding needs of most. */
+type Place = Pick<Entry, "index" | "time">;
+
+/** An activity as plain data. */
+export interface ActivityState
+	extends Pick<
+		Activity,
+		| "id"
+		| "dataset"
+		| "proposed"
+		| "accepted"
+		| "hasNamesake"
+		| "starts"
+		| "uses"
+		| "worked"
+		| "tallies"
+		| "recipients"
+	> {
+	readonly minimumCohort: number | undefined;
+	readonly unspent: ReadonlyMap<string, Unspent> | undefined;
+}
+
+type Unspent = Pick<FactsOf<"budget.charged">, "round" | "attempt">;
+
+/** The types of entry that an activity keeps whole. */
+export const KEPT_BY_ACTIVITIES: readonly EntryType[] = [
+	"job.proposed",
+	"job.accepted",
+	"job.started",
+	"data.used",
+];
 
 export type RoundRule = "withinLimit" | "paid" | "cohort" | "useLogged";
 
@@ -32,25 +64,35 @@ export class Activity {
 	readonly id: string;
 	/** The minimum number of contributors that the charter required when the activity first appeared. */
 	readonly #minimumCohort: number | undefined;
-	/** Charges that have neither paid for a release nor been refunded, as of their latest attempt. */
-	readonly #unspent = new Map<string, FactsOf<"budget.charged">>();
+	/** Charges that have neither paid for a release nor been refunded, as of their latest attempt, if any. */
+	#unspent: Map<string, Unspent> | undefined;
 	dataset: string | undefined;
 	proposed: Entry<"job.proposed"> | undefined;
 	accepted: Entry<"job.accepted"> | undefined;
 	/** Whether another job in the log has the same name. */
 	hasNamesake = false;
-	readonly starts: Entry<"job.started">[] = [];
-	readonly uses: Entry<"data.used">[] = [];
+	starts: readonly Entry<"job.started">[] = [];
+	uses: readonly Entry<"data.used">[] = [];
 	/** The first and last entries in the period that show work on records. */
-	worked: { readonly first: Entry; readonly last: Entry } | undefined;
+	worked: { readonly first: Place; readonly last: Place } | undefined;
 	/** The tallies of the reporting period. */
 	readonly tallies: Partial<Record<RoundRule, Tally>> = {};
-	/** The first entry of the period about messages to each peer. */
-	readonly recipients = new Map<string, Entry>();
+	/** The index of the period's first entry about messages to each peer. */
+	recipients: readonly { readonly peer: string; readonly index: number }[] = [];
 
 	constructor(id: string, minimumCohort: number | undefined) {
 		this.id = id;
 		this.#minimumCohort = minimumCohort;
+	}
+
+	static fromState({ minimumCohort, unspent, ...known }: ActivityState): Activity {
+		const activity = Object.assign(new Activity(known.id, minimumCohort), known);
+		activity.#unspent = unspent && new Map(unspent);
+		return activity;
+	}
+
+	get state(): ActivityState {
+		return { ...this, minimumCohort: this.#minimumCohort, unspent: this.#unspent };
 	}
 
 	/** The subject of findings. It shows the ID only if the name is ambiguous or missing. */
@@ -85,10 +127,12 @@ export class Activity {
 	add(entry: Entry, isInPeriod: boolean): void {
 		const verdicts = this.#follow(entry);
 		if (!isInPeriod) return;
-		if (entry.type === "messages.sent" && !this.recipients.has(entry.facts.peer))
-			this.recipients.set(entry.facts.peer, entry);
+		const { index, time } = entry;
+		if (entry.type === "messages.sent" && !this.recipients.some(({ peer }) => peer === entry.facts.peer))
+			this.recipients = this.recipients.concat({ peer: entry.facts.peer, index });
 		if (verdicts === undefined) return;
-		this.worked = { first: this.worked?.first ?? entry, last: entry };
+		const last = { index, time };
+		this.worked = { first: this.worked?.first ?? last, last };
 		for (const [rule, holds] of Object.entries(verdicts) as [RoundRule, boolean][]) {
 			const before = this.tallies[rule];
 			this.tallies[rule] = {
@@ -109,22 +153,23 @@ export class Activity {
 				this.accepted ??= entry;
 				return undefined;
 			case "job.started":
-				this.starts.push(entry);
+				this.starts = this.starts.concat(entry);
 				return {};
 			case "data.used":
 				this.dataset = entry.dataset;
-				this.uses.push(entry);
+				this.uses = this.uses.concat(entry);
 				return {};
 			case "budget.charged": {
-				const { chargeId, epsilonAfter, epsilonLimit } = entry.facts;
-				this.#unspent.set(chargeId, entry.facts);
+				const { chargeId, round, attempt, epsilonAfter, epsilonLimit } = entry.facts;
+				this.#unspent ??= new Map();
+				this.#unspent.set(chargeId, { round, attempt });
 				if (epsilonAfter === undefined || epsilonLimit === undefined) return {};
 				return { withinLimit: epsilonAfter <= epsilonLimit + EPSILON_TOLERANCE };
 			}
 			case "budget.refunded":
 				if (
 					!entry.facts.staysCharged &&
-					this.#unspent.get(entry.facts.chargeId)?.attempt === entry.facts.attempt
+					this.#unspent?.get(entry.facts.chargeId)?.attempt === entry.facts.attempt
 				)
 					this.#unspent.delete(entry.facts.chargeId);
 				return undefined;
@@ -140,8 +185,9 @@ export class Activity {
 		const paying =
 			facts.chargeIds.length > 0
 				? facts.chargeIds
-				: [...this.#unspent].flatMap(([id, { round }]) => (round === facts.round ? id : []));
-		const charged = paying.filter((id) => this.#unspent.delete(id));
+				: [...(this.#unspent ?? [])].flatMap(([id, { round }]) => (round === facts.round ? id : []));
+		const charged = paying.filter((id) => this.#unspent?.delete(id));
+		if (this.#unspent?.size === 0) this.#unspent = undefined;
 		const least = this.proposed?.facts.secureAggregation ? this.#minimumCohort : undefined;
 		return {
 			useLogged: this.uses.length > 0,

@@ -1,10 +1,12 @@
 /**
  * Collects the evidence for checks in one incremental pass over the log. Rare entries are kept. Those of
- * rounds and calls are summarized, so memory grows only with jobs and days.
+ * rounds and calls are summarized, and an observation replaces the same one before it, so memory grows only with jobs
+ * and changes.
  */
 import type { Entry, EntryType } from "../../audit/entry.ts";
 import type { Scope } from "../assessment.ts";
-import { Activity } from "./activity.ts";
+import { Activity, type ActivityState, KEPT_BY_ACTIVITIES } from "./activity.ts";
+import { SharedFacts } from "./sharedFacts.ts";
 
 export const DAY_MS = 86_400_000;
 
@@ -51,14 +53,38 @@ const KEPT = [
 ] as const satisfies readonly EntryType[];
 export type KeptType = (typeof KEPT)[number];
 const keptTypes: ReadonlySet<EntryType> = new Set(KEPT);
+const compactedTypes: ReadonlySet<EntryType> = new Set([...KEPT, ...KEPT_BY_ACTIVITIES]);
+/** Checks ask for the latest of these, and for the last in the period with certain facts. */
+const STATES: ReadonlySet<EntryType> = new Set([
+	"observed.clock",
+	"observed.connections",
+	"observed.cryptography",
+	"observed.dataset",
+	"observed.storage",
+	"observed.tokens",
+]);
+/** The last two audits tell whether a difference is new. */
+const KEPT_LEDGER_AUDITS = 2;
+
+/** The evidence from a whole log, as plain data for structured cloning. */
+export interface EvidenceState extends Pick<Evidence, "lastCalls" | "failedCalls" | "cosigned" | "period"> {
+	readonly kept: ReadonlyMap<string, Entry[]>;
+	readonly activities: readonly ActivityState[];
+	/** The ID of the first job of each name. */
+	readonly jobsByName: ReadonlyMap<string, string>;
+	readonly last: Entry | undefined;
+	readonly failedVerification: string | undefined;
+	readonly contradiction: string | undefined;
+}
 
 export class Evidence {
 	readonly #fromMs: number;
 	readonly #toMs: number;
 	/** Entries indexed by type, and by type and dataset. */
 	readonly #kept = new Map<string, Entry[]>();
-	/** The first job of each name. */
-	readonly #jobsByName = new Map<string, Activity>();
+	/** The ID of the first job of each name. */
+	readonly #jobsByName = new Map<string, string>();
+	readonly #facts = new SharedFacts();
 	#last: Entry | undefined;
 	#failedVerification: string | undefined;
 	#contradiction: string | undefined;
@@ -75,6 +101,39 @@ export class Evidence {
 	constructor({ from, to }: Pick<Scope, "from" | "to"> = {}) {
 		this.#fromMs = from === undefined ? -Infinity : Date.parse(from);
 		this.#toMs = to === undefined ? Infinity : Date.parse(to);
+	}
+
+	/** @param state a clone of the state of evidence without a period */
+	static fromState(state: EvidenceState): Evidence {
+		const evidence = new Evidence();
+		for (const [key, entries] of state.kept) evidence.#kept.set(key, entries);
+		for (const activity of state.activities)
+			evidence.activities.set(activity.id, Activity.fromState(activity));
+		for (const [name, id] of state.jobsByName) evidence.#jobsByName.set(name, id);
+		for (const [token, entry] of state.lastCalls) evidence.lastCalls.set(token, entry);
+		for (const [hour, calls] of state.failedCalls) evidence.failedCalls.set(hour, calls);
+		evidence.#last = state.last;
+		evidence.#failedVerification = state.failedVerification;
+		evidence.#contradiction = state.contradiction;
+		evidence.cosigned = state.cosigned;
+		evidence.period = state.period;
+		return evidence;
+	}
+
+	/** A live view of the state. Clone it before the next entry is added. */
+	get state(): EvidenceState {
+		return {
+			kept: this.#kept,
+			activities: Array.from(this.activities.values(), ({ state }) => state),
+			jobsByName: this.#jobsByName,
+			lastCalls: this.lastCalls,
+			failedCalls: this.failedCalls,
+			last: this.#last,
+			failedVerification: this.#failedVerification,
+			contradiction: this.#contradiction,
+			cosigned: this.cosigned,
+			period: this.period,
+		};
 	}
 
 	/** Index of the next entry. */
@@ -96,7 +155,8 @@ export class Evidence {
 	}
 
 	/** Adds the next entry, in log order. */
-	add(entry: Entry): void {
+	add(next: Entry): void {
+		const entry = compactedTypes.has(next.type) ? this.#facts.compact(next) : next;
 		this.#last = entry;
 		this.#noteFlaw(entry);
 		const atMs = Date.parse(entry.time);
@@ -104,7 +164,8 @@ export class Evidence {
 		const isInPeriod = atMs >= this.#fromMs;
 		if (isInPeriod) this.period = [this.period?.[0] ?? entry.index, entry.index];
 		if (keptTypes.has(entry.type)) {
-			this.#keep(entry.type, entry);
+			// Datasets are observed in turn and only looked up by name, so a list of all would grow every day.
+			if (entry.type !== "observed.dataset") this.#keep(entry.type, entry);
 			if (entry.dataset !== undefined) this.#keep(`${entry.type}/${entry.dataset}`, entry);
 		}
 		if (entry.job !== undefined) this.#activity(entry.job).add(entry, isInPeriod);
@@ -114,7 +175,7 @@ export class Evidence {
 		if (entry.type === "auth.failed" && isInPeriod) this.#countFailure(entry);
 	}
 
-	/** Returns the entries of a type, oldest first, from the start of the log to the end of the period. */
+	/** Returns the entries of a type, oldest first, from the start of the log to the end of the period. Repeated observations are left out. */
 	all<Type extends KeptType>(type: Type, dataset?: string): readonly Entry<Type>[] {
 		const kept: readonly unknown[] =
 			this.#kept.get(dataset === undefined ? type : `${type}/${dataset}`) ?? [];
@@ -147,16 +208,25 @@ export class Evidence {
 	}
 
 	#noteName(id: string, name: string): void {
-		const job = this.#activity(id);
-		const first = this.#jobsByName.get(name) ?? job;
+		const first = this.#jobsByName.get(name) ?? id;
 		this.#jobsByName.set(name, first);
-		if (first !== job) for (const namesake of [first, job]) namesake.hasNamesake = true;
+		if (first !== id) for (const namesake of [first, id]) this.#activity(namesake).hasNamesake = true;
 	}
 
 	#keep(key: string, entry: Entry): void {
-		const kept = this.#kept.get(key);
-		if (kept === undefined) this.#kept.set(key, [entry]);
-		else kept.push(entry);
+		const kept = this.#kept.get(key) ?? [];
+		this.#kept.set(key, kept);
+
+		const before = kept.at(-1);
+		if (before !== undefined && this.#replaces(entry, before)) kept.pop();
+		kept.push(entry);
+		if (entry.type === "observed.ledger" && kept.length > KEPT_LEDGER_AUDITS) kept.shift();
+	}
+
+	#replaces(entry: Entry, before: Entry): boolean {
+		// After a clock was set back, the earlier entry may be the only one in the period.
+		if (!STATES.has(entry.type) || (this.isBeforePeriod(entry) && !this.isBeforePeriod(before))) return false;
+		return JSON.stringify(entry.facts) === JSON.stringify(before.facts);
 	}
 
 	#activity(id: string): Activity {

@@ -7,7 +7,7 @@ import type { PrivacyEvent } from "../accounting/events.ts";
 import type { ChargeView } from "./charges.ts";
 import { BudgetLedger } from "./ledger.ts";
 import type { ChargeRecord, LedgerEntry } from "./records.ts";
-import { isStanding, partOf } from "./settlement.ts";
+import { isMissed, isStanding, partOf } from "./settlement.ts";
 import { eventKey } from "./spending.ts";
 import { acceptsUnit } from "./units.ts";
 
@@ -68,7 +68,7 @@ export interface AuditReport {
 	/** The number of charges by outcome. */
 	readonly charges: {
 		readonly total: number;
-		/** Charges that paid for a release. */
+		/** Charges that paid for a release, or for a job that a restored node missed. */
 		readonly released: number;
 		/** Charges refunded because nothing was released. */
 		readonly refunded: number;
@@ -108,6 +108,7 @@ export function auditLedger(entries: Iterable<LedgerEntry>, executed: Executed):
 	for (const charge of history) {
 		const round = rounds.get(keyOf(charge));
 		if (charge.state === "refunded") counted.refunded++;
+		else if (isMissed(charge)) counted.released++;
 		else if (charge.state === "held") counted[round === undefined ? "open" : "wasted"]++;
 		else if (round === undefined && !recorded.has(charge.chargeId)) {
 			// The charge belongs to no round, and the node crashed before recording the result.
@@ -121,7 +122,8 @@ export function auditLedger(entries: Iterable<LedgerEntry>, executed: Executed):
 	}
 	const standing = new Map<string, number>();
 	for (const charge of history)
-		if (isStanding(charge) && !standing.has(charge.jobId)) standing.set(charge.jobId, charge.round);
+		if (isStanding(charge) && !isMissed(charge) && !standing.has(charge.jobId))
+			standing.set(charge.jobId, charge.round);
 	for (const round of executed.rounds) {
 		const isStandingPaid = (standing.get(round.jobId) ?? Number.POSITIVE_INFINITY) <= round.round;
 		differences.push(...unpaid(round, finals.get(keyOf(round)) ?? [], isStandingPaid));
@@ -166,7 +168,8 @@ function replay(
 			ledger.apply(entry);
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;
-			differences.push({ code: "contradiction", message: error.message });
+			const about = "chargeId" in record && { chargeId: record.chargeId };
+			differences.push({ code: "contradiction", message: error.message, ...about });
 			continue;
 		}
 		if (record.type === "charge") {
@@ -200,7 +203,8 @@ function replay(
 /** Checks a charge against the unit that its account had at the time. */
 function inWrongUnit(charge: ChargeRecord, ledger: BudgetLedger): AuditDifference[] {
 	const { chargeId, jobId, round, dataset } = charge;
-	if (acceptsUnit(ledger.account(dataset) ?? {}, charge)) return [];
+	// A missed job ran in the unit that the account had then.
+	if (isMissed(charge) || acceptsUnit(ledger.account(dataset) ?? {}, charge)) return [];
 	const message = `Charge ${chargeId} is not per person, but budget "${dataset}" already protected persons.`;
 	return [{ code: "wrong_unit", message, jobId, round, chargeId }];
 }

@@ -1,9 +1,11 @@
 /** What each account has spent and has left, and whom that total protects. */
 import { type AccountUnits, unitsOf } from "./accountUnits.ts";
 import { type Balances, largest, lossesOf } from "./balances.ts";
-import { type ChargeBook, type ChargeView, counts, viewOf } from "./charges.ts";
+import { type Charge, type ChargeBook, type ChargeView, counts, viewOf } from "./charges.ts";
 import { isChargedTo } from "./deliveries.ts";
+import { mayExceed } from "./excess.ts";
 import type { AccountUnit, Partition } from "./records.ts";
+import { isStanding } from "./settlement.ts";
 import { plannedEpsilon, type Stated, type TightQuery } from "./statement.ts";
 import type { AccountTree } from "./tree.ts";
 import { partitionsOf } from "./units.ts";
@@ -106,6 +108,37 @@ export class Totals {
 			.all()
 			.filter((account) => this.#balances.exceeded(account) !== undefined)
 			.map(({ id }) => id);
+	}
+
+	/**
+	 * Returns some of the charges under an account, in the order of their first attempts, and how many it has in all.
+	 * @param before the number of charges up to the last one to return
+	 * @throws AlthingError `budget.not_found`
+	 */
+	latestCharges(id: string, limit: number, before = Infinity): { charges: ChargeView[]; count: number } {
+		const account = this.#tree.require(id);
+		const below = new Map<string, boolean>();
+		const own: Charge[] = [];
+		for (const charge of this.#charges.all()) {
+			const { dataset, jobId } = charge.record;
+			if (!below.has(dataset)) below.set(dataset, this.#tree.upwards(dataset).includes(account));
+			if (jobId === id || below.get(dataset)) own.push(charge);
+		}
+
+		const end = Math.min(before, own.length);
+		return { charges: own.slice(Math.max(0, end - limit), end).map(viewOf), count: own.length };
+	}
+
+	/** Returns the dataset of each job that may have cost more than its plan, by job ID. */
+	jobsThatMayExceed(): Map<string, string> {
+		const jobs = new Map<string, string>();
+		for (const charge of this.#charges.all()) {
+			const { jobId, dataset } = charge.record;
+			// A view of each of a long history's charges would hold up the event loop.
+			const isPlain = charge.final && !isStanding(charge.record);
+			if (!isPlain && !jobs.has(jobId) && mayExceed([viewOf(charge)])) jobs.set(jobId, dataset);
+		}
+		return jobs;
 	}
 
 	/**

@@ -4,10 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { AuditProofs } from "../../../node/audit/proofs/auditProofs.ts";
+import { verifyStoredLog } from "../../../node/audit/proofs/storedLog.ts";
+import { partAfter } from "../../../node/audit/proofs/verificationPlan.ts";
 import type { Federation } from "../../../node/federation/federation.ts";
 import { createLogger } from "../../../node/logging/logger.ts";
 import { ENTRY_KIND } from "../../../node/store/auditLog/tiles.ts";
 import { openStore, rewriteStore } from "../../../node/store/index.ts";
+import { logKeyOf } from "../../../protocols/audit/witnessing/keys.ts";
+import type { FactsOf } from "../../../src/audit/entry.ts";
 import { shortPeer } from "../../../src/audit/memberNames.ts";
 import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
 import { verdicts } from "../../src/audit/bothVerifiers.ts";
@@ -225,4 +229,78 @@ it("lets no member use a former one's short id as its name", async () => {
 		peer === peers[0] ? short : "Clinic",
 	);
 	await expect(node.proofs.checkpoint({ member: short })).rejects.toMatchObject({ code: "audit.ambiguous" });
+});
+
+it("verifies the new entries and the older ones in turn, and all of them after a failure", () => {
+	const parts = [];
+	let last: FactsOf<"log.verified"> = { holds: true, checkpoints: 0, size: 1100 };
+	for (let day = 0; day < 4; day++) {
+		last = { ...last, partial: partAfter(last, 512), size: last.size + 100 };
+		parts.push(Object.values(last.partial ?? {}));
+	}
+	expect(parts).toEqual([
+		[0, 512, 1024],
+		[512, 1024, 1024],
+		[0, 512, 1280],
+		[512, 1024, 1280],
+	]);
+	expect(partAfter({ ...last, holds: false }, 512)).toBeUndefined();
+	expect(partAfter({ holds: true, checkpoints: 0, size: 2 ** 16 + 255 })).toBeUndefined();
+	expect(partAfter({ holds: true, checkpoints: 0, size: 30 * 2 ** 17 })).toMatchObject({ olderTo: 2 ** 17 });
+});
+
+it.each([
+	[100, true],
+	[300, false],
+	[600, true],
+	[800, false],
+])(
+	"a partial verification reads only its part: with entry %i edited, it holds: %s",
+	async (edited, holds) => {
+		const { log, proofs, write } = await started(0);
+		// The last checkpoint but one covers less than the new entries, and is logged among them.
+		for (const count of [250, 500]) {
+			await write(count);
+			await Promise.all([proofs.checkpoint({}), write(20)]);
+		}
+		await write(100);
+		const leaves = log.leaves.bind(log);
+		vi.spyOn(log, "leaves").mockImplementation(async function* (from, to) {
+			const edit = (leaf: Uint8Array) =>
+				Buffer.from(leaf)
+					.toString()
+					.replace(new RegExp(`^(."index":${edited},.*)ward`), "$1word");
+			for await (const batch of leaves(from, to)) yield batch.map((leaf) => Buffer.from(edit(leaf)));
+		});
+
+		const { self, signed, keys } = proofs.checkpoints.state;
+		const partial = { olderFrom: 256, olderTo: 512, newFrom: 768 };
+		const { signal } = new AbortController();
+		const found = await verifyStoredLog({
+			log,
+			key: logKeyOf(keys.get(self)!),
+			signed,
+			partial,
+			signal,
+			onProgress() {},
+		});
+		expect([found.holds, found.flaw?.code]).toEqual([holds, holds ? undefined : "audit.altered"]);
+	},
+);
+
+it("verifies ten minutes after a start, also if the last verification lies in the future", async () => {
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] });
+	const { log } = await started(0);
+	const nowMs = Date.now();
+	vi.setSystemTime(nowMs + 400 * 86_400_000);
+	await log.append({ type: "log.verified", facts: { holds: true, size: 1, checkpoints: 0 } });
+	vi.setSystemTime(nowMs);
+
+	vi.advanceTimersByTime(600_000);
+	const { signal } = new AbortController();
+	while ((await log.latest(2, { types: ["log.verified"] })).length < 2)
+		await log.grownBeyond(log.size, signal);
+	expect(await log.latest(1, { types: ["log.verified"] })).toMatchObject([
+		{ facts: { holds: true, size: expect.toSatisfy((size) => size > 1) } },
+	]);
 });

@@ -67,7 +67,7 @@ it("a dataset with a person restricts the account that it joins, across restarts
 	});
 	await budgets.chargeForGood("patients", "query-3", "ann", costs, PERSON);
 
-	const view = budget.parse(budgetView(budgets.ledger, "visits", budgets.ledger.history()));
+	const view = budget.parse(budgetView(budgets.ledger, "visits"));
 	expect(view.charges.map(({ unit }) => unit)).toEqual(["record", "record", "person", "person"]);
 	expect(unitNotes(view, (epsilon) => epsilon.toFixed(0))).toEqual([
 		expect.stringContaining("refuses charges per record"),

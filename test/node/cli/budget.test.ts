@@ -43,6 +43,26 @@ describe("althing budget", () => {
 		expect((await here("show", "--charges")).code).toBe(exitCodes.usage);
 	});
 
+	it("lists all charges with --all, and otherwise says that some are missing", async () => {
+		const [budget] = JSON.parse((await here("show", "digits", "--json")).stdout).budgets as Budget[];
+		const page = (job: string) => ({
+			...budget!,
+			chargeCount: 2,
+			charges: [{ ...budget!.charges[0]!, job }],
+		});
+		const show = vi
+			.spyOn(harness.fakes.services.budgets, "show")
+			.mockImplementation(async ({ chargesBefore }) => [
+				chargesBefore === 1 ? page("older") : { ...page("newer"), olderCharges: 1 },
+			]);
+
+		expect((await here("show", "digits", "--charges")).stdout).toContain(
+			"This covers 1 of 2 charges. `--all`",
+		);
+		expect((await here("show", "digits", "--all")).stdout).toMatch(/ older .*\n.* newer .*\n$/);
+		show.mockRestore();
+	});
+
 	it("opens an account with everything that can be said of it", async () => {
 		const opened = await here(
 			...["open", "clinic", "--kind", "organization", "--parent", "share", "--epsilon", "8"],

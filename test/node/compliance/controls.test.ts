@@ -6,15 +6,16 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
 import type { ControlService } from "../../../node/api/compliance/controls.ts";
+import { CheckWatch } from "../../../node/audit/checkWatch.ts";
 import { type Controls, startControls } from "../../../node/compliance/controls/controls.ts";
 import { LogReader } from "../../../node/compliance/controls/logReader.ts";
 import type { ControlParts } from "../../../node/compliance/controls/parts.ts";
 import { observeStorage } from "../../../node/compliance/controls/storage.ts";
-import { createKeystore } from "../../../node/keystore/keystore.ts";
+import { createKeystore, KEYSTORE_FILE } from "../../../node/keystore/keystore.ts";
 import { openTokenStore } from "../../../node/rpc/tokens.ts";
 import { openStore } from "../../../node/store/index.ts";
 import { LAWS } from "../../../src/audit/declarations/laws.ts";
-import type { EntryType } from "../../../src/audit/entry.ts";
+import type { EntryType, NewEntry } from "../../../src/audit/entry.ts";
 import { assess } from "../../../src/compliance/assess.ts";
 import type { Scope } from "../../../src/compliance/assessment.ts";
 import { HASH, job } from "../../src/compliance/keptLog.ts";
@@ -23,6 +24,7 @@ const HOUR_MS = 3_600_000;
 const { signal } = new AbortController();
 const call = { caller: { tokenId: "t", tokenName: "olga", role: "privacy_officer" }, signal } as const;
 const attestation = { attestation: "CCPA-11-a", role: "privacy lead", documentSha256: HASH };
+const log = { warn: vi.fn() };
 const told = new EventEmitter();
 let parts: ControlParts;
 let controls: Controls;
@@ -47,11 +49,11 @@ beforeEach(async () => {
 		store,
 		tokens: await openTokenStore({ directory, clock: { nowMs: Date.now }, audit: store.audit }),
 		datasets: { list: async () => [], get: () => undefined, requireUnchanged: async () => {} },
-		budgets: { audit: async () => {} },
+		audits: { auditNew: vi.fn(async () => {}) },
+		watch: new CheckWatch(log),
 		network: () => undefined,
 		runningJobs: () => 0,
 		publish: vi.fn(({ data }) => told.emit(`${data.control} ${data.state}`, data)),
-		log: { warn: vi.fn() },
 	};
 	await start();
 });
@@ -61,7 +63,7 @@ afterEach(async () => {
 	await controls.stop();
 	await parts.store.close();
 	await rm(parts.directory, { recursive: true });
-	expect(parts.log.warn).not.toHaveBeenCalled();
+	expect(log.warn).not.toHaveBeenCalled();
 });
 
 const run = (id: string) => Promise.all(job(id).map((entry) => parts.store.audit.append<EntryType>(entry)));
@@ -162,4 +164,57 @@ it.each([
 	const reader = new LogReader({ head: () => audit.head(), leaves }, () => {});
 	await reader.catchUp(signal);
 	expect(reader.integrity).toEqual({ verified: false, problem: expect.stringMatching(problem) });
+});
+
+it("audits the ledger when a job ends, and every ten minutes, although other jobs run", async () => {
+	parts = { ...parts, runningJobs: () => 1 };
+	await start();
+	await Promise.all(
+		job("j1")
+			.filter(({ type }) => type !== "job.ended")
+			.map((entry) => parts.store.audit.append<EntryType>(entry)),
+	);
+	const nowMs = performance.now();
+	const audits = async (minutes: number) => {
+		const now = vi.spyOn(performance, "now").mockReturnValue(nowMs + minutes * 60_000);
+		await status();
+		now.mockRestore();
+		return vi.mocked(parts.audits.auditNew).mock.calls.length;
+	};
+	expect([await audits(9), await audits(10), await audits(11)]).toEqual([0, 1, 1]);
+	await run("j2");
+	expect(await audits(11)).toBe(2);
+});
+
+it("tells of an observation that cannot run, and makes the others", async () => {
+	const watch = new CheckWatch({ warn() {} });
+	parts = { ...parts, watch };
+	await start();
+	await run("j1");
+	await rm(join(parts.directory, KEYSTORE_FILE));
+	expect(await checkNamed("cryptography.known_answers")).toMatchObject({ outcome: "passed" });
+	expect(watch.list().filter(({ state }) => state !== "ok")).toMatchObject([
+		{ name: "storage", state: "failed" },
+	]);
+});
+
+it("continues from a snapshot after a restart, and says what the whole log says", {
+	tags: "slow",
+}, async () => {
+	const { audit } = parts.store;
+	const append = (entries: readonly NewEntry[]) =>
+		Promise.all(entries.map((entry) => audit.append<EntryType>(entry)));
+	const [begun, rest] = [job("j2").slice(0, -3), job("j2").slice(-3)];
+	const call = { method: "job.list", role: "auditor", tokenId: "t", calls: 1 } as const;
+	await run("j1");
+	await append([...begun, ...Array(2048).fill({ type: "rpc.called", facts: call })]);
+	const { logSize } = await status();
+	await append([...rest, ...job("j3")]);
+
+	const leaves = vi.spyOn(audit, "leaves");
+	await start();
+	const said = await status();
+	expect(Math.min(...leaves.mock.calls.map(([from = 0]) => from))).toBeGreaterThan(logSize - 512);
+	const entries = await Array.fromAsync(audit.entries({ to: said.logSize }));
+	expect(said).toEqual(assess(entries, { laws: LAWS, scope: {}, integrity: { verified: true } }));
 });

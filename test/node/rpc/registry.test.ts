@@ -40,6 +40,7 @@ const expected: Record<string, readonly string[]> = {
 	"audit.leaves": ["privacy_officer", "auditor"],
 	"audit.prove": ["privacy_officer", "auditor"],
 	"audit.verify": ["privacy_officer", "auditor"],
+	"audit.checks": ["privacy_officer", "auditor"],
 	"audit.show": ["privacy_officer", "auditor"],
 	"data.add": [],
 	"data.extend": [],

@@ -1,12 +1,13 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { chmod, stat, writeFile } from "node:fs/promises";
+import { chmod, readFile, stat, writeFile } from "node:fs/promises";
 import { request as tlsRequest } from "node:https";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, describe, expect, it } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
+import { UNTIMED_METHODS } from "../../../node/api/untimedMethods.ts";
 import { createRpcServer } from "../../../node/rpc/server.ts";
 import { fakeServices } from "./fakeServices.ts";
 import { type Harness, post, send, silentLog, startHarness } from "./harness.ts";
@@ -153,6 +154,33 @@ describe("limits", () => {
 		expect((await post(one, "node.status", {}, "guess")).status).toBe(429);
 		expect((await post(one, "node.status", {}, token)).status).toBe(200);
 	});
+
+	it("gives an audit all the time that it needs", async () => {
+		const one: Harness = await harness({
+			limits: { callTimeoutMs: 1 },
+			services: ({ services, budgetAudit }) => ({
+				...services,
+				peers: { list: () => new Promise(() => undefined) },
+				// It ends only after a later call has timed out.
+				budgets: {
+					...services.budgets,
+					audit: () => post(one, "peer.list", {}, token).then(() => budgetAudit),
+				},
+			}),
+		});
+		const token: string = await one.token("admin");
+		expect((await post(one, "budget.audit", {}, token)).status).toBe(200);
+	});
+
+	it.each(["python/src/althing_node/connection.py", "r/R/connection.R"])(
+		"has the same methods without a time limit as %s",
+		async (path) => {
+			const text = await readFile(join(import.meta.dirname, "../../../sdk", path), "utf8");
+			expect(/UNTIMED_METHODS [^(]*\(([^)]*)/.exec(text)?.[1]?.match(/[\w.]+/g)).toEqual([
+				...UNTIMED_METHODS,
+			]);
+		},
+	);
 
 	it("ends a call that takes too long and tells the service to stop", async () => {
 		const aborted = Promise.withResolvers<void>();

@@ -120,6 +120,8 @@ function Deliveries({ balance: { deliveries = [], epsilon } }: { readonly balanc
 function Course({ budget }: OfBudget) {
 	const course = courseOf(budget);
 	const spent = [...course.values()];
+	const { account, olderCharges, charges, period } = budget;
+	const isCut = olderCharges !== undefined && (charges[0]?.at ?? "") >= period.startedAt;
 	return (
 		<div class="card">
 			<Chart
@@ -133,6 +135,12 @@ function Course({ budget }: OfBudget) {
 				fromZero
 				stepped
 			/>
+			{isCut && (
+				<p>
+					This shows the latest {formatCount(charges.length)} of {formatCount(budget.chargeCount)} charges.{" "}
+					<code>althing budget show {account} --all</code> lists all.
+				</p>
+			)}
 		</div>
 	);
 }

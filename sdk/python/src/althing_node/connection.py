@@ -25,6 +25,20 @@ PASS_SECONDS = 86_430
 # These may wait for a trainer's code to load, for up to the node's `bundles.startMinutes`.
 STARTING_METHODS = ("job.approve", "job.check", "job.keys", "job.plan", "job.submit", "schedule.add", "trainer.check")
 STARTING_SECONDS = 90_150
+# These may read the node's whole journal or audit log, and have no time limit.
+UNTIMED_METHODS = (
+    "audit.verify",
+    "budget.audit",
+    "compliance.agreement",
+    "compliance.applicability",
+    "compliance.attest",
+    "compliance.profile",
+    "compliance.records",
+    "compliance.report",
+    "compliance.review",
+    "compliance.status",
+    "compliance.withdraw",
+)
 # As long as any other method of the node may take, and a little more.
 CALL_SECONDS = 150
 # The node says something every 15 s.
@@ -34,7 +48,7 @@ SILENCE_SECONDS = 60
 class SocketConnection(http.client.HTTPConnection):
     """An HTTP connection over a Unix socket."""
 
-    def __init__(self, path: str, timeout: float):
+    def __init__(self, path: str, timeout: float | None):
         super().__init__("localhost", timeout=timeout)
         self._path = path
 
@@ -82,17 +96,19 @@ class Node(Methods, StudyCalls):
         return self._fetch("GET", path)
 
     def _request(self, method: str, /, **parameters: Any) -> Any:
-        timeout = PASS_SECONDS if method in PASS_METHODS else CALL_SECONDS
+        timeout: float | None = PASS_SECONDS if method in PASS_METHODS else CALL_SECONDS
         if method in STARTING_METHODS:
             timeout = STARTING_SECONDS
+        if method in UNTIMED_METHODS:
+            timeout = None
         return json.loads(self._fetch("POST", f"/rpc/v1/{method}", json.dumps(parameters).encode(), timeout))
 
-    def _fetch(self, method: str, path: str, body: bytes | None = None, timeout: float = CALL_SECONDS) -> bytes:
+    def _fetch(self, method: str, path: str, body: bytes | None = None, timeout: float | None = CALL_SECONDS) -> bytes:
         with self._open(method, path, body=body, timeout=timeout) as response:
             return response.read()
 
     def _open(
-        self, method: str, path: str, *, timeout: float, body: bytes | None = None, after: int | None = None
+        self, method: str, path: str, *, timeout: float | None, body: bytes | None = None, after: int | None = None
     ) -> http.client.HTTPResponse:
         headers = {"authorization": f"Bearer {self._token}", "connection": "close"}
         if user := _current_user():
@@ -114,7 +130,7 @@ class Node(Methods, StudyCalls):
                 raise refusal(response.status, response.read())
         return response
 
-    def _connection(self, timeout: float) -> http.client.HTTPConnection:
+    def _connection(self, timeout: float | None) -> http.client.HTTPConnection:
         if "://" not in self._where:
             return SocketConnection(self._where, timeout)
         address = urlsplit(self._where)

@@ -1,0 +1,17 @@
+/**
+ * The methods that may read the whole journal or audit log, and therefore have no time limit. Clients import this without
+ * the server. The Python and R clients have the same list.
+ */
+export const UNTIMED_METHODS: ReadonlySet<string> = new Set([
+	"audit.verify",
+	"budget.audit",
+	"compliance.agreement",
+	"compliance.applicability",
+	"compliance.attest",
+	"compliance.profile",
+	"compliance.records",
+	"compliance.report",
+	"compliance.review",
+	"compliance.status",
+	"compliance.withdraw",
+]);
