@@ -159,7 +159,8 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 			}
 			this.#linked.add(peer);
 			if (!this.#isMember(peer)) return;
-			out.send(peer, this.#status());
+			// A starting node links before this machine listens, and so misses the others' greetings.
+			out.send(peer, { ...this.#status(), ...(!this.#statuses.has(peer) && { asks: true }) });
 			this.#making?.greet(peer, out);
 		});
 	}

@@ -13,7 +13,7 @@ import {
 } from "../../../protocols/threshold/index.ts";
 import { convictionOf, decodeProof } from "../../../protocols/threshold/proofs.ts";
 import { seededRandomForTests as seededRandom } from "../../../testnet/simulate/seededRandom.ts";
-import { KeySimulation } from "./keySimulation.ts";
+import { KeySimulation, withKey } from "./keySimulation.ts";
 
 type DealingMessage = Extract<KeyMessage, { kind: "dealing" }>;
 
@@ -43,6 +43,22 @@ describe("a federation's key", () => {
 		const federation = new KeySimulation({ lossProbability: 0.3, seed: 5 });
 		federation.run();
 		expect(federation.common.threshold).toBe(3);
+	});
+
+	test("is known to be whole at once after a restart, although the others' greetings came too early", () => {
+		const federation = withKey();
+		federation.wait(60_000);
+		const restarted = federation.peer(0);
+		const greeted = new Set<string>();
+		federation.simulation.intercept(({ from, to }) => {
+			if (to !== restarted || greeted.has(from)) return undefined;
+			greeted.add(from);
+			return [];
+		});
+
+		federation.restart(0);
+		federation.wait(1000);
+		expect(federation.machine(0).view.ready).toHaveLength(5);
 	});
 
 	test("stays the same when all shares are renewed, by hand or in time", { tags: "slow" }, () => {
