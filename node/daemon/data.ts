@@ -13,6 +13,7 @@ import { Budgets } from "../budget/budgets.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
 import { warnWhileRenewalIsPaused } from "../budget/pausedRenewal.ts";
 import { TightAccountant } from "../budget/tightAccounting.ts";
+import { keepRenewing } from "../budget/timelyRenewal.ts";
 import { logModel } from "../compliance/registers/descent.ts";
 import { jobPayloadBytes } from "../config/payloads.ts";
 import { poolWarning, readersOf } from "../config/readers.ts";
@@ -101,6 +102,7 @@ export async function openData(
 	node.later.budgets = budgets;
 	await budgets.freezeIfRolledBack();
 	const stopBudgetClock = budgets.keepTime(node.fail);
+	const stopRenewals = keepRenewing(budgets, node.report);
 	const stopClockWarnings = warnWhileRenewalIsPaused(() => budgets.time, node.log);
 	const datasets = await openDatasets(node, store, budgets);
 	const { ray } = node.config.data;
@@ -145,6 +147,7 @@ export async function openData(
 			await accountant.stop();
 			await forecastThread.stop();
 			stopClockWarnings();
+			await stopRenewals();
 			await stopBudgetClock();
 		},
 	};
