@@ -5,6 +5,7 @@
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
@@ -13,6 +14,7 @@ import { defineCollection } from "../store/collection.ts";
 import type { Store } from "../store/index.ts";
 import type { ExactJob } from "./runtime/exactResults.ts";
 import { specOf } from "./runtime/jobRuntime.ts";
+import { recordedStatement, withRecordedStatement } from "./status/approvedStatement.ts";
 import { showsMetrics } from "./status/jobViews.ts";
 
 const storedSchema = z.object({
@@ -41,7 +43,7 @@ export type FormerJob = Omit<Stored, "detail"> & { readonly detail?: JobDetail |
 
 type Known = Stored & { readonly resolved: ResolvedSpecification | undefined };
 
-type JobStore = Pick<Store, "collection" | "blobs">;
+type JobStore = Pick<Store, "collection" | "blobs" | "audit">;
 
 type Named = { readonly job: string };
 
@@ -146,7 +148,24 @@ export class FormerJobs {
 
 	/** @throws AlthingError `job.not_found`, `job.unreadable` */
 	async show({ job }: Named): Promise<JobDetail> {
-		const { detail, summary } = this.#find(job);
+		const known = this.#find(job);
+		const detail = await this.#detailOf(known);
+		const recorded = await recordedStatement(this.#store.audit, detail.id);
+
+		const names = new Map(detail.participants.map(({ peer, organization }) => [peer, organization]));
+		if (recorded.submitter !== undefined) names.set(detail.proposer, recorded.submitter);
+		const current =
+			known.resolved &&
+			stateDisclosure(known.resolved, {
+				self: known.self,
+				submitter: detail.proposer,
+				corruption: detail.assumedCorrupt,
+				nameOf: (peer) => names.get(peer) ?? peer,
+			});
+		return withRecordedStatement(detail, recorded.disclosure, current);
+	}
+
+	async #detailOf({ detail, summary }: Known): Promise<JobDetail> {
 		const bytes = detail === undefined ? undefined : await this.#store.blobs.get(detail);
 		if (bytes !== undefined) return JSON.parse(Buffer.from(bytes).toString());
 
@@ -155,7 +174,7 @@ export class FormerJobs {
 	}
 
 	async rounds({ job, first }: Named & { first: number }): ReturnType<JobService["rounds"]> {
-		const { history, finalEvaluation, localMetrics } = await this.show({ job });
+		const { history, finalEvaluation, localMetrics } = await this.#detailOf(this.#find(job));
 		return {
 			history: history.filter(({ round }) => round >= first),
 			...(finalEvaluation && finalEvaluation.round >= first && { finalEvaluation }),

@@ -14,8 +14,14 @@ import type { JobProgress } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { jobErrorOf } from "./runs/failures.ts";
 import { organizationOf } from "./runs/jobEvents.ts";
+import { jobDisclosure } from "./runtime/jobDisclosure.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
+import {
+	type RecordedStatement,
+	recordedStatement,
+	withRecordedStatement,
+} from "./status/approvedStatement.ts";
 import { earlierCharterNotices } from "./status/charterNotices.ts";
 import { awaitedDecisions, jobNow } from "./status/jobNow.ts";
 import { JobPeople } from "./status/jobPeople.ts";
@@ -35,6 +41,7 @@ export class JobReports {
 	readonly #options: JobsOptions;
 	readonly #parts: Parts;
 	readonly #people: JobPeople;
+	readonly #statements = new WeakMap<JobRuntime, RecordedStatement>();
 
 	constructor(options: JobsOptions, parts: Parts) {
 		this.#options = options;
@@ -43,7 +50,23 @@ export class JobReports {
 	}
 
 	async show(job: JobRuntime, caller?: Caller): Promise<JobDetail> {
-		return this.#withLostFiles(await this.#detail(job), job, caller);
+		return this.#withLostFiles(await this.#withStatement(await this.#detail(job), job), job, caller);
+	}
+
+	/** Only a job that an earlier process knew, and that can no longer be approved, may have another statement on record. */
+	async #withStatement(detail: JobDetail, job: JobRuntime): Promise<JobDetail> {
+		const isUndecided = job.agreement.ownResponse === undefined && job.agreement.isOpen;
+		if (isUndecided || job.arrivedMs !== undefined) return detail;
+
+		const recorded =
+			this.#statements.get(job) ?? (await recordedStatement(this.#options.store.audit, job.jobId));
+		// A decision's entry is durable a moment after the decision.
+		if (this.#parts.states.hasEnded(job.jobId)) this.#statements.set(job, recorded);
+		return withRecordedStatement(
+			detail,
+			recorded.disclosure,
+			jobDisclosure(job, job.self, recorded.submitter),
+		);
 	}
 
 	async status(job: JobRuntime, caller?: Caller): Promise<JobStatus> {

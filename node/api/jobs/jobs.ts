@@ -1,7 +1,10 @@
 /** Jobs, their rounds and their plans. */
 
 import { z } from "zod";
-import { statedDisclosureSchema } from "../../../src/audit/statedDisclosureSchema.ts";
+import {
+	disclosureCorrectionSchema,
+	statedDisclosureSchema,
+} from "../../../src/audit/statedDisclosureSchema.ts";
 import { MAX_RECORD_CAP } from "../../../src/jobs/keys/recordCap.ts";
 import { accountUnitSchema, privacyUnitSchema } from "../../../src/privacy/budget/records.ts";
 import { count, jsonObject, peerId, time, upgradeNeeded } from "../common.ts";
@@ -153,8 +156,11 @@ export const jobDetail = jobSummary.extend({
 	promise: z
 		.object({ mechanism: z.string(), epsilon: z.number(), delta: z.number(), ...unitFields })
 		.optional(),
-	/** The job's disclosure statement: what it reveals, to whom, and with what protection. */
+	/** What the job reveals, to whom, and with what protection. Once it is decided, the statement of that time. */
 	disclosure: statedDisclosureSchema.optional(),
+	disclosureCorrection: disclosureCorrectionSchema
+		.optional()
+		.describe("How this version's statement differs from `disclosure`, if it does. Nobody approved it."),
 	assumedCorrupt: count.optional().describe("The number of corrupt members that the statement allows for."),
 	/** Keys that other organizations have tested exactly against this organization's records so far. */
 	keysQueried: count.optional(),

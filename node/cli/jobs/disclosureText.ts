@@ -31,6 +31,13 @@ export function disclosureBlocks(stated: StatedDisclosure | undefined, out: Outp
 	];
 }
 
+/** Formats a later version's correction to the statement that was approved. */
+export function correctionBlocks(correction: JobDetail["disclosureCorrection"], out: Output): string[] {
+	if (correction === undefined) return [];
+	const changes = correction.changes.map((change, at): [string, string] => [`  ${at + 1}`, change]);
+	return [[out.colors.bold("Correction"), printable(correction.message), fields(changes)].join("\n")];
+}
+
 function itemFields({ what, details = [], to, assumes }: StatedItem): [string, string][] {
 	const lines: [string, string][] = [
 		["  what", what],
@@ -41,8 +48,11 @@ function itemFields({ what, details = [], to, assumes }: StatedItem): [string, s
 }
 
 /** Whether a job reveals anything without differential privacy. */
-export function revealsExactly({ promise, disclosure }: Pick<JobDetail, "promise" | "disclosure">): boolean {
-	return promise === undefined || exactStated(disclosure).length > 0;
+export function revealsExactly(
+	job: Pick<JobDetail, "promise" | "disclosure" | "disclosureCorrection">,
+): boolean {
+	const statements = [job.disclosure, job.disclosureCorrection?.disclosure];
+	return job.promise === undefined || statements.flatMap(exactStated).length > 0;
 }
 
 /**

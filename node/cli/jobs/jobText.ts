@@ -11,7 +11,7 @@ import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { upgradeNotes } from "../../network/upgrades.ts";
 import type { Output } from "../common/output.ts";
 import { type Cell, fields, figure, printable, shortId, shortPeer, table, timeText } from "../common/text.ts";
-import { costText, disclosureBlocks, revealsExactly } from "./disclosureText.ts";
+import { correctionBlocks, costText, disclosureBlocks, revealsExactly } from "./disclosureText.ts";
 import { checkedForecastText } from "./forecastText.ts";
 import { fieldsOf, jobResultText } from "./resultText.ts";
 import { robustnessText } from "./robustnessText.ts";
@@ -84,6 +84,7 @@ export function jobText(job: JobDetail & JobStatus, out: Output): string {
 		jobLine(job),
 		aboutText(job, names),
 		...disclosureBlocks(job.disclosure, out),
+		...correctionBlocks(job.disclosureCorrection, out),
 		...(result === "" ? [] : [result]),
 		...secured,
 		...(robust === undefined ? [] : [robust]),

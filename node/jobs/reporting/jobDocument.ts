@@ -1,4 +1,5 @@
 /** Arranges a finished job's presentation and figures as a document, without knowing its technique. */
+import { approvedParagraph } from "../../../src/audit/disclosureCorrection.ts";
 import { distinctName } from "../../../src/audit/memberNames.ts";
 import { disclosureOf } from "../../../src/catalog/techniques.ts";
 import type { Figure } from "../../../src/charts/figure.ts";
@@ -80,11 +81,17 @@ export function jobDocument(job: JobDetail, figures: readonly Figure[]): Documen
 	};
 }
 
-function statementBlocks({ disclosure }: JobDetail): Block[] {
-	return (disclosure?.items ?? []).map(({ what, to, protectionText, assumes }) => {
+function statementBlocks({ disclosure, disclosureCorrection: correction }: JobDetail): Block[] {
+	const items = (disclosure?.items ?? []).map(({ what, to, protectionText, assumes }) => {
 		const assumed = assumes.length === 0 ? "" : ` This assumes ${assumes.join("; ")}.`;
 		return paragraph(`Revealed to ${to} (${protectionText}): ${what}.${assumed}`);
 	});
+	if (correction === undefined) return items;
+	return [
+		...items,
+		paragraph({ text: `Correction: ${correction.message}`, tone: "gap" }),
+		...correction.changes.map((change) => paragraph(change)),
+	];
 }
 
 function techniqueName({ technique, techniqueTitle }: JobDetail): string {
@@ -115,6 +122,9 @@ function overviewOf(job: JobDetail): Field[] {
 		["Proposed by", namesIn(job)(job.proposer)],
 		...labeled(stated).filter(([, value]) => value !== ""),
 		["Privacy", [...guarantee].join("\n") || "Nothing that depends on records was revealed."],
+		...(job.disclosureCorrection
+			? [["Correction", "The disclosure statement has a later correction. See the methods."] as const]
+			: []),
 		["Job", job.id],
 		["Report made with", SOFTWARE],
 	];
@@ -210,6 +220,9 @@ function generalMethods(job: JobDetail): string[] {
 		...dataSentences(specOf(job).data.set, contributorsOf(job).length, derivation),
 		`The technique was ${technique}${stated === "" ? "" : ` (${stated})`}.`,
 	];
+	if (job.disclosure && job.disclosureCorrection)
+		return [computed.join(" "), approvedParagraph(job.disclosure, job.disclosureCorrection)];
+
 	const statement = withCorruption(disclosureOf(specOf(job)), job.assumedCorrupt);
 	return [computed.join(" "), disclosureParagraph(statement, namesIn(job))];
 }

@@ -10,9 +10,17 @@ import type { JobRuntime } from "./jobRuntime.ts";
 
 type Proposed = Pick<JobRuntime, "spec" | "charter"> & { readonly proposal: { readonly submitter: PeerId } };
 
-/** The statement for this organization, with the names that the job's charter gives to peers. */
-export function jobDisclosure({ spec, charter, proposal }: Proposed, self: PeerId): StatedDisclosure {
-	const nameOf = (peer: PeerId) => organizationOf(charter, peer);
+/**
+ * This version's statement for this organization, with the names that the job's charter gives to peers.
+ * @param submitterName replaces the charter's, which for a single organization changes when it is renamed
+ */
+export function jobDisclosure(
+	{ spec, charter, proposal }: Proposed,
+	self: PeerId,
+	submitterName?: string,
+): StatedDisclosure {
+	const nameOf = (peer: PeerId) =>
+		(peer === proposal.submitter ? submitterName : undefined) ?? organizationOf(charter, peer);
 	const corruption = assumedCorruptIn({ spec, charter });
 	return stateDisclosure(spec, { self, submitter: proposal.submitter, corruption, nameOf });
 }

@@ -80,7 +80,12 @@ export class JobEntries {
 		// Like the agreement protocol, ignore an answer that comes too late.
 		if (job.agreement.ownResponse !== undefined || !job.agreement.isOpen) return;
 
-		const facts = { specificationHash: toHex(specificationHash(job.spec)), role: caller?.role, ...decision };
+		const facts = {
+			specificationHash: toHex(specificationHash(job.spec)),
+			role: caller?.role,
+			...decision,
+			...(job.arrivedMs === undefined && { disclosure: jobDisclosure(job, job.self) }),
+		};
 		const type = accepts ? "job.accepted" : "job.refused";
 		const entry = { type, actor: actorOf(caller), ...subjectOf(job), facts } as const;
 		this.#options.approvals?.noteDecision(entry);

@@ -116,7 +116,8 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"job.list": `jobs{ ${JOB} }`,
 	"job.show": `${JOB} submittedBy decidedBy *spec term coordinator neighbours{ peer weight } spectralGap
 		participants{ ${MEMBER} decision reason ${UPGRADE} } promise{ mechanism ${COST} unit sitesPerPerson }
-		${DISCLOSURE} assumedCorrupt keysQueried parameters ${RANGE} notices here{ refusal ${BUDGET} } ${ROUNDS} localMetrics
+		${DISCLOSURE} disclosureCorrection{ message changes ${DISCLOSURE} }
+		assumedCorrupt keysQueried parameters ${RANGE} notices here{ refusal ${BUDGET} } ${ROUNDS} localMetrics
 		forecast{ ${FORECAST} outcome{ value interval releasedBy verdict } }
 		secureSum{ participants cohorts assumedCorrupt quorum minimumSurvivors graph shareHolders threshold
 			maskedNeighbours windowSurvivors }

@@ -10,7 +10,13 @@ import { count, derivation, digest, label } from "./facts.ts";
 
 const organization = z.object({ peer: label, organization: label });
 /** If a person made the decision, the entry's actor is that person's token. */
-const decision = { specificationHash: digest, by: z.enum(["policy", "person"]), role: label.optional() };
+const decision = {
+	specificationHash: digest,
+	by: z.enum(["policy", "person"]),
+	role: label.optional(),
+	/** The statement that was decided on, if the node has restarted since the proposal, perhaps in another version. */
+	disclosure: statedDisclosureSchema.optional(),
+};
 
 /** A version of a trainer's code, the member that sent it, and the role of the person who decided. */
 const codeDecision = { trainer: label, hash: digest, submitter: label, role: label };
@@ -60,7 +66,7 @@ export const jobEntries = {
 			/** Whether the job matches records with those of other organizations by key. */
 			comparesKeys: z.boolean().optional(),
 			derivation,
-			/** The statement that the approver saw. Absent in entries of earlier releases. */
+			/** The statement when the proposal arrived. Absent in entries of earlier releases. */
 			disclosure: statedDisclosureSchema.optional(),
 		})
 		.describe("This node learned of a job proposal."),

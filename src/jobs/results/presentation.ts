@@ -60,7 +60,10 @@ export interface ResultView {
 	/** The rest of the answer. The dashboard shows it, and the CLI leaves it to `--json`. */
 	readonly details?: readonly ResultTable[] | undefined;
 	readonly sections?: readonly ResultSection[] | undefined;
-	/** Paragraphs for the methods section of a paper (methods.ts). */
+	/**
+	 * Paragraphs for the methods section of a paper (methods.ts). The last restates the disclosure statement, and the node
+	 * replaces it if another statement was approved.
+	 */
 	readonly methods?: readonly string[] | undefined;
 }
 

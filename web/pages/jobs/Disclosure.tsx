@@ -1,5 +1,6 @@
 /** A job's disclosure statement: what it reveals, to whom, and under which protection. */
 
+import type { DisclosureCorrection } from "../../../src/audit/disclosureCorrection.ts";
 import type { StatedDisclosure } from "../../../src/audit/statedDisclosure.ts";
 import { type StatedUnit, unitText } from "../../../src/privacy/budget/unitText.ts";
 import { Notice, Section, Status } from "../../components/index.ts";
@@ -9,7 +10,10 @@ type Props = { readonly disclosure: StatedDisclosure };
 
 const sentence = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 
-export function Disclosure({ disclosure }: Props) {
+export function Disclosure({
+	disclosure,
+	correction,
+}: Props & { readonly correction?: DisclosureCorrection | undefined }) {
 	const { status } = disclosure;
 	return (
 		<Section
@@ -17,6 +21,17 @@ export function Disclosure({ disclosure }: Props) {
 			actions={<Status tone={status === "stable" ? "neutral" : "warning"}>{sentence(status)}</Status>}
 		>
 			<DisclosedItems disclosure={disclosure} />
+			{correction && (
+				<div class="disclosed exact">
+					<h3>Correction</h3>
+					<p>{correction.message}</p>
+					<ul>
+						{correction.changes.map((change) => (
+							<li key={change}>{change}</li>
+						))}
+					</ul>
+				</div>
+			)}
 		</Section>
 	);
 }
@@ -59,11 +74,15 @@ export function DisclosedItems({ disclosure }: Props) {
 /** A job's privacy in one line. It names exact disclosures before any epsilon. */
 export function privacyText({
 	promise,
-	disclosure,
+	disclosure: approved,
+	disclosureCorrection,
 }: {
 	readonly promise?: ({ readonly epsilon: number; readonly delta: number } & StatedUnit) | undefined;
 	readonly disclosure?: StatedDisclosure | undefined;
+	readonly disclosureCorrection?: DisclosureCorrection | undefined;
 }): string {
+	// One line must not sound milder than either statement.
+	const disclosure = approved?.items[0]?.protection === "exact" ? approved : disclosureCorrection?.disclosure;
 	if (disclosure?.items[0]?.protection === "exact") return sentence(disclosure.summary);
 	return promise
 		? `Epsilon ${formatNumber(promise.epsilon)}, delta ${formatNumber(promise.delta)} ${unitText(promise)}`

@@ -101,7 +101,7 @@ function Course({ job: given }: Props) {
 			<NoiseNotice job={job} />
 			{history.length > 1 && <Charts jobs={[{ history }]} />}
 			{history.length > 0 && <RoundTable job={job} />}
-			{job.disclosure && <Disclosure disclosure={job.disclosure} />}
+			{job.disclosure && <Disclosure disclosure={job.disclosure} correction={job.disclosureCorrection} />}
 			<About job={job} />
 		</>
 	);
