@@ -27,6 +27,8 @@ const LOG_BYTES = 2 ** 17;
 /** The number of entries that a scan fetches per call. */
 const READ_TOGETHER = 256;
 
+const UTF8 = new TextDecoder();
+
 /** The methods that `level` only has on Node. */
 interface Compacting {
 	compactRange(from: string, to: string): Promise<void>;
@@ -173,7 +175,7 @@ export class SealedIndex {
 				const entries = await this.#read(() => iterator.nextv(READ_TOGETHER));
 				if (entries.length === 0) return;
 				for (const [key, sealed] of entries) {
-					const [collection = "", name = ""] = new TextDecoder().decode(key).split(SEPARATOR);
+					const [collection = "", name = ""] = UTF8.decode(key).split(SEPARATOR);
 					yield { key, collection, name, open: () => openValue(this.#key, collection, name, sealed) };
 				}
 			}

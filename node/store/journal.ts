@@ -26,6 +26,7 @@ import {
 } from "./journalArchive.ts";
 import { JournalFile, type NewRecord } from "./journalFile.ts";
 import { MAX_BODY_BYTES } from "./journalFormat.ts";
+import { addPlaces, encodeShelving, type Places, SHELF_KIND, subjectOf } from "./journalShelf.ts";
 import {
 	type Choose,
 	type Condense,
@@ -36,6 +37,7 @@ import {
 	writeSummary,
 } from "./journalSummary.ts";
 import { StoreFailure } from "./storeFailure.ts";
+import { SubjectIndex } from "./subjectIndex.ts";
 
 export interface JournalRecord {
 	/** The record's sequence number. Numbers are consecutive and start at 1. */
@@ -82,7 +84,15 @@ export interface Journal<Kind extends string = string> {
 	 * @param body at most 16 MiB
 	 */
 	append(kind: Kind, body: Uint8Array, options?: AppendOptions): Promise<number>;
-	/** The acknowledged records in order, optionally of one kind; every link is checked again. */
+	/**
+	 * Leaves a subject's records out of the {@link state}, which gets the note instead (journalShelf.ts). Its next record,
+	 * or a call without a note, brings them back. Durable when it resolves.
+	 */
+	shelve(subject: string, note: string | undefined): Promise<void>;
+	/**
+	 * The acknowledged records in order, optionally of one kind. Every link is checked again, but for a kind with a subject,
+	 * only the blocks that hold its records are read.
+	 */
 	replay(kind?: string): AsyncGenerator<JournalRecord, void>;
 	/** Like `replay`, in batches, from an archive position or from the start. */
 	batches(after?: ArchivePosition): AsyncGenerator<readonly ArchivedRecord[], void>;
@@ -175,6 +185,7 @@ class ArchivingJournal implements Journal {
 	#writing: Promise<void> | undefined;
 	#failure: AlthingError | undefined;
 	#closed = false;
+	readonly #subjects: SubjectIndex;
 
 	private constructor(
 		options: JournalOptions,
@@ -201,6 +212,7 @@ class ArchivingJournal implements Journal {
 		this.#archive = archive;
 		this.#archived = archived;
 		this.#file = file;
+		this.#subjects = new SubjectIndex(archive, () => this.summary());
 	}
 
 	static async load(options: JournalOptions): Promise<ArchivingJournal> {
@@ -289,6 +301,10 @@ class ArchivingJournal implements Journal {
 		return pending.promise;
 	}
 
+	async shelve(subject: string, note: string | undefined): Promise<void> {
+		await this.append(SHELF_KIND, encodeShelving({ subject, note }));
+	}
+
 	async #writeAll(): Promise<void> {
 		// One turn of the event loop lets appends of the same tick join the batch.
 		await new Promise(setImmediate);
@@ -296,6 +312,7 @@ class ArchivingJournal implements Journal {
 			const batch = this.#takeBatch();
 			try {
 				const first = this.#file.lastSequence + 1;
+				this.#subjects.noteAppended(this.#file, batch);
 				await this.#file.append(batch);
 				batch.forEach(({ resolve }, i) => {
 					resolve(first + i);
@@ -362,12 +379,17 @@ class ArchivingJournal implements Journal {
 	}
 
 	async *replay(kind?: string): AsyncGenerator<JournalRecord, void> {
-		for await (const records of this.batches()) {
+		const subject = kind && subjectOf(kind);
+		for await (const records of subject === undefined ? this.batches() : this.#batchesOf(subject)) {
 			for (const record of records) {
 				if (kind === undefined || record.kind === kind)
 					yield { sequence: record.sequence, kind: record.kind, body: record.body };
 			}
 		}
+	}
+
+	#batchesOf(subject: string): AsyncGenerator<readonly ArchivedRecord[], void> {
+		return this.#subjects.read(subject, this.#archived, this.#file);
 	}
 
 	batches(after?: ArchivePosition): AsyncGenerator<readonly ArchivedRecord[], void> {
@@ -404,7 +426,15 @@ class ArchivingJournal implements Journal {
 		// The caller owns the state and may modify it, so the next caller reads it from the file.
 		if (kind === undefined) this.#found = undefined;
 		const isLeftOut = (other: string) => indexed.includes(other) || (kind !== undefined && other !== kind);
-		return stateAfter(summary, this.batches(summary?.position), isLeftOut);
+		const { unshelved, ...state } = await stateAfter(summary, this.batches(summary?.position), isLeftOut);
+		if (kind !== undefined && subjectOf(kind) === undefined) return state;
+
+		const records = new Map(state.records);
+		for (const subject of unshelved) {
+			const whole = await stateAfter(undefined, this.#batchesOf(subject), isLeftOut);
+			for (const [own, bodies] of whole.records) records.set(own, bodies);
+		}
+		return { ...state, records };
 	}
 
 	archivedBeyond(sequence: number): Promise<ArchivePosition> {
@@ -443,9 +473,10 @@ export async function summariseJournal(
 	try {
 		const known = await readSummary(summaryPath(path), key, archive.id);
 		const before = known === "damaged" ? undefined : known;
-		const { condensed, records } = await stateAfter(
+		const places: Places = before?.places ?? new Map();
+		const { condensed, records, ...shelf } = await stateAfter(
 			before,
-			recordsOf(archive.read(before?.position ?? archive.start, to)),
+			recordsOf(placed(archive.read(before?.position ?? archive.start, to), places)),
 			(kind) => indexed.includes(kind),
 		);
 		const states = new Map(condensed);
@@ -457,10 +488,17 @@ export async function summariseJournal(
 		}
 		for (const [kind, known] of counting)
 			if (known.length !== before?.records.get(kind)?.length) counting.set(kind, choose(kind, known));
-		const summary = { position: to, condensed: states, records: counting };
+		const summary = { position: to, condensed: states, records: counting, ...shelf, places };
 		await writeSummary(summaryPath(path), key, archive.id, summary);
 	} finally {
 		await archive.close();
+	}
+}
+
+async function* placed(blocks: AsyncIterable<Block>, places: Places): AsyncGenerator<Block, void> {
+	for await (const block of blocks) {
+		addPlaces(places, block);
+		yield block;
 	}
 }
 

@@ -13,10 +13,17 @@
 import { readFile } from "node:fs/promises";
 import { Deserializer, Serializer } from "node:v8";
 import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
-import { VERSION } from "../version.ts";
 import { createFile } from "./fileBytes.ts";
 import type { ArchivedRecord, ArchivePosition } from "./journalArchive.ts";
 import { keysOf } from "./journalKeys.ts";
+import {
+	decodeShelving,
+	NOTE_WRITER,
+	type Places,
+	SHELF_KIND,
+	type Shelving,
+	subjectOf,
+} from "./journalShelf.ts";
 
 const MAGIC = Buffer.from("ALTHSUM1");
 /**
@@ -25,7 +32,7 @@ const MAGIC = Buffer.from("ALTHSUM1");
  */
 const STATES = 7;
 /** Includes Node's version, because the content uses Node's structured clone format. */
-const WRITER = `${VERSION}, states ${STATES}, Node ${process.version}`;
+const WRITER = `${NOTE_WRITER}, states ${STATES}, Node ${process.version}`;
 /**
  * Much larger than the default chunk size, which is several times slower for a summary of several megabytes.
  */
@@ -37,9 +44,17 @@ export interface JournalState {
 	readonly condensed: ReadonlyMap<string, unknown>;
 	/** Each kind's live records in order, following its condensed state if there is one. */
 	readonly records: ReadonlyMap<string, readonly Uint8Array[]>;
+	/** The note of each subject on the shelf (journalShelf.ts). Its records are not among the others. */
+	readonly shelved: ReadonlyMap<string, string>;
 }
 
-export interface JournalSummary extends JournalState {
+interface PartialState extends JournalState {
+	/** The subjects that have left the shelf. Their earlier records are only in the archive. */
+	readonly unshelved: ReadonlySet<string>;
+}
+
+export interface JournalSummary extends PartialState {
+	readonly places: Places;
 	/** The archive position up to which the summary applies. */
 	readonly position: ArchivePosition;
 }
@@ -102,15 +117,40 @@ export async function writeSummary(
  * @param isLeftOut selects the kinds to omit
  */
 export async function stateAfter(
-	before: JournalState | undefined,
+	before: PartialState | undefined,
 	batches: AsyncIterable<readonly ArchivedRecord[]>,
 	isLeftOut: (kind: string) => boolean,
-): Promise<JournalState> {
+): Promise<PartialState> {
 	const condensed = new Map(before?.condensed);
-	const records = new Map([...(before?.records ?? [])].map(([kind, bodies]) => [kind, [...bodies]]));
+	const records = new Map<string, Uint8Array[]>();
+	for (const [kind, bodies] of before?.records ?? []) if (!isLeftOut(kind)) records.set(kind, [...bodies]);
+	const shelved = new Map(before?.shelved);
+	const unshelved = new Set(before?.unshelved);
+	/** The part of a kind before its subject. There are few. */
+	const families = new Set([...records.keys()].flatMap((kind) => familyOf(kind) ?? []));
+
+	function unshelve(subject: string | undefined): void {
+		if (subject !== undefined && shelved.delete(subject)) unshelved.add(subject);
+	}
+
+	function shelve({ subject, note }: Shelving): void {
+		if (note === undefined) {
+			unshelve(subject);
+			return;
+		}
+		for (const family of families) records.delete(family + subject);
+		shelved.set(subject, note);
+		unshelved.delete(subject);
+	}
+
 	for await (const batch of batches) {
 		for (const { kind, body, replaces } of batch) {
-			if (isLeftOut(kind)) continue;
+			if (kind === SHELF_KIND) shelve(decodeShelving(body));
+			else unshelve(subjectOf(kind));
+			if (kind === SHELF_KIND || isLeftOut(kind)) continue;
+
+			const family = familyOf(kind);
+			if (family !== undefined) families.add(family);
 			// Copy it, because a view would keep the whole block in memory.
 			const own = body.slice();
 			const known = records.get(kind);
@@ -119,5 +159,10 @@ export async function stateAfter(
 			else known.push(own);
 		}
 	}
-	return { condensed, records };
+	return { condensed, records, shelved, unshelved };
+}
+
+function familyOf(kind: string): string | undefined {
+	const subject = subjectOf(kind);
+	return subject === undefined ? undefined : kind.slice(0, kind.length - subject.length);
 }

@@ -12,6 +12,7 @@
  */
 import { readdir, rename, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { deriveKey } from "../../crypto/primitives/keyAgreement.ts";
@@ -130,6 +131,8 @@ export interface StoreOptions {
 
 /** A new summary is written after this many records, so startup reads at most about this many. */
 const SUMMARISED_RECORDS = 4096;
+/** One is also written once the archive has not grown for this long, so that an idle node has little to read. */
+const QUIET_MS = 20_000;
 
 /**
  * Opens or creates the store in `directory` (mode 0700), and migrates it to the current version.
@@ -341,12 +344,23 @@ class JournaledStore implements Store {
 	/** Writes summaries as the archive grows, until the store is closed. */
 	async summariseAsItGrows(summarise: NonNullable<StoreOptions["summarise"]>): Promise<void> {
 		for (let last = (await this.journal.summary())?.position.sequence ?? 0; ; ) {
-			const position = await this.journal.archivedBeyond(last + SUMMARISED_RECORDS);
+			const position = await this.#nextSummaryAt(last);
 			if (this.#isClosing) return;
 			last = position.sequence;
 			// A failed summary is harmless. The archive is complete, and another summary will follow.
 			this.#summarising = this.#summariseTo(position, summarise).catch(() => undefined);
 			await this.#summarising;
+		}
+	}
+
+	/** Resolves with the archive's end once it is far beyond a sequence, or is beyond it and has stopped growing. */
+	async #nextSummaryAt(last: number): Promise<ArchivePosition> {
+		for (let position = await this.journal.archivedBeyond(last); ; ) {
+			if (position.sequence > last + SUMMARISED_RECORDS) return position;
+			const quiet = sleep(QUIET_MS, undefined, { ref: false });
+			const grown = await Promise.race([this.journal.archivedBeyond(position.sequence), quiet]);
+			if (grown === undefined) return position;
+			position = grown;
 		}
 	}
 
