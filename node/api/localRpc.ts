@@ -25,7 +25,7 @@ export interface LocalMethods {
 	"compliance.status": { params: { observe?: boolean }; result: z.output<typeof assessmentView> };
 	"federation.show": { params: NoParams; result: FederationView };
 	"inbox.list": { params: NoParams; result: { requests: InboxItem[] } };
-	"job.list": { params: NoParams; result: { jobs: JobSummary[] } };
+	"job.list": { params: { endedLimit?: number }; result: { jobs: JobSummary[] } };
 	"job.show": { params: { job: string }; result: JobDetail };
 	"keys.show": { params: NoParams; result: KeyStatus };
 	"model.list": { params: NoParams; result: { models: ModelSummary[] } };

@@ -162,7 +162,9 @@ async function completeRounds(
 	const history = new RoundHistory(store, "federation");
 	if (run === "gossip" && isCompleted && (await history.roundsOver(jobId)) === 0) {
 		// Earlier releases journaled only that a round happened. A job without rounds would show no model.
-		const released = roundsReleased(data.records.get(`${run}/${jobId}`) ?? []);
+		const released = roundsReleased(
+			(await Array.fromAsync(store.journal.replay(`${run}/${jobId}`))).map(({ body }) => body),
+		);
 		await history.complete(
 			jobId,
 			released.map((round) => ({ round, attempt: 0, survivors: [self], metrics: {} })),
@@ -183,7 +185,7 @@ async function completeRounds(
 
 async function readJob(runner: Jobs, listed: JobSummary, local: LocalParts): Promise<Omit<ReadJob, "self">> {
 	try {
-		const job = runner.find(listed.id);
+		const job = await runner.open(listed.id);
 		await completeRounds(job, listed.state === "completed", local);
 		const detail = await runner.show({ job: listed.id });
 		return {

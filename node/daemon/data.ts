@@ -44,6 +44,7 @@ type Pool = WorkerPool<WorkerTask, WorkerResult>;
 interface DataParts extends Part {
 	/** The journal records that were still live at start-up, by kind. */
 	readonly records: JournalState["records"];
+	readonly shelved: JournalState["shelved"];
 	readonly budgets: Budgets;
 	readonly datasets: Datasets;
 	readonly approvals: StandingApprovals;
@@ -129,6 +130,7 @@ export async function openData(
 	const forecastThread = createForecastThread(threadMemoryMiB(node));
 	return {
 		records: state.records,
+		shelved: state.shelved,
 		budgets,
 		datasets,
 		approvals: await StandingApprovals.open({ self: node.self.peer, audit: store.audit, datasets, budgets }),

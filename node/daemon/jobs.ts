@@ -72,7 +72,7 @@ export function ownScope({ self: { peer }, config }: NodeContext): JobScope {
 
 export function openJobs(node: NodeContext, local: LocalParts, scope: JobScope): Promise<Jobs> {
 	const { config } = node;
-	const { datasets, budgets, models, localStates, records, approvals } = local.data;
+	const { datasets, budgets, models, localStates, records, shelved, approvals } = local.data;
 	return Jobs.open({
 		...scope,
 		self: node.self,
@@ -93,6 +93,7 @@ export function openJobs(node: NodeContext, local: LocalParts, scope: JobScope):
 		gatherMs: GATHER_MS,
 		resultsDirectory: join(node.directory, RESULTS_FOLDER),
 		records,
+		shelved,
 		startup: { isAfterCrash: local.entries.isAfterCrash, haltsJobs: node.haltsJobs === true },
 		log: node.log.child({ component: "jobs" }),
 		nowMs: () => performance.now(),

@@ -15,7 +15,7 @@ import type { Removal } from "../models/removedJobs.ts";
 import type { Collection } from "../store/index.ts";
 import { type FormerJobs, noSuchJob } from "./formerJobs.ts";
 import type { Jobs } from "./jobs.ts";
-import type { OpenProposal } from "./knownJobs.ts";
+import { type CompletedJob, completedJobOf, type OpenProposal } from "./knownJobs.ts";
 import { exactResultsBefore } from "./runtime/exactResults.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import { checkJobFile } from "./status/jobCheck.ts";
@@ -76,12 +76,28 @@ export class AllJobs implements JobService {
 		return this.#with(params).claimOf(params);
 	}
 
-	/** Returns the ids of matching completed jobs, newest first. */
-	completed(isWanted: (spec: ResolvedSpecification) => boolean): string[] {
-		return [...this.#each((jobs) => jobs.known.completed()), ...this.#former.completed()]
-			.filter(({ spec }) => isWanted(spec))
-			.sort((a, b) => (a.proposal.createdAt < b.proposal.createdAt ? 1 : -1))
-			.map(({ jobId }) => jobId);
+	/**
+	 * Returns the ids of the newest completed jobs that match, newest first.
+	 * @param isCandidate spares the others' specifications from being read
+	 */
+	async completed(
+		isWanted: (spec: ResolvedSpecification) => boolean,
+		{ isCandidate, limit }: { readonly isCandidate: (job: CompletedJob) => boolean; readonly limit: number },
+	): Promise<string[]> {
+		const former = this.#former
+			.completed()
+			.map((job) => ({ ...completedJobOf(job), read: async () => job.spec }));
+		const present = this.#each((jobs) =>
+			jobs.known.completed().map((job) => ({ ...job, read: () => jobs.specOf(job.jobId) })),
+		);
+		const candidates = [...present, ...former]
+			.filter(isCandidate)
+			.sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
+
+		const found: string[] = [];
+		for (const { jobId, read } of candidates)
+			if (found.length < limit && isWanted(await read())) found.push(jobId);
+		return found;
 	}
 
 	/** @throws AlthingError `federation.not_member` if the node has neither a federation nor jobs of its own */
@@ -100,7 +116,8 @@ export class AllJobs implements JobService {
 
 	/** Returns the runtime of the job with this whole id. Undefined for one that is unreadable, or from before a restore. */
 	async runtimeOf(jobId: string): Promise<JobRuntime | undefined> {
-		return this.#each((jobs) => [jobs.known.get(jobId)]).find((job) => job !== undefined);
+		const [jobs] = this.#each((one) => (one.known.isReadable(jobId) ? [one] : []));
+		return jobs?.open(jobId);
 	}
 
 	async code(params: { job: string }): ReturnType<Jobs["code"]> {

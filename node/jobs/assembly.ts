@@ -1,6 +1,7 @@
 /** Connects the parts that run the jobs of one federation, starts them from the journal, and stops them. */
 
 import { StudyTrials } from "./admission/studyTrials.ts";
+import { JobClosing } from "./jobClosing.ts";
 import { JobDecisions } from "./jobDecisions.ts";
 import { JobDrafts } from "./jobDrafts.ts";
 import { JobLauncher } from "./jobLauncher.ts";
@@ -20,7 +21,7 @@ import { StandingShares } from "./standingShares.ts";
 
 export type JobParts = Readonly<Awaited<ReturnType<typeof assembleJobs>>>;
 
-/** Restores every job in the journal, and starts to receive messages. */
+/** Restores the journal's jobs that are not closed, and starts to receive messages. */
 export async function assembleJobs(options: JobsOptions) {
 	const restored = Promise.withResolvers<void>();
 	const parts = connectParts(options, await openSharedParts(options), restored.promise);
@@ -46,6 +47,7 @@ export async function assembleJobs(options: JobsOptions) {
 		for (const unsubscribe of unsubscribes) unsubscribe();
 		parts.startBeacons.stop();
 		parts.trials.stop();
+		await parts.closing.settled();
 		await Promise.all(known.all().map((job) => job.stop()));
 		await parts.progress.settled();
 		await Promise.all([parts.proposals.settled(), parts.shares.settled()]);
@@ -97,6 +99,7 @@ function connectParts(options: JobsOptions, shared: SharedParts, restored: Promi
 	});
 	const proposals = new Proposals(options, { ...core, launcher });
 	const resumptions = new Resumptions(options, { ...core, launcher, recovery, mayRun });
-	const watch = new JobWatch(options, { ...core, launcher, resumptions, shares });
-	return { ...core, reports, drafts, recovery, shares, launcher, proposals, resumptions, watch };
+	const closing = new JobClosing(options, { ...core, launcher, reports, resumptions });
+	const watch = new JobWatch(options, { ...core, launcher, resumptions, shares, closing });
+	return { ...core, reports, drafts, recovery, shares, launcher, proposals, resumptions, closing, watch };
 }

@@ -33,6 +33,30 @@ export class JobLauncher {
 	 * @param caller the submitter, if the job was submitted on this node
 	 */
 	open(proposal: JobProposal, agreementRecords: readonly Uint8Array[], caller?: Caller): JobRuntime {
+		const { runs, clock, entries } = this.#parts;
+		const jobId = jobIdOf(proposal);
+		const run = runs.prefixes.flatMap((prefix) => this.#options.records.get(prefix + jobId) ?? []);
+		const job = this.#create(proposal, { agreement: agreementRecords, run });
+
+		// Started only when there is a job, because it wakes the node ten times a second.
+		clock.start();
+		// Not awaited: the proposal is journaled after this entry, and before any message about the job is sent.
+		if (agreementRecords.length === 0) void job.guard(() => entries.logProposal(job, caller));
+		job.open();
+		return job;
+	}
+
+	/** Creates the runtime of a closed job. Its run reads its own records, if it is needed. */
+	reopen(proposal: JobProposal, agreementRecords: readonly Uint8Array[]): JobRuntime {
+		const job = this.#create(proposal, { agreement: agreementRecords, run: undefined });
+		// The records do not say that others have refused or finished the job.
+		if (this.#parts.closed.get(job.jobId)?.isOpen === false) job.agreement.end();
+
+		job.reopen();
+		return job;
+	}
+
+	#create(proposal: JobProposal, records: ConstructorParameters<typeof JobRuntime>[2]): JobRuntime {
 		const { states, runs, clock, shutdown } = this.#parts;
 		const options = this.#options;
 		const charter = options.charterByHash(proposal.charterHash);
@@ -43,8 +67,6 @@ export class JobLauncher {
 			);
 		}
 		const jobId = jobIdOf(proposal);
-		// Started only when there is a job, because it wakes the node ten times a second.
-		clock.start();
 		const job = new JobRuntime(
 			proposal,
 			{
@@ -85,17 +107,11 @@ export class JobLauncher {
 				},
 				onFatal: options.onFatal,
 			},
-			{
-				agreement: agreementRecords,
-				run: runs.prefixes.flatMap((prefix) => options.records.get(prefix + jobId) ?? []),
-			},
+			records,
 			{ paused: states.isStopped(jobId) },
 		);
 		this.#parts.known.add(job);
 		if (["completed", "expired", "missed"].includes(states.of(jobId))) job.agreement.end();
-		// Not awaited: the proposal is journaled after this entry, and before any message about the job is sent.
-		if (agreementRecords.length === 0) void job.guard(() => this.#parts.entries.logProposal(job, caller));
-		job.open();
 		return job;
 	}
 
@@ -103,9 +119,10 @@ export class JobLauncher {
 		return this.#parts.states.of(jobId) === "completed";
 	}
 
-	/** Whether nothing is left to do. A completed job may still have to personalize its model. */
+	/** Whether nothing is left to do. A completed job may still have to personalize its model, unless it was closed. */
 	#isOver(job: JobRuntime): boolean {
-		return this.#isCompleted(job) && !traitsOf(job.spec).personalizes;
+		const wasClosed = this.#parts.closed.get(job.jobId) !== undefined;
+		return this.#isCompleted(job) && (wasClosed || !traitsOf(job.spec).personalizes);
 	}
 
 	/** Runs the attended clock only while some job has timeouts. */

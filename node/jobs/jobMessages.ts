@@ -2,28 +2,68 @@
 
 import { z } from "zod";
 import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { decodeAgreementMessage } from "../../protocols/agreement/index.ts";
 import { memberOf } from "../../protocols/federation/index.ts";
 import { removedJobs } from "../models/removedJobs.ts";
 import { messageIn } from "../network/longMessages.ts";
-import { MAX_ANNOUNCEMENT_BYTES } from "../network/port.ts";
+import { MAX_ANNOUNCEMENT_BYTES, type Packet } from "../network/port.ts";
+import type { JobClosing } from "./jobClosing.ts";
 import { type JobProgress, ROUNDS_TOPIC } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { Proposals } from "./proposals.ts";
 import type { Absence } from "./runtime/absences.ts";
+import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
+
+/** The most messages that wait for closed jobs to open. */
+const MAX_HELD_MESSAGES = 64;
 
 const roundAnnouncementSchema = z.strictObject({ jobId: z.string().max(64), round: z.int().min(0) });
 
 interface Parts extends SharedParts {
 	readonly progress: JobProgress;
 	readonly proposals: Proposals;
+	readonly closing: JobClosing;
 }
 
 /** @returns the functions that stop the routing */
 export function routeMessages({ network, log, store }: JobsOptions, parts: Parts): (() => void)[] {
-	const { known, runs, starting, code, waits, absences, progress, proposals, shutdown } = parts;
+	const { known, closed, closing, runs, starting, code, waits, absences, progress, proposals, shutdown } =
+		parts;
 	const jobOf = (jobId: string) => known.get(jobId);
+	let held = 0;
+
+	/** Hands a message to a closed job once it is open. @throws AlthingError `network.busy` */
+	function hold(jobId: string, deliver: (job: JobRuntime) => void): void {
+		if (held >= MAX_HELD_MESSAGES)
+			throw new AlthingError("network.busy", "this node is opening too many ended jobs; retry later");
+		held++;
+		closing
+			.open(jobId)
+			.then((job) => job && deliver(job))
+			.catch((error: unknown) =>
+				log.warn({ job: jobId, err: error }, "an ended job could not answer a member"),
+			)
+			.finally(() => held--);
+	}
+
+	function wakeFor(jobId: string, peer: PeerId): void {
+		hold(jobId, (job) => job.participants?.includes(peer) && void job.wake());
+	}
+
+	/** Members repeat each abort whenever they connect, which must not open every aborted job. */
+	function isKnownEnd(jobId: string, packet: Packet): boolean {
+		const note = known.get(jobId) === undefined ? closed.get(jobId) : undefined;
+		try {
+			const { kind } = decodeAgreementMessage(messageIn(packet));
+			return (kind === "abort" && note?.hasAbort === true) || (kind === "over" && note?.isOpen === false);
+		} catch {
+			// The job's runtime reports the fault.
+			return false;
+		}
+	}
 
 	/** Handles a coordinator's announcement of a certified round. A lagging node requests the result. */
 	function receiveRoundAnnouncement(from: PeerId, body: Uint8Array): void {
@@ -39,22 +79,29 @@ export function routeMessages({ network, log, store }: JobsOptions, parts: Parts
 
 	return [
 		network.onMessage("agreement/", (from, channel, packet) => {
-			const job = known.get(channel.slice("agreement/".length));
-			if (job !== undefined) job.receiveAgreement(from, packet);
+			const jobId = channel.slice("agreement/".length);
+			const job = closing.use(jobId);
+			if (job !== undefined) return job.receiveAgreement(from, packet);
 			// The submitter resends a dropped proposal.
-			else if (!shutdown.hasBegun) proposals.receive(from, messageIn(packet));
+			if (shutdown.hasBegun) return;
+
+			if (!closing.isClosed(jobId)) proposals.receive(from, messageIn(packet));
+			else if (!isKnownEnd(jobId, packet)) hold(jobId, (opened) => opened.receiveAgreement(from, packet));
 		}),
 		...runs.channels.map((prefix) =>
 			network.onMessage(prefix, (from, channel, packet) => {
-				known.get(channel.slice(prefix.length))?.receive(from, packet, channel);
+				const jobId = channel.slice(prefix.length);
+				if (!closing.isClosed(jobId)) return closing.use(jobId)?.receive(from, packet, channel);
+				// Only a completed job serves a lagging participant, and its run asks all of them to resend.
+				if (parts.states.of(jobId) === "completed" && !shutdown.hasBegun) wakeFor(jobId, from);
 			}),
 		),
-		starting.serve(jobOf),
-		code.serve(jobOf),
+		starting.serve((jobId) => closing.open(jobId)),
+		code.serve((jobId) => closing.open(jobId)),
 		waits.serve(jobOf),
 		parts.trainerErrors.serve(jobOf),
 		absences.serve(async (jobId, asker) => {
-			const absence = ownAbsence(jobId, asker, parts);
+			const absence = await ownAbsence(jobId, asker, parts);
 			const removal = absence === "aborted" ? undefined : await removedJobs(store).get(jobId);
 			return removal?.participants.includes(asker) ? "removed" : absence;
 		}),
@@ -68,12 +115,12 @@ export function routeMessages({ network, log, store }: JobsOptions, parts: Parts
 	];
 }
 
-function ownAbsence(
+async function ownAbsence(
 	jobId: string,
 	asker: PeerId,
-	{ known, states, setAside, withdrawals }: Parts,
-): Absence | undefined {
-	const job = known.get(jobId);
+	{ known, closing, states, setAside, withdrawals }: Parts,
+): Promise<Absence | undefined> {
+	const job = states.isStopped(jobId) ? await closing.open(jobId) : known.get(jobId);
 	const state = states.of(jobId);
 	// Members with slower clocks may have started the job, unknown to this one.
 	if (state === "expired") return job && memberOf(job.charter, asker) && "aborted";

@@ -28,6 +28,7 @@ import type { JobEvent, JobRuntime } from "./runtime/jobRuntime.ts";
 import type { JobSlots } from "./runtime/jobSlots.ts";
 import type { Withdrawals } from "./runtime/withdrawals.ts";
 import type { JobEntries } from "./state/auditEntries.ts";
+import type { ClosedJobs } from "./state/closedJobs.ts";
 import { type JobStates, MISSED } from "./state/jobStates.ts";
 import type { MemberAnswers } from "./state/memberAnswers.ts";
 import type { RecordKeeping } from "./state/recordKeeping.ts";
@@ -50,6 +51,7 @@ export interface JobProgressOptions extends CurrentRulesOptions {
 /** The stores and services that all jobs share. */
 interface Parts {
 	readonly states: JobStates;
+	readonly closed: ClosedJobs;
 	readonly history: RoundHistory;
 	readonly answers: MemberAnswers;
 	readonly slots: JobSlots;
@@ -220,7 +222,9 @@ export class JobProgress {
 			return this.#recordFailure(job, error);
 		}
 
-		await this.setState(job, "completed");
+		// A closed job's run reports again whenever it is opened.
+		if (this.#parts.closed.get(job.jobId)?.summary.state !== "completed")
+			await this.setState(job, "completed");
 		// Not awaited, because the others may still need this participant to answer.
 		void job.guard(() => this.#finish(job));
 	}

@@ -1,5 +1,6 @@
 /** Applies to the jobs under way what none of their own events reports: the time, and changes of charter or rules. */
 
+import type { JobClosing } from "./jobClosing.ts";
 import type { JobLauncher } from "./jobLauncher.ts";
 import type { JobProgress } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
@@ -18,6 +19,7 @@ interface Parts
 	readonly launcher: JobLauncher;
 	readonly resumptions: Resumptions;
 	readonly shares: StandingShares;
+	readonly closing: JobClosing;
 }
 
 export class JobWatch {
@@ -38,10 +40,16 @@ export class JobWatch {
 			void this.checkStalled();
 			void trainerErrors.deliver();
 			shares.settleEnded();
+			void this.closeIdle();
 			launcher.admitNext();
 			launcher.adjustClock();
 		}, CHECK_MS);
 		return () => clearInterval(timer);
+	}
+
+	/** See {@link JobClosing.closeIdle}. */
+	closeIdle(): Promise<void> {
+		return this.#parts.closing.closeIdle();
 	}
 
 	/**

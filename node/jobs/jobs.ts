@@ -6,6 +6,7 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import { jobIdOf, signProposal } from "../../protocols/agreement/index.ts";
 import { charterHash } from "../../protocols/federation/index.ts";
 import type { NamedMember } from "../../src/audit/memberNames.ts";
+import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { CallContext, Caller } from "../api/call.ts";
@@ -49,7 +50,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#parts = parts;
 	}
 
-	/** Restores every job in the journal. */
+	/** Restores the journal's jobs that are not closed. */
 	static async open(options: JobsOptions): Promise<Jobs> {
 		return new Jobs(options, await assembleJobs(options));
 	}
@@ -90,13 +91,31 @@ export class Jobs implements Omit<JobService, "check"> {
 	/** Whether a beacon may be drawn: this node knows that the job's start, or the round's sum, is decided. */
 	isDue({ jobId, round }: BeaconOccasion): boolean {
 		const job = this.known.get(jobId);
-		if (round === undefined) return job?.agreement.started !== undefined;
+		if (round === undefined)
+			return job?.agreement.started !== undefined || this.#parts.closed.get(jobId)?.hasStarted === true;
 		return job?.run?.isDecided?.(round) === true;
 	}
 
-	/** See {@link KnownJobs.find}. */
+	/**
+	 * Returns a job that is under way, or has just ended. For any other, use {@link open}.
+	 * @throws AlthingError `job.ended`, and as {@link KnownJobs.idOf}
+	 */
 	find(prefix: string): JobRuntime {
-		return this.known.find(prefix);
+		const jobId = this.known.idOf(prefix);
+		return this.#parts.closing.use(jobId) ?? this.#refuseEnded(jobId);
+	}
+
+	/**
+	 * Returns any job. Its runtime is valid for a minute after the job has ended or was last asked for.
+	 * @throws AlthingError as {@link KnownJobs.idOf} and {@link JobClosing.open}
+	 */
+	async open(prefix: string): Promise<JobRuntime> {
+		return (await this.#parts.closing.open(this.known.idOf(prefix))) ?? this.find(prefix);
+	}
+
+	/** See {@link JobClosing.specOf}. */
+	specOf(jobId: string): Promise<ResolvedSpecification> {
+		return this.#parts.closing.specOf(jobId);
 	}
 
 	async submit(params: { spec: JsonObject }, context?: CallContext): Promise<SubmittedJob> {
@@ -143,7 +162,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	async keys(...[params, { caller }]: Parameters<JobService["keys"]>): ReturnType<JobService["keys"]> {
 		const { spec } =
 			"job" in params
-				? this.find(params.job)
+				? await this.open(params.job)
 				: await this.#parts.drafts.draft(params.spec, this.#options.charter());
 		return this.#parts.keyChecks.report(spec, caller.role, "job" in params);
 	}
@@ -171,41 +190,44 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	/** Returns a job that awaits approval as a standing approval sees it. */
 	claimOf(params: { job: string }): Claim | undefined {
-		const job = this.find(params.job);
-		return this.#parts.decisions.isLeftToPerson(job) ? this.#parts.decisions.claimOf(job) : undefined;
+		const job = this.known.get(this.known.idOf(params.job));
+		return job && this.#parts.decisions.isLeftToPerson(job) ? this.#parts.decisions.claimOf(job) : undefined;
 	}
 
 	async list(): Promise<JobSummary[]> {
-		const summaries = await Promise.all(this.known.all().map((job) => this.#parts.reports.summary(job)));
-		return [...summaries, ...this.#parts.setAside.list()].sort((a, b) =>
+		const closed = this.known.closed().map(({ summary }) => summary);
+		const open = await Promise.all(this.known.all().map((job) => this.#parts.reports.summary(job)));
+		return [...closed, ...open, ...this.#parts.setAside.list()].sort((a, b) =>
 			a.createdAt < b.createdAt ? 1 : -1,
 		);
 	}
 
 	async show(params: { job: string }, context?: CallContext): Promise<JobDetail> {
-		return this.#parts.reports.show(this.find(params.job), context?.caller);
+		return this.#parts.reports.show(await this.open(params.job), context?.caller);
 	}
 
 	/** See {@link TravelingCode.review}. */
 	async code(params: { job: string }): Promise<CodeReview | undefined> {
-		return this.#parts.code.review(this.find(params.job));
+		return this.#parts.code.review(await this.open(params.job));
 	}
 
 	async status(params: { job: string }, context?: CallContext): Promise<JobStatus> {
-		return this.#parts.reports.status(this.find(params.job), context?.caller);
+		const jobId = this.known.idOf(params.job);
+		const closed = this.known.get(jobId) === undefined ? this.#parts.closed.get(jobId) : undefined;
+		return closed?.summary ?? this.#parts.reports.status(await this.open(params.job), context?.caller);
 	}
 
 	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {
-		return this.#parts.reports.rounds(this.find(params.job), params.first);
+		return this.#parts.reports.rounds(await this.open(params.job), params.first);
 	}
 
 	async showsMetrics(params: { job: string }, { caller }: Pick<CallContext, "caller">): Promise<boolean> {
-		return showsMetrics(this.find(params.job).spec, caller.role);
+		return showsMetrics((await this.open(params.job)).spec, caller.role);
 	}
 
 	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {
 		const { states, departures, proposals, decisions, reports } = this.#parts;
-		const job = this.find(params.job);
+		const job = await this.open(params.job);
 		// An approval would use up quotas for nothing.
 		if (states.of(job.jobId) === "failed") departures.requireNone(job);
 		if (states.of(job.jobId) === "aborted") await proposals.answer(job);
@@ -217,7 +239,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		params: { job: string; reason?: string | undefined },
 		context?: CallContext,
 	): Promise<JobSummary> {
-		const job = this.find(params.job);
+		const job = await this.open(params.job);
 		await this.#parts.decisions.reject(job, params.reason, context?.caller);
 		return this.#parts.reports.summary(job);
 	}
@@ -233,12 +255,12 @@ export class Jobs implements Omit<JobService, "check"> {
 		const reason = params.reason ?? "aborted by its operator";
 		const caller = context?.caller;
 		const [only, ...others] = this.known.matching(params.job);
-		if (only !== undefined && others.length === 0 && this.known.get(only) === undefined) {
+		if (only !== undefined && others.length === 0 && this.#parts.setAside.matching(only).length > 0) {
 			this.#requireOpen({ jobId: only });
 			return this.#parts.setAside.abort(only, reason, caller);
 		}
 
-		const job = this.find(params.job);
+		const job = await this.open(params.job);
 		this.#requireOpen(job);
 
 		const endsForAll = job.agreement.mayAbort(job.self);
@@ -253,7 +275,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	async continue(params: { job: string }): Promise<JobSummary> {
-		const job = this.find(params.job);
+		const job = await this.open(params.job);
 		if (!job.agree()) {
 			const message = `job ${params.job} is not waiting for consent to continue. Check its state with \`althing job show\``;
 			throw new AlthingError("job.not_waiting", message, { job: job.jobId });
@@ -265,15 +287,17 @@ export class Jobs implements Omit<JobService, "check"> {
 	/** Restarts a waiting or failed job from its journal. */
 	async resume(params: { job: string }): Promise<JobSummary> {
 		this.#parts.shutdown.refuseNewJobs();
-		const job = this.find(params.job);
+		const job = await this.open(params.job);
 		await this.#parts.resumptions.resume(job);
 		return this.#parts.reports.summary(job);
 	}
 
 	#requireOpen(job: Pick<JobRuntime, "jobId">): void {
-		const state = this.#parts.states.of(job.jobId);
-		if (isFinal(state)) {
-			throw new AlthingError("job.ended", `job ${job.jobId} is already ${state}`, { job: job.jobId, state });
-		}
+		if (isFinal(this.#parts.states.of(job.jobId))) this.#refuseEnded(job.jobId);
+	}
+
+	#refuseEnded(jobId: string): never {
+		const state = this.#parts.states.of(jobId);
+		throw new AlthingError("job.ended", `job ${jobId} is already ${state}`, { job: jobId, state });
 	}
 }

@@ -54,6 +54,8 @@ export interface JobsOptions extends JobProgressOptions {
 	readonly offersOf?: (peer: PeerId) => OfferList | undefined;
 	/** Journal records by kind, as read at start. */
 	readonly records: ReadonlyMap<string, readonly Uint8Array[]>;
+	/** The notes of the closed jobs, whose records are not among them, by job id. */
+	readonly shelved?: ReadonlyMap<string, string> | undefined;
 	/** How the node started. By default, after a clean shutdown and resuming its jobs. */
 	readonly startup?: { readonly isAfterCrash: boolean; readonly haltsJobs: boolean };
 	/** Stops the node. Only for a store that has failed: any other error ends just its job. */

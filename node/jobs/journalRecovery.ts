@@ -3,6 +3,7 @@ import { isStoreFailure } from "../store/index.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { RunKind } from "./runs/run.ts";
 import { type RecordedJob, recordedJob } from "./runs/settlement.ts";
+import { AGREEMENT, agreementKind } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
 
 type Parts = Pick<SharedParts, "history" | "runs" | "keeping" | "states" | "entries">;
@@ -26,11 +27,12 @@ export class JournalRecovery {
 		const isComplete = await history.isComplete();
 		const errors = new Map<string, unknown>();
 
-		for (const [kind, written] of isComplete ? this.#options.records : await this.#recordsOfRuns()) {
+		const records = isComplete ? this.#options.records : await this.#recordsOfJobs();
+		for (const [kind, written] of records) {
 			const run = runs.writing(kind);
 			if (run === undefined) continue;
 			try {
-				const agreement = this.#options.records.get(`agreement/${run.jobId}`) ?? [];
+				const agreement = records.get(agreementKind(run.jobId)) ?? [];
 				await this.recoverJob(run.jobId, run.kind, written, recordedJob(agreement));
 			} catch (error) {
 				if (isStoreFailure(error)) throw error;
@@ -60,10 +62,10 @@ export class JournalRecovery {
 	}
 
 	/** Replays the whole journal, by record kind. Startup loads only the records that are still needed. */
-	async #recordsOfRuns(): Promise<ReadonlyMap<string, readonly Uint8Array[]>> {
+	async #recordsOfJobs(): Promise<ReadonlyMap<string, readonly Uint8Array[]>> {
 		const records = new Map<string, Uint8Array[]>();
 		for await (const { kind, body } of this.#options.store.journal.replay()) {
-			if (this.#parts.runs.writing(kind) === undefined) continue;
+			if (this.#parts.runs.writing(kind) === undefined && !kind.startsWith(`${AGREEMENT}/`)) continue;
 			const known = records.get(kind);
 			if (known === undefined) records.set(kind, [body]);
 			else known.push(body);

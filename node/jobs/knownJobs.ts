@@ -1,18 +1,21 @@
-/** The jobs that this node knows, with a runtime or set aside, and the ways to look them up. */
+/** The jobs that this node knows, with a runtime, closed or set aside, and the ways to look them up. */
 
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import { isFinal } from "../api/jobs/jobEnds.ts";
 import type { UnstartedJob } from "./admission/proposalLimits.ts";
 import { noSuchJob } from "./formerJobs.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { hasExactResult } from "./runtime/jobDisclosure.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
+import type { ClosedJob, ClosedJobs } from "./state/closedJobs.ts";
 import type { JobStates } from "./state/jobStates.ts";
 import type { SetAsideJobs } from "./state/setAsideJobs.ts";
 import type { UnreadJobs } from "./state/unreadJobs.ts";
 
 interface Parts {
 	readonly states: JobStates;
+	readonly closed: ClosedJobs;
 	readonly setAside: SetAsideJobs;
 	readonly unread: UnreadJobs;
 }
@@ -23,6 +26,31 @@ export interface OpenProposal {
 	readonly submitter: PeerId;
 	readonly createdAt: string;
 	readonly expiryMs: number | undefined;
+}
+
+/** What is known of a completed job without reading it. */
+export interface CompletedJob {
+	readonly jobId: string;
+	readonly dataset: string;
+	readonly technique: string;
+	readonly createdAt: string;
+	/** The job that trained the first model that this one evaluates. */
+	readonly evaluated: string | undefined;
+}
+
+export function completedJobOf({
+	jobId,
+	spec,
+	proposal,
+}: Pick<JobRuntime, "jobId" | "spec"> & { readonly proposal: { readonly createdAt: string } }): CompletedJob {
+	const evaluated = traitsOf(spec).evaluates?.models[0]?.job;
+	return {
+		jobId,
+		dataset: spec.data.set,
+		technique: spec.technique,
+		createdAt: proposal.createdAt,
+		evaluated,
+	};
 }
 
 export class KnownJobs {
@@ -52,26 +80,37 @@ export class KnownJobs {
 		return [...this.#jobs.values()];
 	}
 
+	/** Returns the notes of the closed jobs that have not been opened again. */
+	closed(): ClosedJob[] {
+		return this.#parts.closed.all().filter(({ summary }) => !this.#jobs.has(summary.id));
+	}
+
 	/** Whether any job id starts with this prefix. */
 	has(prefix: string): boolean {
 		return this.matching(prefix).length > 0;
 	}
 
 	matching(prefix: string): string[] {
-		return [
-			...[...this.#jobs.keys()].filter((jobId) => jobId.startsWith(prefix)),
-			...this.#parts.setAside.matching(prefix),
-		];
+		return [...this.#readable(prefix), ...this.#parts.setAside.matching(prefix)];
+	}
+
+	/** Whether the job with this whole id is open or closed, and not set aside. */
+	isReadable(jobId: string): boolean {
+		return this.#jobs.has(jobId) || this.#parts.closed.get(jobId) !== undefined;
+	}
+
+	#readable(prefix: string): string[] {
+		if (this.isReadable(prefix)) return [prefix];
+		const ids = [...this.#jobs.keys(), ...this.closed().map(({ summary }) => summary.id)];
+		return ids.filter((jobId) => jobId.startsWith(prefix));
 	}
 
 	/**
-	 * Returns the job whose id starts with this prefix.
+	 * Returns the job id that starts with this prefix.
 	 * @throws AlthingError `job.not_found` unless exactly one matches, or `job.upgrade_needed`
 	 */
-	find(prefix: string): JobRuntime {
-		const exact = this.#jobs.get(prefix);
-		if (exact !== undefined) return exact;
-		const found = this.all().filter((job) => job.jobId.startsWith(prefix));
+	idOf(prefix: string): string {
+		const found = this.#readable(prefix);
 		const [only] = found;
 		if (only === undefined) {
 			this.#parts.setAside.refuse(prefix);
@@ -85,8 +124,15 @@ export class KnownJobs {
 		return [...this.#jobs.keys()].filter((jobId) => this.#parts.states.isRunning(jobId)).length;
 	}
 
-	completed(): JobRuntime[] {
-		return this.all().filter(({ jobId }) => this.#parts.states.of(jobId) === "completed");
+	completed(): CompletedJob[] {
+		const open = this.all()
+			.filter(({ jobId }) => this.#parts.states.of(jobId) === "completed")
+			.map(completedJobOf);
+		const closed = this.closed().flatMap(
+			({ summary: { id, state, dataset, technique, createdAt }, evaluated }) =>
+				state === "completed" ? { jobId: id, dataset, technique, createdAt, evaluated } : [],
+		);
+		return [...open, ...closed];
 	}
 
 	/** Returns the ids of the jobs that used a dataset. */
@@ -95,7 +141,7 @@ export class KnownJobs {
 			id: jobId,
 			dataset: spec.data.set,
 		}));
-		return [...restored, ...this.#parts.setAside.list()]
+		return [...this.closed().map(({ summary }) => summary), ...restored, ...this.#parts.setAside.list()]
 			.filter((job) => job.dataset === dataset)
 			.map(({ id }) => id);
 	}
@@ -105,7 +151,8 @@ export class KnownJobs {
 		const restored = this.all()
 			.filter(hasExactResult)
 			.map((job) => job.spec.data.set);
-		return [...restored, ...this.#parts.setAside.withExactResults().map(({ dataset }) => dataset)];
+		const closed = this.closed().flatMap((job) => (job.hasExactResult ? job.summary.dataset : []));
+		return [...closed, ...restored, ...this.#parts.setAside.withExactResults().map(({ dataset }) => dataset)];
 	}
 
 	/** Returns the ids of a dataset's jobs that an abort would stop. */
@@ -122,7 +169,8 @@ export class KnownJobs {
 			setAside: [...unreadable, ...this.#parts.setAside.withExactResults()],
 			knownSince: (jobId: string) => this.#parts.states.knownSince(jobId) ?? former?.knownSince(jobId),
 		};
-		return [[...jobs, ...this.#jobs.values()], known] as const;
+		const closed = this.#parts.closed.exactJobs().filter(({ jobId }) => !this.#jobs.has(jobId));
+		return [[...jobs, ...closed, ...this.#jobs.values()], known] as const;
 	}
 
 	/** Returns the jobs that have neither started nor ended. */
@@ -142,10 +190,11 @@ export class KnownJobs {
 
 	/** Returns a member's unstarted jobs, oldest first. */
 	unstartedOf(submitter: PeerId): UnstartedJob[] {
+		// A successor inherits the count, so that replacing an identity does not reset the limit.
+		const { ledger } = this.#options.budgets;
 		return this.all()
-			.filter(
-				({ proposal, agreement }) => proposal.submitter === submitter && agreement.started === undefined,
-			)
+			.filter(({ agreement }) => agreement.started === undefined)
+			.filter(({ proposal }) => ledger.seatOf(proposal.submitter) === ledger.seatOf(submitter))
 			.map(({ jobId, arrivedMs }) => {
 				const atMs =
 					this.#parts.states.of(jobId) === "expired" ? arrivedMs : this.#parts.states.endedMs(jobId);

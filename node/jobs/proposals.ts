@@ -20,7 +20,7 @@ import { organizationOf } from "./runs/jobEvents.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
 
-interface Parts extends Pick<SharedParts, "known" | "states" | "answers" | "unread"> {
+interface Parts extends Pick<SharedParts, "known" | "closed" | "states" | "answers" | "unread"> {
 	readonly decisions: JobDecisions;
 	readonly launcher: JobLauncher;
 }
@@ -116,12 +116,13 @@ export class Proposals {
 
 	/** Forgets a job, keeping only a marker so that it is never restored. */
 	#drop(jobId: string): void {
-		const { known, states, answers } = this.#parts;
+		const { known, closed, states, answers } = this.#parts;
 		const job = known.get(jobId);
 		if (job === undefined) return;
 		known.delete(jobId);
 		const forgotten = job.guard(async () => {
 			await Promise.all([job.stop(), states.forget(job), answers.forget(jobId)]);
+			await closed.shelveForgotten(jobId);
 		});
 		this.#underWay = Promise.all([this.#underWay, forgotten]);
 	}

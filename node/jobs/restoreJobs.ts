@@ -1,4 +1,4 @@
-/** Restores the journal's jobs at startup. A job that cannot or must not continue fails, and the node starts. */
+/** Restores at startup the jobs that are not closed. A job that cannot or must not continue fails, and the node starts. */
 import { AlthingError } from "../../crypto/error.ts";
 import { type JobProposal, proposalAmong } from "../../protocols/agreement/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
@@ -10,7 +10,7 @@ import { CrashCounts, MAX_CRASHES } from "./state/crashCounts.ts";
 
 const AGREEMENT = "agreement/";
 
-interface Parts extends Pick<SharedParts, "states" | "history" | "slots" | "setAside"> {
+interface Parts extends Pick<SharedParts, "states" | "closed" | "history" | "slots" | "setAside"> {
 	/** The errors of the jobs whose charges and rounds could not be reconciled with the journal, by job id. */
 	readonly unrecovered: ReadonlyMap<string, unknown>;
 	/** Creates and opens a job's runtime. */
@@ -31,6 +31,7 @@ export async function restoreJobs(options: JobsOptions, parts: Parts): Promise<v
 	const crashes = new CrashCounts(options.store);
 	// Every count is durable before any job runs, because the next crash may come at once.
 	const stored = await readJobs(options, parts, crashes);
+	if (options.of === "federation") await shelveForgotten(options, parts);
 
 	// All jobs open in one step, so that none takes another's slot. Listening earlier would let a message start a
 	// job afresh, without its write-ahead records.
@@ -42,6 +43,14 @@ export async function restoreJobs(options: JobsOptions, parts: Parts): Promise<v
 
 	for (const { jobId, halt } of stored)
 		if (halt !== undefined && parts.states.isStopped(jobId)) await crashes.clear(jobId);
+}
+
+/** Earlier releases, and a crash, leave the records of pruned proposals in the start-up state. */
+async function shelveForgotten({ records }: JobsOptions, { states, closed }: Parts): Promise<void> {
+	const jobIds = [...records.keys()].flatMap((kind) =>
+		kind.startsWith(AGREEMENT) ? kind.slice(AGREEMENT.length) : [],
+	);
+	await Promise.all(jobIds.filter((id) => states.isForgotten(id)).map((id) => closed.shelveForgotten(id)));
 }
 
 async function readJobs(options: JobsOptions, parts: Parts, crashes: CrashCounts): Promise<StoredJob[]> {

@@ -54,7 +54,7 @@ export class Resumptions {
 
 		await job.pause();
 		await job.settled();
-		if (states.of(job.jobId) === "failed") await this.#reconcile(job);
+		if (states.of(job.jobId) === "failed") await this.reconcile(job);
 		// The job may have started while it was halted.
 		if (job.participates) await entries.logStart(job);
 		// The job may have been aborted in the meantime.
@@ -89,8 +89,8 @@ export class Resumptions {
 		throw new AlthingError("job.ended", message, { job: jobId, state: "failed" });
 	}
 
-	/** Completes the records of a round that was certified just before the job failed. */
-	async #reconcile(job: JobRuntime): Promise<void> {
+	/** Settles a stopped job's charges, and completes the records of a round that was certified just before it stopped. */
+	async reconcile(job: JobRuntime): Promise<void> {
 		const { runs, launcher, recovery } = this.#parts;
 		const { jobId, spec, participants = [] } = job;
 		const kind = runs.of(spec);

@@ -17,6 +17,7 @@ import { TrainerErrors } from "./runtime/trainerErrors.ts";
 import { Withdrawals } from "./runtime/withdrawals.ts";
 import { Shutdown } from "./shutdown.ts";
 import { JobEntries } from "./state/auditEntries.ts";
+import { ClosedJobs } from "./state/closedJobs.ts";
 import { JobStates } from "./state/jobStates.ts";
 import { MemberAnswers } from "./state/memberAnswers.ts";
 import { RecordKeeping } from "./state/recordKeeping.ts";
@@ -33,7 +34,8 @@ export type SharedParts = Readonly<Awaited<ReturnType<typeof openSharedParts>>>;
 
 export async function openSharedParts(options: JobsOptions) {
 	const { store, limits, log } = options;
-	const states = await JobStates.open(store, options.nowMs);
+	const closed = new ClosedJobs(options);
+	const states = await JobStates.open(store, options.nowMs, closed);
 	const setAside = new SetAsideJobs(store.audit, states);
 	const unread = new UnreadJobs(log);
 	const work = new LocalWork({ ...options, ...timeLimitsOf(limits) });
@@ -43,12 +45,13 @@ export async function openSharedParts(options: JobsOptions) {
 	const trainerErrors = new TrainerErrors(options);
 	return {
 		states,
+		closed,
 		setAside,
 		unread,
 		work,
 		runs,
 		absences,
-		known: new KnownJobs(options, { states, setAside, unread }),
+		known: new KnownJobs(options, { states, closed, setAside, unread }),
 		history: new RoundHistory(store, options.of),
 		answers: new MemberAnswers(store),
 		keeping: new RecordKeeping(store, options.budgets),

@@ -208,6 +208,12 @@ export class JobAgreement {
 		return out.effects();
 	}
 
+	/** Replaces {@link start} for a job whose outcome this member has handled. It then speaks only when spoken to. */
+	reopen(nowMs: number): Step {
+		this.#resending.start(nowMs);
+		return {};
+	}
+
 	/**
 	 * Records this member's final answer. A member that accepts after the start joins in the next generation.
 	 * Does nothing once the job is over.

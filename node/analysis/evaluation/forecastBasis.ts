@@ -21,6 +21,7 @@ import type { JobPlanRequest } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { locationOf } from "../../data/registered.ts";
 import { isFolder, listFolder } from "../../data/sources/folders/listing.ts";
+import type { CompletedJob } from "../../jobs/knownJobs.ts";
 import type { Basis } from "./forecastTask.ts";
 import { completedJobs, type ReleasingJobs, releasesOf } from "./releases.ts";
 
@@ -72,7 +73,8 @@ async function earlierJob(job: SizedJob, jobs: ReleasingJobs): Promise<Basis | u
 		isSameShape(other.data.description!, data.description) &&
 		isSameValue(other.data.description!.derivation, data.description.derivation);
 	const { participants } = job.who;
-	for (const earlier of await completedJobs(jobs, isAlike)) {
+	const isCandidate = (other: CompletedJob) => other.technique === technique && other.dataset === data.set;
+	for (const earlier of await completedJobs(jobs, isCandidate, isAlike)) {
 		if (!earlier.history.some(({ survivors }) => survivors.length === participants)) continue;
 		const releases = await releasesOf(earlier, jobs);
 		if (releases.length === 0) continue;

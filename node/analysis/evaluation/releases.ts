@@ -11,6 +11,7 @@ import type { TestMetrics } from "../../../src/learning/measures/testMetrics.ts"
 import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
+import type { CompletedJob } from "../../jobs/knownJobs.ts";
 
 /** A released accuracy, or a regression's mean absolute error. */
 export interface Release {
@@ -31,16 +32,13 @@ const MAX_JOBS = 8;
 export type ReleasingJobs = Pick<AllJobs, "completed" | "show">;
 
 /** Returns matching completed jobs, newest first. */
-export function completedJobs(
+export async function completedJobs(
 	jobs: ReleasingJobs,
+	isCandidate: (job: CompletedJob) => boolean,
 	isWanted: (spec: Specification) => boolean,
 ): Promise<JobDetail[]> {
-	return Promise.all(
-		jobs
-			.completed(isWanted)
-			.slice(0, MAX_JOBS)
-			.map((job) => jobs.show({ job })),
-	);
+	const found = await jobs.completed(isWanted, { isCandidate, limit: MAX_JOBS });
+	return Promise.all(found.map((job) => jobs.show({ job })));
 }
 
 /** @param training a job with coordinated rounds; gossip metrics are local to each node */
@@ -48,6 +46,7 @@ export async function releasesOf(training: JobDetail, jobs: ReleasingJobs): Prom
 	const { set, description } = (training.spec as unknown as Specification).data;
 	const evaluations = await completedJobs(
 		jobs,
+		({ evaluated }) => evaluated === training.id,
 		(spec) =>
 			spec.data.set === set &&
 			traitsOf(spec).evaluates?.models[0]?.job === training.id &&

@@ -19,12 +19,14 @@ import { passesOf, passText } from "../data/passProgress.ts";
 import { curvePointer, curveText } from "../jobs/curveText.ts";
 import { disclosureBlocks } from "../jobs/disclosureText.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
-import { jobLine, jobStatusText, jobText, waitsText } from "../jobs/jobText.ts";
+import { jobLine, jobStatusText, jobText, omittedText, waitsText } from "../jobs/jobText.ts";
 import { registerJobReport } from "../jobs/reportFile.ts";
 import { reviewJob, reviewTrial } from "./inbox.ts";
 
 /** How long `job submit` waits for the trial of a study on this node. */
 const TRIAL_SECONDS = 5;
+/** How many of the ended jobs `job ls` lists. */
+const LISTED_ENDED = 50;
 
 export function registerJob(program: Command, bind: Bind): void {
 	const job = program.command("job").description("submit, approve and monitor jobs");
@@ -149,27 +151,37 @@ export function registerJob(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind(job.command("ls").description("list jobs"), async ({ client, out }) => {
-		const answer = await (await client()).call("job.list", {});
-		out.result(answer, ({ jobs }) =>
-			[
-				table(
-					["JOB", "NAME", "STATE", "HERE", "ROUND", "CREATED"],
-					jobs.map((one) => [
-						shortId(one.id),
-						one.name,
-						one.without ? `${one.state} without ${awaitedText(one.without)}` : one.state,
-						one.decision,
-						one.finishesEarly ? `${one.round}` : `${one.round}/${one.rounds}`,
-						timeText(one.createdAt),
-					]),
-					"No jobs.",
-					out.colors.bold,
-				),
-				...waitsText(jobs),
-			].join("\n\n"),
-		);
-	});
+	bind<{ all?: boolean }>(
+		job
+			.command("ls")
+			.description(`list the jobs under way and the ${LISTED_ENDED} newest that have ended`)
+			.option("--all", "list every job, as --json does"),
+		async ({ client, out }, _, { all }) => {
+			const answer = await (await client()).call(
+				"job.list",
+				all || out.json ? {} : { endedLimit: LISTED_ENDED },
+			);
+			out.result(answer, ({ jobs, omitted }) =>
+				[
+					table(
+						["JOB", "NAME", "STATE", "HERE", "ROUND", "CREATED"],
+						jobs.map((one) => [
+							shortId(one.id),
+							one.name,
+							one.without ? `${one.state} without ${awaitedText(one.without)}` : one.state,
+							one.decision,
+							one.finishesEarly ? `${one.round}` : `${one.round}/${one.rounds}`,
+							timeText(one.createdAt),
+						]),
+						"No jobs.",
+						out.colors.bold,
+					),
+					...waitsText(jobs),
+					...(omitted === undefined ? [] : [omittedText(omitted)]),
+				].join("\n\n"),
+			);
+		},
+	);
 
 	bind(
 		job.command("show <job>").description("show a job and its rounds"),

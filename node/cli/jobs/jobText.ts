@@ -6,6 +6,7 @@ import { awaitedText } from "../../../src/jobs/awaitedText.ts";
 import { inWords } from "../../../src/jobs/results/presentation.ts";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
+import type { JobList } from "../../api/jobs/jobList.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { upgradeNotes } from "../../network/upgrades.ts";
@@ -147,4 +148,10 @@ function securityText(security: NonNullable<JobDetail["secureSum"]>): string {
 			? `Secure aggregation of ${participants} participants`
 			: `Secure aggregation in ${cohorts} cohorts of up to ${participants}, added along a tree`;
 	return `${of}: ${assumedCorrupt} assumed corrupt, ${quorum} votes, at least ${minimumSurvivors} survivors;\n  ${around}; ${threshold} of ${shareHolders} share holders`;
+}
+
+/** Says what `job ls` has left out. */
+export function omittedText({ completed, stopped }: NonNullable<JobList["omitted"]>): string {
+	const count = completed + stopped;
+	return `${count.toLocaleString("en")} older ${count === 1 ? "job has ended and is" : "jobs have ended and are"} not listed. \`althing job ls --all\` lists every job.`;
 }

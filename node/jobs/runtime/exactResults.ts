@@ -37,14 +37,14 @@ export function otherExactJobs(
 	const accountOf = (dataset: string) => ledger.account(dataset)?.id ?? dataset;
 	const own = accountOf(job.spec.data.set);
 	const since = Date.now() - YEAR_MS;
-	const counts = (jobId: string, dataset: string) =>
-		accountOf(dataset) === own && !(Date.parse(knownSince(jobId) ?? "") < since);
+	const isRecent = (jobId: string) => !(Date.parse(knownSince(jobId) ?? "") < since);
 
 	return {
-		jobs: all.filter(
-			(other) => other !== job && mayHaveExactResult(other) && counts(other.jobId, other.spec.data.set),
-		),
-		unreadable: setAside.flatMap(({ id, dataset }) => (counts(id, dataset) ? id : [])),
+		// The age comes first, because a closed job's specification is resolved when it is read.
+		jobs: all
+			.filter((other) => other !== job && isRecent(other.jobId))
+			.filter((other) => mayHaveExactResult(other) && accountOf(other.spec.data.set) === own),
+		unreadable: setAside.flatMap(({ id, dataset }) => (isRecent(id) && accountOf(dataset) === own ? id : [])),
 	};
 }
 

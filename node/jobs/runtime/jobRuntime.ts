@@ -93,7 +93,7 @@ export type JobEvent =
 
 export const AGREEMENT = defineRecordKind("agreement", "discard");
 
-function agreementKind(jobId: string): RecordKind {
+export function agreementKind(jobId: string): RecordKind {
 	return subkindOf(AGREEMENT, jobId);
 }
 
@@ -120,7 +120,7 @@ export class JobRuntime {
 	#stopped: Promise<unknown> = Promise.resolve();
 	/** Incremented on each start and stop, which cancels any run that is still opening. */
 	#turn = 0;
-	/** The run records read at startup; undefined once a run has opened. */
+	/** The run records read at startup, if any; undefined once a run has opened. */
 	#records: readonly Uint8Array[] | undefined;
 	/** The job's starts, by generation. */
 	readonly #starts: JobStart[];
@@ -138,7 +138,7 @@ export class JobRuntime {
 	constructor(
 		proposal: JobProposal,
 		around: JobSurroundings,
-		records: { readonly agreement: readonly Uint8Array[]; readonly run: readonly Uint8Array[] },
+		records: { readonly agreement: readonly Uint8Array[]; readonly run: readonly Uint8Array[] | undefined },
 		options: { readonly paused: boolean },
 	) {
 		this.#paused = options.paused;
@@ -256,6 +256,11 @@ export class JobRuntime {
 
 	open(): void {
 		this.#agreementDriver.step((nowMs) => this.agreement.start(nowMs));
+	}
+
+	/** Replaces {@link open} for a job that was closed. Its events are not repeated. */
+	reopen(): void {
+		this.#agreementDriver.step((nowMs) => this.agreement.reopen(nowMs));
 	}
 
 	/** @param publicSize declared with an acceptance, in records */

@@ -4,6 +4,7 @@ import { isEnd } from "../../api/jobs/jobEnds.ts";
 import { type JobState, jobState } from "../../api/jobs/jobs.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
+import type { ClosedJobs } from "./closedJobs.ts";
 
 const storedSchema = z.strictObject({
 	state: jobState,
@@ -30,15 +31,24 @@ export class JobStates {
 	readonly #endedMs = new Map<string, number>();
 	readonly #stored: Collection<Stored>;
 	readonly #nowMs: () => number;
+	readonly #closed: ClosedJobs | undefined;
 
-	private constructor(store: Pick<Store, "collection">, nowMs: () => number) {
+	private constructor(store: Pick<Store, "collection">, nowMs: () => number, closed: ClosedJobs | undefined) {
+		this.#closed = closed;
 		this.#stored = store.collection(JOB_STATES);
 		this.#nowMs = nowMs;
 	}
 
-	static async open(store: Pick<Store, "collection">, nowMs: () => number): Promise<JobStates> {
-		const states = new JobStates(store, nowMs);
-		for await (const [id, known] of states.#stored.entries()) {
+	/** @param closed their notes have their states, so those are not read */
+	static async open(
+		store: Pick<Store, "collection">,
+		nowMs: () => number,
+		closed?: ClosedJobs,
+	): Promise<JobStates> {
+		const states = new JobStates(store, nowMs, closed);
+		for await (const id of states.#stored.keys()) {
+			const known = closed?.wasShelved(id) ? undefined : await states.#stored.get(id);
+			if (known === undefined) continue;
 			if (known.forgotten) states.#forgotten.add(id);
 			else states.#known.set(id, known.reason === MISSED ? { ...known, state: "missed" } : known);
 		}
@@ -46,7 +56,7 @@ export class JobStates {
 	}
 
 	of(jobId: string): JobState {
-		return this.#known.get(jobId)?.state ?? "proposed";
+		return (this.#known.get(jobId) ?? this.#closed?.get(jobId)?.summary)?.state ?? "proposed";
 	}
 
 	/**
@@ -54,11 +64,11 @@ export class JobStates {
 	 * proposed.
 	 */
 	knownSince(jobId: string): string | undefined {
-		return this.#known.get(jobId)?.createdAt;
+		return this.#known.get(jobId)?.createdAt ?? this.#closed?.get(jobId)?.knownSince;
 	}
 
 	reasonOf(jobId: string): string | undefined {
-		return this.#known.get(jobId)?.reason;
+		return (this.#known.get(jobId) ?? this.#closed?.get(jobId)?.summary)?.reason;
 	}
 
 	/** Whether the job was aborted, failed or expired. It then stays stopped across restarts. */
@@ -70,14 +80,14 @@ export class JobStates {
 		return isEnd(this.of(jobId));
 	}
 
-	/** Returns when a job ended. Undefined if it has not ended, or ended before this process started. */
+	/** Returns when a job ended. Undefined if it has not ended, ended before this process started, or was closed. */
 	endedMs(jobId: string): number | undefined {
 		return this.#endedMs.get(jobId);
 	}
 
 	/** Whether {@link forget} was ever called for the job. */
 	isForgotten(jobId: string): boolean {
-		return this.#forgotten.has(jobId);
+		return this.#forgotten.has(jobId) || this.#closed?.wasForgotten(jobId) === true;
 	}
 
 	/** Whether the job is running or waiting. */
@@ -101,9 +111,18 @@ export class JobStates {
 	async set({ jobId }: { readonly jobId: string }, state: JobState, reason?: string): Promise<void> {
 		const createdAt = this.knownSince(jobId) ?? new Date().toISOString();
 		const stored: Stored = { state, createdAt, ...(reason === undefined ? {} : { reason }) };
+		const isSame = state === this.of(jobId) && reason === this.reasonOf(jobId);
+		if (isSame && this.#closed?.get(jobId) !== undefined) return;
+
 		this.#known.set(jobId, stored);
 		if (isEnd(state)) this.#endedMs.set(jobId, this.#nowMs());
-		await this.#stored.put(jobId, stored);
+		await Promise.all([this.#closed?.withdraw(jobId), this.#stored.put(jobId, stored)]);
+	}
+
+	/** Leaves a job's state to its note. */
+	noteClosed(jobId: string): void {
+		this.#known.delete(jobId);
+		this.#endedMs.delete(jobId);
 	}
 
 	/** Forgets a job, keeping only a marker so that it is never restored. */

@@ -128,9 +128,9 @@ export class RoundHistory {
 			if ((await this.#stored.get(roundKey(jobId, proven.round))) === undefined) missing.push(proven);
 		if (missing.length === 0) return;
 		const job = await this.#store.jobs.get(jobId);
-		const executions = (await this.#store.mechanismExecutions.list()).filter(({ budgetId }) =>
-			budgetId.endsWith(`/${jobId}`),
-		);
+		const executions = (await Array.fromAsync(this.#store.mechanismExecutions.entries(`${jobId}/`)))
+			.map(([, execution]) => execution)
+			.filter(({ budgetId }) => budgetId.endsWith(`/${jobId}`));
 		for (const content of missing)
 			await this.put(jobId, roundFromJournal(content, executions, job?.startedAt ?? job?.createdAt));
 	}

@@ -4,6 +4,7 @@ import { JOB_REPORT_FORMATS } from "../../../src/jobs/results/reportFormats.ts";
 import { keyReportSchema } from "../../../src/techniques/psi/report/schema.ts";
 import type { CallContext } from "../../api/call.ts";
 import { jsonObject } from "../../api/common.ts";
+import { jobList, jobListRequest, newestOf } from "../../api/jobs/jobList.ts";
 import { jobFigure, jobReportFile } from "../../api/jobs/jobReports.ts";
 import { jobCheck, jobStatus } from "../../api/jobs/jobStatus.ts";
 import {
@@ -121,9 +122,10 @@ export const jobMethods = [
 		name: "job.list",
 		summary: "List jobs, newest first",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
-		params: z.strictObject({}),
-		result: z.object({ jobs: z.array(jobSummary) }),
-		handler: async (context) => ({ jobs: await context.services.jobs.list(context) }),
+		params: jobListRequest,
+		result: jobList,
+		handler: async (context, { endedLimit }) =>
+			newestOf(await context.services.jobs.list(context), endedLimit),
 	}),
 	defineMethod({
 		name: "job.show",

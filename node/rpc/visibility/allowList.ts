@@ -113,7 +113,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"job.keys": "-keys",
 	"job.plan": `forecast{ ${FORECAST} } noForecast notices protocol isChosen participants records roundTripMs
 		megabitsPerSecond protocols{ protocol seconds cpuSeconds bytes rounds refused }`,
-	"job.list": `jobs{ ${JOB} }`,
+	"job.list": `jobs{ ${JOB} } omitted{ completed stopped }`,
 	"job.show": `${JOB} submittedBy decidedBy *spec term coordinator neighbours{ peer weight } spectralGap
 		participants{ ${MEMBER} decision reason ${UPGRADE} } promise{ mechanism ${COST} unit sitesPerPerson }
 		${DISCLOSURE} disclosureCorrection{ message changes ${DISCLOSURE} }

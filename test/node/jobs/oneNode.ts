@@ -118,6 +118,7 @@ export class OneNode {
 					chargesOf: () => [],
 					history: () => [],
 					tokenOf() {},
+					seatOf: (peer: PeerId) => peer,
 				},
 				commitments: {
 					add() {},

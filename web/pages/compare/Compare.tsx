@@ -48,7 +48,7 @@ export function Compare({ query }: Route) {
 		>
 			<div class="card">
 				<Loaded query={list}>
-					{(jobs) => (
+					{({ jobs }) => (
 						<Table
 							label="Jobs to compare"
 							rows={jobs.filter(({ round }) => round > 0)}

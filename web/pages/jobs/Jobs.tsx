@@ -1,7 +1,7 @@
 /** The Jobs page. `#/jobs/ID` shows one job. */
 import { awaitedText } from "../../../src/jobs/awaitedText.ts";
 import { type Column, Loaded, Page, Table, Tabs, Time } from "../../components/index.ts";
-import { formatWords } from "../../format.ts";
+import { counted, formatWords } from "../../format.ts";
 import { href, type Route } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { RpcError } from "../../rpc/error.ts";
@@ -14,6 +14,8 @@ import { JOB_CHANGES } from "./useJobs.ts";
 
 type Summary = ResultOf<"job.list">["jobs"][number];
 
+const LISTED_ENDED = 100;
+
 const VIEWS = new Map<string, (job: Summary) => boolean>([
 	["all", () => true],
 	["under-way", isUnderWay],
@@ -22,20 +24,31 @@ const VIEWS = new Map<string, (job: Summary) => boolean>([
 ]);
 
 export function Jobs({ path: [id], query }: Route) {
-	return id === undefined ? <JobList view={query.get("view") ?? "all"} /> : <JobPage key={id} id={id} />;
+	return id === undefined ? (
+		<JobList view={query.get("view") ?? "all"} isWhole={query.has("older")} />
+	) : (
+		<JobPage key={id} id={id} />
+	);
 }
 
-/** Loads the job list. A node outside any federation gets an empty list instead of an error. */
-export function useJobList() {
-	const load = async (signal: AbortSignal): Promise<Summary[]> => {
+/**
+ * Loads the job list. A node outside any federation gets an empty list instead of an error.
+ * @param endedLimit how many of the ended jobs to load; by default, all
+ */
+export function useJobList(endedLimit?: number) {
+	const load = async (signal: AbortSignal): Promise<ResultOf<"job.list">> => {
 		try {
-			return (await call("job.list", {}, signal)).jobs;
+			return await call("job.list", endedLimit === undefined ? {} : { endedLimit }, signal);
 		} catch (error) {
-			if (RpcError.from(error).code === "federation.not_member") return [];
+			if (RpcError.from(error).code === "federation.not_member") return { jobs: [] };
 			throw error;
 		}
 	};
-	return useLive("jobs", load, { on: JOB_CHANGES });
+	return useLive(`jobs ${endedLimit}`, load, { on: JOB_CHANGES });
+}
+
+export function omittedCount({ omitted }: ResultOf<"job.list">): number {
+	return omitted === undefined ? 0 : omitted.completed + omitted.stopped;
 }
 
 export function useJobColumns(): Column<Summary>[] {
@@ -70,15 +83,17 @@ export function useJobColumns(): Column<Summary>[] {
 	];
 }
 
-function JobList({ view }: { readonly view: string }) {
-	const list = useJobList();
+function JobList({ view, isWhole }: { readonly view: string; readonly isWhole: boolean }) {
+	const list = useJobList(isWhole ? undefined : LISTED_ENDED);
 	const columns = useJobColumns();
-	const tabsOf = (jobs: readonly Summary[]) =>
-		[...VIEWS].map(([name, shows]) => ({
-			title: `${name === "under-way" ? "Active" : formatWords(name)} (${jobs.filter(shows).length})`,
-			href: href(["jobs"], { view: name }),
+	const tabsOf = (listed: ResultOf<"job.list">) => {
+		const omitted: Partial<Record<string, number>> = { all: omittedCount(listed), ...listed.omitted };
+		return [...VIEWS].map(([name, shows]) => ({
+			title: `${name === "under-way" ? "Active" : formatWords(name)} (${listed.jobs.filter(shows).length + (omitted[name] ?? 0)})`,
+			href: href(["jobs"], { view: name, ...(isWhole && { older: "yes" }) }),
 			isCurrent: name === view,
 		}));
+	};
 	return (
 		<Page
 			title="Jobs"
@@ -92,15 +107,27 @@ function JobList({ view }: { readonly view: string }) {
 			}
 		>
 			<Loaded query={list}>
-				{(jobs) => (
+				{(listed) => (
 					<div class="card stack">
-						<Tabs label="Jobs by state" tabs={tabsOf(jobs)} />
+						<Tabs label="Jobs by state" tabs={tabsOf(listed)} />
+						{listed.omitted && view !== "under-way" && (
+							<p class="muted">
+								Of the jobs that have ended, only the {LISTED_ENDED} newest are listed and searched.{" "}
+								<a href={href(["jobs"], { view, older: "yes" })}>
+									Include {counted(omittedCount(listed), "older job")}
+								</a>
+							</p>
+						)}
 						<Table
 							label="Jobs"
-							rows={jobs.filter(VIEWS.get(view) ?? Boolean)}
+							rows={listed.jobs.filter(VIEWS.get(view) ?? Boolean)}
 							rowKey={(job) => job.id}
 							columns={columns}
-							empty={jobs.length === 0 ? "No job has been proposed yet." : "No jobs are in this state."}
+							empty={
+								listed.jobs.length === 0
+									? "No job has been proposed yet."
+									: `No ${listed.omitted ? "listed " : ""}jobs are in this state.`
+							}
 						/>
 					</div>
 				)}

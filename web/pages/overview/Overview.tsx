@@ -6,17 +6,17 @@ import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { isUnderWay } from "../jobs/JobState.tsx";
-import { useJobList } from "../jobs/Jobs.tsx";
+import { omittedCount, useJobList } from "../jobs/Jobs.tsx";
 import { OpenRequests } from "../registers/SubjectRequests.tsx";
 import { WHEN_ASKED } from "../requests/RequestPage.tsx";
-import { FullestBudgets, LatestJobs, Members } from "./excerpts.tsx";
+import { FullestBudgets, LatestJobs, Members, ROWS } from "./excerpts.tsx";
 
 const WHEN_LINKS_CHANGE = { on: ["peer.", "federation."] };
 
 export function Overview() {
 	const node = useQuery("node.status", {}, WHEN_LINKS_CHANGE);
 	const federation = useQuery("federation.show", {}, WHEN_LINKS_CHANGE);
-	const jobs = useJobList();
+	const jobs = useJobList(ROWS);
 	const { members, quorum = 0, standing, unconfirmed } = federation.data ?? {};
 	const inReach = members?.filter(({ connected }) => connected).length ?? 0;
 	return (
@@ -37,8 +37,8 @@ export function Overview() {
 				<Stat
 					label="Active jobs"
 					href={href(["jobs"], { view: "under-way" })}
-					value={formatCount(jobs.data?.filter(isUnderWay).length)}
-					detail={jobs.data && `${counted(jobs.data.length, "job")} in total`}
+					value={formatCount(jobs.data?.jobs.filter(isUnderWay).length)}
+					detail={jobs.data && `${counted(jobs.data.jobs.length + omittedCount(jobs.data), "job")} in total`}
 				/>
 				<Stat
 					label="Reachable members"

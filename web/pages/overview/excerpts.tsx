@@ -8,15 +8,15 @@ import { AccountLink, Spent, StandingOf, WHEN_CHARGED } from "../budgets/tables.
 import { isUnderWay } from "../jobs/JobState.tsx";
 import { useJobColumns } from "../jobs/Jobs.tsx";
 
-const ROWS = 5;
+export const ROWS = 5;
 
 /** Active jobs come first. */
-export function LatestJobs({ jobs }: { readonly jobs: Query<ResultOf<"job.list">["jobs"]> }) {
+export function LatestJobs({ jobs }: { readonly jobs: Query<ResultOf<"job.list">> }) {
 	const columns = useJobColumns();
 	return (
 		<Section title="Latest jobs" actions={<a href={href(["jobs"])}>All jobs</a>}>
 			<Loaded query={jobs}>
-				{(all) => (
+				{({ jobs: all }) => (
 					<Table
 						label="Latest jobs"
 						rows={all.toSorted((a, b) => Number(isUnderWay(b)) - Number(isUnderWay(a))).slice(0, ROWS)}

@@ -77,7 +77,8 @@ function forecasts(completed: JobDetail[] = [], run = performForecast): Forecast
 				who: { participants: 3, corruption: 0, minimumSurvivors: 3 },
 				notices: [],
 			}),
-			completed: (isWanted) => completed.filter((job) => isWanted(job.spec as never)).map(({ id }) => id),
+			completed: async (isWanted) =>
+				completed.filter((job) => isWanted(job.spec as never)).map(({ id }) => id),
 			show: async ({ job }) => completed.find(({ id }) => id === job)!,
 		},
 	});

@@ -83,6 +83,12 @@ export class Member {
 		}
 	}
 
+	/** Closes the ended jobs, as if nobody had used them for a minute. */
+	async closeIdle(): Promise<void> {
+		this.#skippedMs += 60_000;
+		await this.jobs.watch.closeIdle();
+	}
+
 	/** Runs the periodic check, as if half a minute passed each time, until the job's status matches. */
 	async checkUntil(job: string, status: object): Promise<void> {
 		const check = async () => {

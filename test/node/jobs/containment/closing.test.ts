@@ -1,0 +1,149 @@
+/** Ended jobs are closed, cost a start nothing, and stay whole for every reader. */
+import { afterEach, expect, it, vi } from "vitest";
+import { newestOf } from "../../../../node/api/jobs/jobList.ts";
+import { faults, tally } from "./faultyTechnique.ts";
+import { type Member, startMembers } from "./member.ts";
+
+vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+	...(await original<object>()),
+	tally: (await import("./faultyTechnique.ts")).tally,
+}));
+afterEach(() => void vi.restoreAllMocks());
+
+const openIds = ({ jobs }: Member) => jobs.known.all().map(({ jobId }) => jobId);
+
+/** Restarts a member as a daemon does, from the journal's start-up state. */
+async function restart(member: Member, changes: Parameters<Member["start"]>[0] = {}): Promise<void> {
+	await member.jobs.stop();
+	const { records, shelved } = await member.options.store.journal.state();
+	await member.start({ records, shelved, ...changes });
+}
+
+async function closeAll(member: Member, changes: Parameters<Member["start"]>[0] = {}): Promise<void> {
+	await restart(member);
+	await member.closeIdle();
+	await restart(member, changes);
+	expect(openIds(member)).toEqual([]);
+}
+
+async function completed(members: readonly Member[], name = "job"): Promise<string> {
+	const job = await members[0]!.submit(name);
+	await Promise.all(members.map((member) => member.until(job, "completed")));
+	return job;
+}
+
+it("shows a closed job as before, and writes and announces nothing for it", async () => {
+	const members = await startMembers();
+	const [site] = members;
+	const job = await completed(members);
+	const [listed, shown] = [await site.jobs.list(), await site.jobs.show({ job })];
+	await closeAll(site);
+	const { journal } = site.options.store;
+	expect([...(await journal.state()).records.keys()].filter((kind) => kind.endsWith(job))).toEqual([]);
+
+	expect(await site.jobs.list()).toEqual(listed);
+	expect(await site.jobs.status({ job: job.slice(0, 8) })).toEqual(listed[0]);
+	expect(site.jobs.known.using("patients")).toEqual([job]);
+	expect(site.jobs.known.datasetsWithExactResults()).toEqual(["patients"]);
+	expect(site.jobs.isDue({ jobId: job })).toBe(true);
+	expect(await site.jobs.specOf(job)).toMatchObject({ name: "job" });
+	expect(openIds(site)).toEqual([]);
+
+	const publish = vi.fn();
+	await restart(site, { publish });
+	const written = journal.lastSequence;
+	expect(await site.jobs.show({ job })).toEqual({ ...shown, term: expect.any(Number) });
+	await site.closeIdle();
+	expect(openIds(site)).toEqual([]);
+	expect([journal.lastSequence, publish.mock.calls]).toEqual([written, []]);
+	await expect(site.jobs.abort({ job })).rejects.toMatchObject({ code: "job.ended" });
+});
+
+it("closes all but the eight newest runs without a restart, once they are idle", async () => {
+	const members = await startMembers();
+	const [site] = members;
+	const jobs: string[] = [];
+	for (let number = 0; number < 9; number++) jobs.push(await completed(members, `job-${number}`));
+
+	await site.jobs.watch.closeIdle();
+	expect(openIds(site)).toEqual(jobs);
+	await site.closeIdle();
+	expect(openIds(site)).toEqual(jobs.slice(1));
+	expect((await site.jobs.show({ job: jobs[0]! })).answer).toEqual(
+		(await site.jobs.show({ job: jobs[8]! })).answer,
+	);
+});
+
+it.each([
+	[2, "completed"],
+	[1, "rejected"],
+] as const)("counts a closed job toward a limit of %i exact results", async (exactResultsPerYear, state) => {
+	const { traits } = tally;
+	vi.spyOn(tally, "traits").mockImplementation((spec) => ({ ...traits(spec), isExact: true }));
+	const members = await startMembers();
+	const [submitter, site] = members;
+	await completed(members);
+	await closeAll(site, { policy: { ...site.options.policy, exactResultsPerYear } });
+
+	const { reason = "" } = await site.until(await submitter.submit("second"), state);
+	expect(reason.includes("used in 1 jobs with exact results")).toBe(state === "rejected");
+});
+
+it("resumes a closed job that failed, from members that have closed it too", async () => {
+	const members = await startMembers(5);
+	const [submitter, site, ...others] = members;
+	faults.set("apply", { error: new TypeError("a bug"), peer: site.peer });
+	const job = await submitter.submit();
+	await Promise.all(members.map((member) => member.until(job, member === site ? "failed" : "completed")));
+	faults.clear();
+	for (const member of [submitter, ...others, site]) await closeAll(member);
+
+	await site.jobs.resume({ job });
+	await site.until(job, "completed");
+	await restart(site);
+	expect(await site.jobs.show({ job })).toMatchObject({
+		state: "completed",
+		answer: (await submitter.jobs.show({ job })).answer,
+	});
+});
+
+it("tells a member that was away of a closed job's abort", async () => {
+	const [submitter, away] = await startMembers();
+	const asks = { policy: { ...away.options.policy, autoApproveJobs: false } };
+	await restart(away, asks);
+	const job = await submitter.submit();
+	await away.until(job, "proposed");
+	await away.jobs.stop();
+	await submitter.jobs.abort({ job });
+	await submitter.jobs.stop();
+	await submitter.start();
+	await submitter.closeIdle();
+	expect(openIds(submitter)).toEqual([]);
+
+	await restart(away, asks);
+	await away.until(job, "aborted");
+	expect(openIds(submitter)).toEqual([job]);
+});
+
+it("keeps a job open while it is under way, or while its share of an approval is unsettled", async () => {
+	const members = await startMembers();
+	const [site] = members;
+	const ended = await completed(members);
+	const approvals = { unsettled: () => [ended], settle: async () => {}, covering() {} } as never;
+	await restart(site, { approvals, policy: { ...site.options.policy, autoApproveJobs: false } });
+	const waiting = await members[1].submit("waiting");
+	await site.until(waiting, "proposed");
+
+	await site.closeIdle();
+	expect(openIds(site)).toEqual([ended, waiting]);
+});
+
+it("lists every job under way, and counts the ended ones that it leaves out", () => {
+	const jobs = ["completed", "failed", "completed", "proposed", "aborted"].map(
+		(state) => ({ state }) as never,
+	);
+	expect(newestOf(jobs)).toEqual({ jobs });
+	expect(newestOf(jobs, 4)).toEqual({ jobs });
+	expect(newestOf(jobs, 3)).toEqual({ jobs: jobs.slice(0, 4), omitted: { completed: 0, stopped: 1 } });
+	expect(newestOf(jobs, 0)).toEqual({ jobs: [jobs[3]], omitted: { completed: 2, stopped: 2 } });
+});
