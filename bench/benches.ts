@@ -44,6 +44,7 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	plan: async () => (await import("./computing/plan.ts")).plan as unknown as AnyBench,
 	mutations: async () => (await import("./mutations/mutations.ts")).mutations as unknown as AnyBench,
 	defaults: async () => (await import("./daemons/defaults.ts")).defaults as unknown as AnyBench,
+	history: async () => (await import("./history/history.ts")).history as unknown as AnyBench,
 	steady: async () => (await import("./daemons/steady.ts")).steady as unknown as AnyBench,
 	consortium: async () =>
 		(await import("./daemons/consortium/consortium.ts")).consortium as unknown as AnyBench,
