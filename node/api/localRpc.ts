@@ -11,6 +11,8 @@ import type { FederationView } from "./federation/membership.ts";
 import type { KeyStatus } from "./federation/thresholdKey.ts";
 import type { JobDetail, JobSummary } from "./jobs/jobs.ts";
 import type { ModelDetail, ModelFile, ModelFormat, ModelSummary } from "./jobs/models.ts";
+import type { ScheduleView } from "./jobs/schedules.ts";
+import type { Expiry } from "./operations/expiries.ts";
 import type { InboxItem } from "./operations/inbox.ts";
 import type { NodeStatus, PeerView } from "./operations/node.ts";
 import type { NodeResources } from "./operations/resources.ts";
@@ -30,10 +32,12 @@ export interface LocalMethods {
 	"keys.show": { params: NoParams; result: KeyStatus };
 	"model.list": { params: NoParams; result: { models: ModelSummary[] } };
 	"model.show": { params: { job: string }; result: ModelDetail };
+	"node.expiries": { params: NoParams; result: { expiries: Expiry[] } };
 	"node.resources": { params: NoParams; result: NodeResources };
 	"node.status": { params: NoParams; result: NodeStatus };
 	"peer.list": { params: NoParams; result: { peers: PeerView[] } };
 	"request.list": { params: NoParams; result: { requests: z.output<typeof requestRecordSchema>[] } };
+	"schedule.list": { params: NoParams; result: { schedules: ScheduleView[] } };
 }
 
 /** The admin RPC without a socket or token. It allows and reveals exactly what a token of the same role would. */

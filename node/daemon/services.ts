@@ -18,14 +18,16 @@ import { NamedBudgets } from "../federation/namedBudgets.ts";
 import { rosterOf } from "../federation/roster.ts";
 import { Inbox } from "../inbox/inbox.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
+import { asUnchecked, expiryChecks, routeChecks } from "../monitoring/alertChecks.ts";
 import { examineNode } from "../monitoring/doctor.ts";
 import { isolationChecks } from "../monitoring/isolationChecks.ts";
 import { Resources } from "../monitoring/resources.ts";
 import { declareState } from "../monitoring/scrape.ts";
-import { certificateChecks, proxyChecks } from "../outbound/checks.ts";
+import { CERTIFICATE_CHECK, certificateChecks, proxyChecks } from "../outbound/checks.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
+import { Expiries } from "./expiries.ts";
 import type { Membership } from "./federation.ts";
 import { secretFilesOf } from "./secretFiles.ts";
 import { statusOf } from "./status.ts";
@@ -57,6 +59,15 @@ export function servicesOf(
 	const resources = new Resources({ directory, pool, budgets, federation, threads: config.training.threads });
 	const forecasts = new Forecasts({ store, datasets, jobs, thread: forecastThread });
 	const registers = new Registers({ store, datasets, jobs, trainers, curves, policy: config.policy });
+	const approvalService = new Approvals({
+		self: self.peer,
+		approvals,
+		policy: config.policy,
+		datasets,
+		federation,
+		jobs,
+	});
+	const expiries = new Expiries(node, { ...parts, tokens, approvals: approvalService });
 	declareState(node.registry, {
 		store,
 		budgets,
@@ -73,8 +84,10 @@ export function servicesOf(
 				setTimeout(() => node.stop(`requested with token ${caller.tokenName}`), 50);
 				return { drainSeconds: config.jobs.drainSeconds };
 			},
-			doctor: ({ caller }) => examined(node, parts, schedules, caller.role === "admin"),
+			doctor: ({ caller }) =>
+				examined(node, parts, { schedules, expiries, ...onDemand }, caller.role === "admin"),
 			resources: () => resources.read(),
+			expiries: () => expiries.list(),
 		},
 		federation: federationCommands,
 		auditLog: store.audit,
@@ -96,14 +109,7 @@ export function servicesOf(
 			members: () => federation.chain?.head.members ?? [],
 		}),
 		forecasts,
-		approvals: new Approvals({
-			self: self.peer,
-			approvals,
-			policy: config.policy,
-			datasets,
-			federation,
-			jobs,
-		}),
+		approvals: approvalService,
 		inbox: new Inbox({
 			self: self.peer,
 			approvals,
@@ -145,7 +151,7 @@ export function servicesOf(
 async function examined(
 	node: NodeContext,
 	parts: RunningParts,
-	schedules: Services["schedules"],
+	{ schedules, alerts, expiries }: Pick<Services, "schedules" | "alerts"> & { expiries: Expiries },
 	isForOperator: boolean,
 ) {
 	const { directory, config, connector, certificate } = node;
@@ -182,6 +188,16 @@ async function examined(
 		cluster: isForOperator ? ofCluster : ofCluster?.map(withoutCause),
 		isolation,
 		key: keys.status,
+		warnings: [
+			...(await expiries
+				.list()
+				// That certificate has a check of its own.
+				.then((all) => expiryChecks(all).filter(({ name }) => name !== CERTIFICATE_CHECK))
+				.catch(asUnchecked("expiries", node.log))),
+			...(await alerts()
+				.then((loaded) => routeChecks(loaded.routes()))
+				.catch(asUnchecked("alerts", node.log))),
+		],
 		connections: [...proxyChecks(connector), ...(await certificateChecks(certificate))],
 	});
 }

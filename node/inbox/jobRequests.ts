@@ -14,6 +14,7 @@ import { derivationFacts, sourceColumnsOf } from "../../src/data/derivation/deri
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { expiryMsOf } from "../../src/jobs/keys/waitingKeys.ts";
 import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
@@ -64,12 +65,14 @@ export interface JobCircumstances {
 export function jobItem(job: WaitingJob, nameOf: (peer: PeerId) => string): InboxItem {
 	const { jobId, spec, proposal, awaitsAgreement } = job;
 	const { summary } = stateDisclosure(spec, { nameOf });
+	const expiryMs = awaitsAgreement ? undefined : expiryMsOf(spec.expires, proposal.createdAt);
 	return {
 		id: jobId,
 		kind: awaitsAgreement ? "continuation" : "job",
 		title: spec.name,
 		askedBy: nameOf(proposal.submitter),
 		askedAt: proposal.createdAt,
+		...(expiryMs !== undefined && { expiresAt: new Date(expiryMs).toISOString() }),
 		summary: `${words(spec.technique)} on ${spec.data.set}, ${summary}`,
 	};
 }

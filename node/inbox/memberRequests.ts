@@ -51,6 +51,7 @@ function charterRequest(request: PendingRequest, members: Members): InboxDetail 
 					: `${joins ? "Admit" : "Expel"} ${joins ? organization : nameOf(subject)}`,
 		askedBy: joins ? organization : nameOf(sponsor),
 		askedAt: request.requestedAt,
+		...(request.expiresAt && !request.awaitedByKey && { expiresAt: request.expiresAt }),
 		summary: `${progress}${weakens ? "; weakens privacy or security" : ""}`,
 		facts: factsOf({
 			"Invited by": isInvited ? nameOf(sponsor) : undefined,

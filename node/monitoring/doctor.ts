@@ -59,6 +59,8 @@ export async function examineNode(node: {
 	readonly cluster?: readonly Check[] | undefined;
 	/** The trials of sent code's isolation. */
 	readonly isolation?: readonly Check[] | undefined;
+	/** The checks of what expires, and of the alerts' routes. */
+	readonly warnings?: readonly Check[];
 	readonly witnessing?: readonly Check[] | undefined;
 }): Promise<DoctorReport> {
 	const checks = [
@@ -82,6 +84,7 @@ export async function examineNode(node: {
 		...keyChecks(node.key),
 		...(node.connections ?? []),
 		...(node.witnessing ?? []),
+		...(node.warnings ?? []),
 	];
 	return { healthy: checks.every(({ state }) => state !== "failed"), checks };
 }
@@ -137,7 +140,7 @@ function budgetClock({ wallMs, trustedMs, hasJumped }: BudgetTime): Check[] {
 		{
 			name: "budgets' clock",
 			state: "warning",
-			detail: `the clock is ${days} days ahead of when this node last ran, so budget renewal is paused`,
+			detail: `the clock is ${days} days ahead of when this node last ran, so budget renewal and schedules are paused`,
 			remedy: "if the clock is correct, run `althing budget clock --confirm`",
 		},
 	];

@@ -7,7 +7,7 @@ import type { ServerCertificate } from "./serverCertificate.ts";
 
 type Check = DoctorReport["checks"][number];
 
-const WARNING_MS = 21 * 86_400_000;
+export const CERTIFICATE_CHECK = "certificate";
 const REMEDY = "replace the files in network.webSocket.tls; no restart is needed";
 
 export function proxyChecks(connector: Connector): Check[] {
@@ -35,28 +35,33 @@ function routeChecks({ proxy, ignoredVariable }: Connector): Check[] {
 	return [{ name, state: "warning", detail: `${ignoredVariable} is ignored: ${route}`, remedy }];
 }
 
-/** Warns 21 days before expiry, or in the last quarter of a shorter life, because ACME clients renew before then. */
+/** Finds a certificate that has expired, cannot be read again, or expires soon. */
+export async function certificateProblem(certificate: ServerCertificate | undefined) {
+	if (certificate === undefined) return undefined;
+	const problem = await certificate.recheck();
+	const endsAt = certificate.leaf.validToDate.toISOString();
+	const found = (detail: string) => ({ name: CERTIFICATE_CHECK, detail, remedy: REMEDY, endsAt });
+	if (Date.parse(endsAt) < Date.now())
+		return found(
+			`the certificate in use expired at ${endsAt}, so peers refuse it${problem ? `. ${problem}` : ""}`,
+		);
+	if (problem !== undefined)
+		return found(`${problem} The previous certificate is in use until ${endsAt}, and a restart would fail`);
+	return certificate.isEndingSoon ? found(`expires soon, at ${endsAt}`) : undefined;
+}
+
 export async function certificateChecks(certificate: ServerCertificate | undefined): Promise<Check[]> {
 	if (certificate === undefined) return [];
-	const name = "certificate";
-	const problem = await certificate.recheck();
-	const { validFromDate, validToDate } = certificate.leaf;
-	const leftMs = validToDate.getTime() - Date.now();
-	const until = validToDate.toISOString();
-	if (leftMs < 0) {
-		const detail = `the certificate in use expired at ${until}, so peers refuse it${problem ? `. ${problem}` : ""}`;
-		return [{ name, state: "failed", detail, remedy: REMEDY }];
-	}
+	const name = CERTIFICATE_CHECK;
+	const problem = await certificateProblem(certificate);
 	if (problem !== undefined) {
-		const detail = `${problem} The previous certificate is in use until ${until}, and a restart would fail`;
-		return [{ name, state: "warning", detail, remedy: REMEDY }];
+		const { endsAt, ...check } = problem;
+		return [{ ...check, state: Date.parse(endsAt) < Date.now() ? "failed" : "warning" }];
 	}
-	if (leftMs < Math.min(WARNING_MS, (validToDate.getTime() - validFromDate.getTime()) / 4))
-		return [{ name, state: "warning", detail: `expires soon, at ${until}`, remedy: REMEDY }];
 	if (!certificate.isAdvertised) {
 		const detail = "the node advertises no secure WebSocket address that the certificate covers";
 		const remedy = "add /dns4/NAME/tcp/443/wss to network.announce, with a name in the certificate";
 		return [{ name, state: "warning", detail, remedy }];
 	}
-	return [{ name, state: "ok", detail: `valid until ${until}` }];
+	return [{ name, state: "ok", detail: `valid until ${certificate.leaf.validToDate.toISOString()}` }];
 }

@@ -4,6 +4,7 @@ import { isIP } from "node:net";
 import { resolve } from "node:path";
 import { createSecureContext, type SecureContext } from "node:tls";
 import { AlthingError } from "../../crypto/error.ts";
+import { isEndingSoon, NOTICE_DAYS } from "../api/endingSoon.ts";
 import { readChain } from "./certificates.ts";
 import { readSecret } from "./secrets.ts";
 
@@ -66,6 +67,13 @@ export class ServerCertificate {
 	/** Whether peers learn of an address that the certificate covers. */
 	get isAdvertised(): boolean {
 		return this.#loaded.isAdvertised;
+	}
+
+	/** Whether it is within 21 days of its expiry, or the last quarter of a shorter life. ACME clients renew before then. */
+	get isEndingSoon(): boolean {
+		const { validFromDate, validToDate } = this.leaf;
+		const life = { startMs: validFromDate.getTime(), endMs: validToDate.getTime() };
+		return isEndingSoon(life, NOTICE_DAYS.certificate, Date.now());
 	}
 
 	/** Returns the context for a new connection. The files are read again at most every 10 s. */

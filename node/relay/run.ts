@@ -9,7 +9,8 @@ import { createLifecycle } from "../lifecycle/lifecycle.ts";
 import { createLogger } from "../logging/logger.ts";
 import { parseAddress, withPeer } from "../network/libp2p/discovery/addresses.ts";
 import { type Endpoint, endpointOf } from "../network/libp2p/transports/endpoint.ts";
-import { openServerCertificate } from "../outbound/serverCertificate.ts";
+import { certificateProblem } from "../outbound/checks.ts";
+import { openServerCertificate, type ServerCertificate } from "../outbound/serverCertificate.ts";
 import { openRelayIdentity } from "./identity.ts";
 import { startRelay } from "./server.ts";
 
@@ -78,6 +79,7 @@ export async function runRelay(
 		const relay = await start("relay", () =>
 			startRelay({ ...settings, ...(healthPort === undefined ? {} : { metrics: registry }) }),
 		);
+		if (certificate !== undefined) await start("certificate", () => watchCertificate(certificate, log));
 		if (healthPort === undefined) return relay;
 		const ready = () => ({ relay: lifecycle.ready || "not running" });
 		const health = createHealthServer({
@@ -92,6 +94,25 @@ export async function runRelay(
 	});
 	log.info({ addresses }, "the relay is running");
 	return { contact: { peer: signingKeyFromSeed(identitySeed).peer, addresses }, stopped: lifecycle.stopped };
+}
+
+/** A relay has no doctor and no alerts, so its log warns of the certificate's expiry: at the start, and then daily. */
+function watchCertificate(
+	certificate: ServerCertificate,
+	log: { warn(facts: object, message: string): void },
+) {
+	async function look(): Promise<void> {
+		const problem = await certificateProblem(certificate);
+		if (problem !== undefined)
+			log.warn(
+				{ detail: problem.detail },
+				"renew the files of --certificate and --key; no restart is needed",
+			);
+	}
+
+	void look();
+	const timer = setInterval(look, 86_400_000).unref();
+	return { stop: async () => clearInterval(timer) };
 }
 
 function checkedAddresses({ listen: given, announce = [] }: RelayFlags) {

@@ -12,6 +12,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { explainIssues, type Issue, issueText, keyOf } from "../../src/yaml/issues.ts";
 import type { CallContext, Caller } from "../api/call.ts";
 import type { Role } from "../api/common.ts";
+import { WARNING_HEADER } from "../api/endingSoon.ts";
 import { problemOf, problemReply } from "../api/http/problems.ts";
 import { jsonReply, type Reply, sendReply } from "../api/http/reply.ts";
 import { explainingTo } from "../api/jobs/codeFailure.ts";
@@ -152,7 +153,10 @@ export class RpcApp {
 		const result = await this.#withinTime(exchange, timeoutMs, (call) =>
 			explainingTo(call.caller, method.handler({ ...call, services, tokens, dashboard }, params.data)),
 		);
-		return jsonReply(visibleResult(method, result, exchange.caller.role));
+		const reply = jsonReply(visibleResult(method, result, exchange.caller.role));
+		const warning = tokens.warningFor(exchange.caller.tokenId);
+		if (warning === undefined) return reply;
+		return { ...reply, headers: { ...reply.headers, [WARNING_HEADER]: encodeURIComponent(warning) } };
 	}
 
 	async #events(exchange: Authenticated): Promise<Reply> {

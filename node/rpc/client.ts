@@ -10,8 +10,10 @@
  * problem document is thrown as an {@link AlthingError} with the same code, message and facts.
  */
 import type { IncomingMessage } from "node:http";
+import { unescape as percentDecoded } from "node:querystring";
 import { AlthingError } from "../../crypto/error.ts";
 import type { NodeEvent, ProblemDocument } from "../api/call.ts";
+import { WARNING_HEADER } from "../api/endingSoon.ts";
 import { STARTING_CALL_MS, STARTING_METHODS } from "../api/jobs/slowStarts.ts";
 import { UNTIMED_METHODS } from "../api/untimedMethods.ts";
 import { USER_HEADER } from "../api/user.ts";
@@ -57,13 +59,17 @@ function timeoutMsOf(method: MethodName): number {
 	return CALL_TIMEOUT_MS + (STARTING_METHODS.has(method) ? STARTING_CALL_MS : 0);
 }
 
-/** @param options.user the name to record with the data directory's token. Other tokens have their own. */
+/**
+ * @param options.user the name to record with the data directory's token. Other tokens have their own.
+ * @param options.onWarning receives the node's sentence with each answer while the token is about to expire
+ */
 export function createRpcClient(options: {
 	endpoint: Endpoint;
 	token: string;
 	user?: string | undefined;
+	onWarning?: (sentence: string) => void;
 }): RpcClient {
-	const { endpoint, token, user } = options;
+	const { endpoint, token, user, onWarning } = options;
 	const named = user === undefined ? {} : { [USER_HEADER]: encodeURIComponent(user) };
 	const base = "url" in endpoint ? endpoint.url.replace(/\/+$/, "") : "http://localhost";
 	const name = "url" in endpoint ? endpoint.url : endpoint.socketPath;
@@ -134,6 +140,8 @@ export function createRpcClient(options: {
 				signal,
 			});
 			await expectOk(response);
+			const warning = response.headers[WARNING_HEADER];
+			if (typeof warning === "string") onWarning?.(percentDecoded(warning));
 			// The server has already validated the result against the method's schema.
 			return JSON.parse((await read(response, MAX_ANSWER_BYTES)).toString("utf8"));
 		},

@@ -7,7 +7,7 @@
  * await rpc.start();
  * ```
  */
-import { chmod, lstat, readFile, stat, unlink } from "node:fs/promises";
+import { chmod, lstat, stat, unlink } from "node:fs/promises";
 import { createServer, type RequestListener, type Server, type ServerOptions } from "node:http";
 import { type AddressInfo, connect, isIPv4, isIPv6 } from "node:net";
 import { dirname } from "node:path";
@@ -26,6 +26,7 @@ import { DashboardOnDemand, LOOPBACK_HOST } from "./dashboard/onDemand.ts";
 import type { EventHub } from "./events.ts";
 import type { ListenerBindings } from "./http/access.ts";
 import { defaultLimits, type RpcLimits } from "./limits.ts";
+import { followRenewals, readTls, type TlsFiles } from "./tlsFiles.ts";
 import type { TokenStore } from "./tokens.ts";
 
 export interface HttpListener {
@@ -33,7 +34,7 @@ export interface HttpListener {
 	/** 0 picks a free port. */
 	readonly port: number;
 	/** Paths of the PEM certificate chain and private key. Required unless `host` is a loopback address. */
-	readonly tls?: { readonly certificate: string; readonly key: string } | undefined;
+	readonly tls?: TlsFiles | undefined;
 }
 
 export interface RpcServerOptions {
@@ -116,16 +117,20 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 		await chmod(socketPath, 0o600);
 	}
 
+	async function secureServer(files: TlsFiles, handler: RequestListener): Promise<Server> {
+		const served = await readTls(files);
+		const server = (await import("node:https")).createServer({ ...serverOptions, ...served }, handler);
+		followRenewals(server, { files, served, log, signal: stopping.signal });
+		return server;
+	}
+
 	async function startHttp(listener: HttpListener): Promise<void> {
 		const hosts = listener.tls === undefined ? new Set<string>() : undefined;
 		const handler = listenerOf({ hosts });
 		const server =
 			listener.tls === undefined
 				? createServer(serverOptions, handler)
-				: (await import("node:https")).createServer(
-						{ ...serverOptions, ...(await readTls(listener.tls)), minVersion: "TLSv1.3" },
-						handler,
-					);
+				: await secureServer(listener.tls, handler);
 		server.maxConnections = limits.connections;
 		const host = listener.host === "localhost" ? "127.0.0.1" : listener.host;
 		await listen(server, { host, port: listener.port });
@@ -249,17 +254,4 @@ function answers(socketPath: string): Promise<boolean> {
 		});
 		socket.once("error", () => resolve(false));
 	});
-}
-
-async function readTls(files: { certificate: string; key: string }): Promise<{ cert: Buffer; key: Buffer }> {
-	try {
-		return { cert: await readFile(files.certificate), key: await readFile(files.key) };
-	} catch (cause) {
-		throw new AlthingError(
-			"rpc.tls_files",
-			`The TLS certificate ${files.certificate} or key ${files.key} cannot be read.`,
-			{ ...files },
-			{ cause },
-		);
-	}
 }

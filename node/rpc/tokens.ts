@@ -19,6 +19,7 @@ import { tokenView } from "../api/call.ts";
 import type { Clock } from "../api/clock.ts";
 import type { Role } from "../api/common.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
+import { isTokenEnding } from "../api/endingSoon.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
 import { replaceFile } from "../store/durableFiles.ts";
@@ -27,8 +28,10 @@ import { tokenEntries } from "./auditEntries.ts";
 const TOKEN_PREFIX = "althing_";
 /** Distinguishes a dashboard session's secret from an access token. */
 export const SESSION_PREFIX = "althing-session_";
-/** Every request is compared with every record; this keeps that well under a millisecond. */
-const MAX_TOKENS = 500;
+/** Of valid tokens. Every request is compared with every record; this keeps that near a millisecond. */
+export const MAX_TOKENS = 500;
+/** Of expired and revoked tokens, so that their holders are told why they are refused. The audit log names them all. */
+const KEPT_ENDED = 500;
 const DAY_MS = 86_400_000;
 
 const tokenFile = z.strictObject({
@@ -42,6 +45,8 @@ export interface TokenStore {
 	authenticate(token: string): Caller | "unknown" | "expired" | "revoked";
 	/** False once the token behind `tokenId` has expired or was revoked. */
 	isLive(tokenId: string): boolean;
+	/** Returns a sentence for the holder of a token that expires soon. */
+	warningFor(tokenId: string): string | undefined;
 	/**
 	 * Returns the new token's secret, which cannot be retrieved later. Throws `token.exists`, `token.too_many`.
 	 */
@@ -55,9 +60,9 @@ export interface TokenStore {
 	revoke(id: string): Promise<TokenView>;
 	/**
 	 * Revokes a token and creates a new one with the same name, role and lifetime.
-	 * @param which the ID or name of a token that has not been revoked
+	 * @param which the ID or name of a token that has not been revoked. It may have expired
 	 * @returns the new secret or, for the data directory's own token, the file that holds it
-	 * @throws AlthingError `token.not_found`
+	 * @throws AlthingError `token.not_found`, and for an expired token as {@link create}
 	 */
 	rotate(which: string): Promise<{ token: string; view: TokenView } | { file: string; view: TokenView }>;
 }
@@ -84,12 +89,44 @@ export async function openTokenStore(options: {
 		step: (current: readonly TokenRecord[]) => { next: TokenRecord[]; result: T },
 	): Promise<T> {
 		return inTurn(async () => {
-			const { next, result } = step(records);
-			await Promise.all(tokenEntries(records, next).map((entry) => audit?.append(entry)));
+			const { next: changed, result } = step(records);
+			const next = withoutOldest(changed);
+			await Promise.all(tokenEntries(records, changed).map((entry) => audit?.append(entry)));
 			await replaceFile(path, `${JSON.stringify({ version: 1, tokens: next }, null, "\t")}\n`);
 			records = next;
 			return result;
 		});
+	}
+
+	/** Forgets the tokens that ended first, beyond {@link KEPT_ENDED}. */
+	function withoutOldest(all: readonly TokenRecord[]): TokenRecord[] {
+		const endOf = ({ revokedAt, expiresAt }: TokenRecord) => Date.parse(revokedAt ?? expiresAt ?? "");
+		const ended = all.filter((record) => stateOf(record) !== "live").sort((a, b) => endOf(b) - endOf(a));
+		const forgotten = new Set(ended.slice(KEPT_ENDED));
+		return all.filter((record) => !forgotten.has(record));
+	}
+
+	/**
+	 * @param others the records besides the new token and the one that it replaces
+	 * @throws AlthingError `token.exists`, `token.too_many`
+	 */
+	function requireRoom(name: string, others: readonly TokenRecord[]): void {
+		const live = others.filter((record) => stateOf(record) === "live");
+		if (live.some((record) => record.name === name)) {
+			throw new AlthingError(
+				"token.exists",
+				`An active token named "${name}" already exists. Choose another name, or revoke that token.`,
+				{ name },
+			);
+		}
+		// The node cannot start without the data directory's token.
+		if (live.length >= MAX_TOKENS && name !== OWNER_TOKEN_NAME) {
+			throw new AlthingError(
+				"token.too_many",
+				`The limit of ${MAX_TOKENS} active tokens has been reached. Revoke one with \`althing token revoke\`.`,
+				{ limit: MAX_TOKENS },
+			);
+		}
 	}
 
 	function find(token: string): TokenRecord | undefined {
@@ -122,20 +159,7 @@ export async function openTokenStore(options: {
 
 	function issue(name: string, role: Role, lifetimeDays: number | null) {
 		return change((current) => {
-			if (current.some((record) => record.name === name && stateOf(record) === "live")) {
-				throw new AlthingError(
-					"token.exists",
-					`An active token named "${name}" already exists. Choose another name, or revoke that token.`,
-					{ name },
-				);
-			}
-			if (current.length >= MAX_TOKENS) {
-				throw new AlthingError(
-					"token.too_many",
-					`The limit of ${MAX_TOKENS} tokens has been reached. Stop the node and remove expired or revoked tokens from ${TOKENS_FILE}.`,
-					{ limit: MAX_TOKENS },
-				);
-			}
+			requireRoom(name, current);
 			const { token, record } = make(name, role, lifetimeDays === null ? null : lifetimeDays * DAY_MS);
 			return { next: [...current, record], result: { token, view: viewOf(record) } };
 		});
@@ -152,6 +176,10 @@ export async function openTokenStore(options: {
 					{ id: which },
 				);
 			}
+			requireRoom(
+				old.name,
+				current.filter((other) => other !== old),
+			);
 			const lifetimeMs =
 				old.expiresAt === null ? null : Date.parse(old.expiresAt) - Date.parse(old.createdAt);
 			const { token, record } = make(old.name, old.role, lifetimeMs);
@@ -207,6 +235,11 @@ export async function openTokenStore(options: {
 			return { tokenId: record.id, tokenName: record.name, role: record.role };
 		},
 		isLive: (tokenId) => records.some((record) => record.id === tokenId && stateOf(record) === "live"),
+		warningFor(tokenId) {
+			const record = records.find(({ id }) => id === tokenId);
+			if (record === undefined || !isTokenEnding(record, clock.nowMs())) return undefined;
+			return `Your access token expires at ${record.expiresAt}. Ask an administrator to run \`althing token rotate ${record.name}\`.`;
+		},
 		async create({ name, role, expiresInDays }) {
 			// A token of this name may claim any person's name, so it stays reserved while it is revoked.
 			if (name !== OWNER_TOKEN_NAME) return issue(name, role, expiresInDays);

@@ -19,10 +19,15 @@ export const scheduleSchema = z.strictObject({
 	yearlyLimit: costSchema,
 	owner: z.strictObject({ tokenName: z.string(), person: z.string().optional() }),
 	runs: z.array(costSchema.extend({ period: z.int(), submittedMs: z.int(), job: z.string().optional() })),
+	/** The runs before those in `runs`, added up by the schedule's year. */
+	earlier: z.array(costSchema.extend({ year: z.int(), runs: z.int() })).optional(),
 });
 
 export type Cost = z.infer<typeof costSchema>;
 export type Schedule = z.infer<typeof scheduleSchema>;
+
+/** A schedule is stored whole with each run, so it lists only the latest. */
+const LISTED_RUNS = 60;
 
 const PARAMETERS = ["epsilon", "delta"] as const;
 
@@ -38,10 +43,30 @@ export function dueMs(schedule: Schedule, nowMs: number): number {
 	return beginningOf(nextPeriod(schedule, nowMs), schedule.every, schedule.startMs);
 }
 
+/** Returns a schedule with one more run. */
+export function withRun(schedule: Schedule, run: Schedule["runs"][number]): Schedule {
+	const runs = [...schedule.runs, run];
+	if (runs.length <= LISTED_RUNS) return { ...schedule, runs };
+
+	const byYear = new Map(schedule.earlier?.map((sum) => [sum.year, sum]));
+	for (const { submittedMs, epsilon, delta } of runs.slice(0, -LISTED_RUNS)) {
+		const year = periodAt(submittedMs, "year", schedule.startMs);
+		const sum = byYear.get(year) ?? { runs: 0, epsilon: 0, delta: 0 };
+		byYear.set(year, { year, runs: sum.runs + 1, epsilon: sum.epsilon + epsilon, delta: sum.delta + delta });
+	}
+	return { ...schedule, runs: runs.slice(-LISTED_RUNS), earlier: [...byYear.values()] };
+}
+
 /** Returns the end of the schedule's current year, and the cost of the jobs submitted since it began. */
-export function yearOf({ runs, startMs }: Schedule, nowMs: number): { endMs: number; committed: Cost } {
+export function yearOf(
+	{ runs, earlier = [], startMs }: Schedule,
+	nowMs: number,
+): { endMs: number; committed: Cost } {
 	const year = Math.max(0, periodAt(nowMs, "year", startMs));
-	const counted = runs.filter(({ submittedMs }) => submittedMs >= beginningOf(year, "year", startMs));
+	const counted = [
+		...earlier.filter((sum) => sum.year >= year),
+		...runs.filter(({ submittedMs }) => submittedMs >= beginningOf(year, "year", startMs)),
+	];
 	const sum = (key: keyof Cost) => decimal(counted.reduce((total, run) => total + run[key], 0));
 	return {
 		endMs: beginningOf(year + 1, "year", startMs),

@@ -3,7 +3,7 @@
  * rules and its budget to each.
  */
 
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, codeOf } from "../../crypto/error.ts";
 import { actorOf, type CallContext, type Caller, tokenHolderOf } from "../api/call.ts";
 import { isEnd } from "../api/jobs/jobEnds.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
@@ -22,6 +22,7 @@ import {
 	requireRoom,
 	type Schedule,
 	scheduleSchema,
+	withRun,
 	yearlyLimitOf,
 	yearOf,
 } from "./schedule.ts";
@@ -141,7 +142,14 @@ export class Schedules implements ScheduleService {
 			if (hasJumped || dueMs(schedule, trustedMs) <= trustedMs) await this.#submit(schedule);
 			this.#problems.delete(name);
 		} catch (error) {
-			if (!(error instanceof AlthingError)) throw error;
+			if (!(error instanceof AlthingError)) {
+				const unexpected = new AlthingError(
+					codeOf(error),
+					"The node failed to submit the job. Its log says why.",
+				);
+				this.#problems.set(name, { error: unexpected, atMs: trustedMs });
+				throw error;
+			}
 			this.#problems.set(name, { error, atMs: trustedMs });
 			if (earlier?.error.code !== error.code)
 				this.#parts.log.warn(
@@ -162,7 +170,7 @@ export class Schedules implements ScheduleService {
 		requireRoom(schedule, cost, submittedMs);
 		const run = { period: nextPeriod(schedule, submittedMs), submittedMs, ...cost };
 		// Stored first, so that a crash can lose a period's job but never repeat it.
-		await this.#stored.put(name, { ...schedule, runs: [...runs, run] });
+		await this.#stored.put(name, withRun(schedule, run));
 		const { id: job } = await jobs
 			.submit({ spec }, { caller, signal: this.#stopping.signal })
 			.catch(async (error: unknown) => {
@@ -171,7 +179,7 @@ export class Schedules implements ScheduleService {
 					await this.#stored.put(name, schedule);
 				throw error;
 			});
-		await this.#stored.put(name, { ...schedule, runs: [...runs, { ...run, job }] });
+		await this.#stored.put(name, withRun(schedule, { ...run, job }));
 		await store.audit.append({ type: "schedule.submitted", job, facts: { name, ...cost } });
 	}
 
@@ -216,7 +224,7 @@ export class Schedules implements ScheduleService {
 		if (caller !== undefined) return { ...caller, ...(person !== undefined && { person }) };
 		throw new AlthingError(
 			"schedule.no_owner",
-			`The access token "${tokenName}", which added this schedule, can no longer submit jobs. Issue a new token with that name, or remove the schedule.`,
+			`The access token "${tokenName}", which added this schedule, can no longer submit jobs. If it has expired, run \`althing token rotate ${tokenName}\`. Otherwise issue a new token with that name, or remove the schedule.`,
 		);
 	}
 
@@ -242,7 +250,8 @@ export class Schedules implements ScheduleService {
 	}
 
 	async #viewOf(schedule: Schedule): Promise<ScheduleView> {
-		const { name, every, owner, yearlyLimit, runs } = schedule;
+		const { name, every, owner, yearlyLimit, runs, earlier = [] } = schedule;
+		const earlierRuns = earlier.reduce((count, sum) => count + sum.runs, 0);
 		const nowMs = this.#parts.time().trustedMs;
 		const { committed, endMs } = yearOf(schedule, nowMs);
 		const error = this.#problems.get(name)?.error;
@@ -257,7 +266,8 @@ export class Schedules implements ScheduleService {
 			committed,
 			yearEndsAt: iso(endMs),
 			problem: error && { code: error.code, message: error.message },
-			missed: nextPeriod(schedule, nowMs) - schedule.firstPeriod - runs.length,
+			missed: nextPeriod(schedule, nowMs) - schedule.firstPeriod - earlierRuns - runs.length,
+			...(earlierRuns > 0 && { earlierRuns }),
 			runs: await Promise.all(
 				runs.map(async ({ submittedMs, period: _, ...run }) => ({
 					...run,

@@ -187,3 +187,21 @@ it("shows what ran under each approval in a report that verifies", async () => {
 	expect(text).toContain(`It was accepted under standing approval ${id}`);
 	expect(text).not.toContain("accepted it automatically");
 });
+
+it("warns of an approval that is used up, until it is renewed by the doctor's command", async () => {
+	const { id, limits, columns } = await approvalFor(PURPOSE);
+	const warning = async () =>
+		(await clinic.call("node.doctor", {})).checks.find(({ name }) => name === `approval ${id}`);
+	const [, command = ""] = /`althing (.+)`/.exec((await warning())?.remedy ?? "") ?? [];
+	await vi.waitFor(
+		async () => expect(await althing(clinic, "alert", "list")).toContain(`approval ${id}`),
+		60_000,
+	);
+
+	expect(await althing(clinic, ...command.split(" "))).toContain(`Approval ${id} also stays active`);
+	expect(await approvalFor(PURPOSE)).toMatchObject({ state: "active", columns, limits, left: limits });
+	expect(await warning()).toBeUndefined();
+
+	const renewal = ["approval", "renew", (await approvalFor("Pilot")).id, "--until", UNTIL];
+	expect((await runCli(["--data-dir", clinic.directory, ...renewal])).stderr).toContain("was revoked");
+});

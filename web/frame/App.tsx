@@ -1,12 +1,12 @@
 /** The frame around every page. */
 import { signal } from "@preact/signals";
 import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
-import { Empty, Failure, Notice, Page } from "../components/index.ts";
+import { Empty, Failure, Notice, Page, Sentence } from "../components/index.ts";
 import { pageGroups } from "../pages/index.ts";
 import { href, parseRoute, type Route } from "../route.ts";
 import { RpcError } from "../rpc/error.ts";
 import { connection, followWhileVisible } from "../rpc/events.ts";
-import { may, session, whySignedOut } from "../rpc/session.ts";
+import { may, session, tokenWarning, whySignedOut } from "../rpc/session.ts";
 import type { SessionView } from "../rpc/types.ts";
 import { Expiry } from "./Expiry.tsx";
 import { Sidebar } from "./Sidebar.tsx";
@@ -42,6 +42,11 @@ function SignedIn({ session }: { readonly session: SessionView }) {
 				<div class="banners stack">
 					{connection.value === "lost" && (
 						<Notice tone="warning">Lost the connection to the node. This page may be out of date.</Notice>
+					)}
+					{tokenWarning.value && (
+						<Notice tone="warning">
+							<Sentence text={tokenWarning.value} />
+						</Notice>
 					)}
 					<Expiry session={session} />
 				</div>

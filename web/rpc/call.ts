@@ -1,6 +1,6 @@
 /** The admin RPC client: `const { jobs } = await call("job.list", {})`. */
 import { RpcError } from "./error.ts";
-import { endSession, session } from "./session.ts";
+import { endSession, session, tokenWarning } from "./session.ts";
 import type { MethodName, ParamsOf, ProblemDocument, ResultOf } from "./types.ts";
 
 interface Sending {
@@ -41,5 +41,6 @@ export async function call<Name extends MethodName>(
 	signal?: AbortSignal,
 ): Promise<ResultOf<Name>> {
 	const response = await send(`/rpc/v1/${name}`, { method: "POST", json: params, signal });
+	tokenWarning.value = decodeURIComponent(response.headers.get("althing-warning") ?? "") || undefined;
 	return (await response.json()) as ResultOf<Name>;
 }

@@ -6,6 +6,9 @@ export const session = signal<SessionView | undefined>(undefined);
 /** The reason that the user is signed out, once it is known. */
 export const whySignedOut = signal<string | undefined>(undefined);
 
+/** The node's sentence, while the token behind the session is about to expire. */
+export const tokenWarning = signal<string | undefined>(undefined);
+
 export function endSession(reason: string): void {
 	whySignedOut.value ??= reason;
 	session.value = undefined;

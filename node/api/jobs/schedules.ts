@@ -35,6 +35,11 @@ export const scheduleView = z.object({
 		.optional()
 		.describe("Why the job that is due has not been submitted"),
 	missed: z.int().nonnegative().describe("The number of periods that ended without a job"),
+	earlierRuns: z
+		.int()
+		.positive()
+		.optional()
+		.describe("The number of jobs before the latest 60, which are in `runs`. The audit log lists all"),
 	runs: z.array(
 		privacyCost.extend({
 			submittedAt: time,

@@ -25,6 +25,62 @@ export const RULES = {
 		summary: "A charge to a privacy budget was refused.",
 		remedy: "Nothing was released. The audit log records who made the request.",
 	},
+	"budget.expiring": {
+		severity: "warning",
+		summary: "A privacy budget expires within 30 days.",
+		remedy: "To keep it open, run `althing budget expire ACCOUNT --at DATE`.",
+	},
+	"budget.renewal_paused": {
+		severity: "warning",
+		summary:
+			"Budget renewal and schedules are paused, because the date is more than 7 days past the node's last activity.",
+		remedy: "If the date is right, as after a long outage, run `althing budget clock --confirm`.",
+	},
+	"quota.low": {
+		severity: "warning",
+		summary: "A dataset has used 80% of its yearly exact results or queried keys.",
+		remedy: "Run `althing doctor`, which names the setting that raises the limit.",
+	},
+	"deliveries.many": {
+		severity: "info",
+		summary: "A dataset has 80% of the deliveries that it can have.",
+		remedy: "Register further records as a new dataset, with `althing data add`.",
+	},
+	"approval.expiring": {
+		severity: "warning",
+		summary: "A standing approval ends within 30 days.",
+		remedy: "If the project goes on, run `althing approval renew ID --until DATE`.",
+	},
+	"approval.low": {
+		severity: "info",
+		summary: "A standing approval has used 80% of a limit.",
+		remedy: "If the project goes on, run `althing approval renew ID --until DATE`.",
+	},
+	"token.expiring": {
+		severity: "warning",
+		summary: "An access token expires within 14 days.",
+		remedy: "Run `althing token rotate NAME`, and give its holder the new token.",
+	},
+	"certificate.expiring": {
+		severity: "warning",
+		summary: "A TLS certificate expires within 21 days, has expired or is unusable.",
+		remedy: "Run `althing doctor`, which names the files to replace.",
+	},
+	"request.lapsing": {
+		severity: "warning",
+		summary: "A proposal or request will soon lapse without a decision.",
+		remedy: "Run `althing doctor`, which says who must decide, and how.",
+	},
+	"proposals.many": {
+		severity: "warning",
+		summary: "A member has nearly as many unstarted jobs as a node takes.",
+		remedy: "Decide on those in `althing inbox`, or have the submitter abort them.",
+	},
+	"schedule.blocked": {
+		severity: "warning",
+		summary: "A scheduled job has been due for an hour, and cannot be submitted.",
+		remedy: "Run `althing schedule show NAME` to see why.",
+	},
 	"decision.waiting": {
 		severity: "warning",
 		summary: "A request is waiting for this organization's decision.",
@@ -59,6 +115,11 @@ export const RULES = {
 		severity: "warning",
 		summary: "A checkpoint of the audit log has lacked cosignatures for 15 minutes.",
 		remedy: "See `althing audit witnesses`.",
+	},
+	"log.unverified": {
+		severity: "warning",
+		summary: "The daily verification of the audit log has not finished in 3 days.",
+		remedy: "Run `althing audit verify`.",
 	},
 	"log.equivocation": {
 		severity: "critical",
@@ -151,6 +212,16 @@ export const RULES = {
 		summary: "An attestation expires within 30 days, or has expired.",
 		remedy: "Renew it with `althing compliance attest`.",
 	},
+	"agreement.expiring": {
+		severity: "warning",
+		summary: "The agreement with a member expires within 30 days.",
+		remedy: "Record the next one with `althing compliance agreement`.",
+	},
+	"retention.ending": {
+		severity: "warning",
+		summary: "A dataset's retention period ends within 30 days, or has ended.",
+		remedy: "Remove the dataset, or run `althing compliance processing DATASET --retain-until DATE`.",
+	},
 	"deadline.near": {
 		severity: "warning",
 		summary: "The legal deadline of a data subject request is within 7 days.",
@@ -165,6 +236,11 @@ export const RULES = {
 		severity: "warning",
 		summary: "An alert route has been failing for 10 minutes.",
 		remedy: "Run `althing alert list` to see why. Fix the route, then run `althing alert retry`.",
+	},
+	"monitor.failing": {
+		severity: "warning",
+		summary: "The node has been unable to check for some alerts for 10 minutes.",
+		remedy: "Run `althing doctor`, and search the node's log for `a source of alerts`.",
 	},
 	test: { severity: "info", summary: "This is a test of an alert route.", remedy: "No action is needed." },
 } as const satisfies Record<string, { severity: Severity; summary: string; remedy: string }>;

@@ -56,6 +56,7 @@ export const testResult = z.object({
 
 export interface AlertService {
 	list(withResolved: boolean): Promise<z.input<typeof alertList>>;
+	routes(): RouteView[];
 	/** Throws `alert.not_found`, `alert.still_holds`. */
 	resolve(id: string, actor: string): Promise<void>;
 	/** Sends a test notification to one route, or to all. Throws `alert.route_not_found`, as `retry` does. */

@@ -23,6 +23,7 @@ export const inboxItem = z.object({
 	askedBy: z.string(),
 	/** Absent for decryption requests, which have no timestamp. */
 	askedAt: time.optional(),
+	expiresAt: time.optional().describe("When the request lapses without a decision, if it does"),
 	/** A one-line summary of the request. */
 	summary: z.string(),
 });

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import type { CallContext } from "../call.ts";
 import { count, peerId, time, upgradeNeeded } from "../common.ts";
+import type { Expiry } from "./expiries.ts";
 import type { NodeResources } from "./resources.ts";
 
 export const nodeStatus = z.object({
@@ -101,6 +102,8 @@ export interface NodeService {
 	/** Checks ports, clock, disk, keys, the training backend and the reachability of peers. */
 	doctor(context: CallContext): Promise<DoctorReport>;
 	resources(): Promise<NodeResources>;
+	/** Lists what will soon expire or run out, the earliest end first. */
+	expiries(): Promise<Expiry[]>;
 	/** Resolves immediately. The node exits after it has drained. */
 	stop(context: CallContext): Promise<{ readonly drainSeconds: number }>;
 }

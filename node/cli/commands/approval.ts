@@ -70,6 +70,44 @@ export function registerApproval(program: Command, bind: Bind): void {
 		},
 	);
 
+	bind<Pick<GrantOptions, "until" | "epsilon" | "delta" | "exactAnalyses">>(
+		approval
+			.command("renew <approval>")
+			.description("grant a standing approval again, with the same terms and its full limits")
+			.requiredOption("--until <date>", "the last day in UTC, e.g. 2028-12-31")
+			.option("--epsilon <number>", "another limit on the sum of the jobs' epsilons", parsePositive)
+			.option("--delta <number>", "the same for delta", parseDelta)
+			.option("--exact-analyses <count>", "another limit on analyses without noise", parseInteger),
+		async ({ client, out }, [id = ""], options) => {
+			const rpc = await client();
+			const earlier = await rpc.call("approval.show", { approval: id });
+			const { purpose, dataset, columns, techniques, limits, state } = earlier;
+			if (state === "revoked" || state === "dataset_removed")
+				throw new AlthingError(
+					"approval.invalid",
+					`Approval ${earlier.id} ${state === "revoked" ? "was revoked" : "ended when its dataset was removed"}, so it cannot be renewed. Grant a new one with \`althing approval grant\`.`,
+				);
+
+			const granted = await rpc.call("approval.grant", {
+				purpose,
+				members: earlier.members.map(({ peer }) => peer),
+				dataset,
+				columns,
+				techniques,
+				epsilon: options.epsilon ?? limits.epsilon,
+				// An approval without an epsilon has no delta to pass on.
+				delta: options.delta ?? (limits.epsilon === 0 ? undefined : limits.delta),
+				exactAnalyses: options.exactAnalyses ?? limits.exactAnalyses,
+				until: options.until,
+			});
+			printApproval(granted, out);
+			if (state === "active")
+				out.note(
+					`Approval ${earlier.id} also stays active until ${earlier.until}, with ${shareText(earlier.left)} left.`,
+				);
+		},
+	);
+
 	bind(approval.command("ls").description("list standing approvals"), async ({ client, out }) => {
 		out.result(await (await client()).call("approval.list", {}), ({ approvals }) =>
 			table(

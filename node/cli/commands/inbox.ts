@@ -176,13 +176,13 @@ async function waitingRequest(
 function listText(requests: readonly InboxItem[], out: Output): string {
 	return table(
 		["REQUEST", "KIND", "TITLE", "REQUESTED BY", "SINCE", "ABOUT"],
-		requests.map(({ id, kind, title, askedBy, askedAt, summary }) => [
+		requests.map(({ id, kind, title, askedBy, askedAt, expiresAt, summary }) => [
 			shortId(id),
 			kind,
 			title,
 			askedBy,
 			askedAt && timeText(askedAt),
-			summary,
+			expiresAt === undefined ? summary : `${summary}; expires ${timeText(expiresAt)}`,
 		]),
 		"No requests need a decision.",
 		out.colors.bold,

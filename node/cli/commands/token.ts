@@ -55,7 +55,7 @@ export function registerToken(program: Command, bind: Bind): void {
 	bind(
 		token
 			.command("rotate <token>")
-			.description("replace a token, by name or ID; the old token stops working immediately"),
+			.description("renew or replace a token, by name or ID; the old token stops working immediately"),
 		async ({ client, out }, [which = ""]) => {
 			const rotated = await (await client()).call("token.rotate", { token: which });
 			if ("file" in rotated) {

@@ -10,6 +10,7 @@ import { currentUser } from "../../api/user.ts";
 import { createRpcClient, type Endpoint, type RpcClient } from "../../rpc/client.ts";
 import { withLoadingNotes } from "./loadingNotes.ts";
 import type { Output } from "./output.ts";
+import { printable } from "./text.ts";
 
 export interface GlobalOptions {
 	readonly dataDir?: string;
@@ -45,6 +46,7 @@ export function createSession(options: GlobalOptions, out: Output): Session {
 	);
 	const named = [options.url, options.socket, environment.ALTHING_URL, environment.ALTHING_SOCKET];
 	const url = options.url ?? environment.ALTHING_URL;
+	let hasWarned = false;
 	return {
 		out,
 		url,
@@ -59,6 +61,11 @@ export function createSession(options: GlobalOptions, out: Output): Session {
 				endpoint,
 				token: await readToken(tokenPath, dataDirectory),
 				user: currentUser(),
+				onWarning(sentence) {
+					// Also with --json, because a script's token expires too.
+					if (!hasWarned) out.alwaysNote(`warning: ${printable(sentence)}`);
+					hasWarned = true;
+				},
 			});
 			return withLoadingNotes(client, out);
 		},

@@ -84,6 +84,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 	"tune target": ["tune target job.yaml --accuracy 0.92"],
 
 	inbox: ["inbox", "inbox REQUEST"],
+	"approval renew": ["approval renew APPROVAL --until 2031-12-31"],
 	"approval grant": ["approval grant --like JOB --exact-analyses 10 --until 2030-12-31"],
 	"budget show": ["budget show patients"],
 	"budget set": ["budget set patients --epsilon 10 --delta 1e-5"],

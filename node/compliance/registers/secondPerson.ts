@@ -6,7 +6,7 @@ import { actorOf, type Caller, tokenHolderOf } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { CheckedRetraining } from "./erasures.ts";
 
-const REQUEST_DAYS = 7;
+export const REQUEST_DAYS = 7;
 const DAY_MS = 24 * 3600 * 1000;
 
 /** Returns the request to retrain a job, unless it was approved or has lapsed. */

@@ -21,8 +21,9 @@ const deliverySchema = z.object({
 	/** The pending notifications, in order. */
 	owed: z.array(z.enum(["firing", "resolved"])),
 	since: time,
-	/** Why delivery is no longer attempted. */
+	/** Why delivery is attempted only once a day, or not at all if the receiver has rejected the notification. */
 	undeliverable: z.string().optional(),
+	isRejected: z.boolean().optional(),
 	deliveredAt: time.optional(),
 });
 

@@ -91,17 +91,24 @@ export class AlertStore {
 		);
 	}
 
-	/** Deletes old resolved alerts, except those with pending deliveries to a configured route. */
-	async prune(): Promise<void> {
+	/**
+	 * Deletes old resolved alerts, except those with pending deliveries to a configured route.
+	 * @returns those that were still owed to a removed route
+	 */
+	async prune(): Promise<Alert[]> {
 		const isOwed = (delivery: Delivery) => delivery.owed.length > 0 && this.#isConfigured(delivery);
 		const settled = this.all()
 			.filter(({ deliveries }) => !deliveries.some(isOwed))
 			.flatMap(({ id, resolvedAt }) => (resolvedAt ? { id, ageMs: Date.now() - Date.parse(resolvedAt) } : []))
 			.sort((a, b) => a.ageMs - b.ageMs);
-		for (const { id } of settled.filter(({ ageMs }, rank) => rank >= MAX_KEPT || ageMs > KEPT_MS)) {
+		const old = settled
+			.filter(({ ageMs }, rank) => rank >= MAX_KEPT || ageMs > KEPT_MS)
+			.map(({ id }) => this.#alerts.get(id)!);
+		for (const { id } of old) {
 			await this.#collection.delete(id);
 			this.#alerts.delete(id);
 		}
+		return old.filter(({ deliveries }) => deliveries.some(({ owed }) => owed.length > 0));
 	}
 
 	#isConfigured({ route }: Delivery): boolean {

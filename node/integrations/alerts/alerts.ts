@@ -32,6 +32,8 @@ export class Alerts implements AlertService {
 	readonly #outboxes: Outbox[] = [];
 	readonly #polls: Poll[] = [];
 	readonly #eventPoll: Poll;
+	/** The sources whose last reading failed. */
+	readonly #unread = new Set<string>();
 
 	static async open(routes: readonly Route[], parts: AlertParts): Promise<Alerts> {
 		const alerts = new AlertStore(parts.store, routes, (alert) => opened.#tell(alert));
@@ -52,12 +54,14 @@ export class Alerts implements AlertService {
 		const events = new EventWatch(parts, this.#store);
 		this.#eventPoll = this.#poll("log", EAGER, async () => {
 			await events.catchUp((cause) => nameOf(rpc, cause));
-			await this.#store.prune();
+			for (const { id: alert, rule } of await this.#store.prune())
+				parts.log.warn({ alert, rule }, "forgot an alert that a removed route never received");
 			return Infinity;
 		});
 		const sources: typeof SOURCES = {
 			...SOURCES,
 			routes: { ...EAGER, read: async () => this.#failingRoutes() },
+			sources: { ...EAGER, warmUpMs: 2 * 60_000, read: async () => this.#failingSources() },
 		};
 		for (const [name, { read, warmUpMs, ...pace }] of Object.entries(sources)) {
 			const watch = new ConditionWatch(name, this.#store, warmUpMs);
@@ -82,8 +86,12 @@ export class Alerts implements AlertService {
 		await Promise.race([read, delay(LONGEST_WAIT_MS, undefined, { ref: false })]);
 		return {
 			alerts: (withResolved ? this.#store.all() : this.#store.firing()).map(viewOf).sort(byUrgency),
-			routes: [...this.#outboxes.map((outbox) => outbox.view()), ...this.#removedRoutes()],
+			routes: this.routes(),
 		};
+	}
+
+	routes(): RouteView[] {
+		return [...this.#outboxes.map((outbox) => outbox.view()), ...this.#removedRoutes()];
 	}
 
 	/** @throws AlthingError `alert.not_found`, `alert.still_holds` */
@@ -119,9 +127,16 @@ export class Alerts implements AlertService {
 	#poll(source: string, pace: typeof EAGER, read: PollOptions["read"]): Poll {
 		const { activity, signal, log } = this.#parts;
 		const onError = (error: unknown) => {
-			if (!signal.aborted) log.warn({ err: error, source }, "a source of alerts could not be read");
+			if (signal.aborted) return;
+			this.#unread.add(source);
+			log.warn({ err: error, source }, "a source of alerts could not be read");
 		};
-		const poll = new Poll({ ...pace, activity, read, onError });
+		const noted = async () => {
+			const nextMs = await read();
+			this.#unread.delete(source);
+			return nextMs;
+		};
+		const poll = new Poll({ ...pace, activity, read: noted, onError });
 		this.#polls.push(poll);
 		return poll;
 	}
@@ -144,6 +159,15 @@ export class Alerts implements AlertService {
 				? `No alert route is configured. Add one under alerts.routes in node.yaml (docs/how-to/integrations.md), and ${RESTART_THE_NODE}.`
 				: `There is no such alert route. Configured routes: ${names}.`,
 		);
+	}
+
+	#failingSources(): Condition[] {
+		return Array.from(this.#unread, (key) => ({
+			rule: "monitor.failing",
+			key,
+			subject: key,
+			forMs: FAILING_MS,
+		}));
 	}
 
 	#failingRoutes(): Condition[] {

@@ -18,6 +18,7 @@ import type { Message, Transport } from "./routes/transport.ts";
 const FIRST_BACKOFF_MS = 1000;
 const LONGEST_BACKOFF_MS = 600_000;
 const GIVE_UP_MS = 72 * 3_600_000;
+const TRY_AGAIN_MS = 24 * 3_600_000;
 const REMIND_EVERY_MS = 600_000;
 
 interface OutboxParts extends Omit<IntegrationParts, "rpcAs"> {
@@ -40,6 +41,7 @@ export class Outbox {
 	#lastError: string | undefined;
 	#notBeforeMs = 0;
 	#remindAtMs = 0;
+	#tryAgainAtMs = 0;
 	#sending: Promise<void> | undefined;
 
 	constructor(parts: OutboxParts) {
@@ -127,9 +129,20 @@ export class Outbox {
 
 	async #sendDue(): Promise<void> {
 		if (performance.now() < this.#notBeforeMs) return;
+		await this.#requeueDaily();
 		for (let waiting = this.#waiting(); waiting.length > 0; waiting = this.#waiting())
 			for (const delivery of waiting) await this.#deliver(delivery);
 		await this.#remind();
+	}
+
+	/** Gives undeliverable notifications one more attempt after a start, and then daily, because outages end. */
+	async #requeueDaily(): Promise<void> {
+		const { alerts } = this.#parts;
+		if (performance.now() < this.#tryAgainAtMs) return;
+		this.#tryAgainAtMs = performance.now() + TRY_AGAIN_MS;
+		for (const { alert, undeliverable, isRejected } of alerts.deliveriesTo(this.name))
+			if (undeliverable !== undefined && !isRejected)
+				await alerts.changeDelivery(alert.id, this.name, ({ undeliverable: _, ...rest }) => rest);
 	}
 
 	async #deliver({ alert, owed, since }: Delivery & { alert: Alert }): Promise<void> {
@@ -141,10 +154,12 @@ export class Outbox {
 			} catch (error) {
 				signal.throwIfAborted();
 				this.#failedMs.set(alert.id, performance.now());
-				if (hasCode(error, "egress.rejected") || Date.now() - Date.parse(since) >= GIVE_UP_MS)
+				const isRejected = hasCode(error, "egress.rejected");
+				if (isRejected || Date.now() - Date.parse(since) >= GIVE_UP_MS)
 					await alerts.changeDelivery(alert.id, this.name, (now) => ({
 						...now,
 						undeliverable: reasonOf(error),
+						isRejected,
 					}));
 				throw error;
 			}

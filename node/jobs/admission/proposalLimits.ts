@@ -15,7 +15,7 @@ export interface UnstartedJob {
 }
 
 /** The maximum per member of jobs that are undecided or ended within {@link WINDOW_MS}. */
-const MAX_AT_ONCE = 32;
+export const MAX_AT_ONCE = 32;
 const WINDOW_MS = 3_600_000;
 /** The number of ended jobs that are kept per member. */
 const MAX_ENDED = 32;

@@ -36,7 +36,7 @@ export interface AccessOptions {
 const UNAUTHENTICATED = {
 	missing: "The request has no access token (Authorization: Bearer ...).",
 	unknown: "The access token is not known to this node.",
-	expired: "The access token has expired. Ask an administrator for a new one.",
+	expired: "The access token has expired. Ask an administrator to renew it with `althing token rotate`.",
 	revoked: "The access token was revoked. Ask an administrator for a new one.",
 	shared:
 		"This is the data directory's token, which names nobody. Ask an administrator for a personal token.",

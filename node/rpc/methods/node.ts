@@ -1,5 +1,6 @@
 /** The `node.*` and `peer.*` methods. */
 import { z } from "zod";
+import { expiry } from "../../api/operations/expiries.ts";
 import { doctorReport, nodeStatus, peerView } from "../../api/operations/node.ts";
 import { nodeResources } from "../../api/operations/resources.ts";
 import { defineMethod } from "../registry.ts";
@@ -41,6 +42,14 @@ export const nodeMethods = [
 		params: nothing,
 		result: nodeResources,
 		handler: ({ services }) => services.node.resources(),
+	}),
+	defineMethod({
+		name: "node.expiries",
+		summary: "List what will soon expire or run out, each with the command that mends it",
+		roles: ["privacy_officer", "auditor"],
+		params: nothing,
+		result: z.object({ expiries: z.array(expiry) }),
+		handler: async ({ services }) => ({ expiries: await services.node.expiries() }),
 	}),
 	defineMethod({
 		name: "node.stop",

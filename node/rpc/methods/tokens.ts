@@ -44,7 +44,7 @@ export const tokenMethods = [
 			z.object({ token: z.string(), view: tokenView }),
 			z.object({ file: z.string(), view: tokenView }),
 		]),
-		errors: ["token.not_found"],
+		errors: ["token.not_found", "token.exists", "token.too_many"],
 		handler: (context, { token }) => context.tokens.rotate(token),
 	}),
 	defineMethod({

@@ -1,9 +1,10 @@
 import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../../../node/api/paths.ts";
-import { openTokenStore } from "../../../node/rpc/tokens.ts";
+import { MAX_TOKENS, openTokenStore } from "../../../node/rpc/tokens.ts";
+import { runCli } from "../cli/cli.ts";
 import { post, startHarness } from "./harness.ts";
 
 const DAY_MS = 86_400_000;
@@ -96,6 +97,40 @@ describe("the token store", () => {
 		await expect(store.create(request)).resolves.toMatchObject({ view: { name: "alice" } });
 	});
 
+	it("counts only active tokens toward its limit, and forgets those that ended first", async () => {
+		await openTokenStore({ directory, clock });
+		const path = join(directory, TOKENS_FILE);
+		const [admin] = JSON.parse(await readFile(path, "utf8")).tokens;
+		const some = (name: string, count: number, firstEndMs: number) =>
+			Array.from({ length: count }, (_, i) => {
+				const expiresAt = new Date(firstEndMs + i).toISOString();
+				return { ...admin, id: `${name}-${i}`, name: `${name}-${i}`, sha256: "0".repeat(64), expiresAt };
+			});
+		// Twenty people have had 40 tokens each.
+		const tokens = [admin, ...some("old", 800, 0), ...some("live", MAX_TOKENS - 2, clock.atMs + DAY_MS)];
+		await writeFile(path, JSON.stringify({ version: 1, tokens }));
+		const store = await openTokenStore({ directory, clock });
+		const create = (name: string) => store.create({ name, role: "auditor", expiresInDays: 90 });
+
+		await create("last");
+		await expect(create("more")).rejects.toMatchObject({ code: "token.too_many" });
+		await expect(store.rotate("old-799")).rejects.toMatchObject({ code: "token.too_many" });
+		const ended = store.list().filter(({ id }) => id.startsWith("old"));
+		expect([ended.length, ended[0]?.id]).toEqual([500, "old-300"]);
+		await store.rotate("last");
+		await store.revoke("live-0");
+		await create("more");
+	});
+
+	it("does not revive an expired token beside its successor", async () => {
+		const store = await openTokenStore({ directory, clock });
+		const request = { name: "alice", role: "auditor", expiresInDays: 1 } as const;
+		const { view } = await store.create(request);
+		clock.atMs += DAY_MS;
+		await store.create(request);
+		await expect(store.rotate(view.id)).rejects.toMatchObject({ code: "token.exists" });
+	});
+
 	it("keeps its admin token over restarts, and replaces it when lost or revoked", async () => {
 		await openTokenStore({ directory, clock });
 		const first = await adminToken();
@@ -125,6 +160,29 @@ describe("the token store", () => {
 });
 
 describe("tokens over the wire", () => {
+	it("warns the holder on stderr for the last 14 days, until the token is rotated", async () => {
+		const harness = await startHarness();
+		onTestFinished(() => harness.stop());
+		const file = join(directory, "ann.token");
+		const status = async () => {
+			const args = ["--socket", harness.socketPath, "--token-file", file, "--json", "status"];
+			const { stdout, stderr } = await runCli(args);
+			expect(JSON.parse(stdout)).toMatchObject({ organization: "Clinic A" });
+			return stderr;
+		};
+		const created = await harness.tokens.create({ name: "ann", role: "data_scientist", expiresInDays: 90 });
+		await writeFile(file, created.token);
+
+		harness.clock.atMs += 76 * DAY_MS;
+		expect(await status()).toBe("");
+		harness.clock.atMs += 1;
+		expect(await status()).toBe(
+			"warning: Your access token expires at 2026-04-02T00:00:00.000Z. Ask an administrator to run `althing token rotate ann`.\n",
+		);
+		await writeFile(file, ((await harness.tokens.rotate("ann")) as typeof created).token);
+		expect(await status()).toBe("");
+	});
+
 	it("a token works, then is revoked or expires, and the answer says which", async () => {
 		const harness = await startHarness();
 		try {

@@ -75,6 +75,22 @@ it("submits twelve jobs a year, across restarts, and then begins a new year", as
 	expect(world.submit).toHaveBeenCalledTimes(13);
 });
 
+it("lists the latest runs of a daily job, and counts the earlier ones toward their year", async () => {
+	world.promise = { epsilon: 0.01, delta: 0 };
+	const startMs = world.nowMs;
+	const day = (number: number) => at(startMs + number * 86_400_000);
+	await add({ every: "day", yearlyEpsilon: 3.66 });
+	for (let number = 1; number < 70; number++) await day(number);
+	await close().then(open);
+	const shown = await day(70);
+	expect(shown).toMatchObject({ earlierRuns: 11, missed: 0, committed: { epsilon: 0.71 } });
+	expect(shown.runs).toHaveLength(60);
+
+	world.promise = { epsilon: 2.96, delta: 0 };
+	expect((await day(71)).problem?.code).toBe("budget.exceeded");
+	expect(await day(366)).toMatchObject({ earlierRuns: 12, committed: { epsilon: 2.96 } });
+});
+
 it("refuses a year that does not fit, and a job without an epsilon", async () => {
 	await expect(add({ yearlyEpsilon: 1.199 })).rejects.toThrow("Lower the job's epsilon to 0.0999,");
 	await expect(add({ yearlyDelta: 1e-6 })).rejects.toThrow("Lower the job's delta to 8.33e-8,");
@@ -149,6 +165,7 @@ it("submits the other schedules' jobs if one fails unexpectedly", async () => {
 	world.nowMs = Date.parse("2028-02-01");
 	await expect(schedules.submitDue()).rejects.toThrow("crash");
 	expect(world.submit).toHaveBeenCalledTimes(2);
+	expect((await schedules.show({ name: "first" })).problem?.code).toBe("internal");
 });
 
 it("submits nothing if the token is revoked while the job is checked", async () => {

@@ -18,6 +18,12 @@ const OF_MEMBERS: Column<ResultOf<"inbox.list">["requests"][number]>[] = [
 	{ title: "Requested by", value: (one) => one.askedBy },
 	{ title: "Summary", value: (one) => one.summary, secondary: true },
 	{ title: "Requested", value: (one) => one.askedAt, cell: (one) => <Time at={one.askedAt} /> },
+	{
+		title: "Expires",
+		value: (one) => one.expiresAt,
+		cell: (one) => <Time at={one.expiresAt} />,
+		secondary: true,
+	},
 ];
 
 const OF_INDIVIDUALS: Column<ResultOf<"request.list">["requests"][number]>[] = [

@@ -112,6 +112,7 @@ async function machine(rpc: Rpc): Promise<Condition[]> {
 	const found: Condition[] = [];
 	if (disk.state !== "ok") found.push({ rule: "disk.low", key: "", forMs: MINUTE_MS });
 	if (disk.state === "failed") found.push({ rule: "disk.full", key: "" });
+	if (clock.hasJumped) found.push({ rule: "budget.renewal_paused", key: "" });
 	if (clock.state !== "ok") found.push({ rule: "clock.off", key: "" });
 	return found;
 }
@@ -148,6 +149,19 @@ async function deadlines(rpc: Rpc): Promise<Condition[]> {
 	});
 }
 
+async function expiries(rpc: Rpc): Promise<Condition[]> {
+	const listed = await rpc.call("node.expiries", {});
+	return listed.expiries.map(({ rule, name }) => ({ rule, key: name, subject: name }));
+}
+
+/** A job that is due may wait a little for the one before it, or for members after a start. */
+async function schedules(rpc: Rpc): Promise<Condition[]> {
+	const listed = await rpc.call("schedule.list", {});
+	return listed.schedules
+		.filter(({ problem }) => problem !== undefined)
+		.map(({ name }) => ({ rule: "schedule.blocked", key: name, subject: name, forMs: 60 * MINUTE_MS }));
+}
+
 interface Source {
 	read(rpc: Rpc, firing: readonly Cause[]): Promise<Condition[]>;
 	/** The minimum time between reads while the node is active. */
@@ -168,6 +182,8 @@ export const SOURCES: Readonly<Record<string, Source>> = {
 	key: { read: key, warmUpMs, busyMs: 0, idleMs: MINUTE_MS },
 	machine: { read: machine, warmUpMs, busyMs: MINUTE_MS, idleMs: MINUTE_MS },
 	compliance: { read: compliance, busyMs: MINUTE_MS, idleMs: 60 * MINUTE_MS },
+	expiries: { read: expiries, warmUpMs, busyMs: 10 * MINUTE_MS, idleMs: 60 * MINUTE_MS },
+	schedules: { read: schedules, warmUpMs, busyMs: 10 * MINUTE_MS, idleMs: 60 * MINUTE_MS },
 	deadlines: { read: deadlines, busyMs: MINUTE_MS, idleMs: 60 * MINUTE_MS },
 };
 

@@ -8,9 +8,10 @@ import json
 import os
 import socket
 import ssl
+import warnings
 from pathlib import Path
 from typing import Any, Iterator
-from urllib.parse import quote, urlsplit
+from urllib.parse import quote, unquote, urlsplit
 
 from .errors import AlthingError as AlthingError
 from .errors import AnswerWarning as AnswerWarning
@@ -105,6 +106,9 @@ class Node(Methods, StudyCalls):
 
     def _fetch(self, method: str, path: str, body: bytes | None = None, timeout: float | None = CALL_SECONDS) -> bytes:
         with self._open(method, path, body=body, timeout=timeout) as response:
+            # The node warns while the token is about to expire. Python shows an unchanged warning once.
+            if warning := response.headers.get("althing-warning"):
+                warnings.warn(unquote(warning), stacklevel=1)
             return response.read()
 
     def _open(

@@ -51,6 +51,17 @@ describe("a condition", () => {
 		["disk.low", 1, machine("warning")],
 		["disk.full", 0, machine("failed")],
 		["clock.off", 0, machine("ok", "warning")],
+		[
+			"budget.renewal_paused",
+			0,
+			{ "node.resources": { disk: { state: "ok" }, clock: { state: "ok", hasJumped: true } } },
+		],
+		[
+			"token.expiring",
+			0,
+			{ "node.expiries": { expiries: [{ rule: "token.expiring", name, detail: name }] } },
+		],
+		["schedule.blocked", 60, { "schedule.list": { schedules: [{ name, problem: { message: name } }] } }],
 		["deadline.near", 0, due("2030-03-01")],
 		["deadline.missed", 0, due("2030-02-28")],
 		["backup.old", 0, assessed(daysLater(8))],
@@ -130,6 +141,21 @@ describe("a condition", () => {
 		await expect(site.alerts.resolve(alert!.id, "olga")).rejects.toMatchObject({ code: "alert.still_holds" });
 		site.set({ "budget.tree": {}, ...machine("ok", "warning") });
 		expect(await site.firing()).toEqual(["budget.spent", "clock.off"]);
+	});
+
+	it("that cannot be looked for is an alert of its own", async () => {
+		const site = await openSite();
+		site.set({ "node.expiries": {} });
+		await site.firing();
+		await site.pass(10 * MINUTE_MS);
+		await site.pass(10 * MINUTE_MS);
+		expect((await site.alerts.list(false)).alerts).toMatchObject([
+			{ rule: "monitor.failing", subject: "expiries" },
+		]);
+		site.set({});
+		await site.firing();
+		await site.pass(10 * MINUTE_MS);
+		expect(await site.firing()).toEqual([]);
 	});
 
 	it("is not looked for again and again in an idle node", async () => {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
 import { parseConfig } from "../../../../node/config/loadConfig.ts";
+import { routeChecks } from "../../../../node/monitoring/alertChecks.ts";
 import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
 import { listen, mailReceiver, SECRET, webhookReceiver } from "./receivers.ts";
 import { MINUTE_MS, openSite, spent } from "./site.ts";
@@ -39,9 +40,27 @@ describe("the outbox", () => {
 		expect(await site.routes()).toMatchObject([{ waiting: 1, lastError: expect.stringContaining("503") }]);
 	});
 
-	it.each([503, 410])("keeps what is undeliverable (%i) until a retry, and its order", async (status) => {
-		const { hook, site } = await failingWith(status);
-		expect(await site.routes()).toMatchObject([{ undeliverable: status === 410 ? 1 : 0 }]);
+	it("tries once a day after three days, and so delivers when an outage of weeks ends", async () => {
+		const { hook, site } = await failingWith(503);
+		await site.pass(3 * DAY_MS);
+		const attempts = hook.bodies.length;
+		await site.pass(DAY_MS - 1);
+		expect(hook.bodies).toHaveLength(attempts);
+		await site.pass(40 * DAY_MS);
+		expect(await site.routes()).toMatchObject([{ waiting: 0, undeliverable: 1 }]);
+		expect(routeChecks(site.alerts.routes())).toMatchObject([
+			{ state: "warning", remedy: expect.stringContaining("althing alert retry hook") },
+		]);
+
+		hook.status = () => 204;
+		await site.pass(DAY_MS);
+		expect(hook.taken).toMatchObject([{ rule: "budget.spent" }]);
+		expect(routeChecks(site.alerts.routes())).toMatchObject([{ state: "ok" }]);
+	});
+
+	it("keeps what is rejected until a retry, and its order", async () => {
+		const { hook, site } = await failingWith(410);
+		expect(await site.routes()).toMatchObject([{ undeliverable: 1 }]);
 		await site.pass(3 * DAY_MS);
 		site.set({});
 		expect(await site.firing()).toEqual(["route.failing"]);

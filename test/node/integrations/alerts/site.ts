@@ -28,6 +28,8 @@ export const CALM = {
 	"node.resources": { disk: { state: "ok" }, clock: { state: "ok" } },
 	"compliance.status": { laws: [], integrity: { verified: true } },
 	"request.list": { requests: [] },
+	"node.expiries": { expiries: [] },
+	"schedule.list": { schedules: [] },
 } satisfies Answers;
 
 export function started(configuration: Record<string, unknown>, afterCrash = false): NewEntry {

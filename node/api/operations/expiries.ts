@@ -1,0 +1,29 @@
+/** What will soon expire or run out on a node, each with the command that mends it. */
+import { z } from "zod";
+import { time } from "../common.ts";
+import type { Rule } from "./alertRules.ts";
+
+const RULES = [
+	"agreement.expiring",
+	"approval.expiring",
+	"approval.low",
+	"budget.expiring",
+	"certificate.expiring",
+	"deliveries.many",
+	"log.unverified",
+	"proposals.many",
+	"quota.low",
+	"request.lapsing",
+	"retention.ending",
+	"token.expiring",
+] as const satisfies readonly Rule[];
+
+export const expiry = z.object({
+	rule: z.enum(RULES).describe("The alert rule that it fires"),
+	name: z.string().describe("Names the thing, such as `token ann`. It is unique within the rule"),
+	detail: z.string(),
+	remedy: z.string(),
+	endsAt: time.optional().describe("Absent for a limit that use reaches, and not time"),
+});
+
+export type Expiry = z.infer<typeof expiry>;

@@ -1,0 +1,135 @@
+/** Warnings about dates that only the audit log holds: agreements, retention, requests to retrain, and its own check. */
+import type { Entry } from "../../../src/audit/entry.ts";
+import { afterDayMs } from "../../../src/compliance/evidence/deadlines.ts";
+import { DAY_MS } from "../../../src/compliance/evidence/evidence.ts";
+import { inForceAt } from "../../../src/compliance/registers/agreements.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
+import { isEndingSoon, NOTICE_DAYS } from "../../api/endingSoon.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
+import type { Expiry } from "../../api/operations/expiries.ts";
+
+const TYPES = [
+	"compliance.agreement",
+	"processing.stated",
+	"erasure.retraining_requested",
+	"erasure.retraining_approved",
+	"log.verified",
+] as const;
+
+/** The log is verified daily. */
+const UNVERIFIED_DAYS = 3;
+/** The first verification comes an hour after a start. */
+const FIRST_VERIFICATION_MS = 3 * 3_600_000;
+
+export interface Present {
+	readonly nowMs: number;
+	readonly uptimeMs: number;
+	/** The other members. */
+	readonly members: readonly { readonly peer: string; readonly organization: string }[];
+	readonly datasets: readonly string[];
+	/** How long a request to retrain awaits a second person. */
+	readonly secondPersonDays: number;
+}
+
+export class LoggedDates {
+	readonly #log: Pick<AuditLog, "entries" | "size">;
+	readonly #agreements: Entry<"compliance.agreement">[] = [];
+	/** By dataset. */
+	readonly #statements = new Map<string, Entry<"processing.stated">>();
+	/** By job. */
+	readonly #retrainings = new Map<string, Entry<"erasure.retraining_requested">>();
+	readonly #inTurn = oneAtATime();
+	#verifiedAt: string | undefined;
+	#read = 0;
+
+	constructor(log: Pick<AuditLog, "entries" | "size">) {
+		this.#log = log;
+	}
+
+	/** Reads each entry once. @throws AlthingError `store.corrupt` */
+	async ending(present: Present): Promise<Expiry[]> {
+		await this.#inTurn(() => this.#catchUp());
+		return [
+			...this.#endingAgreements(present),
+			...this.#endingRetention(present),
+			...this.#lapsingRetrainings(present),
+			...this.#unverified(present),
+		];
+	}
+
+	async #catchUp(): Promise<void> {
+		const { size } = this.#log;
+		for await (const entry of this.#log.entries({ from: this.#read, types: TYPES })) {
+			const { job = "", dataset = "" } = entry;
+			if (entry.type === "compliance.agreement") this.#agreements.push(entry);
+			else if (entry.type === "processing.stated") this.#statements.set(dataset, entry);
+			else if (entry.type === "erasure.retraining_requested") this.#retrainings.set(job, entry);
+			else if (entry.type === "erasure.retraining_approved") this.#retrainings.delete(job);
+			else this.#verifiedAt = entry.time;
+			this.#read = entry.index + 1;
+		}
+		this.#read = Math.max(this.#read, size);
+	}
+
+	#endingAgreements({ members, nowMs }: Present): Expiry[] {
+		return members.flatMap(({ peer, organization }): Expiry | [] => {
+			const filed = this.#agreements.filter(({ facts }) => facts.peer === peer);
+			const { validFrom, expiresAt, country } = inForceAt(filed, new Date(nowMs).toISOString())?.facts ?? {};
+			if (validFrom === undefined || expiresAt === undefined || inForceAt(filed, expiresAt)) return [];
+			const life = { startMs: Date.parse(validFrom), endMs: Date.parse(expiresAt) };
+			if (!isEndingSoon(life, NOTICE_DAYS.term, nowMs)) return [];
+			return {
+				rule: "agreement.expiring",
+				name: `agreement with ${organization}`,
+				detail: `expires at ${expiresAt}, and no other follows it`,
+				remedy: `record the next with \`althing compliance agreement ${peer} --country ${country} --from ${expiresAt} --expires TIME --document FILE\``,
+				endsAt: new Date(life.endMs).toISOString(),
+			};
+		});
+	}
+
+	/** The warning stays after the last day, because the records are then kept too long. */
+	#endingRetention({ datasets, nowMs }: Present): Expiry[] {
+		return datasets.flatMap((dataset): Expiry | [] => {
+			const lastDay = this.#statements.get(dataset)?.facts.retainUntil;
+			if (lastDay === undefined || afterDayMs(lastDay) - nowMs > NOTICE_DAYS.term * DAY_MS) return [];
+			return {
+				rule: "retention.ending",
+				name: `retention of ${dataset}`,
+				detail: `its last day ${afterDayMs(lastDay) > nowMs ? "is" : "was"} ${lastDay}`,
+				remedy: `remove the dataset by then, or state a later day with \`althing compliance processing ${dataset} --retain-until DATE\``,
+				endsAt: new Date(afterDayMs(lastDay)).toISOString(),
+			};
+		});
+	}
+
+	/** No inbox lists these requests, so the warning lasts as long as they do. */
+	#lapsingRetrainings({ nowMs, secondPersonDays }: Present): Expiry[] {
+		return [...this.#retrainings].flatMap(([job, { time, facts }]): Expiry | [] => {
+			const endMs = Date.parse(time) + secondPersonDays * DAY_MS;
+			if (endMs < nowMs) return [];
+			const endsAt = new Date(endMs).toISOString();
+			return {
+				rule: "request.lapsing",
+				name: `retraining of ${job}`,
+				detail: `the request lapses at ${endsAt} unless a second person repeats it`,
+				remedy: `with another access token, run \`althing compliance retrain ${job} --start ${facts.start ?? "random"}\``,
+				endsAt,
+			};
+		});
+	}
+
+	#unverified({ nowMs, uptimeMs }: Present): Expiry[] {
+		const last = this.#verifiedAt;
+		const isRecent = last !== undefined && nowMs - Date.parse(last) <= UNVERIFIED_DAYS * DAY_MS;
+		if (isRecent || uptimeMs < FIRST_VERIFICATION_MS) return [];
+		return [
+			{
+				rule: "log.unverified",
+				name: "verification of the audit log",
+				detail: `the daily verification has not finished ${last === undefined ? "yet" : `since ${last}`}`,
+				remedy: "run `althing audit verify`, which says why if it cannot finish",
+			},
+		];
+	}
+}
