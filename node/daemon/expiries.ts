@@ -58,7 +58,6 @@ export class Expiries {
 			...(await this.#ofLimits(datasets)),
 			...(await this.#logged.ending({
 				nowMs,
-				uptimeMs: performance.now(),
 				members,
 				datasets,
 				secondPersonDays: REQUEST_DAYS,

@@ -116,11 +116,6 @@ export const RULES = {
 		summary: "A checkpoint of the audit log has lacked cosignatures for 15 minutes.",
 		remedy: "See `althing audit witnesses`.",
 	},
-	"log.unverified": {
-		severity: "warning",
-		summary: "The daily verification of the audit log has not finished in 3 days.",
-		remedy: "Run `althing audit verify`.",
-	},
 	"log.equivocation": {
 		severity: "critical",
 		summary: "An audit log has signed conflicting checkpoints.",
@@ -206,6 +201,11 @@ export const RULES = {
 		severity: "info",
 		summary: "A compliance check is failing.",
 		remedy: "See `althing compliance status`.",
+	},
+	"check.stalled": {
+		severity: "warning",
+		summary: "An automatic check of the ledger, the audit log or compliance cannot run, or is behind.",
+		remedy: "Run `althing doctor` to see which, and read the node's log.",
 	},
 	"attestation.expiring": {
 		severity: "warning",

@@ -10,7 +10,6 @@ const RULES = [
 	"budget.expiring",
 	"certificate.expiring",
 	"deliveries.many",
-	"log.unverified",
 	"proposals.many",
 	"quota.low",
 	"request.lapsing",

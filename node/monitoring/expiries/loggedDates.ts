@@ -1,4 +1,4 @@
-/** Warnings about dates that only the audit log holds: agreements, retention, requests to retrain, and its own check. */
+/** Warnings about dates that only the audit log holds: agreements, retention and requests to retrain. */
 import type { Entry } from "../../../src/audit/entry.ts";
 import { afterDayMs } from "../../../src/compliance/evidence/deadlines.ts";
 import { DAY_MS } from "../../../src/compliance/evidence/evidence.ts";
@@ -13,17 +13,10 @@ const TYPES = [
 	"processing.stated",
 	"erasure.retraining_requested",
 	"erasure.retraining_approved",
-	"log.verified",
 ] as const;
-
-/** The log is verified daily. */
-const UNVERIFIED_DAYS = 3;
-/** The first verification comes an hour after a start. */
-const FIRST_VERIFICATION_MS = 3 * 3_600_000;
 
 export interface Present {
 	readonly nowMs: number;
-	readonly uptimeMs: number;
 	/** The other members. */
 	readonly members: readonly { readonly peer: string; readonly organization: string }[];
 	readonly datasets: readonly string[];
@@ -39,7 +32,6 @@ export class LoggedDates {
 	/** By job. */
 	readonly #retrainings = new Map<string, Entry<"erasure.retraining_requested">>();
 	readonly #inTurn = oneAtATime();
-	#verifiedAt: string | undefined;
 	#read = 0;
 
 	constructor(log: Pick<AuditLog, "entries" | "size">) {
@@ -53,7 +45,6 @@ export class LoggedDates {
 			...this.#endingAgreements(present),
 			...this.#endingRetention(present),
 			...this.#lapsingRetrainings(present),
-			...this.#unverified(present),
 		];
 	}
 
@@ -64,8 +55,7 @@ export class LoggedDates {
 			if (entry.type === "compliance.agreement") this.#agreements.push(entry);
 			else if (entry.type === "processing.stated") this.#statements.set(dataset, entry);
 			else if (entry.type === "erasure.retraining_requested") this.#retrainings.set(job, entry);
-			else if (entry.type === "erasure.retraining_approved") this.#retrainings.delete(job);
-			else this.#verifiedAt = entry.time;
+			else this.#retrainings.delete(job);
 			this.#read = entry.index + 1;
 		}
 		this.#read = Math.max(this.#read, size);
@@ -117,19 +107,5 @@ export class LoggedDates {
 				endsAt,
 			};
 		});
-	}
-
-	#unverified({ nowMs, uptimeMs }: Present): Expiry[] {
-		const last = this.#verifiedAt;
-		const isRecent = last !== undefined && nowMs - Date.parse(last) <= UNVERIFIED_DAYS * DAY_MS;
-		if (isRecent || uptimeMs < FIRST_VERIFICATION_MS) return [];
-		return [
-			{
-				rule: "log.unverified",
-				name: "verification of the audit log",
-				detail: `the daily verification has not finished ${last === undefined ? "yet" : `since ${last}`}`,
-				remedy: "run `althing audit verify`, which says why if it cannot finish",
-			},
-		];
 	}
 }

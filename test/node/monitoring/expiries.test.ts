@@ -119,13 +119,13 @@ it("follows the dates in the audit log", async () => {
 	const { audit } = store;
 	const dates = new LoggedDates(audit);
 	const inDays = (days: number) => new Date(Date.now() + days * DAY_MS).toISOString();
-	const warnedIn = async (days: number, uptimeMs = 0) => {
+	const warnedIn = async (days: number) => {
 		const present = {
 			members: [{ peer: "p", organization: "Clinic" }],
 			datasets: ["visits"],
 			secondPersonDays: 7,
 		};
-		const found = await dates.ending({ ...present, nowMs: Date.parse(inDays(days)), uptimeMs });
+		const found = await dates.ending({ ...present, nowMs: Date.parse(inDays(days)) });
 		return found.map(({ rule }) => rule);
 	};
 	const agree = (validFrom: string, expiresAt: string) => {
@@ -156,7 +156,4 @@ it("follows the dates in the audit log", async () => {
 		facts: { tokenId: "2", requestedBy: "ann" },
 	});
 	expect(await warnedIn(6)).toEqual([]);
-
-	await audit.append({ type: "log.verified", facts: { size: 1, checkpoints: 0, holds: true } });
-	expect([await warnedIn(2, DAY_MS), await warnedIn(4, DAY_MS)]).toEqual([[], ["log.unverified"]]);
 });

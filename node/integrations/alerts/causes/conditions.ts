@@ -149,6 +149,13 @@ async function deadlines(rpc: Rpc): Promise<Condition[]> {
 	});
 }
 
+async function checks(rpc: Rpc): Promise<Condition[]> {
+	const listed = await rpc.call("audit.checks", {});
+	return listed.checks
+		.filter(({ problem }) => problem !== undefined)
+		.map(({ name }) => ({ rule: "check.stalled", key: name, subject: name }));
+}
+
 async function expiries(rpc: Rpc): Promise<Condition[]> {
 	const listed = await rpc.call("node.expiries", {});
 	return listed.expiries.map(({ rule, name }) => ({ rule, key: name, subject: name }));
@@ -182,6 +189,7 @@ export const SOURCES: Readonly<Record<string, Source>> = {
 	key: { read: key, warmUpMs, busyMs: 0, idleMs: MINUTE_MS },
 	machine: { read: machine, warmUpMs, busyMs: MINUTE_MS, idleMs: MINUTE_MS },
 	compliance: { read: compliance, busyMs: MINUTE_MS, idleMs: 60 * MINUTE_MS },
+	checks: { read: checks, busyMs: MINUTE_MS, idleMs: MINUTE_MS },
 	expiries: { read: expiries, warmUpMs, busyMs: 10 * MINUTE_MS, idleMs: 60 * MINUTE_MS },
 	schedules: { read: schedules, warmUpMs, busyMs: 10 * MINUTE_MS, idleMs: 60 * MINUTE_MS },
 	deadlines: { read: deadlines, busyMs: MINUTE_MS, idleMs: 60 * MINUTE_MS },

@@ -62,6 +62,11 @@ describe("a condition", () => {
 			{ "node.expiries": { expiries: [{ rule: "token.expiring", name, detail: name }] } },
 		],
 		["schedule.blocked", 60, { "schedule.list": { schedules: [{ name, problem: { message: name } }] } }],
+		[
+			"check.stalled",
+			0,
+			{ "audit.checks": { checks: [{ name: "ledger", state: "failed", problem: name }] } },
+		],
 		["deadline.near", 0, due("2030-03-01")],
 		["deadline.missed", 0, due("2030-02-28")],
 		["backup.old", 0, assessed(daysLater(8))],

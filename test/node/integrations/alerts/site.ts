@@ -28,6 +28,7 @@ export const CALM = {
 	"node.resources": { disk: { state: "ok" }, clock: { state: "ok" } },
 	"compliance.status": { laws: [], integrity: { verified: true } },
 	"request.list": { requests: [] },
+	"audit.checks": { checks: [] },
 	"node.expiries": { expiries: [] },
 	"schedule.list": { schedules: [] },
 } satisfies Answers;
