@@ -15,3 +15,6 @@ export const UNTIMED_METHODS: ReadonlySet<string> = new Set([
 	"compliance.status",
 	"compliance.withdraw",
 ]);
+
+/** For a worker's task in such a method: the longest delay of a timer, 24 days. */
+export const NO_TIME_LIMIT_MS = 2 ** 31 - 1;

@@ -4,6 +4,7 @@ import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { AuditReport } from "../../../src/privacy/budget/audit.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
+import { NO_TIME_LIMIT_MS } from "../../api/untimedMethods.ts";
 import type { CheckWatch, OnProgress } from "../../audit/checkWatch.ts";
 import { StoredCache } from "../../audit/storedCache.ts";
 import type { Store } from "../../store/index.ts";
@@ -16,8 +17,6 @@ import type { ReplayStep, ReplayTask } from "./replayWorker.ts";
 
 /** While jobs run, the pauses after which a difference is looked for again. They add up to two minutes. */
 const SETTLING_MS = [500, 2000, 7500, 30_000, 80_000];
-/** The longest delay of a timer. The last step of a pass judges the whole ledger, which has no time limit. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
 const YOUNG_GENERATION_MIB = 6;
 
 export interface LedgerAuditsOptions {
@@ -140,7 +139,7 @@ export class LedgerAudits {
 	): Promise<Replayed> {
 		const { store, self } = this.#options;
 		const { lastSequence } = store.journal;
-		const options = { signal, timeoutMs: LONGEST_TIMER_MS };
+		const options = { signal, timeoutMs: NO_TIME_LIMIT_MS };
 		let blocks: AsyncGenerator<Block, void> | undefined;
 		try {
 			let step = await thread.run({ order: { self, lastSequence, checkpoint } }, options);

@@ -1,8 +1,9 @@
 /** Generates compliance reports from the node's own log, one at a time, each on its own worker thread. */
 
+import { totalmem } from "node:os";
 import type { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { AssessmentRequest, LogIntegrity } from "../../../src/compliance/assessment.ts";
 import { FILE_TYPES } from "../../../src/compliance/reporting/formats.ts";
@@ -12,13 +13,17 @@ import { WORDING } from "../../../src/compliance/wordings.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { fileChoice, ReportService, reportFile } from "../../api/compliance/reports.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
+import { NO_TIME_LIMIT_MS } from "../../api/untimedMethods.ts";
 import { SOFTWARE } from "../../version.ts";
 import { createWorkerPool } from "../../workers/workerPool.ts";
 import { completedDescent, type DescentStore } from "../registers/descent.ts";
 import type { RenderedReport, ReportTask } from "./reportWorker.ts";
 
-const MAX_REPORT_MIB = 64;
-const THREAD_MEMORY_MIB = 2048;
+/** In base64, it stays below the longest string that Node.js can hold. */
+const MAX_REPORT_MIB = 256;
+/** Enough for a PDF of ten years of a daily job. A larger machine gives half of its memory. */
+const LEAST_THREAD_MEMORY_MIB = 2048;
+const MiB = 2 ** 20;
 
 export class Reports implements ReportService {
 	readonly #store: DescentStore;
@@ -57,11 +62,7 @@ export class Reports implements ReportService {
 		const { bytes, resultsSha256 } = await this.#inTurn(() =>
 			this.#inThread(order, logSize, request.integrity, signal),
 		);
-		if (bytes.length > MAX_REPORT_MIB * 2 ** 20)
-			throw new AlthingError(
-				"compliance.report_too_large",
-				`The report is larger than ${MAX_REPORT_MIB} MiB. Choose a shorter period or a single account.`,
-			);
+		if (bytes.length > MAX_REPORT_MIB * MiB) throw tooLarge(`is larger than ${MAX_REPORT_MIB} MiB`);
 		const hash = toHex(sha256(bytes));
 		await audit.append({
 			type: "report.made",
@@ -86,17 +87,30 @@ export class Reports implements ReportService {
 		integrity: LogIntegrity,
 		signal: AbortSignal,
 	): Promise<RenderedReport> {
+		const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
+		const maximumMemoryMiB = Math.max(LEAST_THREAD_MEMORY_MIB, Math.floor(machineBytes / 2 / MiB));
 		const pool = createWorkerPool<ReportTask, RenderedReport>({
 			script: new URL("./reportWorker.ts", import.meta.url),
 			threads: 1,
-			maximumMemoryMiB: THREAD_MEMORY_MIB,
+			maximumMemoryMiB,
 			workerData: order,
 		});
 		try {
 			for await (const leaves of this.#store.audit.leaves(0, logSize)) await pool.run({ leaves }, { signal });
-			return await pool.run({ integrity }, { signal });
+			return await pool.run({ integrity }, { signal, timeoutMs: NO_TIME_LIMIT_MS });
+		} catch (error) {
+			throw hasCode(error, "workers.memory")
+				? tooLarge(`needs more than ${maximumMemoryMiB} MiB of memory`)
+				: error;
 		} finally {
 			await pool.stop();
 		}
 	}
+}
+
+function tooLarge(problem: string): AlthingError {
+	return new AlthingError(
+		"compliance.report_too_large",
+		`The report ${problem}. Choose HTML, which is the smallest format with all registers, a shorter period or a single account.`,
+	);
 }

@@ -1,4 +1,5 @@
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
+import { withCheckProgress } from "../../../node/cli/common/checkProgress.ts";
 import { withEmbeddingProgress, withPassProgress } from "../../../node/cli/data/passProgress.ts";
 import { FolderPasses } from "../../../node/data/streaming/folderPasses.ts";
 import type { RpcClient } from "../../../node/rpc/client.ts";
@@ -61,4 +62,26 @@ it("shows the embedding progress of its own dataset only", async () => {
 	const notes = await shownFor("notes");
 	expect(notes).toContain("40");
 	expect(notes).not.toContain("900");
+});
+
+it.each([
+	[false, [/^Replaying the journal: 11\/100, \d+ s left\n$/, /^Replaying the journal: 100 records in /]],
+	[true, []],
+])("shows how far a long audit has read, unless the output is JSON: %s", async (json, lines) => {
+	vi.useFakeTimers();
+	const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+	onTestFinished(() => write.mockRestore());
+	let done = 0;
+	const call = async () => ({
+		checks: [{ name: "ledger", state: "running", progress: { done: ++done, total: 100 } }],
+	});
+
+	await withCheckProgress(
+		{ call } as unknown as RpcClient,
+		{ json },
+		["ledger"],
+		vi.advanceTimersByTimeAsync(15_000),
+	);
+	expect(write.mock.calls.map(([text]) => text)).toEqual(lines.map((line) => expect.stringMatching(line)));
+	expect(vi.getTimerCount()).toBe(0);
 });

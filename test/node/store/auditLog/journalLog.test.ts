@@ -2,9 +2,10 @@ import { mkdtemp, readFile, rm, stat, truncate, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { merkleRoot } from "../../../../crypto/primitives/merkle.ts";
 import type { RecordKind } from "../../../../node/api/restoreRules.ts";
-import { ENTRY_KIND } from "../../../../node/store/auditLog/tiles.ts";
+import { ENTRY_KIND, MARK_KIND, type Mark } from "../../../../node/store/auditLog/tiles.ts";
 import { openStore, rewriteStore, type Store, summariseJournal } from "../../../../node/store/index.ts";
 import { decodeEntry } from "../../../../src/audit/entry.ts";
 import { type EntryFilter, matches } from "../../../../src/audit/entryFilter.ts";
@@ -129,6 +130,26 @@ describe("the audit log on the journal", () => {
 			expect(await Array.fromAsync(store.audit.entries(filter))).toEqual(expected);
 			expect(await store.audit.latest(300, filter)).toEqual(expected.slice(-300));
 		}
+	});
+
+	it("lists all jobs of a tile, and rebuilds the marks of a release that did not", async () => {
+		const jobs = Array.from({ length: 300 }, (_, i) => `${i}-job`);
+		await Promise.all(jobs.map((job) => store.audit.append({ type: "data.removed", job, facts: {} })));
+		const marks = async () =>
+			((await store.journal.state(MARK_KIND)).records.get(MARK_KIND) ?? []).map(
+				(body) => decodeCanonical(body) as unknown as Mark,
+			);
+		const [first, second] = await marks();
+		const topics = second?.previous?.topics;
+		expect(topics?.jobs).toHaveLength(255);
+
+		const earlier = { ...second, previous: { ...second?.previous, topics: { ...topics, jobs: null } } };
+		await store.journal.append(MARK_KIND, encodeCanonical(first as never), { replaces: true });
+		await store.journal.append(MARK_KIND, encodeCanonical(earlier as never));
+		const head = store.audit.head();
+		await reopen();
+		await reopen();
+		expect([await marks(), store.audit.head()]).toEqual([[first, second], head]);
 	});
 
 	it("does not open when an entry was taken out", async () => {
