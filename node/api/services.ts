@@ -25,6 +25,7 @@ import type { ScheduleService } from "./jobs/schedules.ts";
 import type { TrainService } from "./jobs/train.ts";
 import type { TrainerService } from "./jobs/trainers.ts";
 import type { AlertService } from "./operations/alerts.ts";
+import type { DiskService } from "./operations/disk.ts";
 import type { InboxService } from "./operations/inbox.ts";
 import type { MlflowService } from "./operations/mlflow.ts";
 import type { NodeService, PeerService } from "./operations/node.ts";
@@ -35,6 +36,7 @@ import type { NodeService, PeerService } from "./operations/node.ts";
  */
 export interface Services {
 	readonly node: NodeService;
+	readonly disk: DiskService;
 	readonly federation: FederationService;
 	readonly auditLog: AuditLog;
 	readonly auditProofs: AuditProofService;

@@ -19,6 +19,7 @@ import { registerCompliance } from "./commands/compliance.ts";
 import { registerDashboard } from "./commands/dashboard.ts";
 import { registerData } from "./commands/data.ts";
 import { registerDecryption } from "./commands/decryption.ts";
+import { registerDisk } from "./commands/disk.ts";
 import { registerEncoder } from "./commands/encoder.ts";
 import { registerFederation } from "./commands/federation.ts";
 import { registerFit } from "./commands/fit.ts";
@@ -72,6 +73,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	const forJobs = takingJobNames(bind);
 	const forModels = takingJobNames(bind, { list: namedModels });
 	registerNode(program, bind);
+	registerDisk(program, bind);
 	registerTrain(program, bind);
 	registerFederation(program, bind);
 	registerRelay(program, bind);

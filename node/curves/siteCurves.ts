@@ -99,6 +99,14 @@ export class SiteCurves {
 		});
 	}
 
+	/** Deletes one job's curves, durably. */
+	remove(jobId: string): Promise<void> {
+		return this.#inTurn(async () => {
+			await deleteAll(this.#rounds, `${jobId}/`);
+			await this.#jobs.delete(jobId);
+		});
+	}
+
 	/** Resolves when every answer so far is stored. */
 	settled(): Promise<void> {
 		return this.#inTurn(() => {});

@@ -1,10 +1,12 @@
 /** Starts the admin RPC, with the parts that depend on it: schedules, compliance controls and integrations. */
 
 import { join, resolve } from "node:path";
+import { hasCode } from "../../crypto/error.ts";
 import { SOCKET_NAME } from "../api/paths.ts";
 import { LedgerAudits } from "../budget/audits/ledgerAudits.ts";
 import { type Controls, startControls } from "../compliance/controls/controls.ts";
 import type { NodeConfig } from "../config/schema.ts";
+import { Disk } from "../disk/disk.ts";
 import { type Integrations, startIntegrations } from "../integrations/integrations.ts";
 import type { StartPart } from "../lifecycle/lifecycle.ts";
 import { localRpc, type ServedRpc } from "../rpc/localRpc.ts";
@@ -32,11 +34,13 @@ export async function startAdminRpc(node: NodeContext, parts: RunningParts, star
 	const { server, rpc } = await start("rpc services", async () => {
 		const tokens = await openTokenStore({ directory, clock, audit });
 		const schedules = startSchedules(node, parts, tokens);
+		const disk = startDisk(node, parts, schedules);
 		// No request arrives before the server listens, and by then `controls` and `integrations` exist.
 		const services = servicesOf(node, parts, {
 			tokens,
 			schedules,
 			audits,
+			disk,
 			controls: () => controls.office(),
 			alerts: () => integrations.alerts(),
 			mlflow: () => integrations.mlflow(),
@@ -54,7 +58,7 @@ export async function startAdminRpc(node: NodeContext, parts: RunningParts, star
 			log,
 			clock,
 		});
-		return { server, rpc, stop: () => schedules.stop() };
+		return { server, rpc, stop: () => disk.stop().finally(() => schedules.stop()) };
 	});
 	const controls: Controls = await start("controls", () =>
 		startNodeControls(node, parts, rpc.tokens, audits),
@@ -93,6 +97,21 @@ function startSchedules(
 		},
 		log: log.child({ component: "schedules" }),
 	});
+}
+
+function startDisk(node: NodeContext, { store, data, jobs }: RunningParts, schedules: Schedules): Disk {
+	const disk = new Disk({
+		directory: node.directory,
+		store,
+		jobs,
+		models: data.models.stored,
+		curves: data.curves,
+		listJobs: () =>
+			jobs.list().catch((error) => (hasCode(error, "federation.not_member") ? [] : Promise.reject(error))),
+		schedules: () => schedules.list(),
+	});
+	disk.finishInterrupted().catch(node.report);
+	return disk;
 }
 
 function startNodeControls(

@@ -47,7 +47,7 @@ export function servicesOf(
 		...onDemand
 	}: { tokens: TokenStore; audits: LedgerAudits } & Pick<
 		Services,
-		"alerts" | "controls" | "mlflow" | "schedules"
+		"alerts" | "controls" | "disk" | "mlflow" | "schedules"
 	>,
 ): Services {
 	const { directory, config, self } = node;

@@ -6,6 +6,7 @@ import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import { defineCollection } from "../store/collection.ts";
 import type { Collection, Model, Store } from "../store/index.ts";
 import { modelSchema } from "../store/records.ts";
+import { roundKey } from "../store/roundKeys.ts";
 import type { ModelSpec } from "./jobModel.ts";
 import { evaluationFacts, factsOf, modelId, recordedFacts } from "./records.ts";
 
@@ -49,14 +50,14 @@ export class Checkpoints {
 	async keep(spec: ModelSpec, model: Model): Promise<void> {
 		if (!isDue(spec, model.round)) return;
 
-		const key = keyOf(model.jobId, model.round);
+		const key = roundKey(model.jobId, model.round);
 		await this.#blobs.hold(holderOf(key), [model.parametersHash]);
 		await this.#kept.put(key, model);
 	}
 
 	/** Adds a round's metrics to the checkpoint that it started from, if this node has that. */
 	async addEvaluation(spec: ModelSpec, jobId: string, round: number, metrics: RoundMetrics): Promise<void> {
-		const key = keyOf(jobId, round);
+		const key = roundKey(jobId, round);
 		const kept = isDue(spec, round) && Object.keys(metrics).length > 0 && (await this.#kept.get(key));
 		if (!kept) return;
 
@@ -66,8 +67,24 @@ export class Checkpoints {
 
 	/** Returns the checkpoints of one job or of all, by job and round. */
 	async list(jobId?: string): Promise<Model[]> {
-		const entries = await Array.fromAsync(this.#kept.entries(jobId && `${jobId}/`));
+		const entries = await Array.fromAsync(this.#kept.entries(jobId && roundKey(jobId)));
 		return entries.map(([, model]) => model);
+	}
+
+	/** Returns the checkpoint of a job's round, if this node has it. */
+	at(jobId: string, round: number): Promise<Model | undefined> {
+		return this.#kept.get(roundKey(jobId, round));
+	}
+
+	/** Returns the best models that {@link best} has found so far. */
+	async listBest(): Promise<Model[]> {
+		return (await this.#best.list()).flatMap(({ best }) => best ?? []);
+	}
+
+	/** Deletes the records of a job's checkpoints and best model, but not their states. */
+	async forget(jobId: string): Promise<void> {
+		const keys = await Array.fromAsync(this.#kept.keys(roundKey(jobId)));
+		await Promise.all([...keys.map((key) => this.#kept.delete(key)), this.#best.delete(jobId)]);
 	}
 
 	/**
@@ -125,10 +142,6 @@ function monitoredValue({ key }: Monitored, model: Model): number | undefined {
 	const { full, evaluatedRounds, loss, accuracy, error } = factsOf(model);
 	const metrics: Record<string, number | undefined> = { loss, accuracy, error, ...full };
 	return evaluatedRounds === model.round ? metrics[key] : undefined;
-}
-
-function keyOf(jobId: string, round: number): string {
-	return `${jobId}/${String(round).padStart(7, "0")}`;
 }
 
 function holderOf(key: string): string {

@@ -36,7 +36,7 @@ export class EvaluatedModels {
 	 * Resolves models for other members, who may use only released global models. The error does not reveal
 	 * whether any other model exists.
 	 * @throws AlthingError `evaluation.not_released`, `evaluation.other_records`, `model.clustered`,
-	 *   `model.missing_state`
+	 *   `model.missing_state`, `model.removed`
 	 */
 	released(names: readonly ModelName[], description: DatasetSchema): Promise<PortableModel[]> {
 		return Promise.all(
@@ -49,6 +49,7 @@ export class EvaluatedModels {
 						{ job },
 					);
 				}
+				await this.#recorded.refuseRemoved(job);
 				requireSameRecords(loaded, description);
 				return loaded.model.portable(false);
 			}),

@@ -31,46 +31,64 @@ export class KeptModels {
 
 	/**
 	 * @param name as for {@link RecordedModels.find}, or a job followed by `-r` and a round, or by `-best`
-	 * @returns that model, and all of its job
-	 * @throws AlthingError `model.not_found`, `model.missing_state`
+	 * @throws AlthingError `model.not_found`, `model.removed`, `model.missing_state`
 	 */
-	async find(name: string): Promise<{ found: KeptModel; all: KeptModel[] }> {
+	async find(name: string): Promise<KeptModel> {
 		const [, job = name, round] = NAME.exec(name) ?? [];
 		const latest = await this.#recorded.find(job);
-		const all = await this.#allOf(latest);
+		const best = await this.#bestOf(latest);
 
-		const isNamed = ({ record, isBest }: KeptModel) =>
-			round === undefined ? isBest : record.round === Number(round);
-		const found = job === name ? all.at(-1) : all.find(isNamed);
-		if (found !== undefined) return { found, all };
-		throw new AlthingError("model.not_found", notKept(latest, all, round), { model: name });
+		const wanted = job === name ? latest.record.round : round === undefined ? best?.round : Number(round);
+		const found = wanted === undefined ? undefined : await this.#at(wanted, latest, best);
+		if (found !== undefined) return found;
+		throw new AlthingError("model.not_found", notKept(latest, await this.#allOf(latest), round), {
+			model: name,
+		});
 	}
 
-	/** Returns all models of a job by round, ending with `latest`. */
-	async #allOf(latest: LoadedModel): Promise<KeptModel[]> {
-		const { record, spec } = latest;
-		const { checkpoints } = this.#recorded;
-		const kept = await checkpoints.list(record.jobId);
-		const best = await checkpoints.best(spec, record, () => this.#readBest(latest));
+	/** Returns all models of a job by round, ending with the latest. @throws AlthingError as {@link find} */
+	async list(jobId: string): Promise<KeptModel[]> {
+		return await this.#allOf(await this.#recorded.find(jobId));
+	}
 
-		const byRound = new Map(kept.map((one) => [one.round, this.#recorded.withRecord(latest, one)]));
-		// It replaces a checkpoint of its round, whose evaluation this node may have missed.
-		if (best !== undefined) byRound.set(best.round, this.#loadBest(latest, best));
-		byRound.set(record.round, latest);
-		return [...byRound]
-			.sort(([one], [other]) => one - other)
-			.map(([round, loaded]) => ({
-				...loaded,
-				isEarlier: round < record.round,
-				isBest: round === best?.round,
-			}));
+	async #allOf(latest: LoadedModel): Promise<KeptModel[]> {
+		const best = await this.#bestOf(latest);
+		const kept = await this.#recorded.checkpoints.list(latest.record.jobId);
+
+		const byRound = new Map([...kept, ...(best ? [best] : []), latest.record].map((one) => [one.round, one]));
+		return [...byRound.values()]
+			.sort((one, other) => one.round - other.round)
+			.map((record) => this.#load(record, latest, best));
+	}
+
+	/** The best model replaces a checkpoint of its round, whose evaluation this node may have missed. */
+	async #at(round: number, latest: LoadedModel, best: Model | undefined): Promise<KeptModel | undefined> {
+		const record =
+			[latest.record, best].find((one) => one?.round === round) ??
+			(await this.#recorded.checkpoints.at(latest.record.jobId, round));
+		return record && this.#load(record, latest, best);
+	}
+
+	#load(record: Model, latest: LoadedModel, best: Model | undefined): KeptModel {
+		const marks = { isEarlier: record.round < latest.record.round, isBest: record.round === best?.round };
+		if (record === latest.record) return { ...latest, ...marks };
+		return {
+			...(record === best ? this.#loadBest(latest, best) : this.#recorded.withRecord(latest, record)),
+			...marks,
+		};
+	}
+
+	#bestOf(latest: LoadedModel): Promise<Model | undefined> {
+		return this.#recorded.checkpoints.best(latest.spec, latest.record, () => this.#readBest(latest));
 	}
 
 	/** Finds a model by the hash on its card. Jobs' latest models come first, since they need no state to be read. */
 	async withHash(hash: string): Promise<LoadedModel | KeptModel | undefined> {
 		const hasHash = (record: Model) => factsOf(record).canonicalHash === hash;
 		const latest = await this.#recorded.list();
-		const recorded = latest.find(hasHash) ?? (await this.#recorded.checkpoints.list()).find(hasHash);
+		// A removed job's checkpoints are listed until its removal is finished.
+		const isKept = (record: Model) => hasHash(record) && latest.some(({ jobId }) => jobId === record.jobId);
+		const recorded = latest.find(hasHash) ?? (await this.#recorded.checkpoints.list()).find(isKept);
 		if (recorded !== undefined) return await this.#recorded.load(recorded);
 
 		for (const record of latest.filter(ownsLoop)) {

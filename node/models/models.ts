@@ -42,6 +42,7 @@ import {
 import { factsOf, shownMetrics } from "./records.ts";
 import { outsideCohort } from "./rows.ts";
 import { StartingModels } from "./startingModels.ts";
+import { StoredModels } from "./storedModels.ts";
 import { JobTrees, type TreeOptions } from "./trees/jobTrees.ts";
 
 type KnownJob = JobMembers & Pick<JobDetail, "state" | "rounds">;
@@ -74,7 +75,7 @@ export class Models implements ModelService {
 	/** The models that jobs start from. */
 	readonly starting: StartingModels;
 	readonly evaluated: EvaluatedModels;
-	readonly #store: ModelsOptions["store"];
+	readonly stored: StoredModels;
 	readonly #encodersFolder: string | undefined;
 	readonly #recorded: RecordedModels;
 	readonly #kept: KeptModels;
@@ -85,7 +86,12 @@ export class Models implements ModelService {
 	 * consistent even if the job advances in between.
 	 */
 	#latest:
-		| { readonly key: string; readonly facts: string; readonly artifacts: readonly ModelFile[] }
+		| {
+				readonly key: string;
+				readonly jobId: string;
+				readonly facts: string;
+				readonly artifacts: readonly ModelFile[];
+		  }
 		| undefined;
 	/** The signed facts of released models, cached so that their files are hashed only once. */
 	readonly #released = new Map<string, { readonly state: string; readonly model: ReleasedModel }>();
@@ -100,6 +106,7 @@ export class Models implements ModelService {
 		this.starting = new StartingModels({
 			store,
 			trained: (hash) => this.#trainedAs(hash, options.onContinued),
+			removal: (hash) => this.#recorded.removalOf(hash),
 			trainedWith: async (hash) => (await this.#kept.withHash(hash))?.spec.data.description,
 			unfinishedWarning: async (hash) => {
 				const record = (await this.#kept.withHash(hash))?.record;
@@ -110,7 +117,6 @@ export class Models implements ModelService {
 		});
 		this.#signature = signature;
 		this.#job = options.job;
-		this.#store = store;
 		this.#encodersFolder = options.encoders?.folder;
 		this.#recorded = new RecordedModels(options, ({ spec, ...source }) =>
 			isTreeJob(spec)
@@ -119,6 +125,7 @@ export class Models implements ModelService {
 		);
 		this.#kept = new KeptModels(this.#recorded);
 		this.evaluated = new EvaluatedModels(this.#recorded);
+		this.stored = new StoredModels(this.#recorded, this.starting);
 	}
 
 	/** See {@link RecordedModels.record}. */
@@ -143,14 +150,14 @@ export class Models implements ModelService {
 
 	/** Newest first. */
 	async list(): Promise<ModelSummary[]> {
-		const records = await this.#store.models.list();
+		const records = await this.#recorded.list();
 		records.sort((a, b) => (a.createdAt < b.createdAt ? 1 : a.createdAt > b.createdAt ? -1 : 0));
 		return await Promise.all(records.map(async (record) => summaryOf(await this.#recorded.load(record))));
 	}
 
 	/** @param params.job the job's id, an unambiguous prefix of it, a model's id, or a job followed by `-best` */
 	async show({ job }: { job: string }, asker = LEAST): Promise<ModelDetail> {
-		const { found: loaded, all } = await this.#kept.find(job);
+		const loaded = await this.#kept.find(job);
 		const { record, spec, model } = loaded;
 		const personal = loaded.isEarlier ? undefined : await personalView(loaded, asker);
 		const signed = loaded.isEarlier ? {} : await this.#signed(record.jobId);
@@ -165,7 +172,7 @@ export class Models implements ModelService {
 			records: spec.data.description as unknown as JsonObject,
 			card: await model.card({ ...cardFacts(loaded, known), ...signed }),
 			formats: [...model.formats],
-			...(keepsModels(spec) && { checkpoints: all.map(checkpointOf) }),
+			...(keepsModels(spec) && { checkpoints: (await this.#kept.list(record.jobId)).map(checkpointOf) }),
 			...(unfinishedWarning && { unfinishedWarning }),
 			...signed,
 			...(personal === undefined ? {} : { personal }),
@@ -173,7 +180,7 @@ export class Models implements ModelService {
 	}
 
 	async progress({ job }: { job: string }): Promise<Pick<ModelDetail, "job" | "unfinishedWarning">> {
-		const { record } = (await this.#kept.find(job)).found;
+		const { record } = await this.#kept.find(job);
 		const unfinishedWarning = unfinishedWarningOf(record, await this.#job?.(record.jobId));
 		return { job: record.jobId, ...(unfinishedWarning && { unfinishedWarning }) };
 	}
@@ -183,7 +190,7 @@ export class Models implements ModelService {
 	 * @param params.model a model id, job id or unambiguous job id prefix; append `-personal` for the personal
 	 *   model
 	 * @throws AlthingError `model.not_found`, `model.no_personal`, `model.clustered`, `model.wrong_format`,
-	 *   `job.not_disclosed`
+	 *   `model.removed`, `job.not_disclosed`
 	 */
 	async artifacts(
 		params: { model: string; format: ModelFormat },
@@ -194,8 +201,12 @@ export class Models implements ModelService {
 		const { role } = asker.caller;
 		// A personal model is cached only for the role that it was disclosed to.
 		const variant = asked ? `${format}/${role}` : format;
-		if (this.#latest?.key === `${model}/${variant}`) return this.#latest.artifacts;
-		const { found: loaded } = await this.#kept.find(asked ? model.slice(0, -PERSONAL.length) : model);
+		if (this.#latest?.key === `${model}/${variant}`) {
+			const { jobId, artifacts } = this.#latest;
+			await this.#recorded.refuseRemoved(jobId);
+			return artifacts;
+		}
+		const loaded = await this.#kept.find(asked ? model.slice(0, -PERSONAL.length) : model);
 		const signed = asked || loaded.isEarlier ? {} : await this.#signed(loaded.record.jobId);
 		const id = `${loaded.record.id}${asked ? PERSONAL : ""}`;
 		const key = `${id}/${variant}`;
@@ -208,7 +219,7 @@ export class Models implements ModelService {
 		if (format === "onnx" && this.#encodersFolder !== undefined)
 			files.push(...(await encoderArtifacts(loaded.spec.data.description, this.#encodersFolder)));
 		const artifacts = files.map((file) => ({ ...file, model: id, job: loaded.record.jobId }));
-		this.#latest = { key, facts: changingFacts(loaded, signed), artifacts };
+		this.#latest = { key, jobId: loaded.record.jobId, facts: changingFacts(loaded, signed), artifacts };
 		return artifacts;
 	}
 
@@ -217,7 +228,7 @@ export class Models implements ModelService {
 		{ job, rows, personal = false }: { job: string; rows: PredictedRow[]; personal?: boolean | undefined },
 		asker = LEAST,
 	): Promise<Predictions> {
-		const { found: loaded } = await this.#kept.find(job);
+		const loaded = await this.#kept.find(job);
 		const source = personal ? personalSource(loaded, asker) : loaded.model;
 		const predictions = await source.predict(rows, personal);
 		const outside = outsideCohort(rows, loaded.spec.data.description);
@@ -231,24 +242,26 @@ export class Models implements ModelService {
 
 	/** Returns the figures that explain a job's model. There are none without a model. */
 	async figures(jobId: string): Promise<Figure[]> {
+		if (await this.#recorded.isRemoved(jobId)) return [];
 		const model = (await this.#recorded.ofJob(jobId))?.model;
 		return (await model?.figures()) ?? [];
 	}
 
 	/** Returns the ids of finished jobs with several participants and a shared model. */
 	async releasedJobs(): Promise<string[]> {
-		const models = await this.#store.models.list();
+		const models = await this.#recorded.list();
 		const loaded = await Promise.all(models.map((record) => this.#recorded.load(record)));
 		return loaded.filter(isReleased).map(({ record }) => record.jobId);
 	}
 
 	/**
 	 * Returns the facts that the federation signs about a job's model. Undefined if the job is unfinished, has
-	 * no single global model, or its state is missing from disk.
+	 * no single global model, or its state is missing from disk or removed.
 	 */
 	async released(jobId: string): Promise<ReleasedModel | undefined> {
 		const loaded = await this.#recorded.ofJob(jobId);
-		if (loaded === undefined || !isReleased(loaded)) return undefined;
+		if (loaded === undefined || !isReleased(loaded) || (await this.#recorded.isRemoved(jobId)))
+			return undefined;
 		const state = loaded.record.parametersHash;
 		const known = this.#released.get(jobId);
 		if (known?.state === state) return known.model;

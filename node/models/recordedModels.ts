@@ -24,6 +24,7 @@ import {
 	modelJobSchema,
 	recordedFacts,
 } from "./records.ts";
+import { modelRemoved, type Removal, removedJobs } from "./removedJobs.ts";
 
 const MODEL_JOBS = defineCollection("model-jobs", modelJobSchema, "keep");
 
@@ -80,6 +81,7 @@ export class RecordedModels {
 	readonly #nowMs: () => number;
 	readonly #modelOf: (source: ModelSource<ModelSpec>) => JobModel;
 	readonly #jobs: Collection<ModelJob>;
+	readonly #removed: Collection<Removal>;
 	/** Resolves when the store knows which states the recorded models need. */
 	#holding: Promise<void> | undefined;
 
@@ -92,6 +94,7 @@ export class RecordedModels {
 		this.#nowMs = nowMs;
 		this.#modelOf = modelOf;
 		this.#jobs = store.collection(MODEL_JOBS);
+		this.#removed = removedJobs(store);
 		this.checkpoints = new Checkpoints(store);
 	}
 
@@ -189,15 +192,38 @@ export class RecordedModels {
 
 	/**
 	 * @param name the job's id, an unambiguous prefix of it, or the model's id
-	 * @throws AlthingError `model.not_found`
+	 * @throws AlthingError `model.not_found`, `model.removed`
 	 */
 	async find(name: string): Promise<LoadedModel> {
+		const record = (await this.#store.models.get(name)) ?? (await this.#search(name));
+		await this.refuseRemoved(record.jobId);
+		return await this.load(record);
+	}
+
+	/** @throws AlthingError `model.removed` */
+	async refuseRemoved(jobId: string): Promise<void> {
+		const removal = await this.#removed.get(jobId);
+		if (removal !== undefined) throw modelRemoved(jobId, removal);
+	}
+
+	async isRemoved(jobId: string): Promise<boolean> {
+		return (await this.#removed.get(jobId)) !== undefined;
+	}
+
+	/** Returns the error for a model of a removed job, by the hash on its card. */
+	async removalOf(hash: string): Promise<AlthingError | undefined> {
+		for await (const [jobId, removal] of this.#removed.entries())
+			if (removal.models.includes(hash)) return modelRemoved(jobId, removal);
+		return undefined;
+	}
+
+	async #search(name: string): Promise<Model> {
 		const models = await this.#store.models.list();
-		const exact = models.find((model) => model.jobId === name || model.id === name);
-		if (exact !== undefined) return await this.load(exact);
+		const exact = models.find((model) => model.id === name);
+		if (exact !== undefined) return exact;
 		const matches = name.length < SHORTEST_PREFIX ? [] : models.filter(({ jobId }) => jobId.startsWith(name));
 		const [only] = matches;
-		if (only !== undefined && matches.length === 1) return await this.load(only);
+		if (only !== undefined && matches.length === 1) return only;
 		const why =
 			matches.length > 1
 				? `"${name}" matches ${matches.length} jobs with a model. Use a longer prefix`
@@ -205,12 +231,17 @@ export class RecordedModels {
 		throw new AlthingError("model.not_found", `${why}.`, { model: name });
 	}
 
-	/** Returns the record of each job's latest model. */
-	list(): Promise<Model[]> {
+	/** Returns the record of each job's latest model, unless it was removed. */
+	async list(): Promise<Model[]> {
+		const removed = new Set(await Array.fromAsync(this.#removed.keys()));
+		return (await this.listWithRemoved()).filter(({ jobId }) => !removed.has(jobId));
+	}
+
+	listWithRemoved(): Promise<Model[]> {
 		return this.#store.models.list();
 	}
 
-	/** @param jobId the full id, not a prefix */
+	/** Also returns a removed model, whose state cannot be read. @param jobId the full id, not a prefix */
 	async ofJob(jobId: string): Promise<LoadedModel | undefined> {
 		const record = await this.#store.models.get(jobId);
 		return record && (await this.load(record));
@@ -295,7 +326,7 @@ function holderOf(jobId: string): string {
 }
 
 /** Returns the hashes of the states that a job's record refers to. */
-function statesIn(model: Pick<Model, "parametersHash" | "metrics">): string[] {
+export function statesIn(model: Pick<Model, "parametersHash" | "metrics">): string[] {
 	const { previousState, uncertified } = factsOf(model);
 	return [model.parametersHash, ...(uncertified ?? (previousState === undefined ? [] : [previousState]))];
 }

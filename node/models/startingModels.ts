@@ -1,7 +1,7 @@
 /**
  * Models that jobs start from, keyed by the hash on their card. They are imported from a file, taken from a
- * local job, or fetched from another member. They are kept permanently, because a job that resumes after a
- * restart needs them.
+ * local job, or fetched from another member. They are kept until the data of every job that started from them
+ * is removed, because a job that resumes after a restart needs them. An imported one is kept permanently.
  */
 import { z } from "zod";
 import { hasSameExpressions } from "../../src/data/derivation/narrowing.ts";
@@ -18,13 +18,19 @@ import type { ImportedModel } from "../api/jobs/models.ts";
 import { defineCollection } from "../store/collection.ts";
 import type { Collection, Store } from "../store/index.ts";
 
-const keptSchema = z.strictObject({ hash: z.string(), blob: z.string() });
+const keptSchema = z.strictObject({
+	hash: z.string(),
+	blob: z.string(),
+	isImported: z.literal(true).optional(),
+});
 const STARTING_MODELS = defineCollection("starting-models", keptSchema, "keep");
 
 export interface StartingModelsOptions {
 	readonly store: Pick<Store, "blobs" | "collection">;
 	/** Looks up the global model of a local job by hash. */
 	readonly trained: (hash: string) => Promise<TrainedModel | undefined>;
+	/** Returns the error that says so, if the local job that trained the model with this hash was removed. */
+	readonly removal?: (hash: string) => Promise<Error | undefined>;
 	/** Looks up the schema with which a local job trained the model with this hash. */
 	readonly trainedWith?: (hash: string) => Promise<DatasetSchema | undefined>;
 	/** Returns a warning if the local job that trained the model with this hash has not completed. */
@@ -49,7 +55,7 @@ export class StartingModels {
 		const { readModelFile } = await import("./modelFile.ts");
 		const { data, isRehearsed, ...trained } = await readModelFile(path, this.#options.largestBytes);
 		const { model, parameters, choice } = trainableModel(trained);
-		await this.#keep(choice.start, parameters);
+		await this.#keep(choice.start, parameters, true);
 		return {
 			hash: choice.start,
 			parameterCount: parameterCount(model),
@@ -62,7 +68,7 @@ export class StartingModels {
 	}
 
 	/**
-	 * Returns a copy of a job's starting parameters if this node has them, and stores them permanently.
+	 * Returns a copy of a job's starting parameters if this node has them, and stores them.
 	 * @throws AlthingError `job.other_starting_model`
 	 */
 	async find(start: StartingModel): Promise<Float32Array | undefined> {
@@ -73,6 +79,22 @@ export class StartingModels {
 		if (elsewhere === undefined) return undefined;
 		await this.take(start, float32AsBytes(elsewhere));
 		return await this.#read(start);
+	}
+
+	/** @throws AlthingError `model.removed` if a model that {@link find} lacks was removed with its job's data */
+	async refuseRemoved({ hash }: StartingModel): Promise<void> {
+		const error = await this.#options.removal?.(hash);
+		if (error !== undefined) throw error;
+	}
+
+	list(): Promise<z.infer<typeof keptSchema>[]> {
+		return this.#kept.list();
+	}
+
+	/** Deletes the records that name these blobs, unless one has been stored again. */
+	async forget(blobs: ReadonlySet<string>): Promise<void> {
+		for (const { hash, blob } of await this.list())
+			if (blobs.has(blob) && !(await this.#options.store.blobs.has(blob))) await this.#kept.delete(hash);
 	}
 
 	/** Returns the warnings for the submitter of a job that starts from this model and reads this schema. */
@@ -114,8 +136,10 @@ export class StartingModels {
 	}
 
 	/** Stores the blob first, so that a record never refers to missing data. */
-	async #keep(hash: string, parameters: Float32Array): Promise<void> {
+	async #keep(hash: string, parameters: Float32Array, isImported = false): Promise<void> {
 		const blob = await this.#options.store.blobs.put(float32AsBytes(parameters));
-		if ((await this.#kept.get(hash))?.blob !== blob) await this.#kept.put(hash, { hash, blob });
+		const known = await this.#kept.get(hash);
+		if (known?.blob !== blob || (isImported && !known.isImported))
+			await this.#kept.put(hash, { hash, blob, ...(isImported && { isImported }) });
 	}
 }

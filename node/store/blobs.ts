@@ -40,7 +40,23 @@ export interface Blobs {
 	 * them. Holds are kept in memory only.
 	 */
 	hold(holder: string, hashes: readonly string[]): Promise<void>;
+	/** Returns the size on disk of every blob, in bytes, by hash. */
+	sizes(): Promise<Map<string, number>>;
+	/**
+	 * Removes a blob whatever holds it, unless {@link put} has found it present since this time, which shows a new user.
+	 * @param sinceMs by `performance.now`, and at most {@link REUSE_WINDOW_MS} before the caller began to look for users
+	 * @returns whether it was removed
+	 */
+	deleteUnlessReused(hash: string, sinceMs: number): Promise<boolean>;
+	/** Makes the removal of these blobs durable. */
+	sync(hashes: Iterable<string>): Promise<void>;
 }
+
+/** A record that names a blob is written within this time of the blob. */
+export const REUSE_WINDOW_MS = 60_000;
+/** Far longer than a removal takes. */
+const REUSE_KEPT_MS = 24 * 3_600_000;
+const HASH = /^[0-9a-f]{64}$/;
 
 const NONCE_BYTES = 12;
 /** Bytes encrypted or decrypted at a time, so that a large model does not block the event loop. */
@@ -72,6 +88,8 @@ class FileBlobs implements Blobs {
 	readonly #held = new Map<string, readonly string[]>();
 	/** Blobs that are being removed. Storing the same bytes again waits for the removal. */
 	readonly #leaving = new Map<string, Promise<void>>();
+	/** When blobs were last stored although they were present, oldest first. */
+	readonly #reusedMs = new Map<string, number>();
 
 	constructor(directory: string, key: Uint8Array, onDamaged: (hash: string) => void) {
 		this.#directory = directory;
@@ -86,7 +104,10 @@ class FileBlobs implements Blobs {
 		const path = this.#pathOf(hash);
 		await this.#leaving.get(hash)?.catch(() => undefined);
 		// An existing file may be damaged. The synchronous lookup is much faster than the thread pool.
-		if (existsSync(path) && (await this.#read(hash, NOTHING_KEPT)) !== undefined) return hash;
+		if (existsSync(path)) {
+			this.#noteReuse(hash);
+			if ((await this.#read(hash, NOTHING_KEPT)) !== undefined) return hash;
+		}
 		const temporary = join(this.#directory, `${TEMPORARY}${toHex(randomBytes(8))}`);
 		const folder = this.#createFolder(dirname(path));
 		// A failure is reported below, once the file is written.
@@ -107,6 +128,16 @@ class FileBlobs implements Blobs {
 			);
 		}
 		return hash;
+	}
+
+	#noteReuse(hash: string): void {
+		const nowMs = performance.now();
+		this.#reusedMs.delete(hash);
+		this.#reusedMs.set(hash, nowMs);
+		for (const [oldest, atMs] of this.#reusedMs) {
+			if (nowMs - atMs < REUSE_KEPT_MS) break;
+			this.#reusedMs.delete(oldest);
+		}
 	}
 
 	async #createFolder(path: string): Promise<void> {
@@ -205,6 +236,28 @@ class FileBlobs implements Blobs {
 		for (const hash of before) if (!this.#isHeld(hash)) await this.delete(hash);
 	}
 
+	async sizes(): Promise<Map<string, number>> {
+		const sizes = new Map<string, number>();
+		for (const folder of (await readdir(this.#directory)).filter((name) => /^[0-9a-f]{2}$/.test(name))) {
+			for (const hash of (await readdir(join(this.#directory, folder))).filter((name) => HASH.test(name))) {
+				const found = statSync(this.#pathOf(hash), { throwIfNoEntry: false });
+				if (found !== undefined) sizes.set(hash, found.size);
+			}
+		}
+		return sizes;
+	}
+
+	async deleteUnlessReused(hash: string, sinceMs: number): Promise<boolean> {
+		if ((this.#reusedMs.get(hash) ?? -Infinity) >= sinceMs) return false;
+		await this.delete(hash);
+		return true;
+	}
+
+	async sync(hashes: Iterable<string>): Promise<void> {
+		for (const folder of new Set([...hashes].map((hash) => dirname(this.#pathOf(hash)))))
+			await syncDirectory(folder);
+	}
+
 	#isHeld(hash: string): boolean {
 		for (const hashes of this.#held.values()) if (hashes.includes(hash)) return true;
 		return false;
@@ -212,7 +265,7 @@ class FileBlobs implements Blobs {
 
 	/** The pattern also keeps a hash from a peer from naming a file outside the directory. */
 	#pathOf(hash: string): string {
-		if (!/^[0-9a-f]{64}$/.test(hash)) {
+		if (!HASH.test(hash)) {
 			throw new AlthingError("store.bad_hash", "A blob's hash has 64 lower-case hexadecimal digits.", {
 				length: hash.length,
 			});

@@ -59,6 +59,8 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 		"psi --data patients --sum visits --largest 20",
 	],
 
+	"disk free": ["disk free --older-than 180", "disk free JOB --yes"],
+
 	"job check": ["job check job.yaml"],
 	"job rehearse": ["job rehearse study.yaml --out mock.pdf"],
 	"job submit": ["job submit job.yaml --wait"],

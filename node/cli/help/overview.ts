@@ -54,7 +54,18 @@ const GROUPS: readonly Group[] = [
 			backup: "write an encrypted backup",
 			token: "give people and programs access",
 		},
-		more: ["restore", "peers", "alert", "keys", "passphrase", "session", "relay", "mlflow", "completion"],
+		more: [
+			"disk",
+			"restore",
+			"peers",
+			"alert",
+			"keys",
+			"passphrase",
+			"session",
+			"relay",
+			"mlflow",
+			"completion",
+		],
 	},
 ];
 

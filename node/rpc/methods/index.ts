@@ -11,6 +11,7 @@ import { controlMethods } from "./controls.ts";
 import { curveMethods } from "./curves.ts";
 import { dashboardMethods } from "./dashboard.ts";
 import { dataMethods } from "./data.ts";
+import { diskMethods } from "./disk.ts";
 import { evaluationMethods } from "./evaluations.ts";
 import { federationMethods } from "./federation.ts";
 import { inboxMethods } from "./inbox.ts";
@@ -33,6 +34,7 @@ import { tuningMethods } from "./tuning.ts";
 
 const definitions = [
 	...nodeMethods,
+	...diskMethods,
 	...federationMethods,
 	...keyMethods,
 	...dataMethods,

@@ -65,7 +65,7 @@ export const modelMethods = [
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({ job, round }),
 		result: modelDetail,
-		errors: ["model.not_found"],
+		errors: ["model.not_found", "model.removed"],
 		handler: async (context, params) => {
 			const { models, registers } = context.services;
 			return withErasure(
@@ -106,6 +106,7 @@ export const modelMethods = [
 		}),
 		errors: [
 			"model.not_found",
+			"model.removed",
 			"model.no_personal",
 			"model.clustered",
 			"model.wrong_format",
@@ -135,6 +136,7 @@ export const modelMethods = [
 		result: predictions.extend(modelWarnings.shape),
 		errors: [
 			"model.not_found",
+			"model.removed",
 			"model.bad_input",
 			"model.not_finite",
 			"model.no_personal",

@@ -98,6 +98,9 @@ export const jobEntries = {
 			code: label.optional(),
 		})
 		.describe("A job ended on this node."),
+	"job.data_removed": z
+		.object({ sizeBytes: count })
+		.describe("An operator removed an ended job's models and round data from this node's disk."),
 	"release.made": z
 		.object({
 			/** A round's result goes to the job's participants. Other results go to the actor. */

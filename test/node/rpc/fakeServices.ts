@@ -395,6 +395,7 @@ export function fakeServices(): Fakes {
 			},
 		}),
 		forecasts: { make: async () => ({}), checked: async () => undefined },
+		disk: fake(),
 		schedules: fake(),
 		approvals: fake(),
 		inbox: fake(),

@@ -27,6 +27,7 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 	"job.started": ({ participants }) => `With ${counted(participants.length, "organization")}`,
 	"job.restarted": ({ participant, afterInputs }) =>
 		`${participant.organization} restarted ${afterInputs ? "after" : "before"} inputs were shared`,
+	"job.data_removed": ({ sizeBytes }) => `Models and round data, ${formatBytes(sizeBytes)}`,
 	"budget.charged": ({ epsilonAfter, epsilonLimit, accountUnit: unit }) =>
 		epsilonAfter === undefined
 			? "Sent again, at no further cost"
