@@ -37,11 +37,11 @@ const ENTRIES = {
 const WITHOUT_SIDE_EFFECTS = [/\.ts$/, /node_modules.(yaml|libsodium[\w-]*|protobufjs.light\.js)\b/];
 
 /**
- * AWS's profile provider loads these on demand. They contact metadata addresses or bypass the node's proxy, and
+ * AWS's profile provider loads these on demand. They read keys from the environment or bypass the node's proxy, and
  * node/data/sources/s3/providers.ts refuses the profiles that need them.
  */
 const UNUSED_AWS_PROVIDERS =
-	/^@(?:aws-sdk|smithy)\/(?:credential-provider-(?:env|http|imds|login|sso)$|nested-clients)/;
+	/^@(?:aws-sdk|smithy)\/(?:credential-provider-(?:env|login|sso)$|nested-clients)/;
 
 /** Files that the bundle reads from its own folder at run time. */
 const ASSETS = [

@@ -12,6 +12,12 @@ export const remoteSources = z
 			.describe(
 				"The directory where DuckDB's httpfs extension is installed. Only a single remote file needs it. The node never downloads it.",
 			),
+		allowHostRole: z
+			.boolean()
+			.optional()
+			.describe(
+				"Let a credentials file for S3 use the role of this EC2 instance, ECS task or EKS pod. The node then asks AWS's metadata address for keys, which it never does by default.",
+			),
 		maximumObjectMiB: z
 			.int()
 			.min(1)

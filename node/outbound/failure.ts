@@ -82,3 +82,15 @@ export function explain(
 	const explanation = EXPLANATIONS.find(([pattern]) => pattern.test(code))?.[1];
 	return { reason: `${explanation ?? "an error occurred"} (${code})`, systemCode: code };
 }
+
+/** Whether an HTTP request may succeed later. */
+export function isTransientStatus(status: number): boolean {
+	return [408, 429, 500, 502, 503, 504].includes(status);
+}
+
+/** Whether a connection may succeed later. A bad certificate, an unknown name and a proxy's refusal last. */
+export function mayPass({ isTimeout, status = 0, systemCode = "" }: OutboundError): boolean {
+	return (
+		isTimeout || status >= 500 || /^E(?:CONN|PIPE|TIMEDOUT|AI_AGAIN|(?:HOST|NET)UNREACH)/.test(systemCode)
+	);
+}

@@ -24,7 +24,7 @@ export const databaseCredentialsSchema = z.strictObject({
 	serverName: z.union([z.string().regex(/^[\w.-]{1,254}$/), z.ipv6()]).optional(),
 });
 
-/** The credentials of an S3 bucket, from one source: written keys, an AWS profile or a web identity token. */
+/** The credentials of an S3 bucket, from one source: written keys, an AWS profile, a web identity token or the host's role. */
 export const bucketCredentialsSchema = z
 	.strictObject({
 		keyId: text,
@@ -33,14 +33,16 @@ export const bucketCredentialsSchema = z
 		profile: text,
 		configFile: absolutePath,
 		webIdentity: z.strictObject({ tokenFile: absolutePath, roleArn: text }).optional(),
+		hostRole: z.literal(true).optional(),
 		region: text,
 		/** The host of an S3-compatible store. */
 		endpoint: text,
 		stsEndpoint: text,
 	})
 	.refine(
-		({ keyId, profile, webIdentity }) => [keyId, profile, webIdentity].filter(Boolean).length === 1,
-		"needs exactly one of keyId, profile and webIdentity",
+		({ keyId, profile, webIdentity, hostRole }) =>
+			[keyId, profile, webIdentity, hostRole].filter(Boolean).length === 1,
+		"needs exactly one of keyId, profile, webIdentity and hostRole",
 	)
 	.refine(
 		({ keyId, secret, sessionToken }) => (keyId ? secret : !secret && !sessionToken),

@@ -5,6 +5,7 @@ import { REMOTE_DEFAULTS } from "../../config/remoteSources.ts";
 /** See `data.streaming.remote`. */
 export interface RemoteSettings extends Partial<typeof REMOTE_DEFAULTS> {
 	readonly extensionDirectory?: string | undefined;
+	readonly allowHostRole?: boolean | undefined;
 	/** The certificates of `outbound.certificateAuthorities`, as PEM. */
 	readonly authorities?: readonly string[];
 }

@@ -1,7 +1,7 @@
 /** Errors of S3. They never quote the server, whose answers echo credentials and keys with partition values. */
 import type { IncomingMessage } from "node:http";
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { OutboundError } from "../../../outbound/failure.ts";
+import { isTransientStatus } from "../../../outbound/failure.ts";
 
 export class S3Failure extends AlthingError {
 	/** Whether the same request may succeed later. */
@@ -33,17 +33,6 @@ const ADVICE = new Map([
 	["RequestTimeTooSkewed", "Set this machine's clock"],
 	["SignatureDoesNotMatch", "Check secret in the credentials file, or the keys of its profile"],
 ]);
-
-export function isTransientStatus(status: number): boolean {
-	return [408, 429, 500, 502, 503, 504].includes(status);
-}
-
-/** Whether a connection may succeed later. A bad certificate, an unknown name and a proxy's refusal last. */
-export function mayPass({ isTimeout, status = 0, systemCode = "" }: OutboundError): boolean {
-	return (
-		isTimeout || status >= 500 || /^E(?:CONN|PIPE|TIMEDOUT|AI_AGAIN|(?:HOST|NET)UNREACH)/.test(systemCode)
-	);
-}
 
 /** Returns the text of the first XML element with this name, or an empty string. */
 export function elementOf(xml: string, name: string): string {

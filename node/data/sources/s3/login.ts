@@ -21,12 +21,13 @@ export interface LoginRequest {
 	readonly credentialsFile: string;
 	readonly bucket: string;
 	readonly connector: Connector;
+	readonly allowHostRole?: boolean | undefined;
 	readonly timeoutMs: number;
 	readonly signal: AbortSignal | undefined;
 }
 
 interface Lease {
-	/** The content of the credentials file, as JSON. */
+	/** The content of the credentials file and the permission for the host's role, as JSON. */
 	readonly source: string;
 	login?: Login | undefined;
 	renewAtMs: number;
@@ -54,7 +55,7 @@ export async function logIn(request: LoginRequest): Promise<Login> {
 			endpoint,
 		};
 
-	const source = JSON.stringify(credentials);
+	const source = JSON.stringify([credentials, request.allowHostRole === true]);
 	if (leases.get(file)?.source !== source) leases.set(file, { source, renewAtMs: 0 });
 	const lease = leases.get(file)!;
 	if (lease.login && Date.now() < lease.renewAtMs) return lease.login;

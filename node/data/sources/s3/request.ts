@@ -8,11 +8,11 @@ import aws4 from "aws4";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { passEnded } from "../../../../src/data/cancellation.ts";
 import { Connector } from "../../../outbound/connector.ts";
-import { explain, OutboundError } from "../../../outbound/failure.ts";
+import { explain, mayPass, OutboundError } from "../../../outbound/failure.ts";
 import { endpointOf } from "../../../outbound/proxy.ts";
 import { allowedRemote, type FileAccess } from "../remoteSettings.ts";
 import { bucketUrl } from "./endpoint.ts";
-import { mayPass, refusalOf, S3Failure } from "./failure.ts";
+import { refusalOf, S3Failure } from "./failure.ts";
 import { type Login, type LoginRequest, logIn } from "./login.ts";
 
 export interface S3Request {
@@ -46,11 +46,11 @@ export async function getFromS3<T>(
 	read: (answer: IncomingMessage) => Promise<T>,
 ): Promise<T> {
 	const { bucket, credentialsFile, receivedBytes = () => 0 } = sent;
-	const { authorities, retries, timeoutSeconds } = allowedRemote(remote, `s3://${bucket}`);
+	const { authorities, retries, timeoutSeconds, allowHostRole } = allowedRemote(remote, `s3://${bucket}`);
 	const trust = authorities.join();
 	const connector = connectors.get(trust) ?? new Connector({ environment: process.env, authorities });
 	connectors.set(trust, connector);
-	const how = { bucket, credentialsFile, signal, connector, timeoutMs: timeoutSeconds * 1000 };
+	const how = { bucket, credentialsFile, signal, connector, allowHostRole, timeoutMs: timeoutSeconds * 1000 };
 
 	let repeats = { mostBytes: 0, failures: 0, hasRenewed: false };
 	while (!signal?.aborted) {

@@ -5,9 +5,9 @@
 import aws4 from "aws4";
 import { z } from "zod";
 import type { Connector } from "../../../outbound/connector.ts";
-import { explain, OutboundError } from "../../../outbound/failure.ts";
+import { explain, isTransientStatus, mayPass, OutboundError } from "../../../outbound/failure.ts";
 import { fetchThrough } from "../../../outbound/http.ts";
-import { elementOf, isTransientStatus, mayPass, S3Failure } from "./failure.ts";
+import { elementOf, S3Failure } from "./failure.ts";
 
 /** For keys that state no expiry, so that a changed profile takes effect without a restart. */
 const DEFAULT_LIFETIME_MS = 15 * 60_000;
