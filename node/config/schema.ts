@@ -173,6 +173,18 @@ const rpc = z
 const log = z
 	.strictObject({
 		level: z.enum(LOG_LEVELS).default("info").describe("The minimum severity to log."),
+		rotateMiB: z
+			.int()
+			.min(1)
+			.max(100)
+			.default(10)
+			.describe("With `start --detach`, the size at which node.log is rotated, in MiB."),
+		keptFiles: z
+			.int()
+			.min(1)
+			.max(1000)
+			.default(5)
+			.describe("How many rotated logs are kept, as node.log.1 (the newest), node.log.2 and so on."),
 	})
 	.describe("Logging. The node writes JSON lines to stderr.");
 

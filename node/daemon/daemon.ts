@@ -15,15 +15,16 @@ import { avoidCompilerFault } from "../lifecycle/compilerFault.ts";
 import { prepareDataDirectory } from "../lifecycle/dataDirectory.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
 import { acquireInstanceLock, type InstanceLock } from "../lifecycle/instanceLock.ts";
-import { createLifecycle, type StartPart } from "../lifecycle/lifecycle.ts";
+import { createLifecycle, type Part, type StartPart } from "../lifecycle/lifecycle.ts";
 import { requireSelfTests } from "../lifecycle/selfTests.ts";
 import { createLogger } from "../logging/logger.ts";
+import { keepRotating } from "../logging/rotation.ts";
 import { proxyChecks } from "../outbound/checks.ts";
 import { Connector } from "../outbound/connector.ts";
 import { openServerCertificate } from "../outbound/serverCertificate.ts";
 import { VERSION } from "../version.ts";
 import { socketPathOf, startAdminRpc } from "./adminRpc.ts";
-import { createContext, type NodeContext } from "./context.ts";
+import { createContext, MiB, type NodeContext } from "./context.ts";
 import { openData, openTrainers, startWorkers } from "./data.ts";
 import { openFederation } from "./federation.ts";
 import { openOwnJobs, roundDrainer } from "./jobs.ts";
@@ -39,6 +40,8 @@ export interface DaemonOptions {
 	readonly passphraseFile?: string | undefined;
 	/** Runs a temporary node for one command. It listens on free loopback ports and logs only errors. */
 	readonly forCommand?: boolean;
+	/** The file that this process's stderr appends to, if the node is to rotate it. */
+	readonly logFile?: string | undefined;
 	/** Halts every unfinished job instead of resuming it. */
 	readonly haltsJobs?: boolean | undefined;
 	/** The operator's consent to add techniques to the policy, for good. */
@@ -90,6 +93,7 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 		);
 		const status = await lifecycle.start(async (start) => {
 			await start("lock", () => ({ stop: async () => lock?.release() }));
+			await start("log rotation", () => rotateLog(node, options.logFile));
 			return startParts(node, start, async (audit) => {
 				if (widening === undefined) return;
 				// Logged first, so that no policy is widened without an entry.
@@ -132,6 +136,15 @@ async function startParts(
 	await startAdminRpc(node, { ...local, membership, jobs }, start);
 	await start("health", () => startHealthServer(node, membership.federation, rounds.isDraining));
 	return statusOf(node, membership.federation, jobs);
+}
+
+function rotateLog({ config, log }: NodeContext, path: string | undefined): Part {
+	const rotation = { maximumBytes: config.log.rotateMiB * MiB, keptFiles: config.log.keptFiles };
+	const stop =
+		path === undefined
+			? undefined
+			: keepRotating(path, rotation, (err) => log.warn({ err }, "could not rotate the log"));
+	return { stop: async () => stop?.() };
 }
 
 function loopbackOnly(config: NodeConfig): NodeConfig {

@@ -161,7 +161,9 @@ export class Attachments implements TrainerRequests {
 		if (known?.isLoading) return Promise.resolve(known);
 
 		const log = join(this.#directory, TRAINERS_FOLDER, `${name}.log`);
-		const process = this.#processes.get(name) ?? new TrainerProcess(start, this.#directory, log);
+		const onLogError = (err: unknown) =>
+			this.#log.warn({ err, trainer: name }, "could not rotate a trainer's log");
+		const process = this.#processes.get(name) ?? new TrainerProcess(start, this.#directory, log, onLogError);
 		this.#processes.set(name, process);
 		return process.start().then((started) => this.watch(name, started));
 	}

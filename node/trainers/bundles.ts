@@ -273,7 +273,7 @@ export class Bundles {
 
 		const folder = join(this.#options.directory, TRAINERS_FOLDER);
 		const files = existsSync(folder) ? await readdir(folder) : [];
-		for (const name of files.flatMap((file) => /^(.+)\.log(\.1)?$/.exec(file)?.[1] ?? []))
+		for (const name of files.flatMap((file) => /^(.+)\.log(\.1|\.next)?$/.exec(file)?.[1] ?? []))
 			await this.logOf(name).erase();
 	}
 

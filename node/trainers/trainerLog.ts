@@ -11,7 +11,7 @@ import { visibleText } from "./bundle.ts";
 import { TRACEBACK_CHARACTERS } from "./traceback.ts";
 
 /** A full log replaces the one before it, so about twice this is kept. */
-const MAX_LOG_BYTES = 2 ** 20;
+export const MAX_LOG_BYTES = 2 ** 20;
 /** A process that writes faster has to wait, so that it cannot occupy the node. */
 const CHARACTERS_PER_MS = 1000;
 
@@ -44,7 +44,7 @@ export class TrainerLog {
 
 	erase(): Promise<void> {
 		return this.#inTurn(async () => {
-			for (const path of [`${this.#path}.1`, this.#path]) await removeDurably(path);
+			for (const path of [`${this.#path}.next`, `${this.#path}.1`, this.#path]) await removeDurably(path);
 		});
 	}
 
@@ -55,7 +55,7 @@ export class TrainerLog {
 	}
 }
 
-/** A process that the operator added writes its log itself, without a limit. */
+/** A process that the operator added writes its log itself, and can exceed the limit for a moment. */
 async function endOf(path: string): Promise<string> {
 	try {
 		const { size } = await stat(path);

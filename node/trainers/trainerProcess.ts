@@ -2,9 +2,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { type FileHandle, open, rename } from "node:fs/promises";
 import { AlthingError } from "../../crypto/error.ts";
+import { keepRotating } from "../logging/rotation.ts";
 import { visibleText } from "./bundle.ts";
 import type { StartedProcess } from "./processStart.ts";
 import { TRACEBACK_CHARACTERS } from "./traceback.ts";
+import { MAX_LOG_BYTES } from "./trainerLog.ts";
 
 /** How long a trainer may take to attach after the command that launched it, such as `docker run -d`, has ended. */
 const LAUNCHED_MS = 60_000;
@@ -20,7 +22,9 @@ export class TrainerProcess {
 	readonly #command: TrainerCommand;
 	readonly #dataDirectory: string;
 	readonly #logPath: string;
+	readonly #onLogError: (error: unknown) => void;
 	#child: ChildProcess | undefined;
+	#stopRotating: (() => void) | undefined;
 	/** The process, from the moment that its start begins. */
 	#running: Promise<StartedProcess> | undefined;
 
@@ -28,7 +32,13 @@ export class TrainerProcess {
 	 * @param logPath receives the process's output, which may reveal records and is readable only by the node's
 	 *   user
 	 */
-	constructor(command: TrainerCommand, dataDirectory: string, logPath: string) {
+	constructor(
+		command: TrainerCommand,
+		dataDirectory: string,
+		logPath: string,
+		onLogError: (error: unknown) => void,
+	) {
+		this.#onLogError = onLogError;
 		this.#command = command;
 		this.#dataDirectory = dataDirectory;
 		this.#logPath = logPath;
@@ -56,7 +66,13 @@ export class TrainerProcess {
 		const { PATH = "", HOME = "" } = process.env;
 		// The previous output says why that process failed. A first start has none.
 		await rename(this.#logPath, `${this.#logPath}.1`).catch(() => {});
-		const log = await open(this.#logPath, "w+", 0o600);
+		const log = await open(this.#logPath, "a+", 0o600);
+		// It goes on after the command has ended, because a process that the command launched may still write.
+		this.#stopRotating ??= keepRotating(
+			this.#logPath,
+			{ maximumBytes: MAX_LOG_BYTES, keptFiles: 1 },
+			this.#onLogError,
+		);
 		try {
 			const child = spawn(program, given, {
 				cwd: directory,
@@ -89,6 +105,8 @@ export class TrainerProcess {
 		const child = this.#child;
 		this.#child = undefined;
 		this.#running = undefined;
+		this.#stopRotating?.();
+		this.#stopRotating = undefined;
 		if (child?.exitCode !== null || graceMs === 0) return void child?.kill();
 		const kill = setTimeout(() => child.kill(), graceMs).unref();
 		child.once("exit", () => clearTimeout(kill));
