@@ -9,7 +9,7 @@ const KINDS: readonly (readonly [RegExp, DiskKind])[] = [
 	[/^store\/index\//, "index"],
 	[/^results\//, "psi_results"],
 	[/^embeddings\//, "embeddings"],
-	[/^encoders\//, "encoders"],
+	[/^(encoders|downloads)\//, "encoders"],
 	[/^(node|trainers\/[^/]+)\.log(\.\d+)?$/, "logs"],
 ];
 const BLOB = /^store\/blobs\/[0-9a-f]{2}\/[0-9a-f]{64}$/;

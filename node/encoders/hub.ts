@@ -1,67 +1,114 @@
 /** Downloads a model's files from Hugging Face or a mirror. Only the command line imports this; the daemon cannot download. */
-import { AlthingError } from "../../crypto/error.ts";
-import { type Connector, unlessAborted } from "../outbound/connector.ts";
-import { exchangeHttp, type HttpAnswer } from "../outbound/http.ts";
-import { isLoopback } from "../outbound/loopback.ts";
-import { type Environment, endpointOf } from "../outbound/proxy.ts";
+import { readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { AlthingError, hasCode } from "../../crypto/error.ts";
+import { oneAtATime } from "../api/oneAtATime.ts";
+import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
+import { acquireInstanceLock } from "../lifecycle/instanceLock.ts";
+import type { Connector } from "../outbound/connector.ts";
+import type { Environment } from "../outbound/proxy.ts";
+import { createFolder } from "../store/durableFiles.ts";
 import type { ModelFiles } from "./adding.ts";
+import { type Hub, transfer } from "./hubTransfer.ts";
+import { PartialFile } from "./partialFile.ts";
+import { sha256Hex } from "./recipe.ts";
 
 const DEFAULT_ENDPOINT = "https://huggingface.co";
-const MAX_FILE_MIB = 1024;
-const MAX_REDIRECTS = 5;
-const CONNECT_MS = 30_000;
-/** A download fails after this long without a byte. */
-const SILENCE_MS = 300_000;
+/** The pause before each further attempt. The count starts again whenever a file grows beyond its largest size so far. */
+const PAUSES_MS = [1000, 2000, 4000, 8000, 16_000];
+/** A server that asks for a longer pause ends the download. */
+const MAX_PAUSE_MS = 600_000;
+
+export interface Download {
+	readonly connector: Connector;
+	/** May have HF_ENDPOINT and HF_TOKEN. */
+	readonly environment: Environment;
+	/** Holds the files of unfinished downloads. */
+	readonly folder: string;
+	readonly onRetry?: (why: string, pauseMs: number) => void;
+	readonly pause?: (ms: number) => Promise<unknown>;
+}
 
 /**
- * Reads the files of a repository. All come from the commit of the first answer.
- * @param environment may have HF_ENDPOINT and HF_TOKEN
- * @throws AlthingError `encoder.download_failed`, `egress.*`
+ * Lets `use` read the files of a repository. All come from the commit of the first answer. They stay on disk if the download
+ * fails or the process ends, and the next call continues them.
+ * @throws AlthingError `encoder.download_failed`, `egress.*`, `lifecycle.data_directory`, and what `use` throws
  */
-export function filesOnHub(name: string, connector: Connector, environment: Environment): ModelFiles {
-	const endpoint = (environment.HF_ENDPOINT || DEFAULT_ENDPOINT).replace(/\/+$/, "");
-	const failed = (why: string) =>
-		new AlthingError("encoder.download_failed", `Cannot download ${name}: ${why}.`, { name });
-	if (!URL.canParse(endpoint)) throw failed("HF_ENDPOINT is not a URL");
-	const { origin } = new URL(endpoint);
-	let revision = "main";
+export async function withFilesOnHub<Result>(
+	name: string,
+	download: Download,
+	use: (read: ModelFiles) => Promise<Result>,
+): Promise<Result> {
+	const endpoint = (download.environment.HF_ENDPOINT || DEFAULT_ENDPOINT).replace(/\/+$/, "");
+	if (!URL.canParse(endpoint)) throw failed(name, "HF_ENDPOINT is not a URL");
+	const repository = `${endpoint}/${name}`;
+	const key = sha256Hex(Buffer.from(repository)).slice(0, 24);
+	const folder = join(download.folder, key);
 
-	async function get(url: URL): Promise<HttpAnswer> {
-		const isTls = url.protocol === "https:";
-		const target = { ...endpointOf(url), usesProxy: isTls, tls: isTls ? {} : undefined };
-		if (!isTls && !(url.protocol === "http:" && isLoopback(target.host)))
-			throw failed(`${url.host} must be reached over https://`);
+	await createFolder(download.folder);
+	const lock = await acquireInstanceLock(download.folder, `${key}.lock`).catch((error: unknown) => {
+		throw hasCode(error, "lifecycle.already_running")
+			? failed(name, "another command is downloading it")
+			: error;
+	});
+	const discard = () => rm(folder, { recursive: true, force: true });
+	try {
+		await createFolder(folder);
+		const result = await use(readerOf(name, repository, { ...download, folder }));
+		await discard();
+		return result;
+	} catch (error) {
+		if (hasCode(error, "encoder.unusable")) await discard();
+		throw error;
+	} finally {
+		await lock.release();
+	}
+}
 
-		const socket = await connector.connect(target, AbortSignal.timeout(CONNECT_MS));
-		const silence = new AbortController();
-		socket.setTimeout(SILENCE_MS, () => silence.abort());
-		// Large files are redirected to other hosts, which must not see the token.
-		const token = url.origin === origin ? environment.HF_TOKEN : undefined;
-		const sent = { method: "GET", headers: token ? { authorization: `Bearer ${token}` } : {} };
-		try {
-			return await unlessAborted(exchangeHttp(socket, url, sent, MAX_FILE_MIB), silence.signal);
-		} catch (error) {
-			throw error instanceof AlthingError ? error : failed(`${url.host} broke off. Try again`);
-		} finally {
-			socket.destroy();
+function readerOf(name: string, repository: string, download: Download): ModelFiles {
+	const { connector, environment, folder, onRetry, pause = sleep } = download;
+	let revision: string | undefined;
+	const hub: Hub = {
+		connector,
+		origin: new URL(repository).origin,
+		token: environment.HF_TOKEN,
+		onCommit: (commit) => {
+			revision ??= commit;
+		},
+	};
+
+	async function read(path: string): Promise<Buffer | undefined> {
+		const file = await PartialFile.open(folder, path);
+		for (let failures = 0, mostBytes = file.sizeBytes; ; failures++) {
+			const outcome = await transfer(
+				new URL(`${repository}/resolve/${revision ?? "main"}/${path}`),
+				file,
+				hub,
+			);
+			if (outcome.kind === "refused") throw failed(name, outcome.why);
+			if (outcome.kind !== "transient")
+				return outcome.kind === "absent" ? undefined : await readFile(file.path);
+
+			if (file.resumesAt > mostBytes) [failures, mostBytes] = [0, file.resumesAt];
+			const { why, afterMs = 0 } = outcome;
+			const plannedMs = PAUSES_MS[failures];
+			if (plannedMs === undefined || afterMs > MAX_PAUSE_MS) {
+				const when = afterMs > MAX_PAUSE_MS ? `in ${Math.ceil(afterMs / 60_000)} minutes` : "later";
+				throw failed(name, `${why}. Run the command again ${when}, and it continues where it stopped`);
+			}
+
+			const pauseMs = Math.max(plannedMs, afterMs);
+			onRetry?.(why, pauseMs);
+			await pause(pauseMs);
 		}
 	}
 
-	return async (path) => {
-		let url = new URL(`${endpoint}/${name}/resolve/${revision}/${path}`);
-		for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
-			const { status, headers, body } = await get(url);
-			const commit = String(headers["x-repo-commit"]);
-			if (revision === "main" && /^[0-9a-f]{40}$/.test(commit)) revision = commit;
+	const inTurn = oneAtATime();
+	return (path) =>
+		inTurn(() => read(path)).catch((error) => Promise.reject(explainDiskFailure(error, folder)));
+}
 
-			if (status === 200) return body;
-			if (status === 404) return undefined;
-			if (headers.location === undefined || !URL.canParse(headers.location, url.href))
-				throw failed(
-					`${url.host} answered with status ${status}. Check the name. A private model needs HF_TOKEN`,
-				);
-			url = new URL(headers.location, url);
-		}
-		throw failed("it is redirected too often");
-	};
+function failed(name: string, why: string): AlthingError {
+	return new AlthingError("encoder.download_failed", `Cannot download ${name}: ${why}.`, { name });
 }

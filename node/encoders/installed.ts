@@ -17,6 +17,9 @@ import {
 
 const FOLDER = defineDataFile("encoders", "keep");
 
+/** The files of encoders whose download has not finished. */
+export const DOWNLOADS_FOLDER = defineDataFile("downloads", "discard");
+
 const NAME_FILE = "name";
 
 export interface InstalledEncoder extends PinnedEncoder {

@@ -19,6 +19,7 @@ import {
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import { hasRunBefore } from "../lifecycle/dataDirectory.ts";
+import { asOwnerOf } from "../lifecycle/directoryOwner.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
 import { acquireInstanceLock } from "../lifecycle/instanceLock.ts";
 import { createFolder, replaceFile } from "../store/durableFiles.ts";
@@ -137,12 +138,18 @@ async function unsealed(path: string, sealed: Uint8Array, passphrase: string): P
  * @throws AlthingError `keystore.same_passphrase`, `keystore.linked`, `keystore.busy`, `keystore.write_failed`, or as
  *   {@link openKeystore}
  */
-export async function changePassphrase(options: {
+export function changePassphrase(options: PassphraseChange): Promise<void> {
+	return asOwnerOf(options.directory, () => sealAgain(options));
+}
+
+interface PassphraseChange {
 	directory: string;
 	passphrase: string;
 	newPassphrase: string;
 	cost?: PassphraseCost;
-}): Promise<void> {
+}
+
+async function sealAgain(options: PassphraseChange): Promise<void> {
 	const { directory } = options;
 	const { identitySeed, storeKey } = await openKeystore(options);
 	if ((await lstat(join(directory, KEYSTORE_FILE))).isSymbolicLink())

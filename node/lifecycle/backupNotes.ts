@@ -1,27 +1,30 @@
 /**
  * Reports backups to the audit log. A backup runs without the store key, so it leaves an empty marker file in
- * the data directory. The file name carries all the information, because the node may be unable to read a
- * file that another user wrote.
+ * the data directory. The file name carries all the information.
  */
-import { readdir, rm, writeFile } from "node:fs/promises";
+import { writeFileSync } from "node:fs";
+import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { FactsOf } from "../../src/audit/entry.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
+import { asOwnerOfSync } from "./directoryOwner.ts";
 
 const NAME = defineDataFile("backup-made", "discard");
 
 const NOTE = /^backup-made\.(\d{1,14})\.(\d{1,15})$/;
 
 /** @returns false if the directory is read-only or full; the backup is still valid */
-export function leaveBackupNote(
+export async function leaveBackupNote(
 	dataDirectory: string,
 	{ takenAt, sizeBytes }: FactsOf<"backup.made">,
 ): Promise<boolean> {
 	const path = join(dataDirectory, `${NAME}.${Date.parse(takenAt)}.${sizeBytes}`);
-	return writeFile(path, "", { flag: "wx", mode: 0o600 }).then(
-		() => true,
-		() => false,
-	);
+	try {
+		asOwnerOfSync(dataDirectory, () => writeFileSync(path, "", { flag: "wx", mode: 0o600 }));
+		return true;
+	} catch {
+		return false;
+	}
 }
 
 /** Yields the markers, oldest first. Each is deleted when the caller requests the next. */

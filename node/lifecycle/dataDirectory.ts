@@ -1,10 +1,11 @@
 /** Creates and checks the node's data directory. */
-import { access, chmod, constants, mkdir, rm, stat } from "node:fs/promises";
+import { access, chmod, constants, mkdir, readdir, rm, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
-import { defineDataFile } from "../api/restoreRules.ts";
+import { defineDataFile, ruleOfDataFile } from "../api/restoreRules.ts";
 import { createFolder } from "../store/durableFiles.ts";
+import { refusePlantedLink, refusePlantedPath } from "./directoryOwner.ts";
 import { explainDiskFailure } from "./diskFailure.ts";
 
 /** The file that distinguishes a backup (node/backup) from a data directory. */
@@ -49,6 +50,7 @@ export async function claimDataDirectory(path: string): Promise<string> {
 		);
 	}
 	try {
+		refusePlantedPath(directory);
 		await makeDirectory(directory);
 		const found = await stat(directory);
 		const user = process.geteuid?.();
@@ -59,6 +61,9 @@ export async function claimDataDirectory(path: string): Promise<string> {
 				{ directory },
 			);
 		}
+		// Most commands have become the owner by now. A restore stays root, which alone may be able to read the backup.
+		for (const name of user === 0 && found.uid !== 0 ? await readdir(directory) : [])
+			if (ruleOfDataFile(name) !== undefined) refusePlantedLink(join(directory, name));
 		if ((found.mode & 0o777) !== 0o700) await chmod(directory, 0o700);
 		return directory;
 	} catch (cause) {

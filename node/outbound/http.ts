@@ -9,24 +9,26 @@ const MAX_ANSWER_MIB = 4;
 const FETCH_TIMEOUT_MS = 30_000;
 const STATUSES_WITHOUT_BODY = new Set([204, 205, 304]);
 
-export interface HttpAnswer {
+interface HttpAnswer {
 	readonly status: number;
 	readonly headers: IncomingHttpHeaders;
 	readonly body: Buffer<ArrayBuffer>;
 }
 
-/**
- * Sends one request on an open socket, and reads the whole response.
- * @throws AlthingError `egress.bad_answer` above `maxMiB`; the socket's errors
- */
-export async function exchangeHttp(
+interface HttpRequest {
+	readonly method: string;
+	readonly headers: Readonly<Record<string, string>>;
+	readonly body?: string | Uint8Array | undefined;
+}
+
+/** Sends one request on an open socket, and resolves when the response begins. @throws the socket's errors */
+export function sendHttp(
 	socket: Socket,
 	{ host, pathname, search }: URL,
-	sent: { method: string; headers: Readonly<Record<string, string>>; body?: string | Uint8Array | undefined },
-	maxMiB = MAX_ANSWER_MIB,
-): Promise<HttpAnswer> {
+	sent: HttpRequest,
+): Promise<IncomingMessage> {
 	const headers = { host, "user-agent": "althing", ...sent.headers };
-	const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+	return new Promise((resolve, reject) => {
 		request(
 			{ method: sent.method, path: pathname + search, headers, createConnection: () => socket },
 			resolve,
@@ -34,12 +36,23 @@ export async function exchangeHttp(
 			.on("error", reject)
 			.end(sent.body);
 	});
+}
+
+/**
+ * Sends one request on an open socket, and reads the whole response.
+ * @throws AlthingError `egress.bad_answer` above 4 MiB; the socket's errors
+ */
+export async function exchangeHttp(socket: Socket, url: URL, sent: HttpRequest): Promise<HttpAnswer> {
+	const answer = await sendHttp(socket, url, sent);
 	const chunks: Buffer[] = [];
 	let sizeBytes = 0;
 	for await (const chunk of answer as AsyncIterable<Buffer>) {
 		sizeBytes += chunk.length;
-		if (sizeBytes > maxMiB * 2 ** 20)
-			throw new AlthingError("egress.bad_answer", `${host} answered with more than ${maxMiB} MiB.`);
+		if (sizeBytes > MAX_ANSWER_MIB * 2 ** 20)
+			throw new AlthingError(
+				"egress.bad_answer",
+				`${url.host} answered with more than ${MAX_ANSWER_MIB} MiB.`,
+			);
 		chunks.push(chunk);
 	}
 	return { status: answer.statusCode ?? 0, headers: answer.headers, body: Buffer.concat(chunks) };

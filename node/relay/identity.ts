@@ -1,10 +1,11 @@
 /** The relay's identity key, which is all that it stores. */
-import { link, readFile, rm } from "node:fs/promises";
+import { link, lstat, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { generateIdentitySeed } from "../../crypto/primitives/identity.ts";
 import { refuseOpenToOthers } from "../keystore/permissions.ts";
 import { prepareDataDirectory } from "../lifecycle/dataDirectory.ts";
+import { asOwnerOf } from "../lifecycle/directoryOwner.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
 import { createFile } from "../store/fileBytes.ts";
 
@@ -19,9 +20,13 @@ const SEED_BYTES = 32;
 export async function openRelayIdentity(dataDirectory: string): Promise<Uint8Array> {
 	const directory = await prepareDataDirectory(dataDirectory);
 	const path = join(directory, KEY_FILE);
-	const seed = await readFile(path)
-		.catch((error) => (error.code === "ENOENT" ? createKey(path) : Promise.reject(error)))
-		.catch((error) => Promise.reject(explainDiskFailure(error, directory)));
+	const read = () =>
+		readFile(path)
+			.catch((error) => (error.code === "ENOENT" ? createKey(path) : Promise.reject(error)))
+			.catch((error) => Promise.reject(explainDiskFailure(error, directory)));
+	// A relay that root has always run keeps its key.
+	const found = await lstat(path).catch(() => undefined);
+	const seed = await (found?.isFile() && found.uid === 0 ? read() : asOwnerOf(directory, read));
 	await refuseOpenToOthers(path);
 	if (seed.length === SEED_BYTES) return Uint8Array.from(seed);
 	throw new AlthingError(

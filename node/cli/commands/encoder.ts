@@ -53,7 +53,7 @@ export function registerEncoder(program: Command, bind: Bind): void {
 			.command("rm <name|hash>")
 			.description("delete an encoder; predictions, exports and new deliveries that use it then fail"),
 		async (session, [given = ""]) => {
-			const { encodersFolder, findEncoder } = await import("../data/encoders.ts");
+			const { encodersFolder, findEncoder, inDataDirectory } = await import("../data/encoders.ts");
 			const { listEncoders, removeEncoder } = await import("../../encoders/installed.ts");
 			const folder = encodersFolder(session);
 			const found = findEncoder(await listEncoders(folder), given);
@@ -62,7 +62,7 @@ export function registerEncoder(program: Command, bind: Bind): void {
 					"encoder.not_found",
 					`There is no encoder ${given}. List them with \`althing encoder ls\`.`,
 				);
-			await removeEncoder(folder, found);
+			await inDataDirectory(session, () => removeEncoder(folder, found));
 			session.out.result(viewOf(found), ({ name }) => `Removed ${name}.`);
 		},
 	);

@@ -1,5 +1,5 @@
 /** The context of a command: global options, output and an RPC client. */
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
@@ -7,6 +7,7 @@ import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { ADMIN_TOKEN_FILE, CONFIG_FILE, SOCKET_NAME } from "../../api/paths.ts";
 import { currentUser } from "../../api/user.ts";
+import { asOwnerOfSync } from "../../lifecycle/directoryOwner.ts";
 import { createRpcClient, type Endpoint, type RpcClient } from "../../rpc/client.ts";
 import { withLoadingNotes } from "./loadingNotes.ts";
 import type { Output } from "./output.ts";
@@ -109,9 +110,15 @@ function checkedUrl(url: string): string {
 }
 
 async function readToken(path: string, dataDirectory: string): Promise<string> {
+	const isOwn = path === join(dataDirectory, ADMIN_TOKEN_FILE);
 	try {
-		return (await readFile(path, "utf8")).trim();
+		// Otherwise root would send any file that the directory's owner has linked to that user's socket.
+		const text = isOwn
+			? asOwnerOfSync(dataDirectory, () => readFileSync(path, "utf8"))
+			: await readFile(path, "utf8");
+		return text.trim();
 	} catch (cause) {
+		if (cause instanceof AlthingError) throw cause;
 		const { code } = cause as NodeJS.ErrnoException;
 		if (code === "EACCES") {
 			throw new AlthingError(
@@ -121,10 +128,9 @@ async function readToken(path: string, dataDirectory: string): Promise<string> {
 				{ cause },
 			);
 		}
-		const message =
-			path === join(dataDirectory, ADMIN_TOKEN_FILE)
-				? `There is no access token at ${path}, so the node in ${dataDirectory} was never started. Run \`althing start\`, or select another node with --data-dir or --token-file.`
-				: `There is no access token at ${path}. Check --token-file or ALTHING_TOKEN_FILE. An administrator issues tokens with \`althing token create\`.`;
+		const message = isOwn
+			? `There is no access token at ${path}, so the node in ${dataDirectory} was never started. Run \`althing start\`, or select another node with --data-dir or --token-file.`
+			: `There is no access token at ${path}. Check --token-file or ALTHING_TOKEN_FILE. An administrator issues tokens with \`althing token create\`.`;
 		throw new AlthingError("rpc.not_running", message, { path }, { cause });
 	}
 }

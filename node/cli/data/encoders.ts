@@ -12,14 +12,18 @@ import {
 import { normalText } from "../../../src/data/features/text.ts";
 import { CONFIG_FILE } from "../../api/paths.ts";
 import { loadConfig } from "../../config/loadConfig.ts";
+import type { ModelFiles } from "../../encoders/adding.ts";
 import {
 	columnWith,
+	DOWNLOADS_FOLDER,
 	encodersFolderOf,
 	type InstalledEncoder,
 	listEncoders,
 	storeEncoder,
 } from "../../encoders/installed.ts";
 import { prepareDataDirectory } from "../../lifecycle/dataDirectory.ts";
+import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
+import { explainDiskFailure } from "../../lifecycle/diskFailure.ts";
 import { Connector } from "../../outbound/connector.ts";
 import type { Session } from "../common/session.ts";
 import type { EmbeddingFlags } from "./embeddingFlags.ts";
@@ -59,19 +63,41 @@ export async function addEncoder(
 	if (!encoderNameSchema.safeParse(name).success)
 		throw new AlthingError("usage.invalid", `"${name}" cannot name an encoder. Choose a name with --name.`);
 
-	const read = isFolder ? filesInFolder(source) : await download(session, source);
-	const { recipe, files } = await makeEncoder(source, read, options.pixels);
-	await prepareDataDirectory(session.dataDirectory);
-	return storeEncoder(folder, name, recipe, files);
+	const make = (read: ModelFiles) => makeEncoder(source, read, options.pixels);
+	// Only root may be able to read the folder.
+	const copied = isFolder ? await make(filesInFolder(source)) : undefined;
+	return inDataDirectory(session, async () => {
+		const { recipe, files } = copied ?? (await download(session, source, make));
+		return storeEncoder(folder, name, recipe, files);
+	});
 }
 
-async function download({ dataDirectory, out }: Session, name: string) {
-	const { filesOnHub } = await import("../../encoders/hub.ts");
+/** Changes the data directory as its owner. @throws AlthingError `lifecycle.data_directory` */
+export function inDataDirectory<Result>(
+	{ dataDirectory }: Session,
+	change: () => Promise<Result>,
+): Promise<Result> {
+	return asOwnerOf(dataDirectory, async () => {
+		await prepareDataDirectory(dataDirectory);
+		return change();
+	}).catch((error: unknown) => Promise.reject(explainDiskFailure(error, dataDirectory)));
+}
+
+async function download<Made>(
+	{ dataDirectory, out }: Session,
+	name: string,
+	make: (read: ModelFiles) => Promise<Made>,
+): Promise<Made> {
+	const { withFilesOnHub } = await import("../../encoders/hub.ts");
 	const configFile = join(dataDirectory, CONFIG_FILE);
 	const outbound = existsSync(configFile) ? (await loadConfig(configFile)).outbound : undefined;
 	const connector = await Connector.open(dataDirectory, outbound);
+
 	out.note(`Downloading ${name} ...`);
-	return filesOnHub(name, connector, process.env);
+	const onRetry = (why: string, pauseMs: number) =>
+		out.note(`Trying again in ${Math.ceil(pauseMs / 1000)} s, because ${why}.`);
+	const folder = join(dataDirectory, DOWNLOADS_FOLDER);
+	return withFilesOnHub(name, { connector, environment: process.env, folder, onRetry }, make);
 }
 
 /**

@@ -8,6 +8,8 @@ import type { NodeStatus } from "../../api/operations/node.ts";
 import { CONFIG_FILE, LOG_FILE } from "../../api/paths.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { prepareDataDirectory } from "../../lifecycle/dataDirectory.ts";
+import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
+import { explainDiskFailure } from "../../lifecycle/diskFailure.ts";
 import { runningNode, type Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
 
@@ -70,8 +72,11 @@ export async function startInBackground(
 	{ passphrase, file }: { readonly passphrase: string; readonly file: string | undefined },
 	flags: readonly string[] = [],
 ): Promise<NodeStatus> {
-	const logFile = join(await prepareDataDirectory(directory), LOG_FILE);
-	const log = await open(logFile, "a", 0o600);
+	const logFile = join(resolve(directory), LOG_FILE);
+	const log = await asOwnerOf(directory, async () => {
+		await prepareDataDirectory(directory);
+		return open(logFile, "a", 0o600);
+	}).catch((error: unknown) => Promise.reject(explainDiskFailure(error, directory)));
 	// A node that believes npx to be its parent ends with that parent.
 	const { npm_lifecycle_event: _, ...env } = process.env;
 	const words = [

@@ -9,6 +9,7 @@ import { INITIAL_POLICY } from "../../config/initialPolicy.ts";
 import { createKeystore, KEYSTORE_FILE } from "../../keystore/keystore.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { hasRunBefore, prepareDataDirectory } from "../../lifecycle/dataDirectory.ts";
+import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { explainDiskFailure } from "../../lifecycle/diskFailure.ts";
 import { freePort } from "../../network/freePort.ts";
 
@@ -48,16 +49,25 @@ export async function initialize(options: {
 	const organization = checkedName(options.organization ?? (await askOrganization()));
 	const passphrase =
 		options.passphrase ?? (await readPassphrase({ file: options.passphraseFile, confirm: true }));
-	const dataDirectory = await prepareDataDirectory(options.directory);
+	const text = await configurationText(organization, sections);
+	const { directory, cost = PASSPHRASE_COST } = options;
+	return {
+		organization,
+		...(await asOwnerOf(directory, () => createFiles(directory, text, { passphrase, cost }))),
+	};
+}
+
+async function createFiles(
+	directory: string,
+	configuration: string,
+	keys: { readonly passphrase: string; readonly cost: PassphraseCost },
+): Promise<Omit<Initialized, "organization">> {
+	const dataDirectory = await prepareDataDirectory(directory);
 	const configFile = join(dataDirectory, CONFIG_FILE);
-	await writeConfiguration(configFile, organization, sections);
+	await writeConfiguration(configFile, configuration);
 	try {
-		const { peer } = await createKeystore({
-			directory: dataDirectory,
-			passphrase,
-			cost: options.cost ?? PASSPHRASE_COST,
-		});
-		return { dataDirectory, configFile, organization, peer };
+		const { peer } = await createKeystore({ directory: dataDirectory, ...keys });
+		return { dataDirectory, configFile, peer };
 	} catch (error) {
 		// Remove the configuration just written, which would otherwise block the next attempt.
 		await unlink(configFile);
@@ -80,7 +90,10 @@ export async function initializeIfNew(options: {
 	const { directory, passphrase, config } = options;
 	if (existsSync(join(directory, KEYSTORE_FILE)) || (await hasRunBefore(directory))) return;
 	if (config === undefined && !existsSync(join(directory, CONFIG_FILE))) await initialize(options);
-	else await createKeystore({ directory: await prepareDataDirectory(directory), passphrase });
+	else
+		await asOwnerOf(directory, async () =>
+			createKeystore({ directory: await prepareDataDirectory(directory), passphrase }),
+		);
 }
 
 /** Returns the `network` section, or undefined if the defaults apply. */
@@ -99,13 +112,16 @@ async function networkSection({
 	return { ...(listen ? {} : { listen: [] }), relay: { use: relay } };
 }
 
-async function writeConfiguration(path: string, organization: string, sections: object): Promise<void> {
+async function configurationText(organization: string, sections: object): Promise<string> {
 	const { stringify } = await import("yaml");
-	const text = [
+	return [
 		"# Configuration of an Althing node. Every key and its default: configs/node.schema.json",
 		stringify({ organization: { name: organization }, ...sections }, { lineWidth: 0 }).trimEnd(),
 		INITIAL_POLICY,
 	].join("\n");
+}
+
+async function writeConfiguration(path: string, text: string): Promise<void> {
 	let file: FileHandle;
 	try {
 		file = await open(path, "wx", 0o600);

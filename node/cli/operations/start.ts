@@ -1,12 +1,14 @@
 /** `althing start`: unlocks the keys and runs the daemon. */
 
 import { once } from "node:events";
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { personName, unverifiedActor } from "../../../src/audit/actor.ts";
 import type { NodeStatus } from "../../api/operations/node.ts";
+import { LOG_FILE } from "../../api/paths.ts";
 import { currentUser } from "../../api/user.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
+import { becomeOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { exitCodeOf } from "../../lifecycle/exitCodes.ts";
 import type { Session } from "../common/session.ts";
 import { fields, printable } from "../common/text.ts";
@@ -73,10 +75,12 @@ export async function start({ dataDirectory, out }: Session, options: StartOptio
 
 		const { startDaemon } = await import("../../daemon/daemon.ts");
 		const user = personName(currentUser() ?? "");
+		becomeOwnerOf(dataDirectory);
 		const { stopped, status } = await startDaemon({
 			dataDirectory,
 			passphrase,
 			passphraseFile: options.passphraseFile && resolve(options.passphraseFile),
+			logFile: options.detached ? join(dataDirectory, LOG_FILE) : undefined,
 			haltsJobs: options.haltJobs,
 			consent: options.allowTechnique && {
 				techniques: options.allowTechnique,

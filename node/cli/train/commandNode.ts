@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { CONFIG_FILE } from "../../api/paths.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
+import { becomeOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { runningNode, type Session } from "../common/session.ts";
 import { initialize } from "../operations/initialize.ts";
@@ -32,6 +33,8 @@ export async function withNode<T>(
 	const passphrase = await readPassphrase({ file: options.passphraseFile, confirm: isNew });
 	if (isNew) await initialize({ directory, organization: ORGANIZATION, passphrase });
 	const { startDaemon } = await import("../../daemon/daemon.ts");
+	const owner = becomeOwnerOf(directory);
+	if (owner !== undefined) out.note(`This command continues as user ${owner}, who owns ${directory}.`);
 	const { stopped, status } = await startDaemon({ dataDirectory: directory, passphrase, forCommand: true });
 	const client = await session.client();
 	try {
