@@ -181,12 +181,17 @@ export function registerData(program: Command, bind: Bind): void {
 			const { embeddedColumns } = await import("../data/encoders.ts");
 			const { CLASS_COLUMN, IMAGE_COLUMN, writeImageTable } = await import("../data/imageFolder.ts");
 			const { openText } = await import("../../data/describing/proposal.ts");
-			const { describeFile } = await import("../data/describeFile.ts");
+			const { allowsHostRole, describeFile } = await import("../data/describeFile.ts");
 			const table = options.image ? undefined : await writeImageTable(file, out);
 			const ofImages = table && { name: basename(resolve(file)), label: CLASS_COLUMN, image: [IMAGE_COLUMN] };
 			const flags = { ...ofImages, ...options };
 			const embedded = await embeddedColumns(session, flags);
-			const { text, open, name, addFlags } = await describeFile(table ?? file, { ...flags, embedded }, out);
+			const allowHostRole = file.startsWith("s3://") && (await allowsHostRole(session.dataDirectory));
+			const { text, open, name, addFlags } = await describeFile(
+				table ?? file,
+				{ ...flags, embedded, allowHostRole },
+				out,
+			);
 			if (options.output === undefined)
 				out.result({ description: text }, ({ description }) => description.trimEnd());
 			else

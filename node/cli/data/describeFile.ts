@@ -1,12 +1,14 @@
 /** `althing data describe`: inspects a file, prompts on a terminal and writes a draft schema. */
 
+import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { StatedLayout } from "../../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT, timeUnitIn } from "../../../src/data/features/durations.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
+import { CONFIG_FILE } from "../../api/paths.ts";
 import { type FileLook, lookInto, lookNotices } from "../../data/describing/fileLook.ts";
 import {
 	type ColumnChoice,
@@ -35,6 +37,8 @@ import { groundsArguments } from "./statement/completion.ts";
 import { askGrounds } from "./statement/questions.ts";
 
 export interface DescribeOptions extends DeclaringFlags {
+	/** See `data.streaming.remote.allowHostRole`. */
+	readonly allowHostRole?: boolean | undefined;
 	readonly name?: string;
 	/** The columns to describe, besides the label and the person. */
 	readonly columns?: readonly string[];
@@ -185,7 +189,20 @@ function lookAt(path: string, options: DescribeOptions): Promise<FileLook> {
 	const columns = [label, person].filter((column) => column !== undefined);
 	// No node takes part: the user's own process reads, with the user's own credentials.
 	const named = { ...file, stated: { encoding, layout }, given: { columns, line: headerLine } };
-	return lookInto(named, decimal, { remote: {} }, copiedColumns(options));
+	return lookInto(
+		named,
+		decimal,
+		{ remote: { allowHostRole: options.allowHostRole } },
+		copiedColumns(options),
+	);
+}
+
+/** Whether the node.yaml of this data directory, if it has one, lets S3 use the host's role. */
+export async function allowsHostRole(dataDirectory: string): Promise<boolean> {
+	const file = join(dataDirectory, CONFIG_FILE);
+	if (!existsSync(file)) return false;
+	const { loadConfig } = await import("../../config/loadConfig.ts");
+	return (await loadConfig(file)).data.streaming.remote?.allowHostRole === true;
 }
 
 /** Derives a valid schema name from a file name. */

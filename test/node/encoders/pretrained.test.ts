@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { makeEncoder } from "../../../node/encoders/adding.ts";
 import { embedAll } from "../../../node/encoders/encoder.ts";
-import { filesOnHub } from "../../../node/encoders/hub.ts";
+import { withFilesOnHub } from "../../../node/encoders/hub.ts";
 import { columnWith, storeEncoder } from "../../../node/encoders/installed.ts";
 import { windowsOf } from "../../../node/encoders/textEncoder.ts";
 import { Connector } from "../../../node/outbound/connector.ts";
@@ -44,9 +44,10 @@ const REFERENCES = [
 it("tokenizes and embeds as transformers does, alone or among others", { tags: "slow" }, async () => {
 	const folder = await mkdtemp(join(tmpdir(), "althing-pretrained-"));
 	onTestFinished(() => rm(folder, { recursive: true }));
-	const { recipe, files } = await makeEncoder(
+	const { recipe, files } = await withFilesOnHub(
 		NAME,
-		filesOnHub(NAME, await Connector.open(folder), process.env),
+		{ connector: await Connector.open(folder), environment: process.env, folder },
+		(read) => makeEncoder(NAME, read),
 	);
 	const column = { name: "note", ...columnWith(await storeEncoder(folder, NAME, recipe, files)) };
 

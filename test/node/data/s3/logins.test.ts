@@ -151,9 +151,9 @@ describe("a profile", () => {
 
 	const role = `role_arn = ${ROLE}\n`;
 	it.each([
-		["metadata address", `${role}credential_source = Ec2InstanceMetadata`],
-		["metadata address", `${role}credential_source = EcsContainer`],
-		["metadata address", `${role}source_profile = base\n[profile base]\ncredential_source = EcsContainer`],
+		["allowHostRole", `${role}credential_source = Ec2InstanceMetadata`],
+		["allowHostRole", `${role}credential_source = EcsContainer`],
+		["allowHostRole", `${role}source_profile = base\n[profile base]\ncredential_source = EcsContainer`],
 		["cannot find", `${role}source_profile = base\n[default]\n${KEYS}`],
 		["leads back", `${role}source_profile = base\n[profile base]\n${role}source_profile = lake`],
 		["MFA", `${role}source_profile = lake\nmfa_serial = phone\n${KEYS}`],
@@ -166,6 +166,111 @@ describe("a profile", () => {
 			message: expect.stringContaining(why),
 		});
 		expect([sts.asked, metadata.asked, bucket.requests]).toEqual([[], [], []]);
+	});
+});
+
+describe("the host's role", () => {
+	const HOST = { hostRole: true };
+	const ALLOWED = { retries: 0, allowHostRole: true };
+	const keys = (AccessKeyId: string): Fault => {
+		const Expiration = new Date(Date.now() + 60 * MINUTE_MS).toISOString();
+		return (response) =>
+			response.end(JSON.stringify({ AccessKeyId, SecretAccessKey: "SECRET", Token: "T", Expiration }));
+	};
+	const saying =
+		(words: string): Fault =>
+		(response) =>
+			response.end(words);
+	const ofInstance = (name: string) => [saying("SESSION"), saying("lake"), keys(name)];
+
+	/** Only the container's variable goes. EC2's still names the mock. */
+	async function onInstance(...args: Parameters<typeof setUp>) {
+		const made = await setUp(...args);
+		vi.stubEnv("AWS_CONTAINER_CREDENTIALS_FULL_URI", undefined);
+		return made;
+	}
+
+	it("is refused by default, also with keys from when it was allowed", async () => {
+		const { signer, metadata } = await setUp(HOST);
+		await expect(signer()).rejects.toThrow("data.streaming.remote.allowHostRole");
+		expect(metadata.asked).toEqual([]);
+
+		metadata.faults.push(keys("TASK"));
+		await signer(ALLOWED);
+		await expect(signer()).rejects.toThrow("data.streaming.remote.allowHostRole");
+	});
+
+	it("comes from an EC2 instance with a session, and is renewed", async () => {
+		const { signer, metadata } = await onInstance(HOST);
+		metadata.faults.push(...ofInstance("FIRST"));
+		expect([await signer(ALLOWED), await signer(ALLOWED)]).toEqual(["FIRST us-east-1", "FIRST us-east-1"]);
+		expect(metadata.asked.map(({ headers }) => headers["x-aws-ec2-metadata-token"])).toEqual([
+			undefined,
+			"SESSION",
+			"SESSION",
+		]);
+
+		pass(56);
+		metadata.faults.push(...ofInstance("SECOND"));
+		expect(await signer(ALLOWED)).toBe("SECOND us-east-1");
+	});
+
+	it("never comes from IMDSv1, or from a service that is disabled", async () => {
+		const { signer, metadata } = await onInstance(HOST);
+		metadata.faults.push(refusing(403, "Forbidden"));
+		await expect(signer(ALLOWED)).rejects.toThrow("(IMDSv2) gave no keys");
+		vi.stubEnv("AWS_EC2_METADATA_DISABLED", "true");
+		await expect(signer(ALLOWED)).rejects.toThrow("AWS_EC2_METADATA_DISABLED");
+		expect(metadata.asked).toHaveLength(1);
+	});
+
+	it("comes from a container's endpoint, with a pod's token", async () => {
+		const { signer, metadata, home, write } = await setUp(HOST);
+		await write("token", "POD");
+		vi.stubEnv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", join(home, "token"));
+		metadata.faults.push(keys("TASK"));
+		expect(await signer(ALLOWED)).toBe("TASK us-east-1");
+		expect(metadata.asked).toMatchObject([{ headers: { authorization: "POD" } }]);
+	});
+
+	it("does not fall back from a container's role to the instance's, and quotes no answer", async () => {
+		const { signer, metadata } = await setUp(HOST);
+		metadata.faults.push(...Array(4).fill(refusing(403, "AccessDenied")));
+		const error = await signer(ALLOWED).catch((cause: unknown) => cause);
+		expect(error).toMatchObject({
+			code: "data.credentials",
+			message: expect.stringContaining("ECS task role"),
+		});
+		expect(inspect(error)).not.toContain("SECRET");
+		expect(metadata.asked.filter(({ headers }) => "x-aws-ec2-metadata-token-ttl-seconds" in headers)).toEqual(
+			[],
+		);
+	});
+
+	it("comes from a web identity token first", async () => {
+		const { signer, metadata, home } = await setUp(HOST);
+		vi.stubEnv("AWS_WEB_IDENTITY_TOKEN_FILE", join(home, "token"));
+		vi.stubEnv("AWS_ROLE_ARN", ROLE);
+		expect([await signer(ALLOWED), metadata.asked]).toEqual(["ISSUED1 us-east-1", []]);
+	});
+
+	it.each(["Ec2InstanceMetadata", "EcsContainer"])("assumes a profile's role from %s", async (source) => {
+		const { signer, metadata, sts } = await setUp(
+			PROFILE,
+			`[profile lake]\nrole_arn = ${ROLE}\ncredential_source = ${source}`,
+		);
+		metadata.faults.push(...(source === "EcsContainer" ? [keys("HOST")] : ofInstance("HOST")));
+		expect(await signer(ALLOWED)).toBe("ISSUED1 us-east-1");
+		expect(sts.asked[0]?.headers.authorization).toContain("Credential=HOST/");
+	});
+
+	it.each([
+		["must be", `role_arn = ${ROLE}\ncredential_source = Environment`],
+		["no role_arn", "credential_source = EcsContainer"],
+	])("is not asked for a profile that cannot work: %s", async (why, config) => {
+		const { signer, metadata } = await setUp(PROFILE, `[profile lake]\n${config}`);
+		await expect(signer(ALLOWED)).rejects.toThrow(why);
+		expect(metadata.asked).toEqual([]);
 	});
 });
 
