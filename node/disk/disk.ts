@@ -92,7 +92,7 @@ export class Disk implements DiskService {
 	async #choose(survey: Survey, { jobs: prefixes, endedBefore }: FreeRequest) {
 		const candidates = prefixes
 			? new Set(prefixes.map((prefix) => jobWith(prefix, survey)))
-			: survey.jobs.values().filter((job) => hasData(job) && isEnd(job.state));
+			: [...survey.jobs.values()].filter((job) => hasData(job) && isEnd(job.state));
 
 		const chosen: Omit<JobOnDisk, "sizeBytes">[] = [];
 		const kept: FreedSpace["kept"] = [];
@@ -163,7 +163,7 @@ function jobWith(prefix: string, { jobs }: Survey): SurveyedJob {
 /** Counts each item once, for one of the jobs that use it. The largest job comes first. */
 function withSizes(jobs: readonly Omit<JobOnDisk, "sizeBytes">[], items: readonly Item[]): JobOnDisk[] {
 	const ids = new Set(jobs.map(({ id }) => id));
-	const byJob = Map.groupBy(items, ({ users }) => users.values().find((id) => ids.has(id)));
+	const byJob = Map.groupBy(items, ({ users }) => [...users].find((id) => ids.has(id)));
 	return jobs.map((job) => ({ ...job, sizeBytes: sizeOf(byJob.get(job.id) ?? []) })).sort(largestFirst);
 }
 

@@ -94,7 +94,7 @@ export async function sweep(parts: RemovalParts, signal: AbortSignal): Promise<I
 	const startedMs = performance.now();
 	const survey = await surveyDisk(parts, signal);
 	// A job under way may have stored the same bytes again, and not yet the record that would show it.
-	const isQuiet = survey.jobs.values().every(({ state }) => isEnd(state));
+	const isQuiet = [...survey.jobs.values()].every(({ state }) => isEnd(state));
 	const sinceMs = isQuiet ? startedMs : startedMs - REUSE_WINDOW_MS;
 
 	const deleted: Item[] = [];

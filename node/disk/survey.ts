@@ -149,7 +149,7 @@ function byHash(jobs: Survey["jobs"], list: "mentions" | "models"): Map<string, 
 /** Returns the items that only these jobs and those removed earlier use. */
 export function unusedWithout({ items, jobs }: Survey, jobIds: ReadonlySet<string> = new Set()): Item[] {
 	const isGone = (jobId: string) => jobIds.has(jobId) || jobs.get(jobId)?.removal !== undefined;
-	return items.filter(({ users, isPinned }) => !isPinned && users.size > 0 && users.values().every(isGone));
+	return items.filter(({ users, isPinned }) => !isPinned && users.size > 0 && [...users].every(isGone));
 }
 
 export function sizeOf(items: readonly Item[]): number {

@@ -1,6 +1,7 @@
 /** One attempt to download a file from a hub, from where an earlier one ended. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";
+import { askedPauseMs } from "../outbound/askedPause.ts";
 import type { Connector } from "../outbound/connector.ts";
 import { isTransientStatus, mayPass, OutboundError } from "../outbound/failure.ts";
 import { sendHttp } from "../outbound/http.ts";
@@ -93,7 +94,7 @@ async function take(
 	if (status === 404) return { kind: "absent" };
 	if (isTransientStatus(status)) {
 		const why = `${url.host} is busy or out of order (status ${status})`;
-		return { kind: "transient", why, afterMs: retryAfterMs(headers["retry-after"]) };
+		return { kind: "transient", why, afterMs: askedPauseMs(headers) };
 	}
 	if (status !== 200 && status !== 206 && status !== 416) {
 		if (headers.location !== undefined && URL.canParse(headers.location, url.href))
@@ -139,12 +140,6 @@ async function* upTo(limitBytes: number, chunks: AsyncIterable<Buffer>): AsyncGe
 		left -= chunk.length;
 		if (left <= 0) return;
 	}
-}
-
-/** The header has a number of seconds or a date (RFC 9110, section 10.2.3). */
-function retryAfterMs(header = ""): number | undefined {
-	const ms = /^\d+$/.test(header) ? 1000 * Number(header) : Date.parse(header) - Date.now();
-	return Number.isNaN(ms) ? undefined : ms;
 }
 
 function countIn(text: unknown): number | undefined {

@@ -9,7 +9,7 @@ const MAX_ANSWER_MIB = 4;
 const FETCH_TIMEOUT_MS = 30_000;
 const STATUSES_WITHOUT_BODY = new Set([204, 205, 304]);
 
-interface HttpAnswer {
+export interface HttpAnswer {
 	readonly status: number;
 	readonly headers: IncomingHttpHeaders;
 	readonly body: Buffer<ArrayBuffer>;

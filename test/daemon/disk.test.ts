@@ -102,14 +102,14 @@ it("removes nothing without consent, or of younger jobs", SLOW, async () => {
 it("keeps a model that a schedule continues from", SLOW, async () => {
 	const spec = continuing(await node.modelHash(ids.kept));
 	const start = new Date(Date.now() + 86_400_000).toISOString();
-	await node.call("schedule.add", { name: "yearly", spec, every: "year", yearlyEpsilon: 1, start });
+	await node.call("schedule.add", { name: "quarterly", spec, every: "quarter", yearlyEpsilon: 4, start });
 
 	await expect(node.call("disk.free", { jobs: [ids.alone, ids.kept] })).rejects.toMatchObject({
 		code: "job.in_use",
-		message: expect.stringContaining("the schedule yearly needs its model"),
+		message: expect.stringContaining("the schedule quarterly needs its model"),
 	});
 	expect((await node.call("model.list", {})).models).toHaveLength(5);
-	await node.call("schedule.remove", { name: "yearly" });
+	await node.call("schedule.remove", { name: "quarterly" });
 });
 
 it("removes every job's data, and keeps its result, charges and log", SLOW, async () => {

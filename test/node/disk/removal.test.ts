@@ -27,7 +27,7 @@ async function open(): Promise<void> {
 		directory,
 		store,
 		models: new Models({ store } as unknown as ModelsOptions).stored,
-		jobs: { runtimeOf: async () => undefined, status: expect.unreachable },
+		jobs: { runtimeOf: async () => undefined, status: () => expect.unreachable() },
 		curves: { remove: async (jobId) => void removedCurves.push(jobId) },
 		listJobs: async () => jobs,
 		schedules: async () => [],

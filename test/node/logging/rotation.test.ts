@@ -65,11 +65,8 @@ it("leaves the log whole if it cannot be rotated, and reports that once", () => 
 
 it("rotates the log of a trainer while it runs", async () => {
 	const script = `head -c ${MAX_LOG_BYTES} /dev/zero; until [ -e log.1 ] && [ ! -s log ]; do sleep 0.1; done; echo later`;
-	const trainer = new TrainerProcess(
-		{ command: ["sh", "-c", script], directory: folder },
-		folder,
-		path,
-		expect.unreachable,
+	const trainer = new TrainerProcess({ command: ["sh", "-c", script], directory: folder }, folder, path, () =>
+		expect.unreachable(),
 	);
 	const { output } = await (await trainer.start()).ended;
 	trainer.stop();

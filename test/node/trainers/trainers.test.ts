@@ -95,7 +95,7 @@ describe("an organization's trainers", () => {
 	async function open() {
 		const log = { warn: (about: never) => warnings.push(about) } as never;
 		approvals = await Approvals.open({ store, directory, log });
-		attachments = new Attachments(approvals, directory, log, expect.unreachable);
+		attachments = new Attachments(approvals, directory, log);
 		const off = { config: undefined, secretFiles: [], largestBytes: 0, onAttached: () => {} };
 		const bundles = await Bundles.open({ ...off, store, directory, log, added: approvals });
 		jobs = new AttachedJobs(approvals, attachments, bundles, { log, maximumMemoryMiB: 1024 });
@@ -608,11 +608,8 @@ it("held records that differ beyond their digests do not move each other", async
 it("a process that hangs is started again, as soon as it is stopped", async () => {
 	const directory = await mkdtemp(join(tmpdir(), "althing-process-"));
 	const command = ["sh", "-c", "echo $$ >> started; exec sleep 30"];
-	const child = new TrainerProcess(
-		{ command, directory },
-		directory,
-		join(directory, "log"),
-		expect.unreachable,
+	const child = new TrainerProcess({ command, directory }, directory, join(directory, "log"), () =>
+		expect.unreachable(),
 	);
 	const started = async () =>
 		(await readFile(join(directory, "started"), "utf8").catch(() => "")).split("\n");
@@ -644,7 +641,7 @@ it("a process that ends with an error still prints it", async () => {
 	const directory = await mkdtemp(join(tmpdir(), "althing-process-"));
 	const log = join(directory, "log");
 	const command = ["sh", "-c", "echo begins; sleep 0.1; echo the reason"];
-	const child = new TrainerProcess({ command, directory }, directory, log);
+	const child = new TrainerProcess({ command, directory }, directory, log, () => expect.unreachable());
 	await child.start();
 	await expect.poll(() => readFile(log, "utf8")).toContain("begins");
 	child.stop(10_000);
