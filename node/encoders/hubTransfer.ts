@@ -1,5 +1,6 @@
 /** One attempt to download a file from a hub, from where an earlier one ended. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import { PassThrough } from "node:stream";
 import { AlthingError } from "../../crypto/error.ts";
 import { askedPauseMs } from "../outbound/askedPause.ts";
 import type { Connector } from "../outbound/connector.ts";
@@ -103,6 +104,10 @@ async function take(
 		return { kind: "refused", why };
 	}
 
+	// An answer that breaks off discards what has not been read, so reading begins before anything is awaited.
+	const body = answer.pipe(new PassThrough());
+	answer.once("close", () => body.end());
+
 	// A weak tag does not promise the same bytes.
 	const version = stated.etag ?? (headers.etag?.startsWith("W/") ? undefined : headers.etag);
 	const [, from, total] = /^bytes (?:(\d+)-\d+|\*)\/(\d+)$/.exec(headers["content-range"] ?? "") ?? [];
@@ -120,9 +125,9 @@ async function take(
 
 	const tooLarge = { kind: "refused", why: "a file has more than 1 GiB" } as const;
 	if ((sizeBytes ?? 0) > MAX_FILE_BYTES) return tooLarge;
-	if (status !== 416) await file.append(upTo(MAX_FILE_BYTES + 1 - file.sizeBytes, answer));
+	if (status !== 416) await file.append(upTo(MAX_FILE_BYTES + 1 - file.sizeBytes, body));
 	if (file.sizeBytes > MAX_FILE_BYTES) return tooLarge;
-	if (file.sizeBytes < (sizeBytes ?? 0)) return { kind: "transient", why: `${url.host} broke off` };
+	if (status !== 416 && (!answer.complete || file.sizeBytes < (sizeBytes ?? 0))) return { kind: "transient", why: `${url.host} broke off` };
 
 	// The tag of a large file is its SHA-256.
 	const isIntact =
