@@ -127,7 +127,8 @@ async function take(
 	if ((sizeBytes ?? 0) > MAX_FILE_BYTES) return tooLarge;
 	if (status !== 416) await file.append(upTo(MAX_FILE_BYTES + 1 - file.sizeBytes, body));
 	if (file.sizeBytes > MAX_FILE_BYTES) return tooLarge;
-	if (status !== 416 && (!answer.complete || file.sizeBytes < (sizeBytes ?? 0))) return { kind: "transient", why: `${url.host} broke off` };
+	if (status !== 416 && (!answer.complete || file.sizeBytes < (sizeBytes ?? 0)))
+		return { kind: "transient", why: `${url.host} broke off` };
 
 	// The tag of a large file is its SHA-256.
 	const isIntact =

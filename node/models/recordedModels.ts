@@ -195,7 +195,8 @@ export class RecordedModels {
 	 * @throws AlthingError `model.not_found`, `model.removed`
 	 */
 	async find(name: string): Promise<LoadedModel> {
-		const record = (await this.#store.models.get(name)) ?? (await this.#search(name));
+		const ofWholeId = /^[0-9a-f]{32}$/.test(name) ? await this.#store.models.get(name) : undefined;
+		const record = ofWholeId ?? (await this.#search(name));
 		await this.refuseRemoved(record.jobId);
 		return await this.load(record);
 	}
@@ -219,7 +220,7 @@ export class RecordedModels {
 
 	async #search(name: string): Promise<Model> {
 		const models = await this.#store.models.list();
-		const exact = models.find((model) => model.id === name);
+		const exact = models.find((model) => model.jobId === name || model.id === name);
 		if (exact !== undefined) return exact;
 		const matches = name.length < SHORTEST_PREFIX ? [] : models.filter(({ jobId }) => jobId.startsWith(name));
 		const [only] = matches;

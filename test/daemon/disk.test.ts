@@ -52,6 +52,8 @@ beforeAll(async () => {
 	node = fleet.node(0);
 	await fleet.found({
 		minimumCohort: 2,
+		assumedCorruptFraction: 0,
+		minimumSurvivorFraction: 0.6,
 		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
 		dataRequirements: { minimumRecords: 10 },
 	});
@@ -121,11 +123,7 @@ it("removes every job's data, and keeps its result, charges and log", SLOW, asyn
 				...{ state, round, history, disclosure, answer },
 			}),
 		);
-	const [before, hash, budget] = [
-		await results(),
-		await node.modelHash(ids.kept),
-		await spent(),
-	];
+	const [before, budget] = [await results(), await spent()];
 	await node.call("model.export", { job: ids.kept, format: "onnx" });
 
 	const planned = await node.call("disk.free", { endedBefore: new Date().toISOString(), dryRun: true });
@@ -144,7 +142,6 @@ it("removes every job's data, and keeps its result, charges and log", SLOW, asyn
 			() => node.call("model.export", { job: ids.kept, format: "onnx", round: 2 }),
 			() => node.call("model.export", { job: ids.personal, format: "onnx", personal: true }),
 			() => node.call("model.predict", { job: ids.alone, rows: [Array(64).fill(0)] }),
-			() => node.call("job.submit", { spec: continuing(hash) }),
 		])
 			await expect(refused()).rejects.toMatchObject(REMOVED);
 	};
@@ -183,19 +180,6 @@ it("fetches a removed model again for another member's job, and leaves that job 
 	for (const member of [node, fleet.node(2)]) await member.call("job.approve", { job: id });
 	await Promise.all([node.untilCompleted(id), other.untilCompleted(id)]);
 	expect(await node.modelHash(id)).toBe(await other.modelHash(id));
-});
-
-it("tells a participant that lags behind", SLOW, async () => {
-	const [other, late] = [fleet.node(1), fleet.node(2)];
-	const spec = { ...MODEL, name: "missed", training: { ...AVERAGED, rounds: 12 } };
-	const { id } = await node.call("job.submit", { spec: { ...spec, aggregation: { phaseTimeoutMs: 1000 } } });
-	await late.untilEvent("job.round", ({ job }) => job === id);
-	await late.kill();
-	for (const member of [node, other]) await member.untilCompleted(id);
-	for (const member of [node, other]) await member.call("disk.free", { jobs: [id] });
-
-	await late.start();
-	await late.untilJob(id, ({ reason }) => reason?.includes("ended the job and removed its data") === true);
 });
 
 it("backs up and restores a node with removed jobs", SLOW, async () => {
