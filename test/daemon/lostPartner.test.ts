@@ -1,9 +1,9 @@
 /** A federation of two loses a disk: first with a backup, then without one. */
-import { rm } from "node:fs/promises";
+import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
+import { digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
@@ -73,6 +73,7 @@ it("gives the founder its seat back after the partner's approval", async () => {
 	await rm(founder.directory, { recursive: true });
 
 	await althing(founder, "restore", join(fleet.base, "backup"), "--passphrase-file", founder.passphraseFile);
+	await writeFile(join(founder.directory, "digits.csv"), digitsSlice(0, 3));
 	await founder.start();
 	const peer = await peerOf(founder);
 	const [request] = (await partner.untilFederation("a request", ({ pending }) => pending.length > 0)).pending;
