@@ -99,7 +99,7 @@ export function choiceNotes(spec: ModelSpec, { stoppedEarly }: ModelMetrics, isB
 		];
 	return stoppedEarly
 		? [
-				`The job stopped early, because ${name} on the test set no longer improved. An earlier model is better.`,
+				`The job stopped early, because ${name} on the test set no longer improved. An earlier model is at least as good.`,
 			]
 		: [];
 }

@@ -73,7 +73,7 @@ function curveNotes({ id, history, promise, localMetrics }: JobDetail): string[]
 	const stop = history.find(({ stoppedEarly }) => stoppedEarly);
 	return [
 		stop !== undefined &&
-			`The job stopped early, with the model that round ${peoplesRound(stop)} started from. \`althing model show ${shortId(id)} --round best\` shows a better one.`,
+			`The job stopped early, with the model that round ${peoplesRound(stop)} started from. \`althing model show ${shortId(id)} --round best\` shows the best one.`,
 		fast > 0 && `${fast} of ${history.length} rounds were fast rounds. --json marks them.`,
 		missed > 0 &&
 			`This node was away for ${missed} ${missed === 1 ? "round" : "rounds"}, which the table leaves out.`,
