@@ -11,6 +11,7 @@ import {
 	type CharterChain,
 	charterHashText,
 	memberOf,
+	predecessorsOf,
 } from "../../protocols/federation/index.ts";
 import { defineRecordKind } from "../api/restoreRules.ts";
 import type { Store } from "../store/index.ts";
@@ -52,6 +53,31 @@ export class Confirmation {
 	async record(isConfirmed: boolean): Promise<void> {
 		await this.#journal.append(CONFIRMED, encodeCanonical(isConfirmed));
 		this.#isConfirmed = isConfirmed;
+	}
+
+	/**
+	 * Records whether a new member must confirm its chain. One that continues a backup's is as confirmed as that was.
+	 * @param backup what a restored node's predecessor knew
+	 */
+	async recordAdmission(
+		chain: CharterChain,
+		self: PeerId,
+		backup?: {
+			readonly head: { readonly charter: Charter };
+			readonly isConfirmed: boolean;
+			readonly holdsJobs: boolean;
+		},
+	): Promise<void> {
+		const known = backup && chain.at(backup.head.charter.version);
+		const isContinued =
+			known !== undefined &&
+			backup !== undefined &&
+			charterHashText(known) === charterHashText(backup.head.charter);
+		if (!isContinued || predecessorsOf(chain, self).length === 0)
+			return this.record(!needsConfirmation(chain, self));
+
+		await this.recordHold(backup.holdsJobs);
+		await this.record(backup.isConfirmed);
 	}
 
 	async recordHold(wantsHold: boolean): Promise<void> {

@@ -3,7 +3,6 @@
  * The network exists only within a federation, because the federation id is part of every handshake.
  */
 
-import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { peersOf } from "../../protocols/federation/charter/ticket.ts";
@@ -12,13 +11,10 @@ import {
 	CharterChain,
 	type Claim,
 	charterHashText,
-	type Declaration,
-	declarationSchema,
 	type FederationOutput,
 	type Membership,
 	memberOf,
 	parseTicket,
-	predecessorsOf,
 	requestIdOf,
 	requireUsable,
 	type Ticket,
@@ -34,18 +30,18 @@ import {
 } from "../network/libp2p/index.ts";
 import { requireNotAbandoned } from "./abandoned.ts";
 import { AddressExchange } from "./addressExchange.ts";
-import { charterChanged } from "./auditEntries.ts";
 import { Candidacy } from "./candidacy.ts";
-import { Confirmation, needsConfirmation } from "./confirmation.ts";
-import { contactAddresses, relaysOf } from "./contactAddresses.ts";
+import { Confirmation } from "./confirmation.ts";
+import { relaysOf } from "./contactAddresses.ts";
 import { LastAddresses } from "./lastAddresses.ts";
 import { type DriverOptions, MembershipDriver } from "./membershipDriver.ts";
 import { MembershipView } from "./membershipView.ts";
+import { ownDeclaration } from "./ownDeclaration.ts";
 import { pendingView } from "./pendingView.ts";
 import { namesIn } from "./roster.ts";
 import { foundingRules } from "./rules/rulesFile.ts";
 import { type Seat, storedSeat, withBootstrap } from "./seat.ts";
-import { charterWithHash, LINKS, storedChain } from "./storedChain.ts";
+import { charterWithHash, storedChain, storeLinks } from "./storedChain.ts";
 import { keepTicket, storedTickets } from "./storedTickets.ts";
 
 /** The least time between two reports of the pending requests. Each lists them all, and each verdict changes them. */
@@ -204,7 +200,7 @@ export class Federation {
 		const chain = CharterChain.found(this.#options.self, {
 			federation: params.name,
 			rules: foundingRules(params.rules),
-			declaration: this.#declaration({}),
+			declaration: ownDeclaration(this.#options, {}),
 			createdAt: new Date().toISOString(),
 		});
 		if (asksForSeat) await this.#abandonCandidacy();
@@ -218,7 +214,7 @@ export class Federation {
 			this.#view.chain = undefined;
 			throw error;
 		}
-		await this.#persistLinks(chain);
+		await storeLinks(this.#options.store, chain, this.#chain);
 		this.#setChain(chain);
 		await this.#takePart(network);
 	}
@@ -233,7 +229,7 @@ export class Federation {
 	async requestJoin(params: JoinParams): Promise<string> {
 		if (this.#isStartingJoin || this.#candidacy?.isReplaceable !== true) this.#requireNone();
 		const ticket = parseTicket(params.ticket);
-		const declaration = this.#declaration(params.declaration, ticket);
+		const declaration = ownDeclaration(this.#options, params.declaration, ticket);
 		requireNotAbandoned(this.#options.records, ticket.federationId);
 		// Checked first, so that the wrong ticket does not end an earlier request.
 		requireUsable(ticket, declaration.organization, Date.now());
@@ -269,7 +265,7 @@ export class Federation {
 	async #claimSeat(seat: Seat): Promise<void> {
 		const { federationId, grant, head, members } = seat;
 		const { organization } = memberOf(head.charter, grant.predecessor) ?? this.#options;
-		const declaration = this.#declaration({ organization }, { addresses: seat.ticketAddresses });
+		const declaration = ownDeclaration(this.#options, { organization }, { addresses: seat.ticketAddresses });
 		const change = { kind: "succeed", grant, declaration } as const;
 
 		this.#view.seat = seat;
@@ -282,18 +278,6 @@ export class Federation {
 			head,
 			peers: members.map(({ peer }) => peer),
 		});
-	}
-
-	/** A successor's chain continues its backup's, so it is as confirmed as that was. */
-	async #recordAdmission(chain: CharterChain): Promise<void> {
-		const seat = this.#seat;
-		const known = seat && chain.at(seat.head.charter.version);
-		const isSuccessor = predecessorsOf(chain, this.#options.self.peer).length > 0;
-		if (!isSuccessor || !known || charterHashText(known) !== charterHashText(seat.head.charter))
-			return this.confirmation.record(!needsConfirmation(chain, this.#options.self.peer));
-
-		await this.confirmation.recordHold(seat.holdsJobs);
-		await this.confirmation.record(seat.isConfirmed);
 	}
 
 	async #becomeCandidate(ticketText: string, writeAheads?: readonly Uint8Array[]): Promise<void> {
@@ -395,8 +379,9 @@ export class Federation {
 		switch (output.kind) {
 			case "charter": {
 				// Before the links, so that a crash cannot leave a member that skipped the confirmation.
-				if (this.#chain === undefined) await this.#recordAdmission(output.chain);
-				await this.#persistLinks(output.chain);
+				if (this.#chain === undefined)
+					await this.confirmation.recordAdmission(output.chain, self.peer, this.#seat);
+				await storeLinks(this.#options.store, output.chain, this.#chain);
 				this.#setChain(output.chain);
 				const { head } = output.chain;
 				publish({
@@ -464,21 +449,6 @@ export class Federation {
 		this.#options.publish({ type: "federation.pending", data: { requests: this.pending() } });
 	}
 
-	/** Persists new chain links. A replaced version (see CharterChain.amended) is written again. */
-	async #persistLinks(chain: CharterChain): Promise<void> {
-		const known = this.#chain?.links ?? [];
-		for (const [i, link] of chain.links.entries()) {
-			const earlier = known[i];
-			if (earlier !== undefined && charterHashText(earlier.charter) === charterHashText(link.charter))
-				continue;
-			const { audit, journal } = this.#options.store;
-			await Promise.all([
-				audit.append(charterChanged(chain.federationId, link.charter)),
-				journal.append(LINKS, encodeCanonical(link as never)),
-			]);
-		}
-	}
-
 	#setChain(chain: CharterChain): void {
 		this.#chain = chain;
 		this.#candidacy?.noteDelivery();
@@ -487,22 +457,6 @@ export class Federation {
 		this.#addresses?.hurry();
 		if (this.#isMember) this.#lastAddresses?.update();
 		this.#options.onCharter(chain.head.version);
-	}
-
-	#declaration(given: JsonObject, ticket?: Pick<Ticket, "addresses">): Declaration {
-		const { self, organization, software, declaredRecords, network } = this.#options;
-		const parsed = declarationSchema.safeParse({
-			organization,
-			declared: { records: declaredRecords(), software },
-			addresses: contactAddresses(self.peer, network.announce ?? [], relaysOf(network.relay?.use, ticket)),
-			...given,
-		});
-		if (parsed.success) return parsed.data;
-		const issue = parsed.error.issues[0];
-		throw new AlthingError(
-			"federation.bad_declaration",
-			`the declaration is not valid at ${issue?.path.join(".") || "the top level"}: ${issue?.message}`,
-		);
 	}
 
 	#requireNone(): void {

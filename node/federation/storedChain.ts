@@ -1,5 +1,5 @@
 /** The charter's chain as the journal holds it. */
-import { decodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import {
 	type ChainLink,
 	type Charter,
@@ -7,6 +7,8 @@ import {
 	charterHashText,
 } from "../../protocols/federation/index.ts";
 import { defineRecordKind } from "../api/restoreRules.ts";
+import type { Store } from "../store/index.ts";
+import { charterChanged } from "./auditEntries.ts";
 
 export const LINKS = defineRecordKind("charter-link", {
 	subject: "Membership",
@@ -23,6 +25,23 @@ export function storedChain(records: ReadonlyMap<string, readonly Uint8Array[]>)
 	);
 	const versions = new Map(links.map((link) => [link.charter?.version, link]));
 	return links.length === 0 ? undefined : CharterChain.verify([...versions.values()]);
+}
+
+/** Persists the links that `stored` lacks. A replaced version (see CharterChain.amended) is written again. */
+export async function storeLinks(
+	{ audit, journal }: Pick<Store, "audit" | "journal">,
+	chain: CharterChain,
+	stored: CharterChain | undefined,
+): Promise<void> {
+	for (const [i, link] of chain.links.entries()) {
+		const earlier = stored?.links[i];
+		if (earlier !== undefined && charterHashText(earlier.charter) === charterHashText(link.charter)) continue;
+
+		await Promise.all([
+			audit.append(charterChanged(chain.federationId, link.charter)),
+			journal.append(LINKS, encodeCanonical(link as never)),
+		]);
+	}
 }
 
 /** Returns the charter version with this hash, if the chain has it. */

@@ -14,7 +14,7 @@ import { GossipPace } from "../gossipPace.ts";
 import type { MembershipPolicy } from "./approval/approvals.ts";
 import { Approvals } from "./approval/approvals.ts";
 import { Candidate, type CandidateAnswer, type Claim } from "./candidate.ts";
-import { type ChainLink, type CharterChain, isVoted } from "./charter/chain.ts";
+import type { ChainLink, CharterChain } from "./charter/chain.ts";
 import { type Change, type ChangeRequest, requestIdOf, signChangeRequest } from "./charter/changeRequest.ts";
 import { charterHash, memberOf } from "./charter/charter.ts";
 import type { Declaration } from "./charter/declaration.ts";
@@ -23,12 +23,12 @@ import { predecessorIn } from "./charter/succession.ts";
 import { formatTicket, issueTicket, requireUsable, type Ticket } from "./charter/ticket.ts";
 import { CharterDecision } from "./charterDecision.ts";
 import { DECISION_TICK_MS, GOSSIP_MS } from "./constants.ts";
-import { blame, forkFaults, messageOf } from "./faults.ts";
+import { blame, messageOf } from "./faults.ts";
 import { Handover } from "./handover.ts";
 import { Links } from "./links.ts";
 import type { FederationMessage, StatusMessage } from "./messages.ts";
 import type { FederationOutput, Out, PendingRequest } from "./outputs.ts";
-import { chainPiece, lastMembershipOf, statusGap, statusOf } from "./sync.ts";
+import { chainPiece, followLinks, lastMembershipOf, statusGap, statusOf } from "./sync.ts";
 import { decodeWriteAhead, encodeWriteAhead, type FederationWriteAhead, versionOf } from "./writeAhead.ts";
 
 type Step = Effects<FederationMessage, never, FederationOutput, Uint8Array>;
@@ -477,29 +477,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	}
 
 	#onChain(out: Out, chain: CharterChain, from: PeerId, links: readonly ChainLink[]): void {
-		let longer = chain;
-		for (const link of links) {
-			const proof = longer.forkProof(link);
-			try {
-				const amended = longer.amended(link);
-				if (amended === undefined && proof !== undefined) {
-					out.output({ kind: "fork", proof });
-					for (const fault of forkFaults(proof)) out.fault(fault);
-					return;
-				}
-				if (amended !== undefined) longer = amended;
-				if (link.charter.version <= longer.head.version) continue;
-				if (link.charter.version > longer.head.version + 1) {
-					out.send(from, { kind: "chain_request", fromVersion: longer.head.version + 1 });
-					break;
-				}
-				if (isVoted(link) && longer === chain && this.#decision?.hasFinalized === true) break;
-				longer = longer.extend(link);
-			} catch (error) {
-				out.fault(blame(from, "federation.invalid_chain", `sent an invalid chain: ${messageOf(error)}`));
-				break;
-			}
-		}
+		const longer = followLinks(out, chain, { from, links }, this.hasFinalized);
 		if (longer === chain) return;
 		this.#adopt(out, longer);
 		// One version of a large federation can fill a piece.

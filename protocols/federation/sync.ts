@@ -3,10 +3,12 @@ import { encodeCanonical, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { decodeMembers, encodeMembers } from "../memberSet.ts";
 import type { PendingRequests } from "./approval/pendingRequests.ts";
-import type { ChainLink, CharterChain } from "./charter/chain.ts";
+import { type ChainLink, type CharterChain, isVoted } from "./charter/chain.ts";
 import { charterHash, memberOf } from "./charter/charter.ts";
 import { CHAIN_PIECE_BYTES, MAX_CHAIN_LINKS } from "./constants.ts";
+import { blame, forkFaults, messageOf } from "./faults.ts";
 import type { FederationMessage, StatusMessage } from "./messages.ts";
+import type { Out } from "./outputs.ts";
 
 /** Returns as many chain links from `fromVersion` on as fit in one message. */
 export function chainPiece(chain: CharterChain, fromVersion: number, toVersion: number): ChainLink[] {
@@ -18,6 +20,42 @@ export function chainPiece(chain: CharterChain, fromVersion: number, toVersion: 
 		piece.push(link);
 	}
 	return piece;
+}
+
+/**
+ * Returns the chain with the valid links that a peer sent, and reports a fork or an invalid link.
+ * @param hasFinalized whether this member has signed FINAL for the next version, and so ignores a legacy certificate
+ */
+export function followLinks(
+	out: Out,
+	chain: CharterChain,
+	{ from, links }: { readonly from: PeerId; readonly links: readonly ChainLink[] },
+	hasFinalized: boolean,
+): CharterChain {
+	let longer = chain;
+	for (const link of links) {
+		const proof = longer.forkProof(link);
+		try {
+			const amended = longer.amended(link);
+			if (amended === undefined && proof !== undefined) {
+				out.output({ kind: "fork", proof });
+				for (const fault of forkFaults(proof)) out.fault(fault);
+				return chain;
+			}
+			if (amended !== undefined) longer = amended;
+			if (link.charter.version <= longer.head.version) continue;
+			if (link.charter.version > longer.head.version + 1) {
+				out.send(from, { kind: "chain_request", fromVersion: longer.head.version + 1 });
+				break;
+			}
+			if (isVoted(link) && longer === chain && hasFinalized) break;
+			longer = longer.extend(link);
+		} catch (error) {
+			out.fault(blame(from, "federation.invalid_chain", `sent an invalid chain: ${messageOf(error)}`));
+			break;
+		}
+	}
+	return longer;
 }
 
 /** The last version that had the peer as a member; 0 if none. */

@@ -15,12 +15,13 @@ export async function openFederation(
 ) {
 	const append = async (kind: string, body: Uint8Array) =>
 		void journal.set(kind, [...(journal.get(kind) ?? []), body]);
+	const collection = () => ({ entries: () => [], put: async () => {} });
 	const options: FederationOptions = {
 		self: signingKeyFromSeed(seedOf(name)),
 		identitySeed: seedOf(name),
 		organization: name,
 		software: "althing 0.0.0",
-		store: { journal: { append }, audit: { append: async () => {} } } as unknown as Store,
+		store: { journal: { append }, audit: { append: async () => {} }, collection } as unknown as Store,
 		records: new Map(journal),
 		autoApproveMembers: true,
 		autoApproveJobs: false,
