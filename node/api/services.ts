@@ -29,6 +29,7 @@ import type { DiskService } from "./operations/disk.ts";
 import type { InboxService } from "./operations/inbox.ts";
 import type { MlflowService } from "./operations/mlflow.ts";
 import type { NodeService, PeerService } from "./operations/node.ts";
+import type { RecoveryService } from "./operations/recovery.ts";
 
 /**
  * The daemon implements these services, and tests pass fakes. Parameters arrive validated. A service throws
@@ -55,6 +56,7 @@ export interface Services {
 	readonly queries: QueryService;
 	readonly train: TrainService;
 	readonly budgets: BudgetService;
+	readonly recovery: RecoveryService;
 	readonly privacy: PrivacyService;
 	/** Loaded when first needed. */
 	readonly controls: () => Promise<ControlService>;

@@ -28,6 +28,7 @@ import { budgetEntry } from "./auditEntries.ts";
 import { BudgetClock, type BudgetTime } from "./budgetClock.ts";
 import { Commitments } from "./commitments.ts";
 import { BUDGET_KIND, budgetsIn, isChange } from "./ledgerRecords.ts";
+import { MissedCharges, UNKNOWN_SPLIT } from "./missedCharges.ts";
 
 /** The author of entries that no person made, such as charges, refunds and finalizations. */
 export const NODE = "node";
@@ -109,6 +110,7 @@ export interface JobSpending extends Readonly<Record<ChargeRequest["partition"],
 export class Budgets {
 	readonly ledger: BudgetLedger;
 	readonly commitments: Commitments;
+	readonly missed: MissedCharges;
 	readonly #options: BudgetsOptions;
 	readonly #clock: BudgetClock;
 	#earlier: ReturnType<NonNullable<BudgetsOptions["earlierSplits"]>> | undefined;
@@ -121,6 +123,13 @@ export class Budgets {
 		const { ledger, changes } = budgetsIn(options.condensed, options.records);
 		this.ledger = ledger;
 		this.commitments = new Commitments(ledger);
+		this.missed = new MissedCharges({
+			ledger,
+			changesOf: (account) => this.changesOf(account),
+			stamp: () => this.#stamp(NODE),
+			write: (entry) => this.#write(entry),
+			finalise: (chargeId) => this.finalise(chargeId),
+		});
 		const { nowMs = Date.now, monotonicMs = () => performance.now() } = options;
 		const { seenAt } = ledger;
 		this.#clock = new BudgetClock(seenAt === undefined ? undefined : Date.parse(seenAt), nowMs, monotonicMs);
@@ -135,8 +144,9 @@ export class Budgets {
 	 * Opens a new dataset's account with the configured limits, or assigns it the account of a dataset with the
 	 * same records. An existing account is kept.
 	 * @returns the account's name
-	 * @throws AlthingError `budget.account_exists` if an account of another kind has the name, or
-	 *   `data.several_budgets` if the name has its own account but the records belong to another
+	 * @throws AlthingError `budget.account_exists` if an account of another kind has the name,
+	 *   `data.several_budgets` if the name has its own account but the records belong to another, or as
+	 *   {@link MissedCharges.requireNoneUnclaimed}
 	 */
 	async openAccount(dataset: string, records?: SplitRecords): Promise<string> {
 		const named = this.ledger.account(dataset)?.id;
@@ -147,11 +157,14 @@ export class Budgets {
 				`The name ${dataset} has a privacy budget of its own, but its records belong to budget ${shared}. Nothing was registered. Use another name or, if the match is false, add it with \`--budget-of ${dataset} --reason TEXT\`.`,
 				{ accounts: [dataset, shared] },
 			);
+		const isUnclaimed = this.missed.isUnclaimed(dataset);
+		if (isUnclaimed && shared !== undefined && shared !== named) await this.missed.passOn(dataset, shared);
+		if ((named ?? shared) === undefined && records?.separate !== true)
+			this.missed.requireNoneUnclaimed(dataset);
+
 		// A name that has referred to a shared account cannot become an account's own name.
-		const leaves = records?.separate === true && named !== undefined && named !== dataset;
-		const wanted = leaves
-			? `${dataset.slice(0, MAX_NAME_CHARACTERS - OWN.length)}${OWN}`
-			: (shared ?? dataset);
+		const leaves = records?.separate === true && named !== undefined && named !== dataset && !isUnclaimed;
+		const wanted = leaves ? withSuffix(dataset, OWN) : (shared ?? dataset);
 		if (this.ledger.account(wanted)?.kind !== "dataset") await this.#openNew(wanted);
 		const { id: account, unit } = this.ledger.account(wanted)!;
 		// The unit comes first, so that a crash cannot leave a dataset with persons in an account for records.
@@ -162,23 +175,43 @@ export class Budgets {
 	}
 
 	/**
+	 * Gives an account to a dataset that a missed job has read, unless it has one. The account has another name, because
+	 * the records may turn out to belong to an existing one.
+	 * @throws AlthingError `budget.account_exists`
+	 */
+	async openUnclaimed(dataset: string): Promise<void> {
+		if (this.has(dataset)) return;
+
+		const account = unclaimedAccountOf(dataset);
+		if (this.ledger.account(account)?.kind !== "dataset") await this.#openNew(account);
+		await this.change({ type: "register", dataset, account, dealing: UNKNOWN_SPLIT }, NODE);
+	}
+
+	/**
 	 * Opens the next delivery account within a dataset's account, and returns its number.
+	 * @param modifiedMs the Unix time of the delivery's oldest file, if it is known
 	 * @throws AlthingError `budget.delegated`, `budget.bad_place`
 	 */
-	async openDelivery(account: string, composes: ChildrenRule): Promise<number> {
+	async openDelivery(account: string, composes: ChildrenRule, modifiedMs = Infinity): Promise<number> {
 		const number = deliveriesOf(this.ledger.account(account) ?? {}).length + 1;
 		await this.#carryOut({ type: "deliver", account, composes }, NODE);
+		await this.missed.extendTo(account, number, modifiedMs);
 		return number;
+	}
+
+	/** Opens the default parent of all datasets, unless it exists. */
+	async openOrganization(): Promise<void> {
+		if (this.has(ORGANIZATION)) return;
+
+		const organization = { type: "open", account: ORGANIZATION, kind: "organization" } as const;
+		const limits = forPeopleInSeveral(this.#options.defaults);
+		await this.change({ ...organization, ...limits, ...AS_USUAL, provisional: true }, NODE);
 	}
 
 	/** Opens a dataset's account under the organization's, which is opened with the first dataset. */
 	async #openNew(dataset: string): Promise<void> {
 		const { epsilon, delta } = this.#options.defaults;
-		if (!this.has(ORGANIZATION)) {
-			const organization = { type: "open", account: ORGANIZATION, kind: "organization" } as const;
-			const limits = forPeopleInSeveral({ epsilon, delta });
-			await this.change({ ...organization, ...limits, ...AS_USUAL, provisional: true }, NODE);
-		}
+		await this.openOrganization();
 		const isAbove = this.ledger.account(ORGANIZATION)?.kind === "organization";
 		const place = isAbove ? { parent: ORGANIZATION } : {};
 		const limits = { epsilonLimit: epsilon, deltaLimit: delta };
@@ -386,6 +419,9 @@ export class Budgets {
 		const note = () => this.#noteTime(this.#clock.read(), NODE);
 		const daily = setInterval(() => note().catch(onFailed), DAY_MS);
 		daily.unref();
+		// A node that is killed every day reaches neither the timer nor its stop.
+		const { seenAt } = this.ledger;
+		if (seenAt === undefined || this.time.trustedMs - Date.parse(seenAt) >= DAY_MS) note().catch(onFailed);
 		return () => {
 			clearInterval(daily);
 			return note();
@@ -590,6 +626,15 @@ export class Budgets {
 		const { wallMs, trustedMs } = this.#clock.read();
 		return { at: isoTime(Math.max(wallMs, trustedMs)), by };
 	}
+}
+
+/** Names the account of a dataset that a restored node first heard of from missed jobs. */
+export function unclaimedAccountOf(dataset: string): string {
+	return withSuffix(dataset, "-missed");
+}
+
+function withSuffix(name: string, suffix: string): string {
+	return `${name.slice(0, MAX_NAME_CHARACTERS - suffix.length)}${suffix}`;
 }
 
 function isoTime(ms: number): string {

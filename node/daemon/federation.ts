@@ -15,16 +15,19 @@ import { serveTime } from "../federation/memberClocks.ts";
 import type { Jobs } from "../jobs/jobs.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
 import type { Libp2pNetwork } from "../network/libp2p/index.ts";
+import type { Recovery } from "../recovery/recovery.ts";
 import { Keys } from "../threshold/keys.ts";
 import { KeyUses } from "../threshold/requests/keyUses.ts";
 import { SOFTWARE } from "../version.ts";
 import { MiB, type NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
 import { openJobs } from "./jobs.ts";
+import { openRecovery } from "./recovery.ts";
 
 export const KEYS_FOLDER = defineDataFile("keys", {
 	subject: "Key share",
-	advice: "The node gets a new share of the federation's key when the members reshare it.",
+	advice:
+		"The node gets a new share of the federation's key when the members reshare it. If the others hold too few shares, as in a federation of two, they make a new key, and files sealed to the old one cannot be opened.",
 });
 
 export interface Membership extends Part {
@@ -33,6 +36,7 @@ export interface Membership extends Part {
 	readonly keys: Keys;
 	readonly keyUses: KeyUses;
 	readonly offers: Offers;
+	readonly recovery: Recovery;
 	/** Returns undefined while this node is not a member. */
 	readonly federatedJobs: () => Jobs | undefined;
 }
@@ -41,6 +45,7 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 	const { config } = node;
 	const { checkpoints } = local.auditProofs;
 	const offers = await openOffers(node, local);
+	const recovery = await openRecovery(node, local, offers);
 	const jobs = new FederatedJobs(node, local, offers);
 	// A member's callbacks run before `Federation.open` resolves.
 	let opened: Federation | undefined;
@@ -67,6 +72,7 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 			node.metrics.charterVersion.set(version);
 			checkpoints.charterChanged();
 			offers.charterChanged();
+			recovery.charterChanged();
 			keys.charterChanged();
 			keyUses.charterChanged(version);
 			jobs.current?.watch.charterChanged();
@@ -78,11 +84,13 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 			await keys.open(network, joined);
 			await keyUses.open(network, joined);
 			serveTime(network, node.clock.nowMs);
+			await recovery.attach(network, joined);
 			await jobs.start(network, joined, keyUses);
 		},
 		onLeft: async () => {
 			checkpoints.detach();
 			offers.detach();
+			recovery.detach();
 			await keyUses.stop();
 			await keys.leave();
 			await jobs.leave();
@@ -90,6 +98,7 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 		onFatal: node.fail,
 	});
 	opened = federation;
+	await recovery.follow(federation);
 	const federationCommands: FederationCommands = new FederationCommands(federation, {
 		self: node.self,
 		store: local.store,
@@ -104,8 +113,10 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 		keys,
 		keyUses,
 		offers,
+		recovery,
 		federatedJobs: () => jobs.current,
 		async stop() {
+			await recovery.stop();
 			await jobs.stop();
 			await offers.stop();
 			await keyUses.stop();

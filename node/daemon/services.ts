@@ -14,7 +14,6 @@ import { Reports } from "../compliance/reporting/reports.ts";
 import { Curves } from "../curves/curves.ts";
 import { clusterChecks, withoutCause } from "../data/cluster/checks.ts";
 import type { Federation } from "../federation/federation.ts";
-import { NamedBudgets } from "../federation/namedBudgets.ts";
 import { rosterOf } from "../federation/roster.ts";
 import { Inbox } from "../inbox/inbox.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
@@ -24,6 +23,8 @@ import { isolationChecks } from "../monitoring/isolationChecks.ts";
 import { Resources } from "../monitoring/resources.ts";
 import { declareState } from "../monitoring/scrape.ts";
 import { CERTIFICATE_CHECK, certificateChecks, proxyChecks } from "../outbound/checks.ts";
+import { lapsedApprovalChecks, recoveryChecks } from "../recovery/checks.ts";
+import { ConfirmedBudgets } from "../recovery/confirmedBudgets.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
@@ -54,7 +55,7 @@ export function servicesOf(
 	let jobReports: ReturnType<Services["jobReports"]> | undefined;
 	const { store, pool, auditProofs, trainers, jobs } = parts;
 	const { datasets, budgets, models, privacy, tuning, forecastThread, approvals, curves } = parts.data;
-	const { federation, federationCommands, keys, keyUses: openings } = parts.membership;
+	const { federation, federationCommands, keys, keyUses: openings, recovery } = parts.membership;
 	const status = async () => statusOf(node, federation, jobs);
 	const resources = new Resources({ directory, pool, budgets, federation, threads: config.training.threads });
 	const forecasts = new Forecasts({ store, datasets, jobs, thread: forecastThread });
@@ -124,8 +125,9 @@ export function servicesOf(
 		}),
 		queries: new Queries({ store, pool: () => pool, datasets, budgets, policy: config.policy }),
 		train: new TrainAccounts({ self, config, store, pool, datasets, budgets }),
-		budgets: new NamedBudgets(
-			{ budgets, store, key: self, jobs, audits },
+		recovery,
+		budgets: new ConfirmedBudgets(
+			{ budgets, store, key: self, recovery, jobs, audits },
 			{
 				organizations: () => new Map([...parts.data.formerJobs.names, ...federation.organizations()]),
 				roster: () => (federation.chain === undefined ? [] : rosterOf(federation.chain.head)),
@@ -189,6 +191,8 @@ async function examined(
 		isolation,
 		key: keys.status,
 		warnings: [
+			...recoveryChecks(await parts.membership.recovery.show()),
+			...lapsedApprovalChecks(parts.data.approvals, ledger),
 			...(await expiries
 				.list()
 				// That certificate has a check of its own.

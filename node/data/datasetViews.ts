@@ -12,6 +12,7 @@ import type { JsonObject } from "../api/common.ts";
 import type { Dataset, DatasetDetail } from "../api/data/datasets.ts";
 import type { DeliveryView } from "../api/data/deliveries.ts";
 import { deliveryBalance } from "../budget/accountView.ts";
+import { unclaimedAccountOf } from "../budget/budgets.ts";
 import { exactSizes, publicSizes } from "./publicSize.ts";
 import { locationOf, mappingOf, type RegisteredDataset, trainerOf } from "./registered.ts";
 import { reportOf } from "./report.ts";
@@ -168,6 +169,8 @@ function uncomparedWarning(dataset: RegisteredDataset): string[] {
 
 function budgetWarning(dataset: RegisteredDataset): string[] {
 	const { name, account, overlaps, isAlike, budgetChosen, description } = dataset;
+	if (account === unclaimedAccountOf(name))
+		return [`Its budget ${account} counts the jobs that read it between this node's backup and its restore.`];
 	if (budgetChosen)
 		return [
 			`The operator assigned it to budget ${account ?? name}. That budget does not count what other budgets spend on the same records.`,

@@ -106,7 +106,9 @@ export class NamedBudgets extends LocalBudgetService {
 	#analystNamed(name: string): string {
 		const { organizations, roster, tokens } = this.#names;
 		const present = new Map(roster?.().map(({ peer, about }) => [peer, about]));
-		const members = [...organizations()].map(([peer, organization]) => ({
+		// A limit belongs to a member's latest identity.
+		const seats = [...organizations()].filter(([peer]) => this.#parts.budgets.ledger.seatOf(peer) === peer);
+		const members = seats.map(([peer, organization]) => ({
 			peer,
 			organization,
 			about: present.get(peer) ?? (roster && "former member"),

@@ -37,7 +37,7 @@ export interface Keystore {
 export const KEYSTORE_FILE = defineDataFile("keystore", {
 	subject: "Identity",
 	advice:
-		"The node has a new peer id. Limits that you or other members set for the former one with `althing budget limit` must be set again.",
+		"The node has a new peer id. With its seat, it takes over every `althing budget limit` on the former one, and what that has spent. Other members' standing approvals do not pass on.",
 });
 const CHANGE_LOCK = defineDataFile("keystore.lock", "discard");
 

@@ -42,7 +42,7 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 		["data", "budget", "federation", "threshold", "models", "trainers"],
 		["jobs"],
 		["analysis", "curves", "schedules"],
-		["compliance", "disk", "integrations", "inbox", "approvals", "monitoring"],
+		["compliance", "disk", "integrations", "inbox", "approvals", "monitoring", "recovery"],
 		["rpc", "cli", "daemon", "backup", "index.ts"],
 	],
 };

@@ -12,6 +12,7 @@ import {
 	privacyUnitSchema,
 } from "../../../src/privacy/budget/records.ts";
 import type { CallContext } from "../call.ts";
+import { recovery } from "../operations/recovery.ts";
 
 const time = z.iso.datetime();
 const count = z.int().nonnegative();
@@ -124,9 +125,19 @@ export const budgetQuery = z
 		error: "requires `dataset`",
 	});
 
+export const budgetUnfreezing = z.strictObject({
+	account: accountName,
+	force: z
+		.boolean()
+		.optional()
+		.describe("After a restore: even if a member has not reported the missed jobs"),
+});
+
 export const unfrozenAccount = budgetAccount.extend({
 	/** Present if the freeze was a restore's: what the ledger lacks, and what to do about it. */
 	notice: z.string().optional(),
+	/** Present if the restored node takes its former seat: what was charged, and who had reported. */
+	missed: recovery.optional(),
 });
 
 const keptDelta = delta.optional().describe("Defaults to the account's current delta");
@@ -268,6 +279,7 @@ export type Budget = z.infer<typeof budget>;
 export type BudgetQuery = z.infer<typeof budgetQuery>;
 export type BudgetLimits = z.infer<typeof budgetLimits>;
 export type BudgetDelegation = z.infer<typeof budgetDelegation>;
+export type BudgetUnfreezing = z.infer<typeof budgetUnfreezing>;
 export type UnfrozenAccount = z.infer<typeof unfrozenAccount>;
 export type BudgetOpening = z.infer<typeof budgetOpening>;
 export type BudgetTransfer = z.infer<typeof budgetTransfer>;
@@ -294,7 +306,7 @@ export interface BudgetService {
 	delegate(params: BudgetDelegation, context: CallContext): Promise<BudgetAccount>;
 	transfer(params: BudgetTransfer, context: CallContext): Promise<BudgetAccount[]>;
 	freeze(params: { account: string; reason: string }, context: CallContext): Promise<BudgetAccount>;
-	unfreeze(params: { account: string }, context: CallContext): Promise<UnfrozenAccount>;
+	unfreeze(params: BudgetUnfreezing, context: CallContext): Promise<UnfrozenAccount>;
 	expire(params: { account: string; expiresAt: string }, context: CallContext): Promise<BudgetAccount>;
 	renew(params: { account: string }, context: CallContext): Promise<BudgetAccount>;
 	/** Omitting `epsilon` removes the analyst's limit. */

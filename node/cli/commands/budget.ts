@@ -8,8 +8,10 @@ import type { Budget, BudgetAccount } from "../../api/data/budget.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { parseDelta, parseInteger, parsePositive, parseTime } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
+import { confirmOnTerminal, isAttended } from "../common/prompt.ts";
 import type { Bind } from "../common/session.ts";
 import { figure, peoplesRound, printable, shortId, table, timeText } from "../common/text.ts";
+import { beforeUnfreezingText, catchUpText, missedText } from "../operations/missedText.ts";
 import { registerBudgetProof } from "./budgetProof.ts";
 import { registerBudgetReview } from "./budgetReview.ts";
 
@@ -176,12 +178,35 @@ function registerAccounts(budget: Command, bind: Bind): void {
 		},
 	);
 
+	bind<{ force?: true }>(
+		budget
+			.command("unfreeze <account>")
+			.description("allow charges to a frozen account again")
+			.option("--force", "after a restore: even if a member has not reported the jobs since the backup"),
+		async ({ client, out }, [account = ""], { force }) => {
+			const node = await client();
+			const seen = isAttended(out) ? await node.call("budget.missed", {}) : undefined;
+			const isShown = seen?.frozen.includes(account) === true;
+			if (isShown) {
+				await out.write(`${missedText(seen, out)}\n\n${beforeUnfreezingText(seen)}\n\n`);
+				if (force || seen.stage === "collected")
+					await confirmOnTerminal(out, `Unfreeze ${printable(account)}?`);
+			}
+
+			const unfrozen = await node.call("budget.unfreeze", { account, ...(force && { force }) });
+			const { missed, notice } = unfrozen;
+			const before = missed === undefined || isShown ? "" : `${missedText(missed, out)}\n\n`;
+			out.result(unfrozen, () => before + accountTable([unfrozen], out));
+			if (notice !== undefined) out.note(notice);
+		},
+	);
+
 	bind(
-		budget.command("unfreeze <account>").description("allow charges to a frozen account again"),
-		async ({ client, out }, [account = ""]) => {
-			const unfrozen = await (await client()).call("budget.unfreeze", { account });
-			changed(out, unfrozen);
-			if (unfrozen.notice !== undefined) out.note(unfrozen.notice);
+		budget
+			.command("missed")
+			.description("after a restore, show the jobs that members have reported and their charges"),
+		async ({ client, out }) => {
+			out.result(await (await client()).call("budget.missed", {}), (view) => catchUpText(view, out));
 		},
 	);
 

@@ -1,9 +1,10 @@
 /** The commands that work on a data directory's files: `backup`, `restore` and `passphrase change`. */
 import type { Command } from "commander";
 import type { BackupMade } from "../../backup/backup.ts";
-import type { Restored } from "../../backup/restore.ts";
 import type { Bind } from "../common/session.ts";
-import { bytesText, fields, printable, timeText } from "../common/text.ts";
+import { bytesText, printable, timeText } from "../common/text.ts";
+import { waitOption } from "../common/waiting.ts";
+import type { RestoreOptions } from "../operations/restoring.ts";
 
 export function registerRecovery(program: Command, bind: Bind): void {
 	bind(
@@ -18,19 +19,19 @@ export function registerRecovery(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ passphraseFile?: string }>(
+	bind<RestoreOptions>(
 		program
 			.command("restore <backup>")
 			.description("create a node from a backup, with a new identity and frozen budgets")
 			.option(
 				"--passphrase-file <file>",
 				"passphrase that unlocks the backup (default: ALTHING_PASSPHRASE or a prompt)",
-			),
-		async ({ dataDirectory, out }, [backup = ""], options) => {
-			const { readPassphrase } = await import("../../keystore/passphrase.ts");
-			const { restore } = await import("../../backup/restore.ts");
-			const passphrase = await readPassphrase({ file: options.passphraseFile });
-			out.result(await restore({ backup, dataDirectory, passphrase }), restoredText);
+			)
+			.option("--start", "also start the node in the background, and wait until it is back in its federation")
+			.addOption(waitOption("the other members with --start (default: no limit)")),
+		async (session, [backup = ""], options) => {
+			const { restoreNode } = await import("../operations/restoring.ts");
+			await restoreNode(session, backup, options);
 		},
 	);
 
@@ -77,35 +78,5 @@ function backupText({ directory, takenAt, sizeBytes, isLogged, otherFiles }: Bac
 		...(isLogged
 			? []
 			: ["The audit log will not record this backup, because the data directory is not writable."]),
-	].join("\n");
-}
-
-function restoredText({ dataDirectory, takenAt, peer, formerPeer, frozen, losses }: Restored): string {
-	return [
-		fields([
-			["data directory", dataDirectory],
-			["backup time", timeText(takenAt)],
-			["peer id", peer],
-			["formerly", formerPeer],
-			[
-				"frozen budgets",
-				frozen.length === 0 ? "there are no budgets" : `${frozen.join(", ")}, and all below`,
-			],
-		]),
-		"",
-		"Datasets, models, budgets, the audit log and the results of finished jobs are back. These differ:",
-		fields(losses.map(({ subject, advice }) => [`  ${subject}`, advice])),
-		"",
-		"This node starts with the backup's passphrase. If you changed it since, run althing passphrase change again.",
-		"This node does not know what happened after the backup. Next:",
-		"  1. Run althing start. Have another member expel the former peer and invite you, and join again.",
-		"  2. Repeat every later erasure, removal of a dataset, freeze, lowered limit and change to node.yaml.",
-		"  3. Lower each budget by the epsilon and delta spent since (althing budget set). Lower",
-		"     policy.exactResultsPerYear and policy.keysQueriedPerYear by what was answered since.",
-		...(frozen.length === 0
-			? []
-			: [
-					`  4. Run althing budget unfreeze ${printable(frozen[0] ?? "")}. Until then, no job reads your records.`,
-				]),
 	].join("\n");
 }

@@ -10,7 +10,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 	status: ["status", "status --json"],
 	doctor: ["doctor"],
 	backup: ["backup /mnt/backups/monday"],
-	restore: ["restore /mnt/backups/monday --passphrase-file ~/passphrase"],
+	restore: ["restore /mnt/backups/monday --start --passphrase-file ~/passphrase"],
 	dashboard: ["dashboard", "dashboard --url https://node.example.org:8443 --token-file ann.token"],
 	"token create": ["token create ann --role data_scientist"],
 	relay: ["relay --announce /dns4/relay.example.org/tcp/443/wss --print-address"],

@@ -194,7 +194,8 @@ async function commitDelivery(
 	const inherited = (known ?? declared).accounts;
 	const hasNewAccount = inherited.length === 0;
 	const composes = read.isDisjoint ? "disjoint" : "sequential";
-	const accounts = hasNewAccount ? [await budgets.openDelivery(account, composes)] : inherited;
+	const modifiedMs = filesOf(read).reduce((oldest, file) => Math.min(oldest, file.modifiedMs), Infinity);
+	const accounts = hasNewAccount ? [await budgets.openDelivery(account, composes, modifiedMs)] : inherited;
 	if (known?.mayChangeSides || !keepsSides(draft, dataset)) {
 		const dealing = splitIdOf({ ...dataset, revision: toHex(randomBytes(8)) });
 		await budgets.openAccount(dataset.name, { dealing });
@@ -218,6 +219,7 @@ async function commitDelivery(
 		summary: report.summary,
 		warnings: [
 			...report.warnings,
+			...(hasNewAccount ? budgets.missed.deliveryNotices(account, accounts[0]!) : []),
 			...shared,
 			...(known?.warnings ?? []),
 			...(change === "corrected" ? correctionWarnings(draft.replaced, related) : []),

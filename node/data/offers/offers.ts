@@ -1,7 +1,7 @@
 /** Dataset discovery: connects protocols/offers to the network, this organization's datasets and the RPC. */
 
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { CharterChain } from "../../../protocols/federation/index.ts";
 import { OfferExchange, type OffersChanged } from "../../../protocols/offers/exchange.ts";
@@ -90,6 +90,24 @@ export class Offers implements OfferService {
 		await publications.add(name, this.#chain.federationId, actorOf(caller));
 		this.#publishOwn();
 		return { name, schema: sharedSchema(description) };
+	}
+
+	/** Returns the datasets whose publication a restore has suspended. */
+	suspended(): string[] {
+		return this.#options.publications.suspendedIn(this.#chain?.federationId);
+	}
+
+	/** Publishes them again. */
+	async resume(): Promise<void> {
+		const { publications, log } = this.#options;
+		const { federationId = "" } = this.#chain ?? {};
+		for (const name of this.suspended()) {
+			await publications.add(name, federationId, undefined).catch((error: unknown) => {
+				if (!hasCode(error, "offers.past_limit")) throw error;
+				log.warn({ dataset: name, err: error }, "could not publish the schema again");
+			});
+		}
+		this.#publishOwn();
 	}
 
 	async unpublish({ name }: { name: string }, { caller }: CallContext): Promise<void> {

@@ -9,11 +9,18 @@ import type { Collection, Store } from "../../store/index.ts";
 import type { Datasets } from "../datasets.ts";
 
 /** Consent covers one registration and one federation, so it does not pass to a dataset that reuses the name. */
-const consentSchema = z.strictObject({ addedAt: z.string(), federationId: z.string() });
+const consentSchema = z.strictObject({
+	addedAt: z.string(),
+	federationId: z.string(),
+	/** Set by a restore, because the consent may have been withdrawn after the backup. */
+	isSuspended: z.literal(true).optional(),
+});
 type Consent = z.infer<typeof consentSchema>;
 const PUBLICATIONS = defineCollection("publications", consentSchema, {
 	subject: "Published schemas",
-	advice: "Publish them again with `althing data publish`.",
+	advice:
+		"They return when the node has its seat back and you unfreeze its budgets. If it joins as a new member, run `althing data publish`.",
+	keepAs: (consent) => ({ ...consent, isSuspended: true as const }),
 });
 
 export class Publications {
@@ -46,11 +53,21 @@ export class Publications {
 	}
 
 	offersTo(federationId: string | undefined): OfferList {
+		return this.#offers(federationId, false);
+	}
+
+	/** Returns the datasets that the node had published before it was restored, and still has. */
+	suspendedIn(federationId: string | undefined): string[] {
+		return [...this.#offers(federationId, true).keys()];
+	}
+
+	#offers(federationId: string | undefined, areSuspended: boolean): OfferList {
 		return new Map(
 			[...this.#consents].flatMap(([name, consent]) => {
 				const dataset = this.#datasets.get(name);
 				const isOffered = dataset?.addedAt === consent.addedAt && consent.federationId === federationId;
-				return isOffered ? [[name, dataset.description] as const] : [];
+				const isWanted = (consent.isSuspended === true) === areSuspended;
+				return isOffered && isWanted ? [[name, dataset.description] as const] : [];
 			}),
 		);
 	}

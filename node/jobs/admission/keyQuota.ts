@@ -36,6 +36,10 @@ export interface KeyQuotaOptions {
 	readonly store: Pick<Store, "collection" | "audit">;
 	readonly budgets: { readonly ledger: Pick<BudgetLedger, "account"> };
 	readonly policy: KeyPolicy;
+	/** The jobs that went on after the backup of a restored node. They count with the most keys that they allow. */
+	readonly former?: {
+		withMissedKeys(): readonly { jobId: string; dataset: string; keys: number; countedMs: number }[];
+	};
 }
 
 interface KeyPolicy {
@@ -140,10 +144,13 @@ export class KeyQuota {
 
 	#used(account: string): number {
 		const sinceMs = Date.now() - YEAR_MS;
-		let keys = 0;
-		for (const job of this.#jobs.values())
-			if (job.account === account && job.countedMs >= sinceMs) keys += job.keys;
-		return keys;
+		const byJob = new Map<string, number>();
+		for (const [jobId, job] of this.#jobs)
+			if (job.account === account && job.countedMs >= sinceMs) byJob.set(jobId, job.keys);
+		for (const { jobId, dataset, keys, countedMs } of this.#options.former?.withMissedKeys() ?? [])
+			if (this.#accountOf(dataset) === account && countedMs >= sinceMs)
+				byJob.set(jobId, Math.max(keys, byJob.get(jobId) ?? 0));
+		return [...byJob.values()].reduce((sum, keys) => sum + keys, 0);
 	}
 
 	#of({ jobId, spec }: CountedJob): JobKeys {

@@ -15,10 +15,12 @@ import {
 	budgetStatementRequest,
 	budgetTime,
 	budgetTransfer,
+	budgetUnfreezing,
 	statedBudget,
 	unfrozenAccount,
 } from "../../api/data/budget.ts";
 import { lowerTotalNotes } from "../../api/data/lowerTotals.ts";
+import { recovery } from "../../api/operations/recovery.ts";
 import { defineMethod } from "../registry.ts";
 
 const everybody = ["data_scientist", "privacy_officer", "auditor"] as const;
@@ -118,10 +120,19 @@ export const budgetMethods = [
 		name: "budget.unfreeze",
 		summary: "Allow charges to a frozen account again",
 		roles: ["privacy_officer"],
-		params: z.strictObject({ account }),
+		params: budgetUnfreezing,
 		result: unfrozenAccount,
-		errors: ["budget.not_found"],
+		errors: ["budget.not_found", "budget.reports_missing"],
 		handler: (context, params) => context.services.budgets.unfreeze(params, context),
+	}),
+	defineMethod({
+		name: "budget.missed",
+		summary:
+			"After a restore, show who has reported the jobs since the backup, and what was charged for them",
+		roles: ["privacy_officer", "auditor"],
+		params: z.strictObject({}),
+		result: recovery,
+		handler: (context) => context.services.recovery.show(),
 	}),
 	defineMethod({
 		name: "budget.expire",

@@ -33,4 +33,24 @@ export const nodeEntries = {
 		.describe(
 			"This node was restored from a backup. Earlier entries are the former node's, up to the backup.",
 		),
+	"backup.member_reported": z
+		.object({ member: label, jobs: count, restoredAt: z.iso.datetime().optional(), unreadableRecords: count })
+		.describe("A member has reported all jobs of this node's former identities that it knows of."),
+	"backup.job_missed": z
+		.object({
+			name: label,
+			reportedBy: label,
+			/** The charges for what the backup lacked of its whole cost. */
+			chargeIds: z.array(label),
+			exact: z.boolean(),
+			/** The most that the job allows. */
+			keysQueried: count,
+		})
+		.describe("A job went on after the backup, and now counts toward the budgets and yearly limits."),
+	"backup.confirmed": z
+		/** Unless it was `complete`, the person overrode missing reports or charges. */
+		.object({ account: label, complete: z.boolean(), unreported: z.array(label) })
+		.describe(
+			"A person accepted what a restored node has charged for missed jobs, to unfreeze this account.",
+		),
 };

@@ -406,6 +406,9 @@ export function fakeServices(): Fakes {
 		curves: fake(),
 		mlflow: async () => fake(),
 		tuning: fake(),
+		recovery: {
+			show: async () => ({ stage: "none", frozen: [], members: [], jobs: [], unregistered: [], schemas: [] }),
+		},
 		budgets: fake({
 			show: async ({ dataset: name }) => {
 				if (name !== undefined && name !== budget.dataset) throw notFound("budget", name);

@@ -30,6 +30,8 @@ export const SCHEMAS = {
 	"absence answer": ["node/jobs/runtime/absences.ts", "answerSchema"],
 	"error report": ["node/jobs/runtime/trainerErrors.ts", "reportSchema"],
 	offers: ["protocols/offers/messages.ts", "offerMessageSchema"],
+	"missed jobs question": ["protocols/recovery/messages.ts", "questionSchema"],
+	"missed jobs answer": ["protocols/recovery/messages.ts", "answerSchema"],
 	"offered schema": ["src/data/schema.ts", "registeredSchemaShape"],
 } as const;
 

@@ -30,6 +30,25 @@ afterEach(async () => {
 	await rm(directory, { recursive: true });
 });
 
+it("counts the keys that a restored node may have answered, once for each job and for a year", async () => {
+	await (await run("begun")).ask(list(10));
+	const missed = (jobId: string, dataset: string, keys: number, ageDays = 0) => ({
+		...{ jobId, dataset, keys },
+		countedMs: Date.now() - ageDays * 86_400_000,
+	});
+	const former = {
+		withMissedKeys: () => [
+			missed("begun", "registry", 30),
+			missed("later", "registry", 60, 364),
+			missed("old", "registry", 500, 366),
+			missed("elsewhere", "other", 500),
+		],
+	};
+	const ledger = { account: () => undefined };
+	quota = new KeyQuota({ store, budgets: { ledger }, policy: { exactResultsPerYear: 1 }, former });
+	expect(await quota.keysThisYear("registry")).toBe(90);
+});
+
 const jobOf = (jobId: string, set = "registry") => ({ jobId, spec: { data: { set } } });
 const list = (keys: number, id = "list") => ({ id, keys, maximumKeys: keys });
 

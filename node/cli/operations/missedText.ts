@@ -1,0 +1,71 @@
+/** What a restored node has learned of the time after its backup, as text. */
+import type { MissedJob, RecoveryView } from "../../api/operations/recovery.ts";
+import type { Output } from "../common/output.ts";
+import { printable, quoted, shortId, table, timeText } from "../common/text.ts";
+
+const NO_SUCCESSOR = "This node has not taken a former seat after a restore, so no member reports to it.";
+
+export const NEW_BACKUP = "Make a new backup now: an earlier one cannot give the seat back a second time.";
+
+/** Returns who has reported, and what was charged. */
+export function missedText(view: RecoveryView, { colors }: Pick<Output, "colors">): string {
+	const { stage, request, takenAt = "", members, jobs, unregistered } = view;
+	if (stage === "none") return NO_SUCCESSOR;
+	if (request !== undefined) return printable(`No member has reported: ${request.detail}. ${request.remedy}`);
+
+	const reports = members.map(({ organization, reported, remark }) =>
+		[`${organization} has ${reported ? "reported" : "not reported yet"}.`, remark].filter(Boolean).join(" "),
+	);
+	const rows = jobs.map((job) => [shortId(job.id), job.name, job.dataset, costText(job)]);
+	const remarks = [
+		...jobs.flatMap(({ id, problem }) =>
+			problem ? `Job ${shortId(id)} is not charged yet. ${problem}` : [],
+		),
+		...unregistered.map(
+			(name) =>
+				`Dataset ${name} is not in the backup. Add it again under that name, which keeps its spending.`,
+		),
+	];
+	return [
+		reports.map(printable).join("\n"),
+		`Jobs after the backup of ${timeText(takenAt)}:\n${table(["JOB", "NAME", "DATASET", "CHARGED"], rows, "None was reported.", colors.bold)}`,
+		remarks.map(printable).join("\n"),
+	]
+		.filter(Boolean)
+		.join("\n\n");
+}
+
+/** Returns what a person must do and know before lifting the restore's freeze. */
+export function beforeUnfreezingText({ schemas }: RecoveryView): string {
+	return [
+		"Only you know the rest. Before you unfreeze:",
+		"  - Repeat every later delivery, erasure, removal of a dataset, freeze, lowered limit and change to node.yaml.",
+		"  - Lower the limits by what your own jobs and queries have spent since (althing budget set).",
+		"  - Compare the list with your own records, because a member can withhold a job.",
+		...(schemas.length === 0
+			? []
+			: [`Unfreezing publishes these schemas again: ${printable(schemas.join(", "))}.`]),
+	].join("\n");
+}
+
+export function unfreezeCommands(frozen: readonly string[]): string {
+	return frozen.map((account) => `althing budget unfreeze ${printable(quoted(account))}`).join("; ");
+}
+
+/** Returns {@link missedText} with the next step, if one is due. */
+export function catchUpText(view: RecoveryView, out: Pick<Output, "colors">): string {
+	const text = missedText(view, out);
+	if (view.stage !== "collected" || view.frozen.length === 0) return text;
+	return `${text}\n\n${beforeUnfreezingText(view)}\n\nNo job reads your records until you run: ${unfreezeCommands(view.frozen)}\n${NEW_BACKUP}`;
+}
+
+function costText({ epsilon, delta, begunBeforeBackup, exact, keysQueried, problem }: MissedJob): string {
+	if (problem !== undefined) return "not yet";
+
+	const parts = [
+		epsilon !== undefined && `${begunBeforeBackup ? "the rest of " : ""}epsilon ${epsilon} at delta ${delta}`,
+		exact && "an exact result",
+		keysQueried && `${keysQueried} keys`,
+	];
+	return parts.filter(Boolean).join(", ") || "nothing";
+}

@@ -1,0 +1,69 @@
+/** The budget service of a node that may be a successor, where lifting the restore's freeze confirms the catch-up. */
+import { AlthingError } from "../../crypto/error.ts";
+import { actorOf, type CallContext } from "../api/call.ts";
+import type { BudgetUnfreezing, UnfrozenAccount } from "../api/data/budget.ts";
+import type { RecoveryView } from "../api/operations/recovery.ts";
+import { type KnownNames, NamedBudgets, type NamedBudgetsOptions } from "../federation/namedBudgets.ts";
+import type { Recovery } from "./recovery.ts";
+
+const OWN_SPENDING =
+	"No member knows this organization's own jobs and queries after the backup. Unless you have done so, lower the limits by their cost (`althing budget set`).";
+
+interface Options extends NamedBudgetsOptions {
+	readonly recovery: Pick<Recovery, "show" | "chargeReported" | "resumeOffers">;
+}
+
+export class ConfirmedBudgets extends NamedBudgets {
+	readonly #options: Options;
+
+	constructor(options: Options, names: KnownNames) {
+		super(options, names);
+		this.#options = options;
+	}
+
+	/** @throws AlthingError `budget.reports_missing` */
+	override async unfreeze(
+		{ account, force }: BudgetUnfreezing,
+		context: CallContext,
+	): Promise<UnfrozenAccount> {
+		const { recovery, budgets, store } = this.#options;
+		const { id = account } = budgets.ledger.account(account) ?? {};
+		if (!(await recovery.show()).frozen.includes(id)) return super.unfreeze({ account }, context);
+
+		await recovery.chargeReported();
+		const view = await recovery.show();
+		const isComplete = view.stage === "collected";
+		if (!isComplete && force !== true)
+			throw new AlthingError(
+				"budget.reports_missing",
+				`The budget stays frozen, because ${whatIsMissing(view)}. This node may have spent more than its ledger shows. Wait, or lower the limits by what is missing and pass --force.`,
+				{ account: id },
+			);
+
+		const unreported = view.members.flatMap(({ peer, reported }) => (reported ? [] : peer));
+		const facts = { account: id, complete: isComplete, unreported };
+		await store.audit.append({ type: "backup.confirmed", actor: actorOf(context.caller), facts });
+		const unfrozen = await super.unfreeze({ account }, context);
+		await recovery.resumeOffers();
+
+		const notice = [
+			OWN_SPENDING,
+			!isComplete && "Jobs that members report later are still charged, even past the limit.",
+			view.stage !== "awaiting_seat" &&
+				"Make a new backup now: an earlier one cannot give the seat back a second time.",
+			view.schemas.length > 0 && `These schemas are published again: ${view.schemas.join(", ")}.`,
+		];
+		return { ...unfrozen, missed: view, notice: notice.filter(Boolean).join(" ") };
+	}
+}
+
+/** Returns a clause about a catch-up that is not complete. */
+export function whatIsMissing({ stage, members, jobs }: RecoveryView): string {
+	if (stage === "awaiting_seat") return "the other members have yet to approve this node's return";
+
+	const silent = members.flatMap(({ organization, reported }) => (reported ? [] : organization));
+	if (silent.length > 0)
+		return `${silent.join(", ")} ${silent.length === 1 ? "has" : "have"} not reported the jobs after the backup`;
+	const uncharged = jobs.flatMap(({ id, problem }) => (problem === undefined ? [] : id.slice(0, 12)));
+	return `${uncharged.length === 1 ? "job" : "jobs"} ${uncharged.join(", ")} could not be charged yet`;
+}

@@ -1,0 +1,196 @@
+/** A member loses its disk twice, and catches up on what it did after each backup. */
+import { readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { parse } from "yaml";
+import { addDataset } from "../../node/cli/data/addDataset.ts";
+import { until } from "../../testnet/deadline.ts";
+import { killNodesIn } from "../backgroundNodes.ts";
+import { runCli, startCli } from "../node/cli/cli.ts";
+import { Fleet, type FleetNode } from "./fleet.ts";
+
+vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+
+const SET = "simulated-trial";
+const NAMES = ["North Clinic", "Harbor Hospital", "Lakeside"];
+const fileOf = (path: string) => readFile(join(import.meta.dirname, "../..", path));
+const STUDY = { ...parse(String(await fileOf("configs/jobs/study.yaml"))), name: "survival" };
+const count = (name: string) => ({
+	name,
+	technique: "query",
+	data: { set: SET },
+	query: { kind: "count", privacy: { epsilon: 1, delta: 1e-6 } },
+});
+const MODEL = {
+	name: "risk",
+	technique: "federated_learning",
+	data: { set: SET },
+	model: { kind: "softmax_regression" },
+	training: { algorithm: "fedsgd", rounds: 2, serverLearningRate: 1, expectedBatch: 200 },
+	privacy: { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6, samplingRate: 0.3, clippingNorm: 1 },
+};
+
+let fleet: Fleet;
+let [north, harbor, lakeside] = [] as unknown as [FleetNode, FleetNode, FleetNode];
+let spentBeforeLoss: number;
+
+beforeAll(async () => {
+	fleet = await Fleet.start(3, (index) => ({
+		organization: NAMES[index]!,
+		policy: index === 1 ? { exactResultsPerYear: 1 } : {},
+	}));
+	[north, harbor, lakeside] = [fleet.node(0), fleet.node(1), fleet.node(2)];
+	await fleet.found({
+		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
+		dataRequirements: { minimumRecords: 10 },
+	});
+	const [header, ...lines] = String(gunzipSync(await fileOf(`data/${SET}.csv.gz`)))
+		.trim()
+		.split("\n");
+	for (const [index, node] of fleet.nodes.entries()) {
+		const path = join(fleet.base, `trial-${index}.csv`);
+		await writeFile(path, `${[header, ...lines.filter((_, row) => row % 3 === index)].join("\n")}\n`);
+		await addDataset(node.client, { name: SET, path, description: SET });
+	}
+
+	await harbor.call("data.publish", { name: SET, accept: true });
+	await north.call("budget.limit", { account: SET, analyst: "Harbor Hospital", epsilon: 1.3 });
+	const terms = {
+		dataset: SET,
+		columns: "all",
+		techniques: ["query"],
+		epsilon: 1,
+		until: "2099-01-01",
+	} as const;
+	await north.call("approval.grant", { purpose: "Counts", members: ["Harbor Hospital"], ...terms } as never);
+	await completed(north, count("before"));
+	await althing(harbor, "backup", join(fleet.base, "backup"));
+
+	await completed(harbor, count("patients"));
+	for (const spec of [MODEL, STUDY]) await completed(north, spec);
+	spentBeforeLoss = await spentAtHarbor();
+});
+
+afterAll(async () => {
+	if (fleet !== undefined) killNodesIn(fleet.base);
+	await fleet?.end();
+});
+
+async function completed(submitter: FleetNode, spec: object): Promise<void> {
+	const { id } = await submitter.call("job.submit", { spec: spec as never });
+	await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
+}
+
+async function althing(node: FleetNode, ...args: string[]): Promise<string> {
+	const { code, stdout, stderr } = await runCli(["--data-dir", node.directory, ...args]);
+	expect(code, stderr).toBe(0);
+	return stdout;
+}
+
+async function spentAtHarbor(): Promise<number> {
+	return (await harbor.call("budget.show", {})).budgets[0]!.epsilonSpent!;
+}
+
+/** Returns the arguments that restore it. */
+async function loseDisk(backup: string): Promise<string[]> {
+	await harbor.kill();
+	await rm(harbor.directory, { recursive: true });
+	return ["restore", join(fleet.base, backup), "--passphrase-file", harbor.passphraseFile];
+}
+
+async function approve(member: FleetNode): Promise<string> {
+	const { requestId } = await member.until(
+		"the request",
+		async () => (await member.call("federation.pending", {})).pending[0],
+	);
+	await member.call("federation.approve", { requestId });
+	return requestId;
+}
+
+const doctor = async (node: FleetNode) => (await node.call("node.doctor", {})).checks;
+const schemasAtNorth = async () => JSON.stringify((await north.call("data.offers", {})).datasets);
+
+async function refusalBy(member: FleetNode, submitter: FleetNode, spec: object): Promise<string | undefined> {
+	const { id } = await submitter.call("job.submit", { spec: spec as never });
+	const { participants } = await member.untilJob(id, ({ decision }) => decision !== "pending");
+	await submitter.call("job.abort", { job: id }).catch(() => undefined);
+	return participants.find(({ organization }) => organization === member.organization)?.reason;
+}
+
+it("is back after one command and one approval from each member, and has charged what it missed", async () => {
+	const restoring = startCli(["--data-dir", harbor.directory, ...(await loseDisk("backup")), "--start"]);
+	await restoring.noted("althing federation approve");
+	const [request] = await Promise.all([approve(north), approve(lakeside)]);
+
+	const { code, stdout, stderr } = await restoring.ended;
+	expect(code, stderr).toBe(0);
+	expect(stderr).toContain(`althing federation approve ${request.slice(0, 12)}`);
+	expect(stdout).toMatch(/patients .* epsilon 1 .*\n.*risk .* epsilon 1 .*\n.*survival .* an exact result/);
+	expect(stdout).not.toContain(" before ");
+	expect(stdout).toContain("althing budget unfreeze organization");
+
+	await althing(harbor, "stop");
+	await harbor.start();
+	expect(await spentAtHarbor()).toBeCloseTo(spentBeforeLoss, 6);
+	expect(await althing(harbor, "job", "ls")).toMatch(/risk +missed +accepted/);
+	expect(await harbor.call("budget.audit", {})).toMatchObject({ differences: [], overdrawn: [] });
+});
+
+it("stays frozen and publishes nothing until a person confirms", async () => {
+	await fleet.connected();
+	expect(await doctor(harbor)).toContainEqual(
+		expect.objectContaining({
+			name: "restore",
+			remedy: expect.stringContaining("budget unfreeze organization"),
+		}),
+	);
+	expect(await refusalBy(harbor, north, count("early"))).toContain("frozen");
+	expect(await schemasAtNorth()).not.toContain("Harbor Hospital");
+
+	expect(await althing(harbor, "budget", "unfreeze", "organization")).toMatch(
+		/Lakeside has reported.*patients/s,
+	);
+	await north.until(
+		"the schema",
+		async () => (await schemasAtNorth()).includes("Harbor Hospital") || undefined,
+	);
+	expect((await doctor(harbor)).map(({ name }) => name)).not.toContain("restore");
+});
+
+it("has gained no exact result and no budget at the others, which are told of their approvals", async () => {
+	expect(await refusalBy(harbor, north, STUDY)).toContain("exactResultsPerYear");
+	expect(await refusalBy(north, harbor, count("again"))).toContain("its submitter may spend epsilon 1.3");
+
+	const { analysts } = await north.call("budget.limit", {
+		account: SET,
+		analyst: "Harbor Hospital",
+		epsilon: 2,
+	});
+	expect(analysts).toMatchObject([{ epsilon: 2 }]);
+	expect(JSON.stringify(await doctor(north))).toContain("no longer covers Harbor Hospital");
+});
+
+it("charges nothing twice after a second loss, and unfreezes without a report only by force", async ({
+	signal,
+}) => {
+	await althing(harbor, "backup", join(fleet.base, "second"));
+	await completed(north, count("between"));
+	const spent = await spentAtHarbor();
+	await althing(harbor, ...(await loseDisk("second")));
+	await harbor.start();
+
+	const unfreeze = (force?: true) => harbor.call("budget.unfreeze", { account: "organization", force });
+	await expect(unfreeze()).rejects.toMatchObject({ code: "budget.reports_missing" });
+	expect(await unfreeze(true)).toMatchObject({ missed: { stage: "awaiting_seat" } });
+
+	await Promise.all([approve(north), approve(lakeside)]);
+	const collected = async () => {
+		const view = await harbor.call("budget.missed", {});
+		return view.stage === "collected" ? view : undefined;
+	};
+	const { jobs } = await until(collected, { what: "the reports", timeoutMs: 60_000, signal });
+	expect(jobs.flatMap(({ name, epsilon }) => (epsilon ? name : []))).toEqual(["between"]);
+	expect(await spentAtHarbor()).toBeCloseTo(spent, 6);
+	expect(await harbor.call("budget.audit", {})).toMatchObject({ differences: [] });
+});

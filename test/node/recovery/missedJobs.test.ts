@@ -1,0 +1,253 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import type { JobState } from "../../../node/api/jobs/jobs.ts";
+import { Budgets } from "../../../node/budget/budgets.ts";
+import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
+import { freezeRestored } from "../../../node/budget/restoreFreeze.ts";
+import { FormerJobs } from "../../../node/jobs/formerJobs.ts";
+import { MissedJobs } from "../../../node/recovery/missedJobs.ts";
+import { openStore, type Store } from "../../../node/store/index.ts";
+import { gaussian } from "../../../src/privacy/accounting/events.ts";
+import { signedJob } from "../../protocols/recovery/signedJobs.ts";
+import { planJob } from "../../src/catalog/jobPlan.ts";
+import { charter, keys, spec } from "../jobs/judging.ts";
+
+const SET = "digits-8x8";
+const DAY_MS = 86_400_000;
+const [former, partner] = keys as [SigningKey, SigningKey];
+const SPEC = spec({ privacy: { epsilon: 2 }, training: { rounds: 4 } });
+const CHARTER = charter();
+const takenAt = "2026-01-02T00:00:00.000Z";
+const plans = new Map<string, ReturnType<typeof planJob>>();
+
+let directory: string;
+let store: Store;
+let budgets: Budgets;
+let formerJobs: FormerJobs;
+let jobs: MissedJobs;
+let wallMs: number;
+let hasSameFiles: boolean;
+
+/** Builds the node's parts from its store, as a start does. */
+async function start(): Promise<void> {
+	const { records } = await store.journal.state(BUDGET_KIND);
+	budgets = new Budgets({
+		...{ journal: store.journal, audit: store.audit },
+		records: records.get(BUDGET_KIND) ?? [],
+		defaults: { epsilon: 3, delta: 1e-5 },
+		nowMs: () => wallMs,
+		monotonicMs: () => 0,
+	});
+	formerJobs = await FormerJobs.open(store);
+	jobs = await MissedJobs.open({
+		...{ self: "successor", store, budgets, formerJobs, takenAtOf: () => takenAt },
+		datasets: { requireUnchanged: () => (hasSameFiles ? Promise.resolve() : Promise.reject(new Error())) },
+		plan: async (planned, who) => {
+			const key = JSON.stringify([planned, who]);
+			if (!plans.has(key)) plans.set(key, planJob(planned, who));
+			return plans.get(key)!;
+		},
+	});
+}
+
+async function restoreWith(dataset: string): Promise<void> {
+	await budgets.openAccount(dataset, { dealing: "split" });
+	wallMs += 2 * DAY_MS;
+	await freezeRestored(budgets, takenAt);
+}
+
+beforeEach(async () => {
+	directory = await mkdtemp(join(tmpdir(), "althing-missed-"));
+	store = await openStore({ directory, key: new Uint8Array(32) });
+	wallMs = Date.parse("2026-01-01T00:00:00Z");
+	hasSameFiles = true;
+	await start();
+});
+
+afterEach(async () => {
+	await store.close();
+	await rm(directory, { recursive: true });
+});
+
+const newJob = (bytes = encodeCanonical(SPEC as never)) => signedJob(partner, former, bytes);
+const spent = (account = SET, deliveries?: number[]) =>
+	budgets.ledger.totals.spent(account, deliveries).epsilon;
+const charge = () => jobs.charge(() => CHARTER, new AbortController().signal);
+
+async function report({ jobId, ...evidence } = newJob()): Promise<void> {
+	await jobs.take(jobId, evidence, partner.peer);
+	await charge();
+}
+
+async function inBackup({ jobId: id, proposal }: ReturnType<typeof newJob>, state: JobState, code?: string) {
+	const { submitter: proposer, createdAt } = proposal;
+	const named = { id, name: "digits", technique: SPEC.technique, proposer, createdAt };
+	const summary = { ...named, state, decision: "accepted", round: 0, rounds: 4 } as const;
+	await formerJobs.add({ self: former.peer, summary, mayHaveExactResult: false, hasExactResult: false });
+	await store.audit.append({ type: "job.ended", job: id, facts: { state: "failed", code } });
+}
+
+describe("a missed job", () => {
+	beforeEach(() => restoreWith(SET));
+
+	it("is charged under the freeze, to its submitter and past the limit", async () => {
+		await budgets.change({ type: "analyst", account: SET, analyst: partner.peer, epsilonLimit: 1 }, "ann");
+		for (let count = 0; count < 3; count++) await report();
+
+		expect(spent()).toBeGreaterThan(3);
+		expect(spent("organization")).toBeGreaterThan(3);
+		expect(budgets.ledger.totals.analystEpsilon(SET, partner.peer)).toBeGreaterThan(3);
+		expect(formerJobs.list()).toMatchObject(Array(3).fill({ state: "missed", name: "digits" }));
+	});
+
+	it("is charged once, however often it is reported and wherever the node crashes", async () => {
+		const job = newJob();
+		vi.spyOn(budgets, "finalise").mockRejectedValueOnce(new Error("crash"));
+		await report(job);
+		expect(jobs.list()).toMatchObject([{ problem: "crash" }]);
+
+		await start();
+		await charge();
+		const charges = budgets.ledger.history();
+		await start();
+		await report(job);
+		expect(budgets.ledger.history()).toEqual(charges);
+		expect(charges.map(({ state }) => state)).toEqual([...plans.values()][0]!.total.map(() => "released"));
+		expect(await budgets.spentBy(SET, job.jobId, { delta: 1e-6 })).toBeCloseTo(2, 1);
+	});
+
+	it("costs only the rest if the backup has some of its rounds", async () => {
+		const [whole, begun] = [newJob(), newJob()];
+		await report(whole);
+		await inBackup(begun, "failed", "job.restored");
+		const paid = [...plans.values()][0]!.charges({ round: 0, level: 0, samplerDistance: 0, newCycles: 0 });
+		const round = { dataset: SET, jobId: begun.jobId, round: 0, attempt: 0 };
+		await budgets.change({ type: "unfreeze", account: "organization" }, "ann");
+		await budgets.charge(paid.map((cost, i) => ({ ...cost, ...round, chargeId: `first/${i}` })));
+
+		await report(begun);
+		const [first, second] = await Promise.all([whole, begun].map(({ jobId }) => budgets.spentBy(SET, jobId)));
+		expect(second).toBeCloseTo(first!, 6);
+		expect(jobs.list().map(({ begunBeforeBackup }) => begunBeforeBackup)).toEqual([false, true]);
+	});
+
+	it.each([
+		["completed", undefined, undefined, false],
+		["failed", undefined, "2026-01-01T12:00:00Z", false],
+		["failed", undefined, "2026-01-02T12:00:00Z", true],
+		["failed", undefined, undefined, true],
+		["failed", "job.restored", "2026-01-01T12:00:00Z", true],
+	] as const)(
+		"that was %s (%s) in the backup and ended elsewhere at %s is charged: %s",
+		async (state, code, at, is) => {
+			const job = newJob();
+			await inBackup(job, state, code);
+			await report({ ...job, end: at && { state: "completed", at } });
+			expect(spent() > 0).toBe(is);
+		},
+	);
+
+	it("that was only submitted costs nothing, until a member shows its acceptance", async () => {
+		const job = signedJob(former, former, encodeCanonical(SPEC as never));
+		await report({ ...job, acceptance: undefined });
+		expect([spent(), jobs.list().length]).toEqual([0, 1]);
+
+		await report(job);
+		expect(spent()).toBeGreaterThan(1);
+	});
+
+	it("that cannot be read stays uncharged with a reason, and does not hold up the next", async () => {
+		const unreadable = newJob(encodeCanonical({ technique: "of-a-later-release" }));
+		await report(unreadable);
+		await report();
+		expect(jobs.uncharged).toEqual([unreadable.jobId]);
+		expect(jobs.list()).toMatchObject([{ problem: expect.any(String) }, { epsilon: 2, problem: undefined }]);
+	});
+
+	it.each([true, false])("shares the present split only if the files are unchanged: %s", async (isSame) => {
+		hasSameFiles = isSame;
+		await report();
+		expect(budgets.ledger.totals.periodCharges(SET).length).toBeGreaterThan(0);
+		const later = { dataset: SET, jobId: "later", round: 0, attempt: 0, chargeId: "later", extraDelta: 0 };
+		await budgets.change({ type: "unfreeze", account: "organization" }, "ann");
+		await budgets.charge([{ ...later, partition: "heldOut", event: gaussian(50) }]);
+		expect(budgets.ledger.totals.periodCharges(SET).every(({ part }) => part !== undefined)).toBe(isSame);
+	});
+});
+
+it("waits for the date's confirmation, so that a renewal does not clear the charge", async () => {
+	const limits = { epsilonLimit: 3, deltaLimit: 1e-5, renewEveryDays: 30 };
+	const rules = { kind: "dataset", composition: "adaptive", children: "sequential" } as const;
+	await budgets.change({ type: "open", account: SET, ...limits, ...rules }, "ann");
+	await budgets.confirmTime("ann");
+	wallMs += 40 * DAY_MS;
+	await start();
+
+	await report();
+	expect(jobs.list()).toMatchObject([{ problem: expect.stringContaining("budget clock --confirm") }]);
+
+	await budgets.confirmTime("ann");
+	await charge();
+	await budgets.renewDue(SET);
+	expect(budgets.ledger.account(SET)?.period.number).toBe(1);
+	expect(spent()).toBeGreaterThan(1);
+});
+
+describe("a dataset that the backup lacks", () => {
+	let cost: number;
+
+	beforeEach(async () => {
+		await restoreWith("older");
+		await report();
+		cost = spent();
+	});
+
+	it.each([false, true])(
+		"keeps its spending when it is added again, asking for a separate budget: %s",
+		async (separate) => {
+			expect(spent("organization")).toBeGreaterThan(1);
+			expect(await budgets.openAccount(SET, { dealing: "new", separate })).toBe(`${SET}-missed`);
+			expect(spent()).toBe(cost);
+			await budgets.openAccount("another", { dealing: "new" });
+		},
+	);
+
+	it("takes its spending to the account that its records belong to", async () => {
+		expect(await budgets.openAccount(SET, { dealing: "new", sameAs: "older" })).toBe("older");
+		expect(spent("older")).toBe(cost);
+	});
+
+	it("lets no other name get a fresh budget unless the operator says so", async () => {
+		await expect(budgets.openAccount("renamed", { dealing: "new" })).rejects.toMatchObject({
+			code: "data.budget_unclaimed",
+		});
+		await budgets.openAccount("copy", { dealing: "new", sameAs: "older" });
+		await budgets.openAccount("other", { dealing: "new", separate: true });
+
+		await budgets.change({ type: "expire", account: `${SET}-missed`, expiresAt: takenAt }, "ann");
+		await budgets.openAccount("renamed", { dealing: "new" });
+	});
+});
+
+it("charges a delivery that is added again, but not one that is newer than the restore", async () => {
+	await restoreWith(SET);
+	const restoredMs = wallMs;
+	await report();
+	const cost = spent();
+
+	await budgets.openDelivery(SET, "disjoint", restoredMs + 1);
+	await budgets.change({ type: "unfreeze", account: "organization" }, "ann");
+	await budgets.openDelivery(SET, "disjoint", restoredMs);
+	await budgets.openDelivery(SET, "disjoint", restoredMs + 1);
+
+	await start();
+	expect([1, 2, 3, 4].map((delivery) => spent(SET, [delivery]))).toEqual([cost, cost, cost, 0]);
+	expect(budgets.missed.deliveryNotices(SET, 3)).toEqual([expect.stringContaining("was charged")]);
+	expect(budgets.missed.deliveryNotices(SET, 4)).toEqual([expect.stringContaining("was not charged")]);
+	wallMs += 31 * DAY_MS;
+	expect(budgets.missed.deliveryNotices(SET, 4)).toEqual([]);
+});
