@@ -62,7 +62,7 @@ async function decisions(rpc: Rpc): Promise<Condition[]> {
 
 /** Each round is a separate condition, which ends when the next round starts. */
 async function jobs(rpc: Rpc): Promise<Condition[]> {
-	const listed = await rpc.call("job.list", {}).catch(ignoreNoFederation);
+	const listed = await rpc.call("job.list", { endedLimit: 0 }).catch(ignoreNoFederation);
 	return (listed?.jobs ?? [])
 		.filter(({ state, decision }) => decision === "accepted" && (state === "running" || state === "waiting"))
 		.map(({ id, name, round }) => ({
