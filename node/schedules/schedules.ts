@@ -249,12 +249,26 @@ export class Schedules implements ScheduleService {
 		}
 	}
 
+	/** The clock and the owner are checked now, so that they warn before a job is due and stop once they are mended. */
+	#obstacleOf(schedule: Schedule): AlthingError | undefined {
+		try {
+			this.#confirmedMs();
+			this.#callerOf(schedule);
+		} catch (error) {
+			if (error instanceof AlthingError) return error;
+			throw error;
+		}
+
+		const error = this.#problems.get(schedule.name)?.error;
+		return error?.code === "budget.clock_jumped" || error?.code === "schedule.no_owner" ? undefined : error;
+	}
+
 	async #viewOf(schedule: Schedule): Promise<ScheduleView> {
 		const { name, every, owner, yearlyLimit, runs, earlier = [] } = schedule;
 		const earlierRuns = earlier.reduce((count, sum) => count + sum.runs, 0);
 		const nowMs = this.#parts.time().trustedMs;
 		const { committed, endMs } = yearOf(schedule, nowMs);
-		const error = this.#problems.get(name)?.error;
+		const error = this.#obstacleOf(schedule);
 		const iso = (ms: number) => new Date(ms).toISOString();
 		return {
 			name,

@@ -33,7 +33,7 @@ export const scheduleView = z.object({
 	problem: z
 		.object({ code: z.string(), message: z.string() })
 		.optional()
-		.describe("Why the job that is due has not been submitted"),
+		.describe("Why the next job cannot be submitted"),
 	missed: z.int().nonnegative().describe("The number of periods that ended without a job"),
 	earlierRuns: z
 		.int()

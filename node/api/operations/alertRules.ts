@@ -78,7 +78,7 @@ export const RULES = {
 	},
 	"schedule.blocked": {
 		severity: "warning",
-		summary: "A scheduled job has been due for an hour, and cannot be submitted.",
+		summary: "A schedule has been unable to submit jobs for an hour.",
 		remedy: "Run `althing schedule show NAME` to see why.",
 	},
 	"decision.waiting": {
