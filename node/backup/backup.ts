@@ -1,9 +1,10 @@
-import { copyFile, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
+import { readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { KEYSTORE_FILE } from "../keystore/keystore.ts";
 import { leaveBackupNote } from "../lifecycle/backupNotes.ts";
 import { BACKUP_FILE, refuseUnfinishedRestore } from "../lifecycle/dataDirectory.ts";
+import { copyOwnersFile } from "../lifecycle/ownersFiles.ts";
 import { syncDirectory } from "../store/directorySync.ts";
 import { createFolder, settleTree } from "../store/durableFiles.ts";
 import { STORE_FOLDER } from "../store/index.ts";
@@ -62,13 +63,15 @@ export async function backUp(dataDirectory: string, to: string, nowMs = Date.now
 	const sealed = join(unfinished, SEALED);
 	await rm(unfinished, { recursive: true, force: true });
 	await createFolder(sealed);
+	const copy = (from: string, target: string) => copyOwnersFile(dataDirectory, from, target);
 	try {
-		await copyFile(join(dataDirectory, KEYSTORE_FILE), join(sealed, KEYSTORE_FILE));
-		await copyJournal(store, sealed);
-		await copyIfThere(join(store, "version.json"), join(sealed, "version.json"));
+		await copy(join(dataDirectory, KEYSTORE_FILE), join(sealed, KEYSTORE_FILE));
+		await copyJournal(store, sealed, copy);
+		await copyIfThere(join(store, "version.json"), join(sealed, "version.json"), undefined, copy);
 		// These follow the journal, because the node writes each file before any record that refers to it.
-		await copyIfThere(join(store, "blobs"), join(sealed, "blobs"), (name) => /^[0-9a-f]+$/.test(name));
-		for (const name of keptEntries()) await copyIfThere(join(dataDirectory, name), join(unfinished, name));
+		await copyIfThere(join(store, "blobs"), join(sealed, "blobs"), (name) => /^[0-9a-f]+$/.test(name), copy);
+		for (const name of keptEntries())
+			await copyIfThere(join(dataDirectory, name), join(unfinished, name), undefined, copy);
 		const files = await digestsOf(unfinished);
 		const manifest: Manifest = {
 			format: "althing-backup",
@@ -99,12 +102,16 @@ export async function backUp(dataDirectory: string, to: string, nowMs = Date.now
  * Copies the journal and its archive. Startup repairs a torn tail or records that appear in both. Records
  * archived during the copy could appear in neither, so the copy is then retried.
  */
-async function copyJournal(store: string, to: string): Promise<void> {
+async function copyJournal(
+	store: string,
+	to: string,
+	copy: (from: string, to: string) => Promise<void>,
+): Promise<void> {
 	const journal = join(store, "journal");
 	for (let tries = 0; tries < MAX_TRIES; tries += 1) {
 		const { ino } = await stat(journal);
-		await copyFile(journal, join(to, "journal"));
-		await copyIfThere(`${journal}.archive`, join(to, "journal.archive"));
+		await copy(journal, join(to, "journal"));
+		await copyIfThere(`${journal}.archive`, join(to, "journal.archive"), undefined, copy);
 		if ((await stat(journal)).ino === ino) return;
 	}
 	throw new AlthingError(

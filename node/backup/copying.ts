@@ -13,20 +13,22 @@ export function keptEntries(): string[] {
 /**
  * Copies a file or a folder, and skips what a running node deletes meanwhile. The copy is not durable yet.
  * @param isWanted selects the files by name
+ * @param copy copies one file
  */
 export async function copyIfThere(
 	from: string,
 	to: string,
 	isWanted = (_name: string) => true,
+	copy = (file: string, target: string) => copyFile(file, target, constants.COPYFILE_FICLONE),
 ): Promise<void> {
 	try {
-		if (!(await stat(from)).isDirectory()) return await copyFile(from, to, constants.COPYFILE_FICLONE);
+		if (!(await stat(from)).isDirectory()) return await copy(from, to);
 
 		const entries = await readdir(from, { withFileTypes: true });
 		await mkdir(to, { recursive: true, mode: 0o700 });
 		for (const entry of entries)
 			if (entry.isDirectory() || isWanted(entry.name))
-				await copyIfThere(join(from, entry.name), join(to, entry.name), isWanted);
+				await copyIfThere(join(from, entry.name), join(to, entry.name), isWanted, copy);
 	} catch (error) {
 		// The same code can mean that the target's disk is gone.
 		if ((error as NodeJS.ErrnoException).code !== "ENOENT" || (await exists(from))) throw error;

@@ -87,6 +87,15 @@ describe.skipIf(process.geteuid?.() !== 0)("root", { tags: "slow", timeout: 120_
 		expect(await readFile(log, "utf8")).toMatch(/^\{.*stop/s);
 	});
 
+	it("copies no file into a backup that the service cannot read", async () => {
+		const directory = join(base, "node");
+		await plant(join(roots, "secret"), join(directory, "encoders", "bait"));
+		expect((await althing(directory, "backup", join(base, "second"))).stderr).toContain(
+			"lifecycle.data_directory",
+		);
+		expect(await readdir(base)).not.toContain("second");
+	});
+
 	it.each([
 		["encoders", "", ["encoder", "add", "ROOTS/tiny"], "lifecycle.data_directory"],
 		["node.log", "secret", ["start", "--detach"], "lifecycle.data_directory"],
