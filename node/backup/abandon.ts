@@ -2,13 +2,12 @@
  * Ends a stopped node's membership without the other members, so that it can found or join another federation. Only the
  * charter and the threshold key go. The ledger, the audit log, datasets, models, results and tokens stay.
  */
-import { link, mkdir, readdir, stat } from "node:fs/promises";
+import { link, mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { charterHashText } from "../../protocols/federation/index.ts";
-import { defineDataFile } from "../api/restoreRules.ts";
 import { KEYS_FOLDER } from "../daemon/federation.ts";
-import { ABANDONED_LINKS } from "../federation/abandoned.ts";
+import { ABANDONED_LINKS, ABANDONING_FOLDER } from "../federation/abandoned.ts";
 import { CONFIRMED, HOLDS_JOBS } from "../federation/confirmation.ts";
 import { WRITE_AHEAD_KIND } from "../federation/membershipDriver.ts";
 import { SEAT } from "../federation/seat.ts";
@@ -20,14 +19,12 @@ import { type Keystore, openKeystore } from "../keystore/keystore.ts";
 import { prepareDataDirectory } from "../lifecycle/dataDirectory.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
 import { acquireInstanceLock } from "../lifecycle/instanceLock.ts";
-import { removeDurably, settleTree } from "../store/durableFiles.ts";
+import { removeDurably } from "../store/durableFiles.ts";
 import { openStore, rewriteStore, STORE_FOLDER, type Store, type StoreOptions } from "../store/index.ts";
 import { KEY_WRITE_AHEAD_KIND } from "../threshold/keyring.ts";
 import { isCharterSignature } from "../threshold/requests/signatures.ts";
 import { copyIfThere } from "./copying.ts";
 import { type FormerNode, readFormerNode, UNFINISHED } from "./formerNode.ts";
-
-const SCRATCH_FOLDER = defineDataFile("abandoning", "discard");
 
 export interface Abandoned {
 	readonly federation: string;
@@ -57,8 +54,7 @@ export async function abandonFederation(options: {
 		try {
 			return await abandon(directory, location, secrets, options.confirm);
 		} finally {
-			await removeDurably(join(directory, SCRATCH_FOLDER));
-			await settleTree(location.directory, await stat(directory));
+			await removeDurably(join(directory, ABANDONING_FOLDER));
 		}
 	} catch (error) {
 		throw explainDiskFailure(error, directory);
@@ -118,7 +114,7 @@ async function readFederatedJobs(
 	location: StoreOptions,
 	secrets: Keystore,
 ): Promise<FormerNode> {
-	const scratch = join(directory, SCRATCH_FOLDER);
+	const scratch = join(directory, ABANDONING_FOLDER);
 	const [store, copy] = [location.directory, join(scratch, STORE_FOLDER)];
 	await removeDurably(scratch);
 	await mkdir(join(copy, "blobs"), { recursive: true, mode: 0o700 });

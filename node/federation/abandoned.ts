@@ -2,7 +2,10 @@
 import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { type ChainLink, charterHashText } from "../../protocols/federation/index.ts";
-import { defineRecordKind } from "../api/restoreRules.ts";
+import { defineDataFile, defineRecordKind } from "../api/restoreRules.ts";
+
+/** Holds a copy of the store while `althing federation abandon` reads the jobs. */
+export const ABANDONING_FOLDER = defineDataFile("abandoning", "discard");
 
 /** A restored node has a new identity, which has never voted in them. */
 export const ABANDONED_LINKS = defineRecordKind("abandoned-charter-link", "discard");

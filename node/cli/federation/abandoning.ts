@@ -2,6 +2,7 @@
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { type Abandoned, abandonFederation } from "../../backup/abandon.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
+import { becomeOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { confirmOnTerminal } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
 import { printable, shortId } from "../common/text.ts";
@@ -22,6 +23,8 @@ export async function abandon({ dataDirectory, out }: Session, flags: AbandonFla
 		);
 
 	const passphrase = await readPassphrase({ file: flags.passphraseFile });
+	becomeOwnerOf(dataDirectory);
+
 	const confirm = async (outcome: Abandoned) => {
 		if (!flags.yes) await confirmOnTerminal(out, questionText(outcome));
 	};
