@@ -194,6 +194,14 @@ it("finds a new record that contradicts an old job, and keeps finding it", () =>
 	expect(pass([...journal, ...honestRound("new", 0)], first.checkpoint)).toMatchObject(found);
 });
 
+it("audits a charge with its job, also if its ID names another", () => {
+	const journal = [opened("ward"), ...honestRound("a", 0), charged("a", 0, "b/0")];
+	const { checkpoint, differences } = pass(journal);
+	expect(differences).toEqual([]);
+	const found = pass([...journal, finalised("b/0"), executed("b/0")], checkpoint);
+	expect(found.differences).toMatchObject([{ code: "charged_twice", jobId: "a" }]);
+});
+
 it.each([
 	["shorter", history.slice(0, -1)],
 	["of the same length", [...history.slice(0, -1), written("vote", {})]],
