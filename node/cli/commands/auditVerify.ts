@@ -3,11 +3,11 @@ import { createReadStream } from "node:fs";
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { parseTime } from "../common/arguments.ts";
-import { withCheckProgress } from "../common/checkProgress.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind, Session } from "../common/session.ts";
 import { fields, printable } from "../common/text.ts";
+import { withCheckProgress } from "../compliance/checkProgress.ts";
 
 interface VerifyOptions {
 	readonly policy?: string;

@@ -4,11 +4,11 @@ import { type Command, Option } from "commander";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { BudgetAudit, BudgetReport } from "../../api/data/budget.ts";
 import { parseTime } from "../common/arguments.ts";
-import { withCheckProgress } from "../common/checkProgress.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { csvText, fields, figure, printable, shortId, table, timeText } from "../common/text.ts";
+import { withCheckProgress } from "../compliance/checkProgress.ts";
 
 interface ReportOptions {
 	readonly account?: string;

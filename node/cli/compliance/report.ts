@@ -16,12 +16,12 @@ import {
 } from "../../../src/compliance/reporting/formats.ts";
 import type { VerifiedReport } from "../../compliance/reporting/verifyReport.ts";
 import { parseInteger, parseTime } from "../common/arguments.ts";
-import { withCheckProgress } from "../common/checkProgress.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
 import { requireNew, unwritable, writeOutput } from "../common/outputFiles.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { fields, printable } from "../common/text.ts";
+import { withCheckProgress } from "./checkProgress.ts";
 
 interface ReportOptions extends Scope {
 	readonly law?: Law[];

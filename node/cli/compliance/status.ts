@@ -5,10 +5,10 @@ import { LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
 import type { Scope } from "../../../src/compliance/assessment.ts";
 import { RECORD_KINDS, type RecordKind } from "../../api/compliance/recordKinds.ts";
 import { parseTime } from "../common/arguments.ts";
-import { withCheckProgress } from "../common/checkProgress.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind } from "../common/session.ts";
 import { fields } from "../common/text.ts";
+import { withCheckProgress } from "./checkProgress.ts";
 import { assessmentText, controlText } from "./statusText.ts";
 
 export function registerStatus(compliance: Command, bind: Bind): void {

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
-import { withCheckProgress } from "../../../node/cli/common/checkProgress.ts";
+import { withCheckProgress } from "../../../node/cli/compliance/checkProgress.ts";
 import { withEmbeddingProgress, withPassProgress } from "../../../node/cli/data/passProgress.ts";
 import { FolderPasses } from "../../../node/data/streaming/folderPasses.ts";
 import type { RpcClient } from "../../../node/rpc/client.ts";

@@ -2,7 +2,7 @@
 import type { CheckName } from "../../api/compliance/automaticChecks.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { progressOf } from "../analyze/progress.ts";
-import type { Output } from "./output.ts";
+import type { Output } from "../common/output.ts";
 
 /** Shorter checks are not shown. */
 const INTERVAL_MS = 1000;
