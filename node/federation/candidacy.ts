@@ -5,18 +5,8 @@ import { parseTicket } from "../../protocols/federation/index.ts";
 import { failureText } from "../network/diagnosis/failureText.ts";
 import { TURNED_AWAY } from "../network/diagnosis/findings.ts";
 import type { LinkFailure, PeerState } from "../network/port.ts";
+import type { CandidacyReport } from "./candidacyReport.ts";
 import { seatReport } from "./seatRequest.ts";
-
-/** The state of a request to join, in words for the operator. */
-export interface CandidacyReport {
-	readonly state: "undelivered" | "delivered" | "refused" | "expired";
-	/** A clause. */
-	readonly detail: string;
-	/** Sentences. */
-	readonly remedy: string;
-	/** Why no member is connected, if that is known. */
-	readonly failure?: LinkFailure | undefined;
-}
 
 const RETRIED = "The node keeps the request and retries, also after a restart.";
 const NEW_TICKET = "ask for a new ticket, and run `althing federation join`.";

@@ -2,7 +2,7 @@
 import { failureText } from "../network/diagnosis/failureText.ts";
 import { TURNED_AWAY } from "../network/diagnosis/findings.ts";
 import type { PeerState } from "../network/port.ts";
-import type { CandidacyReport } from "./candidacy.ts";
+import type { CandidacyReport } from "./candidacyReport.ts";
 
 const MOVED = "If the members have moved, list one with its peer ID in network.bootstrap, and restart.";
 const JOIN = "Otherwise ask a member for a ticket, and run `althing federation join`.";
