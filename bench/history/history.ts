@@ -34,7 +34,7 @@ export const history: Bench<Options> = {
 	},
 	libraries: ["libp2p", "level"],
 	notes: [
-		`Requires Linux. Two daemons of a federation really run the jobs: ${MIX}. That takes about half a second of CPU per job.`,
+		`Requires Linux. Two daemons of a federation really run the jobs: ${MIX}. Generating 2,000 takes about ten minutes of CPU.`,
 		"Each history is then left alone until its ended jobs are closed and its audits are done, as on a node that has been running. The sizes take turns, and times are medians.",
 		"Start-up ends when the admin socket exists, and excludes passphrase stretching. Admission lasts from `job.submit` until the node has accepted its own query. The first page is the overview's RPC calls, without a browser.",
 	],
