@@ -77,7 +77,7 @@ export class JobDrafts {
 	/**
 	 * The submitter must have the starting model, because the others fetch it from there.
 	 * @returns notices for the submitter
-	 * @throws AlthingError `job.no_starting_model`
+	 * @throws AlthingError `job.no_starting_model`, `model.removed`
 	 */
 	async #checkStart(spec: ResolvedSpecification): Promise<string[]> {
 		const { start } = traitsOf(spec);
@@ -85,6 +85,8 @@ export class JobDrafts {
 		const { startingModels } = this.#options;
 		if ((await startingModels.find(start)) !== undefined)
 			return await startingModels.warnings(start, spec.data.description!);
+
+		await startingModels.refuseRemoved(start);
 		throw new AlthingError(
 			"job.no_starting_model",
 			`model ${start.hash} is not on this node. Import it with \`althing model import\`, or use a hash from \`althing model show\`. A restarted trainer has new parameters, so copy \`model\` from \`althing trainer show\` again`,

@@ -9,6 +9,8 @@ const YEAR_MS = 365 * 24 * 3600 * 1000;
 
 /** What the limits need to know of a job, which may be one of a former identity. */
 export interface ExactJob extends Pick<JobRuntime, "jobId" | "spec" | "self"> {
+	/** The dataset of a closed job that is known to count. Its specification is costly to read. */
+	readonly countsOn?: string;
 	readonly proposal: { readonly submitter: PeerId };
 	readonly agreement: {
 		readonly ownResponse: { readonly accept: boolean } | undefined;
@@ -40,10 +42,10 @@ export function otherExactJobs(
 	const isRecent = (jobId: string) => !(Date.parse(knownSince(jobId) ?? "") < since);
 
 	return {
-		// The age comes first, because a closed job's specification is resolved when it is read.
 		jobs: all
 			.filter((other) => other !== job && isRecent(other.jobId))
-			.filter((other) => mayHaveExactResult(other) && accountOf(other.spec.data.set) === own),
+			.filter((other) => other.countsOn !== undefined || mayHaveExactResult(other))
+			.filter((other) => accountOf(other.countsOn ?? other.spec.data.set) === own),
 		unreadable: setAside.flatMap(({ id, dataset }) => (isRecent(id) && accountOf(dataset) === own ? id : [])),
 	};
 }

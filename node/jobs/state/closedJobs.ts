@@ -116,12 +116,13 @@ export class ClosedJobs {
 	}
 }
 
-/** The specification is resolved only if a limit needs it. This version has resolved it before. */
+/** The specification is resolved only if a study's trial needs it. This version has resolved it before. */
 function exactJobOf({ summary, hasStarted, isOpen }: ClosedJob, signed: string, self: PeerId): ExactJob {
 	let spec: ResolvedSpecification | undefined;
 	return {
 		jobId: summary.id,
 		self,
+		countsOn: summary.dataset,
 		get spec() {
 			spec ??= specOf({ spec: new Uint8Array(Buffer.from(signed, "base64")) });
 			return spec;

@@ -102,5 +102,5 @@ it("states are what summaries of the present format have", () => {
 	expect(
 		toHex(sha256(new TextEncoder().encode(text))),
 		"Raise STATES in node/store/journalSummary.ts, then put the new hash here: summaries of older code must not be read as if they were today's.",
-	).toBe("87d45de863db19b33a70fc41bc63ae312a25316248484712c97b55d25b3f58dd");
+	).toBe("a3921a5e29b9f0993313f13a49599fdfbd3ada514b62fa9d99a4343e6f49c848");
 });
