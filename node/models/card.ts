@@ -1,5 +1,6 @@
 /** Builds the facts on a model card: provenance, privacy loss, and the limits of the guarantee. */
 
+import { correctionText } from "../../src/audit/disclosureCorrection.ts";
 import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { derivationFacts } from "../../src/data/derivation/derivationText.ts";
@@ -23,8 +24,11 @@ import type { ModelSpec } from "./jobModel.ts";
 import type { LoadedModel } from "./recordedModels.ts";
 import { factsOf, type ModelFacts, shownMetrics } from "./records.ts";
 
-/** What a card says of the members. It is unknown once the node has left the job's federation. */
-export type JobMembers = Pick<JobDetail, "coverage" | "assumedCorrupt">;
+/** What a card says of the members, and of the statement that they approved. It is unknown once the node has left the job's federation. */
+export type JobMembers = Pick<
+	JobDetail,
+	"coverage" | "assumedCorrupt" | "disclosure" | "disclosureCorrection"
+>;
 
 export const UNCERTIFIED =
 	"The job stopped before the participants had certified this round, so their models may differ. Compare the hash with theirs.";
@@ -32,7 +36,7 @@ export const UNCERTIFIED =
 /** Returns the facts for a card that is not accompanied by exported files. */
 export function cardFacts(
 	{ job, spec, record, isBest = false }: LoadedModel & { readonly isBest?: boolean },
-	{ coverage, assumedCorrupt }: JobMembers = {},
+	{ coverage, assumedCorrupt, disclosure, disclosureCorrection }: JobMembers = {},
 ): ModelCardFacts {
 	const facts = factsOf(record);
 	const { description } = spec.data;
@@ -52,16 +56,19 @@ export function cardFacts(
 		},
 		privacy: privacyOf(spec, facts),
 		// A model stores the federated form of its job, even if a single organization trained it.
-		disclosure: stateDisclosure(
-			isSingleOrganization ? { ...spec, technique: "differential_privacy" } : spec,
-			{ corruption: assumedCorrupt, nameOf: (peer) => peer },
-		),
+		disclosure:
+			(disclosureCorrection && disclosure) ??
+			stateDisclosure(isSingleOrganization ? { ...spec, technique: "differential_privacy" } : spec, {
+				corruption: assumedCorrupt,
+				nameOf: (peer) => peer,
+			}),
 		backend: job.backend,
 		...cardMetrics(spec, shown),
 		metricNotes: [...metricNotes(spec, shown, record.round), ...choiceNotes(spec, shown, isBest)],
 		limits: [
 			...(isRehearsalSchema(description) ? [REHEARSAL_MODEL_WARNING] : []),
 			...(facts.uncertified === undefined ? [] : [UNCERTIFIED]),
+			...(disclosureCorrection ? [correctionText(disclosureCorrection)] : []),
 			...mechanismLimits(spec, isSingleOrganization),
 			...startLimits(spec),
 			...trainerLimits(spec),

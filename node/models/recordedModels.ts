@@ -225,6 +225,10 @@ export class RecordedModels {
 		const matches = name.length < SHORTEST_PREFIX ? [] : models.filter(({ jobId }) => jobId.startsWith(name));
 		const [only] = matches;
 		if (only !== undefined && matches.length === 1) return only;
+		// Clients resolve a job's name with the list of models, which lacks the removed ones.
+		for await (const jobId of matches.length === 0 ? this.#removed.keys() : [])
+			if ((await this.#jobs.get(jobId))?.name === name) await this.refuseRemoved(jobId);
+
 		const why =
 			matches.length > 1
 				? `"${name}" matches ${matches.length} jobs with a model. Use a longer prefix`

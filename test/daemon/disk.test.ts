@@ -51,9 +51,6 @@ beforeAll(async () => {
 	fleet = await Fleet.start(3, () => ({ policy }));
 	node = fleet.node(0);
 	await fleet.found({
-		minimumCohort: 2,
-		assumedCorruptFraction: 0,
-		minimumSurvivorFraction: 0.6,
 		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
 		dataRequirements: { minimumRecords: 10 },
 	});
@@ -95,7 +92,8 @@ it("shows the use by kind, and the largest jobs", SLOW, async () => {
 
 it("removes nothing without consent, or of younger jobs", SLOW, async () => {
 	const before = await blobs();
-	expect((await althing("disk", "free", "kept")).stdout).toMatch(/removes the data of 1 job.*--yes/s);
+	const stdout = expect.stringMatching(/removes the data of 1 job.*--yes/s);
+	expect(await althing("disk", "free", "kept")).toEqual({ code: 0, stdout, stderr: "" });
 	expect((await althing("disk", "free", "--older-than", "1", "--yes")).stdout).toContain("nothing to remove");
 	expect((await althing("disk", "free", "--yes")).code).toBe(2);
 	expect(await blobs()).toEqual(before);
@@ -149,6 +147,7 @@ it("removes every job's data, and keeps its result, charges and log", SLOW, asyn
 	expect((await readdir(join(node.directory, "results"))).filter((name) => name.endsWith(".csv"))).toEqual(
 		[],
 	);
+	expect((await althing("model", "show", "kept")).stderr).toContain("(model.removed)");
 	expect((await althing("job", "show", "psi")).stdout).toContain("The list was removed");
 
 	await node.kill();

@@ -69,7 +69,8 @@ async function free(
 	const isEmpty = plan.jobs.length === 0 && plan.sizeBytes === 0;
 	if (isEmpty || !(yes || isAttended(out))) {
 		const advice = isEmpty ? "" : "\nNothing was removed. To go ahead, repeat the command with --yes.";
-		return out.result(plan, () => planText(plan, out) + advice);
+		out.result(plan, () => planText(plan, out) + advice);
+		return;
 	}
 
 	if (!out.json) out.note(planText(plan, out));
