@@ -119,7 +119,9 @@ it("finishes an interrupted removal at the next start, with one audit entry", as
 	await disk.finishInterrupted();
 	expect([await stored(), removedCurves]).toEqual([[], [A]]);
 	expect(await free(A)).toMatchObject({ jobs: [], kept: [{ id: A }] });
-	expect(await store.audit.latest(9, { job: A })).toMatchObject([{ type: "job.data_removed", job: A, actor: "admin" }]);
+	expect(await store.audit.latest(9, { job: A })).toMatchObject([
+		{ type: "job.data_removed", job: A, actor: "admin" },
+	]);
 });
 
 it("finds the blobs of a job that came after the last look", async () => {
