@@ -25,7 +25,7 @@ const KEPT_RUNS = 8;
 /** Jobs that close together share their writes. */
 const CLOSED_AT_ONCE = 32;
 
-interface Parts extends Pick<SharedParts, "known" | "closed" | "states" | "shutdown"> {
+interface Parts extends Pick<SharedParts, "known" | "closed" | "states" | "history" | "shutdown"> {
 	readonly launcher: JobLauncher;
 	readonly reports: JobReports;
 	readonly resumptions: Resumptions;
@@ -76,12 +76,16 @@ export class JobClosing {
 	}
 
 	async #reopen(jobId: string): Promise<void> {
-		const { launcher, shutdown } = this.#parts;
+		const { launcher, closed, history, shutdown } = this.#parts;
 		refuseIfStopping(shutdown);
 		const { proposal, records } = await this.#read(jobId);
 
 		refuseIfStopping(shutdown);
 		const job = launcher.reopen(proposal, records);
+
+		// Rounds are only in the index, whose last writes a power cut may have lost.
+		if ((await history.roundsOver(jobId)) < (closed.get(jobId)?.summary.round ?? 0))
+			await this.#reconcile(job);
 		this.#usedMs.set(job, this.#options.nowMs());
 	}
 
@@ -150,6 +154,7 @@ export class JobClosing {
 	#isSettled(job: JobRuntime): boolean {
 		const { known, states, shutdown } = this.#parts;
 		const { jobId, agreement, proposal, self } = job;
+		if (this.#changing.has(jobId)) return false;
 		if (shutdown.hasBegun || known.get(jobId) !== job || !states.hasEnded(jobId)) return false;
 		if (job.needsRestart || agreement.isDeciding) return false;
 		if (this.#options.approvals?.unsettled().includes(jobId)) return false;

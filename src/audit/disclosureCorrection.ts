@@ -17,7 +17,7 @@ export function correctionOf(
 	return changes.length === 0 ? undefined : { message: MESSAGE, changes, disclosure: current };
 }
 
-/** Several items can share an id, so a changed item is paired with one whose text is gone. */
+/** Several items can share an id, so a changed item is paired with one whose text is gone. Additions come first. */
 function itemChanges(approved: readonly StatedItem[], current: readonly StatedItem[]): string[] {
 	const lackedBy = (others: readonly StatedItem[]) => (item: StatedItem) =>
 		!others.some((other) => itemText(other) === itemText(item));
@@ -28,15 +28,17 @@ function itemChanges(approved: readonly StatedItem[], current: readonly StatedIt
 		const [before] = at < 0 ? [] : gone.splice(at, 1);
 		return before === undefined ? `Added. ${itemText(item)}` : changeText(before, item);
 	});
+	const isAdded = (change: string) => Number(change.startsWith("Added."));
+	changes.sort((a, b) => isAdded(b) - isAdded(a));
 	return [...changes, ...gone.map((item) => `No longer listed. ${itemText(item)}`)];
 }
 
 function changeText(before: StatedItem, now: StatedItem): string {
 	const parts = [
-		fullText(before) !== fullText(now) && `it is "${fullText(now)}"`,
-		before.to !== now.to && `it goes to ${now.to}`,
-		before.protectionText !== now.protectionText && `its protection is "${now.protectionText}"`,
-		assumedText(before) !== assumedText(now) && `it assumes ${assumedText(now) || "nothing"}`,
+		fullText(before) !== fullText(now) && `it is now "${fullText(now)}"`,
+		before.to !== now.to && `it now goes to ${now.to}`,
+		before.protectionText !== now.protectionText && `its protection is now "${now.protectionText}"`,
+		assumedText(before) !== assumedText(now) && `it now assumes ${assumedText(now) || "nothing"}`,
 	];
 	return `Changed. For "${before.what}", ${parts.filter(Boolean).join(", and ")}.`;
 }

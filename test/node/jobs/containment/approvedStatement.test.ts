@@ -87,10 +87,10 @@ const STATED: StatedDisclosure = { summary: "exact", status: "stable", items: [I
 
 it.each<[Partial<StatedDisclosure>, string]>([
 	[{ items: [] }, "No longer listed. Revealed to all (exact): the sum."],
-	[{ items: [{ ...ITEM, details: ["by arm"] }] }, 'Changed. For "the sum", it is "the sum: (1) by arm".'],
+	[{ items: [{ ...ITEM, details: ["by arm"] }] }, 'Changed. For "the sum", it is now "the sum: (1) by arm".'],
 	[
 		{ items: [{ ...ITEM, to: "anyone", assumes: ["luck"] }] },
-		'Changed. For "the sum", it goes to anyone, and it assumes luck.',
+		'Changed. For "the sum", it now goes to anyone, and it now assumes luck.',
 	],
 	[{ status: "experimental", statusReason: "It is new." }, "Changed. The status is experimental. It is new."],
 	[{ keysQueriedText: "Others test 5 keys." }, "Changed. Others test 5 keys."],

@@ -1,6 +1,8 @@
 /** Ended jobs are closed, cost a start nothing, and stay whole for every reader. */
 import { afterEach, expect, it, vi } from "vitest";
 import { newestOf } from "../../../../node/api/jobs/jobList.ts";
+import { COLLECTIONS } from "../../../../node/store/collection.ts";
+import { roundKey } from "../../../../node/store/roundKeys.ts";
 import { faults, tally } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
@@ -57,6 +59,16 @@ it("shows a closed job as before, and writes and announces nothing for it", asyn
 	expect(openIds(site)).toEqual([]);
 	expect([journal.lastSequence, publish.mock.calls]).toEqual([written, []]);
 	await expect(site.jobs.abort({ job })).rejects.toMatchObject({ code: "job.ended" });
+});
+
+it("rebuilds a closed job's rounds if the index has lost them", async () => {
+	const members = await startMembers();
+	const [site] = members;
+	const job = await completed(members);
+	await closeAll(site);
+	await site.options.store.collection(COLLECTIONS.get("job-rounds") as never).delete(roundKey(job, 0));
+
+	expect((await site.jobs.show({ job })).history).toMatchObject([{ round: 0 }]);
 });
 
 it("closes all but the eight newest runs without a restart, once they are idle", async () => {
