@@ -72,6 +72,9 @@ export class NamedBudgets extends LocalBudgetService {
 		const organizations = this.#names.organizations();
 		const { budgets, store } = this.#parts;
 		const analysts = new Map(budgets.ledger.history().map(({ jobId, analyst }) => [jobId, analyst]));
+		const missed = new Map<string | undefined, string>();
+		for await (const { job, facts } of store.audit.entries({ types: ["backup.job_missed"] }))
+			missed.set(job, facts.name);
 		const rows: BudgetReport["rows"] = [];
 		for (const row of report.rows) {
 			// The data directory's token names no person, so the organization says more.
@@ -79,7 +82,8 @@ export class NamedBudgets extends LocalBudgetService {
 			const analyst = token === undefined || token === OWNER_TOKEN_NAME ? analysts.get(row.job) : token;
 			const spender = analyst === undefined ? undefined : (organizations.get(analyst) ?? analyst);
 			// A charge without a job has an id such as `query-...`.
-			const purpose = (await store.jobs.get(row.job))?.name ?? /^[a-z]+(?=-)/.exec(row.job)?.[0];
+			const purpose =
+				(await store.jobs.get(row.job))?.name ?? missed.get(row.job) ?? /^[a-z]+(?=-)/.exec(row.job)?.[0];
 			rows.push({
 				...row,
 				...(spender === undefined ? {} : { spender }),

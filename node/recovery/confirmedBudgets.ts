@@ -64,6 +64,6 @@ export function whatIsMissing({ stage, members, jobs }: RecoveryView): string {
 	const silent = members.flatMap(({ organization, reported }) => (reported ? [] : organization));
 	if (silent.length > 0)
 		return `${silent.join(", ")} ${silent.length === 1 ? "has" : "have"} not reported the jobs after the backup`;
-	const uncharged = jobs.flatMap(({ id, problem }) => (problem === undefined ? [] : id.slice(0, 12)));
+	const uncharged = jobs.flatMap(({ id, charged }) => (charged ? [] : id.slice(0, 12)));
 	return `${uncharged.length === 1 ? "job" : "jobs"} ${uncharged.join(", ")} could not be charged yet`;
 }

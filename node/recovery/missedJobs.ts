@@ -23,7 +23,11 @@ import { defineCollection } from "../store/collection.ts";
 import { isStoreFailure, type Store } from "../store/index.ts";
 import { exposureOf, formerJobOf, type ReportedJob, wholeCostOf } from "./missedJobFacts.ts";
 
-const costSchema = z.strictObject({
+/** Members that fail together notice it within this time. */
+const SAME_FAILURE_MS = 3_600_000;
+
+/** Drops what only a plan needs. */
+const costSchema = z.object({
 	partition: partitionSchema,
 	event: privacyEventSchema,
 	stated: privacyEventSchema.optional(),
@@ -121,9 +125,11 @@ export class MissedJobs {
 		if (acceptance === undefined || isFinal((await formerJobs.status({ job: jobId })).state)) return true;
 
 		// A job that had failed could be resumed, but not once it had ended at the others too.
-		if (end === undefined || Date.parse(end.at) >= Date.parse(takenAtOf(acceptance.peer))) return false;
 		const [own] = await store.audit.latest(1, { types: ["job.ended"], job: jobId });
-		return own !== undefined && own.facts.code !== "job.restored";
+		if (end === undefined || own === undefined || own.facts.code === "job.restored") return false;
+		// The backup of a rolled-back directory is younger than what it knows.
+		const knownMs = Math.min(Date.parse(takenAtOf(acceptance.peer)), Date.parse(own.time) + SAME_FAILURE_MS);
+		return Date.parse(end.at) < knownMs;
 	}
 
 	async #chargeJob(jobId: string, stored: Stored, charterByHash: CharterByHash): Promise<void> {
@@ -160,7 +166,7 @@ export class MissedJobs {
 	async #price(job: ReportedJob): Promise<NonNullable<Stored["due"]>> {
 		const { budgets, plan } = this.#parts;
 		const whole = await wholeCostOf(job, plan, budgets.ledger);
-		const costs = budgets.ledger.unpaid(job.jobId, whole);
+		const costs = budgets.ledger.unpaid(job.jobId, whole).map((cost) => costSchema.parse(cost));
 		const isRest = whole.length > 0 && budgets.ledger.history(job.jobId).length > 0;
 		const hasSameSplit = costs.length === 0 || (await this.#isAsInBackup(job));
 		return { costs, isRest, split: hasSameSplit ? "present" : "unknown" };
@@ -205,17 +211,17 @@ export class MissedJobs {
 
 	#viewOf(id: string, { evidence, due, isCharged }: Stored): MissedJob {
 		const { createdAt } = evidence.proposal;
-		const problem = isCharged ? undefined : (this.#problems.get(id) ?? "It is being charged.");
+		const progress = { charged: isCharged, problem: this.#problems.get(id) };
 		try {
 			const spec = specOf(evidence.proposal);
 			const { readsRecords, isExact, keys } = exposureOf({ ...evidence, spec });
 			const { epsilon, delta } = (readsRecords && traitsOf(spec).promise) || {};
 			const [name, dataset] = [spec.name, spec.data.set];
 			const cost = { epsilon, delta, begunBeforeBackup: due?.isRest, exact: isExact, keysQueried: keys };
-			return { id, createdAt, name, dataset, ...cost, problem };
+			return { id, createdAt, name, dataset, ...cost, ...progress };
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;
-			return { id, createdAt, problem };
+			return { id, createdAt, ...progress };
 		}
 	}
 }

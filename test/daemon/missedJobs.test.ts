@@ -125,7 +125,7 @@ it("is back after one command and one approval from each member, and has charged
 
 	const { code, stdout, stderr } = await restoring.ended;
 	expect(code, stderr).toBe(0);
-	expect(stderr).toContain(`althing federation approve ${request.slice(0, 12)}`);
+	expect(stderr).toContain(`althing federation approve ${request}`);
 	expect(stdout).toMatch(/patients .* epsilon 1 .*\n.*risk .* epsilon 1 .*\n.*survival .* an exact result/);
 	expect(stdout).not.toContain(" before ");
 	expect(stdout).toContain("althing budget unfreeze organization");
@@ -135,6 +135,9 @@ it("is back after one command and one approval from each member, and has charged
 	expect(await spentAtHarbor()).toBeCloseTo(spentBeforeLoss, 6);
 	expect(await althing(harbor, "job", "ls")).toMatch(/risk +missed +accepted/);
 	expect(await harbor.call("budget.audit", {})).toMatchObject({ differences: [], overdrawn: [] });
+	expect((await harbor.call("budget.report", {})).rows).toContainEqual(
+		expect.objectContaining({ spender: "North Clinic", purpose: "risk" }),
+	);
 });
 
 it("stays frozen and publishes nothing until a person confirms", async () => {

@@ -13,7 +13,8 @@ const missedJob = z.object({
 	begunBeforeBackup: z.boolean().optional().describe("The backup held a part of the cost already."),
 	exact: z.boolean().optional().describe("It reveals exact results of this organization's records."),
 	keysQueried: count.optional().describe("The most keys that it can have tested against them."),
-	problem: z.string().optional().describe("Why the job is not charged yet."),
+	charged: z.boolean(),
+	problem: z.string().optional().describe("Why the last attempt to charge it failed."),
 });
 
 export const recovery = z.object({

@@ -59,8 +59,8 @@ export function catchUpText(view: RecoveryView, out: Pick<Output, "colors">): st
 	return `${text}\n\n${beforeUnfreezingText(view)}\n\nNo job reads your records until you run: ${unfreezeCommands(view.frozen)}\n${NEW_BACKUP}`;
 }
 
-function costText({ epsilon, delta, begunBeforeBackup, exact, keysQueried, problem }: MissedJob): string {
-	if (problem !== undefined) return "not yet";
+function costText({ epsilon, delta, begunBeforeBackup, exact, keysQueried, charged }: MissedJob): string {
+	if (!charged) return "not yet";
 
 	const parts = [
 		epsilon !== undefined && `${begunBeforeBackup ? "the rest of " : ""}epsilon ${epsilon} at delta ${delta}`,

@@ -7,7 +7,7 @@ import type { RpcClient } from "../../rpc/client.ts";
 import type { Output } from "../common/output.ts";
 import { askingOnTerminal, isAttended } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
-import { fields, printable, shortId, timeText } from "../common/text.ts";
+import { fields, printable, timeText } from "../common/text.ts";
 import { Awaited, waitFor } from "../common/waiting.ts";
 import { backgroundText, startInBackground } from "./background.ts";
 import { beforeUnfreezingText, catchUpText, missedText, NEW_BACKUP, unfreezeCommands } from "./missedText.ts";
@@ -56,7 +56,7 @@ async function untilCollected(client: RpcClient, out: Output, timeoutSeconds: nu
 			[
 				"",
 				"Tell each other member to run:",
-				`  althing federation approve ${shortId(request.id)}`,
+				`  althing federation approve ${request.id}`,
 				"If you stop waiting with Ctrl-C, the node goes on. `althing budget missed` shows how far it is.",
 			].join("\n"),
 		);
@@ -71,21 +71,14 @@ async function untilCollected(client: RpcClient, out: Output, timeoutSeconds: nu
 }
 
 function awaitedIn({ request, members, jobs }: RecoveryView): string {
-	const because = (what: string, remarks: readonly (string | undefined)[]) => {
-		const [remark] = remarks.filter(Boolean);
-		return remark === undefined ? what : `${what} (${remark.replace(/\.$/, "")})`;
-	};
 	if (request !== undefined)
-		return because("the members' approval", [request.state === "delivered" ? undefined : request.detail]);
+		return request.state === "delivered" ? "the members' approval" : `a member to answer (${request.detail})`;
 
 	const silent = members.filter(({ reported }) => !reported);
-	if (silent.length === 0)
-		return because(
-			"the missed jobs to be charged",
-			jobs.map(({ problem }) => problem),
-		);
-	const names = silent.map(({ organization }) => organization).join(", ");
-	return `${names} to report the jobs after the backup`;
+	if (silent.length > 0)
+		return `${silent.map(({ organization }) => organization).join(", ")} to report the jobs after the backup`;
+	const problem = jobs.find((job) => job.problem !== undefined)?.problem;
+	return `the missed jobs to be charged${problem === undefined ? "" : ` (${problem})`}`;
 }
 
 async function confirm(client: RpcClient, out: Output, missed: RecoveryView): Promise<void> {

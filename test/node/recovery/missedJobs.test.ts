@@ -151,6 +151,14 @@ describe("a missed job", () => {
 		},
 	);
 
+	it("that ended elsewhere long after it failed here is charged, whatever the backup's date", async () => {
+		const job = newJob();
+		vi.useFakeTimers({ toFake: ["Date"], now: Date.parse("2026-01-01T00:00:00Z") });
+		await inBackup(job, "failed").finally(() => vi.useRealTimers());
+		await report({ ...job, end: { state: "completed", at: "2026-01-01T01:00:00Z" } });
+		expect(spent()).toBeGreaterThan(0);
+	});
+
 	it("that was only submitted costs nothing, until a member shows its acceptance", async () => {
 		const job = signedJob(former, former, encodeCanonical(SPEC as never));
 		await report({ ...job, acceptance: undefined });
