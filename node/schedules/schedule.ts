@@ -26,7 +26,7 @@ export const scheduleSchema = z.strictObject({
 export type Cost = z.infer<typeof costSchema>;
 export type Schedule = z.infer<typeof scheduleSchema>;
 
-/** A schedule is stored whole with each run, so it lists only the latest. */
+/** A schedule is stored whole with each run, so it holds only the latest. */
 const LISTED_RUNS = 60;
 
 const PARAMETERS = ["epsilon", "delta"] as const;
@@ -41,6 +41,11 @@ export function nextPeriod({ runs, firstPeriod, every, startMs }: Schedule, nowM
 
 export function dueMs(schedule: Schedule, nowMs: number): number {
 	return beginningOf(nextPeriod(schedule, nowMs), schedule.every, schedule.startMs);
+}
+
+/** Returns the runs that {@link withRun} moves out of a schedule. */
+export function displacedRuns({ runs }: Schedule): Schedule["runs"] {
+	return runs.slice(0, 1 - LISTED_RUNS);
 }
 
 /** Returns a schedule with one more run. */

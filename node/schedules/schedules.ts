@@ -7,7 +7,7 @@ import { AlthingError, codeOf } from "../../crypto/error.ts";
 import { actorOf, type CallContext, type Caller, tokenHolderOf } from "../api/call.ts";
 import { isEnd } from "../api/jobs/jobEnds.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
-import type { JobState } from "../api/jobs/jobs.ts";
+import { type JobState, jobState } from "../api/jobs/jobs.ts";
 import type { AddedSchedule, ScheduleRequest, ScheduleService, ScheduleView } from "../api/jobs/schedules.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import type { BudgetTime } from "../budget/budgetClock.ts";
@@ -17,6 +17,7 @@ import { defineCollection } from "../store/collection.ts";
 import type { Store } from "../store/store.ts";
 import { periodAt } from "./calendar.ts";
 import {
+	displacedRuns,
 	dueMs,
 	nextPeriod,
 	requireRoom,
@@ -31,6 +32,15 @@ const SCHEDULES = defineCollection("schedules", scheduleSchema, {
 	subject: "Schedules",
 	advice: "Add them again with `althing schedule add`.",
 });
+
+/** The runs that a schedule no longer holds, with the state in which each ended, by {@link runKey}. */
+const EARLIER_RUNS = defineCollection(
+	"schedule-runs",
+	scheduleSchema.shape.runs.element.extend({ state: jobState.optional() }),
+	"discard",
+);
+
+const runKey = (name: string, period: number) => `${name}/${String(period).padStart(8, "0")}`;
 
 export const MAX_SCHEDULES = 100;
 const CHECK_MS = 60_000;
@@ -84,6 +94,9 @@ export class Schedules implements ScheduleService {
 			const schedule = { name, specJson, every, startMs, firstPeriod, yearlyLimit, owner, runs: [] };
 			const facts = { name, every, start: new Date(startMs).toISOString(), ...yearlyLimit };
 			await this.#parts.store.audit.append({ type: "schedule.added", actor: actorOf(caller), facts });
+			// A removed schedule of this name may have left some.
+			const earlier = this.#parts.store.collection(EARLIER_RUNS);
+			await Promise.all((await Array.fromAsync(earlier.keys(`${name}/`))).map((key) => earlier.delete(key)));
 			await this.#stored.put(name, schedule);
 			await this.#attempt(schedule);
 			return { ...(await this.show({ name })), ...shown };
@@ -169,6 +182,10 @@ export class Schedules implements ScheduleService {
 		const caller = this.#callerOf(schedule);
 		requireRoom(schedule, cost, submittedMs);
 		const run = { period: nextPeriod(schedule, submittedMs), submittedMs, ...cost };
+		for (const displaced of displacedRuns(schedule)) {
+			const state = await this.#stateOf(displaced.job);
+			await store.collection(EARLIER_RUNS).put(runKey(name, displaced.period), { ...displaced, state });
+		}
 		// Stored first, so that a crash can lose a period's job but never repeat it.
 		await this.#stored.put(name, withRun(schedule, run));
 		const { id: job } = await jobs
@@ -264,8 +281,8 @@ export class Schedules implements ScheduleService {
 	}
 
 	async #viewOf(schedule: Schedule): Promise<ScheduleView> {
-		const { name, every, owner, yearlyLimit, runs, earlier = [] } = schedule;
-		const earlierRuns = earlier.reduce((count, sum) => count + sum.runs, 0);
+		const { name, every, owner, yearlyLimit } = schedule;
+		const runs = await this.#allRuns(schedule);
 		const nowMs = this.#parts.time().trustedMs;
 		const { committed, endMs } = yearOf(schedule, nowMs);
 		const error = this.#obstacleOf(schedule);
@@ -280,15 +297,17 @@ export class Schedules implements ScheduleService {
 			committed,
 			yearEndsAt: iso(endMs),
 			problem: error && { code: error.code, message: error.message },
-			missed: nextPeriod(schedule, nowMs) - schedule.firstPeriod - earlierRuns - runs.length,
-			...(earlierRuns > 0 && { earlierRuns }),
-			runs: await Promise.all(
-				runs.map(async ({ submittedMs, period: _, ...run }) => ({
-					...run,
-					submittedAt: iso(submittedMs),
-					state: await this.#stateOf(run.job),
-				})),
-			),
+			missed: nextPeriod(schedule, nowMs) - schedule.firstPeriod - runs.length,
+			runs: runs.map(({ submittedMs, period: _, ...run }) => ({ ...run, submittedAt: iso(submittedMs) })),
 		};
+	}
+
+	async #allRuns({ name, runs }: Schedule) {
+		const earlier = await Array.fromAsync(this.#parts.store.collection(EARLIER_RUNS).entries(`${name}/`));
+		const latest = await Promise.all(
+			runs.map(async (run) => ({ ...run, state: await this.#stateOf(run.job) })),
+		);
+		// A refused submission puts the schedule back, with the run that it had displaced.
+		return [...earlier.flatMap(([, run]) => (run.period < (runs[0]?.period ?? 0) ? run : [])), ...latest];
 	}
 }

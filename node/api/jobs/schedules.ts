@@ -35,11 +35,6 @@ export const scheduleView = z.object({
 		.optional()
 		.describe("Why the next job cannot be submitted"),
 	missed: z.int().nonnegative().describe("The number of periods that ended without a job"),
-	earlierRuns: z
-		.int()
-		.positive()
-		.optional()
-		.describe("The number of jobs before the latest 60, which are in `runs`. The audit log lists all"),
 	runs: z.array(
 		privacyCost.extend({
 			submittedAt: time,

@@ -60,7 +60,7 @@ const PRESENTATION = `subject method settings{ label value{ ${CELL} } } derivati
 	result{ caption warnings{ ${MESSAGE} } values{ label value{ ${CELL} } } tables{ ${TABLE} } summary details{ ${TABLE} }
 		sections{ title warnings{ ${MESSAGE} } summary tables{ title columns rows indented } notes } methods }`;
 const SCHEDULE = `name *spec every owner nextAt yearlyLimit{ ${COST} } committed{ ${COST} } yearEndsAt
-	problem{ ${MESSAGE} } missed earlierRuns runs{ ${COST} submittedAt job state }`;
+	problem{ ${MESSAGE} } missed runs{ ${COST} submittedAt job state }`;
 const MODEL = `id job name round parameterCount hash createdAt ${METRICS} evaluatedRounds ${COST} unit sitesPerPerson
 	erasureWarning`;
 const TUNING = `id dataset state charged{ ${COST} } ${RANGE} toldAt chosen{ index *settings } score scoreInterval reason`;

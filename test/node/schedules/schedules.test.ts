@@ -75,7 +75,7 @@ it("submits twelve jobs a year, across restarts, and then begins a new year", as
 	expect(world.submit).toHaveBeenCalledTimes(13);
 });
 
-it("lists the latest runs of a daily job, and counts the earlier ones toward their year", async () => {
+it("lists all runs of a daily job, and counts them toward their year", async () => {
 	world.promise = { epsilon: 0.01, delta: 0 };
 	const startMs = world.nowMs;
 	const day = (number: number) => at(startMs + number * 86_400_000);
@@ -83,12 +83,13 @@ it("lists the latest runs of a daily job, and counts the earlier ones toward the
 	for (let number = 1; number < 70; number++) await day(number);
 	await close().then(open);
 	const shown = await day(70);
-	expect(shown).toMatchObject({ earlierRuns: 11, missed: 0, committed: { epsilon: 0.71 } });
-	expect(shown.runs).toHaveLength(60);
+	expect(shown).toMatchObject({ missed: 0, committed: { epsilon: 0.71 } });
+	expect(shown.runs).toHaveLength(71);
+	expect(shown.runs[0]).toMatchObject({ submittedAt: new Date(startMs).toISOString(), state: "completed" });
 
 	world.promise = { epsilon: 2.96, delta: 0 };
 	expect((await day(71)).problem?.code).toBe("budget.exceeded");
-	expect(await day(366)).toMatchObject({ earlierRuns: 12, committed: { epsilon: 2.96 } });
+	expect(await day(366)).toMatchObject({ missed: 295, committed: { epsilon: 2.96 } });
 });
 
 it("refuses a year that does not fit, and a job without an epsilon", async () => {
