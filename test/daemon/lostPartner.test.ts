@@ -101,6 +101,11 @@ it("gives the founder its seat back after the partner's approval", async () => {
 		.toBe(0);
 	await completed("second", [partner, founder]);
 	expect(await althing(founder, "job", "ls")).toMatch(/first.*completed/);
+
+	// The partner's stored signatures are those of the key that was lost.
+	const signed = () => founder.call("federation.charter", { version: 2 });
+	await expect.poll(async () => (await signed()).signature, { timeout: 60_000 }).toBeDefined();
+	expect(founder.log.filter(({ code }) => code === "threshold.bad_signature")).toEqual([]);
 });
 
 it("turns away a second node from the same backup", async () => {

@@ -147,7 +147,12 @@ export class FederationSignatures {
 				`the statement differs from this node's record of ${nameOf(subject)}`,
 			);
 		const known = await this.#stored.get(subjectKey(subject));
-		if (known?.statement === statement) {
+		// The asker verifies with the current key, and would blame this node for a signature under an earlier one.
+		const keyset = this.#options.key()?.keyset;
+		if (
+			known?.statement === statement &&
+			known.publicKey === (keyset && toHex(publicKey(keyset, "signing")))
+		) {
 			this.#driver?.tell([asker], use.statement, fromHex(known.signature));
 			if (asker !== this.#options.self) return { kind: "later" };
 		}
@@ -161,7 +166,7 @@ export class FederationSignatures {
 		return { kind: "allow" };
 	}
 
-	/** Stores a verified signature. Given two, every node keeps the same one. */
+	/** Stores a verified signature. Given two under the current key, every node keeps the same one. */
 	async keep(statementBytes: Uint8Array, signature: Uint8Array): Promise<void> {
 		const statement = new TextDecoder().decode(statementBytes);
 		const subject = subjectOf(statement);
@@ -178,7 +183,8 @@ export class FederationSignatures {
 			publicKey: toHex(publicKey(keyset, "signing")),
 		};
 		const known = await this.#stored.get(key);
-		if (known?.statement === statement && known.signature <= signed.signature) return;
+		const isRival = known?.statement === statement && known.publicKey === signed.publicKey;
+		if (isRival && known.signature <= signed.signature) return;
 		await this.#stored.put(key, signed);
 		if (known === undefined) this.#options.onSigned(subject, signed);
 	}
