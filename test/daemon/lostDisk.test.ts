@@ -49,7 +49,7 @@ const PRINTED: Record<string, RegExp> = {
 	Identity:
 		/^(budget\.state \.(signature|statement\.organization)|audit\.(checkpoint|policy|prove)|node\.status \.peer)/,
 	Membership:
-		/^(federation\.|peer\.list|opening\.list|data\.offers|node\.status \.(addresses|ready|federation|connectedPeers))/,
+		/^(federation\.|budget\.missed|peer\.list|opening\.list|data\.offers|node\.status \.(addresses|ready|federation|connectedPeers))/,
 	"Key share": /^keys\.show/,
 	Participation: /^compliance\.records .*(participationRounds|securityParameters)/,
 	"Round statistics": ROUND_STATISTICS,
@@ -59,6 +59,7 @@ const PRINTED: Record<string, RegExp> = {
 /** No store holds these: they describe the process, the moment, fresh randomness or the length of the log. */
 const OF_THE_MOMENT = [
 	/^(node\.(doctor|resources)|node\.status \.startedAt|budget\.clock|compliance\.status|data\.show \.summary)/,
+	/^(audit\.checks|disk\.show)/,
 	/^privacy\.\w+ .*\.(exhaustedAt|at):/,
 	/^budget\.state .*\.(madeAt|limit|commitment|blinding):/,
 	/^audit\.(entries|verify) \.(size|checkpoints):/,
