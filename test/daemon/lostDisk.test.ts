@@ -49,7 +49,7 @@ const PRINTED: Record<string, RegExp> = {
 	Identity:
 		/^(budget\.state \.(signature|statement\.organization)|audit\.(checkpoint|policy|prove)|node\.status \.peer)/,
 	Membership:
-		/^(federation\.|budget\.missed|peer\.list|opening\.list|data\.offers|node\.status \.(addresses|ready|federation|connectedPeers))/,
+		/^(federation\.|budget\.missed|node\.expiries|peer\.list|opening\.list|data\.offers|node\.status \.(addresses|ready|federation|connectedPeers))/,
 	"Key share": /^keys\.show/,
 	Participation: /^compliance\.records .*(participationRounds|securityParameters)/,
 	"Round statistics": ROUND_STATISTICS,
