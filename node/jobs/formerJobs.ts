@@ -82,7 +82,7 @@ export class FormerJobs {
 		const members = await Array.fromAsync(store.collection(FORMER_MEMBERS).entries());
 		return new FormerJobs(
 			store,
-			jobs.map((job) => ({ ...job, resolved: readableSpec(job) })),
+			jobs.map(knownOf),
 			new Map(members.map(([peer, { organization }]) => [peer, organization])),
 		);
 	}
@@ -90,7 +90,7 @@ export class FormerJobs {
 	/** Stores a job that other members have reported, in place of what the backup knew of it. */
 	async add(job: FormerJob): Promise<void> {
 		const stored = await keepJob(this.#store, job);
-		this.#jobs.set(job.summary.id, { ...stored, resolved: readableSpec(stored) });
+		this.#jobs.set(job.summary.id, knownOf(stored));
 	}
 
 	/** Returns the jobs that may have answered keys after the backup. */
@@ -212,6 +212,18 @@ export function noSuchJob(prefix: string, matches: number | "several"): AlthingE
 	const why =
 		matches !== 0 ? `"${prefix}" matches ${matches} jobs, so use a longer id` : `there is no job ${prefix}`;
 	return new AlthingError("job.not_found", `${why}. List jobs with \`althing job ls\``, { job: prefix });
+}
+
+/** Resolves the specification when it is first needed, so that a start does not pay for every job. */
+function knownOf(stored: Stored): Known {
+	let read: { readonly spec: ResolvedSpecification | undefined } | undefined;
+	return {
+		...stored,
+		get resolved() {
+			read ??= { spec: readableSpec(stored) };
+			return read.spec;
+		},
+	};
 }
 
 /** A later release may have retired one of the job's options, which must not keep the node from starting. */
