@@ -156,3 +156,25 @@ it("lists every charge, a thousand at a time", async () => {
 	expect(await page()).toEqual([1, 1, 1000]);
 	expect(await page(1)).toEqual([undefined, 0, 0]);
 });
+
+it("finds by itself the damaged charges that a full audit finds", async () => {
+	await pay("job");
+	await fill(10_000);
+	const audit = audits();
+	await audit.auditNew(signal);
+	await using archive = await open(join(directory, "journal.archive"), "r+");
+	await archive.write("damage", 100);
+
+	await expect.soft(audit.auditNew(signal)).rejects.toMatchObject({ code: "store.corrupt" });
+	await expect(audit.auditAll(signal)).rejects.toMatchObject({ code: "store.corrupt" });
+});
+
+it("finds by itself an overdraft that the journal has and the ledger in use lacks", async () => {
+	const audit = audits();
+	await audit.auditNew(signal);
+	const record = { ...cost, type: "charge", event: gaussian(0.3), jobId: "job", round: 0, chargeId: "job/0" };
+	await store.journal.append(BUDGET_KIND, encodeCanonical({ at: new Date().toISOString(), record } as never));
+
+	expect.soft((await audit.auditNew(signal)).overdrawn).toContain("ward");
+	expect((await audit.auditAll(signal)).overdrawn).toContain("ward");
+});
