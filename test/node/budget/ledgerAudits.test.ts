@@ -159,7 +159,9 @@ it("lists every charge, a thousand at a time", async () => {
 
 it("finds by itself the damaged charges that a full audit finds", async () => {
 	await pay("job");
-	await fill(10_000);
+	await fill(21_000);
+	// This waits until the records above are in the archive.
+	await fill(1);
 	const audit = audits();
 	await audit.auditNew(signal);
 	await using archive = await open(join(directory, "journal.archive"), "r+");
