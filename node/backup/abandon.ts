@@ -2,10 +2,10 @@
  * Ends a stopped node's membership without the other members, so that it can found or join another federation. Only the
  * charter and the threshold key go. The ledger, the audit log, datasets, models, results and tokens stay.
  */
-import { link, mkdir, readdir } from "node:fs/promises";
+import { link, mkdir, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
-import { charterHashText } from "../../protocols/federation/index.ts";
+import { type CharterChain, charterHashText } from "../../protocols/federation/index.ts";
 import { KEYS_FOLDER } from "../daemon/federation.ts";
 import { ABANDONED_LINKS, ABANDONING_FOLDER } from "../federation/abandoned.ts";
 import { CONFIRMED, HOLDS_JOBS } from "../federation/confirmation.ts";
@@ -16,14 +16,14 @@ import { TICKETS } from "../federation/storedTickets.ts";
 import { keepFormerJobs } from "../jobs/formerJobs.ts";
 import { JobStates } from "../jobs/state/jobStates.ts";
 import { type Keystore, openKeystore } from "../keystore/keystore.ts";
-import { prepareDataDirectory } from "../lifecycle/dataDirectory.ts";
+import { ABANDONING_FILE, claimDataDirectory, refuseUnfinishedRestore } from "../lifecycle/dataDirectory.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
 import { acquireInstanceLock } from "../lifecycle/instanceLock.ts";
-import { removeDurably } from "../store/durableFiles.ts";
+import { removeDurably, replaceFile } from "../store/durableFiles.ts";
 import { openStore, rewriteStore, STORE_FOLDER, type Store, type StoreOptions } from "../store/index.ts";
-import { KEY_WRITE_AHEAD_KIND } from "../threshold/keyring.ts";
+import { KEY_WRITE_AHEAD_KIND, Keyring } from "../threshold/keyring.ts";
 import { isCharterSignature } from "../threshold/requests/signatures.ts";
-import { copyIfThere } from "./copying.ts";
+import { copyIfThere, exists } from "./copying.ts";
 import { type FormerNode, readFormerNode, UNFINISHED } from "./formerNode.ts";
 
 export interface Abandoned {
@@ -37,7 +37,7 @@ export interface Abandoned {
 }
 
 /**
- * The node stays a member until the last step, so an interrupted call can be repeated.
+ * If it is interrupted, no node starts until it has been repeated.
  * @param options.confirm is told what would end before anything changes, and throws to keep the membership
  * @throws AlthingError `federation.none`, `lifecycle.*`, `keystore.*`, `store.*`
  */
@@ -46,7 +46,8 @@ export async function abandonFederation(options: {
 	passphrase: string;
 	confirm: (outcome: Abandoned) => Promise<void>;
 }): Promise<Abandoned> {
-	const directory = await prepareDataDirectory(options.dataDirectory);
+	await refuseUnfinishedRestore(options.dataDirectory);
+	const directory = await claimDataDirectory(options.dataDirectory);
 	const lock = await acquireInstanceLock(directory);
 	try {
 		const secrets = await openKeystore({ directory, passphrase: options.passphrase });
@@ -69,43 +70,70 @@ async function abandon(
 	secrets: Keystore,
 	confirm: (outcome: Abandoned) => Promise<void>,
 ): Promise<Abandoned> {
+	const marker = join(directory, ABANDONING_FILE);
+	const begun = (await exists(marker))
+		? (JSON.parse(await readFile(marker, "utf8")) as Abandoned)
+		: undefined;
 	const chain = await withStore(location, async ({ journal }) =>
 		storedChain((await journal.state(LINKS)).records),
 	);
-	if (chain === undefined)
-		throw new AlthingError(
-			"federation.none",
-			"This node belongs to no federation, so there is none to abandon.",
-		);
+	if (chain === undefined) {
+		if (begun === undefined)
+			throw new AlthingError(
+				"federation.none",
+				"This node belongs to no federation, so there is none to abandon.",
+			);
+		await removeDurably(marker);
+		return begun;
+	}
 
-	const { federationId, head } = chain;
-	const { jobs, unfinished, names } = await readFederatedJobs(directory, location, secrets);
-	const outcome = {
-		federation: head.federation,
-		members: head.members.flatMap(({ peer, organization }) => (peer === secrets.peer ? [] : organization)),
-		jobs: jobs.length,
-		unfinished: unfinished.map(({ id }) => id),
+	const former = await readFederatedJobs(directory, location, secrets);
+	const outcome = begun ?? {
+		federation: chain.head.federation,
+		members: chain.head.members.flatMap(({ peer, organization }) =>
+			peer === secrets.peer ? [] : organization,
+		),
+		jobs: former.jobs.length,
+		unfinished: former.unfinished.map(({ id }) => id),
 	};
-	await confirm(outcome);
+	if (begun === undefined) await confirm(outcome);
 
+	await replaceFile(marker, JSON.stringify(outcome));
 	await withStore(location, async (store) => {
-		await keepFormerJobs(store, jobs, names);
-		const states = await JobStates.open(store, Date.now);
-		for (const { id: job, dataset } of unfinished) {
-			await states.set({ jobId: job }, "failed", UNFINISHED.abandoned);
-			await store.audit.append({
-				type: "job.ended",
-				job,
-				dataset,
-				facts: { state: "failed", code: "job.abandoned" },
-			});
-		}
-		const facts = { federationId, version: head.version, charterHash: charterHashText(head) };
-		await store.audit.append({ type: "charter.abandoned", facts });
+		await endJobs(store, former);
+		await Keyring.eraseLeftovers({
+			directory: join(directory, KEYS_FOLDER),
+			storeKey: secrets.storeKey,
+			audit: store.audit,
+		});
+		await logAbandonment(store, chain);
 	});
-	await removeDurably(join(directory, KEYS_FOLDER));
 	await forgetMembership(location);
+	await removeDurably(marker);
 	return outcome;
+}
+
+async function endJobs(store: Store, { jobs, unfinished, names }: FormerNode): Promise<void> {
+	await keepFormerJobs(store, jobs, names);
+
+	const states = await JobStates.open(store, Date.now);
+	for (const { id: job, dataset } of unfinished) {
+		await store.audit.append({
+			type: "job.ended",
+			job,
+			dataset,
+			facts: { state: "failed", code: "job.abandoned" },
+		});
+		await states.set({ jobId: job }, "failed", UNFINISHED.abandoned);
+	}
+}
+
+async function logAbandonment({ audit }: Store, { federationId, head }: CharterChain): Promise<void> {
+	const [earlier] = await audit.latest(1, { types: ["charter.abandoned"] });
+	if (earlier?.facts.federationId === federationId) return;
+
+	const facts = { federationId, version: head.version, charterHash: charterHashText(head) };
+	await audit.append({ type: "charter.abandoned", facts });
 }
 
 /** Reads them from a copy, because reading changes a store. */

@@ -3,7 +3,11 @@ import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { KEYSTORE_FILE } from "../keystore/keystore.ts";
 import { leaveBackupNote } from "../lifecycle/backupNotes.ts";
-import { BACKUP_FILE, refuseUnfinishedRestore } from "../lifecycle/dataDirectory.ts";
+import {
+	BACKUP_FILE,
+	refuseUnfinishedAbandonment,
+	refuseUnfinishedRestore,
+} from "../lifecycle/dataDirectory.ts";
 import { copyOwnersFile } from "../lifecycle/ownersFiles.ts";
 import { syncDirectory } from "../store/directorySync.ts";
 import { createFolder, settleTree } from "../store/durableFiles.ts";
@@ -42,6 +46,7 @@ export async function backUp(dataDirectory: string, to: string, nowMs = Date.now
 		);
 	}
 	await refuseUnfinishedRestore(dataDirectory);
+	await refuseUnfinishedAbandonment(dataDirectory);
 	const store = join(dataDirectory, STORE_FOLDER);
 	if (!(await exists(join(store, "journal"))) || !(await exists(join(dataDirectory, KEYSTORE_FILE)))) {
 		throw new AlthingError(

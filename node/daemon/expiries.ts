@@ -87,7 +87,7 @@ export class Expiries {
 		const { budgets, datasets } = data;
 		const { policy } = this.#node.config;
 		// A quota reads the stored counts once, so each look needs its own.
-		const keys = new KeyQuota({ store, budgets, policy });
+		const keys = new KeyQuota({ store, budgets, policy, former: data.formerJobs });
 
 		const found: Expiry[] = [];
 		for (const name of names) {

@@ -289,10 +289,15 @@ export class FederationCommands implements FederationService {
 	}
 
 	/** @throws AlthingError `federation.unworkable_rules`, `federation.undecided_version` */
-	#requireReturnable({ chain, hasFinalized }: Membership, predecessor: string): void {
+	#requireReturnable({ chain, hasFinalized, isBound }: Membership, predecessor: string): void {
 		const { head, electorate } = chain as CharterChain;
 		requireSuccessionReadable(head, predecessor, this.#options.self.peer, this.#federation.network?.versions);
 
+		if (isBound)
+			throw new AlthingError(
+				"federation.undecided_version",
+				"This node has already consented to a member's return. That completes once the other members are connected.",
+			);
 		if (hasFinalized && quorum(electorate) === electorate.members.length)
 			throw new AlthingError(
 				"federation.undecided_version",

@@ -97,7 +97,9 @@ export class Federation {
 	static async open(options: FederationOptions): Promise<Federation> {
 		const federation = new Federation(options);
 		const { records } = options;
-		const chain = storedChain(records);
+		const stored = storedChain(records);
+		// A crash while a new member stored its chain leaves versions from before its admission. It then asks again.
+		const chain = stored?.usedPeers.has(options.self.peer) ? stored : undefined;
 		const { issued, used } = storedTickets(records);
 		for (const { text } of issued) federation.#view.addInvitation(parseTicket(text));
 		if (chain !== undefined) {

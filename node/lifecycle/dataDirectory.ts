@@ -13,16 +13,29 @@ export const BACKUP_FILE = "backup.json";
 
 /** A restore's working folder. It exists from before the restore writes anything until all of it is durable. */
 export const RESTORING_FILE = defineDataFile("restore-unfinished", "discard");
+/** Exists while `althing federation abandon` changes the node. */
+export const ABANDONING_FILE = defineDataFile("abandon-unfinished", "discard");
 /** A file system has this folder at its top, so a mount point is never quite empty. */
 export const LOST_AND_FOUND = defineDataFile("lost+found", "discard");
 
 /**
- * Like {@link claimDataDirectory}, but refuses what an interrupted restore has left.
+ * Like {@link claimDataDirectory}, but refuses what an interrupted restore or abandonment has left.
  * @throws AlthingError `lifecycle.data_directory`
  */
 export async function prepareDataDirectory(path: string): Promise<string> {
 	await refuseUnfinishedRestore(resolve(path));
+	await refuseUnfinishedAbandonment(resolve(path));
 	return claimDataDirectory(path);
+}
+
+/** @throws AlthingError `lifecycle.data_directory` */
+export async function refuseUnfinishedAbandonment(directory: string): Promise<void> {
+	if (!(await exists(join(directory, ABANDONING_FILE)))) return;
+	throw new AlthingError(
+		"lifecycle.data_directory",
+		`The node in ${directory} has not finished abandoning its federation. If that was interrupted, run \`althing federation abandon\` again.`,
+		{ directory },
+	);
 }
 
 /** @throws AlthingError `lifecycle.data_directory` */

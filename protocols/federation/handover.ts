@@ -11,12 +11,15 @@ import { certificateOf, isSigned, type SignedStatement, signStatement } from "..
 import type { ChainLink, CharterChain } from "./charter/chain.ts";
 import type { ChangeRequest } from "./charter/changeRequest.ts";
 import { type Charter, charterHash } from "./charter/charter.ts";
-import { handoverSlot, predecessorIn } from "./charter/succession.ts";
+import { handoverSlot, needsHandover, predecessorIn } from "./charter/succession.ts";
+import { REQUEST_LIFETIME_MS } from "./constants.ts";
 import { blame } from "./faults.ts";
+import type { FederationMessage } from "./messages.ts";
 import type { Out } from "./outputs.ts";
 import { encodeWriteAhead, type FederationWriteAhead } from "./writeAhead.ts";
 
 interface Consent {
+	readonly request: ChangeRequest;
 	readonly charter: Charter;
 	/** All members but the predecessor. */
 	readonly signers: readonly PeerId[];
@@ -29,6 +32,8 @@ export class Handover {
 	readonly #version: number;
 	/** Each member's latest consent. */
 	readonly #heard = new Map<PeerId, SignedStatement>();
+	/** The request of each member's latest consent. */
+	readonly #requests = new Map<PeerId, ChangeRequest>();
 	#own: Consent | undefined;
 
 	/** @param journal this member's write-ahead records */
@@ -72,17 +77,53 @@ export class Handover {
 	/** Sends this member's consent, if it has given one that the peer needs. */
 	repeat(out: Out, to: PeerId): void {
 		if (this.#own === undefined || to === this.#self.peer || !this.#own.signers.includes(to)) return;
-		out.send(to, { kind: "consent", version: this.#version, signed: this.#own.signed });
+		out.send(to, {
+			kind: "consent",
+			version: this.#version,
+			request: this.#own.request,
+			signed: this.#own.signed,
+		});
+	}
+
+	/** The requests that other members are bound to. Those members can follow no other, even once these have expired. */
+	get awaited(): ChangeRequest[] {
+		return [...this.#requests.values()];
 	}
 
 	/** @param from a member */
-	receive(out: Out, from: PeerId, version: number, signed: SignedStatement): void {
+	receive(
+		out: Out,
+		from: PeerId,
+		{ version, request, signed }: Extract<FederationMessage, { kind: "consent" }>,
+	): void {
 		if (version !== this.#version) return;
 
 		const isOwn = signed.by === from && signed.statement.iteration === 0;
-		if (isOwn && isSigned(handoverSlot(this.#chain.federationId, version), signed))
-			this.#heard.set(from, signed);
-		else out.fault(blame(from, "federation.bad_signature", "sent a consent that it did not sign"));
+		if (
+			!isOwn ||
+			!isSigned(handoverSlot(this.#chain.federationId, version), signed) ||
+			!this.#applies(request)
+		) {
+			out.fault(blame(from, "federation.bad_signature", "sent an invalid consent"));
+			return;
+		}
+
+		this.#heard.set(from, signed);
+		this.#requests.set(from, request);
+	}
+
+	#applies(request: ChangeRequest): boolean {
+		const chain = this.#chain;
+		const requestedMs = Date.parse(request.requestedAt);
+		if (!needsHandover(chain.electorate, request)) return false;
+		if (Date.parse(chain.head.createdAt) > requestedMs + REQUEST_LIFETIME_MS) return false;
+
+		try {
+			chain.next([request], chain.dateAt(requestedMs));
+			return true;
+		} catch {
+			return false;
+		}
 	}
 
 	/** The version follows from the request alone, so the members need no leader to agree on it. */
@@ -94,7 +135,7 @@ export class Handover {
 		const signers = chain.electorate.members.filter((peer) => peer !== predecessorIn(request));
 
 		this.#heard.set(this.#self.peer, signed);
-		this.#own = { charter, signers, signed };
+		this.#own = { request, charter, signers, signed };
 		return this.#own;
 	}
 }

@@ -13,13 +13,14 @@ import { EffectCollector } from "../effects.ts";
 import { GossipPace } from "../gossipPace.ts";
 import type { MembershipPolicy } from "./approval/approvals.ts";
 import { Approvals } from "./approval/approvals.ts";
+import { hasExpired } from "./approval/expiry.ts";
 import { Candidate, type CandidateAnswer, type Claim } from "./candidate.ts";
 import type { ChainLink, CharterChain } from "./charter/chain.ts";
 import { type Change, type ChangeRequest, requestIdOf, signChangeRequest } from "./charter/changeRequest.ts";
 import { charterHash, memberOf } from "./charter/charter.ts";
 import type { Declaration } from "./charter/declaration.ts";
 import { isLarge, type Rules } from "./charter/rules.ts";
-import { predecessorIn } from "./charter/succession.ts";
+import { needsHandover, predecessorIn } from "./charter/succession.ts";
 import { formatTicket, issueTicket, requireUsable, type Ticket } from "./charter/ticket.ts";
 import { CharterDecision } from "./charterDecision.ts";
 import { DECISION_TICK_MS, GOSSIP_MS } from "./constants.ts";
@@ -95,6 +96,11 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		return this.#decision?.hasFinalized === true;
 	}
 
+	/** Whether this member has consented to a handover that the other members have yet to complete. */
+	get isBound(): boolean {
+		return this.#handover?.isBound === true;
+	}
+
 	/** See {@link Approvals.stored}. */
 	get storedRequests(): ReadonlySet<string> {
 		return this.#approvals.stored;
@@ -132,7 +138,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			const [chain, decision] = [this.#chain, this.#decision];
 			if (!isUp || decision === undefined || !chain?.hasMember(peer) || !this.#links.greets(chain)) return;
 			this.#sendStatus(out, peer, true);
-			if (!this.#handover?.isBound) decision.greet(out, peer);
+			if (!this.isBound) decision.greet(out, peer);
 		});
 	}
 
@@ -164,10 +170,10 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			case "decision":
 			case "proposal":
 			case "earlier_vote":
-				if (!this.#handover?.isBound) this.#onDecision(out, chain, decision, from, message);
+				if (!this.isBound) this.#onDecision(out, chain, decision, from, message);
 				break;
 			case "consent":
-				this.#handover?.receive(out, from, message.version, message.signed);
+				this.#handover?.receive(out, from, message);
 				break;
 			case "proposal_request": {
 				const proposal = decision.proposalOf(message.hash);
@@ -193,7 +199,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			if (timerId === GOSSIP) this.#gossip(out);
 			if (timerId === TICK) {
 				this.#isTicking = false;
-				if (!this.#handover?.isBound) this.#decision?.tick(out, nowMs);
+				if (!this.isBound) this.#decision?.tick(out, nowMs);
 			}
 		});
 	}
@@ -295,6 +301,9 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 
 	#judge(requestId: string, approve: boolean, nowMs: number): Step {
 		this.#membership();
+		// Another member could consent to a second request on the strength of this approval, and neither would complete.
+		if (approve && this.isBound && this.#approvals.pending.get(requestId)?.change.kind === "succeed")
+			return {};
 		if (this.#approvals.pending.get(requestId) === undefined && !this.#chain?.usedRequests.has(requestId)) {
 			throw new AlthingError(
 				"federation.unknown_request",
@@ -336,9 +345,10 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 
 	/** Consents to a handover that is due, and returns whether this member is bound to one. */
 	#handOver(out: Out, chain: CharterChain, decision: CharterDecision): boolean {
-		if (this.#handover?.isBound) return true;
+		if (this.isBound) return true;
 
-		const request = this.#approvals.handover(chain);
+		const awaited = this.#handover?.awaited.find((one) => this.answerTo(requestIdOf(one)) === true);
+		const request = awaited ?? this.#approvals.handover(chain);
 		if (request === undefined || predecessorIn(request) === this.#self.peer) return false;
 		if (decision.hasFinalized || decision.link !== undefined) return false;
 
@@ -477,12 +487,28 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	}
 
 	#onChain(out: Out, chain: CharterChain, from: PeerId, links: readonly ChainLink[]): void {
+		if (links.some((link) => this.#disowns(chain, link))) {
+			out.fault(blame(from, "federation.invalid_chain", "gave this node's seat to a request that is void"));
+			return;
+		}
+
 		const longer = followLinks(out, chain, { from, links }, this.hasFinalized);
 		if (longer === chain) return;
 		this.#adopt(out, longer);
 		// One version of a large federation can fill a piece.
 		if (links.length > 1 || isLarge(longer.head.rules))
 			out.send(from, { kind: "chain_request", fromVersion: longer.head.version + 1 });
+	}
+
+	/** A grant cannot be revoked, so a partner could keep one from a trial of a backup, and use it against the running node. */
+	#disowns(chain: CharterChain, { charter }: ChainLink): boolean {
+		const [request] = charter.changes;
+		if (charter.version <= chain.head.version || request === undefined) return false;
+		if (predecessorIn(request) !== this.#self.peer || !needsHandover(chain.electorate, request)) return false;
+		return (
+			this.answerTo(requestIdOf(request)) === false ||
+			hasExpired(request, new Date(this.#unixMs()).toISOString())
+		);
 	}
 
 	/** A peer outside the charter may only ask to join or for a seat or, if it is a former member, learn how it left. */

@@ -40,7 +40,12 @@ export const federationMessageSchema = z.discriminatedUnion("kind", [
 	/** A vote from before protocol 2, about a version that is not certified yet. */
 	z.strictObject({ kind: z.literal("earlier_vote"), vote: earlierVoteSchema }),
 	/** The sender's consent to a handover. Only members that have approved the succession are sent one. */
-	z.strictObject({ kind: z.literal("consent"), version, signed: signedStatementSchema }),
+	z.strictObject({
+		kind: z.literal("consent"),
+		version,
+		request: changeRequestSchema,
+		signed: signedStatementSchema,
+	}),
 	/** The sender's state. The receiver replies with whatever the sender lacks. */
 	z.strictObject({
 		kind: z.literal("status"),

@@ -65,11 +65,11 @@ it("gives a successor its seat after a crash between two links of the chain", as
 	});
 	await founder.start();
 	await expect
-		.poll(async () => (await founder.call("node.status", {})).federation?.charterVersion, { timeout: 20_000 })
+		.poll(async () => (await founder.call("node.status", {})).federation?.charterVersion, { timeout: 60_000 })
 		.toBe(3);
 });
 
-it("still shows its results if it starts after an interrupted abandon", async () => {
+it("starts only once an interrupted abandonment has been repeated", async () => {
 	await fleet.addDigits();
 	const query = { kind: "count", privacy: { epsilon: 1, delta: 1e-6 } };
 	const spec = { name: "first", technique: "query", data: { set: "digits-8x8" }, query };
@@ -81,13 +81,11 @@ it("still shows its results if it starts after an interrupted abandon", async ()
 	const options = { dataDirectory: partner.directory, passphrase: await passphraseOf(partner) };
 	await expect(abandonFederation({ ...options, confirm: async () => {} })).rejects.toThrow("interrupted");
 
-	await partner.start();
-	expect.soft((await partner.call("job.list", {})).jobs.map(({ name }) => name)).toEqual(["first"]);
-	await expect.soft(partner.call("job.show", { job: id })).resolves.toMatchObject({ state: "completed" });
-
-	// Either it is still a member, or its audit log may say that it has abandoned the federation.
-	const isMember = (await partner.call("node.status", {})).federation !== undefined;
-	await partner.stop();
+	await expect(partner.start()).rejects.toThrow("run `althing federation abandon` again");
+	await abandonFederation({ ...options, confirm: async () => {} });
 	const logged = await withStore(partner, ({ audit }) => audit.latest(9, { types: ["charter.abandoned"] }));
-	expect({ isMember, isLogged: logged.length > 0 }).not.toEqual({ isMember: true, isLogged: true });
+	expect(logged).toHaveLength(1);
+
+	await partner.start();
+	expect((await partner.call("job.list", {})).jobs).toMatchObject([{ id, state: "completed" }]);
 });

@@ -17,6 +17,8 @@ import type { ReplayStep, ReplayTask } from "./replayWorker.ts";
 
 /** While jobs run, the pauses after which a difference is looked for again. They add up to two minutes. */
 const SETTLING_MS = [500, 2000, 7500, 30_000, 80_000];
+/** Only a full replay rereads old records, and adds up charges without the ledger in use. */
+const FULL_REPLAY_MS = 30 * 86_400_000;
 const YOUNG_GENERATION_MIB = 6;
 
 export interface LedgerAuditsOptions {
@@ -41,6 +43,8 @@ interface Run {
 export class LedgerAudits {
 	readonly #options: LedgerAuditsOptions;
 	readonly #checkpoint: StoredCache<AuditCheckpoint>;
+	/** The Unix time in ms of the last full replay. */
+	readonly #replayedMs: StoredCache<number>;
 	readonly #inTurn = oneAtATime();
 	/** The messages of the last audit's differences, which need no time to settle. */
 	#confirmed: ReadonlySet<string> = new Set();
@@ -48,6 +52,7 @@ export class LedgerAudits {
 	constructor(options: LedgerAuditsOptions) {
 		this.#options = options;
 		this.#checkpoint = new StoredCache(options.store, "ledger-audit", CHECKPOINT_FORMAT);
+		this.#replayedMs = new StoredCache(options.store, "ledger-replayed", 1);
 	}
 
 	/**
@@ -59,13 +64,14 @@ export class LedgerAudits {
 	}
 
 	/**
-	 * Audits the records after the checkpoint, or all if there is none. The findings cover the whole ledger.
+	 * Audits the records after the checkpoint, or all if there is none or the last full replay is a month old. The findings cover the whole ledger.
 	 * @throws as {@link auditAll}
 	 */
 	auditNew(signal: AbortSignal): Promise<Findings> {
 		return this.#audit(signal, async (run): Promise<Findings> => {
 			const overdrawn = await this.#overdrawn();
-			const checkpoint = await this.#checkpoint.read();
+			const isDue = Math.abs(Date.now() - ((await this.#replayedMs.read()) ?? 0)) >= FULL_REPLAY_MS;
+			const checkpoint = isDue ? undefined : await this.#checkpoint.read();
 			// Only a full replay may withdraw what a full replay has found.
 			const isUsable = checkpoint?.overdrawn.every((account) => overdrawn.includes(account));
 			const { whole, differences } = await this.#pass(run, isUsable ? checkpoint : undefined);
@@ -121,6 +127,7 @@ export class LedgerAudits {
 		try {
 			const replayed = await this.#replay(run, checkpoint);
 			await this.#checkpoint.write(replayed.checkpoint);
+			if (checkpoint === undefined) await this.#replayedMs.write(Date.now());
 			return replayed;
 		} catch (error) {
 			if (run.signal.aborted || !(error instanceof AlthingError)) throw error;

@@ -30,6 +30,7 @@ import {
 	signersOf,
 } from "../../decision/index.ts";
 import { signatureBytes } from "../../wire.ts";
+import { REQUEST_LIFETIME_MS } from "../constants.ts";
 import { type ChangeRequest, requestIdOf, verifyChangeRequest } from "./changeRequest.ts";
 import {
 	applyChanges,
@@ -355,6 +356,10 @@ export class CharterChain implements ChainHistory {
 		if (request?.change.kind !== "succeed" || another !== undefined) return false;
 		if (statement.kind !== "final" || !equalBytes(statement.value, charterHash(charter))) return false;
 		if (!needsHandover(this.electorate, request)) return false;
+		// One partner signs this alone, so it may neither choose the date nor keep a request for years.
+		const requestedMs = Date.parse(request.requestedAt);
+		if (charter.createdAt !== this.dateAt(requestedMs)) return false;
+		if (Date.parse(charter.createdAt) > requestedMs + REQUEST_LIFETIME_MS) return false;
 
 		const { federationId, electorate } = this;
 		const others = electorate.members.filter((peer) => peer !== predecessorIn(request));

@@ -2,7 +2,7 @@
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { RecordKind } from "../../../node/api/restoreRules.ts";
 import { CheckWatch } from "../../../node/audit/checkWatch.ts";
@@ -157,7 +157,12 @@ it("lists every charge, a thousand at a time", async () => {
 	expect(await page(1)).toEqual([undefined, 0, 0]);
 });
 
-it("finds by itself the damaged charges that a full audit finds", async () => {
+function skipMonth(): void {
+	vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 30 * 86_400_000 });
+	onTestFinished(() => void vi.useRealTimers());
+}
+
+it("finds within a month the damaged charges that a full audit finds", async () => {
 	await pay("job");
 	await fill(21_000);
 	// This waits until the records above are in the archive.
@@ -167,16 +172,18 @@ it("finds by itself the damaged charges that a full audit finds", async () => {
 	await using archive = await open(join(directory, "journal.archive"), "r+");
 	await archive.write("damage", 100);
 
-	await expect.soft(audit.auditNew(signal)).rejects.toMatchObject({ code: "store.corrupt" });
+	skipMonth();
+	await expect(audit.auditNew(signal)).rejects.toMatchObject({ code: "store.corrupt" });
 	await expect(audit.auditAll(signal)).rejects.toMatchObject({ code: "store.corrupt" });
 });
 
-it("finds by itself an overdraft that the journal has and the ledger in use lacks", async () => {
+it("finds within a month an overdraft that the journal has and the ledger in use lacks", async () => {
 	const audit = audits();
 	await audit.auditNew(signal);
 	const record = { ...cost, type: "charge", event: gaussian(0.3), jobId: "job", round: 0, chargeId: "job/0" };
 	await store.journal.append(BUDGET_KIND, encodeCanonical({ at: new Date().toISOString(), record } as never));
 
-	expect.soft((await audit.auditNew(signal)).overdrawn).toContain("ward");
+	skipMonth();
+	expect((await audit.auditNew(signal)).overdrawn).toContain("ward");
 	expect((await audit.auditAll(signal)).overdrawn).toContain("ward");
 });

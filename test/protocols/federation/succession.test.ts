@@ -5,6 +5,7 @@ import { handoverSlot } from "../../../protocols/federation/charter/succession.t
 import { REQUEST_LIFETIME_MS } from "../../../protocols/federation/constants.ts";
 import {
 	type ChainLink,
+	type ChangeRequest,
 	type Charter,
 	CharterChain,
 	charterHash,
@@ -305,5 +306,68 @@ describe("a handover's certificate", () => {
 		expect(() => chain.next([request(first.key, claimOf(lost, first.key.peer).change)], at)).toThrow(
 			"never a member's",
 		);
+	});
+});
+
+function restartLater(net: Simulation, nodes: readonly Node[], laterMs: number): void {
+	for (const node of nodes) node.clockErrorMs = laterMs;
+	for (const node of nodes) net.start(node);
+	net.run(10_000);
+}
+
+/** The handover that one partner of two can sign by itself. */
+function handedOver(by: Node, request: ChangeRequest, createdAt: string): ChainLink {
+	const chain = by.chain!;
+	const charter = chain.successor([request], createdAt);
+	const statement = { kind: "final", iteration: 0, value: charterHash(charter) } as const;
+	const { signature } = signStatement(by.key, handoverSlot(chain.federationId, charter.version), statement);
+	const certificate = certificateOf(chain.electorate.members, statement, new Map([[by.key.peer, signature]]));
+	return { charter, founding: null, certificate };
+}
+
+describe("a handover", () => {
+	it.for(["rejected", "expired"])("does not remove a running partner with a claim that was %s", (fate) => {
+		const { net, first: a, lost: b } = federation(2);
+		const copy = restore(net, b);
+		copy.online = false;
+		const { request, requestId } = a.machine.pending()[0]!;
+		restartLater(net, [a, b], fate === "expired" ? REQUEST_LIFETIME_MS : 0);
+		if (fate === "rejected") net.do(b, b.machine.reject(requestId, net.nowMs));
+
+		net.send(a.key.peer, b.key.peer, { kind: "chain", links: [handedOver(a, request, request.requestedAt)] });
+		net.run(1_000);
+		expect(versionOf(b)).toBe(2);
+		expect(b.faults).toMatchObject([{ peer: a.key.peer, code: "federation.invalid_chain" }]);
+	});
+
+	it("is invalid after a version that is newer than its request's expiry", () => {
+		const { net, first: a, lost: b } = federation(2);
+		restore(net, b).online = false;
+		const { request } = a.machine.pending()[0]!;
+		restartLater(net, [a, b], REQUEST_LIFETIME_MS);
+		approve(net, [b], amend(net, a));
+
+		expect(() => a.chain!.extend(handedOver(a, request, a.chain!.head.createdAt))).toThrow("not valid");
+	});
+
+	it("has the date that follows from the request", () => {
+		const { net, first: a, lost: b } = federation(2);
+		restore(net, b);
+
+		const link = handedOver(a, a.machine.pending()[0]!.request, "9999-01-01T00:00:00.000Z");
+		expect(() => a.chain!.extend(link)).toThrow("not valid");
+	});
+
+	it("completes among three honest members if the request expired between their consents", () => {
+		const { net, others, lost: c } = federation(3, 1 / 3);
+		const [a, b] = others as [Node, Node];
+		const successor = restore(net, c);
+		approve(net, [b], successor.machine.joining!);
+		b.online = false;
+		approve(net, [a], successor.machine.joining!);
+
+		restartLater(net, [a, b, successor], REQUEST_LIFETIME_MS + 60_000);
+		net.run(60_000);
+		expect([a, b, successor].map(versionOf)).toEqual([4, 4, 4]);
 	});
 });
