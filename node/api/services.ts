@@ -11,6 +11,7 @@ import type { OfferService } from "./data/offers.ts";
 import type { PassService } from "./data/passes.ts";
 import type { PrivacyService } from "./data/privacy.ts";
 import type { QueryService } from "./data/queries.ts";
+import type { RecoveryService } from "./data/recovery.ts";
 import type { TuningService } from "./data/tuning.ts";
 import type { OpeningService } from "./federation/decryption.ts";
 import type { FederationService } from "./federation/membership.ts";
@@ -29,7 +30,6 @@ import type { DiskService } from "./operations/disk.ts";
 import type { InboxService } from "./operations/inbox.ts";
 import type { MlflowService } from "./operations/mlflow.ts";
 import type { NodeService, PeerService } from "./operations/node.ts";
-import type { RecoveryService } from "./operations/recovery.ts";
 
 /**
  * The daemon implements these services, and tests pass fakes. Parameters arrive validated. A service throws

@@ -1,7 +1,7 @@
 /** What `althing doctor` says after a succession, at the restored node and at the others. */
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
+import type { RecoveryView } from "../api/data/recovery.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
-import type { RecoveryView } from "../api/operations/recovery.ts";
 import type { StandingApprovals } from "../approvals/standingApprovals.ts";
 import { whatIsMissing } from "./confirmedBudgets.ts";
 

@@ -2,7 +2,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { actorOf, type CallContext } from "../api/call.ts";
 import type { BudgetUnfreezing, UnfrozenAccount } from "../api/data/budget.ts";
-import type { RecoveryView } from "../api/operations/recovery.ts";
+import type { RecoveryView } from "../api/data/recovery.ts";
 import { type KnownNames, NamedBudgets, type NamedBudgetsOptions } from "../federation/namedBudgets.ts";
 import type { Recovery } from "./recovery.ts";
 

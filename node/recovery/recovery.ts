@@ -6,7 +6,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { memberOf, predecessorIn, predecessorsOf } from "../../protocols/federation/index.ts";
 import type { Seat } from "../../protocols/recovery/evidence.ts";
 import type { Gaps } from "../../protocols/recovery/messages.ts";
-import type { RecoveryService, RecoveryView } from "../api/operations/recovery.ts";
+import type { RecoveryService, RecoveryView } from "../api/data/recovery.ts";
 import { NODE } from "../budget/budgets.ts";
 import { freezeRestored, restoreFreezeOf } from "../budget/restoreFreeze.ts";
 import type { Offers } from "../data/offers/offers.ts";

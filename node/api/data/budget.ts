@@ -12,7 +12,7 @@ import {
 	privacyUnitSchema,
 } from "../../../src/privacy/budget/records.ts";
 import type { CallContext } from "../call.ts";
-import { recovery } from "../operations/recovery.ts";
+import { recovery } from "./recovery.ts";
 
 const time = z.iso.datetime();
 const count = z.int().nonnegative();

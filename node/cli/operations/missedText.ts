@@ -1,5 +1,5 @@
 /** What a restored node has learned of the time after its backup, as text. */
-import type { MissedJob, RecoveryView } from "../../api/operations/recovery.ts";
+import type { MissedJob, RecoveryView } from "../../api/data/recovery.ts";
 import type { Output } from "../common/output.ts";
 import { printable, quoted, shortId, table, timeText } from "../common/text.ts";
 

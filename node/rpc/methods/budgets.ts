@@ -20,7 +20,7 @@ import {
 	unfrozenAccount,
 } from "../../api/data/budget.ts";
 import { lowerTotalNotes } from "../../api/data/lowerTotals.ts";
-import { recovery } from "../../api/operations/recovery.ts";
+import { recovery } from "../../api/data/recovery.ts";
 import { defineMethod } from "../registry.ts";
 
 const everybody = ["data_scientist", "privacy_officer", "auditor"] as const;

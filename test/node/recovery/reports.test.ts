@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { RecoveryView } from "../../../node/api/operations/recovery.ts";
+import type { RecoveryView } from "../../../node/api/data/recovery.ts";
 import { subkindOf } from "../../../node/api/restoreRules.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { freezeRestored } from "../../../node/budget/restoreFreeze.ts";
