@@ -139,7 +139,7 @@ async function unsealed(path: string, sealed: Uint8Array, passphrase: string): P
  *   {@link openKeystore}
  */
 export function changePassphrase(options: PassphraseChange): Promise<void> {
-	return asOwnerOf(options.directory, () => sealAgain(options));
+	return asOwnerOf(options.directory, (directory) => sealAgain({ ...options, directory }));
 }
 
 interface PassphraseChange {

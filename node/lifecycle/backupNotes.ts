@@ -18,9 +18,9 @@ export async function leaveBackupNote(
 	dataDirectory: string,
 	{ takenAt, sizeBytes }: FactsOf<"backup.made">,
 ): Promise<boolean> {
-	const path = join(dataDirectory, `${NAME}.${Date.parse(takenAt)}.${sizeBytes}`);
+	const name = `${NAME}.${Date.parse(takenAt)}.${sizeBytes}`;
 	try {
-		asOwnerOfSync(dataDirectory, () => writeFileSync(path, "", { flag: "wx", mode: 0o600 }));
+		asOwnerOfSync(dataDirectory, (own) => writeFileSync(join(own, name), "", { flag: "wx", mode: 0o600 }));
 		return true;
 	} catch {
 		return false;

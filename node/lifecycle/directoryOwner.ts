@@ -2,7 +2,7 @@
  * Lets root act as the owner of a service's data directory. The service can then read what a command run with sudo has
  * written, and a link that its user plants leads only where that user may go anyway.
  */
-import { closeSync, lstatSync, openSync, type Stats, statSync } from "node:fs";
+import { closeSync, constants, lstatSync, openSync, type Stats, statSync } from "node:fs";
 import { userInfo } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
@@ -15,25 +15,61 @@ interface Owner {
 /**
  * Does some work with the rights of the directory's owner, if this process is root's. The rights are those of the whole
  * process, so nothing else may run meanwhile.
+ * @param act must use the path that it is given for the directory, which is valid until it ends
  * @throws AlthingError `lifecycle.data_directory`, and what `act` throws
  */
-export async function asOwnerOf<Result>(directory: string, act: () => Promise<Result>): Promise<Result> {
-	const giveBack = borrowOwner(directory);
+export async function asOwnerOf<Result>(
+	directory: string,
+	act: (directory: string) => Promise<Result>,
+): Promise<Result> {
+	const { path, giveBack } = enter(directory);
 	try {
-		return await act();
+		return await act(path);
+	} catch (error) {
+		throw withPath(error, path, directory);
 	} finally {
 		giveBack();
 	}
 }
 
 /** Like {@link asOwnerOf}, for one synchronous step. */
-export function asOwnerOfSync<Result>(directory: string, act: () => Result): Result {
-	const giveBack = borrowOwner(directory);
+export function asOwnerOfSync<Result>(directory: string, act: (directory: string) => Result): Result {
+	const { path, giveBack } = enter(directory);
 	try {
-		return act();
+		return act(path);
+	} catch (error) {
+		throw withPath(error, path, directory);
 	} finally {
 		giveBack();
 	}
+}
+
+/**
+ * Takes on the owner's rights. Only root may pass the folders above a container's volume, so the owner then reaches the
+ * directory through a descriptor.
+ */
+function enter(directory: string): { path: string; giveBack: () => void } {
+	const owner = otherOwnerOf(directory);
+	if (owner === undefined) return { path: directory, giveBack() {} };
+
+	const descriptor = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);
+	const giveBack = borrow(owner);
+	return {
+		path: statOf(statSync, directory) === undefined ? `/proc/self/fd/${descriptor}` : directory,
+		giveBack() {
+			giveBack();
+			closeSync(descriptor);
+		},
+	};
+}
+
+/** Makes an error name the directory as the user did. */
+function withPath(error: unknown, used: string, directory: string): unknown {
+	if (used === directory || !(error instanceof Error)) return error;
+	const named = error as NodeJS.ErrnoException;
+	named.message = named.message.replaceAll(used, () => directory);
+	if (named.path !== undefined) named.path = named.path.replace(used, () => directory);
+	return named;
 }
 
 /**
@@ -45,11 +81,12 @@ export function becomeOwnerOf(directory: string): number | undefined {
 	const owner = otherOwnerOf(directory);
 	if (owner === undefined) return undefined;
 
-	try {
-		asOwnerOfSync(directory, () => closeSync(openSync(import.meta.filename, "r")));
-	} catch (cause) {
-		const message = `The node runs as user ${owner.uid}, who owns ${directory}, but that user cannot read ${import.meta.dirname}. Install Althing where every user can read it, or give the directory to root.`;
-		throw new AlthingError("lifecycle.data_directory", message, { directory }, { cause });
+	const giveBack = borrow(owner);
+	const closed = [directory, import.meta.filename].find((path) => statOf(statSync, path) === undefined);
+	giveBack();
+	if (closed !== undefined) {
+		const message = `The node runs as user ${owner.uid}, who owns ${directory}, but that user cannot reach ${closed}. Open the folders above it to that user, or give the data directory to root.`;
+		throw new AlthingError("lifecycle.data_directory", message, { directory, path: closed });
 	}
 
 	const account = accountOf(owner);
@@ -61,10 +98,7 @@ export function becomeOwnerOf(directory: string): number | undefined {
 }
 
 /** Takes on the owner's rights, and returns the function that gives them back. */
-function borrowOwner(directory: string): () => void {
-	const owner = otherOwnerOf(directory);
-	if (owner === undefined) return () => {};
-
+function borrow(owner: Owner): () => void {
 	const [gid, groups] = [process.getegid?.() ?? 0, process.getgroups?.() ?? []];
 	const account = accountOf(owner);
 	takeGroups(account);

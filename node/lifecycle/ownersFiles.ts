@@ -1,6 +1,7 @@
 /** Copies files out of a data directory without lending root's rights to the links in it. */
 import { closeSync, constants, createReadStream, createWriteStream, existsSync, openSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
+import { join, relative } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { asOwnerOfSync } from "./directoryOwner.ts";
 import { explainDiskFailure } from "./diskFailure.ts";
@@ -14,7 +15,7 @@ export async function copyOwnersFile(directory: string, from: string, to: string
 
 	let descriptor: number;
 	try {
-		descriptor = asOwnerOfSync(directory, () => openSync(from, "r"));
+		descriptor = asOwnerOfSync(directory, (own) => openSync(join(own, relative(directory, from)), "r"));
 	} catch (error) {
 		throw (error as NodeJS.ErrnoException).code === "EACCES" ? explainDiskFailure(error, directory) : error;
 	}

@@ -20,13 +20,13 @@ const SEED_BYTES = 32;
 export async function openRelayIdentity(dataDirectory: string): Promise<Uint8Array> {
 	const directory = await prepareDataDirectory(dataDirectory);
 	const path = join(directory, KEY_FILE);
-	const read = () =>
-		readFile(path)
-			.catch((error) => (error.code === "ENOENT" ? createKey(path) : Promise.reject(error)))
-			.catch((error) => Promise.reject(explainDiskFailure(error, directory)));
+	const read = (own: string) =>
+		readFile(join(own, KEY_FILE))
+			.catch((error) => (error.code === "ENOENT" ? createKey(join(own, KEY_FILE)) : Promise.reject(error)))
+			.catch((error) => Promise.reject(explainDiskFailure(error, own)));
 	// A relay that root has always run keeps its key.
 	const found = await lstat(path).catch(() => undefined);
-	const seed = await (found?.isFile() && found.uid === 0 ? read() : asOwnerOf(directory, read));
+	const seed = await (found?.isFile() && found.uid === 0 ? read(directory) : asOwnerOf(directory, read));
 	await refuseOpenToOthers(path);
 	if (seed.length === SEED_BYTES) return Uint8Array.from(seed);
 	throw new AlthingError(

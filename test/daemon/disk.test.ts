@@ -114,7 +114,7 @@ it("keeps a model that a schedule continues from", SLOW, async () => {
 
 it("removes every job's data, and keeps its result, charges and log", SLOW, async () => {
 	const shown = () => Promise.all(Object.values(ids).map((job) => node.call("job.show", { job })));
-	const spent = async () => (await node.call("budget.tree", {})).accounts[0]!.epsilonSpent;
+	const spent = async () => (await node.call("budget.tree", {})).accounts[0]!.epsilonSpent!;
 	const results = async () =>
 		(await shown()).map(
 			({ state, round, history, disclosure, answer: { file, listRemoved, ...answer } = {} }) => ({
@@ -122,6 +122,7 @@ it("removes every job's data, and keeps its result, charges and log", SLOW, asyn
 			}),
 		);
 	const [before, budget] = [await results(), await spent()];
+	const hash = await node.modelHash(ids.kept);
 	await node.call("model.export", { job: ids.kept, format: "onnx" });
 
 	const planned = await node.call("disk.free", { endedBefore: new Date().toISOString(), dryRun: true });
@@ -139,6 +140,7 @@ it("removes every job's data, and keeps its result, charges and log", SLOW, asyn
 			() => node.call("model.export", { job: ids.kept, format: "onnx" }),
 			() => node.call("model.export", { job: ids.kept, format: "onnx", round: 2 }),
 			() => node.call("model.export", { job: ids.personal, format: "onnx", personal: true }),
+			() => node.call("job.submit", { spec: continuing(hash) }),
 			() => node.call("model.predict", { job: ids.alone, rows: [Array(64).fill(0)] }),
 		])
 			await expect(refused()).rejects.toMatchObject(REMOVED);

@@ -54,15 +54,14 @@ export function registerEncoder(program: Command, bind: Bind): void {
 			.description("delete an encoder; predictions, exports and new deliveries that use it then fail"),
 		async (session, [given = ""]) => {
 			const { encodersFolder, findEncoder, inDataDirectory } = await import("../data/encoders.ts");
-			const { listEncoders, removeEncoder } = await import("../../encoders/installed.ts");
-			const folder = encodersFolder(session);
-			const found = findEncoder(await listEncoders(folder), given);
+			const { encodersFolderOf, listEncoders, removeEncoder } = await import("../../encoders/installed.ts");
+			const found = findEncoder(await listEncoders(encodersFolder(session)), given);
 			if (found === undefined)
 				throw new AlthingError(
 					"encoder.not_found",
 					`There is no encoder ${given}. List them with \`althing encoder ls\`.`,
 				);
-			await inDataDirectory(session, () => removeEncoder(folder, found));
+			await inDataDirectory(session, (directory) => removeEncoder(encodersFolderOf(directory), found));
 			session.out.result(viewOf(found), ({ name }) => `Removed ${name}.`);
 		},
 	);

@@ -114,7 +114,7 @@ async function readToken(path: string, dataDirectory: string): Promise<string> {
 	try {
 		// Otherwise root would send any file that the directory's owner has linked to that user's socket.
 		const text = isOwn
-			? asOwnerOfSync(dataDirectory, () => readFileSync(path, "utf8"))
+			? asOwnerOfSync(dataDirectory, (own) => readFileSync(join(own, ADMIN_TOKEN_FILE), "utf8"))
 			: await readFile(path, "utf8");
 		return text.trim();
 	} catch (cause) {

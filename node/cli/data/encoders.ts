@@ -50,7 +50,8 @@ export async function addEncoder(
 	source: string,
 	options: { readonly name?: string | undefined; readonly pixels?: number | undefined } = {},
 ): Promise<InstalledEncoder> {
-	const folder = encodersFolder(session);
+	// It refuses a remote node.
+	encodersFolder(session);
 	const { filesInFolder, makeEncoder } = await import("../../encoders/adding.ts");
 	const isFolder = existsSync(source);
 	const copiedName = isFolder ? await filesInFolder(source)("name") : undefined;
@@ -66,21 +67,20 @@ export async function addEncoder(
 	const make = (read: ModelFiles) => makeEncoder(source, read, options.pixels);
 	// Only root may be able to read the folder.
 	const copied = isFolder ? await make(filesInFolder(source)) : undefined;
-	return inDataDirectory(session, async () => {
-		const { recipe, files } = copied ?? (await download(session, source, make));
-		return storeEncoder(folder, name, recipe, files);
+	return inDataDirectory(session, async (dataDirectory) => {
+		const { recipe, files } = copied ?? (await download({ ...session, dataDirectory }, source, make));
+		return storeEncoder(encodersFolderOf(dataDirectory), name, recipe, files);
 	});
 }
 
 /** Changes the data directory as its owner. @throws AlthingError `lifecycle.data_directory` */
 export function inDataDirectory<Result>(
 	{ dataDirectory }: Session,
-	change: () => Promise<Result>,
+	change: (dataDirectory: string) => Promise<Result>,
 ): Promise<Result> {
-	return asOwnerOf(dataDirectory, async () => {
-		await prepareDataDirectory(dataDirectory);
-		return change();
-	}).catch((error: unknown) => Promise.reject(explainDiskFailure(error, dataDirectory)));
+	return asOwnerOf(dataDirectory, async (own) => change(await prepareDataDirectory(own))).catch(
+		(error: unknown) => Promise.reject(explainDiskFailure(error, dataDirectory)),
+	);
 }
 
 async function download<Made>(

@@ -73,10 +73,9 @@ export async function startInBackground(
 	flags: readonly string[] = [],
 ): Promise<NodeStatus> {
 	const logFile = join(resolve(directory), LOG_FILE);
-	const log = await asOwnerOf(directory, async () => {
-		await prepareDataDirectory(directory);
-		return open(logFile, "a", 0o600);
-	}).catch((error: unknown) => Promise.reject(explainDiskFailure(error, directory)));
+	const log = await asOwnerOf(directory, async (own) =>
+		open(join(await prepareDataDirectory(own), LOG_FILE), "a", 0o600),
+	).catch((error: unknown) => Promise.reject(explainDiskFailure(error, directory)));
 	// A node that believes npx to be its parent ends with that parent.
 	const { npm_lifecycle_event: _, ...env } = process.env;
 	const words = [

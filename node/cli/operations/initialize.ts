@@ -51,23 +51,22 @@ export async function initialize(options: {
 		options.passphrase ?? (await readPassphrase({ file: options.passphraseFile, confirm: true }));
 	const text = await configurationText(organization, sections);
 	const { directory, cost = PASSPHRASE_COST } = options;
-	return {
-		organization,
-		...(await asOwnerOf(directory, () => createFiles(directory, text, { passphrase, cost }))),
-	};
+	const peer = await asOwnerOf(directory, (own) => createFiles(own, text, { passphrase, cost }));
+	const dataDirectory = resolve(directory);
+	return { dataDirectory, configFile: join(dataDirectory, CONFIG_FILE), organization, peer };
 }
 
 async function createFiles(
 	directory: string,
 	configuration: string,
 	keys: { readonly passphrase: string; readonly cost: PassphraseCost },
-): Promise<Omit<Initialized, "organization">> {
+): Promise<Initialized["peer"]> {
 	const dataDirectory = await prepareDataDirectory(directory);
 	const configFile = join(dataDirectory, CONFIG_FILE);
 	await writeConfiguration(configFile, configuration);
 	try {
 		const { peer } = await createKeystore({ directory: dataDirectory, ...keys });
-		return { dataDirectory, configFile, peer };
+		return peer;
 	} catch (error) {
 		// Remove the configuration just written, which would otherwise block the next attempt.
 		await unlink(configFile);
@@ -91,8 +90,8 @@ export async function initializeIfNew(options: {
 	if (existsSync(join(directory, KEYSTORE_FILE)) || (await hasRunBefore(directory))) return;
 	if (config === undefined && !existsSync(join(directory, CONFIG_FILE))) await initialize(options);
 	else
-		await asOwnerOf(directory, async () =>
-			createKeystore({ directory: await prepareDataDirectory(directory), passphrase }),
+		await asOwnerOf(directory, async (own) =>
+			createKeystore({ directory: await prepareDataDirectory(own), passphrase }),
 		);
 }
 

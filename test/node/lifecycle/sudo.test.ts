@@ -96,6 +96,18 @@ describe.skipIf(process.geteuid?.() !== 0)("root", { tags: "slow", timeout: 120_
 		expect(await readdir(base)).not.toContain("second");
 	});
 
+	it("changes a volume that its owner cannot reach from outside, but runs no node there", async () => {
+		await mkdir(join(base, "volumes"), { mode: 0o700 });
+		const directory = await serviceFolder("volumes/node");
+		expect((await althing(directory, "init", "--organization", "Clinic")).stdout).toContain(directory);
+		expect((await althing(directory, "init", "--organization", "Clinic")).stderr).toContain(
+			`${directory}/node.yaml already`,
+		);
+		expect(await althing(directory, "encoder", "add", join(roots, "tiny"))).toMatchObject({ code: 0 });
+		expect((await althing(directory, "start")).stderr).toContain(`cannot reach ${directory}`);
+		expect(await othersFiles(directory)).toEqual([]);
+	});
+
 	it.each([
 		["encoders", "", ["encoder", "add", "ROOTS/tiny"], "lifecycle.data_directory"],
 		["node.log", "secret", ["start", "--detach"], "lifecycle.data_directory"],
