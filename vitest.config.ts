@@ -16,6 +16,7 @@ const DAEMON_TESTS = [
 	"test/daemon/**/!(helm).test.ts",
 	"test/released/store*.test.ts",
 	"test/journeys/**/*.test.ts",
+	"test/years/**/*.test.ts",
 	"test/testnet/testnet.test.ts",
 	"test/testnet/rehearsal/commands.test.ts",
 ];
@@ -28,6 +29,7 @@ const PROCESS_TESTS = [
 	"test/bench/**/*.test.ts",
 	"test/released/store*.test.ts",
 	"test/journeys/**/*.test.ts",
+	"test/years/**/*.test.ts",
 	"test/replay/trainers.test.ts",
 ];
 

@@ -243,6 +243,12 @@ export const SHARDS: readonly Shard[] = [
 		tests: ["daemon/{federation,keys}", "node/{audit,federation,threshold}/**"],
 		sources: ["{node,protocols}/{audit,federation,threshold}"],
 	},
+	{
+		name: "years",
+		minutes: 5,
+		tests: ["years/**"],
+		sources: ["node/{budget,monitoring,schedules,threshold}", "test/years"],
+	},
 	{ name: "operations", minutes: 4, tests: ["{daemon,node}/**"], sources: ["node"] },
 	{ name: "protocols", minutes: 3, tests: ["{crypto,protocols}/**"], sources: ["crypto", "protocols"] },
 	{ name: "techniques", minutes: 5, tests: ["src/**"], sources: ["crypto", "src"] },

@@ -90,15 +90,21 @@ export class FleetNode {
 	#preload: string | undefined;
 	#program: string | undefined;
 
-	constructor(directory: string, organization: string) {
+	constructor(
+		directory: string,
+		organization: string,
+		settings: Pick<NodeSettings, "preload" | "program"> = {},
+	) {
 		this.directory = directory;
 		this.organization = organization;
+		this.#preload = settings.preload;
+		this.#program = settings.program;
 		this.passphraseFile = join(directory, "..", "passphrase");
 	}
 
 	/** A data directory with weakly sealed keys and a configuration with a free port of its own. */
 	static async prepare(base: string, name: string, settings: NodeSettings = {}): Promise<FleetNode> {
-		const node = new FleetNode(join(base, name), settings.organization ?? `Organization ${name}`);
+		const node = new FleetNode(join(base, name), settings.organization ?? `Organization ${name}`, settings);
 		await mkdir(node.directory, { recursive: true, mode: 0o700 });
 		await writeFile(node.passphraseFile, `${PASSPHRASE}\n`, { mode: 0o600 });
 		const { peer } = await createKeystore({
@@ -108,8 +114,6 @@ export class FleetNode {
 		});
 		node.#peer = peer;
 		node.#port = await freePort();
-		node.#preload = settings.preload;
-		node.#program = settings.program;
 		await node.configure(settings);
 		return node;
 	}
@@ -224,6 +228,15 @@ export class FleetNode {
 		} finally {
 			this.#child?.kill("SIGCONT");
 		}
+	}
+
+	get isRunning(): boolean {
+		return this.#child !== undefined;
+	}
+
+	/** Sends a signal that a preloaded module handles. */
+	send(signal: NodeJS.Signals): void {
+		this.#child?.kill(signal);
 	}
 
 	/** `kill -9`. */

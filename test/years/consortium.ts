@@ -1,0 +1,228 @@
+/** A federation on a calendar, and what its people do from week to week. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect } from "vitest";
+import type { JobDetail } from "../../node/api/jobs/jobs.ts";
+import { createRpcClient } from "../../node/rpc/client.ts";
+import { Calendar, DAY_MS, HOUR_MS } from "./calendar.ts";
+import { eventually } from "./eventually.ts";
+import { CENSUS, PURPOSE } from "./jobs.ts";
+import { DATASET, Member } from "./member.ts";
+import { followDoctor } from "./remedies.ts";
+
+/** Short enough to meet every warning before its deadline. */
+const STEP_MS = 12 * DAY_MS;
+const APPROVAL_DAYS = 365;
+
+export class Consortium {
+	readonly #base = mkdtempSync(join(tmpdir(), "althing-years-"));
+	readonly calendar = new Calendar(this.#base);
+	readonly north = this.#organization("North");
+	/** Its analyst owns the schedule, and it submits the other jobs. */
+	readonly harbor = this.#organization("Harbor");
+	readonly lakeside = this.#organization("Lakeside");
+	readonly summit = this.#organization("Summit");
+	members = [this.north, this.harbor, this.lakeside];
+	completedJobs = 0;
+	/** The commands that `doctor` has asked for, in order. */
+	readonly remedies: string[] = [];
+
+	/** Follows docs/tutorials/three-organizations.md, and adds a quarterly job under an analyst's token. */
+	async found(): Promise<void> {
+		const { north, harbor, lakeside } = this;
+		await this.everyone((member) => member.install());
+		await north.althing("federation", "create", "years", "--preset", "private-training");
+		await this.admit([harbor, lakeside], [north]);
+		await this.everyone((member) => member.register());
+		await Promise.all([north, lakeside].map((member) => this.approveCensus(member)));
+
+		const { token } = await harbor.call("token.create", { name: "ann", role: "data_scientist" });
+		const ann = createRpcClient({ endpoint: { socketPath: join(harbor.directory, "rpc.sock") }, token });
+		const start = new Date(this.calendar.nowMs + 10 * DAY_MS).toISOString();
+		await ann.call("schedule.add", {
+			name: CENSUS.name,
+			spec: CENSUS,
+			every: "quarter",
+			yearlyEpsilon: 4,
+			start,
+		});
+	}
+
+	/** Admits newcomers by ticket. Each confirms the charter with a member other than its inviter. */
+	async admit(newcomers: readonly Member[], approvers: readonly [Member, ...Member[]]): Promise<void> {
+		const [inviter] = approvers;
+		const names = newcomers.map(({ organization }) => organization);
+		await inviter.althing("federation", "invite", ...names, "--output", this.#base);
+		for (const newcomer of newcomers) {
+			const ticket = join(this.#base, `${newcomer.organization.toLowerCase()}.ticket`);
+			await newcomer.althing("federation", "join", "--ticket-file", ticket);
+		}
+		for (const member of approvers) await member.althing("federation", "approve", ...names, "--wait", "60");
+
+		this.members = [...new Set([...this.members, ...newcomers])];
+		await this.untilLinked();
+		for (const newcomer of newcomers) {
+			const other = this.members.find((member) => member !== newcomer && member !== inviter)!;
+			const { charterHash } = await other.call("federation.show", {});
+			await newcomer.call("federation.confirm", { charterHash });
+		}
+	}
+
+	/** Grants the standing approval that lets the scheduled jobs start without a person. */
+	async approveCensus(member: Member): Promise<void> {
+		await member.call("approval.grant", {
+			purpose: PURPOSE,
+			members: [this.harbor.organization],
+			dataset: DATASET,
+			columns: "all",
+			techniques: [CENSUS.technique],
+			epsilon: 8,
+			until: new Date(this.calendar.nowMs + APPROVAL_DAYS * DAY_MS).toISOString().slice(0, 10),
+		});
+	}
+
+	async everyone(act: (member: Member) => Promise<unknown>): Promise<void> {
+		await Promise.all(this.members.map(act));
+	}
+
+	/** Resolves when each member lists exactly the members, all connected. */
+	untilLinked(): Promise<void> {
+		const expected = this.members.map(({ organization }) => [organization, true]).sort();
+		return this.everyone((member) =>
+			eventually(async () => {
+				const { members } = await member.call("federation.show", {});
+				const links = members.map(({ organization, connected }) => [organization, connected]).sort();
+				expect(links, `the links of ${member.organization}`).toEqual(expected);
+			}),
+		);
+	}
+
+	/** Lets time pass while a member is down. The others refresh the key without it. */
+	async liveWithout(away: Member, days: number): Promise<void> {
+		const present = this.members.filter((member) => member !== away);
+		for (let leftMs = days * DAY_MS; leftMs > 0; leftMs -= STEP_MS) {
+			await this.pass(Math.min(leftMs, STEP_MS));
+			for (const member of present)
+				await eventually(async () => expect((await member.call("keys.show", {})).renewal).toBeNull());
+		}
+	}
+
+	/** Lives on until the schedule's next job is at least this many days away. */
+	async liveUntilFreeFor(days: number): Promise<void> {
+		const { nextAt } = await this.harbor.call("schedule.show", { name: CENSUS.name });
+		const leftDays = Math.ceil((Date.parse(nextAt) - this.calendar.nowMs) / DAY_MS);
+		if (leftDays <= days) await this.live(leftDays);
+	}
+
+	/** Lets time pass without anybody doing anything. */
+	pass(durationMs: number): Promise<void> {
+		return this.calendar.pass(durationMs, this.members);
+	}
+
+	/** Lives through ordinary weeks: records arrive, the schedule runs, and operators do what `doctor` says. */
+	async live(days: number): Promise<void> {
+		for (let leftMs = days * DAY_MS; leftMs > 0; leftMs -= STEP_MS)
+			await this.#step(Math.min(leftMs, STEP_MS));
+	}
+
+	/** Lets the nodes catch up on what fell due while they were stopped, or while they waited for a person. */
+	catchUp(): Promise<void> {
+		return this.#step(HOUR_MS);
+	}
+
+	/** Has the other members approve a job by hand, and waits for its result. */
+	async run(spec: Record<string, unknown>): Promise<JobDetail> {
+		const { id: job } = await this.harbor.call("job.submit", { spec });
+		await this.everyone(async (member) => {
+			if (member === this.harbor) return;
+			await member.untilJob(job, () => member.eventsOf("job.approval_wanted", job).length > 0);
+			await member.call("job.approve", { job });
+		});
+
+		return this.#untilCompleted(job);
+	}
+
+	/** Stops every node, and expects an orderly end. */
+	stop(): Promise<void> {
+		return this.everyone(async (member) => {
+			const { code, stderr } = await member.stop();
+			expect(code, stderr.slice(-2000)).toBe(0);
+		});
+	}
+
+	async start(): Promise<void> {
+		await this.everyone((member) => member.start());
+		await this.untilLinked();
+	}
+
+	async followDoctor(): Promise<void> {
+		await this.everyone(async (member) => this.remedies.push(...(await followDoctor(member))));
+	}
+
+	async end(): Promise<void> {
+		await Promise.all([this.north, this.harbor, this.lakeside, this.summit].map((member) => member.kill()));
+		rmSync(this.#base, { recursive: true, force: true });
+	}
+
+	#organization(name: string): Member {
+		return new Member(this.#base, name, this.calendar);
+	}
+
+	async #step(durationMs: number): Promise<void> {
+		const schedule = () => this.harbor.call("schedule.show", { name: CENSUS.name });
+		const before = await schedule();
+		// A period that begins while the step's checks run would escape them.
+		const marginMs = Date.parse(before.nextAt) - (this.calendar.nowMs + durationMs);
+		const isDue = marginMs < HOUR_MS;
+		if (isDue) await this.everyone((member) => member.deliver());
+
+		await this.pass(durationMs + (isDue && marginMs > 0 ? HOUR_MS : 0));
+
+		if (isDue) {
+			const job = await eventually(async () => {
+				const { runs, problem } = await schedule();
+				expect(runs[before.runs.length]?.job, `day ${this.calendar.day}: ${problem?.message}`).toBeDefined();
+				return runs[before.runs.length]!.job!;
+			});
+			await this.#untilCompleted(job);
+		}
+		await this.untilKeyIsFresh();
+		await this.#untilLogsAreVerified();
+		await this.followDoctor();
+	}
+
+	/** Resolves when each node has verified its audit log within a day, unasked. */
+	#untilLogsAreVerified(): Promise<void> {
+		return this.everyone((member) =>
+			eventually(async () => {
+				const verification = await member.latestEntry("log.verified");
+				const about = `the daily verification at ${member.organization}`;
+				expect(verification?.facts, about).toMatchObject({ holds: true });
+				expect(Date.parse(verification!.time), about).toBeGreaterThan(this.calendar.nowMs - DAY_MS);
+			}),
+		);
+	}
+
+	/** Resolves when no refresh is due, and every member knows that all have their shares. */
+	untilKeyIsFresh(): Promise<void> {
+		const expected = this.members.map(({ organization }) => [organization, true]).sort();
+		return this.everyone((member) =>
+			eventually(async () => {
+				const { key, renewal, making } = await member.call("keys.show", {});
+				const holders = key?.holders.map(({ organization, ready }) => [organization, ready]).sort();
+				expect({ holders, renewal, making }, `the key at ${member.organization}`).toEqual({
+					holders: expected,
+					renewal: null,
+					making: null,
+				});
+			}),
+		);
+	}
+
+	async #untilCompleted(job: string): Promise<JobDetail> {
+		await this.everyone((member) => member.untilCompleted(job));
+		this.completedJobs += 1;
+		return this.harbor.call("job.show", { job });
+	}
+}

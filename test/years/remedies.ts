@@ -1,0 +1,38 @@
+/** An operator who does what `althing doctor` says, and nothing else. */
+import { expect } from "vitest";
+import { eventually } from "./eventually.ts";
+import type { Member } from "./member.ts";
+
+/** These checks describe the machine that runs the test. */
+const OF_THE_HOST = /^(disk$|engine )/;
+const COMMAND = /run(?: `|: )althing ([^`\n]+)/;
+/** These commands only show something, so a warning that names no other must pass by itself. */
+const ONLY_SHOWS = /^peers$|\b(show|status|ls)\b/;
+
+/**
+ * Runs the command that each warning names, exactly as it is written, and expects that to mend it.
+ * @returns the commands
+ */
+export async function followDoctor(member: Member): Promise<string[]> {
+	const commands: string[] = [];
+	for (;;) {
+		// Work that a step of the calendar has overtaken looks stalled until it ends.
+		const command = await eventually(() => nextCommand(member, commands));
+		if (command === undefined) return commands;
+
+		await member.althing(...command.split(" "));
+		commands.push(command);
+	}
+}
+
+/** Returns undefined if all is well, and fails if no warning names a command that is still untried. */
+async function nextCommand(member: Member, tried: readonly string[]): Promise<string | undefined> {
+	const { checks } = await member.call("node.doctor", {});
+	const warnings = checks.filter(({ name, state }) => state !== "ok" && !OF_THE_HOST.test(name));
+	const command = warnings
+		.map(({ remedy, detail }) => COMMAND.exec(`${remedy}\n${detail}`)?.[1])
+		.find((named) => named !== undefined && !ONLY_SHOWS.test(named) && !tried.includes(named));
+
+	if (command === undefined) expect(warnings, `doctor at ${member.organization}`).toEqual([]);
+	return command;
+}
