@@ -247,9 +247,14 @@ export class Models implements ModelService {
 		return (await model?.figures()) ?? [];
 	}
 
-	/** Returns the ids of finished jobs with several participants and a shared model. */
-	async releasedJobs(): Promise<string[]> {
-		const models = await this.#recorded.list();
+	/**
+	 * Returns the ids of finished jobs with several participants and a shared model.
+	 * @param isWanted spares the other jobs from being loaded, which every start would pay for
+	 */
+	async releasedJobs(isWanted: (jobId: string) => boolean = () => true): Promise<string[]> {
+		const models = (await this.#recorded.list()).filter(
+			(record) => isWanted(record.jobId) && factsOf(record).participants > 1,
+		);
 		const loaded = await Promise.all(models.map((record) => this.#recorded.load(record)));
 		return loaded.filter(isReleased).map(({ record }) => record.jobId);
 	}
