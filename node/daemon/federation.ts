@@ -229,7 +229,7 @@ function createThresholdKey(
 		autoApproveOpenings: node.config.policy.autoApproveOpenings,
 		isDue: (occasion) => jobs.current?.isDue(occasion) === true,
 		released: (jobId) => data.models.released(jobId),
-		releasedJobs: () => data.models.releasedJobs(),
+		releasedJobs: (isWanted) => data.models.releasedJobs(isWanted),
 		store,
 		publish: node.publish,
 	});

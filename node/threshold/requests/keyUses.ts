@@ -33,7 +33,7 @@ export interface KeyUsesOptions {
 	/** Whether this node considers a job's beacon due. */
 	readonly isDue: (occasion: BeaconOccasion) => boolean;
 	readonly released: (jobId: string) => Promise<ReleasedModel | undefined>;
-	readonly releasedJobs: () => Promise<readonly string[]>;
+	readonly releasedJobs: (isWanted: (jobId: string) => boolean) => Promise<readonly string[]>;
 	readonly store: Pick<Store, "collection" | "audit">;
 	readonly log: Logger;
 	readonly nowMs: () => number;

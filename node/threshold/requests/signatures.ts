@@ -62,7 +62,7 @@ export interface SignaturesOptions {
 	/** Returns a job's model once its last round has finished on this node. */
 	readonly released: (jobId: string) => Promise<ReleasedModel | undefined>;
 	/** Jobs whose models are released. */
-	readonly releasedJobs: () => Promise<readonly string[]>;
+	readonly releasedJobs: (isWanted: (jobId: string) => boolean) => Promise<readonly string[]>;
 	readonly store: Pick<Store, "collection">;
 	readonly uses: UseLog;
 	readonly log: Logger;
@@ -105,7 +105,9 @@ export class FederationSignatures {
 		const signed = new Set<string>();
 		for await (const key of this.#stored.keys()) signed.add(key);
 		const versions = this.#options.chain().links.map(({ charter }) => charter.version);
-		const jobs = await this.#options.releasedJobs();
+		const jobs = await this.#options.releasedJobs(
+			(jobId) => !signed.has(subjectKey({ kind: "model", jobId })),
+		);
 		const subjects: StatementSubject[] = [
 			...versions.map((version) => ({ kind: "charter", version }) as const),
 			...jobs.map((jobId) => ({ kind: "model", jobId }) as const),
