@@ -3,11 +3,15 @@ import { AlthingError } from "../../crypto/error.ts";
 import { actorOf, type CallContext } from "../api/call.ts";
 import type { BudgetUnfreezing, UnfrozenAccount } from "../api/data/budget.ts";
 import type { RecoveryView } from "../api/data/recovery.ts";
+import { UNFREEZE_NOTICE } from "../budget/restoreFreeze.ts";
 import { type KnownNames, NamedBudgets, type NamedBudgetsOptions } from "../federation/namedBudgets.ts";
 import type { Recovery } from "./recovery.ts";
 
 const OWN_SPENDING =
 	"No member knows this organization's own jobs and queries after the backup. Unless you have done so, lower the limits by their cost (`althing budget set`).";
+
+const FREEZES_AGAIN =
+	"Once the members have approved this node's return, it charges the jobs that they report, and freezes again until you confirm those.";
 
 interface Options extends NamedBudgetsOptions {
 	readonly recovery: Pick<Recovery, "show" | "chargeReported" | "resumeOffers">;
@@ -28,7 +32,14 @@ export class ConfirmedBudgets extends NamedBudgets {
 	): Promise<UnfrozenAccount> {
 		const { recovery, budgets, store } = this.#options;
 		const { id = account } = budgets.ledger.account(account) ?? {};
-		if (!(await recovery.show()).frozen.includes(id)) return super.unfreeze({ account }, context);
+		const { frozen, stage } = await recovery.show();
+		if (!frozen.includes(id)) return super.unfreeze({ account }, context);
+
+		// The organization may need its own jobs meanwhile, or may never get the seat.
+		if (stage === "awaiting_seat") {
+			const unfrozen = await super.unfreeze({ account }, context);
+			return { ...unfrozen, notice: `${UNFREEZE_NOTICE} ${FREEZES_AGAIN}` };
+		}
 
 		await recovery.chargeReported();
 		const view = await recovery.show();
@@ -49,8 +60,7 @@ export class ConfirmedBudgets extends NamedBudgets {
 		const notice = [
 			OWN_SPENDING,
 			!isComplete && "Jobs that members report later are still charged, even past the limit.",
-			view.stage !== "awaiting_seat" &&
-				"Make a new backup now: an earlier one cannot give the seat back a second time.",
+			"Make a new backup now: an earlier one cannot give the seat back a second time.",
 			view.schemas.length > 0 && `These schemas are published again: ${view.schemas.join(", ")}.`,
 		];
 		return { ...unfrozen, missed: view, notice: notice.filter(Boolean).join(" ") };

@@ -70,6 +70,7 @@ export class Recovery implements RecoveryService {
 		this.#federation = federation;
 		await this.#passOnLimits();
 		await this.#freezeIfNothingIs();
+		await this.#freezeUntilConfirmed();
 	}
 
 	/** Call it when the node is a member, before its jobs start. */
@@ -165,6 +166,16 @@ export class Recovery implements RecoveryService {
 
 		await budgets.openOrganization();
 		await freezeRestored(budgets, this.#restored.takenAt);
+	}
+
+	/** Whoever unfroze before the succession had seen no report, and no shared job may run on that word. */
+	async #freezeUntilConfirmed(): Promise<void> {
+		const { budgets, store } = this.#parts;
+		if (this.#restored === undefined || !this.#isSuccessor) return;
+		if (!this.#freezes().some(({ isLifted }) => isLifted)) return;
+
+		const [latest] = await store.audit.latest(1, { types: ["backup.restored", "backup.confirmed"] });
+		if (latest?.type !== "backup.confirmed") await freezeRestored(budgets, this.#restored.takenAt);
 	}
 
 	/** Starts whatever is left to do, and looks again later. */

@@ -23,8 +23,6 @@ export const MAX_MOTIONS = 8;
 export const MAX_OPEN_REQUESTS = (MIN_JOIN_SLOTS + MAX_MOTIONS + 2) * MAX_MEMBERS;
 /** The hourly limit on a member's new requests, and separately on those from its invitations. */
 export const HOURLY_REQUESTS = 256;
-/** How long an amendment, expulsion or succession stays open. It is also the longest life of a ticket. */
-export const REQUEST_LIFETIME_MS = 30 * 86_400_000;
 /** How far ahead of this member's clock a request may be dated. */
 export const REQUEST_CLOCK_TOLERANCE_MS = 7 * 86_400_000;
 /** The number of members polled in one gossip period. */

@@ -55,7 +55,7 @@ export const LONG_TESTS = [
 	"protocols/aggregation/tasks/plainPieces",
 	"protocols/agreement/{lateJoiners,manyMembers,waitingForPeople}",
 	"protocols/decision/{bounds,earlySeeds,runs}",
-	"protocols/federation/{charterDecision,manyMembers,membership,protection,upgrade}",
+	"protocols/federation/{charterDecision,manyMembers,membership,protection,succession,upgrade}",
 	"protocols/mpc/{mpc,probing,restarts,roundExclusions,rounds}",
 	"protocols/psi/{atLeast,intersection,many,transfer}",
 	"protocols/threshold/{consent,earlierRelease,forgedEpochs,preparedByExpulsion,preparedThreshold}",

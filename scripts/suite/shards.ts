@@ -52,7 +52,7 @@ export const ALWAYS = {
 		"src/privacy/budget/**",
 		"src/techniques/training/evaluation/evaluationBudget",
 		"node/cli/{budget*,train/registered,train/trainingJob}",
-		"node/{budget,compliance,backup,inbox,schedules}/**",
+		"node/{budget,compliance,backup,inbox,recovery,schedules}/**",
 		"node/analysis/{privacy/**,queries/**,trainAccounts}",
 		"node/data/{deliveries/*,measuring/measuring,offers,overlap/*,sameTable}",
 		"node/{federation/largeFederation,federation/namedBudgets,network/versions}",
@@ -240,8 +240,8 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "federation",
 		minutes: 3,
-		tests: ["daemon/{federation,keys}", "node/{audit,federation,threshold}/**"],
-		sources: ["{node,protocols}/{audit,federation,threshold}"],
+		tests: ["daemon/{federation,interruptedMembership,keys,lostPartner,missedJobs}", "node/{audit,federation,threshold}/**"],
+		sources: ["{node,protocols}/{audit,federation,recovery,threshold}", "node/backup"],
 	},
 	{
 		name: "years",

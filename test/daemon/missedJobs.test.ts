@@ -174,7 +174,7 @@ it("has gained no exact result and no budget at the others, which are told of th
 	expect(JSON.stringify(await doctor(north))).toContain("no longer covers Harbor Hospital");
 });
 
-it("charges nothing twice after a second loss, and unfreezes without a report only by force", async ({
+it("charges nothing twice after a second loss, and freezes again if it was unfrozen before its return", async ({
 	signal,
 }) => {
 	await althing(harbor, "backup", join(fleet.base, "second"));
@@ -183,16 +183,16 @@ it("charges nothing twice after a second loss, and unfreezes without a report on
 	await althing(harbor, ...(await loseDisk("second")));
 	await harbor.start();
 
-	const unfreeze = (force?: true) => harbor.call("budget.unfreeze", { account: "organization", force });
-	await expect(unfreeze()).rejects.toMatchObject({ code: "budget.reports_missing" });
-	expect(await unfreeze(true)).toMatchObject({ missed: { stage: "awaiting_seat" } });
+	const unfreeze = () => harbor.call("budget.unfreeze", { account: "organization" });
+	expect((await unfreeze()).notice).toContain("freezes again");
 
 	await Promise.all([approve(north), approve(lakeside)]);
 	const collected = async () => {
 		const view = await harbor.call("budget.missed", {});
 		return view.stage === "collected" ? view : undefined;
 	};
-	const { jobs } = await until(collected, { what: "the reports", timeoutMs: 60_000, signal });
+	const { jobs, frozen } = await until(collected, { what: "the reports", timeoutMs: 60_000, signal });
+	expect(frozen).toEqual(["organization"]);
 	expect(jobs.flatMap(({ name, epsilon }) => (epsilon ? name : []))).toEqual(["between"]);
 	expect(await spentAtHarbor()).toBeCloseTo(spent, 6);
 	expect(await harbor.call("budget.audit", {})).toMatchObject({ differences: [] });

@@ -1,11 +1,11 @@
 /**
  * Limits how long a request stays open. Approvals are final, so without a limit one late approval could complete a
  * request that was defeated long ago. Expiry depends on this member's clock, so it decides the member's vote, never the
- * validity of a version.
+ * validity of a version that consensus has decided.
  */
 
-import type { ChangeRequest } from "../charter/changeRequest.ts";
-import { CLOCK_TOLERANCE_MS, REQUEST_CLOCK_TOLERANCE_MS, REQUEST_LIFETIME_MS } from "../constants.ts";
+import { type ChangeRequest, REQUEST_LIFETIME_MS } from "../charter/changeRequest.ts";
+import { CLOCK_TOLERANCE_MS, REQUEST_CLOCK_TOLERANCE_MS } from "../constants.ts";
 
 /** Returns the Unix time in ms at which a request expires. A request to leave needs no approval, and never does. */
 export function expiryOf({ change, requestedAt }: ChangeRequest): number | undefined {

@@ -30,8 +30,7 @@ import {
 	signersOf,
 } from "../../decision/index.ts";
 import { signatureBytes } from "../../wire.ts";
-import { REQUEST_LIFETIME_MS } from "../constants.ts";
-import { type ChangeRequest, requestIdOf, verifyChangeRequest } from "./changeRequest.ts";
+import { type ChangeRequest, REQUEST_LIFETIME_MS, requestIdOf, verifyChangeRequest } from "./changeRequest.ts";
 import {
 	applyChanges,
 	type ChainHistory,

@@ -12,6 +12,9 @@ import { grantSchema } from "./grant.ts";
 import { rulesSchema } from "./rules.ts";
 import { ticketSchema } from "./ticket.ts";
 
+/** How long an amendment, expulsion or succession stays open. It is also the longest life of a ticket. */
+export const REQUEST_LIFETIME_MS = 30 * 86_400_000;
+
 /**
  * A membership is identified by peer and joining version, so that a request never applies to a later
  * membership.

@@ -1,8 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { certificateOf, signStatement } from "../../../protocols/decision/statements.ts";
-import { type Change, signChangeRequest } from "../../../protocols/federation/charter/changeRequest.ts";
+import { type Change, REQUEST_LIFETIME_MS, signChangeRequest } from "../../../protocols/federation/charter/changeRequest.ts";
 import { handoverSlot } from "../../../protocols/federation/charter/succession.ts";
-import { REQUEST_LIFETIME_MS } from "../../../protocols/federation/constants.ts";
 import {
 	type ChainLink,
 	type ChangeRequest,
