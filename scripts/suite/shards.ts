@@ -240,7 +240,10 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "federation",
 		minutes: 3,
-		tests: ["daemon/{federation,interruptedMembership,keys,lostPartner,missedJobs}", "node/{audit,federation,threshold}/**"],
+		tests: [
+			"daemon/{federation,interruptedMembership,keys,lostPartner,missedJobs}",
+			"node/{audit,federation,threshold}/**",
+		],
 		sources: ["{node,protocols}/{audit,federation,recovery,threshold}", "node/backup"],
 	},
 	{

@@ -30,7 +30,12 @@ import {
 	signersOf,
 } from "../../decision/index.ts";
 import { signatureBytes } from "../../wire.ts";
-import { type ChangeRequest, REQUEST_LIFETIME_MS, requestIdOf, verifyChangeRequest } from "./changeRequest.ts";
+import {
+	type ChangeRequest,
+	REQUEST_LIFETIME_MS,
+	requestIdOf,
+	verifyChangeRequest,
+} from "./changeRequest.ts";
 import {
 	applyChanges,
 	type ChainHistory,

@@ -1,6 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { certificateOf, signStatement } from "../../../protocols/decision/statements.ts";
-import { type Change, REQUEST_LIFETIME_MS, signChangeRequest } from "../../../protocols/federation/charter/changeRequest.ts";
+import {
+	type Change,
+	REQUEST_LIFETIME_MS,
+	signChangeRequest,
+} from "../../../protocols/federation/charter/changeRequest.ts";
 import { handoverSlot } from "../../../protocols/federation/charter/succession.ts";
 import {
 	type ChainLink,
