@@ -42,7 +42,7 @@ const TRUSTED: readonly TrustedPart[] = [
 				"src/privacy/budget/",
 				"ledger account accountUnits balances charges deliveries jobTotals plans records settlement spending totals tree units window",
 			),
-			"node/budget/budgets.ts",
+			...under("node/budget/", "budgets missedCharges"),
 		],
 	},
 	{

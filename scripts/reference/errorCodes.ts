@@ -55,6 +55,7 @@ const AREAS: Readonly<Record<string, string>> = {
 	study: "Studies: their formulas, disclosure guards and fits.",
 	psi: "Private set intersection.",
 	query: "Differentially private queries.",
+	recovery: "The jobs that a restored member has missed.",
 	robustness: "Byzantine-robust aggregation.",
 	rpc: "The admin RPC: connection, authentication and request format.",
 	schedule: "Jobs that repeat within a yearly budget.",

@@ -7,10 +7,15 @@ methods_of <- function(call) {
       status = function() call("node.status", list()),
       doctor = function() call("node.doctor", list()),
       resources = function() call("node.resources", list()),
+      expiries = function() call("node.expiries", list()),
       stop = function() call("node.stop", list())
     ),
     peer = list(
       list = function() call("peer.list", list())
+    ),
+    disk = list(
+      show = function(jobs = NULL) call("disk.show", list(jobs = jobs)),
+      free = function(jobs = NULL, endedBefore = NULL, dryRun = NULL) call("disk.free", list(jobs = as_array(jobs), endedBefore = endedBefore, dryRun = dryRun))
     ),
     federation = list(
       create = function(name, rules = NULL) call("federation.create", list(name = name, rules = as_object(rules))),
@@ -51,7 +56,7 @@ methods_of <- function(call) {
       check = function(file) call("job.check", list(file = file)),
       keys = function(job = NULL, spec = NULL) call("job.keys", list(job = job, spec = as_object(spec))),
       plan = function(spec, records = NULL, roundTripMs = NULL, megabitsPerSecond = NULL, standIn = NULL, ceiling = NULL) call("job.plan", list(spec = as_object(spec), records = records, roundTripMs = roundTripMs, megabitsPerSecond = megabitsPerSecond, standIn = standIn, ceiling = ceiling)),
-      list = function() call("job.list", list()),
+      list = function(endedLimit = NULL) call("job.list", list(endedLimit = endedLimit)),
       show = function(job) call("job.show", list(job = job)),
       figures = function(job) call("job.figures", list(job = job)),
       report = function(job, format = NULL) call("job.report", list(job = job, format = format)),
@@ -123,7 +128,7 @@ methods_of <- function(call) {
       charge = function(dataset, measurement) call("train.charge", list(dataset = dataset, measurement = as_object(measurement)))
     ),
     budget = list(
-      show = function(dataset = NULL) call("budget.show", list(dataset = dataset)),
+      show = function(dataset = NULL, chargesBefore = NULL) call("budget.show", list(dataset = dataset, chargesBefore = chargesBefore)),
       tree = function() call("budget.tree", list()),
       set = function(dataset, epsilon, delta = NULL) call("budget.set", list(dataset = dataset, epsilon = epsilon, delta = delta)),
       open = function(account, kind, epsilon, delta, parent = NULL, composition = NULL, children = NULL, expiresAt = NULL, renewEveryDays = NULL) call("budget.open", list(account = account, kind = kind, epsilon = epsilon, delta = delta, parent = parent, composition = composition, children = children, expiresAt = expiresAt, renewEveryDays = renewEveryDays)),
@@ -131,7 +136,8 @@ methods_of <- function(call) {
       delegate = function(account, epsilon, delta = NULL) call("budget.delegate", list(account = account, epsilon = epsilon, delta = delta)),
       transfer = function(from, to, epsilon, delta = NULL) call("budget.transfer", list(from = from, to = to, epsilon = epsilon, delta = delta)),
       freeze = function(account, reason = NULL) call("budget.freeze", list(account = account, reason = reason)),
-      unfreeze = function(account) call("budget.unfreeze", list(account = account)),
+      unfreeze = function(account, force = NULL) call("budget.unfreeze", list(account = account, force = force)),
+      missed = function() call("budget.missed", list()),
       expire = function(account, expiresAt) call("budget.expire", list(account = account, expiresAt = expiresAt)),
       renew = function(account) call("budget.renew", list(account = account)),
       limit = function(account, analyst, epsilon = NULL) call("budget.limit", list(account = account, analyst = analyst, epsilon = epsilon)),
@@ -150,7 +156,8 @@ methods_of <- function(call) {
       export = function(from = NULL, to = NULL, knownSizes = NULL) call("audit.export", list(from = from, to = to, knownSizes = as_array(knownSizes))),
       leaves = function(from, to) call("audit.leaves", list(from = from, to = to)),
       prove = function(index) call("audit.prove", list(index = index)),
-      verify = function() call("audit.verify", list())
+      verify = function() call("audit.verify", list()),
+      checks = function() call("audit.checks", list())
     ),
     privacy = list(
       plan = function(epsilon, delta, phases, sitesPerPerson = NULL, strategy = NULL, ratio = NULL) call("privacy.plan", list(epsilon = epsilon, delta = delta, phases = as_array(phases), sitesPerPerson = sitesPerPerson, strategy = strategy, ratio = ratio)),

@@ -15,6 +15,8 @@ error of the class that is named here.
     Roles: admin, privacy_officer, auditor.}
   \item{\code{node$node$resources()}}{Show measurements of this node's disk, clock, worker load, memory and connections.
     Roles: admin, privacy_officer, auditor.}
+  \item{\code{node$node$expiries()}}{List what will soon expire or run out, each with the command that mends it.
+    Roles: admin, privacy_officer, auditor.}
   \item{\code{node$node$stop()}}{Stop this node gracefully.
     Roles: admin.}
 }}
@@ -22,6 +24,18 @@ error of the class that is named here.
 \describe{
   \item{\code{node$peer$list()}}{List known peers and their connection state.
     Roles: admin, data_scientist, privacy_officer, auditor.}
+}}
+\section{disk}{
+\describe{
+  \item{\code{node$disk$show(jobs = NULL)}}{Show what uses the data directory's disk, by kind and by job.
+    \code{jobs}: whole number.
+    Roles: admin.}
+  \item{\code{node$disk$free(jobs = NULL, endedBefore = NULL, dryRun = NULL)}}{Remove the models and round data of ended jobs; their charges and audit entries stay.
+    \code{jobs}: several: text.
+    \code{endedBefore}: text.
+    \code{dryRun}: TRUE or FALSE.
+    Roles: admin.
+    Errors: \code{job.not_found}, \code{job.in_use}.}
 }}
 \section{federation}{
 \describe{
@@ -204,7 +218,8 @@ error of the class that is named here.
     \code{ceiling}: number.
     Roles: admin, data_scientist.
     Errors: \code{job.invalid}, \code{job.one_protocol}, \code{policy.private_stand_in}, \code{federation.none}, \code{federation.ambiguous_member}.}
-  \item{\code{node$job$list()}}{List jobs, newest first.
+  \item{\code{node$job$list(endedLimit = NULL)}}{List jobs, newest first.
+    \code{endedLimit}: whole number.
     Roles: admin, data_scientist, privacy_officer, auditor.}
   \item{\code{node$job$show(job)}}{Show a job's spec, participants and rounds.
     \code{job}: text.
@@ -286,7 +301,7 @@ error of the class that is named here.
     \code{job}: text.
     \code{round}: whole number or "best".
     Roles: admin, data_scientist, privacy_officer, auditor.
-    Errors: \code{model.not_found}.}
+    Errors: \code{model.not_found}, \code{model.removed}.}
   \item{\code{node$model$import(path)}}{Import a model from a file, for use as a job's starting model.
     \code{path}: text.
     Roles: admin.
@@ -297,13 +312,13 @@ error of the class that is named here.
     \code{personal}: TRUE or FALSE.
     \code{round}: whole number or "best".
     Roles: admin, data_scientist.
-    Errors: \code{model.not_found}, \code{model.no_personal}, \code{model.clustered}, \code{model.wrong_format}, \code{job.not_disclosed}.}
+    Errors: \code{model.not_found}, \code{model.removed}, \code{model.no_personal}, \code{model.clustered}, \code{model.wrong_format}, \code{job.not_disclosed}.}
   \item{\code{node$model$predict(job, rows, personal = NULL)}}{Apply a job's latest model to rows of features.
     \code{job}: text.
     \code{rows}: several: several: any value or named list.
     \code{personal}: TRUE or FALSE.
     Roles: admin, data_scientist.
-    Errors: \code{model.not_found}, \code{model.bad_input}, \code{model.not_finite}, \code{model.no_personal}, \code{model.clustered}, \code{job.not_disclosed}.}
+    Errors: \code{model.not_found}, \code{model.removed}, \code{model.bad_input}, \code{model.not_finite}, \code{model.no_personal}, \code{model.clustered}, \code{job.not_disclosed}.}
   \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set; the metrics are exact and nothing is charged.
     \code{job}: text.
     \code{dataset}: text.
@@ -482,8 +497,9 @@ error of the class that is named here.
 }}
 \section{budget}{
 \describe{
-  \item{\code{node$budget$show(dataset = NULL)}}{Show the limits, spending and charges of one account, or the budgets of all datasets.
+  \item{\code{node$budget$show(dataset = NULL, chargesBefore = NULL)}}{Show the limits, spending and charges of one account, or the budgets of all datasets.
     \code{dataset}: text.
+    \code{chargesBefore}: whole number.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{budget.not_found}.}
   \item{\code{node$budget$tree()}}{List all accounts, parents before their children.
@@ -529,10 +545,13 @@ error of the class that is named here.
     \code{reason}: text.
     Roles: admin, privacy_officer.
     Errors: \code{budget.not_found}.}
-  \item{\code{node$budget$unfreeze(account)}}{Allow charges to a frozen account again.
+  \item{\code{node$budget$unfreeze(account, force = NULL)}}{Allow charges to a frozen account again.
     \code{account}: text.
+    \code{force}: TRUE or FALSE.
     Roles: admin, privacy_officer.
-    Errors: \code{budget.not_found}.}
+    Errors: \code{budget.not_found}, \code{budget.reports_missing}.}
+  \item{\code{node$budget$missed()}}{After a restore, show who has reported the jobs since the backup, and what was charged for them.
+    Roles: admin, privacy_officer, auditor.}
   \item{\code{node$budget$expire(account, expiresAt)}}{Set the time after which an account cannot be charged.
     \code{account}: text.
     \code{expiresAt}: text.
@@ -568,7 +587,7 @@ error of the class that is named here.
     Roles: admin, data_scientist, privacy_officer, auditor.}
   \item{\code{node$budget$confirmClock()}}{Confirm that the node's clock is correct after a jump.
     Roles: admin, privacy_officer.}
-  \item{\code{node$budget$audit()}}{Replay the journal and compare the charges with the executed mechanisms.
+  \item{\code{node$budget$audit()}}{Replay the whole journal and compare the charges with the executed mechanisms.
     Roles: admin, privacy_officer, auditor.}
 }}
 \section{audit}{
@@ -615,6 +634,8 @@ error of the class that is named here.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{audit.not_found}, \code{audit.unsigned}.}
   \item{\code{node$audit$verify()}}{Rehash the stored log and compare it with every checkpoint.
+    Roles: admin, privacy_officer, auditor.}
+  \item{\code{node$audit$checks()}}{Show whether each of the node's automatic checks can run, and how far a running one has read.
     Roles: admin, privacy_officer, auditor.}
 }}
 \section{privacy}{
@@ -838,7 +859,7 @@ error of the class that is named here.
   \item{\code{node$token$rotate(token)}}{Replace a token with a new one of the same name, role and lifetime, and revoke the old one; the data directory's token is written to its file.
     \code{token}: text.
     Roles: admin.
-    Errors: \code{token.not_found}.}
+    Errors: \code{token.not_found}, \code{token.exists}, \code{token.too_many}.}
   \item{\code{node$token$revoke(id)}}{Revoke an access token by ID, and close its event streams.
     \code{id}: text.
     Roles: admin.

@@ -44,6 +44,7 @@ class NodeStatus(TypedDict):
     backend: str
     ready: bool
     federation: NodeStatusFederation | None
+    pausedRenewal: NotRequired[str]
     connectedPeers: int
     runningJobs: int
     queuedJobs: List[str]
@@ -106,6 +107,18 @@ class NodeResourcesResult(TypedDict):
     links: NotRequired[NodeResourcesResultLinks]
 
 
+class NodeExpiriesResultExpiries(TypedDict):
+    rule: Literal["agreement.expiring", "approval.expiring", "approval.low", "budget.expiring", "certificate.expiring", "deliveries.many", "proposals.many", "quota.low", "request.lapsing", "retention.ending", "token.expiring"]
+    name: str
+    detail: str
+    remedy: str
+    endsAt: NotRequired[str]
+
+
+class NodeExpiriesResult(TypedDict):
+    expiries: List[NodeExpiriesResultExpiries]
+
+
 class NodeStopResult(TypedDict):
     stopping: Literal[True]
     drainSeconds: int
@@ -147,6 +160,41 @@ class PeerListResult(TypedDict):
     peers: List[PeerView]
 
 
+class DiskShowResultKinds(TypedDict):
+    kind: Literal["models", "checkpoints", "personal_models", "starting_models", "round_data", "psi_results", "journal", "index", "embeddings", "encoders", "logs", "other"]
+    sizeBytes: int
+
+
+class DiskShowResultJobs(TypedDict):
+    id: str
+    name: str
+    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
+    endedAt: NotRequired[str]
+    sizeBytes: int
+
+
+class DiskShowResult(TypedDict):
+    directory: str
+    usedBytes: int
+    freeBytes: int
+    kinds: List[DiskShowResultKinds]
+    jobsWithData: int
+    jobs: List[DiskShowResultJobs]
+
+
+class DiskFreeResultKept(TypedDict):
+    id: str
+    name: str
+    reason: str
+
+
+class DiskFreeResult(TypedDict):
+    dryRun: bool
+    jobs: List[DiskShowResultJobs]
+    kept: List[DiskFreeResultKept]
+    sizeBytes: int
+
+
 class FederationViewMembers(TypedDict):
     peer: str
     organization: str
@@ -172,6 +220,7 @@ class PendingRequest(TypedDict):
     kind: Literal["join", "leave", "expel", "amend"]
     subject: str
     sponsor: NotRequired[str]
+    replaces: NotRequired[str]
     memberName: NotRequired[str]
     reason: NotRequired[str]
     organization: NotRequired[str]
@@ -805,8 +854,14 @@ class JobSummary(TypedDict):
     reason: NotRequired[str]
 
 
+class JobListResultOmitted(TypedDict):
+    completed: int
+    stopped: int
+
+
 class JobListResult(TypedDict):
     jobs: List[JobSummary]
+    omitted: NotRequired[JobListResultOmitted]
 
 
 class JobDetailNeighbours(TypedDict):
@@ -828,6 +883,12 @@ class JobDetailPromise(TypedDict):
     delta: float
     unit: NotRequired[Literal["record", "person", "organization"]]
     sitesPerPerson: NotRequired[int]
+
+
+class JobDetailDisclosureCorrection(TypedDict):
+    message: str
+    changes: List[str]
+    disclosure: SubmittedJobDisclosure
 
 
 class JobDetailHere(TypedDict):
@@ -1033,6 +1094,7 @@ class JobDetail(TypedDict):
     participants: List[JobDetailParticipants]
     promise: NotRequired[JobDetailPromise]
     disclosure: NotRequired[SubmittedJobDisclosure]
+    disclosureCorrection: NotRequired[JobDetailDisclosureCorrection]
     assumedCorrupt: NotRequired[int]
     keysQueried: NotRequired[int]
     parameters: NotRequired[int]
@@ -1632,6 +1694,7 @@ class InboxListResultRequests(TypedDict):
     title: str
     askedBy: str
     askedAt: NotRequired[str]
+    expiresAt: NotRequired[str]
     summary: str
 
 
@@ -1686,6 +1749,7 @@ class InboxShowResult(TypedDict):
     title: str
     askedBy: str
     askedAt: NotRequired[str]
+    expiresAt: NotRequired[str]
     summary: str
     brief: NotRequired[List[InboxShowResultBrief]]
     facts: List[InboxShowResultFacts]
@@ -1927,6 +1991,7 @@ class Budget(TypedDict):
     dataset: str
     epsilonPlanned: NotRequired[float]
     chargeCount: int
+    olderCharges: NotRequired[int]
     charges: List[BudgetCharges]
     unaffordableJobs: NotRequired[List[str]]
     changes: NotRequired[List[BudgetChanges]]
@@ -1973,6 +2038,45 @@ class BudgetTransferResult(TypedDict):
     accounts: List[BudgetAccount]
 
 
+class UnfrozenAccountMissedRequest(TypedDict):
+    id: str
+    state: Literal["undelivered", "delivered", "refused", "expired"]
+    detail: str
+    remedy: str
+
+
+class UnfrozenAccountMissedMembers(TypedDict):
+    peer: str
+    organization: str
+    reported: bool
+    remark: NotRequired[str]
+
+
+class UnfrozenAccountMissedJobs(TypedDict):
+    id: str
+    createdAt: str
+    name: NotRequired[str]
+    dataset: NotRequired[str]
+    epsilon: NotRequired[float]
+    delta: NotRequired[float]
+    begunBeforeBackup: NotRequired[bool]
+    exact: NotRequired[bool]
+    keysQueried: NotRequired[int]
+    charged: bool
+    problem: NotRequired[str]
+
+
+class UnfrozenAccountMissed(TypedDict):
+    stage: Literal["none", "awaiting_seat", "collecting", "collected"]
+    request: NotRequired[UnfrozenAccountMissedRequest]
+    takenAt: NotRequired[str]
+    frozen: List[str]
+    members: List[UnfrozenAccountMissedMembers]
+    jobs: List[UnfrozenAccountMissedJobs]
+    unregistered: List[str]
+    schemas: List[str]
+
+
 class UnfrozenAccount(TypedDict):
     account: str
     kind: Literal["federation", "organization", "unit", "dataset", "job"]
@@ -2000,6 +2104,7 @@ class UnfrozenAccount(TypedDict):
     openedAt: str
     deliveries: NotRequired[List[BudgetDeliveries]]
     notice: NotRequired[str]
+    missed: NotRequired[UnfrozenAccountMissed]
 
 
 class BudgetReportRows(TypedDict):
@@ -2204,6 +2309,22 @@ class AuditVerifyResult(TypedDict):
     size: int
     checkpoints: int
     flaw: NotRequired[SubmittedJobCannotRun]
+
+
+class AuditChecksResultChecksProgress(TypedDict):
+    done: int
+    total: int
+
+
+class AuditChecksResultChecks(TypedDict):
+    name: Literal["ledger", "log", "controls", "tokens", "connections", "datasets", "clock", "storage", "cryptography"]
+    state: Literal["ok", "running", "behind", "failed"]
+    problem: NotRequired[str]
+    progress: NotRequired[AuditChecksResultChecksProgress]
+
+
+class AuditChecksResult(TypedDict):
+    checks: List[AuditChecksResultChecks]
 
 
 class PrivacyPlanPhases(TypedDict):
@@ -2694,6 +2815,13 @@ class NodeMethods(Group):
         """
         return self._call("node.resources", {})
 
+    def expiries(self) -> NodeExpiriesResult:
+        """List what will soon expire or run out, each with the command that mends it.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("node.expiries", {})
+
     def stop(self) -> NodeStopResult:
         """Stop this node gracefully.
 
@@ -2709,6 +2837,23 @@ class PeerMethods(Group):
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
         return self._call("peer.list", {})
+
+
+class DiskMethods(Group):
+    def show(self, *, jobs: int | None = None) -> DiskShowResult:
+        """Show what uses the data directory's disk, by kind and by job.
+
+        Roles: admin.
+        """
+        return self._call("disk.show", {"jobs": jobs})
+
+    def free(self, *, jobs: List[str] | None = None, endedBefore: str | None = None, dryRun: bool | None = None) -> DiskFreeResult:
+        """Remove the models and round data of ended jobs; their charges and audit entries stay.
+
+        Roles: admin.
+        Errors: job.not_found, job.in_use.
+        """
+        return self._call("disk.free", {"jobs": jobs, "endedBefore": endedBefore, "dryRun": dryRun})
 
 
 class FederationMethods(Group):
@@ -2971,12 +3116,12 @@ class JobMethods(Group):
         """
         return self._call("job.plan", {"spec": spec, "records": records, "roundTripMs": roundTripMs, "megabitsPerSecond": megabitsPerSecond, "standIn": standIn, "ceiling": ceiling})
 
-    def list(self) -> JobListResult:
+    def list(self, *, endedLimit: int | None = None) -> JobListResult:
         """List jobs, newest first.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
-        return self._call("job.list", {})
+        return self._call("job.list", {"endedLimit": endedLimit})
 
     def show(self, *, job: str) -> JobDetail:
         """Show a job's spec, participants and rounds.
@@ -3112,7 +3257,7 @@ class ModelMethods(Group):
         """Show a job's latest model and its model card.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
-        Errors: model.not_found.
+        Errors: model.not_found, model.removed.
         """
         return self._call("model.show", {"job": job, "round": round})
 
@@ -3128,7 +3273,7 @@ class ModelMethods(Group):
         """List the files of a job's latest model in a given format, with their hashes and download paths.
 
         Roles: admin, data_scientist.
-        Errors: model.not_found, model.no_personal, model.clustered, model.wrong_format, job.not_disclosed.
+        Errors: model.not_found, model.removed, model.no_personal, model.clustered, model.wrong_format, job.not_disclosed.
         """
         return self._call("model.export", {"job": job, "format": format, "personal": personal, "round": round})
 
@@ -3136,7 +3281,7 @@ class ModelMethods(Group):
         """Apply a job's latest model to rows of features.
 
         Roles: admin, data_scientist.
-        Errors: model.not_found, model.bad_input, model.not_finite, model.no_personal, model.clustered, job.not_disclosed.
+        Errors: model.not_found, model.removed, model.bad_input, model.not_finite, model.no_personal, model.clustered, job.not_disclosed.
         """
         return self._call("model.predict", {"job": job, "rows": rows, "personal": personal})
 
@@ -3399,13 +3544,13 @@ class TrainMethods(Group):
 
 
 class BudgetMethods(Group):
-    def show(self, *, dataset: str | None = None) -> BudgetShowResult:
+    def show(self, *, dataset: str | None = None, chargesBefore: int | None = None) -> BudgetShowResult:
         """Show the limits, spending and charges of one account, or the budgets of all datasets.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: budget.not_found.
         """
-        return self._call("budget.show", {"dataset": dataset})
+        return self._call("budget.show", {"dataset": dataset, "chargesBefore": chargesBefore})
 
     def tree(self) -> BudgetTreeResult:
         """List all accounts, parents before their children.
@@ -3462,13 +3607,20 @@ class BudgetMethods(Group):
         """
         return self._call("budget.freeze", {"account": account, "reason": reason})
 
-    def unfreeze(self, *, account: str) -> UnfrozenAccount:
+    def unfreeze(self, *, account: str, force: bool | None = None) -> UnfrozenAccount:
         """Allow charges to a frozen account again.
 
         Roles: admin, privacy_officer.
-        Errors: budget.not_found.
+        Errors: budget.not_found, budget.reports_missing.
         """
-        return self._call("budget.unfreeze", {"account": account})
+        return self._call("budget.unfreeze", {"account": account, "force": force})
+
+    def missed(self) -> UnfrozenAccountMissed:
+        """After a restore, show who has reported the jobs since the backup, and what was charged for them.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("budget.missed", {})
 
     def expire(self, *, account: str, expiresAt: str) -> BudgetAccount:
         """Set the time after which an account cannot be charged.
@@ -3525,7 +3677,7 @@ class BudgetMethods(Group):
         return self._call("budget.confirmClock", {})
 
     def audit(self) -> BudgetAudit:
-        """Replay the journal and compare the charges with the executed mechanisms.
+        """Replay the whole journal and compare the charges with the executed mechanisms.
 
         Roles: admin, privacy_officer, auditor.
         """
@@ -3601,6 +3753,13 @@ class AuditMethods(Group):
         Roles: admin, privacy_officer, auditor.
         """
         return self._call("audit.verify", {})
+
+    def checks(self) -> AuditChecksResult:
+        """Show whether each of the node's automatic checks can run, and how far a running one has read.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("audit.checks", {})
 
 
 class PrivacyMethods(Group):
@@ -3880,7 +4039,7 @@ class TokenMethods(Group):
         """Replace a token with a new one of the same name, role and lifetime, and revoke the old one; the data directory's token is written to its file.
 
         Roles: admin.
-        Errors: token.not_found.
+        Errors: token.not_found, token.exists, token.too_many.
         """
         return self._call("token.rotate", {"token": token})
 
@@ -3926,6 +4085,7 @@ class Methods:
     def __init__(self, call: Callable[..., Any]) -> None:
         self.node = NodeMethods(call)
         self.peer = PeerMethods(call)
+        self.disk = DiskMethods(call)
         self.federation = FederationMethods(call)
         self.keys = KeysMethods(call)
         self.data = DataMethods(call)
