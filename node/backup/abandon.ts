@@ -30,8 +30,6 @@ export interface Abandoned {
 	readonly federation: string;
 	/** The other members of its last charter version, by name. */
 	readonly members: readonly string[];
-	/** The number of its jobs, which can still be shown. */
-	readonly jobs: number;
 	/** The ids of those that had not ended, and are now failed. */
 	readonly unfinished: readonly string[];
 }
@@ -93,7 +91,6 @@ async function abandon(
 		members: chain.head.members.flatMap(({ peer, organization }) =>
 			peer === secrets.peer ? [] : organization,
 		),
-		jobs: former.jobs.length,
 		unfinished: former.unfinished.map(({ id }) => id),
 	};
 	if (begun === undefined) await confirm(outcome);

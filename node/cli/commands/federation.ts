@@ -184,6 +184,10 @@ export function registerFederation(program: Command, bind: Bind): void {
 			});
 			for (const requestId of ids)
 				session.out.line(await node.call("federation.approve", { requestId }), decisionText);
+
+			const view = await node.call("federation.show", {}).catch(() => undefined);
+			const isWaiting = view?.pending.some(({ replaces, awaitedByKey }) => !replaces && !awaitedByKey);
+			if (view !== undefined && isWaiting) noteMissingQuorum(view, session.out);
 		},
 	);
 

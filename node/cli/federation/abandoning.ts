@@ -48,9 +48,9 @@ function questionText({ federation, members, unfinished }: Abandoned): string {
 	return `Abandon "${federation}"${others} for good? This node's key share is erased${jobs}.`;
 }
 
-function abandonedText({ federation, jobs, unfinished }: Abandoned): string {
+function abandonedText({ federation, unfinished }: Abandoned): string {
 	return [
-		`This node has abandoned "${federation}". It keeps its datasets, ledger, audit log, models and jobs (${jobs}).`,
+		`This node has abandoned "${federation}". It keeps its datasets, ledger, audit log, models and jobs.`,
 		...(unfinished.length === 0
 			? []
 			: [`These jobs had not ended, and have failed: ${unfinished.map(shortId).join(", ")}.`]),

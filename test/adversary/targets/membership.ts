@@ -1,4 +1,4 @@
-/** Changes of the charter: new rules, an expulsion, a join, and votes left open by an upgrade. */
+/** Changes of the charter: new rules, an expulsion, a join, a handover, and votes left open by an upgrade. */
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { Ballot } from "../../../protocols/decision/index.ts";
@@ -9,10 +9,12 @@ import {
 	signVerdict,
 	type Verdict,
 } from "../../../protocols/federation/charter/changeRequest.ts";
+import { handoverSlot } from "../../../protocols/federation/charter/succession.ts";
 import { CHARTER_PATIENCE_MS } from "../../../protocols/federation/constants.ts";
 import {
 	type Charter,
 	CharterChain,
+	type Claim,
 	charterHash,
 	charterSlot,
 	decodeFederationMessage,
@@ -23,6 +25,7 @@ import {
 	Membership,
 	memberOf,
 	rulesSchema,
+	signGrant,
 	type Ticket,
 } from "../../../protocols/federation/index.ts";
 import { federationMessageSchema } from "../../../protocols/federation/messages.ts";
@@ -89,6 +92,7 @@ function chainOf(members: number, assumedCorruptFraction: number): CharterChain 
 
 const SIGNERS: readonly Signer<FederationMessage>[] = [
 	decisionSigner((message) => charterSlot(federationId, "version" in message ? message.version : 0)),
+	decisionSigner((message) => handoverSlot(federationId, "version" in message ? message.version : 0)),
 	(request: ChangeRequest, key) =>
 		signChangeRequest(key, request.federationId, request.requestedAt, request.change).signature,
 	(verdict: Verdict, key) =>
@@ -141,15 +145,20 @@ class Federation {
 	readonly #machines = new Map<number, Membership>();
 	readonly #chain: CharterChain;
 	readonly #cheaters: readonly number[];
+	/** The candidate's claim to the seat of a member that is gone. */
+	readonly #claim: Claim | undefined;
 
 	constructor(
 		chain: CharterChain,
 		cheaters: readonly number[],
 		journalOf: (index: number) => Uint8Array[] = () => [],
+		claim?: Claim,
 	) {
+		this.#claim = claim;
 		this.#chain = chain;
 		this.#cheaters = cheaters;
 		for (const index of KEYS.keys()) this.#add(index, journalOf(index), false);
+		this.simulation.intercept(({ from, to }) => (this.#isLost(from) || this.#isLost(to) ? [] : undefined));
 	}
 
 	/** An operator's command, at a virtual time. */
@@ -166,6 +175,8 @@ class Federation {
 		const { simulation } = this;
 		const members = membersOf(this.#chain);
 		const isDone = (index: number) => {
+			if (this.#isLost(peerOf(index))) return true;
+
 			const head = this.#machine(index).chain?.head;
 			// A candidate is due a chain only once the charter names it.
 			const isAdmitted = members.some((member) =>
@@ -194,6 +205,7 @@ class Federation {
 				),
 				blamed: members
 					.map(peerOf)
+					.filter((peer) => !this.#isLost(peer))
 					.filter((peer) => this.#machine(index).chain?.electorate.members.includes(peer) === false),
 			}),
 			isTrue: (_, { changes, rules }: Charter) =>
@@ -208,10 +220,15 @@ class Federation {
 		};
 	}
 
+	#isLost(peer: string): boolean {
+		return peer === this.#claim?.change.grant.predecessor;
+	}
+
 	/** The policy of every organization. */
 	#isWanted({ author, change }: ChangeRequest): boolean {
 		if (change.kind === "rules") return isSame(change.rules, newRulesOf(this.#chain));
 		if (change.kind === "join") return change.declaration.organization === "newcomer";
+		if (change.kind === "succeed") return isSame(change, this.#claim?.change);
 		const leaving = change.kind === "expel" ? change.peer : author;
 		return this.#cheaters.some((index) => peerOf(index) === leaving);
 	}
@@ -226,6 +243,7 @@ class Federation {
 		const machine = new Membership({
 			self: keyOf(index),
 			chain: keepsChain ? this.#machine(index).chain : first,
+			claim: index === CANDIDATE ? this.#claim : undefined,
 			policy: { autoApprove: (request) => this.#isWanted(request) },
 			writeAheads,
 			random: seededRandomForTests(`member ${index}`),
@@ -290,6 +308,22 @@ function join(cheaters: readonly number[], chain = DECIDED): Run<FederationMessa
 	const needsCandidate = !cheaters.includes(CANDIDATE);
 	return federation.runUntil(
 		(head) => hasNewRules(head) && (!needsCandidate || memberOf(head, peerOf(CANDIDATE)) !== undefined),
+	);
+}
+
+/** Where the quorum is everybody, the last member has lost its disk, and the candidate claims its seat. */
+function handover(cheaters: readonly number[], chain: CharterChain): Run<FederationMessage> {
+	const members = membersOf(chain);
+	const lost = members.length - 1;
+	const grant = signGrant(keyOf(lost), 2, { federationId, successor: peerOf(CANDIDATE) });
+	const claim = {
+		federationId,
+		change: { kind: "succeed", grant, declaration: declarationOf(`org-${lost}`) },
+		head: chain.links.at(-1)!,
+		peers: members.slice(0, lost).map(peerOf),
+	} as const;
+	return new Federation(chain, cheaters, undefined, claim).runUntil(
+		(head) => memberOf(head, peerOf(CANDIDATE)) !== undefined,
 	);
 }
 
@@ -359,14 +393,26 @@ const scenarios: Scenario<FederationMessage>[] = [
 	...among("two", chainOf(2, 0.2), "safety"),
 	// With the default fraction, two quorums of three members may share only the cheater.
 	...among("three", chainOf(3, 1 / 3), "safety"),
+	{
+		name: "handover-three",
+		coalitions: [[0], [CANDIDATE]],
+		guarantees: "safety",
+		start: (cheaters) => handover(cheaters, chainOf(3, 1 / 3)),
+	},
 	...among("four-default", chainOf(4, 0.2), "result"),
 ];
+
+const LOST_KEY = "The grant is that of the lost member.";
 
 export const target: Target<FederationMessage> = {
 	machines: ["federation/membership.ts"],
 	schemas: [federationMessageSchema],
 	unsigned: {
 		"chain.links[].charter.changes[].signature": "The requests are those of other members.",
+		"consent.request.signature": "The request is the successor's.",
+		"consent.request.change.grant.signature": LOST_KEY,
+		"request.request.change.grant.signature": LOST_KEY,
+		"chain.links[].charter.changes[].change.grant.signature": LOST_KEY,
 	},
 	deadlineMs: CHARTER_PATIENCE_MS,
 	sampledRuns: 40,
