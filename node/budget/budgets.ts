@@ -29,6 +29,7 @@ import { BudgetClock, type BudgetTime } from "./budgetClock.ts";
 import { Commitments } from "./commitments.ts";
 import { BUDGET_KIND, budgetsIn, isChange } from "./ledgerRecords.ts";
 import { MissedCharges, UNKNOWN_SPLIT } from "./missedCharges.ts";
+import { extendRestoreFreeze } from "./restoreFreeze.ts";
 
 /** The author of entries that no person made, such as charges, refunds and finalizations. */
 export const NODE = "node";
@@ -268,7 +269,9 @@ export class Budgets {
 	 * @throws AlthingError as {@link BudgetLedger.prepareChange}, `store.journal_failed`
 	 */
 	async change(change: ChangeRecord, by: string): Promise<void> {
-		await this.#carryOut(change, by);
+		const opensTop = change.type === "open" && change.parent === undefined;
+		// Both take effect in one step, so that no job or charge finds the new account unfrozen.
+		await Promise.all([this.#carryOut(change, by), opensTop && extendRestoreFreeze(this)]);
 		if (change.type !== "register") await this.#widenOrganization();
 	}
 

@@ -1,4 +1,6 @@
 /** The freeze that a restore puts on all budgets, because the ledger lacks what was spent after the backup. */
+import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
+import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import type { LedgerEntry } from "../../src/privacy/budget/records.ts";
 
 const AUTHOR = "restore";
@@ -14,6 +16,7 @@ export interface RestoreFreeze {
 	/** The ISO times of the restores that the freeze has lasted through. They differ if it was restored again meanwhile. */
 	readonly firstAt: string;
 	readonly lastAt: string;
+	readonly reason: string;
 	readonly isLifted: boolean;
 }
 
@@ -31,13 +34,42 @@ export function freezeRestored(
 	);
 }
 
+/**
+ * While a restore's freeze stands on any account, puts it on the top accounts that were opened since. It takes effect
+ * before the first await.
+ */
+export async function extendRestoreFreeze(
+	budgets: Changes & {
+		readonly ledger: BudgetLedger;
+		change(change: ChangeRecord, by: string): Promise<void>;
+	},
+): Promise<void> {
+	const accounts = budgets.ledger.accounts();
+	const standing = accounts
+		.filter(({ frozen }) => frozen !== undefined)
+		.map(({ id }) => restoreFreezeOf(budgets, id))
+		.find((freeze) => freeze?.isLifted === false);
+	if (standing === undefined) return;
+
+	const opened = accounts.filter(
+		({ id, parent }) => parent === undefined && restoreFreezeOf(budgets, id) === undefined,
+	);
+	const { reason } = standing;
+	await Promise.all(opened.map(({ id }) => budgets.change({ type: "freeze", account: id, reason }, AUTHOR)));
+}
+
 /** Returns an account's latest freeze by a restore, even if a later freeze has replaced its reason. */
 export function restoreFreezeOf(budgets: Changes, account: string): RestoreFreeze | undefined {
 	let freeze: RestoreFreeze | undefined;
 	for (const { at, by, record } of budgets.changesOf(account)) {
 		if (record.type === "unfreeze") freeze &&= { ...freeze, isLifted: true };
 		else if (record.type === "freeze" && by === AUTHOR)
-			freeze = { firstAt: freeze?.isLifted === false ? freeze.firstAt : at, lastAt: at, isLifted: false };
+			freeze = {
+				firstAt: freeze?.isLifted === false ? freeze.firstAt : at,
+				lastAt: at,
+				reason: record.reason,
+				isLifted: false,
+			};
 	}
 	return freeze;
 }

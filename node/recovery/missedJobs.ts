@@ -12,7 +12,6 @@ import { privacyEventSchema } from "../../src/privacy/accounting/eventSchema.ts"
 import { chargeUnitFields, partitionSchema } from "../../src/privacy/budget/records.ts";
 import { missedChargeId } from "../../src/privacy/budget/settlement.ts";
 import type { MissedJob } from "../api/data/recovery.ts";
-import { isFinal } from "../api/jobs/jobEnds.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets } from "../data/datasets.ts";
@@ -21,10 +20,8 @@ import type { FormerJobs } from "../jobs/formerJobs.ts";
 import { specOf } from "../jobs/runtime/jobRuntime.ts";
 import { defineCollection } from "../store/collection.ts";
 import { isStoreFailure, type Store } from "../store/index.ts";
+import { isCoveredBy } from "./backupCover.ts";
 import { exposureOf, formerJobOf, type ReportedJob, wholeCostOf } from "./missedJobFacts.ts";
-
-/** Members that fail together notice it within this time. */
-const SAME_FAILURE_MS = 3_600_000;
 
 /** Drops what only a plan needs. */
 const costSchema = z.object({
@@ -121,15 +118,11 @@ export class MissedJobs {
 
 	async #isInBackup(jobId: string, { acceptance, end }: Evidence): Promise<boolean> {
 		const { formerJobs, store, takenAtOf } = this.#parts;
-		if (!formerJobs.has(jobId)) return false;
-		if (acceptance === undefined || isFinal((await formerJobs.status({ job: jobId })).state)) return true;
+		const isListed = formerJobs.has(jobId);
+		if (acceptance === undefined) return isListed;
 
-		// A job that had failed could be resumed, but not once it had ended at the others too.
-		const [own] = await store.audit.latest(1, { types: ["job.ended"], job: jobId });
-		if (end === undefined || own === undefined || own.facts.code === "job.restored") return false;
-		// The backup of a rolled-back directory is younger than what it knows.
-		const knownMs = Math.min(Date.parse(takenAtOf(acceptance.peer)), Date.parse(own.time) + SAME_FAILURE_MS);
-		return Date.parse(end.at) < knownMs;
+		const state = isListed ? (await formerJobs.status({ job: jobId })).state : undefined;
+		return isCoveredBy({ audit: store.audit, takenAt: takenAtOf(acceptance.peer), state }, jobId, end);
 	}
 
 	async #chargeJob(jobId: string, stored: Stored, charterByHash: CharterByHash): Promise<void> {

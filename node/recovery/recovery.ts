@@ -8,7 +8,7 @@ import type { Seat } from "../../protocols/recovery/evidence.ts";
 import type { Gaps } from "../../protocols/recovery/messages.ts";
 import type { RecoveryService, RecoveryView } from "../api/data/recovery.ts";
 import { NODE } from "../budget/budgets.ts";
-import { freezeRestored, restoreFreezeOf } from "../budget/restoreFreeze.ts";
+import { extendRestoreFreeze, freezeRestored, restoreFreezeOf } from "../budget/restoreFreeze.ts";
 import type { Offers } from "../data/offers/offers.ts";
 import type { Federation } from "../federation/federation.ts";
 import { charterWithHash } from "../federation/storedChain.ts";
@@ -59,6 +59,9 @@ export class Recovery implements RecoveryService {
 		const restores = await Array.fromAsync(parts.store.audit.entries({ types: ["backup.restored"] }));
 		const takenAt = restores.at(-1)?.facts.takenAt;
 		if (takenAt === undefined) return new Recovery(parts, undefined);
+
+		// A crash may have come between the opening of an account and its freeze.
+		await extendRestoreFreeze(parts.budgets);
 
 		const backups = new Map(restores.map(({ facts }) => [facts.formerPeer, facts.takenAt]));
 		const jobs = await MissedJobs.open({ ...parts, takenAtOf: (former) => backups.get(former) ?? takenAt });

@@ -8,9 +8,12 @@ import type { JobState } from "../../../node/api/jobs/jobs.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
 import { freezeRestored } from "../../../node/budget/restoreFreeze.ts";
+import { refusalByBudget } from "../../../node/jobs/admission/budgetOutlook.ts";
 import { FormerJobs } from "../../../node/jobs/formerJobs.ts";
 import { MissedJobs } from "../../../node/recovery/missedJobs.ts";
+import { Recovery } from "../../../node/recovery/recovery.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
+import type { NewEntry } from "../../../src/audit/entry.ts";
 import { gaussian } from "../../../src/privacy/accounting/events.ts";
 import { signedJob } from "../../protocols/recovery/signedJobs.ts";
 import { planJob } from "../../src/catalog/jobPlan.ts";
@@ -184,6 +187,163 @@ describe("a missed job", () => {
 		await budgets.change({ type: "unfreeze", account: "organization" }, "ann");
 		await budgets.charge([{ ...later, partition: "heldOut", event: gaussian(50) }]);
 		expect(budgets.ledger.totals.periodCharges(SET).every(({ part }) => part !== undefined)).toBe(isSame);
+	});
+});
+
+describe("a job in the backup's audit log", () => {
+	const RESTORED = { type: "backup.restored", facts: { takenAt, formerPeer: former.peer } } as const;
+	const STOPPED = { type: "node.stopped", facts: {} } as const;
+	const digest = "0".repeat(64);
+	const started = { software: "1", peer: former.peer, organization: "Us", configuration: {} };
+	const STARTED = {
+		type: "node.started",
+		facts: { ...started, configurationHash: digest, afterCrash: false },
+	} as const;
+	const alarm = (own: boolean) =>
+		({ type: "log.alarm", facts: { peer: "a", own, reason: "rollback", known: "a", shown: "b" } }) as const;
+	let job: ReturnType<typeof newJob>;
+
+	const accepted = () =>
+		({ type: "job.accepted", job: job.jobId, facts: { specificationHash: digest, by: "policy" } }) as const;
+	const ended = (state: "aborted" | "expired" | "rejected" | "failed" | "missed") =>
+		({ type: "job.ended", job: job.jobId, facts: { state } }) as const;
+	const atHour = (hour: number) => Date.parse("2025-03-01T00:00:00Z") + hour * 3_600_000;
+
+	async function log(hour: number, ...entries: NewEntry[]): Promise<void> {
+		vi.useFakeTimers({ toFake: ["Date"], now: atHour(hour) });
+		await Promise.all(entries.map((entry) => store.audit.append(entry))).finally(() => vi.useRealTimers());
+	}
+
+	async function isCharged(endHour?: number, state: "completed" | "failed" = "completed"): Promise<boolean> {
+		await store.audit.append(RESTORED);
+		await restoreWith(SET);
+		await report({
+			...job,
+			end: endHour ? { state, at: new Date(atHour(endHour)).toISOString() } : undefined,
+		});
+		expect(jobs.list().length > 0).toBe(spent() > 0);
+		return spent() > 0;
+	}
+
+	async function failInBackup(): Promise<void> {
+		vi.useFakeTimers({ toFake: ["Date"], now: atHour(0) });
+		await inBackup(job, "failed").finally(() => vi.useRealTimers());
+	}
+
+	beforeEach(() => {
+		job = newJob();
+	});
+
+	it.each([
+		["aborted", false],
+		["expired", false],
+		["rejected", false],
+		["failed", true],
+		["missed", true],
+		[undefined, true],
+	] as const)("that was pruned as %s is charged: %s", async (state, is) => {
+		await log(0, accepted(), STARTED, ...(state ? [ended(state)] : []));
+		expect(await isCharged()).toBe(is);
+	});
+
+	it.each([
+		[2, false],
+		[3, true],
+		[undefined, true],
+	])(
+		"that failed three hours before the log ends, and completed after %s, is charged: %s",
+		async (hour, is) => {
+			await failInBackup();
+			await log(3, STOPPED);
+			expect(await isCharged(hour)).toBe(is);
+		},
+	);
+
+	it.each([
+		[0.5, "failed", false],
+		[1, "failed", true],
+		[0.5, "completed", true],
+	] as const)(
+		"that failed before a restart, and after %s hours had %s, is charged: %s",
+		async (hour, state, is) => {
+			await failInBackup();
+			await log(3, STARTED, STOPPED);
+			expect(await isCharged(hour, state)).toBe(is);
+		},
+	);
+
+	it.each([true, false])(
+		"that expired after a restart is charged if this node was rolled back: %s",
+		async (own) => {
+			await log(0, accepted());
+			await log(3, STARTED, ended("expired"), alarm(own));
+			expect(await isCharged(2)).toBe(own);
+		},
+	);
+
+	it("that failed because of a rollback is charged", async () => {
+		await log(0, accepted());
+		await log(3, alarm(true), ended("failed"));
+		expect(await isCharged(2)).toBe(true);
+	});
+
+	it("that was aborted before a rollback costs nothing", async () => {
+		await log(0, accepted(), ended("aborted"));
+		await log(3, STARTED, alarm(true));
+		expect(await isCharged()).toBe(false);
+	});
+});
+
+describe("the restore's freeze", () => {
+	const limits = { epsilonLimit: 3, deltaLimit: 1e-5 };
+	const open = { type: "open", ...limits, composition: "adaptive", children: "sequential" } as const;
+	const openTop = (account: string) => budgets.change({ ...open, account, kind: "dataset" }, "ann");
+	const unfreeze = (account: string) => budgets.change({ type: "unfreeze", account }, "ann");
+	const refusalOf = (dataset: string) => {
+		const at = new Date(wallMs).toISOString();
+		return refusalByBudget(budgets.ledger, { jobId: "new", dataset, analyst: partner.peer, costs: [], at })
+			?.code;
+	};
+
+	beforeEach(async () => {
+		await openTop("older");
+		await restoreWith("older");
+	});
+
+	it("covers a dataset that is added again under a new top account", async () => {
+		await budgets.openAccount(SET, { dealing: "new" });
+		await start();
+		expect(refusalOf(SET)).toBe("budget.frozen");
+
+		await unfreeze("organization");
+		await budgets.openAccount("another", { dealing: "new" });
+		await openTop("own");
+		expect([SET, "another", "own"].map(refusalOf)).toEqual([undefined, undefined, "budget.frozen"]);
+	});
+
+	it("covers a top account from the moment that it opens", async () => {
+		const opening = openTop("own");
+		expect(refusalOf("own")).toBe("budget.frozen");
+		await opening;
+	});
+
+	it("covers a top account whose freeze a crash has lost", async () => {
+		const entry = budgets.ledger.prepareChange(
+			{ ...open, account: "own", kind: "dataset" },
+			{ at: takenAt, by: "ann" },
+		);
+		await store.journal.append(BUDGET_KIND, encodeCanonical(entry as never));
+		await store.audit.append({ type: "backup.restored", facts: { takenAt, formerPeer: former.peer } });
+		await start();
+		await Recovery.open({ store, budgets } as never);
+		expect(refusalOf("own")).toBe("budget.frozen");
+	});
+
+	it("covers no new account once it is lifted", async () => {
+		await unfreeze("older");
+		await budgets.change({ type: "freeze", account: "older", reason: "a complaint" }, "ann");
+		await openTop("own");
+		expect(refusalOf("own")).toBeUndefined();
 	});
 });
 
