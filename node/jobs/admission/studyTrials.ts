@@ -15,6 +15,7 @@ import {
 	type OtherJob,
 	type TrialOutcome,
 } from "../../../src/techniques/study/trial/question.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { LocalTrial } from "../../api/operations/inbox.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
@@ -44,6 +45,7 @@ interface Job {
 
 export interface StudyTrialsOptions {
 	readonly datasets: Pick<Datasets, "get" | "source" | "streams">;
+	readonly store: { readonly audit: Pick<AuditLog, "entries"> };
 	readonly limits: { readonly taskSeconds?: number | undefined };
 	readonly log: Pick<Logger, "warn">;
 }
@@ -141,7 +143,7 @@ export class StudyTrials {
 	}
 
 	async #run(job: Job): Promise<TrialOutcome> {
-		const { datasets, limits } = this.#options;
+		const { datasets, limits, store } = this.#options;
 		const { spec: study, agreement } = job;
 		const dataset = datasets.get(study.data.set);
 		const isUndecided = agreement.isOpen && agreement.ownResponse === undefined;
@@ -153,7 +155,13 @@ export class StudyTrials {
 		const question = { study, others, timeoutMs: timeLimitsOf(limits).taskTimeoutMs };
 		const outcome = await datasets.streams.trial(datasets.source(dataset), question, this.#stopping.signal);
 
-		const grown = jobs.flatMap((other) => this.#growthSince(other, dataset, traitsOf(study).smallestCell!));
+		const missed = await Array.fromAsync(
+			store.audit.entries({ types: ["backup.job_missed"] }),
+			({ job }) => job,
+		);
+		const grown = jobs.flatMap((other) =>
+			this.#growthSince(other, dataset, traitsOf(study).smallestCell!, missed.includes(other.jobId)),
+		);
 		return {
 			...outcome,
 			findings: [...outcome.findings, ...grown.slice(0, 1)],
@@ -171,12 +179,18 @@ export class StudyTrials {
 	}
 
 	/** The same sums before and after a small delivery differ by its records. */
-	#growthSince(other: Job, now: RegisteredDataset, smallestCell: number): string[] {
+	#growthSince(other: Job, now: RegisteredDataset, smallestCell: number, isMissed: boolean): string[] {
 		if (other.spec.data.set !== now.name || other.agreement.ownResponse === undefined) return [];
-		const before = pinnedIfPresent(this.#options.datasets, other) ?? now;
-		const rows = Math.abs(now.trainingRows + now.heldOutRows - before.trainingRows - before.heldOutRows);
+		const { datasets } = this.#options;
+		const rows = isMissed
+			? fewestUnreadRows(other, now)
+			: Math.abs(rowsOf(now) - rowsOf(pinnedIfPresent(datasets, other) ?? now));
 		if (rows === 0 || rows >= smallestCell) return [];
-		return [`Your deliveries differ by only ${rows} of your records from those that ${titleOf(other)} read.`];
+
+		const read = isMissed ? "may have read" : "read";
+		return [
+			`Your deliveries differ by only ${rows} of your records from those that ${titleOf(other)} ${read}.`,
+		];
 	}
 
 	#failure({ jobId }: Job, error: unknown): TrialOutcome {
@@ -187,6 +201,23 @@ export class StudyTrials {
 		const why = isExplained ? (error as Error).message : "the node's log says why";
 		return { findings: [`The trial did not finish: ${why}.`], hasOrdinaryDifferences: false, uncompared: [] };
 	}
+}
+
+/**
+ * A job that ran after a restored backup has no pin. It may have read any run of deliveries, which begins with the first
+ * unless the job spends budget. Returns the fewest records that a run lacks, other than none, or 0 if no run lacks any.
+ */
+function fewestUnreadRows({ spec }: Job, { deliveries = [] }: RegisteredDataset): number {
+	const sizes = deliveries.map(rowsOf).filter((rows) => rows > 0);
+	if (sizes.length < 2) return 0;
+	return Math.min(sizes.at(-1)!, traitsOf(spec).promise === undefined ? Infinity : sizes[0]!);
+}
+
+function rowsOf({
+	trainingRows,
+	heldOutRows,
+}: Pick<RegisteredDataset, "trainingRows" | "heldOutRows">): number {
+	return trainingRows + heldOutRows;
 }
 
 function titleOf({ jobId, spec }: Job): string {

@@ -13,7 +13,11 @@ const jobWith = (jobId: string, agreement: object = { isOpen: true }) =>
 	>[0];
 
 /** @param rowsOf the size of the dataset that a job has pinned */
-function trialsWith(findingsOf: (question: TrialQuestion) => string[], rowsOf = (_job?: string) => 100) {
+function trialsWith(
+	findingsOf: (question: TrialQuestion) => string[],
+	rowsOf = (_job?: string) => 100,
+	deliverySizes?: number[],
+) {
 	const others: ReturnType<typeof jobWith>[] = [];
 	const trial = vi.fn(async (_: unknown, question: TrialQuestion) => ({
 		findings: findingsOf(question),
@@ -26,11 +30,13 @@ function trialsWith(findingsOf: (question: TrialQuestion) => string[], rowsOf = 
 		addedAt: "",
 		trainingRows: rowsOf(job),
 		heldOutRows: 0,
+		deliveries: deliverySizes?.map((trainingRows, serial) => ({ serial, trainingRows, heldOutRows: 0 })),
 	});
 	const log = { warn: vi.fn() };
 	const options = {
 		limits: { taskSeconds: 1 },
 		log,
+		store: { audit: { entries: () => [{ job: "missed" }] } },
 		datasets: { get, source() {}, streams: { trial } },
 	};
 	const trials = new StudyTrials(
@@ -93,5 +99,18 @@ it.each([
 		(job) => (job === undefined ? 100 : rows),
 	);
 	others.push(jobWith("old", { ownResponse: { accept: true } }));
+	expect(await trials.holds(jobWith("new"))).toBe(isHeld);
+});
+
+it.each([
+	[[100], false],
+	[[100, 500, 9], true],
+	[[100, 500, 10], false],
+	[[100, 9, 500], false],
+	[[9, 500], false],
+])("after a missed study and deliveries of %j records, holds a study: %s", async (sizes, isHeld) => {
+	const rowsOf = (job?: string) => (job === undefined ? sizes.reduce((sum, size) => sum + size) : sizes[0]!);
+	const { trials, others } = trialsWith(() => [], rowsOf, sizes);
+	others.push(jobWith("missed", { ownResponse: { accept: true } }));
 	expect(await trials.holds(jobWith("new"))).toBe(isHeld);
 });
