@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../crypto/error.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { type JobProposal, proposalAmong } from "../../protocols/agreement/index.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
@@ -13,6 +14,7 @@ import { isStoreFailure } from "../store/index.ts";
 import type { JobLauncher } from "./jobLauncher.ts";
 import type { JobReports } from "./jobReports.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
+import { PeerLeases } from "./peerLeases.ts";
 import type { Resumptions } from "./resumptions.ts";
 import { agreementKind, type JobRuntime, specOf } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
@@ -38,8 +40,11 @@ export class JobClosing {
 	readonly #usedMs = new WeakMap<JobRuntime, number>();
 	/** The jobs that are being closed or opened. The promises never reject. */
 	readonly #changing = new Map<string, Promise<unknown>>();
-	/** Any member can have a job opened, so they take turns. */
 	readonly #inTurn = oneAtATime();
+	/** Members queue apart, so the operator waits for at most one of their jobs. */
+	readonly #membersInTurn = oneAtATime();
+	/** Apart, so that the last messages of new jobs do not use up what a lagging member needs for old ones. */
+	readonly #leases = { reopened: new PeerLeases(IDLE_MS), neverClosed: new PeerLeases(IDLE_MS) };
 	#sweep: Promise<void> | undefined;
 
 	constructor(options: JobsOptions, parts: Parts) {
@@ -52,6 +57,22 @@ export class JobClosing {
 		const job = this.#changing.has(jobId) ? undefined : this.#parts.known.get(jobId);
 		if (job !== undefined) this.#usedMs.set(job, this.#options.nowMs());
 		return job;
+	}
+
+	/** Like {@link use} for a member's message, which keeps an ended job open only within that member's limit. */
+	useFor(peer: PeerId, jobId: string): JobRuntime | undefined {
+		const { known, closed, states } = this.#parts;
+		const job = this.#changing.has(jobId) ? undefined : known.get(jobId);
+		if (job === undefined) return undefined;
+
+		const leases = closed.get(jobId) === undefined ? this.#leases.neverClosed : this.#leases.reopened;
+		return !states.hasEnded(jobId) || leases.take(peer, jobId, this.#options.nowMs()) ? this.use(jobId) : job;
+	}
+
+	/** Like {@link open} for a member's message. Returns undefined at once if that member is at its limit. */
+	openFor(peer: PeerId, jobId: string): Promise<JobRuntime | undefined> | undefined {
+		if (!this.#leases.reopened.take(peer, jobId, this.#options.nowMs())) return undefined;
+		return this.#membersInTurn(() => this.open(jobId));
 	}
 
 	/** Whether {@link open} is needed to get the job's runtime. */
@@ -73,6 +94,15 @@ export class JobClosing {
 	/** Returns a known job's specification, without opening it. @throws AlthingError as {@link open} */
 	async specOf(jobId: string): Promise<ResolvedSpecification> {
 		return this.#parts.known.get(jobId)?.spec ?? specOf((await this.#read(jobId)).proposal);
+	}
+
+	/** Returns what a job proposes, without opening it or keeping it open. @throws AlthingError as {@link open} */
+	async proposed(jobId: string): Promise<Pick<JobRuntime, "jobId" | "spec" | "proposal"> | undefined> {
+		const job = this.#parts.known.get(jobId);
+		if (job !== undefined || !this.isClosed(jobId)) return job;
+
+		const { proposal } = await this.#membersInTurn(() => this.#read(jobId));
+		return { jobId, proposal, spec: specOf(proposal) };
 	}
 
 	async #reopen(jobId: string): Promise<void> {

@@ -5,7 +5,6 @@ import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { decodeAgreementMessage } from "../../protocols/agreement/index.ts";
-import { memberOf } from "../../protocols/federation/index.ts";
 import { removedJobs } from "../models/removedJobs.ts";
 import { messageIn } from "../network/longMessages.ts";
 import { MAX_ANNOUNCEMENT_BYTES, type Packet } from "../network/port.ts";
@@ -16,8 +15,9 @@ import type { Proposals } from "./proposals.ts";
 import type { Absence } from "./runtime/absences.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
+import { concernedBy } from "./state/closedJobs.ts";
 
-/** The most messages that wait for closed jobs to open. */
+/** The most messages of one member that wait for closed jobs to open. */
 const MAX_HELD_MESSAGES = 64;
 
 const roundAnnouncementSchema = z.strictObject({ jobId: z.string().max(64), round: z.int().min(0) });
@@ -33,24 +33,29 @@ export function routeMessages({ network, log, store }: JobsOptions, parts: Parts
 	const { known, closed, closing, runs, starting, code, waits, absences, progress, proposals, shutdown } =
 		parts;
 	const jobOf = (jobId: string) => known.get(jobId);
-	let held = 0;
+	const held = new Map<PeerId, number>();
 
-	/** Hands a message to a closed job once it is open. @throws AlthingError `network.busy` */
-	function hold(jobId: string, deliver: (job: JobRuntime) => void): void {
-		if (held >= MAX_HELD_MESSAGES)
-			throw new AlthingError("network.busy", "this node is opening too many ended jobs; retry later");
-		held++;
-		closing
-			.open(jobId)
+	/**
+	 * Hands a member's message to a closed job once it is open.
+	 * @throws AlthingError `network.busy`, after which the member's protocol sends it again
+	 */
+	function hold(jobId: string, from: PeerId, deliver: (job: JobRuntime) => void): void {
+		const count = held.get(from) ?? 0;
+		const opening = count < MAX_HELD_MESSAGES ? closing.openFor(from, jobId) : undefined;
+		if (opening === undefined)
+			throw new AlthingError("network.busy", "too many ended jobs are open for this member; retry later");
+
+		held.set(from, count + 1);
+		opening
 			.then((job) => job && deliver(job))
 			.catch((error: unknown) =>
 				log.warn({ job: jobId, err: error }, "an ended job could not answer a member"),
 			)
-			.finally(() => held--);
+			.finally(() => held.set(from, held.get(from)! - 1));
 	}
 
 	function wakeFor(jobId: string, peer: PeerId): void {
-		hold(jobId, (job) => job.participants?.includes(peer) && void job.wake());
+		hold(jobId, peer, (job) => job.participants?.includes(peer) && void job.wake());
 	}
 
 	/** Members repeat each abort whenever they connect, which must not open every aborted job. */
@@ -80,28 +85,29 @@ export function routeMessages({ network, log, store }: JobsOptions, parts: Parts
 	return [
 		network.onMessage("agreement/", (from, channel, packet) => {
 			const jobId = channel.slice("agreement/".length);
-			const job = closing.use(jobId);
+			const job = closing.useFor(from, jobId);
 			if (job !== undefined) return job.receiveAgreement(from, packet);
 			// The submitter resends a dropped proposal.
 			if (shutdown.hasBegun) return;
 
 			if (!closing.isClosed(jobId)) proposals.receive(from, messageIn(packet));
-			else if (!isKnownEnd(jobId, packet)) hold(jobId, (opened) => opened.receiveAgreement(from, packet));
+			else if (!isKnownEnd(jobId, packet))
+				hold(jobId, from, (opened) => opened.receiveAgreement(from, packet));
 		}),
 		...runs.channels.map((prefix) =>
 			network.onMessage(prefix, (from, channel, packet) => {
 				const jobId = channel.slice(prefix.length);
-				if (!closing.isClosed(jobId)) return closing.use(jobId)?.receive(from, packet, channel);
+				if (!closing.isClosed(jobId)) return closing.useFor(from, jobId)?.receive(from, packet, channel);
 				// Only a completed job serves a lagging participant, and its run asks all of them to resend.
 				if (parts.states.of(jobId) === "completed" && !shutdown.hasBegun) wakeFor(jobId, from);
 			}),
 		),
-		starting.serve((jobId) => closing.open(jobId)),
-		code.serve((jobId) => closing.open(jobId)),
+		starting.serve((jobId) => closing.proposed(jobId)),
+		code.serve((jobId) => closing.proposed(jobId)),
 		waits.serve(jobOf),
 		parts.trainerErrors.serve(jobOf),
 		absences.serve(async (jobId, asker) => {
-			const absence = await ownAbsence(jobId, asker, parts);
+			const absence = ownAbsence(jobId, asker, parts);
 			const removal = absence === "aborted" ? undefined : await removedJobs(store).get(jobId);
 			return removal?.participants.includes(asker) ? "removed" : absence;
 		}),
@@ -115,18 +121,19 @@ export function routeMessages({ network, log, store }: JobsOptions, parts: Parts
 	];
 }
 
-async function ownAbsence(
+/** Opens no job, because one question can name hundreds. */
+function ownAbsence(
 	jobId: string,
 	asker: PeerId,
-	{ known, closing, states, setAside, withdrawals }: Parts,
-): Promise<Absence | undefined> {
-	const job = states.isStopped(jobId) ? await closing.open(jobId) : known.get(jobId);
-	const state = states.of(jobId);
-	// Members with slower clocks may have started the job, unknown to this one.
-	if (state === "expired") return job && memberOf(job.charter, asker) && "aborted";
+	{ known, closed, states, setAside, withdrawals }: Parts,
+): Absence | undefined {
+	const [job, state] = [known.get(jobId), states.of(jobId)];
+	const concerned = job
+		? concernedBy(job, state)
+		: (closed.get(jobId)?.concerned ?? setAside.participantsOf(jobId));
+	if (!concerned?.includes(asker)) return undefined;
 
-	const participants = job?.participants ?? setAside.participantsOf(jobId);
-	if (!participants?.includes(asker)) return undefined;
+	if (state === "expired") return "aborted";
 	if (state === "aborted" || state === "failed") return state;
 	return withdrawals.has(jobId) ? "withdrawn" : undefined;
 }

@@ -5,7 +5,7 @@
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { JobSummary } from "../../api/jobs/jobs.ts";
+import type { JobState, JobSummary } from "../../api/jobs/jobs.ts";
 import type { Journal } from "../../store/index.ts";
 import { type ExactJob, mayHaveExactResult } from "../runtime/exactResults.ts";
 import { hasExactResult } from "../runtime/jobDisclosure.ts";
@@ -21,6 +21,8 @@ export interface ClosedJob {
 	readonly isOpen: boolean;
 	/** Whether its agreement has a signed abort. */
 	readonly hasAbort: boolean;
+	/** See {@link concernedBy}. Absent for a completed job, which has no absence to tell. */
+	readonly concerned?: readonly PeerId[];
 	readonly hasExactResult: boolean;
 	/** The signed specification in base64, if the job counts toward the limits on exact results. */
 	readonly exactSpec?: string;
@@ -38,6 +40,12 @@ interface ClosedJobsOptions {
 	readonly shelved?: ReadonlyMap<string, string> | undefined;
 }
 
+/** Returns the members that may learn that this node no longer takes part in a job. */
+export function concernedBy(job: JobRuntime, state: JobState): readonly PeerId[] {
+	// Members with slower clocks may have started the job, unknown to this one.
+	return state === "expired" ? job.charter.members.map(({ peer }) => peer) : (job.participants ?? []);
+}
+
 /** @param job has stopped */
 export function closedJobOf(job: JobRuntime, summary: JobSummary, knownSince: string | undefined): ClosedJob {
 	const { spec, agreement, proposal } = job;
@@ -48,6 +56,7 @@ export function closedJobOf(job: JobRuntime, summary: JobSummary, knownSince: st
 		hasStarted: agreement.started !== undefined,
 		isOpen: agreement.isOpen,
 		hasAbort: agreement.aborted !== undefined,
+		...(summary.state !== "completed" && { concerned: concernedBy(job, summary.state) }),
 		hasExactResult: hasExactResult(job),
 		...(mayHaveExactResult(job) && { exactSpec: Buffer.from(proposal.spec).toString("base64") }),
 		...(evaluated !== undefined && { evaluated }),

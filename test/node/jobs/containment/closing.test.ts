@@ -1,6 +1,8 @@
 /** Ended jobs are closed, cost a start nothing, and stay whole for every reader. */
 import { afterEach, expect, it, vi } from "vitest";
+import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { newestOf } from "../../../../node/api/jobs/jobList.ts";
+import { MAX_LEASES_PER_PEER } from "../../../../node/jobs/peerLeases.ts";
 import { COLLECTIONS } from "../../../../node/store/collection.ts";
 import { roundKey } from "../../../../node/store/roundKeys.ts";
 import { faults, tally } from "./faultyTechnique.ts";
@@ -135,6 +137,80 @@ it("tells a member that was away of a closed job's abort", async () => {
 	await restart(away, asks);
 	await away.until(job, "aborted");
 	expect(openIds(submitter)).toEqual([job]);
+});
+
+it("tells a member that was away of more aborts than it may have open at once", async () => {
+	const [submitter, away, third] = await startMembers();
+	const asks = { policy: { ...away.options.policy, autoApproveJobs: false } };
+	await Promise.all([restart(away, asks), third.jobs.stop()]);
+	const jobs: string[] = [];
+	while (jobs.length <= MAX_LEASES_PER_PEER) {
+		jobs.push(await submitter.submit(`job-${jobs.length}`));
+		await away.until(jobs.at(-1)!, "proposed");
+	}
+	await away.jobs.stop();
+	for (const job of jobs) await submitter.jobs.abort({ job });
+	await closeAll(submitter);
+
+	await restart(away, asks);
+	const aborted = async () => (await away.jobs.list()).filter(({ state }) => state === "aborted").length;
+	await expect.poll(aborted, { timeout: 20_000 }).toBe(MAX_LEASES_PER_PEER);
+	await submitter.closeIdle();
+	await expect.poll(aborted, { timeout: 20_000 }).toBe(jobs.length);
+});
+
+it("tells only participants that a closed job has failed, and opens it for no request", async () => {
+	const members = await startMembers(4);
+	const [site, participant, third, outsider] = members;
+	await restart(outsider!, {
+		datasets: { ...site.options.datasets, forAdmission: () => undefined } as never,
+	});
+	faults.set("apply", { error: new TypeError("a bug") });
+	const job = await site.submit();
+	for (const member of [site, participant, third]) await member.until(job, "failed");
+	for (const member of members) await member.jobs.stop();
+	await closeAll(site);
+
+	const ask = async ({ options }: Member, method: string, question: string[] | { jobId: string }) =>
+		decodeCanonical(
+			(await options.network.request(site.peer, method, { body: encodeCanonical(question) })).body,
+			1024,
+		);
+	expect(await ask(participant, "job-absences", [job])).toEqual(["failed"]);
+	expect(await ask(outsider!, "job-absences", [job])).toEqual([null]);
+	for (const method of ["starting-model", "bundle"])
+		expect(await ask(participant, method, { jobId: job })).toEqual({ found: false });
+	expect(openIds(site)).toEqual([]);
+});
+
+it("keeps few ended jobs open for one member, and serves the next a minute later", async () => {
+	const [site, greedy, other] = await startMembers();
+	await Promise.all([greedy.jobs.stop(), other.jobs.stop()]);
+	const jobs: string[] = [];
+	while (jobs.length <= MAX_LEASES_PER_PEER) {
+		jobs.push(await site.submit(`job-${jobs.length}`));
+		await site.jobs.abort({ job: jobs.at(-1)! });
+	}
+	await closeAll(site);
+	const send = ({ options }: Member, job: string) =>
+		options.network.send(site.peer, `agreement/${job}`, { body: encodeCanonical(null) });
+	const last = jobs.pop()!;
+
+	for (const job of jobs) await send(greedy, job);
+	await expect(send(greedy, last)).rejects.toMatchObject({ code: "network.busy" });
+	await vi.waitFor(() => expect(openIds(site)).toEqual(jobs), 10_000);
+	await send(other, last);
+	await vi.waitFor(() => expect(openIds(site)).toContain(last), 10_000);
+
+	site.skip(30_000);
+	for (const job of [...jobs, last]) await send(greedy, job);
+	site.skip(30_000);
+	await site.jobs.watch.closeIdle();
+	expect(openIds(site)).toEqual(jobs);
+
+	await site.closeIdle();
+	await send(greedy, last);
+	await vi.waitFor(() => expect(openIds(site)).toEqual([last]), 10_000);
 });
 
 it("keeps a job open while it is under way, or while its share of an approval is unsettled", async () => {

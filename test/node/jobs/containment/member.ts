@@ -83,6 +83,10 @@ export class Member {
 		}
 	}
 
+	skip(ms: number): void {
+		this.#skippedMs += ms;
+	}
+
 	/** Closes the ended jobs, as if nobody had used them for a minute. */
 	async closeIdle(): Promise<void> {
 		this.#skippedMs += 60_000;
