@@ -2,15 +2,20 @@
 import { isEnd } from "../api/jobs/jobEnds.ts";
 import { type JobState, type JobSummary, jobState } from "../api/jobs/jobs.ts";
 import type { DiskKind } from "../api/operations/diskKinds.ts";
+import { formerJobBlobs } from "../jobs/formerJobs.ts";
 import { LOCAL_STATES, statesIn } from "../jobs/tasks/localStates.ts";
 import { type Removal, removedJobs } from "../models/removedJobs.ts";
 import type { StoredModels } from "../models/storedModels.ts";
 import type { Store } from "../store/index.ts";
+import { approvedBlobs } from "../trainers/bundleVersions.ts";
 import { dataFilesIn } from "./dataFiles.ts";
 import { scanJournal } from "./journalReferences.ts";
 
 /** Jobs in these states never ran here. */
 const NEVER_RAN: readonly JobState[] = ["rejected", "expired", "missed"];
+
+/** Finds the job in the name of a blob's holder. Any other holder counts as a user that is never removed. */
+const JOB_ID = /[0-9a-f]{32}/;
 
 export interface SurveySources {
 	readonly directory: string;
@@ -84,13 +89,16 @@ export async function surveyDisk(sources: SurveySources, signal: AbortSignal): P
 		if (item !== undefined)
 			item.isPinned ||= isImported === true || needed.has(hash) || item.users.size === 0;
 	}
-	for (const [jobId, named] of Object.entries(journal.jobs))
-		for (const blob of named.blobs) use(blob, "round_data", [jobId]);
-	// A saved answer may have the same bytes as a state.
-	for (const { removal } of jobs.values()) {
-		const item = removal?.run?.answer === undefined ? undefined : use(removal.run.answer, "other", []);
+	// No record names the initial state of a job in its first round.
+	for (const [holder, hashes] of store.blobs.holds())
+		for (const blob of hashes) use(blob, "round_data", [JOB_ID.exec(holder)?.[0] ?? holder]);
+	for (const blob of await lastingBlobs(store, jobs)) {
+		const item = use(blob, "other", []);
 		if (item !== undefined) item.isPinned = true;
 	}
+	// Another member may have chosen a record's bytes, so they give a job no claim to what is pinned.
+	for (const [jobId, named] of Object.entries(journal.jobs))
+		for (const blob of named.blobs) if (!blobs.get(blob)?.isPinned) use(blob, "round_data", [jobId]);
 	for (const blob of journal.sizes.keys()) use(blob, "other", []);
 
 	const items = [...blobs.values()];
@@ -99,6 +107,12 @@ export async function surveyDisk(sources: SurveySources, signal: AbortSignal): P
 		items.push({ place: { path }, kind, sizeBytes, users: new Set(byPrefix.get(jobPrefix)) });
 	for (const item of items) for (const jobId of item.users) jobs.get(jobId)?.items.push(item);
 	return { items, jobs, needed };
+}
+
+/** Returns the blobs that outlast any removal. Whatever stores a blob outside a job's run must be listed here. */
+async function lastingBlobs(store: Store, jobs: Survey["jobs"]): Promise<string[]> {
+	const answers = [...jobs.values()].flatMap(({ removal }) => removal?.run?.answer ?? []);
+	return [...answers, ...(await formerJobBlobs(store)), ...(await approvedBlobs(store))];
 }
 
 /** Returns the jobs that the runners know, and those of a federation that this node has left. */

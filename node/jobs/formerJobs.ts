@@ -64,6 +64,11 @@ async function keepJob(store: JobStore, { detail, ...job }: FormerJob): Promise<
 	return stored;
 }
 
+/** Returns the hashes of the blobs that hold former jobs' details. */
+export async function formerJobBlobs(store: Pick<Store, "collection">): Promise<string[]> {
+	return (await store.collection(FORMER_JOBS).list()).flatMap(({ detail }) => detail ?? []);
+}
+
 export class FormerJobs {
 	/** The members of earlier federations, by peer id. */
 	readonly names: ReadonlyMap<PeerId, string>;

@@ -40,6 +40,8 @@ export interface Blobs {
 	 * them. Holds are kept in memory only.
 	 */
 	hold(holder: string, hashes: readonly string[]): Promise<void>;
+	/** Returns the hashes that each holder needs. */
+	holds(): ReadonlyMap<string, readonly string[]>;
 	/** Returns the size on disk of every blob, in bytes, by hash. */
 	sizes(): Promise<Map<string, number>>;
 	/**
@@ -234,6 +236,10 @@ class FileBlobs implements Blobs {
 		if (hashes.length > 0) this.#held.set(holder, hashes);
 		else this.#held.delete(holder);
 		for (const hash of before) if (!this.#isHeld(hash)) await this.delete(hash);
+	}
+
+	holds(): ReadonlyMap<string, readonly string[]> {
+		return this.#held;
 	}
 
 	async sizes(): Promise<Map<string, number>> {

@@ -39,6 +39,12 @@ export interface WaitingVersion {
 
 export type VersionStore = Pick<Store, "collection" | "blobs" | "audit">;
 
+/** Returns the hashes of the blobs that hold approved code. */
+export async function approvedBlobs(store: Pick<Store, "collection">): Promise<string[]> {
+	const bundles = await store.collection(BUNDLES).list();
+	return bundles.flatMap(({ versions }) => versions.map(({ blob }) => blob));
+}
+
 export class BundleVersions {
 	readonly #store: VersionStore;
 	readonly #collection: Collection<Approved>;

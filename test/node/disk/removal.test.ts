@@ -4,16 +4,40 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { encodeCanonical, fromHex } from "../../../crypto/encoding/cbor.ts";
+import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import type { JobState, JobSummary } from "../../../node/api/jobs/jobs.ts";
 import { defineRecordKind, subkindOf } from "../../../node/api/restoreRules.ts";
+import { SiteCurves } from "../../../node/curves/siteCurves.ts";
 import { Disk } from "../../../node/disk/disk.ts";
+import { keepFormerJobs } from "../../../node/jobs/formerJobs.ts";
 import { Models, type ModelsOptions } from "../../../node/models/models.ts";
+import { COLLECTIONS } from "../../../node/store/collection.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
+import { bundleOf } from "../../../node/trainers/bundle.ts";
+import { BundleVersions } from "../../../node/trainers/bundleVersions.ts";
 
 const GOSSIP = defineRecordKind("gossip", "discard");
 const CONTEXT = { caller: { tokenId: "1", tokenName: "admin", role: "admin" } } as const;
 const ENDED = "2026-01-01T00:00:00.000Z";
 const [A, B] = ["a".repeat(32), "b".repeat(32)];
+
+const FORMER_JOB = {
+	self: "former",
+	summary: {
+		id: B,
+		name: "job",
+		technique: "t",
+		state: "completed",
+		decision: "accepted",
+		proposer: signingKeyFromSeed(new Uint8Array(32)).peer,
+		createdAt: ENDED,
+		round: 1,
+		rounds: 1,
+	},
+	detail: { name: "job" },
+	mayHaveExactResult: false,
+	hasExactResult: false,
+} as never;
 
 let directory: string;
 let store: Store;
@@ -28,7 +52,12 @@ async function open(): Promise<void> {
 		store,
 		models: new Models({ store } as unknown as ModelsOptions).stored,
 		jobs: { runtimeOf: async () => undefined, status: () => expect.unreachable() },
-		curves: { remove: async (jobId) => void removedCurves.push(jobId) },
+		curves: {
+			remove(jobId) {
+				removedCurves.push(jobId);
+				return new SiteCurves(store, console).remove(jobId);
+			},
+		},
 		listJobs: async () => jobs,
 		schedules: async () => [],
 	});
@@ -76,6 +105,65 @@ it("keeps a shared blob until its last job is removed, and any blob of no job", 
 	expect(await stored()).toEqual([other, shared].sort());
 	await free(B);
 	expect(await stored()).toEqual([other]);
+});
+
+it.each<[string, () => Promise<unknown>]>([
+	[
+		"approved code",
+		async () => {
+			const versions = await BundleVersions.open(store);
+			const bundle = bundleOf([{ path: "train.py", text: "print(1)" }]);
+			await versions.approve(versions.keep("trainer", bundle, "member").id, CONTEXT.caller);
+		},
+	],
+	["a former job's details", () => keepFormerJobs(store, [FORMER_JOB], new Map())],
+	[
+		"a running job's initial state",
+		async () => {
+			await addJob(B, "running");
+			await store.blobs.hold(`start of ${B}`, [await store.blobs.put(Buffer.from("initial"))]);
+		},
+	],
+])("keeps %s, even if a removed job's record holds the hash", async (_, keep) => {
+	await keep();
+	const [hash] = await stored();
+	await addJob(A, "completed", "own");
+	await store.journal.append(subkindOf(GOSSIP, A), encodeCanonical({ value: fromHex(hash!) }));
+
+	await free(A);
+	expect(await stored()).toEqual([hash]);
+});
+
+it("removes a job's best model and curves, and leaves another's", async () => {
+	const collection = (name: string) => store.collection<unknown>(COLLECTIONS.get(name) as never);
+	const states: string[] = [];
+	for (const jobId of [A, B]) {
+		await addJob(jobId, "completed");
+		const state = await store.blobs.put(Buffer.from(`the state of ${jobId}`));
+		const metrics = { participants: 3, parameterCount: 1, canonicalHash: state, resultHash: state };
+		const best = {
+			id: "best",
+			jobId,
+			round: 1,
+			parametersHash: state,
+			architecture: {},
+			metrics,
+			createdAt: ENDED,
+		};
+		await collection("best-models").put(jobId, { of: state, best });
+		await collection("curve-jobs").put(jobId, { updatedAtMs: 0, plannedRounds: 1 });
+		await collection("curve-rounds").put(`${jobId}/end`, {});
+		states.push(state);
+	}
+
+	await free(A);
+	const keys = (name: string) => Array.fromAsync(collection(name).keys());
+	expect(await stored()).toEqual([states[1]]);
+	expect(await Array.fromAsync(["best-models", "curve-jobs", "curve-rounds"], keys)).toEqual([
+		[B],
+		[B],
+		[`${B}/end`],
+	]);
 });
 
 it("removes nothing if one of the jobs has not ended, or does not exist", async () => {
