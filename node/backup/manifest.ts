@@ -39,12 +39,14 @@ export async function readManifest(backup: string): Promise<Manifest> {
 /**
  * Refuses a backup that has lost or changed a file. The store cannot tell, because a journal that was cut short looks
  * like one whose last write was torn. The manifest is not signed, so this detects damage but not a forgery.
+ * @returns the paths of the files that a restore reads
  * @throws AlthingError `backup.damaged`
  */
-export async function requireWhole(backup: string, { files = {} }: Manifest): Promise<void> {
+export async function requireWhole(backup: string, { files = {} }: Manifest): Promise<string[]> {
 	const found = await digestsOf(backup);
 	for (const [path, sha256] of Object.entries(files))
 		if (found[path] !== sha256) throw damaged(backup, path, path in found ? "has changed" : "is missing");
+	return Object.keys(found);
 }
 
 /**
@@ -60,7 +62,7 @@ export async function digestsOf(backup: string): Promise<Record<string, string>>
 			for (const name of await readdir(whole)) await add(`${path}/${name}`);
 			return;
 		}
-		if (!stats.isFile()) throw damaged(backup, path, "is a link or a special file");
+		if (!stats.isFile()) throw linkRefused(backup, path);
 
 		const hash = createHash("sha256");
 		for await (const bytes of createReadStream(whole)) hash.update(bytes);
@@ -69,6 +71,10 @@ export async function digestsOf(backup: string): Promise<Record<string, string>>
 
 	for (const name of await readdir(backup)) if ([SEALED, ...keptEntries()].includes(name)) await add(name);
 	return digests;
+}
+
+export function linkRefused(backup: string, path: string): AlthingError {
+	return damaged(backup, path, "is a link or a special file");
 }
 
 function damaged(backup: string, path: string, what: string): AlthingError {

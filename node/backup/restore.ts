@@ -5,7 +5,7 @@
  * use its key. It gets a new identity, to which the old key grants its seat in the federation. Its budget accounts show the
  * spending up to the backup and stay frozen until an operator has confirmed what remains.
  */
-import { readdir, readFile, stat } from "node:fs/promises";
+import { lstat, readdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { type PeerId, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
@@ -24,12 +24,14 @@ import { keepFormerJobs } from "../jobs/formerJobs.ts";
 import { RecordKeeping } from "../jobs/state/recordKeeping.ts";
 import { createKeystore, KEYSTORE_FILE, type Keystore, unsealKeystore } from "../keystore/keystore.ts";
 import { claimDataDirectory, LOST_AND_FOUND, RESTORING_FILE } from "../lifecycle/dataDirectory.ts";
+import { asOwnerOf } from "../lifecycle/directoryOwner.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
 import { acquireInstanceLock, LOCK_FILE } from "../lifecycle/instanceLock.ts";
 import { syncDirectory } from "../store/directorySync.ts";
 import { createFolder, removeDurably, replaceFile, settleTree } from "../store/durableFiles.ts";
 import { openStore, STORE_FOLDER, type Store, type StoreOptions } from "../store/index.ts";
-import { copyIfThere, exists, keptEntries } from "./copying.ts";
+import { BackupFiles } from "./backupFiles.ts";
+import { exists, keptEntries } from "./copying.ts";
 import { type FormerNode, readFormerNode } from "./formerNode.ts";
 import { type Manifest, readManifest, requireWhole, SEALED } from "./manifest.ts";
 import { applyRules, lostFilesAmong } from "./rules.ts";
@@ -39,6 +41,13 @@ const STANDING_APPROVALS: Loss = {
 	subject: "Standing approvals",
 	advice: "All have ended, because any may have been revoked or used up since. Grant them again.",
 };
+
+interface Target {
+	/** The path to write through. See {@link asOwnerOf}. */
+	readonly directory: string;
+	/** The path that results and messages name. */
+	readonly dataDirectory: string;
+}
 
 export interface Restored {
 	readonly dataDirectory: string;
@@ -67,35 +76,32 @@ export async function restore(options: {
 	const { passphrase } = options;
 	const backup = resolve(options.backup);
 	const manifest = await readManifest(backup);
-	await requireEmpty(resolve(options.dataDirectory));
-	await requireWhole(backup, manifest);
+	const dataDirectory = resolve(options.dataDirectory);
+	await requireEmpty(dataDirectory);
+	const files = new BackupFiles(backup, await requireWhole(backup, manifest));
 	const former = await unsealBackup(backup, manifest, passphrase);
 
-	const dataDirectory = await claimDataDirectory(options.dataDirectory);
-	try {
-		return await inPlace(dataDirectory, async () => {
-			const { peer } = await createKeystore({
-				directory: dataDirectory,
-				passphrase,
-				storeKey: former.storeKey,
-			});
-			const { frozen, losses, seat } = await restoreStore(backup, manifest, dataDirectory, former, peer);
-			for (const name of keptEntries())
-				if (name !== CONFIG_FILE) await copyIfThere(join(backup, name), join(dataDirectory, name));
-			losses.push(...(await restoreConfiguration(backup, dataDirectory)));
-			return {
-				dataDirectory,
-				takenAt: manifest.takenAt,
-				peer,
-				formerPeer: former.peer,
-				...(seat?.members.length && { federation: seat.head.charter.federation }),
-				frozen,
-				losses: listed(losses),
-			};
-		});
-	} catch (error) {
-		throw explainDiskFailure(error, dataDirectory);
+	async function fill(directory: string): Promise<Restored> {
+		const { peer } = await createKeystore({ directory, passphrase, storeKey: former.storeKey });
+		const target = { directory, dataDirectory };
+		const { frozen, losses, seat } = await restoreStore(files, manifest, target, former, peer);
+		for (const name of keptEntries()) if (name !== CONFIG_FILE) await files.copy(name, join(directory, name));
+		losses.push(...(await restoreConfiguration(files, target)));
+		return {
+			dataDirectory,
+			takenAt: manifest.takenAt,
+			peer,
+			formerPeer: former.peer,
+			...(seat?.members.length && { federation: seat.head.charter.federation }),
+			frozen,
+			losses: listed(losses),
+		};
 	}
+
+	// Root only reads the backup, so a link that the owner plants meanwhile leads nowhere that the owner cannot go.
+	return asOwnerOf(dataDirectory, async (own) => inPlace(await claimDataDirectory(own), fill)).catch(
+		(error: unknown) => Promise.reject(explainDiskFailure(error, dataDirectory)),
+	);
 }
 
 async function unsealBackup(backup: string, { takenAt }: Manifest, passphrase: string): Promise<Keystore> {
@@ -113,7 +119,10 @@ async function unsealBackup(backup: string, { takenAt }: Manifest, passphrase: s
 }
 
 /** Fills the directory itself, because it may be a mount point, and its parent may not be writable. */
-async function inPlace<Result>(directory: string, fill: () => Promise<Result>): Promise<Result> {
+async function inPlace<Result>(
+	directory: string,
+	fill: (directory: string) => Promise<Result>,
+): Promise<Result> {
 	const marker = join(directory, RESTORING_FILE);
 	const lock = await acquireInstanceLock(directory);
 	try {
@@ -122,14 +131,13 @@ async function inPlace<Result>(directory: string, fill: () => Promise<Result>): 
 		await createFolder(marker);
 		await clear(directory);
 
-		const result = await fill().catch(async (error: unknown) => {
+		const result = await fill(directory).catch(async (error: unknown) => {
 			await clear(directory);
 			await removeDurably(marker);
 			throw error;
 		});
 
-		const owner = await stat(directory);
-		for (const name of await writtenIn(directory)) await settleTree(join(directory, name), owner);
+		for (const name of await writtenIn(directory)) await settleTree(join(directory, name));
 		await syncDirectory(directory);
 		await removeDurably(marker);
 		return result;
@@ -141,7 +149,8 @@ async function inPlace<Result>(directory: string, fill: () => Promise<Result>): 
 /** Accepts what an interrupted restore has left, but nothing that somebody has added since. */
 async function requireEmpty(directory: string): Promise<void> {
 	const names = (await exists(directory)) ? await contentsOf(directory) : [];
-	const leftOver = (await exists(join(directory, RESTORING_FILE))) ? await writtenIn(directory) : [];
+	const isInterrupted = (await exists(join(directory, RESTORING_FILE))) && !(await hasRootsStore(directory));
+	const leftOver = isInterrupted ? await writtenIn(directory) : [];
 	const found = names.find((name) => !leftOver.includes(name));
 	if (found === undefined) return;
 
@@ -150,6 +159,12 @@ async function requireEmpty(directory: string): Promise<void> {
 		`${directory} is not empty and will not be overwritten: it holds ${found}. Move its contents aside, or specify another directory with --data-dir.`,
 		{ directory },
 	);
+}
+
+/** No restore writes a store as root in another user's directory. Root would stay root there. */
+async function hasRootsStore(directory: string): Promise<boolean> {
+	const store = await lstat(join(directory, STORE_FOLDER)).catch(() => undefined);
+	return store?.uid === 0 && (await stat(directory)).uid !== 0;
 }
 
 /** Returns the entries other than the marker, the lock, the file system's own and the configuration. */
@@ -170,15 +185,15 @@ async function clear(directory: string): Promise<void> {
 }
 
 async function restoreStore(
-	backup: string,
+	files: BackupFiles,
 	{ takenAt, entries }: Manifest,
-	dataDirectory: string,
+	target: Target,
 	former: Keystore,
 	successor: PeerId,
 ): Promise<{ frozen: string[]; losses: Loss[]; seat: Seat | undefined }> {
 	const copyStoreInto = async (parent: string): Promise<StoreOptions> => {
 		const directory = join(parent, STORE_FOLDER);
-		await copyIfThere(join(backup, SEALED), directory, (name) => name !== KEYSTORE_FILE);
+		await files.copy(SEALED, directory, `${SEALED}/${KEYSTORE_FILE}`);
 		return { directory, key: former.storeKey, mustExist: true };
 	};
 	const withStore = async <Result>(location: StoreOptions, use: (store: Store) => Promise<Result>) => {
@@ -186,17 +201,17 @@ async function restoreStore(
 		return use(store).finally(() => store.close());
 	};
 
-	const scratch = join(dataDirectory, RESTORING_FILE, "former");
+	const scratch = join(target.directory, RESTORING_FILE, "former");
 	await removeDurably(scratch);
 	const formerKey = signingKeyFromSeed(former.identitySeed);
 	const { seat, executed, node } = await withStore(await copyStoreInto(scratch), async (store) => ({
 		seat: await grantSeat(store, formerKey, successor),
 		executed: await executedIn(store, former.peer),
-		node: await readFormerNode({ scratch, restored: dataDirectory }, store, former),
+		node: await readFormerNode({ scratch, restored: target.dataDirectory }, store, former),
 	}));
 	await removeDurably(scratch);
 
-	const location = await copyStoreInto(dataDirectory);
+	const location = await copyStoreInto(target.directory);
 	const losses = [...(await applyRules(location)), ...lostFilesAmong(entries), ...lostJobsOf(node)];
 	const frozen = await withStore(location, async (store) => {
 		await keepFormerJobs(store, node.jobs, node.names);
@@ -220,18 +235,26 @@ async function restoreStore(
 }
 
 /** A configuration that is already there may be newer than the backup's, or be a link that a Helm chart manages. */
-async function restoreConfiguration(backup: string, directory: string): Promise<Loss[]> {
-	const [from, to] = [join(backup, CONFIG_FILE), join(directory, CONFIG_FILE)];
+async function restoreConfiguration(
+	files: BackupFiles,
+	{ directory, dataDirectory }: Target,
+): Promise<Loss[]> {
+	const shown = join(dataDirectory, CONFIG_FILE);
 	if ((await readdir(directory)).includes(CONFIG_FILE))
 		return [
-			{ subject: "Configuration", advice: `${to} was already there, and is used in place of the backup's.` },
+			{
+				subject: "Configuration",
+				advice: `${shown} was already there, and is used in place of the backup's.`,
+			},
 		];
-	if (!(await exists(from)))
+
+	const content = await files.read(CONFIG_FILE);
+	if (content === undefined)
 		return [
 			{ subject: "Configuration", advice: `The backup has no ${CONFIG_FILE}. Start the node with --config.` },
 		];
 
-	await replaceFile(to, await readFile(from));
+	await replaceFile(join(directory, CONFIG_FILE), content);
 	return [];
 }
 

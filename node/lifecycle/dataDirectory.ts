@@ -74,7 +74,7 @@ export async function claimDataDirectory(path: string): Promise<string> {
 				{ directory },
 			);
 		}
-		// Most commands have become the owner by now. A restore stays root, which alone may be able to read the backup.
+		// Root has become the owner by now, unless it has always run this node itself.
 		for (const name of user === 0 && found.uid !== 0 ? await readdir(directory) : [])
 			if (ruleOfDataFile(name) !== undefined) refusePlantedLink(join(directory, name));
 		if ((found.mode & 0o777) !== 0o700) await chmod(directory, 0o700);

@@ -44,6 +44,19 @@ export function asOwnerOfSync<Result>(directory: string, act: (directory: string
 	}
 }
 
+/** Within {@link asOwnerOf}, does one synchronous step as root again. No other file operation may be under way. */
+export function withOwnRightsSync<Result>(act: () => Result): Result {
+	const borrowed = process.geteuid?.();
+	if (process.getuid?.() !== 0 || !borrowed) return act();
+
+	process.seteuid?.(0);
+	try {
+		return act();
+	} finally {
+		process.seteuid?.(borrowed);
+	}
+}
+
 /**
  * Takes on the owner's rights. Only root may pass the folders above a container's volume, so the owner then reaches the
  * directory through a descriptor.

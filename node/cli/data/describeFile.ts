@@ -199,10 +199,9 @@ function lookAt(path: string, options: DescribeOptions): Promise<FileLook> {
 
 /** Whether the node.yaml of this data directory, if it has one, lets S3 use the host's role. */
 export async function allowsHostRole(dataDirectory: string): Promise<boolean> {
-	const file = join(dataDirectory, CONFIG_FILE);
-	if (!existsSync(file)) return false;
-	const { loadConfig } = await import("../../config/loadConfig.ts");
-	return (await loadConfig(file)).data.streaming.remote?.allowHostRole === true;
+	if (!existsSync(join(dataDirectory, CONFIG_FILE))) return false;
+	const { loadOwnersConfig } = await import("../../lifecycle/ownersConfig.ts");
+	return (await loadOwnersConfig(dataDirectory)).data.streaming.remote?.allowHostRole === true;
 }
 
 /** Derives a valid schema name from a file name. */

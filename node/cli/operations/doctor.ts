@@ -4,12 +4,13 @@ import { join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";
 import { CONFIG_FILE, checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
-import { loadConfig } from "../../config/loadConfig.ts";
 import type { NodeConfig } from "../../config/schema.ts";
 import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";
 import { hasCompilerFault } from "../../lifecycle/compilerFault.ts";
 import { hasRunBefore } from "../../lifecycle/dataDirectory.ts";
+import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
+import { loadOwnersConfig } from "../../lifecycle/ownersConfig.ts";
 import { certificateChecks, proxyChecks } from "../../outbound/checks.ts";
 import { Connector } from "../../outbound/connector.ts";
 import { openServerCertificate } from "../../outbound/serverCertificate.ts";
@@ -29,7 +30,7 @@ export async function examine(session: Session): Promise<DoctorReport> {
 		{ name: "runtime", state: "ok", detail: `Node.js ${process.versions.node}${workaround}` },
 		await secretPath("data directory", dataDirectory),
 		await secretPath("keys", join(dataDirectory, KEYSTORE_FILE)),
-		await configuration(join(dataDirectory, CONFIG_FILE)),
+		await configuration(dataDirectory),
 		await disk(dataDirectory),
 	];
 	const told = await online(session);
@@ -51,10 +52,10 @@ async function secretPath(name: string, path: string): Promise<Check> {
 	}
 }
 
-async function configuration(path: string): Promise<Check> {
+async function configuration(dataDirectory: string): Promise<Check> {
 	try {
-		await loadConfig(path);
-		return { name: "configuration", state: "ok", detail: path };
+		await loadOwnersConfig(dataDirectory);
+		return { name: "configuration", state: "ok", detail: join(dataDirectory, CONFIG_FILE) };
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
 		return { name: "configuration", state: "failed", detail: error.message };
@@ -81,7 +82,7 @@ async function disk(directory: string): Promise<Check> {
 
 /** Checks for problems that would keep an initialized node from starting. */
 async function startable(dataDirectory: string): Promise<Check[]> {
-	const config = await loadConfig(join(dataDirectory, CONFIG_FILE)).catch(() => undefined);
+	const config = await loadOwnersConfig(dataDirectory).catch(() => undefined);
 	if (config === undefined) return [];
 	const { network, rpc } = config;
 	const checks: Check[] = [];
@@ -109,7 +110,15 @@ async function startable(dataDirectory: string): Promise<Check[]> {
 			detail: "not tried: only the running node has the restrictions of its unit or container",
 			remedy: "Start the node, and run althing doctor again.",
 		});
-	return [...checks, ...(await connections(dataDirectory, config))];
+
+	// The directory's owner has chosen the certificates and credentials that these read.
+	const connected = await asOwnerOf(dataDirectory, async (own) =>
+		(await connections(own, config)).map((check) => ({
+			...check,
+			detail: check.detail.replaceAll(own, () => dataDirectory),
+		})),
+	);
+	return [...checks, ...connected];
 }
 
 /** The proxy is that of this shell, which a service may not share. */

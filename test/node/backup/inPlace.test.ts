@@ -19,6 +19,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS as cost } from "../../../crypto/primitives/passphraseEncryption.ts";
 import { backUp } from "../../../node/backup/backup.ts";
+import { BackupFiles } from "../../../node/backup/backupFiles.ts";
 import { restore } from "../../../node/backup/restore.ts";
 import { createKeystore, openKeystore } from "../../../node/keystore/keystore.ts";
 import { prepareDataDirectory, RESTORING_FILE } from "../../../node/lifecycle/dataDirectory.ts";
@@ -157,6 +158,13 @@ it.each<[string, () => Promise<void>]>([
 		code: "backup.damaged",
 	});
 	expect(await readdir(dataDirectory)).toEqual([]);
+});
+
+it("a file of a backup that has become a link is refused", async () => {
+	const files = new BackupFiles(backup, ["node.yaml", "encoders/tls.key"]);
+	await symlink(lost, join(backup, "encoders"));
+	expect(String(await files.read("node.yaml"))).toBe(CONFIGURATION);
+	await expect(files.read("encoders/tls.key")).rejects.toMatchObject({ code: "backup.damaged" });
 });
 
 async function shorten(path: string): Promise<void> {

@@ -1,4 +1,5 @@
 /** Commands that root runs beside a service's data directory. */
+import { existsSync } from "node:fs";
 import {
 	appendFile,
 	chmod,
@@ -15,7 +16,7 @@ import {
 } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { runCli } from "../cli/cli.ts";
 import { TEXT_MODEL, writeFiles } from "../encoders/tinyEncoders.ts";
 
@@ -112,13 +113,44 @@ describe.skipIf(process.geteuid?.() !== 0)("root", { tags: "slow", timeout: 120_
 		["encoders", "", ["encoder", "add", "ROOTS/tiny"], "lifecycle.data_directory"],
 		["node.log", "secret", ["start", "--detach"], "lifecycle.data_directory"],
 		["admin.token", "secret", ["status"], "permission to read the access token"],
-		["restore-unfinished", "", ["restore", "ROOTS/../backup"], "root does not follow it"],
+		["restore-unfinished", "", ["restore", "ROOTS/../backup"], "lifecycle.data_directory"],
 	])("follows no link that the service has planted as %s", async (name, target, args, refusal) => {
 		const directory = await serviceFolder(`with-${name}`);
 		await plant(join(roots, target), join(directory, name));
 		const { stderr } = await althing(directory, ...args.map((arg) => arg.replace("ROOTS", roots)));
 		expect(stderr).toContain(refusal);
 		await expectUntouched();
+	});
+
+	it("restores a backup that only root can read, as the owner", async () => {
+		await mkdir(join(base, "mounts"), { mode: 0o700 });
+		const directory = await serviceFolder("mounts/node");
+		const { stdout, stderr } = await althing(directory, "restore", join(base, "backup"));
+		expect(stdout, stderr).toContain(directory);
+		const encodersIn = (parent: string) => readdir(join(parent, "encoders"), { recursive: true });
+		expect(await encodersIn(directory)).toEqual(await encodersIn(join(base, "backup")));
+		expect(await othersFiles(directory)).toEqual([]);
+	});
+
+	it("follows no link that is planted during a restore", async () => {
+		const [directory, target] = [await serviceFolder("restored"), join(base, "target")];
+		await mkdir(target, { mode: 0o700 });
+		const restoring = althing(directory, "restore", join(base, "backup"));
+		await vi.waitUntil(() => existsSync(join(directory, "keystore")), { timeout: 60_000, interval: 5 });
+		await plant(target, join(directory, "encoders"));
+
+		expect((await restoring).stderr).toContain("lifecycle.data_directory");
+		expect(await readdir(target)).toEqual([]);
+	});
+
+	it("reads no linked node.yaml", async () => {
+		const [directory, secret] = [await serviceFolder("linked"), join(base, "secret.yaml")];
+		await writeFile(secret, "only-root-may-read: 1\n", { mode: 0o600 });
+		await plant(secret, join(directory, "node.yaml"));
+
+		const { stdout, stderr } = await althing(directory, "doctor");
+		expect(stdout + stderr).toContain("Cannot read the configuration");
+		expect(stdout + stderr).not.toContain("only-root-may-read");
 	});
 
 	it("follows no link that stands for the data directory", async () => {
