@@ -135,7 +135,7 @@ it.each<[string, () => Promise<unknown>]>([
 });
 
 it("removes a job's best model and curves, and leaves another's", async () => {
-	const collection = (name: string) => store.collection<unknown>(COLLECTIONS.get(name) as never);
+	const collection = (name: string) => store.collection<object>(COLLECTIONS.get(name) as never);
 	const states: string[] = [];
 	for (const jobId of [A, B]) {
 		await addJob(jobId, "completed");
