@@ -46,12 +46,14 @@ export class Expiries {
 		const nowMs = Date.now();
 		const datasets = (await data.datasets.list()).map(({ name }) => name);
 		const members = membership.federation.chain?.head.members.filter(({ peer }) => peer !== self.peer) ?? [];
+		const { ledger } = data.budgets;
+		const ofDatasets = datasets.flatMap((name) => ledger.account(name)?.id ?? []);
 		const ofWebSockets = await certificateProblem(certificate);
 
 		const found: Expiry[] = [
 			...endingTokens(tokens.list(), nowMs),
 			...endingApprovals(approvals.list(), nowMs),
-			...endingBudgets(data.budgets.ledger.accounts(), nowMs),
+			...endingBudgets(ledger.accounts(), ofDatasets, nowMs),
 			...(ofWebSockets ? [{ rule: "certificate.expiring", ...ofWebSockets } as const] : []),
 			...(await endingCertificates(directory, config, nowMs)),
 			...(await this.#ofRequests(nowMs)),

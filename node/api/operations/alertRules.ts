@@ -27,7 +27,7 @@ export const RULES = {
 	},
 	"budget.expiring": {
 		severity: "warning",
-		summary: "A privacy budget expires within 30 days.",
+		summary: "A privacy budget expires within 30 days, or has expired.",
 		remedy: "To keep it open, run `althing budget expire ACCOUNT --at DATE`.",
 	},
 	"budget.renewal_paused": {
@@ -48,7 +48,7 @@ export const RULES = {
 	},
 	"approval.expiring": {
 		severity: "warning",
-		summary: "A standing approval ends within 30 days.",
+		summary: "A standing approval ends within 30 days, or has just ended.",
 		remedy: "If the project goes on, run `althing approval renew ID --until DATE`.",
 	},
 	"approval.low": {
@@ -58,7 +58,7 @@ export const RULES = {
 	},
 	"token.expiring": {
 		severity: "warning",
-		summary: "An access token expires within 14 days.",
+		summary: "An access token expires within 14 days, or has expired.",
 		remedy: "Run `althing token rotate NAME`, and give its holder the new token.",
 	},
 	"certificate.expiring": {
@@ -214,7 +214,7 @@ export const RULES = {
 	},
 	"agreement.expiring": {
 		severity: "warning",
-		summary: "The agreement with a member expires within 30 days.",
+		summary: "The agreement with a member expires within 30 days, or has expired.",
 		remedy: "Record the next one with `althing compliance agreement`.",
 	},
 	"retention.ending": {

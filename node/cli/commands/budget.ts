@@ -399,7 +399,9 @@ function stateOf(account: BudgetAccount): string {
 	const { expiresAt, delegated, period } = account;
 	const states = [
 		...freezeTexts(account, false),
-		...(expiresAt === undefined ? [] : [`expires ${expiresAt}`]),
+		...(expiresAt === undefined
+			? []
+			: [`${Date.parse(expiresAt) <= Date.now() ? "expired" : "expires"} ${expiresAt}`]),
 		...(delegated ? ["delegated"] : []),
 		...(period.number === 0 ? [] : [`period ${period.number + 1}`]),
 	];

@@ -61,18 +61,25 @@ export class LoggedDates {
 		this.#read = Math.max(this.#read, size);
 	}
 
+	/** The warning stays after the end, for as long as the organization is a member. */
 	#endingAgreements({ members, nowMs }: Present): Expiry[] {
 		return members.flatMap(({ peer, organization }): Expiry | [] => {
 			const filed = this.#agreements.filter(({ facts }) => facts.peer === peer);
-			const { validFrom, expiresAt, country } = inForceAt(filed, new Date(nowMs).toISOString())?.facts ?? {};
-			if (validFrom === undefined || expiresAt === undefined || inForceAt(filed, expiresAt)) return [];
+			const begun = filed.findLast(({ facts }) => Date.parse(facts.validFrom) <= nowMs);
+			if (begun === undefined) return [];
+			const { validFrom, expiresAt, country } = begun.facts;
 			const life = { startMs: Date.parse(validFrom), endMs: Date.parse(expiresAt) };
-			if (!isEndingSoon(life, NOTICE_DAYS.term, nowMs)) return [];
+			const hasExpired = life.endMs <= nowMs;
+			if (!hasExpired && (!isEndingSoon(life, NOTICE_DAYS.term, nowMs) || inForceAt(filed, expiresAt)))
+				return [];
+
 			return {
 				rule: "agreement.expiring",
 				name: `agreement with ${organization}`,
-				detail: `expires at ${expiresAt}, and no other follows it`,
-				remedy: `record the next with \`althing compliance agreement ${peer} --country ${country} --from ${expiresAt} --expires TIME --document FILE\``,
+				detail: hasExpired
+					? `expired at ${expiresAt}, and no other is in force`
+					: `expires at ${expiresAt}, and no other follows it`,
+				remedy: `record the next with \`althing compliance agreement ${peer} --country ${country} --from ${hasExpired ? "TIME" : expiresAt} --expires TIME --document FILE\``,
 				endsAt: new Date(life.endMs).toISOString(),
 			};
 		});

@@ -11,39 +11,59 @@ import type { OpenProposal } from "../../jobs/knownJobs.ts";
 import { LOW_SHARE } from "./limits.ts";
 
 const SHORT_ID = 12;
+/** The bounds of a suggested term. After a shorter one, the warning would be back at once. */
+const NEXT_TERM_DAYS = { least: 90, most: 365 };
 
+/**
+ * The warning about an expired token stays until it is revoked, or a later one has its name.
+ * @param tokens oldest first
+ */
 export function endingTokens(tokens: readonly TokenView[], nowMs: number): Expiry[] {
-	return tokens
-		.filter((token) => isTokenEnding(token, nowMs))
-		.map(({ name, expiresAt }) => ({
+	const latest = new Map(tokens.map((token) => [token.name, token]));
+	return tokens.flatMap((token): Expiry | [] => {
+		const { id, name, expiresAt, revokedAt } = token;
+		if (expiresAt === null || revokedAt !== null) return [];
+		const hasExpired = Date.parse(expiresAt) <= nowMs;
+		if (hasExpired ? latest.get(name) !== token : !isTokenEnding(token, nowMs)) return [];
+
+		const rotation = `run \`althing token rotate ${name}\`, and give its holder the new token`;
+		return {
 			rule: "token.expiring",
 			name: `token ${name}`,
-			detail: `expires at ${expiresAt}`,
-			remedy: `run \`althing token rotate ${name}\`, and give its holder the new token`,
-			endsAt: expiresAt!,
-		}));
+			detail: `${hasExpired ? "expired" : "expires"} at ${expiresAt}`,
+			remedy: hasExpired ? `${rotation}. If nobody needs it, run \`althing token revoke ${id}\`` : rotation,
+			endsAt: expiresAt,
+		};
+	});
 }
 
 /**
- * Warns of approvals that end or run low, unless a later one continues the project.
+ * Warns of approvals that end or run low, unless a later one continues the project. A project is meant to end, so the
+ * warning outlasts the last day only by the length of its notice.
  * @param approvals newest first
  */
 export function endingApprovals(approvals: readonly ApprovalView[], nowMs: number): Expiry[] {
-	const active = approvals.filter(({ state }) => state === "active");
-	return active.flatMap((approval, rank): Expiry | [] => {
+	const granted = approvals.filter(({ state }) => state === "active" || state === "expired");
+	return granted.flatMap((approval, rank): Expiry | [] => {
 		const { id, purpose, dataset, until, limits, used } = approval;
-		const later = active.slice(0, rank).filter((one) => one.purpose === purpose && one.dataset === dataset);
+		const later = granted.slice(0, rank).filter((one) => one.purpose === purpose && one.dataset === dataset);
 		const name = `approval ${id}`;
 		const life = { startMs: Date.parse(approval.grantedAt), endMs: endOf(until) };
 		const renewal = (day: string) =>
 			`if the project goes on, run \`althing approval renew ${id} --until ${day}\``;
 
-		if (isEndingSoon(life, NOTICE_DAYS.term, nowMs) && !later.some((one) => one.until > until))
+		const hasExpired = life.endMs <= nowMs;
+		const isDue = hasExpired
+			? nowMs - life.endMs < NOTICE_DAYS.term * DAY_MS
+			: isEndingSoon(life, NOTICE_DAYS.term, nowMs);
+		if (isDue && !later.some((one) => one.until > until))
 			return {
 				rule: "approval.expiring",
 				name,
-				detail: `the last day of "${purpose}" is ${until}. Its jobs then wait for a person`,
-				remedy: renewal(dayAfterAnother(life)),
+				detail: hasExpired
+					? `the last day of "${purpose}" was ${until}. Its jobs wait for a person`
+					: `the last day of "${purpose}" is ${until}. Its jobs then wait for a person`,
+				remedy: renewal(dayAfterAnother(life, nowMs)),
 				endsAt: new Date(life.endMs).toISOString(),
 			};
 
@@ -51,26 +71,42 @@ export function endingApprovals(approvals: readonly ApprovalView[], nowMs: numbe
 		const low = (Object.keys(parts) as (keyof typeof parts)[]).find(
 			(part) => limits[part] > 0 && used[part] >= LOW_SHARE * limits[part],
 		);
-		if (low === undefined || later.length > 0) return [];
+		if (low === undefined || hasExpired || later.some(({ state }) => state === "active")) return [];
 		const detail = `"${purpose}" has used ${used[low]} of ${limits[low]} (${parts[low]}). Jobs beyond that wait for a person`;
 		return { rule: "approval.low", name, detail, remedy: renewal(until) };
 	});
 }
 
-/** A job's account is meant to end. */
+/**
+ * A job's account is meant to end. The warning about an expired account stays while it limits a registered dataset.
+ * @param ofDatasets the IDs of the registered datasets' accounts
+ */
 export function endingBudgets(
-	accounts: readonly Pick<Account, "id" | "kind" | "openedAt" | "expiresAt">[],
+	accounts: readonly Pick<Account, "id" | "kind" | "parent" | "openedAt" | "expiresAt">[],
+	ofDatasets: readonly string[],
 	nowMs: number,
 ): Expiry[] {
-	return accounts.flatMap(({ id, kind, openedAt, expiresAt }): Expiry | [] => {
+	const parents = new Map(accounts.map(({ id, parent }) => [id, parent]));
+	const inUse = new Set(ofDatasets);
+	for (const id of inUse) inUse.add(parents.get(id) ?? id);
+
+	return accounts.flatMap(({ id, kind, parent = "", openedAt, expiresAt }): Expiry | [] => {
 		if (expiresAt === undefined || kind === "job") return [];
 		const life = { startMs: Date.parse(openedAt), endMs: Date.parse(expiresAt) };
-		if (!isEndingSoon(life, NOTICE_DAYS.term, nowMs)) return [];
+		const hasExpired = life.endMs <= nowMs;
+		const limitsDataset = inUse.has(id) || ofDatasets.includes(parent);
+		if (hasExpired ? !limitsDataset : !isEndingSoon(life, NOTICE_DAYS.term, nowMs)) return [];
+
+		const extension = `run \`althing budget expire ${id} --at ${dayAfterAnother(life, nowMs)}\``;
 		return {
 			rule: "budget.expiring",
 			name: `expiry of budget ${id}`,
-			detail: `it refuses all charges from ${expiresAt}`,
-			remedy: `to keep it open, run \`althing budget expire ${id} --at ${dayAfterAnother(life)}\``,
+			detail: hasExpired
+				? `it expired at ${expiresAt}, and refuses all charges`
+				: `it refuses all charges from ${expiresAt}`,
+			remedy: hasExpired
+				? `to open it again, ${extension}. If its datasets are no longer used, remove them`
+				: `to keep it open, ${extension}`,
 			endsAt: expiresAt,
 		};
 	});
@@ -121,8 +157,11 @@ export function lapsingRequests(pending: readonly PendingRequest[], self: string
 	});
 }
 
-/** Returns the day, in UTC, on which a second term of the same length would end. It is at most a year later. */
-function dayAfterAnother({ startMs, endMs }: { startMs: number; endMs: number }): string {
-	const termMs = Math.min(365 * DAY_MS, Math.max(DAY_MS, endMs - startMs));
-	return new Date(endMs - 1 + termMs).toISOString().slice(0, 10);
+/** Returns the day, in UTC, on which a second term of the same length would end. One that is overdue starts now. */
+function dayAfterAnother({ startMs, endMs }: { startMs: number; endMs: number }, nowMs: number): string {
+	const termMs = Math.min(
+		NEXT_TERM_DAYS.most * DAY_MS,
+		Math.max(NEXT_TERM_DAYS.least * DAY_MS, endMs - startMs),
+	);
+	return new Date(Math.max(endMs, nowMs) - 1 + termMs).toISOString().slice(0, 10);
 }

@@ -47,13 +47,13 @@ const request = (approvals: string[]) => ({
 	rejections: [],
 	approvalsNeeded: 2,
 });
-const BUDGET = { id: "visits", kind: "dataset", openedAt: START, expiresAt: END } as const;
+const BUDGET = { id: "visits", kind: "dataset", parent: "clinic", openedAt: START, expiresAt: END } as const;
 
 it.each<[string, number, (nowMs: number) => { remedy: string }[]]>([
 	["token rotate ann", 14, (now) => endingTokens([TOKEN], now)],
 	["token rotate ann", 2, (now) => endingTokens([{ ...TOKEN, createdAt: "2030-12-24T00:00:00Z" }], now)],
 	["approval renew a1 --until 2031-12-31", 30, (now) => endingApprovals([APPROVAL], now)],
-	["budget expire visits --at 2031-12-31", 30, (now) => endingBudgets([BUDGET], now)],
+	["budget expire visits --at 2031-12-31", 30, (now) => endingBudgets([BUDGET], [], now)],
 	["inbox j1", 3, (now) => lapsingProposals([PROPOSAL], new Set(["j1"]), now)],
 	["job show j1", 3, (now) => lapsingProposals([PROPOSAL], new Set(), now)],
 	["inbox r1", 3, (now) => lapsingRequests([request([])], "self", now)],
@@ -62,14 +62,51 @@ it.each<[string, number, (nowMs: number) => { remedy: string }[]]>([
 	expect(warningsAt(END_MS - days * DAY_MS)).toEqual([]);
 	for (const nowMs of [END_MS - days * DAY_MS + 1, END_MS - 1])
 		expect(warningsAt(nowMs)).toMatchObject([{ remedy: expect.stringContaining(`\`althing ${command}\``) }]);
-	expect(warningsAt(END_MS)).toEqual([]);
+});
+
+it("stops warning of a proposal or request that has lapsed", () => {
+	expect(lapsingProposals([PROPOSAL], new Set(), END_MS)).toEqual([]);
+	expect(lapsingRequests([request([])], "self", END_MS)).toEqual([]);
+});
+
+it("warns of an expired budget while it limits a dataset", () => {
+	const accounts = [BUDGET, { ...BUDGET, id: "clinic", kind: "organization", parent: undefined } as const];
+	const expired = { detail: `it expired at ${END}, and refuses all charges` };
+	for (const nowMs of [END_MS, END_MS + 900 * DAY_MS])
+		expect(endingBudgets(accounts, ["visits"], nowMs)).toMatchObject([expired, expired]);
+	expect(endingBudgets(accounts, ["births"], END_MS)).toEqual([]);
+});
+
+it("suggests a date at least 90 days ahead", () => {
+	const brief = { ...BUDGET, openedAt: "2030-12-31T23:59:00Z" };
+	const remedyAt = (nowMs: number) => endingBudgets([brief], ["visits"], nowMs)[0]?.remedy;
+	expect(remedyAt(END_MS - 1)).toContain("--at 2031-03-31");
+	expect(remedyAt(Date.parse("2033-01-01"))).toContain("--at 2033-03-31");
+});
+
+it("warns of an expired token until it is revoked or replaced", () => {
+	expect(endingTokens([TOKEN], END_MS)).toMatchObject([
+		{ detail: `expired at ${END}`, remedy: expect.stringContaining("token revoke 1") },
+	]);
+	expect(endingTokens([{ ...TOKEN, revokedAt: END }], END_MS)).toEqual([]);
+	expect(endingTokens([TOKEN, { ...TOKEN, id: "2", expiresAt: "2032-01-01T00:00:00Z" }], END_MS)).toEqual([]);
+});
+
+it("warns of an expired approval for 30 days, unless it was renewed", () => {
+	const expired = { ...APPROVAL, state: "expired", used: APPROVAL.limits } as const;
+	const lastMs = END_MS + 30 * DAY_MS - 1;
+	expect(endingApprovals([expired], lastMs)).toMatchObject([
+		{ detail: expect.stringContaining("was 2030-12-31") },
+	]);
+	expect(endingApprovals([expired], lastMs + 1)).toEqual([]);
+	expect(endingApprovals([{ ...APPROVAL, id: "a2", until: "2031-12-31" }, expired], lastMs)).toEqual([]);
 });
 
 it("does not warn of what was revoked, is continued or is meant to end", () => {
 	const nowMs = END_MS - 1;
 	const next = { ...APPROVAL, id: "a2", until: "2031-12-31" };
 	expect(endingTokens([{ ...TOKEN, revokedAt: START }], nowMs)).toEqual([]);
-	expect(endingBudgets([{ ...BUDGET, kind: "job" }], nowMs)).toEqual([]);
+	expect(endingBudgets([{ ...BUDGET, kind: "job" }], ["visits"], nowMs)).toEqual([]);
 	expect(endingApprovals([next, APPROVAL], nowMs)).toEqual([]);
 	for (const other of [{ state: "revoked" as const }, { dataset: "births" }, { purpose: "Other" }])
 		expect(endingApprovals([{ ...next, ...other }, APPROVAL], nowMs)).toHaveLength(1);
@@ -144,9 +181,10 @@ it("follows the dates in the audit log", async () => {
 	await retain(365);
 	expect(await warnedIn(334)).toEqual([]);
 	expect(await warnedIn(337)).toEqual(["agreement.expiring", "retention.ending"]);
+	expect(await warnedIn(400)).toEqual(["agreement.expiring", "retention.ending"]);
 	await agree(end, inDays(730));
 	await retain(730);
-	expect(await warnedIn(337)).toEqual([]);
+	expect([await warnedIn(337), await warnedIn(400)]).toEqual([[], []]);
 
 	await audit.append({ type: "erasure.retraining_requested", job: "j", facts: { tokenId: "1" } });
 	expect([await warnedIn(6), await warnedIn(8)]).toEqual([["request.lapsing"], []]);
