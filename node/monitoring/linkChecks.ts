@@ -44,7 +44,7 @@ export function memberChecks(
 			detail: `${missing.length} of ${others} other members are not connected: ${missing.map(({ name }) => name).join(", ")}`,
 			remedy: hasQuorum
 				? "they may be down; rounds continue without them if enough participants remain"
-				: "no quorum: check the network and contact the other members",
+				: "no quorum: check the network and contact the other members. A member that lost its disk runs `althing restore` with its backup. If it has no backup and the rest are too few for a quorum, run `althing federation abandon` and found a federation anew",
 		},
 		...groupFailures(missing).map(
 			({ names, failure }): Check => ({

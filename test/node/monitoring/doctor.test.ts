@@ -96,7 +96,11 @@ test("the doctor explains lost links, and fails without a quorum of members", ()
 	expect(checks("a", "b").map(({ state }) => state)).toEqual(["warning", "warning"]);
 	// x is no member, so it does not count toward the quorum.
 	expect(checks("a", "x")).toMatchObject([
-		{ name: "peers", state: "failed" },
+		{
+			name: "peers",
+			state: "failed",
+			remedy: expect.stringMatching(/althing restore.*althing federation abandon/),
+		},
 		{ name: "link to B, C", detail: "the DNS step failed at /dns4/r: it is unknown", remedy: "Ask." },
 	]);
 });
