@@ -44,6 +44,7 @@ export interface Membership extends Part {
 export async function openFederation(node: NodeContext, local: LocalParts): Promise<Membership> {
 	const { config } = node;
 	const { checkpoints } = local.auditProofs;
+	checkpoints.remember(local.data.formerJobs.names);
 	const offers = await openOffers(node, local);
 	const recovery = await openRecovery(node, local, offers);
 	const jobs = new FederatedJobs(node, local, offers);

@@ -40,7 +40,8 @@ const CHANNEL = "witnessing";
 const storedRecord = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
 const WITNESSING = defineCollection("witnessing", storedRecord, {
 	subject: "Witnesses",
-	advice: "The audit log is whole. Members cosign it anew once the node has joined.",
+	advice:
+		"The audit log is whole up to the backup, and lacks all later entries. Members cosign it anew once the node has joined.",
 });
 const MIN_INTERVAL_MS = 10_000;
 /** Limits a witness to writing about one head per second, regardless of the federation's size. */
@@ -81,6 +82,7 @@ export class Checkpoints {
 	>;
 	readonly #changes = new EventEmitter().setMaxListeners(0);
 	#membership: Membership | undefined;
+	#formerNames: ReadonlyMap<PeerId, string> = new Map();
 	#latest: CosignedHead | undefined;
 	/**
 	 * Indices of entries about checkpoints. They must not trigger a new checkpoint, or an idle log would grow
@@ -142,7 +144,7 @@ export class Checkpoints {
 	}
 
 	organizationOf(peer: PeerId): string {
-		const named = this.#membership?.federation.organizations().get(peer);
+		const named = this.#membership?.federation.organizations().get(peer) ?? this.#formerNames.get(peer);
 		return named ?? (peer === this.state.self ? this.#options.organization : peer);
 	}
 
@@ -163,6 +165,11 @@ export class Checkpoints {
 		if (this.#latest === undefined)
 			throw new AlthingError("audit.not_ready", "The audit log has no entry yet.");
 		return this.#latest;
+	}
+
+	/** Names the members of earlier federations, whose logs this node has witnessed. */
+	remember(formerNames: ReadonlyMap<PeerId, string>): void {
+		this.#formerNames = formerNames;
 	}
 
 	attach(network: Membership["network"], federation: Membership["federation"]): void {

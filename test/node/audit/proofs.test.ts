@@ -304,3 +304,16 @@ it("verifies ten minutes after a start, also if the last verification lies in th
 		{ facts: { holds: true, size: expect.toSatisfy((size) => size > 1) } },
 	]);
 });
+
+it("names a member of an earlier federation", async () => {
+	const { proofs, join } = await started(0);
+	proofs.checkpoints.remember(
+		new Map([
+			["former", "Old clinic"],
+			[peers[1]!, "Old name"],
+		]),
+	);
+	join();
+	const names = ["former", peers[1]!, "stranger"].map((peer) => proofs.checkpoints.organizationOf(peer));
+	expect(names).toEqual(["Old clinic", "Clinic 1", "stranger"]);
+});
