@@ -197,7 +197,11 @@ export class Schedules implements ScheduleService {
 				throw error;
 			});
 		await this.#stored.put(name, withRun(schedule, { ...run, job }));
-		await store.audit.append({ type: "schedule.submitted", job, facts: { name, ...cost } });
+		await store.audit.append({
+			type: "schedule.submitted",
+			job,
+			facts: { name, ...cost, tokenId: caller.tokenId },
+		});
 	}
 
 	async #checked(file: string) {

@@ -33,7 +33,7 @@ export const jobEntries = {
 		.object({ name: label, every: label, start: label, epsilon: z.number(), delta: z.number() })
 		.describe("A job was scheduled to repeat, within this yearly budget."),
 	"schedule.submitted": z
-		.object({ name: label, epsilon: z.number(), delta: z.number() })
+		.object({ name: label, epsilon: z.number(), delta: z.number(), tokenId: label.optional() })
 		.describe("A schedule submitted this job, on behalf of whoever added it."),
 	"schedule.removed": z.object({ name: label }).describe("A schedule was removed."),
 	"job.proposed": z

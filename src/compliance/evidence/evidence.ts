@@ -89,7 +89,7 @@ export class Evidence {
 	#failedVerification: string | undefined;
 	#contradiction: string | undefined;
 	readonly activities = new Map<string, Activity>();
-	/** The latest call of each token, by token id. */
+	/** The latest call of each token, or job of its schedules, by token id. */
 	readonly lastCalls = new Map<string, Entry>();
 	/** Requests without a valid token, by hour of the period. */
 	readonly failedCalls = new Map<string, { calls: number; range: [number, number] }>();
@@ -172,6 +172,8 @@ export class Evidence {
 		if (entry.type === "job.proposed" && entry.job !== undefined) this.#noteName(entry.job, entry.facts.name);
 		if (entry.type === "log.checkpoint" && entry.facts.witnesses.length > 0) this.cosigned = entry;
 		if (entry.type === "rpc.called") this.lastCalls.set(entry.facts.tokenId, entry);
+		if (entry.type === "schedule.submitted" && entry.facts.tokenId !== undefined)
+			this.lastCalls.set(entry.facts.tokenId, entry);
 		if (entry.type === "auth.failed" && isInPeriod) this.#countFailure(entry);
 	}
 
