@@ -1,5 +1,7 @@
 /** Paginated listing of a node's stored records (node/store/records.ts). */
 import type { z } from "zod";
+import { historyOf } from "../../../src/compliance/registers/history.ts";
+import { missedIn, missedMark } from "../../../src/compliance/registers/restores.ts";
 import type { recordPage, recordsRequest } from "../../api/compliance/controls.ts";
 import type { Store } from "../../store/index.ts";
 import { complianceRecordsIn } from "./jobRecords.ts";
@@ -18,11 +20,32 @@ export async function pageOfRecords(
 	const compliance = complianceRecordsIn(store);
 	const collection = { jobs, budgets, executions, participants, sessions, compliance }[kind];
 	const records: Page["records"] = [];
-	for await (const id of collection.keys(kind === "budgets" ? "" : job)) {
+	const missed = kind === "jobs" ? await missedJobs(store, job) : undefined;
+	const stored = collection.keys(kind === "budgets" ? "" : job);
+	const ids = missed?.size
+		? [...new Set([...(await Array.fromAsync(stored)), ...missed.keys()])].sort()
+		: stored;
+
+	for await (const id of ids) {
 		if (id <= after || (kind === "budgets" && !id.includes(`/${job}`))) continue;
 		if (records.length === limit) return { records, next: records.at(-1)?.id };
 		const record = await collection.get(id);
-		if (record !== undefined) records.push(record);
+		const reported = missed?.get(id);
+		if (reported !== undefined) records.push({ ...reported.basics, ...record, ...reported.state });
+		else if (record !== undefined) records.push(record);
 	}
 	return { records };
+}
+
+/** Returns, by id, what the log says of the jobs that went on after a backup. Their stored record is absent or stale. */
+async function missedJobs({ audit }: Store, prefix: string) {
+	const history = await historyOf(audit.entries({ types: ["backup.restored", "backup.job_missed"] }));
+	return new Map(
+		missedIn(history).flatMap((missed) => {
+			const { job: id = "", dataset = null, facts } = missed.reported;
+			const basics = { id, name: facts.name, dataSet: { set: dataset } };
+			const state = { status: "missed", completedAt: null, ...missedMark(missed) };
+			return id.startsWith(prefix) ? [[id, { basics, state }] as const] : [];
+		}),
+	);
 }

@@ -12,7 +12,7 @@ import { hidesInputsIn } from "../evidence/safeguards.ts";
 import { minuteText, sentence } from "../sentences.ts";
 import { PLAIN_WORDING, reworded, SPECIFIC_WORDING, textIn, WORDING, type Wording } from "../wordings.ts";
 import { type Case, type Check, judged, unknown } from "./check.ts";
-import { eachJob, NO_JOB, standingText } from "./jobs.ts";
+import { DECISION_LOST, eachJob, NO_JOB, standingText } from "./jobs.ts";
 
 const NO_JOINT_JOB = "No job with others ran in scope.";
 const UNSTATED_MATCH = "matched records by their keys, and the log does not say what that revealed";
@@ -72,6 +72,13 @@ function needsApproval(job: Activity, exposure: string | undefined, wording: Wor
 
 export function exactJobsOf(activities: readonly Activity[], wording: Wording): ExactJob[] {
 	return activities.flatMap((job) => {
+		if (job.missed?.facts.exact && job.accepted === undefined) {
+			const text = sentence(
+				`${textIn(WORDING, job.name)} may have revealed exact results. It ${DECISION_LOST}`,
+			);
+			return { job: job.id, approvedBy: null, text };
+		}
+
 		const exact = job.proposed && exactness(job.proposed);
 		if (exact === undefined) return [];
 		const approval = approvalOf(job);

@@ -9,6 +9,8 @@ import { reworded, textIn, WORDING } from "../wordings.ts";
 import { type Case, type Check, type Examined, judged, named, unknown } from "./check.ts";
 
 export const NO_JOB = "No job ran in scope.";
+export const DECISION_LOST =
+	"ran after the backup from which this node was restored, so the log lacks the decision on it";
 const AUDIT_VALID_DAYS = 365;
 const LEDGER = reworded("the budget ledger", "the ledger");
 
@@ -18,6 +20,8 @@ export function eachJob(
 ): Check["cases"] {
 	return (examined) =>
 		examined.activities.flatMap((job) => {
+			if (job.missed !== undefined && job.accepted === undefined)
+				return unknown(job.name, DECISION_LOST, job.missed);
 			if (job.proposed !== undefined) return judge(job, job.proposed, examined);
 			const isJob = job.starts.length > 0 || job.uses.some(({ facts }) => facts.use === "job");
 			return isJob

@@ -29,6 +29,7 @@ export interface ActivityState
 		| "dataset"
 		| "proposed"
 		| "accepted"
+		| "missed"
 		| "hasNamesake"
 		| "starts"
 		| "uses"
@@ -60,6 +61,11 @@ const USES: Readonly<Record<FactsOf<"data.used">["use"], string>> = {
 	evaluation: "evaluation",
 };
 
+/** Whether a job that a restored node missed counts as having read this organization's records. */
+export function countsAsUse({ facts }: Entry<"backup.job_missed">): boolean {
+	return facts.chargeIds.length > 0 || facts.exact || facts.keysQueried > 0;
+}
+
 export class Activity {
 	readonly id: string;
 	/** The minimum number of contributors that the charter required when the activity first appeared. */
@@ -69,6 +75,8 @@ export class Activity {
 	dataset: string | undefined;
 	proposed: Entry<"job.proposed"> | undefined;
 	accepted: Entry<"job.accepted"> | undefined;
+	/** Present if the job went on after the backup from which this node was restored. */
+	missed: Entry<"backup.job_missed"> | undefined;
 	/** Whether another job in the log has the same name. */
 	hasNamesake = false;
 	starts: readonly Entry<"job.started">[] = [];
@@ -97,13 +105,14 @@ export class Activity {
 
 	/** The subject of findings. It shows the ID only if the name is ambiguous or missing. */
 	get name(): Phrase {
-		const { id, proposed, uses, worked } = this;
+		const { id, proposed, missed, uses, worked } = this;
 		const shortId = id.slice(0, 12);
 		if (proposed !== undefined)
 			return reworded(
 				`job ${quoted(proposed.facts.name)}${this.hasNamesake ? ` (${shortId})` : ""}`,
 				`job ${shortId}`,
 			);
+		if (missed !== undefined) return `job ${quoted(missed.facts.name)} (${shortId})`;
 		const first = uses[0] ?? worked?.first;
 		if (first === undefined) return reworded(`job ${shortId}`, id);
 		const kind = uses[0] === undefined ? "activity" : USES[uses[0].facts.use];
@@ -152,6 +161,9 @@ export class Activity {
 			case "job.accepted":
 				this.accepted ??= entry;
 				return undefined;
+			case "backup.job_missed":
+				this.missed = entry;
+				return countsAsUse(entry) ? {} : undefined;
 			case "job.started":
 				this.starts = this.starts.concat(entry);
 				return {};

@@ -25,6 +25,7 @@ export interface Disclosure
 		| "disclosure"
 		| "missingAfter"
 		| "caveat"
+		| "missed"
 		| "entries"
 	> {
 	/** The statement in force at the time, with gaps filled from later statements. */
@@ -45,11 +46,14 @@ export interface ModelExport {
 	readonly entries: readonly EntryRange[];
 }
 
-/** A job that had started when a backup was taken is listed even if it had read nothing yet. */
+/**
+ * A job that had started when a backup was taken is listed even if it had read nothing yet, and a missed one even if
+ * its recipients are unknown.
+ */
 export function disclosures(history: History, jobs: readonly JobRecord[]): Disclosure[] {
 	return jobs
-		.filter(
-			({ usedRecords, caveat, recipients }) => (usedRecords || caveat !== undefined) && recipients.length > 0,
+		.filter(({ usedRecords, caveat, recipients, missed }) =>
+			recipients.length > 0 ? usedRecords || caveat !== undefined : usedRecords && missed !== undefined,
 		)
 		.map((record) => {
 			const { job, name, dataset, firstAt, lastAt, releases, recipients, safeguards, entries } = record;
@@ -72,6 +76,7 @@ export function disclosures(history: History, jobs: readonly JobRecord[]): Discl
 				exemption: permission?.exemption ?? null,
 				missingAfter: record.missingAfter,
 				caveat: record.caveat,
+				...(record.missed && { missed: record.missed }),
 				entries,
 			};
 		});

@@ -103,7 +103,14 @@ function affectedJob(
 		exportedFiles: job.exports.length,
 		retraining:
 			retraining === undefined ? null : { job: retraining.id, state: retrainingState(retraining, wording) },
-		entries: cited([job.proposed, job.firstUse, job.model, job.retraining, retraining?.ended]),
+		entries: cited([
+			job.proposed,
+			job.firstUse,
+			job.missed?.reported,
+			job.model,
+			job.retraining,
+			retraining?.ended,
+		]),
 	};
 }
 

@@ -5,6 +5,7 @@
 import { ApprovalBook } from "../../audit/approvalBook.ts";
 import type { Entry, EntryType } from "../../audit/entry.ts";
 import type { EntryRange, Scope } from "../assessment.ts";
+import { countsAsUse } from "../evidence/activity.ts";
 
 export interface DatasetHistory {
 	readonly name: string;
@@ -18,6 +19,12 @@ export interface DatasetHistory {
 	restored?: Entry<"backup.restored">;
 }
 
+/** A job that went on after a backup, of which the restored node knows from a member's report. */
+export interface Missed {
+	readonly reported: Entry<"backup.job_missed">;
+	readonly restored: Entry<"backup.restored">;
+}
+
 /** The history of a job, or of a local query or tuning run. */
 export interface JobHistory {
 	readonly id: string;
@@ -26,7 +33,7 @@ export interface JobHistory {
 	decided?: Entry<"job.accepted" | "job.refused">;
 	ended?: Entry<"job.ended"> | undefined;
 	use?: Entry<"data.used">;
-	/** The first entry that shows the job using this organization's records. */
+	/** The first entry that shows the job using this organization's records, or the restore before which it did. */
 	firstUse?: Entry;
 	/** Every organization that ever participated, by peer id. */
 	readonly participants: Map<string, string>;
@@ -34,6 +41,7 @@ export interface JobHistory {
 	readonly ownPeers: Set<string>;
 	/** The restore from a backup in which the job was unfinished. */
 	restored?: Entry<"backup.restored"> | undefined;
+	missed?: Missed;
 	/** The hash of the job's starting model. */
 	start?: string;
 	model?: Entry<"model.recorded">;
@@ -74,6 +82,8 @@ export const DESCENT_TYPES = [
 	"model.exported",
 	"erasure.ordered",
 	"erasure.retraining",
+	"backup.restored",
+	"backup.job_missed",
 ] as const;
 
 /** The entry types that record a job's activity, as opposed to later annotations. */
@@ -86,6 +96,7 @@ const ACTIVE_TYPES: readonly EntryType[] = [
 	"data.used",
 	"budget.charged",
 	"release.made",
+	"backup.job_missed",
 ];
 
 export class History {
@@ -275,7 +286,20 @@ export class History {
 			case "erasure.retraining":
 				this.#job(entry.facts.replaces).retraining = entry;
 				break;
+			case "backup.job_missed":
+				this.#addMissed(job, entry);
+				break;
 		}
+	}
+
+	#addMissed(job: JobHistory, reported: Entry<"backup.job_missed">): void {
+		const restored = this.restores.at(-1);
+		if (restored === undefined) return;
+
+		job.missed = { reported, restored };
+		// Its charges are logged late. What was stated or erased since the restore came after its use of the records.
+		const isKnown = job.firstUse !== undefined && job.firstUse.index < restored.index;
+		if (!isKnown && countsAsUse(reported)) job.firstUse = restored;
 	}
 
 	#dataset(name: string): DatasetHistory {

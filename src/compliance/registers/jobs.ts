@@ -7,9 +7,10 @@ import type { EntryRange } from "../assessment.ts";
 import { safeguardsIn } from "../evidence/safeguards.ts";
 import { PLAIN_WORDING, RESTORE_WORDING, type Wording } from "../wordings.ts";
 import type { History, JobHistory } from "./history.ts";
-import { type Incomplete, incompleteAfter } from "./restores.ts";
+import { type Incomplete, incompleteAfter, missedMark } from "./restores.ts";
 
 export const REFUSED_HERE = "refused here";
+const MISSED = "missed (ran after the backup)";
 
 export interface JobRecord extends Incomplete {
 	readonly job: string;
@@ -39,12 +40,14 @@ export interface JobRecord extends Incomplete {
 	readonly unit?: string | undefined;
 	/** The epsilon spent since the job began, including before the period. */
 	readonly epsilonSpent: number | null;
+	/** Present only for a job that a restored node knows from a member's report. */
+	readonly missed?: { readonly mayBeExact: boolean };
 	readonly entries: readonly EntryRange[];
 }
 
 export function jobRecords(history: History, wording: Wording): JobRecord[] {
 	return history.jobsInScope().map((job) => {
-		const { proposed, decided, use } = job;
+		const { proposed, decided, use, missed } = job;
 		const { first, last } = job.active!;
 		const promise = proposed?.facts.privacy;
 		const standing = decided?.type === "job.accepted" ? decided.facts.standingApproval : undefined;
@@ -73,22 +76,25 @@ export function jobRecords(history: History, wording: Wording): JobRecord[] {
 			promise: promise === undefined ? null : { epsilon: promise.epsilon, delta: promise.delta },
 			disclosure: proposed?.facts.disclosure,
 			unit: unitIn(job),
-			epsilonSpent: job.epsilonSpent ?? null,
+			epsilonSpent: missed === undefined ? (job.epsilonSpent ?? null) : null,
 			...incompleteAfter(decided?.type === "job.refused" ? undefined : job.restored, "job", wording),
+			...(missed && { ...missedMark(missed), missed: { mayBeExact: missed.reported.facts.exact } }),
 			entries: [[first.index, last.index]],
 		};
 	});
 }
 
-export function nameOf({ proposed, use }: JobHistory): string {
+export function nameOf({ proposed, missed, use }: JobHistory): string {
 	return (
 		proposed?.facts.name ??
+		missed?.reported.facts.name ??
 		(use === undefined ? "job from before the log" : `own ${use.facts.use.replace("_", " ")}`)
 	);
 }
 
-export function stateOf({ proposed, decided, ended, firstUse, releases }: JobHistory): string {
+export function stateOf({ proposed, decided, ended, missed, firstUse, releases }: JobHistory): string {
 	if (decided?.type === "job.refused") return REFUSED_HERE;
+	if (missed !== undefined) return MISSED;
 	if (ended !== undefined) return ended.facts.state;
 	if (proposed === undefined) return releases > 0 ? "completed" : "no end recorded";
 	return firstUse === undefined ? "proposed" : "running";

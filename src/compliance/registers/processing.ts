@@ -11,7 +11,7 @@ import type { Wording } from "../wordings.ts";
 import { dayOf } from "./deadlines.ts";
 import { cited, type History } from "./history.ts";
 import type { JobRecord } from "./jobs.ts";
-import { type Incomplete, incompleteAfter } from "./restores.ts";
+import { type Incomplete, incompleteAfter, missedIn } from "./restores.ts";
 
 export interface ProcessingRecord extends Incomplete {
 	readonly dataset: string;
@@ -44,6 +44,8 @@ export interface ProcessingRecord extends Incomplete {
 		/** Absent for an account per record, so that reports of older logs keep their bytes. */
 		readonly unit?: "person" | "mixed";
 	} | null;
+	/** Present if its account counts jobs that a restored node knows from members' reports. */
+	readonly includesMissedJobs?: true;
 	readonly entries: readonly EntryRange[];
 }
 
@@ -96,12 +98,18 @@ export function processingRecords(
 	wording: Wording,
 ): ProcessingRecord[] {
 	const readers = readersOf(jobs);
+	const missedByAccount = Map.groupBy(missedIn(history), ({ reported }) =>
+		history.accountOf(reported.dataset ?? ""),
+	);
 	return history.datasetsInScope().map(({ name, added, extended, removed, statements, restored }) => {
 		const stated = statements.at(-1);
 		const statement = stated?.facts ?? {};
 		const own = readers.get(name) ?? [];
 		const purposes = own.map((job) => statementAtUse(history, job).purpose);
-		const charge = history.lastCharges.get(history.accountOf(name));
+		const [missed] = missedByAccount.get(history.accountOf(name)) ?? [];
+		// A missed job can be charged before the log names the account of its dataset.
+		const charge =
+			history.lastCharges.get(history.accountOf(name)) ?? (missed && history.lastCharges.get(name));
 		const { epsilonAfter, epsilonLimit, accountUnit: unit } = charge?.facts ?? {};
 		const safeguards = Map.groupBy(
 			own.flatMap((job) => job.safeguards),
@@ -131,7 +139,8 @@ export function processingRecords(
 				epsilonAfter === undefined || epsilonLimit === undefined
 					? null
 					: { epsilonSpent: epsilonAfter, epsilonLimit, ...(unit && { unit }) },
-			...incompleteAfter(restored, "dataset", wording),
+			...incompleteAfter(restored ?? missed?.restored, missed ? "datasetWithMissed" : "dataset", wording),
+			...(missed && { includesMissedJobs: true as const }),
 			entries: cited([added, extended, removed, stated, charge]),
 		};
 	});

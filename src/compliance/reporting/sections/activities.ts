@@ -122,7 +122,9 @@ function exportRows(exports: readonly ModelExport[], recipe: Recipe): Text[][] {
 }
 
 function privacyText(job: JobRecord): Text {
-	const { usedRecords, safeguards, promise, epsilonSpent, disclosure, unit } = job;
+	const { usedRecords, safeguards, promise, epsilonSpent, disclosure, unit, missed } = job;
+	if (missed?.mayBeExact)
+		return safeguards.includes("differential_privacy") ? `partly ${EXACT_TEXT}` : EXACT_TEXT;
 	if (!usedRecords) return "no records read here";
 	// Without a disclosure statement, keep the wording that reports of older logs used.
 	if (!safeguards.includes("differential_privacy"))
@@ -152,17 +154,21 @@ export function disclosuresSection({ recipe, registers: { disclosures, restores 
 }
 
 function disclosureFields(disclosure: Disclosure, recipe: Recipe): Field[] {
-	const { statement, dataset, releases, recipients, safeguards, exemption, caveat, entries } = disclosure;
+	const { statement, dataset, releases, recipients, safeguards, exemption, caveat, missed, entries } =
+		disclosure;
 	const { purpose, sponsor, hipaaPermission } = statement;
 	const exact = exactStated(disclosure.disclosure && shownStatement(recipe, disclosure.disclosure)).map(
 		({ what }) => what,
 	);
 	return [
 		["Dates", daysText(disclosure)],
-		["Recipients", listText(recipients)],
+		[
+			"Recipients",
+			recipients.length === 0 ? gap("Not in the log. Ask the other members.") : listText(recipients),
+		],
 		[
 			"What was disclosed",
-			`Contributions to ${counted(releases, "joint result")}, computed from ${spelled(recipe, "dataset")} ${dataset}. Safeguards: ${listText(safeguards.map(words))}.`,
+			`Contributions to ${missed ? "an unknown number of joint results" : counted(releases, "joint result")}, computed from ${spelled(recipe, "dataset")} ${dataset}. ${missed ? "Known safeguards" : "Safeguards"}: ${listText(safeguards.map(words))}.`,
 		],
 		...(caveat === undefined ? [] : [["Incomplete", gap(caveat)] as const]),
 		...(exact.length === 0 ? [] : [["Revealed exactly", gap(exact.join("\n"))] as const]),

@@ -14,6 +14,8 @@ const UNITS_NOTE =
 	'A bar marked "per person" bounds what they reveal about all rows of one person instead. A bar "in mixed units" adds charges per person to charges in another unit, and is not a guarantee per person.';
 const RESTORE_NOTE =
 	"This node was restored from a backup. The bars lack what the former node spent after it.";
+const MISSED_NOTE =
+	"This node was restored from a backup. The bars include the later jobs that members reported, each at its whole cost. They lack whatever else the former node spent after the backup, as on local queries.";
 
 export function budgetChart({ recipe, registers }: Report): Block[] {
 	const bars = registers.processing.flatMap(({ dataset, budget }) => {
@@ -23,6 +25,9 @@ export function budgetChart({ recipe, registers }: Report): Block[] {
 		return [{ label: dataset, share: Math.min(1, epsilonSpent / epsilonLimit), text, color: SERIES[0] }];
 	});
 	if (bars.length === 0) return [];
+	const restoreNote = registers.processing.some(({ includesMissedJobs }) => includesMissedJobs)
+		? MISSED_NOTE
+		: RESTORE_NOTE;
 	const which = bars.length > MAX_BARS ? `the ${MAX_BARS} most used datasets` : "each dataset";
 	return [
 		{
@@ -44,6 +49,6 @@ export function budgetChart({ recipe, registers }: Report): Block[] {
 			),
 		),
 		...(registers.processing.some(({ budget }) => budget?.unit) ? [paragraph(muted(UNITS_NOTE))] : []),
-		...(registers.processing.some(({ caveat }) => caveat) ? [paragraph(gap(RESTORE_NOTE))] : []),
+		...(registers.processing.some(({ caveat }) => caveat) ? [paragraph(gap(restoreNote))] : []),
 	];
 }

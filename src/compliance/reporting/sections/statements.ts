@@ -27,6 +27,7 @@ export function statementsSections({ recipe, registers: { jobs } }: Report): Sec
 	// Jobs with the same statement share one table, so that a report of many similar jobs stays short.
 	const alike = Map.groupBy(stated, ({ disclosure }) => JSON.stringify(disclosure));
 	const unstated = used.length - stated.length;
+	const hasMissed = used.some(({ missed }) => missed);
 	const blocks = [
 		paragraph(
 			revised(
@@ -40,7 +41,7 @@ export function statementsSections({ recipe, registers: { jobs } }: Report): Sec
 			? []
 			: [
 					paragraph(
-						`The log has no statement for ${counted(unstated, "other job")}: local queries, tuning, and jobs of earlier releases have none.`,
+						`The log has no statement for ${counted(unstated, "other job")}: local queries, tuning, ${hasMissed ? "missed jobs, " : ""}and jobs of earlier releases have none.`,
 					),
 				]),
 	];

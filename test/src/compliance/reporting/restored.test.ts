@@ -135,3 +135,75 @@ it("keeps a dataset's spending when its last charge is repeated", () => {
 	const [record] = reportOf([...KEPT, ...whole, { ...charged, facts } as Draft]).registers.processing;
 	expect(record!.budget).toEqual({ epsilonSpent: 1, epsilonLimit: 10 });
 });
+
+describe("a job that a member reported after the restore", () => {
+	function missed(id: string, facts = {}, dataset = "wards"): Draft[] {
+		const charge = job(id, dataset, day(3)).filter(({ type }) => type === "budget.charged");
+		const all = {
+			name: `fit ${id}`,
+			reportedBy: "peerB",
+			chargeIds: [id],
+			exact: false,
+			keysQueried: 0,
+			...facts,
+		};
+		const entry = { ...draft("backup.job_missed", all, { job: id, dataset }), time: day(3) };
+		return [...(all.chargeIds.length > 0 ? charge : []), entry];
+	}
+	const BACK = [...KEPT, ...restore("peerA", "peerA2", 3)];
+	const state = "missed (ran after the backup)";
+
+	it("is named, disclosed and counted in its dataset's spending", () => {
+		const report = reportOf([...BACK, ...missed("late")]);
+		const { jobs, disclosures, processing } = report.registers;
+		expect(jobs.at(-1)).toMatchObject({ name: "fit late", state, usedRecords: true, missingAfter: day(1) });
+		expect(marked(disclosures)).toEqual(["late"]);
+		expect(processing[0]).toMatchObject({ jobs: 2, caveat: expect.stringContaining("whole cost") });
+
+		const html = htmlOf(documentOf(report));
+		expect(html).toMatch(/The bars include the later jobs.*an unknown number of joint results/s);
+		expect(html).not.toMatch(
+			/from before the log \w|no end recorded|bars lack|lack what the former|whole jobs/,
+		);
+	});
+
+	it("is listed without a charge, and passes no check of its approval", () => {
+		const report = reportOf([...BACK, ...missed("exact", { chargeIds: [], exact: true })]);
+		expect(marked(report.registers.disclosures)).toEqual(["exact"]);
+		expect(report.assessment.exactJobs).toMatchObject([{ job: "exact" }]);
+		expect(JSON.stringify(report.assessment)).toMatch(/\(exact\) ran after the backup/);
+	});
+
+	it("is no disclosure if it read nothing here", () => {
+		const { jobs, disclosures } = reportOf([...BACK, ...missed("idle", { chargeIds: [] })]).registers;
+		expect(jobs.at(-1)).toMatchObject({ job: "idle", usedRecords: false });
+		expect(marked(disclosures)).toEqual([]);
+	});
+
+	it("is not said to have failed if it had begun in the backup", () => {
+		const { jobs } = reportOf([...RESTORED, ...missed("long")]).registers;
+		expect(jobs.at(-1)).toMatchObject({ state, epsilonSpent: null, recipients: ["B", "C"] });
+	});
+
+	it("is reached by an erasure that was ordered before the report", () => {
+		const erased = { ...draft("erasure.ordered", {}, { dataset: "wards" }), time: day(3) };
+		const erasure = reportOf([...BACK, erased, ...missed("late")]).registers.erasures.at(-1);
+		expect(erasure?.jobs.at(-1)).toMatchObject({ job: "late", how: "read" });
+	});
+
+	it("marks a dataset that the backup lacked, and shows its spending", () => {
+		const added = KEPT.find(({ type }) => type === "data.added")!;
+		const again = {
+			...added,
+			dataset: "new",
+			time: day(3),
+			facts: { ...added.facts, account: "new-missed" },
+		};
+		const { processing } = reportOf([...BACK, ...missed("late", {}, "new"), again as Draft]).registers;
+		expect(processing.at(-1)).toMatchObject({
+			dataset: "new",
+			missingAfter: day(1),
+			budget: { epsilonSpent: 1 },
+		});
+	});
+});
