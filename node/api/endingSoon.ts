@@ -5,6 +5,9 @@ const DAY_MS = 86_400_000;
 /** The number of days of warning. */
 export const NOTICE_DAYS = { request: 3, token: 14, certificate: 21, term: 30 } as const;
 
+/** The longest lifetime of an issued token. */
+export const MAX_TOKEN_DAYS = 366;
+
 /** The response header that warns the holder of a token that expires soon. Its sentence is percent-encoded UTF-8. */
 export const WARNING_HEADER = "althing-warning";
 

@@ -1,10 +1,16 @@
 /** `althing token`: manages the access tokens of the admin RPC. */
-import { type Command, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Role } from "../../api/common.ts";
+import { MAX_TOKEN_DAYS } from "../../api/endingSoon.ts";
 import { roles } from "../../api/roles.ts";
-import { parseInteger } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { table, timeText } from "../common/text.ts";
+
+function parseDays(text: string): number {
+	const days = Number(text);
+	if (/^\d+$/.test(text) && days >= 1 && days <= MAX_TOKEN_DAYS) return days;
+	throw new InvalidArgumentError(`It must be a whole number from 1 to ${MAX_TOKEN_DAYS}.`);
+}
 
 function signInText({ url }: { readonly url?: string | undefined }): string {
 	return url === undefined
@@ -22,7 +28,12 @@ export function registerToken(program: Command, bind: Bind): void {
 			.addOption(
 				new Option("--role <role>", "role that the token grants").choices(roles).makeOptionMandatory(),
 			)
-			.option("--expires-in-days <days>", "days until it expires", parseInteger, 90),
+			.option(
+				"--expires-in-days <days>",
+				`days until it expires, from 1 to ${MAX_TOKEN_DAYS}`,
+				parseDays,
+				90,
+			),
 		async ({ client, out }, [name = ""], { role, expiresInDays }) => {
 			const created = await (await client()).call("token.create", { name, role, expiresInDays });
 			out.result(created, (value) => value.token);

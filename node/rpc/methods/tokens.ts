@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { tokenView } from "../../api/call.ts";
 import { role, shortName } from "../../api/common.ts";
+import { MAX_TOKEN_DAYS } from "../../api/endingSoon.ts";
 import { defineMethod } from "../registry.ts";
 
 export const tokenMethods = [
@@ -10,7 +11,11 @@ export const tokenMethods = [
 		summary: "Create an access token; its secret is returned once and is not stored",
 		roles: [],
 		needsToken: true,
-		params: z.strictObject({ name: shortName, role, expiresInDays: z.int().min(1).max(366).default(90) }),
+		params: z.strictObject({
+			name: shortName,
+			role,
+			expiresInDays: z.int().min(1).max(MAX_TOKEN_DAYS).default(90),
+		}),
 		result: z.object({
 			token: z.string(),
 			view: tokenView,

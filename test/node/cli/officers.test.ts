@@ -12,7 +12,7 @@ const AT = "2027-01-12T23:21:31.456Z";
 
 async function run(line: string, answers: Parameters<typeof stubSession>[0]): Promise<string> {
 	const { session, printed } = stubSession(answers);
-	const program = new Command();
+	const program = new Command().exitOverride().configureOutput({ writeErr: () => {} });
 	const bind: Bind = (command, handler) =>
 		command.action(async () => void (await handler(session, command.args, command.opts() as never)));
 	registerApproval(program, bind);
@@ -44,4 +44,13 @@ it.each([
 	} as never).tokenSignIn();
 	const created = { token: "secret", view: { expiresAt: AT }, signIn };
 	expect(await run("token create ann --role auditor", { "token.create": () => created })).toMatch(text);
+});
+
+it("takes a token's lifetime from 1 to 366 days, and names that range", async () => {
+	const create = (days: string) =>
+		run(`token create ann --role auditor --expires-in-days ${days}`, {
+			"token.create": () => ({ token: "secret", view: { expiresAt: AT } }),
+		});
+	for (const days of ["1", "366"]) expect(await create(days)).toContain("secret");
+	for (const days of ["0", "0.001", "367"]) await expect(create(days)).rejects.toThrow("from 1 to 366");
 });
