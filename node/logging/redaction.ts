@@ -53,9 +53,15 @@ function redactFields(fields: object, depth: number): Record<string, unknown> {
 	return Object.fromEntries(
 		Object.entries(fields).map(([name, value]) => [
 			name,
-			isSecretName(name) && value !== undefined ? REDACTED : redactValue(value, depth - 1),
+			isSecret(name, value) ? REDACTED : redactValue(value, depth - 1),
 		]),
 	);
+}
+
+/** A flag such as `hasShare` only says whether there is a secret. Any other boolean could be a bit of one. */
+function isSecret(name: string, value: unknown): boolean {
+	const isFlag = typeof value === "boolean" && /^(has|is)[A-Z]/.test(name);
+	return value !== undefined && !isFlag && isSecretName(name);
 }
 
 function redactValue(value: unknown, depth: number): unknown {

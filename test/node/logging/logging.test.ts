@@ -123,3 +123,11 @@ describe("redaction", () => {
 		);
 	});
 });
+
+test("logs a flag about a secret, but nothing else under its name", () => {
+	expect(redact({ hasShare: true, share: true, hasKey: "abc" })).toEqual({
+		hasShare: true,
+		share: "[redacted]",
+		hasKey: "[redacted]",
+	});
+});
