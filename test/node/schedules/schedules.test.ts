@@ -179,3 +179,11 @@ it("submits nothing if the token is revoked while the job is checked", async () 
 	});
 	expect(await at("2028-03-01")).toMatchObject({ problem: { code: "schedule.no_owner" }, runs: [{}] });
 });
+
+it("logs the token under which it submits", async () => {
+	await add();
+	await at(world.nowMs);
+	expect(await store.audit.latest(1, { types: ["schedule.submitted"] })).toMatchObject([
+		{ facts: { tokenId: "1" } },
+	]);
+});
