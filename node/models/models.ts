@@ -339,7 +339,8 @@ async function personalView(
 function unfinishedWarningOf(record: LoadedModel["record"], job: KnownJob | undefined): string | undefined {
 	if (job === undefined || job.state === "completed") return undefined;
 	const uncertified = factsOf(record).uncertified === undefined ? "" : ` ${UNCERTIFIED}`;
-	return `The job is ${job.state}, so this is its model after ${record.round} of ${job.rounds} rounds.${uncertified}`;
+	const state = job.state === "missed" ? "This node missed the rest of the job" : `The job is ${job.state}`;
+	return `${state}, so this is its model after ${record.round} of ${job.rounds} rounds.${uncertified}`;
 }
 
 /** Returns what can change about a model while its id stays the same. */

@@ -61,6 +61,8 @@ export interface RecordedModelsOptions {
 	readonly store: Pick<Store, "models" | "blobs" | "collection">;
 	/** Returns the state with this hex hash, if a job still has it in memory. */
 	readonly held?: (hash: string) => Uint8Array | undefined;
+	/** Returns the jobs in the state `missed`, newest first. */
+	readonly missed?: () => Promise<readonly { readonly id: string; readonly name: string }[]>;
 	readonly nowMs?: () => number;
 }
 
@@ -78,6 +80,7 @@ export class RecordedModels {
 	readonly checkpoints: Checkpoints;
 	readonly #store: RecordedModelsOptions["store"];
 	readonly #held: NonNullable<RecordedModelsOptions["held"]>;
+	readonly #missed: RecordedModelsOptions["missed"];
 	readonly #nowMs: () => number;
 	readonly #modelOf: (source: ModelSource<ModelSpec>) => JobModel;
 	readonly #jobs: Collection<ModelJob>;
@@ -86,11 +89,12 @@ export class RecordedModels {
 	#holding: Promise<void> | undefined;
 
 	constructor(
-		{ store, held = () => undefined, nowMs = Date.now }: RecordedModelsOptions,
+		{ store, held = () => undefined, missed, nowMs = Date.now }: RecordedModelsOptions,
 		modelOf: (source: ModelSource<ModelSpec>) => JobModel,
 	) {
 		this.#store = store;
 		this.#held = held;
+		this.#missed = missed;
 		this.#nowMs = nowMs;
 		this.#modelOf = modelOf;
 		this.#jobs = store.collection(MODEL_JOBS);
@@ -229,10 +233,22 @@ export class RecordedModels {
 		for await (const jobId of matches.length === 0 ? this.#removed.keys() : [])
 			if ((await this.#jobs.get(jobId))?.name === name) await this.refuseRemoved(jobId);
 
+		const missed = (matches.length === 0 ? await this.#missed?.() : [])?.find(
+			(job) => job.name === name || (name.length >= SHORTEST_PREFIX && job.id.startsWith(name)),
+		);
+		if (missed !== undefined) {
+			const id = missed.id.slice(0, 12);
+			throw new AlthingError(
+				"model.not_found",
+				`This node missed job ${id}, so it has no model of it. \`althing job show ${id}\` says why, and who took part. Ask a participant to run \`althing model export ${id}\`.`,
+				{ model: name, job: missed.id },
+			);
+		}
+
 		const why =
 			matches.length > 1
 				? `"${name}" matches ${matches.length} jobs with a model. Use a longer prefix`
-				: `There is no model for "${name}": no such job has finished a round on this node, or a newer model has replaced it. See model.list`;
+				: `There is no model for "${name}": no such job has finished a round on this node, or a newer model has replaced it. List models with \`althing model ls\``;
 		throw new AlthingError("model.not_found", `${why}.`, { model: name });
 	}
 

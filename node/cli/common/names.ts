@@ -229,6 +229,13 @@ export async function jobIdOf(
 		const id = idChosen(await list(node), text, { use, out, mayWait });
 		// The node knows more ids than it lists, and explains the absence of others.
 		if (id !== undefined || (!mayWait && text.length >= SHORTEST_ID)) return id ?? text;
+		// A short name cannot be passed on, but the id of its job can.
+		const unlisted =
+			list === namedJobs || mayWait
+				? undefined
+				: idChosen(await namedJobs(node), text, { use, out, mayWait });
+		if (unlisted !== undefined) return unlisted;
+
 		const error = new AlthingError(
 			"job.not_found",
 			`There is no job ${text}. List jobs with \`althing job ls\`.`,

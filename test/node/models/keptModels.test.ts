@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Models } from "../../../node/models/models.ts";
+import { RecordedModels } from "../../../node/models/recordedModels.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { initialOptimizerState } from "../../../src/learning/optimizer.ts";
 import { encodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
@@ -30,6 +31,14 @@ describe("kept models", () => {
 	afterEach(async () => {
 		await store.close();
 		await rm(directory, { recursive: true });
+	});
+
+	it("says that a job without a model was missed", async () => {
+		const missed = async () => [{ id: jobId, name: "cox" }];
+		const recorded = new RecordedModels({ store, missed }, () => expect.unreachable());
+		for (const name of [jobId, "5b5b", "cox"])
+			await expect(recorded.find(name)).rejects.toThrow(/missed job 5b5b5b5b5b5b.*Ask a participant/);
+		await expect(recorded.find("6c6c")).rejects.toThrow("`althing model ls`");
 	});
 
 	/** The model after n rounds has the parameters n, and the loss `LOSSES[n]`. */

@@ -3,7 +3,7 @@ import { describe, expect, it, vi } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { registerInbox, reviewJob } from "../../../../node/cli/commands/inbox.ts";
 import { exitCodeOf, exitCodes } from "../../../../node/cli/common/exitCodes.ts";
-import { takingJobNames } from "../../../../node/cli/common/names.ts";
+import { jobIdOf, namedModels, takingJobNames } from "../../../../node/cli/common/names.ts";
 import { createOutput } from "../../../../node/cli/common/output.ts";
 import { requestIds } from "../../../../node/cli/federation/requestNames.ts";
 import { stubSession } from "../stubSession.ts";
@@ -286,5 +286,16 @@ describe("a request's name", () => {
 		const { session, printed } = sessionWith(request(FIRST, "join", "B"));
 		await expect(requestIds(session, ["B", "C"], 0.3)).rejects.toThrow("Waited 0.3 s for C to ask to join.");
 		expect(printed).toEqual(["Waiting for C to ask to join ...\n"]);
+	});
+});
+
+it("resolves the short name of a job without a model, so that the node can say why it has none", async () => {
+	const { session } = stubSession({
+		"model.list": () => ({ models: [] }),
+		"job.list": () => ({ jobs: [job(FIRST, "cox", "missed")] }),
+	});
+	expect(await jobIdOf(session, "cox", { list: namedModels })).toBe(FIRST);
+	await expect(jobIdOf(session, "glm", { list: namedModels })).rejects.toMatchObject({
+		code: "job.not_found",
 	});
 });
