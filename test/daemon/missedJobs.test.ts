@@ -140,6 +140,18 @@ it("is back after one command and one approval from each member, and has charged
 	);
 });
 
+it("describes the missed jobs in its records and reports, and when it is asked for a model", async () => {
+	expect((await althing(harbor, "compliance", "records", "jobs")).match(/status: +missed/g)).toHaveLength(3);
+
+	const path = join(fleet.base, "report.html");
+	await althing(harbor, "compliance", "report", "--law", "hipaa", "--output", path);
+	const report = await readFile(path, "utf8");
+	expect(report.match(/missed \(ran after the backup\)/g)).toHaveLength(3);
+	expect(report).not.toContain("job from before the log");
+
+	await expect(harbor.call("model.show", { job: "risk" })).rejects.toThrow("This node missed job");
+});
+
 it("stays frozen and publishes nothing until a person confirms", async () => {
 	await fleet.connected();
 	expect(await doctor(harbor)).toContainEqual(
