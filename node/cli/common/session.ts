@@ -91,9 +91,9 @@ async function findSocket(dataDirectory: string): Promise<string> {
 	const usual = join(dataDirectory, SOCKET_NAME);
 	const configFile = join(dataDirectory, CONFIG_FILE);
 	if (existsSync(usual) || !existsSync(configFile)) return usual;
-	const { loadConfig } = await import("../../config/loadConfig.ts");
+	const { loadOwnersConfig } = await import("../../lifecycle/ownersConfig.ts");
 	// `start` and `doctor` report configuration errors. No node can be running on an invalid configuration.
-	const socket = (await loadConfig(configFile).catch(() => undefined))?.rpc.socket;
+	const socket = (await loadOwnersConfig(dataDirectory).catch(() => undefined))?.rpc.socket;
 	return socket === undefined ? usual : resolve(dataDirectory, socket);
 }
 
