@@ -362,7 +362,9 @@ export class Federation {
 		this.#isMember = true;
 		this.#addresses = new AddressExchange(this.#network);
 		this.#addresses.hurry();
-		this.#lastAddresses = new LastAddresses(this.#network, this.#options.store, this.#options.onFatal);
+		this.#lastAddresses = new LastAddresses(this.#network, this.#options.store, (err) =>
+			this.#options.log.warn({ err }, "could not store the members' addresses for the next backup"),
+		);
 		await this.#options.onMember(this.#network, this);
 	}
 

@@ -60,6 +60,7 @@ export async function createLibp2pNetwork({ identitySeed, membership }: NetworkO
 	return {
 		...port,
 		learn: () => {},
+		allAddressesOf: async () => [],
 		addresses: () => [`/ip4/127.0.0.1/tcp/1/p2p/${network.self}`],
 		relays: { addresses: () => [] },
 		encryption: () => ["/noise"],
