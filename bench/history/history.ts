@@ -36,7 +36,7 @@ export const history: Bench<Options> = {
 	notes: [
 		`Requires Linux. Two daemons of a federation really run the jobs: ${MIX}. Generating 2,000 takes about ten minutes of CPU.`,
 		"Each history is then left alone until its ended jobs are closed and its audits are done, as on a node that has been running. The sizes take turns, and times are medians.",
-		"Start-up ends when the admin socket exists, and excludes passphrase stretching. Admission lasts from `job.submit` until the node has accepted its own query. The first page is the overview's RPC calls, without a browser.",
+		"Start-up ends when the admin socket exists, and excludes passphrase stretching. Admission lasts from `job.submit` until the node has accepted its own query. `job ls` writes to a pipe, so it lists every job. The first page is the overview's RPC calls, without a browser.",
 	],
 	async run({ jobs, directory, repeats: [repeats = 0], idle: [idleSeconds = 0], record: records }) {
 		if (repeats < 1 || jobs.some((size, at) => !Number.isInteger(size) || size <= (jobs[at - 1] ?? -1)))

@@ -53,6 +53,11 @@ export function completedJobOf({
 	};
 }
 
+/** A list's order must not depend on which jobs happen to be closed. */
+function oldestFirst(one: { readonly createdAt: string }, other: { readonly createdAt: string }): number {
+	return Date.parse(one.createdAt) - Date.parse(other.createdAt);
+}
+
 export class KnownJobs {
 	readonly #options: JobsOptions;
 	readonly #parts: Parts;
@@ -132,18 +137,21 @@ export class KnownJobs {
 			({ summary: { id, state, dataset, technique, createdAt }, evaluated }) =>
 				state === "completed" ? { jobId: id, dataset, technique, createdAt, evaluated } : [],
 		);
-		return [...open, ...closed];
+		return [...closed, ...open].sort(oldestFirst);
 	}
 
-	/** Returns the ids of the jobs that used a dataset. */
+	/** Returns the ids of the jobs that used a dataset, oldest first, and then those that are set aside. */
 	using(dataset: string): string[] {
-		const restored = this.all().map(({ jobId, spec }) => ({
+		const open = this.all().map(({ jobId, spec, proposal }) => ({
 			id: jobId,
 			dataset: spec.data.set,
+			createdAt: proposal.createdAt,
 		}));
-		return [...this.closed().map(({ summary }) => summary), ...restored, ...this.#parts.setAside.list()]
-			.filter((job) => job.dataset === dataset)
-			.map(({ id }) => id);
+		const isOfDataset = (job: { dataset?: string | undefined }) => job.dataset === dataset;
+		const readable = [...this.closed().map(({ summary }) => summary), ...open].filter(isOfDataset);
+		return [...readable.sort(oldestFirst), ...this.#parts.setAside.list().filter(isOfDataset)].map(
+			({ id }) => id,
+		);
 	}
 
 	/** The dataset of each job that has started with this organization's records and has an exact disclosure. */

@@ -154,12 +154,12 @@ export function registerJob(program: Command, bind: Bind): void {
 	bind<{ all?: boolean }>(
 		job
 			.command("ls")
-			.description(`list the jobs under way and the ${LISTED_ENDED} newest that have ended`)
-			.option("--all", "list every job, as --json does"),
+			.description(`list the jobs; on a terminal, only the ${LISTED_ENDED} newest of those that have ended`)
+			.option("--all", "list every job on a terminal too"),
 		async ({ client, out }, _, { all }) => {
 			const answer = await (await client()).call(
 				"job.list",
-				all || out.json ? {} : { endedLimit: LISTED_ENDED },
+				all || out.json || !process.stdout.isTTY ? {} : { endedLimit: LISTED_ENDED },
 			);
 			out.result(answer, ({ jobs, omitted }) =>
 				[
