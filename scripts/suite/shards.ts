@@ -239,7 +239,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "federation",
-		minutes: 3,
+		minutes: 5,
 		tests: [
 			"daemon/{federation,interruptedMembership,keys,lostPartner,missedJobs}",
 			"node/{audit,federation,threshold}/**",
@@ -248,11 +248,11 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "years",
-		minutes: 5,
+		minutes: 6,
 		tests: ["years/**"],
 		sources: ["node/{budget,monitoring,schedules,threshold}", "test/years"],
 	},
-	{ name: "operations", minutes: 4, tests: ["{daemon,node}/**"], sources: ["node"] },
+	{ name: "operations", minutes: 5, tests: ["{daemon,node}/**"], sources: ["node"] },
 	{ name: "protocols", minutes: 3, tests: ["{crypto,protocols}/**"], sources: ["crypto", "protocols"] },
 	{ name: "techniques", minutes: 5, tests: ["src/**"], sources: ["crypto", "src"] },
 	{ name: "benchmarks", minutes: 2, tests: ["bench/**"], sources: ["bench"], needs: ["namespaces"] },
