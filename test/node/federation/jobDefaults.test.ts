@@ -22,10 +22,18 @@ it("an amendment adds the rule only once every member can read it", () => {
 });
 
 it("a candidate must be able to read every version of the charter", () => {
-	const chainOf = (...all: object[]) => ({ links: all.map((rules) => ({ charter: { rules } })) }) as never;
+	const chainOf = (...all: object[]) =>
+		({ links: all.map((rules) => ({ charter: { rules, changes: [] } })) }) as never;
 	expect(unreadableRuleText(chainOf(waiting, head.rules), OLD)).toContain("rule jobDefaults");
 	expect(unreadableRuleText(chainOf(waiting), SPOKEN)).toBeUndefined();
 	expect(unreadableRuleText(chainOf(head.rules), OLD)).toBeUndefined();
+});
+
+it("a candidate must be able to read a succession", () => {
+	const changes = [{ change: { kind: "succeed", grant: { predecessor: old } } }];
+	const chain = { links: [{ charter: { rules: head.rules, changes } }] } as never;
+	expect(unreadableRuleText(chain, OLD)).toContain("a member was restored");
+	expect(unreadableRuleText(chain, SPOKEN)).toBeUndefined();
 });
 
 it("a job is refused if it would wait for a member that cannot read it, or for a stranger", () => {
