@@ -92,6 +92,8 @@ export function measure(
 	});
 }
 
+const PAGE_PAUSE_MS = 150;
+
 async function elapsedMs(work: () => Promise<unknown>): Promise<number> {
 	const startedMs = performance.now();
 	await work();
@@ -113,7 +115,9 @@ function timeListing({ daemons: [{ organization }] }: Fleet, program: string): P
 }
 
 /** The calls of web/pages/overview. */
-function timeFirstPage({ daemons: [{ client }] }: Fleet): Promise<number> {
+async function timeFirstPage({ daemons: [{ client }], signal }: Fleet): Promise<number> {
+	// Pages in quick succession would meet the RPC's rate limit.
+	await sleep(PAGE_PAUSE_MS, undefined, { signal });
 	return elapsedMs(() =>
 		Promise.all([
 			client.call("node.status", {}),
@@ -133,7 +137,7 @@ async function timeAdmission({ daemons, signal }: Fleet): Promise<number> {
 	const startedMs = performance.now();
 	let job = await client.call("job.submit", { spec: query(0) });
 	while (job.decision === "pending") {
-		await sleep(2, undefined, { signal });
+		await sleep(5, undefined, { signal });
 		job = await client.call("job.status", { job: job.id });
 	}
 	const admittedMs = performance.now();
