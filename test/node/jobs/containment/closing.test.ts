@@ -201,6 +201,8 @@ it("keeps few ended jobs open for one member, and serves the next a minute later
 	await vi.waitFor(() => expect(openIds(site)).toEqual(jobs), 10_000);
 	await send(other, last);
 	await vi.waitFor(() => expect(openIds(site)).toContain(last), 10_000);
+	// A job is listed before its opening ends, and its idle minute starts only then.
+	await site.jobs.show({ job: last });
 
 	site.skip(30_000);
 	for (const job of [...jobs, last]) await send(greedy, job);
