@@ -13,16 +13,11 @@ import { initialParameters } from "../../../learning/model.ts";
 import {
 	decodeOptimizerState,
 	initialOptimizerState,
-	type OptimizerState,
 	optimizerStateParts,
 } from "../../../learning/optimizer.ts";
 import type { DecoderState } from "../../../privacy/correlatedNoise/decoder.ts";
-import { type AdditiveState, additiveStateSchema, initialAdditiveState } from "../additive/additiveState.ts";
-import {
-	type AutomaticState,
-	automaticStateSchema,
-	initialAutomaticState,
-} from "../automatic/automaticState.ts";
+import { additiveStateSchema } from "../additive/additiveState.ts";
+import { automaticStateSchema } from "../automatic/automaticState.ts";
 import { finiteVector } from "../automatic/storedVectors.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
@@ -37,26 +32,19 @@ import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { validatesInputs } from "../robustness/robustnessChoice.ts";
 import { type BestModel, bestModelSchema } from "./bestModel.ts";
 import { type CompressionState, compressionStateSchema, initialCompression } from "./compressionState.ts";
+import { globalOptimizerOf, type Optimized } from "./optimizers.ts";
 
-export interface GlobalState {
-	/** With the automatic optimizer, what it has measured, and the weights that it trains. */
-	readonly automatic?: AutomaticState;
-	/** The same for an additive model. */
-	readonly additive?: AdditiveState;
+export interface GlobalState extends Optimized {
 	/** With `reputation`, each participant's score, in the job's order. */
 	readonly reputations?: Float64Array;
 	/** With `reputation`, the long-term deviation of each score, in the same order. */
 	readonly standings?: Float64Array;
 	/** The last aggregate, for the robust rules and the reputation that refer to it. */
 	readonly lastAggregate?: Float64Array;
-	readonly parameters: Float32Array;
-	readonly optimizer: OptimizerState;
 	/** Adaptive clipping: the norm of the next round. */
 	readonly clippingNorm?: number;
 	/** For SCAFFOLD, c: the mean of the participants' control variates over the shared parameters. */
 	readonly controlVariate?: Float64Array;
-	/** For clustering, each global model's measured mean loss, up to a common constant. */
-	readonly clusterLosses?: readonly number[];
 	/** With correlated noise, the state for decoding the next round. */
 	readonly decoder?: DecoderState;
 	/** With adaptive noise, the state that determines the next level. */
@@ -108,8 +96,7 @@ export function initialState(
 		...("clipping" in privacy && privacy.clipping === "adaptive"
 			? { clippingNorm: privacy.clippingNorm }
 			: {}),
-		...(plan.columns && { automatic: initialAutomaticState(plan.model, plan.columns, base) }),
-		...(plan.additive && { additive: initialAdditiveState(plan.additive.terms) }),
+		...globalOptimizerOf(spec, plan).initial?.(base),
 		...initialNormBound(spec),
 		...(plan.correlation === undefined ? {} : { decoder: [] }),
 		...(plan.allocation === undefined ? {} : { allocation: initialAllocation(plan.allocation) }),

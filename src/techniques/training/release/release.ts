@@ -5,7 +5,6 @@
 
 import type { OpenedSum } from "../../../jobs/sumRounds.ts";
 import { nextClippingNorm } from "../../../learning/adaptiveClipping.ts";
-import { applyGradient } from "../../../learning/optimizer.ts";
 import { decodeRound } from "../../../privacy/correlatedNoise/decoder.ts";
 import { decodedValues } from "../../../privacy/fixedPoint.ts";
 import {
@@ -17,29 +16,23 @@ import {
 	valuesOf,
 	whole,
 } from "../../../privacy/values.ts";
-import { afterAdditiveRound } from "../additive/additiveRound.ts";
-import { afterAutomaticRound } from "../automatic/automaticRound.ts";
 import type { RoundMetrics } from "../evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { rateFactorsOf } from "../job/learningRateFactors.ts";
 import { type ClusterPhase, clusterPhase } from "../job/personalizationChoice.ts";
 import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
-import { placedValues } from "../job/sharedParameters.ts";
-import { appendsSums } from "../job/statisticsChoice.ts";
-import { optimizerOf } from "../job/trainingChoice.ts";
 import { allocationAfter } from "../plan/adaptiveNoise.ts";
 import { boundedWeightOf, weightedDivisor } from "../plan/boundedWeight.ts";
 import { expectedBatchOf } from "../plan/declaredBatch.ts";
 import { noiseLevelOf } from "../plan/plan.ts";
-import { splitShareOf, type TrainingPlan } from "../plan/trainingPlan.ts";
-import { LOSS_UNIT, MAX_STEPS, variateUnit } from "../plan/updateLayout.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
+import { MAX_STEPS, variateUnit } from "../plan/updateLayout.ts";
 import { clearChoiceOf, validatesInputs } from "../robustness/robustnessChoice.ts";
-import { withAppendedSum } from "./appendedSums.ts";
 import { setBufferMeans } from "./bufferMeans.ts";
 import { robustMean } from "./clearUpdate.ts";
 import { curvePoint } from "./curve.ts";
 import type { GlobalState } from "./globalState.ts";
 import { takeMetrics } from "./metricPacking.ts";
+import { globalOptimizerOf } from "./optimizers.ts";
 import { reputationAfter } from "./reputationUpdate.ts";
 import { normBoundAfter, siteNormBound } from "./robustUpdate.ts";
 import { type RoundCompression, roundCompression } from "./roundCompression.ts";
@@ -53,14 +46,12 @@ interface Release extends OpenedSum {
 	readonly inPlace?: boolean;
 }
 
-type Stepped = Pick<GlobalState, "parameters" | "optimizer" | "clusterLosses" | "automatic" | "additive">;
-
 export function applyRelease(input: Release): {
 	state: GlobalState;
 	metrics: RoundMetrics;
 	leftOut?: readonly number[];
 } {
-	const { spec, plan, state, round, sum, survivors, inPlace } = input;
+	const { spec, plan, state, round, sum, survivors, fastSet, inPlace } = input;
 	requireNoRetiredOptions(spec);
 	const { metrics: figures, weights } = takeMetrics(plan, sum);
 	const compression =
@@ -85,24 +76,26 @@ export function applyRelease(input: Release): {
 	const controlVariate = controlVariateAfter(spec, plan, state, estimate);
 	const reputation = reputationAfter(spec, state, () => whole(means), input.alignments, round);
 	const update = restored === undefined ? means : valuesOf(restored);
-	const { parameters, optimizer, clusterLosses, automatic, additive }: Stepped =
-		automaticStep(input, estimate, units[0]!) ??
-		(appendsSums(spec)
-			? { ...state, parameters: withAppendedSum(spec, plan, state.parameters, estimate) }
-			: stateAfter(spec, plan, phase, state, update, inPlace));
-	setBufferMeans(plan, sum, parameters, phase === "joint");
+	const released = {
+		round,
+		phase,
+		sum: estimate,
+		unit: units[0]!,
+		means: update,
+		survivors,
+		fastSet,
+		inPlace,
+	};
+	const stepped = globalOptimizerOf(spec, plan).step(state, released);
+	setBufferMeans(plan, sum, stepped.parameters, phase === "joint");
 	const { rounds } = spec.training;
 	const noise = plan.noise[noiseLevelOf(plan, round, rounds, state)]!;
 	const { metrics, loss } = curvePoint(spec, plan, noise, { round, figures, survivors });
 	return {
 		state: {
-			parameters,
-			optimizer,
+			...stepped,
 			...(clippingNorm === undefined ? {} : { clippingNorm }),
 			...(controlVariate === undefined ? {} : { controlVariate }),
-			...(clusterLosses === undefined ? {} : { clusterLosses }),
-			...(automatic === undefined ? {} : { automatic }),
-			...(additive === undefined ? {} : { additive }),
 			...decoded,
 			...normBoundAfter(spec, plan, state, input.norms),
 			...robust?.kept,
@@ -116,33 +109,6 @@ export function applyRelease(input: Release): {
 		metrics,
 		...(robust === undefined ? {} : { leftOut: robust.leftOut }),
 	};
-}
-
-/**
- * Returns the step of the automatic optimizer; undefined if the job has another.
- * @param unit turns a sum without noise into a mean
- */
-function automaticStep(
-	{ spec, plan, state, round, survivors, fastSet }: Release,
-	estimate: Values,
-	unit: number,
-): Stepped | undefined {
-	const { model, columns, noise, encoding } = plan;
-	const { parameters, optimizer, automatic, additive } = state;
-	if ((automatic ?? additive) === undefined) return undefined;
-
-	const share = splitShareOf(plan, noise[0]!, fastSet)?.sigmaFast ?? noise[0]!.parameterSigma;
-	const sigma = (share * Math.sqrt(survivors)) / encoding.scale;
-	const sums = whole(part(estimate, 0, plan.whole.length));
-	const total = { values: sigma === 0 ? sums.map((value) => value * unit) : sums, sigma, survivors };
-	if (additive !== undefined)
-		return { optimizer, ...afterAdditiveRound({ ...plan.additive!, spec, model }, additive, round, total) };
-	return afterAutomaticRound(
-		{ spec, model, columns: columns! },
-		{ parameters, optimizer, automatic: automatic! },
-		total,
-		round,
-	);
 }
 
 /** Decodes the sum to real units. Compression and correlated noise need the whole vector in memory. */
@@ -209,44 +175,6 @@ function meansOf({ whole, compression }: TrainingPlan, estimate: Values, units: 
 		compression === undefined ? whole : { shared: compression.values, clusters: 1 };
 	const means = units.slice(0, clusters).map((unit, i) => scaled(part(estimate, i * shared, shared), unit));
 	return concatenated(means);
-}
-
-/** Steps the global models against their mean gradients or, in the `measured` phase, records their losses. */
-function stateAfter(
-	spec: ResolvedJobSpec,
-	plan: TrainingPlan,
-	phase: ClusterPhase,
-	state: GlobalState,
-	means: Values,
-	inPlace: boolean | undefined,
-): Stepped {
-	if (phase === "measured") {
-		const losses = whole(part(means, 0, plan.whole.clusters));
-		return { ...state, clusterLosses: Array.from(losses, (value) => value / LOSS_UNIT) };
-	}
-	const gradient = gradientOf(plan, phase, means);
-	const settings = { ...optimizerOf(spec), factors: rateFactorsOf(spec) };
-	const next = applyGradient(settings, state.optimizer, state.parameters, gradient, inPlace);
-	const { clusterLosses } = state;
-	return {
-		parameters: next.parameters,
-		optimizer: next.state,
-		...(clusterLosses === undefined ? {} : { clusterLosses }),
-	};
-}
-
-/** Places the means in a gradient over all global models' parameters. */
-function gradientOf(
-	{ whole: { clusters }, shared }: TrainingPlan,
-	phase: ClusterPhase,
-	means: Values,
-): Values {
-	if (clusters === 1 && shared.count === shared.of) return part(means, 0, shared.count);
-	const models = Array.from({ length: clusters }, (_, cluster) => {
-		const from = (phase === "joint" ? 0 : cluster) * shared.count;
-		return placedValues(shared, part(means, from, shared.count));
-	});
-	return concatenated(models);
 }
 
 /** Adds the summed changes to c, divided by all participants. Those outside the sum changed nothing. */
