@@ -41,7 +41,7 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 		["audit", "relay", "encoders"],
 		["data", "budget", "federation", "threshold", "models", "trainers"],
 		["jobs"],
-		["analysis", "curves", "schedules"],
+		["analysis", "curves", "schedules", "training"],
 		["compliance", "disk", "integrations", "inbox", "approvals", "monitoring", "recovery"],
 		["rpc", "cli", "daemon", "backup", "index.ts"],
 	],

@@ -2,8 +2,8 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { allowanceOf } from "../../node/cli/train/ledgerFit.ts";
-import { publicSize, trainingJob } from "../../node/cli/train/trainingJob.ts";
+import { allowanceOf } from "../../node/training/ledgerFit.ts";
+import { publicSize, trainingJob } from "../../node/training/trainingJob.ts";
 import { datasetSchemaShape } from "../../src/data/schema.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { HAS_RUNTIMES, python } from "../node/models/trees/python.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { parse } from "yaml";
-import { firstAccepted } from "../../node/cli/train/chosenModel.ts";
+import { firstAccepted } from "../../node/training/chosenModel.ts";
 import { parseAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { capabilitiesOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { catalog } from "../../src/data/catalog.ts";

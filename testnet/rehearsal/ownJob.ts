@@ -2,8 +2,6 @@
 import { parseDocument } from "yaml";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { readInput } from "../../node/cli/common/inputFile.ts";
-import { firstAccepted } from "../../node/cli/train/chosenModel.ts";
-import { linearModel, type StatedModel } from "../../node/cli/train/models.ts";
 import type { DatasetOptions } from "../../node/cli/train/options.ts";
 import {
 	checkJob,
@@ -13,6 +11,8 @@ import {
 } from "../../node/cli/train/registered/checkedJob.ts";
 import { textWithPeerIds } from "../../node/federation/namesInJobFiles.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
+import { firstAccepted } from "../../node/training/chosenModel.ts";
+import { linearModel, type StatedModel } from "../../node/training/models.ts";
 import { type OpenJob, parseOpenJob } from "../../src/catalog/protocolChoice.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { memberReferences, withPeerIds } from "../../src/jobs/keys/memberKeys.ts";

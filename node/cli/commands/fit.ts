@@ -7,6 +7,7 @@ import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { submittedUnapproved } from "../../jobs/status/unapproved.ts";
+import { DERIVE_OPTION } from "../../training/derivationArguments.ts";
 import {
 	parseDelta,
 	parseInteger,
@@ -23,7 +24,6 @@ import { printable, shortId } from "../common/text.ts";
 import { schemaProblems } from "../data/offerText.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
-import { DERIVE_OPTION } from "../jobs/derivationArguments.ts";
 import type { FitOptions } from "../jobs/fitArguments.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
 import { resultText } from "../jobs/resultText.ts";

@@ -10,6 +10,12 @@ import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { queryResult } from "../../../src/techniques/queries/presentation.ts";
 import type { LocalAnswer } from "../../api/data/queries.ts";
 import {
+	type CohortOptions,
+	cohortKeysOf,
+	DERIVE_OPTION,
+	WHERE_OPTION,
+} from "../../training/derivationArguments.ts";
+import {
 	parseInteger,
 	parsePositive,
 	purposeOption,
@@ -22,12 +28,6 @@ import { table } from "../common/text.ts";
 import { LONGEST_PASS_MS, withPassProgress } from "../data/passProgress.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
-import {
-	type CohortOptions,
-	cohortKeysOf,
-	DERIVE_OPTION,
-	WHERE_OPTION,
-} from "../jobs/derivationArguments.ts";
 import {
 	type BoundOptions,
 	classColumnsOf,

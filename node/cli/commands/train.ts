@@ -4,6 +4,8 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
 import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
+import { DERIVE_OPTION, WHERE_OPTION } from "../../training/derivationArguments.ts";
+import { isTreeKind, MODEL_KINDS, statedModel } from "../../training/models.ts";
 import { headerLineOption, repeated, sheetOption } from "../common/arguments.ts";
 import type { Bind, Session } from "../common/session.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
@@ -15,9 +17,7 @@ import {
 	statedByFlags,
 } from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
-import { DERIVE_OPTION, WHERE_OPTION } from "../jobs/derivationArguments.ts";
 import { waitForOption } from "../jobs/waitForOption.ts";
-import { isTreeKind, MODEL_KINDS, statedModel } from "../train/models.ts";
 import type { DatasetOptions, TrainOptions } from "../train/options.ts";
 
 type FileFlags = Omit<TrainOptions, "label" | "force" | keyof FormatFlags> & FormatFlags & EmbeddingFlags;
@@ -167,7 +167,7 @@ async function trainOnFile(
 ): Promise<void> {
 	const { withNode } = await import("../train/commandNode.ts");
 	const { requireOutputFolder } = await import("../train/outputFolder.ts");
-	const { notProtected } = await import("../train/cardText.ts");
+	const { notProtected } = await import("../../training/cardText.ts");
 	const { reportText } = await import("../train/result/reportText.ts");
 	const { withCost } = await import("../train/run.ts");
 	const { train } = await import("../train/train.ts");

@@ -3,7 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { parseFormula } from "../../../src/techniques/study/formula/parse.ts";
 import { isCall } from "../../../src/techniques/study/formula/syntax.ts";
 import type { JsonObject } from "../../api/common.ts";
-import { type CohortOptions, cohortKeysOf } from "./derivationArguments.ts";
+import { type CohortOptions, cohortKeysOf } from "../../training/derivationArguments.ts";
 import { type BoundOptions, unitKeysOf } from "./queryArguments.ts";
 
 export interface FitOptions extends CohortOptions, BoundOptions {

@@ -21,8 +21,13 @@ import {
 	withNamedClassesOnly,
 } from "../../data/measuring/measuredSchema.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
+import { fileLabel, isCohortError, trainedSchema } from "../../training/cohort.ts";
+import { LUCKY_SIGMAS, planFile } from "../../training/filePlan.ts";
+import { allowanceOf } from "../../training/ledgerFit.ts";
+import { lossWarnings } from "../../training/losses.ts";
+import { tooFewRecords, undeclaredColumns } from "../../training/smallTable.ts";
+import { sharesOf } from "../../training/trainingJob.ts";
 import { addDataset } from "../data/addDataset.ts";
-import { fileLabel, isCohortError, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
 import {
 	confirmHeader,
@@ -31,9 +36,6 @@ import {
 	measuredLayout,
 	showFormat,
 } from "./fileFormat.ts";
-import { LUCKY_SIGMAS, planFile } from "./filePlan.ts";
-import { allowanceOf } from "./ledgerFit.ts";
-import { lossWarnings } from "./losses.ts";
 import {
 	charging,
 	check,
@@ -45,8 +47,6 @@ import {
 	type Run,
 	rowWarnings,
 } from "./run.ts";
-import { tooFewRecords, undeclaredColumns } from "./smallTable.ts";
-import { sharesOf } from "./trainingJob.ts";
 
 const CATEGORY_LIMITS = [MAX_CATEGORIES, 100, 10, 1];
 
@@ -69,7 +69,7 @@ export async function addMeasured(
 		options,
 		async (file) => {
 			await confirmHeader(run, file);
-			return { ...(await planFile(run, name, file)), fileFormats: file.fileFormats };
+			return { ...(await planFile(options, name, file)), fileFormats: file.fileFormats };
 		},
 	);
 	showFormat(run, fileFormats, plan.header);
@@ -121,9 +121,8 @@ export async function addMeasured(
 				limit,
 			);
 			if (measured === undefined)
-				throw await tooFewRecords(name, plan, tallies, {
+				throw tooFewRecords(name, plan, tallies, {
 					open: undeclaredColumns(plan, tallies),
-					output: options.output,
 					isLabelOptional,
 				});
 			const registered = withDurationUnit(

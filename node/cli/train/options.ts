@@ -1,12 +1,9 @@
 /** The options of `althing train`. */
 
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
+import type { CommonOptions, TrainOptions as FileOptions } from "../../training/options.ts";
 import type { Grounds } from "../data/statement/flags.ts";
-import type { CohortOptions } from "../jobs/derivationArguments.ts";
 import type { WaitForFlag } from "../jobs/waitForOption.ts";
-import type { ModelFlags } from "./models.ts";
 
 export interface ExportOptions {
 	readonly format: ModelFormat;
@@ -14,19 +11,8 @@ export interface ExportOptions {
 	readonly force: boolean;
 }
 
-interface CommonOptions extends CohortOptions, ModelFlags, ExportOptions {
-	/** Column that the model predicts, from the records or derived. */
-	readonly label?: string | undefined;
-	readonly features?: readonly string[] | undefined;
-	/** If absent, a file's noisy median or a job's default is used. */
-	readonly rowsPerPerson?: number | undefined;
-	/** The total epsilon of the command. */
-	readonly epsilon: number;
-	readonly delta: number;
-}
-
 /** The options for a registered dataset. */
-export interface DatasetOptions extends CommonOptions, WaitForFlag {
+export interface DatasetOptions extends CommonOptions, ExportOptions, WaitForFlag {
 	/** The dataset's name. */
 	readonly data: string;
 	/** Train with the other members. */
@@ -35,26 +21,7 @@ export interface DatasetOptions extends CommonOptions, WaitForFlag {
 }
 
 /** The options for a file. */
-export interface TrainOptions extends CommonOptions, StatedFormats, Grounds {
+export interface TrainOptions extends FileOptions, ExportOptions, Grounds {
 	/** False for `--no-prompt`. */
 	readonly prompt?: boolean | undefined;
-	readonly label: string;
-	/** The column that identifies persons. It makes the person the unit of privacy. */
-	readonly person?: string | undefined;
-	/** Stream the file regardless of its size. */
-	readonly stream?: boolean | undefined;
-	/** A catalog name or a YAML file. */
-	readonly description?: string | undefined;
-	/** A YAML file that maps the file's names, units and codes to `description`. */
-	readonly mapping?: string | undefined;
-	/** `age=0,110` each. */
-	readonly bounds?: readonly string[] | undefined;
-	/** Declarations of the form `ward=east,west`. */
-	readonly categories?: readonly string[] | undefined;
-	readonly ignore?: readonly string[] | undefined;
-	/** The columns of `--text` and `--image`, with their encoders. */
-	readonly embedded?: readonly EmbeddedColumn[] | undefined;
-	readonly sheet?: string | undefined;
-	/** The line that holds the column names, counted from 1. */
-	readonly headerLine?: number | undefined;
 }

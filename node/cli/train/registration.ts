@@ -12,16 +12,17 @@ import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema
 import type { JsonObject } from "../../api/common.ts";
 import type { Dataset } from "../../api/data/datasets.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
+import { fileLabel, omittedLabelWarnings, reusedSchema, trainedSchema } from "../../training/cohort.ts";
+import { allowanceOf } from "../../training/ledgerFit.ts";
+import { sharesOf } from "../../training/trainingJob.ts";
 import { addDataset, namedSchema } from "../data/addDataset.ts";
 import { IMAGE_TABLE } from "../data/imageFolder.ts";
 import { mappingParam } from "../data/mappingFile.ts";
 import { withEmbeddingProgress } from "../data/passProgress.ts";
 import { completeGrounds, givenGrounds } from "../data/statement/completion.ts";
-import { fileLabel, omittedLabelWarnings, reusedSchema, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
 import { showFormat } from "./fileFormat.ts";
 import { requireImages } from "./imageCheck.ts";
-import { allowanceOf } from "./ledgerFit.ts";
 import { addMeasured } from "./measuredDataset.ts";
 import type { TrainOptions } from "./options.ts";
 import {
@@ -34,7 +35,6 @@ import {
 	reuseWarnings,
 } from "./reuse.ts";
 import { check, checkRequest, confirmRows, isBySize, type Prepared, type Run, rowWarnings } from "./run.ts";
-import { sharesOf } from "./trainingJob.ts";
 
 /**
  * Returns the dataset to train on, reusing the file's registration if one matches. The purpose and legal basis are

@@ -18,8 +18,8 @@ import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
 import { findSheet } from "../../data/files/workbook/sheetText.ts";
 import { featureOf, labelFeatureOf, labelOf, looksMeasured } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
-import { declarationsOf } from "../data/declarations.ts";
-import { fileLabel, hasCohortFlags, isCohortError, trainedSchema } from "./cohort.ts";
+import { fileLabel, hasCohortFlags, isCohortError, trainedSchema } from "../../training/cohort.ts";
+import { declarationsOf } from "../../training/declarations.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Run } from "./run.ts";
 

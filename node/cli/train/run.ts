@@ -6,13 +6,13 @@ import { decimal } from "../../../src/privacy/budget/account.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
+import { cardText } from "../../training/cardText.ts";
+import type { Allowance } from "../../training/ledgerFit.ts";
+import { publicSize, type Shares, type Size, trainingJob } from "../../training/trainingJob.ts";
 import type { Output } from "../common/output.ts";
 import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
 import { printable } from "../common/text.ts";
-import { cardText } from "./cardText.ts";
-import type { Allowance } from "./ledgerFit.ts";
 import type { TrainOptions } from "./options.ts";
-import { publicSize, type Shares, type Size, trainingJob } from "./trainingJob.ts";
 
 export interface Run {
 	readonly client: RpcClient;

@@ -4,26 +4,29 @@
  */
 
 import { resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { derivationFacts } from "../../../src/data/derivation/derivationText.ts";
 import { privacyUnitOf } from "../../../src/data/schema.ts";
 import { isAddress } from "../../data/sources/address.ts";
 import type { RpcClient } from "../../rpc/client.ts";
+import { firstAccepted } from "../../training/chosenModel.ts";
+import { type StatedModel, statedModel } from "../../training/models.ts";
+import type { Undeclared } from "../../training/smallTable.ts";
+import { type Size, sizeFrom } from "../../training/trainingJob.ts";
+import { isInteractive } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
 import { qualityWarnings } from "./baseline.ts";
-import { firstAccepted } from "./chosenModel.ts";
 import { medianRows, noisyCounts } from "./countQuery.ts";
-import { type StatedModel, statedModel } from "./models.ts";
+import { askDeclarations, withTemplate } from "./declaring.ts";
 import type { TrainOptions } from "./options.ts";
 import { prepare } from "./registration.ts";
 import { balanceOf, followJob } from "./result/following.ts";
 import { exportTrainedModel, type Trained } from "./result/trainedModel.ts";
 import { charging, check, jobFor, type Prepared, READING, type Run, withCost } from "./run.ts";
-import { type Size, sizeFrom } from "./trainingJob.ts";
 
 /** @throws AlthingError `train.*`, `data.*` and the node's refusals. Each reports the budget spent so far. */
 export async function train(
-	{ out }: Session,
+	session: Session,
 	client: RpcClient,
 	file: string,
 	options: TrainOptions,
@@ -33,12 +36,26 @@ export async function train(
 			"data.bad_address",
 			"This command reads a local file or folder. Register a remote source with `althing data add`, and submit a job.",
 		);
+	const { out } = session;
 	const spent = { description: 0, size: 0, training: 0 };
 	const run: Run = { client, out, path: resolve(file), options, spent, warnings: [] };
 	try {
 		return await trainOn(run, await prepare(run));
 	} catch (error) {
-		throw withCost(error, spent);
+		if (!hasCode(error, "train.too_few_records")) throw withCost(error, spent);
+		const undeclared = error.facts as Undeclared;
+		if (spent.description > 0 || !isInteractive(out))
+			throw withCost(await withTemplate(undeclared, options.output).catch((failure) => failure), spent);
+
+		const { bounds, categories, ignore } = await askDeclarations(undeclared).catch((failure) => {
+			throw withCost(failure);
+		});
+		return train(session, client, file, {
+			...options,
+			bounds: [...(options.bounds ?? []), ...bounds],
+			categories: [...(options.categories ?? []), ...categories],
+			ignore: [...(options.ignore ?? []), ...ignore],
+		});
 	}
 }
 

@@ -1,9 +1,9 @@
 /** The check of `althing train` before its first charge. */
 import { expect, it, onTestFinished } from "vitest";
 import { TrainAccounts } from "../../../node/analysis/trainAccounts.ts";
-import { allowanceOf } from "../../../node/cli/train/ledgerFit.ts";
-import { publicSize, trainingJob } from "../../../node/cli/train/trainingJob.ts";
 import { nodeConfigSchema } from "../../../node/config/schema.ts";
+import { allowanceOf } from "../../../node/training/ledgerFit.ts";
+import { publicSize, trainingJob } from "../../../node/training/trainingJob.ts";
 import { gaussian } from "../../../src/privacy/accounting/events.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import { Site } from "../data/deliveries/site.ts";

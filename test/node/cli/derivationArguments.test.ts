@@ -1,7 +1,7 @@
 /** The options `--where` and `--derive`. */
 import { expect, it } from "vitest";
-import { shortConditionOf } from "../../../node/cli/jobs/columnArguments.ts";
-import { derivedColumnOf } from "../../../node/cli/jobs/derivationArguments.ts";
+import { derivedColumnOf } from "../../../node/training/derivationArguments.ts";
+import { shortConditionOf } from "../../../node/training/shortConditions.ts";
 
 const COLUMNS = [
 	{ name: "age" },

@@ -6,12 +6,12 @@ import { DEFAULT_ROWS_PER_PERSON } from "../../../../src/techniques/training/job
 import type { JsonObject } from "../../../api/common.ts";
 import type { JobCheck } from "../../../api/jobs/jobStatus.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
+import { epsilonTooSmall } from "../../../training/ledgerFit.ts";
+import type { StatedModel } from "../../../training/models.ts";
+import { NO_CURVE, samplingRateFor } from "../../../training/trainingJob.ts";
 import { schemaProblems } from "../../data/offerText.ts";
-import { epsilonTooSmall } from "../ledgerFit.ts";
-import type { StatedModel } from "../models.ts";
 import type { DatasetOptions } from "../options.ts";
 import { READING } from "../run.ts";
-import { NO_CURVE, samplingRateFor } from "../trainingJob.ts";
 
 /** The smallest epsilon of a tree job. A model trained with less is noise. */
 const MIN_EPSILON = 0.01;

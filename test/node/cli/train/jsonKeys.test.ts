@@ -1,8 +1,8 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { planFile } from "../../../../node/cli/train/filePlan.ts";
 import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
+import { planFile } from "../../../../node/training/filePlan.ts";
 import { scratch } from "../../data/files/tables.ts";
 
 const { folder, saved } = scratch();

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { lossWarnings } from "../../../../node/cli/train/losses.ts";
 import { ColumnTally } from "../../../../node/data/measuring/columnTally.ts";
+import { lossWarnings } from "../../../../node/training/losses.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
 

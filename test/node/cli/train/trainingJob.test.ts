@@ -1,19 +1,19 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { declarationsOf } from "../../../../node/cli/data/declarations.ts";
 import { constantWarning, qualityWarnings } from "../../../../node/cli/train/baseline.ts";
 import { countQuery } from "../../../../node/cli/train/countQuery.ts";
-import { allowanceOf } from "../../../../node/cli/train/ledgerFit.ts";
-import { commandWith } from "../../../../node/cli/train/smallTable.ts";
+import { commandWith } from "../../../../node/cli/train/declaring.ts";
+import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
+import type { RpcClient } from "../../../../node/rpc/client.ts";
+import { declarationsOf } from "../../../../node/training/declarations.ts";
+import { allowanceOf } from "../../../../node/training/ledgerFit.ts";
 import {
 	publicSize,
 	schemaShareOf,
 	sharesOf,
 	sizeFrom,
 	trainingJob,
-} from "../../../../node/cli/train/trainingJob.ts";
-import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
-import type { RpcClient } from "../../../../node/rpc/client.ts";
+} from "../../../../node/training/trainingJob.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { techniqueOf } from "../../../../src/catalog/techniques.ts";
 import { roundedCount } from "../../../../src/data/roundedCount.ts";

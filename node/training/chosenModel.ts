@@ -1,11 +1,11 @@
 /** The model of `althing train`, and what it falls back to. */
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { curveCount, MAX_CURVES } from "../../../src/techniques/training/job/additiveChoice.ts";
-import { networkFormats } from "../../api/jobs/modelFormats.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { curveCount, MAX_CURVES } from "../../src/techniques/training/job/additiveChoice.ts";
+import { networkFormats } from "../api/jobs/modelFormats.ts";
 import { linearModel, type ModelFlags, type StatedModel, statedModel } from "./models.ts";
-import type { DatasetOptions } from "./options.ts";
+import type { CommonOptions } from "./options.ts";
 
-type Flags = ModelFlags & Pick<DatasetOptions, "format">;
+type Flags = ModelFlags & Pick<CommonOptions, "format">;
 
 interface ChosenModel {
 	readonly model: StatedModel;

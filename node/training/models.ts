@@ -1,7 +1,7 @@
 /** The kinds of model that `althing train` offers, and the one that its flags name. */
 
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { TREE_KINDS } from "../../../src/learning/treeKinds.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { TREE_KINDS } from "../../src/learning/treeKinds.ts";
 
 export const MODEL_KINDS = [
 	"additive",

@@ -1,25 +1,24 @@
 /** Plans the measurement of a file without a schema, and rejects what would fail after its charge. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { isIdentifierName } from "../../../src/data/identifierNames.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { groupsOf } from "../../data/describing/distinctValues.ts";
-import { areCodes, readerOf } from "../../data/describing/fileLook.ts";
-import type { FileTallies, UndescribedFile } from "../../data/measuring/fileTallies.ts";
-import { type Findings, rehearseColumns } from "../../data/measuring/findings.ts";
-import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../../data/measuring/measuredSchema.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import { isIdentifierName } from "../../src/data/identifierNames.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { groupsOf } from "../data/describing/distinctValues.ts";
+import { areCodes, readerOf } from "../data/describing/fileLook.ts";
+import type { FileTallies, UndescribedFile } from "../data/measuring/fileTallies.ts";
+import { type Findings, rehearseColumns } from "../data/measuring/findings.ts";
+import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../data/measuring/measuredSchema.ts";
 import {
 	type Declaration,
 	type MeasuringPlan,
 	planMeasuring,
 	undeclaredFeatures,
-} from "../../data/measuring/measuringPlan.ts";
-import { badDeclaration, declarationsOf, noColumn } from "../data/declarations.ts";
+} from "../data/measuring/measuringPlan.ts";
 import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchema } from "./cohort.ts";
+import { badDeclaration, declarationsOf, noColumn } from "./declarations.ts";
 import { labelKindFor } from "./models.ts";
 import type { TrainOptions } from "./options.ts";
-import type { Run } from "./run.ts";
-import { askDeclarations, openColumns, tooFewRecords } from "./smallTable.ts";
+import { openColumns, tooFewRecords } from "./smallTable.ts";
 import { schemaShareOf } from "./trainingJob.ts";
 
 /**
@@ -43,12 +42,12 @@ interface Planned {
 }
 
 /**
- * Returns the measuring plan, asking the operator if the file is too small. Charges nothing.
+ * Returns the measuring plan. Charges nothing.
  * @throws AlthingError `train.*`, `data.*`, `expression.*`
  */
-export async function planFile({ options, out }: Run, name: string, file: UndescribedFile): Promise<Planned> {
+export async function planFile(options: TrainOptions, name: string, file: UndescribedFile): Promise<Planned> {
 	const { publicRows } = file;
-	const { person, output } = options;
+	const { person } = options;
 	const label = fileLabel(options);
 	if (label !== undefined && !file.header.includes(label)) throw noColumn(label, file.header);
 	const declared = declarationsOf(options, file.header);
@@ -81,26 +80,22 @@ export async function planFile({ options, out }: Run, name: string, file: Undesc
 		(unused.length === undeclared.length || planMeasuring(request).isSmall)
 	)
 		for (const column of unused) declared.set(column, { kind: "ignored" });
-	for (;;) {
-		const plan = planMeasuring(request);
-		const tallies = await file.tally(plan);
-		requireUsable(plan, tallies);
-		const isLabelOptional = tallies.missingLabels > 0 || excludesNullLabel(options);
-		const cautious = rehearseColumns(plan, tallies, CAUTION_SIGMAS);
-		const findings = isLabelOptional ? withNamedClassesOnly(cautious) : cautious;
-		const open = openColumns(plan, tallies, findings, named);
-		if (open.length === 0) {
-			const lucky = rehearseColumns(plan, tallies, LUCKY_SIGMAS);
-			if (schemaOf(name, plan, lucky) === undefined) throw noFeatures();
-			requireNoCodes(tallies, lucky);
-			const expected = schemaOf(name, plan, findings);
-			requireCohort(expected && isLabelOptional ? withLabelAsFeature(expected) : expected, options);
-			return { plan, tallies, isLabelOptional, hidden };
-		}
-		const isTerminal = process.stdin.isTTY === true && process.stderr.isTTY === true && !out.json;
-		if (!isTerminal) throw await tooFewRecords(name, plan, tallies, { open, output, isLabelOptional });
-		for (const [column, declaration] of await askDeclarations(label, open)) declared.set(column, declaration);
-	}
+
+	const plan = planMeasuring(request);
+	const tallies = await file.tally(plan);
+	requireUsable(plan, tallies);
+	const isLabelOptional = tallies.missingLabels > 0 || excludesNullLabel(options);
+	const cautious = rehearseColumns(plan, tallies, CAUTION_SIGMAS);
+	const findings = isLabelOptional ? withNamedClassesOnly(cautious) : cautious;
+	const open = openColumns(plan, tallies, findings, named);
+	if (open.length > 0) throw tooFewRecords(name, plan, tallies, { open, isLabelOptional });
+
+	const lucky = rehearseColumns(plan, tallies, LUCKY_SIGMAS);
+	if (schemaOf(name, plan, lucky) === undefined) throw noFeatures();
+	requireNoCodes(tallies, lucky);
+	const expected = schemaOf(name, plan, findings);
+	requireCohort(expected && isLabelOptional ? withLabelAsFeature(expected) : expected, options);
+	return { plan, tallies, isLabelOptional, hidden };
 }
 
 /**

@@ -1,33 +1,41 @@
 /**
- * Handles a file that is too small for private schema estimation: prompts on a terminal, and otherwise writes
- * a schema template. Exact counts only decide whether to stop before any charge and which column kinds to
+ * Finds the columns of a file that private schema estimation cannot describe, and drafts a schema template for
+ * them. Exact counts only decide whether to stop before any charge and which column kinds to
  * suggest.
  */
 
-import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
-import { createInterface } from "node:readline/promises";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { MIDDLE } from "../../../src/data/features/middles.ts";
-import { isCodeName, isIdentifierName } from "../../../src/data/identifierNames.ts";
-import { isDoubtfulWord, valuesAmong } from "../../data/describing/distinctValues.ts";
-import { type ColumnChoice, FILL, labelChoice, proposalText } from "../../data/describing/proposal.ts";
-import { isYesOrNo, PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
-import type { ColumnTally } from "../../data/measuring/columnTally.ts";
-import type { FileTallies } from "../../data/measuring/fileTallies.ts";
-import { type Findings, MAX_NUMERIC_CLASSES, ROW_NUMBER_PAIRS } from "../../data/measuring/findings.ts";
-import { labelOf, schemaOf, UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
-import type { Declaration, MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
-import { printable, quoted } from "../common/text.ts";
-import { parseBounds, parseCategories } from "../data/declarations.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import { DEFAULT_TIME_UNIT } from "../../src/data/features/durations.ts";
+import { isEmbedded } from "../../src/data/features/embeddedColumns.ts";
+import { MIDDLE } from "../../src/data/features/middles.ts";
+import { isCodeName, isIdentifierName } from "../../src/data/identifierNames.ts";
+import { isDoubtfulWord, valuesAmong } from "../data/describing/distinctValues.ts";
+import { type ColumnChoice, labelChoice, proposalText } from "../data/describing/proposal.ts";
+import { isYesOrNo, PUBLIC_WORDS } from "../data/describing/publicWords.ts";
+import type { ColumnTally } from "../data/measuring/columnTally.ts";
+import type { FileTallies } from "../data/measuring/fileTallies.ts";
+import { type Findings, MAX_NUMERIC_CLASSES, ROW_NUMBER_PAIRS } from "../data/measuring/findings.ts";
+import { labelOf, schemaOf, UNNAMED_CLASS } from "../data/measuring/measuredSchema.ts";
+import type { MeasuringPlan } from "../data/measuring/measuringPlan.ts";
 
 /** A column that needs a declaration, with the most common kind among its cells. */
 export interface OpenColumn {
 	readonly name: string;
 	readonly kind: "number" | "date" | "category" | "yes-no";
 }
+
+/** The facts of `train.too_few_records`, from which a client asks for declarations or writes a schema file. */
+export type Undeclared = {
+	readonly columns: readonly string[];
+	readonly open: readonly OpenColumn[];
+	/** The label, if it is a column of the file. */
+	readonly label: string | undefined;
+	/** A sentence that says why the columns are open. */
+	readonly cause: string;
+	/** The name and the text of a schema to complete. */
+	readonly name: string;
+	readonly template: string;
+};
 
 /**
  * The share of the records whose class may be too rare to be named: if they get a class of their own, if they do not,
@@ -148,102 +156,26 @@ function isCount(tally: ColumnTally): boolean {
 	);
 }
 
-const QUESTIONS = {
-	number: "bounds, such as 0,110",
-	date: "first and last date, such as 1920-01-01,2030-12-31",
-	category: "categories, such as east,west",
-	"yes-no": "categories, such as yes,no",
-} as const;
-
-/**
- * Prompts for each undeclared column until the answer is valid.
- * @throws AlthingError `train.cancelled`
- */
-export async function askDeclarations(
-	label: string | undefined,
-	open: readonly OpenColumn[],
-): Promise<Map<string, Declaration>> {
-	const terminal = createInterface({ input: process.stdin, output: process.stderr });
-	const lines = terminal[Symbol.asyncIterator]();
-	const declared = new Map<string, Declaration>();
-	process.stderr.write(
-		"Too few records share the values of these columns to measure them privately. Answer from public knowledge, not\nfrom the records: the answers become part of the model. An empty answer leaves a feature out.\n",
-	);
-	try {
-		for (const { name, kind } of open) {
-			const isLabel = name === label;
-			const question =
-				isLabel && kind === "category" ? "all classes of the label, separated by commas" : QUESTIONS[kind];
-			terminal.setPrompt(`${printable(name)}: ${question}: `);
-			while (!declared.has(name)) {
-				terminal.prompt();
-				const { value: answer, done } = await lines.next();
-				if (done === true) throw new AlthingError("train.cancelled", "The questions were not answered.");
-				const parse = kind === "number" || kind === "date" ? parseBounds : parseCategories;
-				try {
-					declared.set(
-						name,
-						answer.trim() === "" && !isLabel ? { kind: "ignored" } : parse(name, answer, isLabel),
-					);
-				} catch (error) {
-					if (!hasCode(error, "train.bad_declaration")) throw error;
-					process.stderr.write(`${printable((error as Error).message)}\n`);
-				}
-			}
-		}
-	} finally {
-		terminal.close();
-	}
-	return declared;
-}
-
-/**
- * Writes a schema file to complete, next to the output folder.
- * @returns the error that names the open columns, the file and the command to run next
- */
-export async function tooFewRecords(
+/** Returns the error that names the open columns. Its facts are {@link Undeclared}. */
+export function tooFewRecords(
 	name: string,
 	plan: MeasuringPlan,
 	tallies: FileTallies,
-	{
-		open,
-		output,
-		isLabelOptional,
-	}: { readonly open: readonly OpenColumn[]; readonly output: string; readonly isLabelOptional: boolean },
-): Promise<AlthingError> {
-	const template = templateOf(name, plan, tallies, isLabelOptional);
-	const schemaFile = await writeOnce(join(dirname(resolve(output)), name), template);
-	const command = commandWith(process.argv.slice(2), schemaFile);
-	const flags = open.map(({ name: column, kind }) =>
-		kind === "number" || kind === "date"
-			? `--bounds ${quoted(`${column}=MIN,MAX`)}`
-			: `--categories ${quoted(`${column}=${kind === "yes-no" ? "yes,no" : "A,B"}`)}`,
-	);
+	{ open, isLabelOptional }: { readonly open: readonly OpenColumn[]; readonly isLabelOptional: boolean },
+): AlthingError {
+	const columns = open.map((column) => column.name);
+	const listed = columns.map((column) => `"${column}"`).join(", ");
 	const units = plan.person === undefined ? "records" : "persons";
-	const cause = plan.isSmall
+	const few = plan.isSmall
 		? `The file has too few ${units}`
-		: `Too few ${units} share the values of ${open.map((column) => `"${column.name}"`).join(", ")}`;
-	const label = open.find((column) => column.name === plan.label && column.kind === "category");
-	const asQuantity =
-		label === undefined
-			? []
-			: [
-					`If the label is a quantity, pass --bounds ${quoted(`${label.name}=MIN,MAX`)} instead of its classes.`,
-				];
+		: `Too few ${units} share the values of ${listed}`;
+	const cause = `${few} to find bounds, categories or classes privately at this epsilon.`;
+	const template = templateOf(name, plan, tallies, isLabelOptional);
+	const facts: Undeclared = { columns, open, label: plan.label, cause, name, template };
 	return new AlthingError(
 		"train.too_few_records",
-		[
-			`${cause} to find bounds, categories or classes privately at this epsilon. Replace each ${FILL} in ${schemaFile} from public knowledge, then run:`,
-			"",
-			`  ${command}`,
-			"",
-			"Or repeat your command with these flags filled in; --ignore COLUMN leaves a column out, and --text COLUMN reads free text:",
-			"",
-			`  ${flags.join(" ")}`,
-			"",
-			...asQuantity,
-		].join("\n"),
-		{ columns: open.map((column) => column.name), schemaFile, command },
+		`${cause} From public knowledge, give \`bounds\` or \`categories\` for ${listed}, or list them under \`ignore\`.`,
+		facts,
 	);
 }
 
@@ -283,37 +215,4 @@ function templateOf(
 	const note =
 		"# Check each kind, and the list under `ignore`: they are suggested by what most cells of a column hold.\n";
 	return `${note}${proposalText({ name, label, person: plan.person, columns, embedded })}`;
-}
-
-/**
- * Writes a new file and returns its path. It never overwrites a template that the user may have filled in.
- */
-async function writeOnce(stem: string, text: string): Promise<string> {
-	for (let number = 1; ; number++) {
-		const path = `${stem}${number === 1 ? "" : `-${number}`}.schema.yaml`;
-		try {
-			await mkdir(dirname(path), { recursive: true });
-			await writeFile(path, text, { flag: "wx" });
-			return path;
-		} catch (cause) {
-			const { code } = cause as NodeJS.ErrnoException;
-			if (code !== "EEXIST")
-				throw new AlthingError(
-					"train.bad_output",
-					`The file has too few records to measure its schema, and ${path} cannot be written (${code}). Choose another --output, or declare the columns with --bounds and --categories.`,
-					{ path },
-				);
-			if ((await readFile(path, "utf8").catch(() => undefined)) === text) return path;
-		}
-	}
-}
-
-/** Returns the POSIX shell command for `args`, with a schema file instead of the column declarations. */
-export function commandWith(args: readonly string[], schemaFile: string): string {
-	const isFlag = (arg: string | undefined): boolean =>
-		/^--(?:bounds|categories|ignore|text|image|encoder|header-line)$/.test(arg ?? "");
-	const kept = args.filter((arg, i) => !isFlag(arg.split("=")[0]) && !isFlag(args[i - 1]));
-	const end = kept.includes("--") ? kept.indexOf("--") : kept.length;
-	const program = process.env.npm_command === "exec" ? "npx althing" : "althing";
-	return [program, ...kept.toSpliced(end, 0, "--description", schemaFile).map(quoted)].join(" ");
 }

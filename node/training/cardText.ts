@@ -1,7 +1,7 @@
 /** The model card's statement of the whole command's privacy guarantee. */
 
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { privacyUnitOf } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { privacyUnitOf } from "../../src/data/schema.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Shares } from "./trainingJob.ts";
 

@@ -3,17 +3,17 @@
  * noisy values.
  */
 
-import { derivationKeysOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { roundedCount } from "../../../src/data/roundedCount.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { decimal } from "../../../src/privacy/budget/account.ts";
-import { checkJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { derivationKeysOf } from "../../src/data/derivation/effectiveSchema.ts";
+import { roundedCount } from "../../src/data/roundedCount.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { decimal } from "../../src/privacy/budget/account.ts";
+import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import {
 	DEFAULT_ROWS_PER_PERSON,
 	DEFAULT_SAMPLING_RATE,
-} from "../../../src/techniques/training/job/privacyChoice.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
-import type { JsonObject } from "../../api/common.ts";
+} from "../../src/techniques/training/job/privacyChoice.ts";
+import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
+import type { JsonObject } from "../api/common.ts";
 import { type Allowance, fittingEpsilon } from "./ledgerFit.ts";
 import { isTreeKind, linearModel, type StatedModel, statedModel } from "./models.ts";
 import type { TrainOptions } from "./options.ts";

@@ -1,19 +1,19 @@
 /** Applies `--where`, `--derive`, `--label` and `--features` to a registered schema. It reads no record. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { compileDerivation, readableColumns, withSources } from "../../../src/data/derivation/compile.ts";
-import { derivedFeature } from "../../../src/data/derivation/derivedFeature.ts";
-import { effectiveSchema, labelName } from "../../../src/data/derivation/effectiveSchema.ts";
-import { tokensOf } from "../../../src/data/expressions/tokens.ts";
-import { type DerivationKeys, derivationKeys } from "../../../src/data/features/derivationKeys.ts";
-import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { caseless, normalText } from "../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { checkValue } from "../../../src/yaml/issues.ts";
-import { looksMeasured, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
-import { badDeclaration } from "../data/declarations.ts";
-import { asExpression, shortConditionOf } from "../jobs/columnArguments.ts";
-import { cohortKeysOf, derivedColumnOf } from "../jobs/derivationArguments.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import { compileDerivation, readableColumns, withSources } from "../../src/data/derivation/compile.ts";
+import { derivedFeature } from "../../src/data/derivation/derivedFeature.ts";
+import { effectiveSchema, labelName } from "../../src/data/derivation/effectiveSchema.ts";
+import { tokensOf } from "../../src/data/expressions/tokens.ts";
+import { type DerivationKeys, derivationKeys } from "../../src/data/features/derivationKeys.ts";
+import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
+import { caseless, normalText } from "../../src/data/features/text.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { checkValue } from "../../src/yaml/issues.ts";
+import { looksMeasured, withLabelAsFeature } from "../data/measuring/measuredSchema.ts";
+import { badDeclaration } from "./declarations.ts";
+import { cohortKeysOf, derivedColumnOf } from "./derivationArguments.ts";
 import type { TrainOptions } from "./options.ts";
+import { asExpression, shortConditionOf } from "./shortConditions.ts";
 
 type CohortFlags = Pick<TrainOptions, "label" | "where" | "derive" | "features">;
 

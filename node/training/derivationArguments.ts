@@ -1,6 +1,6 @@
 /** Converts the options `--where` and `--derive` into the keys that select a cohort and derive columns. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { JsonObject } from "../../api/common.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import type { JsonObject } from "../api/common.ts";
 
 export interface CohortOptions {
 	readonly where?: readonly string[] | undefined;

@@ -7,19 +7,14 @@
  *   needs little noise z, which leaves only low orders.
  * - The filter puts little weight on the high orders that suit an epsilon far below the account's limit.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { roundEvent } from "../../../src/privacy/accounting/calibration.ts";
-import {
-	composed,
-	gaussian,
-	type PrivacyEvent,
-	selfComposed,
-} from "../../../src/privacy/accounting/events.ts";
-import { type FilterLimits, RdpFilter } from "../../../src/privacy/accounting/filter.ts";
-import { pldEpsilon } from "../../../src/privacy/accounting/pld/index.ts";
-import { rdpOf } from "../../../src/privacy/accounting/rdp.ts";
-import { accountedDelta } from "../../../src/privacy/slack.ts";
-import { sizeQueryEvent } from "../../data/measuring/sizeQueries.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import { roundEvent } from "../../src/privacy/accounting/calibration.ts";
+import { composed, gaussian, type PrivacyEvent, selfComposed } from "../../src/privacy/accounting/events.ts";
+import { type FilterLimits, RdpFilter } from "../../src/privacy/accounting/filter.ts";
+import { pldEpsilon } from "../../src/privacy/accounting/pld/index.ts";
+import { rdpOf } from "../../src/privacy/accounting/rdp.ts";
+import { accountedDelta } from "../../src/privacy/slack.ts";
+import { sizeQueryEvent } from "../data/measuring/sizeQueries.ts";
 
 /** The epsilon that the ledger may report for a command, and the filter that computes it. */
 export interface Allowance {

@@ -3,17 +3,17 @@
  * must never reach a job, a model or its card.
  */
 
-import { codeOf } from "../../../src/data/features/cellCodes.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { shortList } from "../../../src/data/shortList.ts";
-import type { DatasetDetail } from "../../api/data/datasets.ts";
-import { missingCodesBeside, readingNotices } from "../../data/describing/distinctValues.ts";
-import { readerOf } from "../../data/describing/fileLook.ts";
-import type { FileTallies } from "../../data/measuring/fileTallies.ts";
-import { MAX_NUMERIC_CLASSES } from "../../data/measuring/findings.ts";
-import { labelFeatureOf } from "../../data/measuring/measuredSchema.ts";
-import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
+import { codeOf } from "../../src/data/features/cellCodes.ts";
+import { columnsOf } from "../../src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { shortList } from "../../src/data/shortList.ts";
+import type { DatasetDetail } from "../api/data/datasets.ts";
+import { missingCodesBeside, readingNotices } from "../data/describing/distinctValues.ts";
+import { readerOf } from "../data/describing/fileLook.ts";
+import type { FileTallies } from "../data/measuring/fileTallies.ts";
+import { MAX_NUMERIC_CLASSES } from "../data/measuring/findings.ts";
+import { labelFeatureOf } from "../data/measuring/measuredSchema.ts";
+import type { MeasuringPlan } from "../data/measuring/measuringPlan.ts";
 
 interface Estimate {
 	readonly plan: MeasuringPlan;

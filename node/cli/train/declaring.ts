@@ -1,0 +1,129 @@
+/** Gets the declarations that a file needs: prompts on a terminal, and otherwise writes a schema template. */
+
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import { createInterface } from "node:readline/promises";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { FILL } from "../../data/describing/proposal.ts";
+import { parseBounds, parseCategories } from "../../training/declarations.ts";
+import type { Undeclared } from "../../training/smallTable.ts";
+import { printable, quoted } from "../common/text.ts";
+
+/** Answers in the form of the flags that declare columns. */
+type Declared = Record<"bounds" | "categories" | "ignore", string[]>;
+
+const QUESTIONS = {
+	number: "bounds, such as 0,110",
+	date: "first and last date, such as 1920-01-01,2030-12-31",
+	category: "categories, such as east,west",
+	"yes-no": "categories, such as yes,no",
+} as const;
+
+/**
+ * Prompts for each undeclared column until the answer is valid.
+ * @throws AlthingError `train.cancelled`
+ */
+export async function askDeclarations({ label, open }: Undeclared): Promise<Declared> {
+	const terminal = createInterface({ input: process.stdin, output: process.stderr });
+	const lines = terminal[Symbol.asyncIterator]();
+	const declared: Declared = { bounds: [], categories: [], ignore: [] };
+	process.stderr.write(
+		"Too few records share the values of these columns to measure them privately. Answer from public knowledge, not\nfrom the records: the answers become part of the model. An empty answer leaves a feature out.\n",
+	);
+	try {
+		for (const { name, kind } of open) {
+			const isLabel = name === label;
+			const question =
+				isLabel && kind === "category" ? "all classes of the label, separated by commas" : QUESTIONS[kind];
+			terminal.setPrompt(`${printable(name)}: ${question}: `);
+			for (;;) {
+				terminal.prompt();
+				const { value: answer, done } = await lines.next();
+				if (done === true) throw new AlthingError("train.cancelled", "The questions were not answered.");
+				const hasBounds = kind === "number" || kind === "date";
+				try {
+					if (answer.trim() === "" && !isLabel) declared.ignore.push(name);
+					else {
+						(hasBounds ? parseBounds : parseCategories)(name, answer, isLabel);
+						declared[hasBounds ? "bounds" : "categories"].push(`${name}=${answer}`);
+					}
+					break;
+				} catch (error) {
+					if (!hasCode(error, "train.bad_declaration")) throw error;
+					process.stderr.write(`${printable((error as Error).message)}\n`);
+				}
+			}
+		}
+	} finally {
+		terminal.close();
+	}
+	return declared;
+}
+
+/**
+ * Writes a schema file to complete, next to the output folder.
+ * @returns the error that names the open columns, the file and the command to run next
+ */
+export async function withTemplate(
+	{ columns, open, label, cause, name, template }: Undeclared,
+	output: string,
+): Promise<AlthingError> {
+	const schemaFile = await writeOnce(join(dirname(resolve(output)), name), template);
+	const command = commandWith(process.argv.slice(2), schemaFile);
+	const flags = open.map(({ name: column, kind }) =>
+		kind === "number" || kind === "date"
+			? `--bounds ${quoted(`${column}=MIN,MAX`)}`
+			: `--categories ${quoted(`${column}=${kind === "yes-no" ? "yes,no" : "A,B"}`)}`,
+	);
+	const asQuantity = open.some((column) => column.name === label && column.kind === "category")
+		? [`If the label is a quantity, pass --bounds ${quoted(`${label}=MIN,MAX`)} instead of its classes.`]
+		: [];
+	return new AlthingError(
+		"train.too_few_records",
+		[
+			`${cause} Replace each ${FILL} in ${schemaFile} from public knowledge, then run:`,
+			"",
+			`  ${command}`,
+			"",
+			"Or repeat your command with these flags filled in; --ignore COLUMN leaves a column out, and --text COLUMN reads free text:",
+			"",
+			`  ${flags.join(" ")}`,
+			"",
+			...asQuantity,
+		].join("\n"),
+		{ columns, schemaFile, command },
+	);
+}
+
+/**
+ * Writes a new file and returns its path. It never overwrites a template that the user may have filled in.
+ */
+async function writeOnce(stem: string, text: string): Promise<string> {
+	for (let number = 1; ; number++) {
+		const path = `${stem}${number === 1 ? "" : `-${number}`}.schema.yaml`;
+		try {
+			await mkdir(dirname(path), { recursive: true });
+			await writeFile(path, text, { flag: "wx" });
+			return path;
+		} catch (cause) {
+			const { code } = cause as NodeJS.ErrnoException;
+			if (code !== "EEXIST")
+				throw new AlthingError(
+					"train.bad_output",
+					`The file has too few records to measure its schema, and ${path} cannot be written (${code}). Choose another --output, or declare the columns with --bounds and --categories.`,
+					{ path },
+				);
+			if ((await readFile(path, "utf8").catch(() => undefined)) === text) return path;
+		}
+	}
+}
+
+/** Returns the POSIX shell command for `args`, with a schema file instead of the column declarations. */
+export function commandWith(args: readonly string[], schemaFile: string): string {
+	const isFlag = (arg: string | undefined): boolean =>
+		/^--(?:bounds|categories|ignore|text|image|encoder|header-line)$/.test(arg ?? "");
+	const kept = args.filter((arg, i) => !isFlag(arg.split("=")[0]) && !isFlag(args[i - 1]));
+	const end = kept.includes("--") ? kept.indexOf("--") : kept.length;
+	const program = process.env.npm_command === "exec" ? "npx althing" : "althing";
+	return [program, ...kept.toSpliced(end, 0, "--description", schemaFile).map(quoted)].join(" ");
+}

@@ -1,0 +1,43 @@
+/** What a caller asks of a training. */
+
+import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
+import type { EmbeddedColumn } from "../../src/data/features/embeddedColumns.ts";
+import type { ModelFormat } from "../api/jobs/models.ts";
+import type { CohortOptions } from "./derivationArguments.ts";
+import type { ModelFlags } from "./models.ts";
+
+export interface CommonOptions extends CohortOptions, ModelFlags {
+	/** The format that the model will be exported in, which may hold only some kinds of model. */
+	readonly format: ModelFormat;
+	/** Column that the model predicts, from the records or derived. */
+	readonly label?: string | undefined;
+	readonly features?: readonly string[] | undefined;
+	/** If absent, a file's noisy median or a job's default is used. */
+	readonly rowsPerPerson?: number | undefined;
+	/** The total epsilon of the command. */
+	readonly epsilon: number;
+	readonly delta: number;
+}
+
+/** The options for a file. */
+export interface TrainOptions extends CommonOptions, StatedFormats {
+	readonly label: string;
+	/** The column that identifies persons. It makes the person the unit of privacy. */
+	readonly person?: string | undefined;
+	/** Stream the file regardless of its size. */
+	readonly stream?: boolean | undefined;
+	/** A catalog name or a YAML file. */
+	readonly description?: string | undefined;
+	/** A YAML file that maps the file's names, units and codes to `description`. */
+	readonly mapping?: string | undefined;
+	/** `age=0,110` each. */
+	readonly bounds?: readonly string[] | undefined;
+	/** Declarations of the form `ward=east,west`. */
+	readonly categories?: readonly string[] | undefined;
+	readonly ignore?: readonly string[] | undefined;
+	/** The columns of `--text` and `--image`, with their encoders. */
+	readonly embedded?: readonly EmbeddedColumn[] | undefined;
+	readonly sheet?: string | undefined;
+	/** The line that holds the column names, counted from 1. */
+	readonly headerLine?: number | undefined;
+}
