@@ -1,7 +1,8 @@
 /** Converts the cells of user-supplied rows to codes (data/features/featureEncoder.ts), and back. */
-import { categoryIndex } from "../../src/data/features/categories.ts";
+import { BUCKETS, bucketName, bucketOfUnlisted } from "../../src/data/features/buckets.ts";
 import { codeOf, type ReadColumn } from "../../src/data/features/cellCodes.ts";
-import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
+import type { CategoryColumn, FeatureColumn } from "../../src/data/features/featureColumns.ts";
+import { timestampText } from "../../src/data/features/timestamps.ts";
 
 export type Cell = string | number | boolean | null;
 
@@ -29,8 +30,12 @@ export function cellOf(column: FeatureColumn, code: number, unlisted: Cell = nul
 			return code;
 		case "yes-no":
 			return code === 1;
-		case "category":
-			return column.values[code] ?? unlisted;
+		case "category": {
+			const bucket = bucketOfUnlisted(code);
+			return column.values[code] ?? (bucket === undefined ? unlisted : bucketName(bucket));
+		}
+		case "timestamp":
+			return timestampText(code);
 		case "date":
 			return new Date(code * 86_400_000).toISOString().slice(0, 10);
 		default:
@@ -45,9 +50,15 @@ export function cellWriter(column: FeatureColumn): (code: number) => Cell {
 }
 
 /** Expressions distinguish an unlisted category from a missing one, so it needs a text that matches no entry. */
-function unlistedText({ values, missingValues = [] }: Extract<FeatureColumn, { kind: "category" }>): string {
-	const indexOf = categoryIndex([...values, ...missingValues]);
+function unlistedText(column: CategoryColumn): string | null {
+	const read = codeOf(column);
+	// A hashed category that lists every bucket has no such text.
+	if (column.hashed)
+		return (
+			Array.from({ length: BUCKETS }, (_, bucket) => bucketName(bucket)).find((name) => read(name) < 0) ??
+			null
+		);
 	let text = "(unlisted)";
-	while (indexOf(text) >= 0) text = `(${text})`;
+	while (!(read(text) < 0)) text = `(${text})`;
 	return text;
 }

@@ -163,6 +163,7 @@ function quotedNames(columns: readonly FeatureColumn[]): string {
 const WANTED = {
 	number: "a finite float32 number",
 	date: "a date such as 1980-12-31",
+	timestamp: "a timestamp such as 1980-12-31 23:59",
 	"yes-no": "yes or no",
 	category: "a text",
 	text: "a text",

@@ -190,6 +190,8 @@ export class RecordShaper {
 	readonly #label: Label;
 	readonly #encoder: FeatureEncoder;
 	readonly #float32Codes: boolean;
+	/** Which columns' codes are rounded. A rounded whole number would fall in another bucket. */
+	readonly #isRounded: readonly boolean[];
 
 	/**
 	 * @param float32Codes rounds codes to float32 before they are scaled
@@ -207,6 +209,7 @@ export class RecordShaper {
 		this.#label = requireLabel(description);
 		this.#encoder = new FeatureEncoder(description.features, source.embeddings);
 		this.width = this.#encoder.width;
+		this.#isRounded = this.#encoder.layout.map(({ firstBit }) => float32Codes && firstBit === undefined);
 	}
 
 	/**
@@ -219,10 +222,12 @@ export class RecordShaper {
 	shape(chunk: ColumnChunk, row: number, record: number, into: Float32Array): number {
 		const { features } = this.#description;
 		const kind = this.#label;
-		for (let i = 0; i < chunk.columns.length; i++)
-			if (!this.#encoder.write(i, this.#code(chunk.columns[i]![row]!), into))
+		for (let i = 0; i < chunk.columns.length; i++) {
+			const code = chunk.columns[i]![row]!;
+			if (!this.#encoder.write(i, this.#isRounded[i] ? Math.fround(code) : code, into))
 				throw this.#notNumeric(record, this.#source.columns[i]!);
-		const label = this.#code(chunk.labels[row]!);
+		}
+		const label = this.#float32Codes ? Math.fround(chunk.labels[row]!) : chunk.labels[row]!;
 		if (kind.kind === "number") {
 			if (!Number.isFinite(label)) throw this.#notNumeric(record, kind.column);
 			return Math.fround(scaledLabel(label, kind.bounds, features.scale));
@@ -230,10 +235,6 @@ export class RecordShaper {
 		if (Number.isNaN(label)) throw this.#missingLabel(record, kind.column);
 		if (label < 0) throw unknownLabel(record, this.#description.name, kind.classes);
 		return label;
-	}
-
-	#code(value: number): number {
-		return this.#float32Codes ? Math.fround(value) : value;
 	}
 
 	#notNumeric(record: number, column: string): AlthingError {

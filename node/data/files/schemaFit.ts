@@ -19,7 +19,9 @@ export interface Fit {
 export function typedColumn(schema: DatasetSchema | undefined, name: string): FeatureColumn | undefined {
 	if (schema === undefined) return undefined;
 	const { features, label } = schema;
-	const columns: FeatureColumn[] = columnsOf(features).filter((column) => !isEmbedded(column));
+	const columns: FeatureColumn[] = columnsOf(features).filter(
+		(column) => !isEmbedded(column) && !(column.kind === "category" && column.codes),
+	);
 	if (label.kind === "number") columns.push({ ...label, name: label.column });
 	if (label.kind === "class") columns.push({ kind: "category", name: label.column, values: label.classes });
 	return columns.find((column) => caseless(column.name) === caseless(name));
@@ -41,5 +43,5 @@ export function fitOf(column: FeatureColumn, cells: readonly string[]): Fit {
 
 function formatsOf({ kind }: FeatureColumn): ColumnFormat[] {
 	if (kind === "number") return DECIMAL_MARKS.map((decimal) => ({ decimal }));
-	return kind === "date" ? DATE_ORDERS.map((dateFormat) => ({ dateFormat })) : [{}];
+	return kind === "date" || kind === "timestamp" ? DATE_ORDERS.map((dateFormat) => ({ dateFormat })) : [{}];
 }

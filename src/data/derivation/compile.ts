@@ -2,7 +2,7 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { checkExpression } from "../expressions/check.ts";
-import type { Expression, ValueType } from "../expressions/expression.ts";
+import type { ColumnType, Expression } from "../expressions/expression.ts";
 import { ListedValues } from "../expressions/limits.ts";
 import { MAX_DERIVATION_LENGTH } from "../features/derivationKeys.ts";
 import { isEmbedded } from "../features/embeddedColumns.ts";
@@ -72,8 +72,8 @@ export function compileDerivation({ from, where, columns }: Derivation): Compile
 	return { derived, where: condition };
 }
 
-function registeredTypes(schema: RegisteredSchema): Map<string, ValueType> {
-	const types = new Map<string, ValueType>();
+function registeredTypes(schema: RegisteredSchema): Map<string, ColumnType> {
+	const types = new Map<string, ColumnType>();
 	for (const column of readableColumns(schema)) if (!isEmbedded(column)) types.set(column.name, column);
 	const { label } = schema;
 	// Registration refuses unlisted classes.
@@ -89,7 +89,7 @@ function registeredTypes(schema: RegisteredSchema): Map<string, ValueType> {
 function checked(
 	key: string,
 	text: string,
-	types: ReadonlyMap<string, ValueType>,
+	types: ReadonlyMap<string, ColumnType>,
 	listed: ListedValues,
 ): Expression {
 	try {

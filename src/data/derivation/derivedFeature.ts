@@ -21,7 +21,8 @@ export function derivedFeature({ name, bounds, missing }: DerivedColumn, type: V
 			throw refuse(
 				"the expression gives a category, which takes neither `bounds` nor `missing`. Remove them.",
 			);
-		return { name, kind: "category", values: [...type.values] };
+		if (type.values.length === 0) throw refuse("the expression gives a category without any listed value.");
+		return { name, kind: "category", values: [...type.values], ...(type.hashed && { hashed: true }) };
 	}
 	if (type.kind === "yes-no") {
 		if (bounds !== undefined)

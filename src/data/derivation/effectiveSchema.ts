@@ -137,12 +137,18 @@ function labelOf(from: RegisteredSchema, column: FeatureColumn): DatasetSchema["
 		case "yes-no":
 			return { kind: "class", column: name, classes: ["no", "yes"] };
 		case "category":
+			if (column.hashed)
+				throw invalidDerivation(
+					"label",
+					`${name} is hashed, so its classes have no names. Derive the label, such as ${name} = 'value'.`,
+				);
 			if (column.values.length < 2) throw invalidDerivation("label", `${name} needs at least two values.`);
 			return { kind: "class", column: name, classes: column.values };
 		case "date":
+		case "timestamp":
 			throw invalidDerivation(
 				"label",
-				`${name} is a date. Derive a number from it, such as a count of days.`,
+				`${name} is a ${column.kind}. Derive a number from it, such as a count of days.`,
 			);
 		default:
 			throw invalidDerivation("label", `${name} holds text or images. Choose another column.`);

@@ -72,6 +72,20 @@ export function datePart(steps: StepList, part: DatePart, date: Term): Term {
 	return part === "year" ? steps.quotient(months, 12) : steps.sum(steps.apply("remainder", months, 12), 1);
 }
 
+/** Returns the day of the week as DuckDB's `weekday` does: 0 is Sunday. */
+export function weekdayOf(steps: StepList, date: Term): Term {
+	const days = steps.sum(date, 4);
+	return steps.apply("subtract", days, steps.apply("multiply", steps.quotient(days, 7), 7));
+}
+
+/** Returns the hour in a timestamp's code (features/timestamps.ts). */
+export function hourOf(steps: StepList, code: Term, day: Term): Term {
+	return steps.apply(
+		"floor",
+		steps.sum(steps.apply("multiply", steps.apply("subtract", code, day), 24), 0.5),
+	);
+}
+
 /** Counts the boundaries of days, months or years from `start` to `end`, as DuckDB's `date_diff` does. */
 export function boundariesBetween(steps: StepList, part: DatePart, start: Term, end: Term): Term {
 	const count = (date: Term): Term => {

@@ -4,6 +4,7 @@
  */
 import { nearest } from "../../yaml/nearest.ts";
 import { categoryIndex } from "../features/categories.ts";
+import { categoryLookup } from "../features/cellCodes.ts";
 import { shortList } from "../shortList.ts";
 import type { CategoryType } from "./expression.ts";
 import { invalid } from "./limits.ts";
@@ -16,7 +17,10 @@ export type Category = Operand & { readonly type: CategoryType };
 const UNLISTED = -1;
 
 /** Lookups in a type's lists, built once for all the comparisons with it. */
-const lookups = new WeakMap<CategoryType, { indexOf: (text: string) => number; ambiguous: Set<string> }>();
+const lookups = new WeakMap<
+	CategoryType,
+	{ indexOf: (text: string) => number | undefined; ambiguous: Set<string> }
+>();
 
 export function isCategory(operand: Operand): operand is Category {
 	return operand.type.kind === "category";
@@ -33,10 +37,10 @@ export function literalText({ node }: Operand): string | undefined {
  */
 function listedCode({ type, node }: Category, text: string, position: number): number {
 	if (!lookups.has(type))
-		lookups.set(type, { indexOf: categoryIndex(type.values), ambiguous: new Set(type.ambiguous) });
+		lookups.set(type, { indexOf: categoryLookup(type), ambiguous: new Set(type.ambiguous) });
 	const { indexOf, ambiguous } = lookups.get(type)!;
 	const code = indexOf(text);
-	if (code === UNLISTED)
+	if (code === undefined)
 		throw invalid(
 			position,
 			`${quotedText(text)} is not in the list of ${excerpt(node)}. ${choices(text, type)}`,
@@ -50,6 +54,7 @@ function listedCode({ type, node }: Category, text: string, position: number): n
 }
 
 function choices(text: string, { values }: CategoryType): string {
+	if (values.length === 0) return "The column lists no value, so it can only be tested with `is null`.";
 	// Edit distance is quadratic, and a peer chooses the text.
 	const meant = text.length > 64 ? undefined : nearest(text, values);
 	if (meant !== undefined) return `Did you mean ${quotedText(meant)}?`;
@@ -87,6 +92,12 @@ export function mergedCategories(
 	steps: StepList,
 	branches: readonly Operand[],
 ): { type: Typed["type"]; terms: Term[] } {
+	const hashed = branches.filter(isCategory).find(({ type }) => type.hashed);
+	if (hashed !== undefined)
+		throw invalid(
+			hashed.node.position,
+			`${excerpt(hashed.node)} is hashed, so its values cannot be mixed with texts. Compare it with \`=\` or \`in\`.`,
+		);
 	const types = [...new Set(branches.filter(isCategory).map(({ type }) => type))];
 	for (const type of types) steps.countListed(type.values.length);
 	const open = types.filter((type) => !type.complete);

@@ -1,8 +1,8 @@
 /** Parses and type-checks an expression. Only its text and the public schema decide whether it is accepted. */
 import { nearest } from "../../yaml/nearest.ts";
 import { shortList } from "../shortList.ts";
-import { literalDay, validDate } from "./calendar.ts";
-import type { Expression, ValueType } from "./expression.ts";
+import { hourOf, literalDay, validDate } from "./calendar.ts";
+import type { ColumnType, Expression, ValueType } from "./expression.ts";
 import { functionOf } from "./functions.ts";
 import { checkLength, invalid, ListedValues } from "./limits.ts";
 import { type Operand, type Typed, termAs, typed } from "./operands.ts";
@@ -13,7 +13,7 @@ import { CHOICES_SHOWN, canonicalText, caseParts, quotedName, type Syntax } from
 
 interface Scope {
 	readonly steps: StepList;
-	readonly columns: ReadonlyMap<string, ValueType>;
+	readonly columns: ReadonlyMap<string, ColumnType>;
 }
 
 type Binary = (steps: StepList, a: Operand, b: Operand) => Typed;
@@ -42,7 +42,7 @@ const BINARY: ReadonlyMap<string, Binary> = new Map<string, Binary>([
  */
 export function checkExpression(
 	written: string,
-	columns: ReadonlyMap<string, ValueType>,
+	columns: ReadonlyMap<string, ColumnType>,
 	listed = new ListedValues(),
 ): Expression {
 	const tree = parse(written);
@@ -62,8 +62,14 @@ export function checkExpression(
 /** Drops the other keys of a schema's column, such as its name and bounds. */
 function bareType(type: ValueType): ValueType {
 	if (type.kind !== "category") return { kind: type.kind };
-	const { kind, values, complete, ambiguous } = type;
-	return { kind, values, ...(complete && { complete }), ...(ambiguous && { ambiguous }) };
+	const { kind, values, hashed, complete, ambiguous } = type;
+	return {
+		kind,
+		values,
+		...(hashed && { hashed }),
+		...(complete && { complete }),
+		...(ambiguous && { ambiguous }),
+	};
 }
 
 function operandOf(node: Syntax, scope: Scope): Operand {
@@ -92,12 +98,13 @@ function typedOf(node: Syntax, scope: Scope): Typed {
 		case "binary": {
 			const [a, b] = operands();
 			refuseNullEquality(node, a, b);
+			if (node.operator !== "-") refuseTimestampPair([a, b]);
 			return BINARY.get(node.operator)!(steps, a, b);
 		}
 		case "in":
 		case "between":
 		case "is": {
-			const holds = predicate(steps, node, ...operands());
+			const holds = predicate(steps, node, ...refuseTimestampPair(operands()));
 			return typed("yes-no", node.negated ? steps.not(holds) : holds);
 		}
 		case "case":
@@ -117,7 +124,12 @@ function column({ value: name, position }: Syntax<"column">, { steps, columns }:
 			`there is no column ${quotedName(name)}. ${columnAdvice(name, [...columns.keys()])}`,
 		);
 	const codes = steps.column(name);
-	return { type, term: type.kind === "date" ? validDate(steps, steps.apply("floor", codes)) : codes };
+	if (type.kind === "category" && type.codes)
+		return { type, term: steps.apply("if", steps.apply("less", codes, 0), -1, codes) };
+	if (type.kind !== "date" && type.kind !== "timestamp") return { type, term: codes };
+
+	const day = validDate(steps, steps.apply("floor", codes));
+	return { ...typed("date", day), ...(type.kind === "timestamp" && { hour: hourOf(steps, codes, day) }) };
 }
 
 function columnAdvice(name: string, names: readonly string[]): string {
@@ -127,6 +139,16 @@ function columnAdvice(name: string, names: readonly string[]): string {
 	const meant = name.length > 64 ? undefined : nearest(name, names);
 	if (meant !== undefined) return `Did you mean ${quotedName(meant)}?`;
 	return `Use one of ${shortList(names.map(quotedName), CHOICES_SHOWN)}, and put texts in 'single quotes'.`;
+}
+
+/** Codes hold no minutes, and to compare only the days of two timestamps would go unnoticed. */
+function refuseTimestampPair<Operands extends readonly Operand[]>(operands: Operands): Operands {
+	const [, second] = operands.filter(({ hour }) => hour !== undefined);
+	if (second === undefined) return operands;
+	throw invalid(
+		second.node.position,
+		"two timestamps cannot be compared. Compare their days with cast(x as date), or their hours with hour(x).",
+	);
 }
 
 /** SQL accepts `x = null`, which no row satisfies. With noise, the empty cohort would cost budget and go unnoticed. */

@@ -5,6 +5,10 @@ import type { YesNoColumn } from "../features/featureColumns.ts";
 export interface CategoryType {
 	readonly kind: "category";
 	readonly values: readonly string[];
+	/** Present if `values` name buckets, and a text matches by its bucket. */
+	readonly hashed?: true | undefined;
+	/** Present if the codes of unlisted values go below -1, to tell their buckets. */
+	readonly codes?: true | undefined;
 	/** Present if no value is ever unlisted, as with bins. */
 	readonly complete?: true;
 	/** Entries that an unlisted value may spell, because its own column does not list them. */
@@ -14,8 +18,11 @@ export interface CategoryType {
 /** The type of a condition. A column may have its own words for yes and no. */
 type YesNoType = Pick<YesNoColumn, "kind" | "yes" | "no">;
 
-/** The type of a column or a result. A feature column of a schema is one. */
+/** The type of a result. */
 export type ValueType = { readonly kind: "number" | "date" } | YesNoType | CategoryType;
+
+/** The type of a column. A feature column of a schema is one. A timestamp is a date, except in `hour`. */
+export type ColumnType = ValueType | { readonly kind: "timestamp" };
 
 export type Operator =
 	| "add"

@@ -1,9 +1,16 @@
 /** The functions of the language. */
 import { nearest } from "../../yaml/nearest.ts";
-import { boundariesBetween, completedBetween, DATE_PARTS, type DatePart, datePart } from "./calendar.ts";
+import {
+	boundariesBetween,
+	completedBetween,
+	DATE_PARTS,
+	type DatePart,
+	datePart,
+	weekdayOf,
+} from "./calendar.ts";
 import type { Operator } from "./expression.ts";
 import { invalid, MAX_LIST_ITEMS } from "./limits.ts";
-import { literalNumber, type Operand, type Typed, termAs, typed } from "./operands.ts";
+import { excerpt, literalNumber, type Operand, type Typed, termAs, typed } from "./operands.ts";
 import { applied, equal, ordered, unified } from "./operations.ts";
 import type { StepList, Term } from "./stepList.ts";
 import type { Syntax } from "./syntax.ts";
@@ -74,6 +81,8 @@ const FUNCTIONS: ReadonlyMap<string, Definition> = new Map<string, Definition>([
 	["if", { usage: "condition, a, b", counts: [3, 3], build: either }],
 	["nullif", { usage: "a, b", counts: [2, 2], build: nullif }],
 	...DATE_PARTS.map((part) => [part, unary("date", (steps, date) => datePart(steps, part, date))] as const),
+	["weekday", unary("date", weekdayOf)],
+	["hour", { usage: "timestamp", counts: [1, 1], build: (_, timestamp) => hour(timestamp) }],
 	["date_part", { usage: "'year', date", counts: [2, 2], build: namedPart }],
 	["date_diff", difference(boundariesBetween)],
 	["datediff", difference(boundariesBetween)],
@@ -89,6 +98,7 @@ const COUNTERPARTS = new Map([
 	["max", "greatest"],
 	["nvl", "coalesce"],
 	["cut", "bin"],
+	["dayofweek", "weekday"],
 ]);
 
 /**
@@ -117,7 +127,15 @@ function partOf({ node }: Operand): DatePart {
 	return part;
 }
 
+function hour({ hour, node }: Operand): Typed {
+	if (hour !== undefined) return typed("number", hour);
+	throw invalid(node.position, `${excerpt(node)} has no time of day. Name a column of kind timestamp.`);
+}
+
 function namedPart(steps: StepList, part: Operand, date: Operand): Typed {
+	const unit = part.node.kind === "text" ? part.node.value.toLowerCase() : "";
+	if (unit === "hour") return hour(date);
+	if (unit === "weekday") return typed("number", weekdayOf(steps, termAs(steps, date, "date")));
 	return typed("number", datePart(steps, partOf(part), termAs(steps, date, "date")));
 }
 

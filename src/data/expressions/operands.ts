@@ -12,6 +12,8 @@ export interface Typed {
 	readonly term: Term;
 	/** The literal `null` fits every type. */
 	readonly type: ValueType | { readonly kind: "null" };
+	/** Present for a timestamp column, whose `term` is its day. */
+	readonly hour?: Term;
 }
 
 export interface Operand extends Typed {
@@ -76,7 +78,8 @@ export function termAs(steps: StepList, operand: Operand, kind: PlainKind): Term
 /** Returns the number that a category spells, or undefined unless all its values are numbers. Unlisted is null. */
 export function categoryAsNumber(steps: StepList, term: Term, { values }: CategoryType): Term | undefined {
 	const numbers = values.map((value) => numberIn(value));
-	if (!numbers.every((number): number is number => Number.isFinite(number))) return undefined;
+	if (numbers.length === 0 || !numbers.every((number): number is number => Number.isFinite(number)))
+		return undefined;
 	// Adding 0 turns -0, which JSON cannot hold, into 0.
 	return steps.lookup(term, [null, ...numbers.map((number) => number + 0)]);
 }

@@ -7,7 +7,7 @@ const DECIMAL = /^([+-]?)(\d*)[.,](\d+)$/;
 const THOUSANDS = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/;
 
 /** A decimal with a point and without trailing zeros: `4.0` is `4`, `250,10` is `250.1`. Leading zeros stay. */
-function shortestDecimal(text: string): string {
+export function shortestDecimal(text: string): string {
 	const parts = DECIMAL.exec(text);
 	if (parts === null) return text;
 	const [, sign, whole, fraction = ""] = parts;

@@ -3,6 +3,7 @@
  * The rules are documented in docs/reference/data-formats.md.
  */
 
+import { bucketOfText, unlistedCode } from "./buckets.ts";
 import { listLookup } from "./categories.ts";
 import type { ColumnFormat } from "./columnFormat.ts";
 import { dateParts, dayWithin } from "./dateTexts.ts";
@@ -10,6 +11,7 @@ import { isEmbedded } from "./embeddedColumns.ts";
 import { dayBounds, type FeatureColumn, isLenient, wordsOf } from "./featureColumns.ts";
 import { numberIn } from "./numberTexts.ts";
 import { normalText } from "./text.ts";
+import { timestampIn } from "./timestamps.ts";
 
 /** Parses a cell. Returns NaN for a missing value, and infinity for text that is invalid in its column. */
 export type CellCode = (text: string) => number;
@@ -58,8 +60,8 @@ export function isMissingWord(text: string): boolean {
 
 /**
  * Builds the reader of a column's cells. A cell is tried, in order, as a missing-value code, a value of the
- * column, and a common word for a missing value. Any other cell becomes -1 in a category column. In other
- * columns it becomes infinity, or missing if the schema says so.
+ * column, and a common word for a missing value. Any other cell becomes -1 in a category column, or with
+ * `codes` the `unlistedCode` of its bucket. In other columns it becomes infinity, or missing if the schema says so.
  * @param format the file's format. The column's own `decimal` and `dateFormat` are ignored, because a job's
  *   schema must not decide how this node reads its records.
  * @param readValue overrides how values are parsed
@@ -80,13 +82,16 @@ export function codeOf(
 			return column.cellCode?.(column.kind === "text" ? text : cell) ?? 0;
 		};
 	const unreadable = isLenient(column) ? Number.NaN : Number.POSITIVE_INFINITY;
-	const outside = column.kind === "category" ? -1 : unreadable;
+	const outside = (text: string) => {
+		if (column.kind !== "category") return unreadable;
+		return column.codes ? unlistedCode(bucketOfText(text)) : -1;
+	};
 	return (cell) => {
 		const text = normalText(cell);
 		if (text === "") return Number.NaN;
 		const value = readValue(text);
 		if (isCode(text, value)) return Number.NaN;
-		return value ?? column.otherCode ?? (isMissingWord(text) ? Number.NaN : outside);
+		return value ?? column.otherCode ?? (isMissingWord(text) ? Number.NaN : outside(text));
 	};
 }
 
@@ -97,11 +102,12 @@ export function missingCodesOf(column: FeatureColumn, format: ColumnFormat = {})
 
 /**
  * Returns the parsed values of the missing-value codes that have one. Codes are written with a decimal point
- * and as ISO dates.
+ * and as ISO dates. In a timestamp column, a code stands for its whole day.
  */
 export function missingCodeValues(column: FeatureColumn, format?: ColumnFormat): ReadonlySet<number> {
 	const read = valueReader(column, {});
-	return new Set(missingCodesOf(column, format).flatMap((code) => read(code) ?? []));
+	const values = missingCodesOf(column, format).flatMap((code) => read(code) ?? []);
+	return new Set(column.kind === "timestamp" ? values.map(Math.floor) : values);
 }
 
 /** Builds the test for missing-value codes. They match as categories do, and numbers and dates also by their value. */
@@ -120,8 +126,9 @@ export function missingCodeTest(
 	if (column.kind === "category" || column.kind === "yes-no") return (text) => lookup(text) === 1;
 	const values = missingCodeValues(column, format);
 	// Text that parses is compared by value: 9,000 may be nine thousand, which is not the code 9.
+	const compared = column.kind === "timestamp" ? Math.floor : (value: number) => value;
 	return (text, value) =>
-		value === undefined ? lookup(text) !== undefined : values.has(value) || codes.includes(text);
+		value === undefined ? lookup(text) !== undefined : values.has(compared(value)) || codes.includes(text);
 }
 
 /** Builds the reader of a column's values, without regard to missing ones. */
@@ -136,9 +143,25 @@ export function valueReader(column: FeatureColumn, { decimal, dateFormat }: Colu
 				return parts && dayWithin(parts, bounds);
 			};
 		}
+		case "timestamp": {
+			const bounds = dayBounds(column);
+			return (text) => timestampIn(text, dateFormat, bounds);
+		}
+		case "category":
+			return categoryLookup(column);
 		default:
 			return listLookup(listOf(column));
 	}
+}
+
+/** Builds the lookup of a text's index in a category's list: by its spelling, or with `hashed` by its bucket. */
+export function categoryLookup(column: {
+	readonly values: readonly string[];
+	readonly hashed?: true | undefined;
+}): ValueReader {
+	if (!column.hashed) return listLookup(column.values.map((value, index) => [value, index]));
+	const indices = new Map(column.values.map((name, index) => [bucketOfText(name), index]));
+	return (text) => indices.get(bucketOfText(text));
 }
 
 /** The listed texts of a column with their codes; none for numbers and dates. */

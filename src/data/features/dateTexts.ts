@@ -51,6 +51,14 @@ export function dateParts(written: string, order?: DateOrder): DateParts | undef
 	return digits === undefined ? withMonthName(text, order) : ofEightDigits(digits, order);
 }
 
+/** Returns what follows the date in a text that {@link dateParts} accepts. */
+export function textAfterDate(written: string): string {
+	const text = halfWidth(written);
+	const date =
+		NUMERIC.exec(text) ?? EIGHT_DIGITS.exec(text) ?? MONTH_BETWEEN.exec(text) ?? MONTH_FIRST.exec(text);
+	return text.slice(date?.[0].length);
+}
+
 function ofEightDigits(digits: string, order: DateOrder | undefined): DateParts | undefined {
 	const [front, back] = [digits.slice(0, 4), digits.slice(4)];
 	if (LIKELY_YEAR.test(back)) return inOrder(front.slice(0, 2), front.slice(2), back, order);

@@ -6,9 +6,11 @@
  * order determines the order of the model inputs.
  */
 import { z } from "zod";
+import { isBucketName } from "./buckets.ts";
 import { dateFormatSchema, decimalSchema, missingValuesSchema } from "./columnFormat.ts";
 import { cannotEmbed, type EmbeddedColumn, imageColumn, isEmbedded, textColumn } from "./embeddedColumns.ts";
 import { normalizedText } from "./text.ts";
+import { CYCLES } from "./timestamps.ts";
 
 /** In JSON, lower bound first. */
 export const boundsSchema = z
@@ -40,6 +42,13 @@ const unreadable = z
 		"Treat cells that are not of the column's kind as missing instead of rejecting them. The column may then have one cell in another format for every ten in its own.",
 	);
 
+const codes = z
+	.literal(true)
+	.optional()
+	.describe(
+		"The column holds codes, such as diagnoses or postcodes. Twelve more model inputs spell each code's bucket among 4,096, so a model can learn from codes that no list names.",
+	);
+
 const numberColumn = z.strictObject({
 	kind: z.literal("number").describe("A numeric column."),
 	bounds: boundsSchema.describe(
@@ -51,6 +60,11 @@ const numberColumn = z.strictObject({
 		.max(64)
 		.optional()
 		.describe("Unit, such as kg or years. Durations in a file are converted to it."),
+	spacing: z
+		.literal("logarithmic")
+		.optional()
+		.describe("Models take a signed logarithm of the value, so that very wide bounds lose nothing."),
+	codes,
 	decimal: decimalSchema.optional(),
 	missing: z.number().optional().describe(MISSING),
 	missingValues,
@@ -60,10 +74,14 @@ const categoryColumn = z.strictObject({
 	kind: z.literal("category").describe("A categorical column, one-hot encoded."),
 	values: z
 		.array(normalizedText)
-		.min(1)
 		.describe(
-			"Public list of categories, each with its own model input. All other values, including missing ones, share one more input.",
+			"Public list of categories, each with its own model input. All other values, including missing ones, share one more input. It may be empty with `codes`.",
 		),
+	hashed: z
+		.literal(true)
+		.optional()
+		.describe("The values are names of buckets, such as #0123, and a cell matches by its bucket."),
+	codes,
 	missingValues,
 });
 const yesNoColumn = z.strictObject({
@@ -100,6 +118,16 @@ const dateColumn = z.strictObject({
 	missingValues,
 	unreadable,
 });
+const timestampColumn = dateColumn.extend({
+	kind: z.literal("timestamp").describe("A date with a time of day, read as the wall clock that is written."),
+	parts: z
+		.array(z.enum(CYCLES))
+		.max(CYCLES.length)
+		.optional()
+		.describe(
+			"The cycles that models see beside the date, each one-hot encoded. The default is [hour, weekday, month].",
+		),
+});
 
 const named = { name: normalizedText.describe("Name of the column in the file.") };
 const namedColumn = z.discriminatedUnion("kind", [
@@ -107,6 +135,7 @@ const namedColumn = z.discriminatedUnion("kind", [
 	categoryColumn.extend(named),
 	yesNoColumn.extend(named),
 	dateColumn.extend(named),
+	timestampColumn.extend(named),
 	textColumn.extend(named),
 	imageColumn.extend(named),
 ]);
@@ -115,6 +144,20 @@ export type FeatureColumn = z.infer<typeof namedColumn>;
 /** A column whose code is its value, unlike that of a text or an image. */
 export type PlainColumn = Exclude<FeatureColumn, { kind: "text" | "image" }>;
 export type YesNoColumn = Extract<FeatureColumn, { kind: "yes-no" }>;
+export type CategoryColumn = Extract<FeatureColumn, { kind: "category" }>;
+/** A column whose bounds are dates, and whose code counts days. */
+export type DatedColumn = Extract<FeatureColumn, { kind: "date" | "timestamp" }>;
+
+export function isDated(column: FeatureColumn | undefined): column is DatedColumn {
+	return column?.kind === "date" || column?.kind === "timestamp";
+}
+
+const RICH_KEYS = ["codes", "hashed", "spacing"];
+
+/** Whether a column is a timestamp, or has `codes`, `hashed` or `spacing`. Older nodes cannot read such a schema. */
+export function isRich(column: FeatureColumn): boolean {
+	return column.kind === "timestamp" || RICH_KEYS.some((key) => Reflect.get(column, key) !== undefined);
+}
 
 const scale = z
 	.enum(["symmetric", "unit", "none"])
@@ -133,6 +176,7 @@ const namedFeatures = z.strictObject({
 					categoryColumn,
 					yesNoColumn,
 					dateColumn,
+					timestampColumn,
 					textColumn,
 					imageColumn,
 				]),
@@ -159,14 +203,20 @@ const namedFeatures = z.strictObject({
 function contradictionIn(column: FeatureColumn): string | undefined {
 	if (isLenient(column) && !("missing" in column))
 		return "`unreadable: missing` needs a value under `missing`";
+	if (column.kind === "timestamp" && new Set(column.parts).size < (column.parts?.length ?? 0))
+		return "a part is listed twice";
 	switch (column.kind) {
 		case "number":
-		case "date": {
+		case "date":
+		case "timestamp": {
 			const [least, largest] = column.bounds;
 			const { missing = least } = column;
 			return missing < least || missing > largest ? "`missing` must be within the bounds" : undefined;
 		}
 		case "category":
+			if (column.values.length === 0 && !column.codes) return "list at least one value, or set `codes: true`";
+			if (column.hashed && !column.values.every(isBucketName))
+				return 'with `hashed`, each value must name a bucket, from "#0000" to "#4095"';
 			return new Set(column.values).size < column.values.length ? "a value is listed twice" : undefined;
 		case "yes-no": {
 			const { yes, no } = wordsOf(column);

@@ -3,9 +3,12 @@
  * computation.
  * A source yields one float64 code per column: the value in the file's unit for a number, days since
  * 1970-01-01 for a date, 0 or 1 for no or yes, and the index in the public list for a category (-1 if
- * unlisted). The code of a text or an image only identifies its embedding. NaN denotes a missing value.
+ * unlisted). A timestamp adds its hour to the day as a fraction (timestamps.ts). With `codes`, an unlisted category is
+ * below -1 and tells its bucket (buckets.ts). The code of a text or an image only identifies its embedding. NaN denotes a
+ * missing value.
  */
 import type { Floats } from "../dataset.ts";
+import { BUCKET_BITS, bucketOfNumber, bucketOfText, bucketOfUnlisted } from "./buckets.ts";
 import { type Embeddings, isEmbedded } from "./embeddedColumns.ts";
 import {
 	type Bounds,
@@ -13,17 +16,45 @@ import {
 	dayOf,
 	type FeatureColumn,
 	type Features,
+	isDated,
 	type PlainColumn,
 } from "./featureColumns.ts";
+import { signedLog } from "./logarithm.ts";
+import { CYCLE_PLACES, type CycleName, cyclesOf, placeInCycle } from "./timestamps.ts";
+
+/** A one-hot block for a part of a timestamp, all 0 if the cell is missing. */
+export interface Cycle {
+	readonly name: CycleName;
+	/** The offset among the model inputs. */
+	readonly first: number;
+	readonly size: number;
+}
+
+/** Inputs that follow a column's own. */
+interface ExtraInputs {
+	/** Present for a timestamp. */
+	readonly cycles?: readonly Cycle[];
+	/** With `codes`, the offset of the bucket's bits, lowest first. Each is -1 or 1, and all are 0 without a bucket. */
+	readonly firstBit?: number;
+}
+
+export interface ScaledInputs extends ExtraInputs {
+	readonly kind: "scaled";
+	readonly first: number;
+	/** Like `fill`, in the units of {@link positionOf}. */
+	readonly bounds: Bounds;
+	readonly fill?: number;
+	readonly isLogarithmic?: true;
+}
 
 /**
  * The inputs of one column: a scaled value with an optional missing indicator, a one-hot encoding, or an embedding.
  * An embedding has an L2 norm of 1 whatever the scale, and is all zeros for a missing cell.
  */
 export type ColumnInputs =
-	| { readonly kind: "scaled"; readonly first: number; readonly bounds: Bounds; readonly fill?: number }
-	| { readonly kind: "oneHot"; readonly first: number; readonly values: number }
-	| { readonly kind: "vector"; readonly first: number; readonly width: number };
+	| ScaledInputs
+	| (ExtraInputs & { readonly kind: "oneHot"; readonly first: number; readonly values: number })
+	| (ExtraInputs & { readonly kind: "vector"; readonly first: number; readonly width: number });
 
 export class FeatureEncoder {
 	/** The columns in schema order. */
@@ -36,6 +67,8 @@ export class FeatureEncoder {
 	readonly width: number;
 	readonly scale: Features["scale"];
 	readonly #embeddings: Embeddings | undefined;
+	/** For each category with `codes`, the buckets of its listed values. */
+	readonly #listedBuckets: readonly (readonly number[] | undefined)[];
 
 	/** @param embeddings needed to write texts and images */
 	constructor(features: Features, embeddings?: Embeddings) {
@@ -46,16 +79,14 @@ export class FeatureEncoder {
 		this.layout = this.columns.map((column) => {
 			const first = inputs.length;
 			inputs.push(...inputNames(column));
-			if (column.kind === "category") return { kind: "oneHot", first, values: column.values.length };
+			const bits = hasCodes(column) && { firstBit: inputs.length - BUCKET_BITS };
+			if (column.kind === "category") return { kind: "oneHot", first, values: column.values.length, ...bits };
 			if (isEmbedded(column)) return { kind: "vector", first, width: column.width };
-			const fill = fillOf(column);
-			return {
-				kind: "scaled",
-				first,
-				bounds: numericBounds(column),
-				...(fill === undefined ? {} : { fill }),
-			};
+			return { ...scaledInputs(column, first), ...bits };
 		});
+		this.#listedBuckets = this.columns.map((column) =>
+			column.kind === "category" && column.codes ? column.values.map(bucketOfText) : undefined,
+		);
 		this.inputs = inputs;
 		this.width = inputs.length;
 	}
@@ -69,6 +100,9 @@ export class FeatureEncoder {
 	write(column: number, code: number, into: Floats, offset = 0): boolean {
 		const part = this.layout[column]!;
 		const at = offset + part.first;
+		if (part.firstBit !== undefined) writeBits(this.#bucketOf(column, code), into, offset + part.firstBit);
+		if (part.cycles !== undefined) writeCycles(part.cycles, code, into, offset);
+
 		if (part.kind === "oneHot") {
 			into.fill(0, at, at + part.values + 1);
 			into[code >= 0 && code < part.values ? at + code : at + part.values] = 1;
@@ -81,7 +115,7 @@ export class FeatureEncoder {
 		}
 		const { bounds, fill } = part;
 		if (Number.isFinite(code)) {
-			into[at] = scaled(code, bounds, this.scale);
+			into[at] = scaled(positionOf(part, code), bounds, this.scale);
 			if (fill !== undefined) into[at + 1] = 0;
 			return true;
 		}
@@ -91,10 +125,60 @@ export class FeatureEncoder {
 		return true;
 	}
 
+	#bucketOf(column: number, code: number): number | undefined {
+		const listed = this.#listedBuckets[column];
+		if (listed === undefined) return bucketOfNumber(code);
+		return code >= 0 ? listed[code] : bucketOfUnlisted(code);
+	}
+
 	#embeddingOf(column: string, code: number): Float32Array {
 		if (this.#embeddings === undefined) throw new RangeError(`Column "${column}" has no embeddings.`);
 		return this.#embeddings(column, code);
 	}
+}
+
+/** Returns what is clamped and scaled: a timestamp's day, a logarithmic number's signed logarithm, or else the code. */
+export function positionOf({ cycles, isLogarithmic }: ScaledInputs, code: number): number {
+	if (cycles !== undefined) return Math.floor(code);
+	return isLogarithmic ? signedLog(code) : code;
+}
+
+function writeBits(bucket: number | undefined, into: Floats, at: number): void {
+	for (let bit = 0; bit < BUCKET_BITS; bit++)
+		into[at + bit] = bucket === undefined ? 0 : 2 * ((bucket >> bit) & 1) - 1;
+}
+
+function writeCycles(cycles: readonly Cycle[], code: number, into: Floats, offset: number): void {
+	for (const { name, first, size } of cycles) {
+		into.fill(0, offset + first, offset + first + size);
+		if (Number.isFinite(code)) into[offset + first + placeInCycle(name, code)] = 1;
+	}
+}
+
+function hasCodes(column: FeatureColumn): boolean {
+	return "codes" in column && column.codes === true;
+}
+
+function scaledInputs(column: Exclude<PlainColumn, { kind: "category" }>, first: number): ScaledInputs {
+	const isLogarithmic = column.kind === "number" && column.spacing === "logarithmic";
+	const placed = (value: number) => (isLogarithmic ? signedLog(value) : value);
+	const [[least, largest], fill] = [numericBounds(column), fillOf(column)];
+	const part: ScaledInputs = {
+		kind: "scaled",
+		first,
+		bounds: [placed(least), placed(largest)],
+		...(fill !== undefined && { fill: placed(fill) }),
+		...(isLogarithmic && { isLogarithmic }),
+	};
+	if (column.kind !== "timestamp") return part;
+
+	let next = first + (fill === undefined ? 1 : 2);
+	const cycles = cyclesOf(column).map((name) => {
+		const size = CYCLE_PLACES[name].length;
+		next += size;
+		return { name, first: next - size, size };
+	});
+	return { ...part, cycles };
 }
 
 /** Returns the number of model inputs for these features. */
@@ -103,6 +187,16 @@ export function inputCount({ features }: { readonly features: Features }): numbe
 }
 
 function inputNames(column: FeatureColumn): string[] {
+	const { name } = column;
+	const cycles = column.kind === "timestamp" ? cyclesOf(column) : [];
+	return [
+		...ownInputNames(column),
+		...cycles.flatMap((cycle) => CYCLE_PLACES[cycle].map((place) => `${name}: ${cycle} = ${place}`)),
+		...Array.from({ length: hasCodes(column) ? BUCKET_BITS : 0 }, (_, bit) => `${name}: bit ${bit}`),
+	];
+}
+
+function ownInputNames(column: FeatureColumn): string[] {
 	const { name } = column;
 	if (column.kind === "category")
 		return [...column.values.map((value) => `${name} = ${value}`), `${name}: other`];
@@ -122,6 +216,7 @@ function numericBounds(column: Exclude<PlainColumn, { kind: "category" }>): Boun
 		case "yes-no":
 			return [0, 1];
 		case "date":
+		case "timestamp":
 			return [dayOf(column.bounds[0]), dayOf(column.bounds[1])];
 	}
 }
@@ -129,7 +224,7 @@ function numericBounds(column: Exclude<PlainColumn, { kind: "category" }>): Boun
 function fillOf(column: Exclude<PlainColumn, { kind: "category" }>): number | undefined {
 	const { missing } = column;
 	if (typeof missing !== "string") return missing;
-	return column.kind === "date" ? dayOf(missing) : missing === "yes" ? 1 : 0;
+	return isDated(column) ? dayOf(missing) : missing === "yes" ? 1 : 0;
 }
 
 /**

@@ -20,6 +20,7 @@ export function unfitBins(kind: string | undefined, bins: Bins): string | undefi
 	if (bins === "never") return undefined;
 	if (kind === "number")
 		return typeof bins === "number" ? undefined : "must be the width of a bin, or `never`";
-	if (kind === "date") return typeof bins === "number" ? "must be `month`, `year` or `never`" : undefined;
+	if (kind === "date" || kind === "timestamp")
+		return typeof bins === "number" ? "must be `month`, `year` or `never`" : undefined;
 	return "must be `never`, because only numbers and dates have bins";
 }

@@ -3,7 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { SourceTexts } from "../columns.ts";
 import type { ColumnFormat, DecidedFormats, StatedFormats } from "../features/columnFormat.ts";
 import { DATE_ORDERS } from "../features/dateTexts.ts";
-import { isLenient } from "../features/featureColumns.ts";
+import { isDated, isLenient } from "../features/featureColumns.ts";
 import { DECIMAL_MARKS, type DecimalMark } from "../features/numberTexts.ts";
 import { caseless } from "../features/text.ts";
 import { type FileAlone, FilesAlone } from "./filesAlone.ts";
@@ -176,14 +176,12 @@ class Inquiry {
 			return { column, key, evidence, stated, ...inheritance, isLenient: as === undefined || isLenient(as) };
 		};
 		// Typed numbers can be dates of eight digits.
-		const hasDates = as?.kind === "date" ? holds !== "dates" : as === undefined && holds === "texts";
+		const hasDates = isDated(as) ? holds !== "dates" : as === undefined && holds === "texts";
 		return [
 			...(mayHold(as, "number") && holds === "texts"
 				? [question("decimal", new NumberEvidence(as, format))]
 				: []),
-			...(hasDates
-				? [question("dateFormat", new DateEvidence(as?.kind === "date" ? as : undefined, format))]
-				: []),
+			...(hasDates ? [question("dateFormat", new DateEvidence(isDated(as) ? as : undefined, format))] : []),
 		];
 	}
 

@@ -8,9 +8,10 @@ import {
 } from "../features/cellCodes.ts";
 import type { ColumnFormat } from "../features/columnFormat.ts";
 import { DATE_ORDERS, type DateParts, dateParts, dayWithin } from "../features/dateTexts.ts";
-import { dayBounds, type FeatureColumn } from "../features/featureColumns.ts";
+import { type DatedColumn, dayBounds, type FeatureColumn } from "../features/featureColumns.ts";
 import { DECIMAL_MARKS, numberIn } from "../features/numberTexts.ts";
 import { halfWidth, normalText } from "../features/text.ts";
+import { withoutTimeComma } from "../features/timestamps.ts";
 import { RecordTally, type Tallied } from "../recordTally.ts";
 import { ANY_FRACTION, ANY_WHOLE } from "./standIns.ts";
 
@@ -231,22 +232,24 @@ export class DateEvidence extends FormatEvidence {
 	 */
 	readonly withoutCentury = DATE_ORDERS.map(() => new RecordTally());
 	readonly #bounds: readonly [number, number] | undefined;
+	readonly #isTimestamp: boolean;
 	readonly #isCode: ReturnType<typeof missingCodeTest>;
 
 	/**
 	 * @param column undefined for a column without a schema, where two-digit years and eight-digit numbers are
 	 *   not read as dates
 	 */
-	constructor(column: Extract<FeatureColumn, { kind: "date" }> | undefined, format: ColumnFormat) {
+	constructor(column: DatedColumn | undefined, format: ColumnFormat) {
 		super(DATE_ORDERS.length);
 		this.#bounds = column && dayBounds(column);
+		this.#isTimestamp = column?.kind === "timestamp";
 		this.#isCode = missingCodeTest(column ?? ANY_DATE, format);
 	}
 
 	protected judge(cell: string): Finding {
 		const written = cell.trim();
 		if (isMissingWord(written) || this.#isCode(written, undefined)) return 0;
-		const text = halfWidth(written);
+		const text = halfWidth(this.#isTimestamp ? withoutTimeComma(written) : written);
 		if (ISO_DATE.test(text)) return PLAIN_VALUE;
 		if (this.#bounds !== undefined || WITH_SEPARATORS.test(text)) return this.#judgeOrdered(text);
 		return text.length >= SHORTEST_DATE && dateParts(text)?.hasCentury ? PLAIN_VALUE : TEXT;

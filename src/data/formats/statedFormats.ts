@@ -124,7 +124,7 @@ export function formatsByColumn(stated: StatedFormats, columns: readonly FormatC
 
 /** Whether a column is of this kind, or has no schema. */
 export function mayHold(column: FeatureColumn | undefined, kind: "number" | "date"): boolean {
-	return column === undefined || column.kind === kind;
+	return column === undefined || column.kind === kind || (kind === "date" && column.kind === "timestamp");
 }
 
 function commonFormat(stated: ColumnFormat, column: FeatureColumn | undefined): ColumnFormat {

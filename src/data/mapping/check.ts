@@ -22,6 +22,7 @@ const KEYS = {
 	image: ["missingValues"],
 	number: ["factor", "offset", "missingValues", "decimal"],
 	date: ["missingValues", "dateFormat"],
+	timestamp: ["missingValues", "dateFormat"],
 	category: ["values", "missingValues"],
 	"yes-no": ["values", "missingValues"],
 } as const;
@@ -102,7 +103,7 @@ function codeProblems(
 		if (normalText(code) === "") return "an empty cell is always a missing value, and cannot be mapped";
 		if (twice.has(code)) return "is listed twice";
 		if (missing.has(index)) return "is also listed under `missingValues`";
-		if (codeOf(values[code]!) !== undefined) return undefined;
+		if (codeOf(values[code]!) !== undefined || (column.kind === "category" && column.codes)) return undefined;
 		return `"${values[code]}" is not among the schema's values: ${targets}. Write the file's code first, then the schema's value`;
 	};
 	return codes.flatMap((code, index) => {

@@ -4,9 +4,10 @@
  */
 
 import { columnsNamed, isPositionalName, statesOrder } from "../columnOrder.ts";
-import { missingCodeValues, type ReadColumn } from "../features/cellCodes.ts";
+import { BUCKETS, bucketName, bucketOfUnlisted } from "../features/buckets.ts";
+import { codeOf, MISSING_WORDS, missingCodeValues, type ReadColumn } from "../features/cellCodes.ts";
 import { isEmbedded } from "../features/embeddedColumns.ts";
-import { type FeatureColumn, isLenient } from "../features/featureColumns.ts";
+import { type CategoryColumn, type FeatureColumn, isDated, isLenient } from "../features/featureColumns.ts";
 import { keyColumnsOf } from "../features/keyColumns.ts";
 import { numberIn } from "../features/numberTexts.ts";
 import { caseless, normalText } from "../features/text.ts";
@@ -101,16 +102,44 @@ export function restated(schema: DatasetSchema, mapping: Mapping) {
 function restatedColumn(column: ReadColumn, entry: ColumnMapping): Restated<ReadColumn> {
 	if (column.kind === "number") return restatedNumber(column, entry);
 	const missingValues = [...unclaimed(column.missingValues ?? [], entry), ...(entry.missingValues ?? [])];
-	if (column.kind === "date")
+	if (isDated(column))
 		return { local: { ...column, missingValues, dateFormat: entry.dateFormat ?? column.dateFormat } };
 	if (isEmbedded(column) || entry.values === undefined) return { local: { ...column, missingValues } };
 	if (column.kind === "yes-no") return { local: { ...column, missingValues, ...localWords(column, entry) } };
+	if (column.hashed || column.codes) return restatedBuckets(column, entry, missingValues);
 	const codes = listCodes(column.values, entry);
 	// A class label with `otherwise` is read like this when a model takes it as an input.
 	const other = column.otherCode === undefined ? {} : { otherCode: codes.length };
 	return {
 		local: { ...column, missingValues, values: codes.map(([text]) => text), ...other },
 		convert: recoder([...codes, [OTHER_CLASS, column.otherCode ?? -1]]),
+	};
+}
+
+/** The file is read with `codes`, so that a cell which the mapping does not translate keeps its bucket. */
+function restatedBuckets(
+	column: CategoryColumn,
+	entry: ColumnMapping,
+	missingValues: string[],
+): Restated<ReadColumn> {
+	const { hashed, ...plain } = column;
+	const read = codeOf({ ...column, missingValues: undefined });
+	// A word such as "none" is a value if its bucket is listed.
+	const listed = hashed ? [...MISSING_WORDS].filter((word) => read(word) >= 0) : column.values;
+	const codes = [
+		...Object.entries(entry.values ?? {}).map(
+			([text, target]): LocalCode => [normalText(text), read(target)],
+		),
+		...unclaimed(listed, entry).map((text): LocalCode => [text, read(text)]),
+	];
+	const ofBuckets = hashed && Array.from({ length: BUCKETS }, (_, bucket) => read(bucketName(bucket)));
+	return {
+		local: { ...plain, missingValues, values: codes.map(([text]) => text), codes: true },
+		convert(code) {
+			const bucket = bucketOfUnlisted(code);
+			if (bucket !== undefined) return ofBuckets?.[bucket] ?? code;
+			return code >= 0 ? codes[code]![1] : code;
+		},
 	};
 }
 

@@ -1,5 +1,5 @@
 import type { ColumnChunk } from "../columns.ts";
-import { columnsOf, dayBounds, type FeatureColumn } from "../features/featureColumns.ts";
+import { columnsOf, dayBounds, type FeatureColumn, isDated } from "../features/featureColumns.ts";
 import type { PersonSummary } from "../persons/personSurvey.ts";
 import { type LineFinder, placeNamer, RecordTally, type Tallied } from "../recordTally.ts";
 import type { DatasetSchema } from "../schema.ts";
@@ -260,7 +260,11 @@ export class RecordSurvey {
 
 function boundsOf(column: FeatureColumn): readonly [number, number] | undefined {
 	if (column.kind === "number") return column.bounds;
-	return column.kind === "date" ? dayBounds(column) : undefined;
+	// With `codes`, a value outside the list is no finding.
+	if (column.kind === "category" && column.codes) return [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
+	if (!isDated(column)) return undefined;
+	const [first, last] = dayBounds(column);
+	return [first, column.kind === "timestamp" ? last + 23 / 24 : last];
 }
 
 function summaryOf(

@@ -35,8 +35,8 @@ export function columnsOf({ schema: { label, features }, header = [] }: Dataset)
 	}
 	for (const column of "columns" in features ? features.columns : []) {
 		if (column.kind === "category") found.push({ ...column, levels: column.values });
-		else if (column.kind === "date")
-			found.push({ ...column, bounds: [daysTo(column.bounds[0]), daysTo(column.bounds[1])] });
+		else if (column.kind === "date" || column.kind === "timestamp")
+			found.push({ ...column, kind: "date", bounds: [daysTo(column.bounds[0]), daysTo(column.bounds[1])] });
 		else found.push(column);
 	}
 	return found;

@@ -160,6 +160,7 @@ function studyColumn(column: PlainColumn): StudyColumn {
 		case "number":
 			return { name, kind: "number", bounds: column.bounds, unit: column.unit };
 		case "date":
+		case "timestamp":
 			return { name, kind: "date", bounds: dayBounds(column) };
 		case "yes-no":
 			return { name, kind: "yes-no" };
