@@ -1,0 +1,167 @@
+/**
+ * The planner: the one place that chooses a training job for a user who gives only a dataset and an epsilon. It is a
+ * pure function of public or already noised values, so every client gets the same job.
+ */
+import { derivationKeysOf } from "../../../data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
+import type { JobCapability } from "../../../jobs/capabilities.ts";
+import { TREE_KINDS } from "../../../learning/treeKinds.ts";
+import { curveCount, MAX_CURVES } from "./additiveChoice.ts";
+import { type Allowance, fittedCost, type TrainingCost } from "./epsilonFit.ts";
+import { checkJobSpec } from "./jobSpec.ts";
+import { DEFAULT_ROWS_PER_PERSON, DEFAULT_SAMPLING_RATE } from "./privacyChoice.ts";
+
+/** The `model` section of a job. */
+export type PlannedModel = { readonly kind: string; readonly hidden?: number[]; readonly cells?: number };
+
+export interface TrainingRequest extends Allowance {
+	readonly dataset: string;
+	/** The registered schema, or the effective one of a cohort. */
+	readonly schema: DatasetSchema;
+	/** Whether the federation trains, or this organization alone. */
+	readonly isFederated: boolean;
+	/** The public number of training records, or persons, of all participants together, if it is known. */
+	readonly trainingRows?: number | undefined;
+	/** The noisy number of those that the job will really use, if they were counted. */
+	readonly countedRows?: number | undefined;
+	/** The capabilities that some participant lacks. */
+	readonly lacked?: readonly JobCapability[] | undefined;
+	/** The model that the user asked for. */
+	readonly model?: PlannedModel | undefined;
+	/** Whether the model will be exported in a format that holds only trees. */
+	readonly needsTrees?: boolean | undefined;
+	readonly rounds?: number | undefined;
+	readonly rowsPerPerson?: number | undefined;
+	readonly sitesPerPerson?: number | undefined;
+}
+
+export interface ModelChoice {
+	readonly model: PlannedModel;
+	/** A clause that follows "because". */
+	readonly reason: string;
+}
+
+export interface PlannedJob {
+	/** A job file's contents. Its other settings are those of an untuned job (untunedJob.ts). */
+	readonly job: ReturnType<typeof jobOf>;
+	/** Why this model. A clause that follows "because". */
+	readonly modelReason: string;
+	/** A sentence each on the model, the settings and the privacy. */
+	readonly reasons: string[];
+	readonly cost: TrainingCost;
+}
+
+/** Larger batches gain little, and the bound on float32 rounding in their sum adds noise. */
+const BATCH_ROWS = 10_000;
+/** In a smaller batch, the sampling error of a quantile or of a rare class would exceed the noise. */
+const ADDITIVE_BATCH_ROWS = 4000;
+/** Smaller batches need so little noise that the ledger's accounting becomes loose. */
+const MIN_SAMPLING_RATE = 0.0035;
+/** Another member may be much larger, and would take long over all its records. */
+const MAX_SHARED_RATE = 0.5;
+/** From here on, the sampling rate is so small that a sum of epsilons is tighter than a Renyi filter. */
+const MANY_ROWS = 500_000;
+
+/**
+ * Returns the job, its reasons and its cost. The ledger counts nearly all of `epsilon` for it and the releases before
+ * it, and never more. It can take a second, so call it on a worker thread.
+ * @param choice another of {@link modelChoices}, if the node refused the job of the first
+ * @throws AlthingError `train.epsilon_too_small`, `job.invalid`
+ */
+export function plannedJob(request: TrainingRequest, choice = modelChoices(request)[0]!): PlannedJob {
+	const { model, reason } = choice;
+	const isOfTrees = TREE_KINDS.some((kind) => kind === model.kind);
+	const samplingRate = isOfTrees ? undefined : samplingRateFor(model, request);
+	// Unsampled Gaussian releases compose into a single one, however many rounds the trees take.
+	const rounds = isOfTrees ? 1 : roundsOf(model, request);
+	const sitesPerPerson = request.isFederated ? request.sitesPerPerson : 1;
+	const composition = compositionFor(request, isOfTrees);
+	const cost = fittedCost(request, { rounds, samplingRate: samplingRate ?? 1, sitesPerPerson, composition });
+
+	const reasons = [
+		`Model: ${model.kind}, because ${reason}.`,
+		...(samplingRate === undefined ? [] : [settingsText(rounds, samplingRate, request)]),
+		privacyText(cost, request),
+	];
+	return { job: jobOf(request, model, cost, samplingRate), modelReason: reason, reasons, cost };
+}
+
+/** Returns the models to try, best first. A later one is for a node that refuses those before it. */
+export function modelChoices(request: TrainingRequest): ModelChoice[] {
+	const { schema, model, needsTrees, lacked = [] } = request;
+	if (model !== undefined) return [{ model, reason: "you asked for it" }];
+	if (needsTrees)
+		return [{ model: { kind: "explainable_boosting" }, reason: "the format holds only tree models" }];
+
+	// Columns without names are mostly pixels, for which the linear model is tuned.
+	const { features } = schema;
+	if (("count" in features ? features.count : curveCount(schema)) > MAX_CURVES)
+		return [linearChoice(schema, `the dataset has more than ${MAX_CURVES} numbers and dates`)];
+	if (lacked.includes("additive-model"))
+		return [linearChoice(schema, "a member must upgrade to train an additive model")];
+	return [
+		{ model: { kind: "additive" }, reason: "it is the default" },
+		linearChoice(schema, "an additive model would be refused"),
+	];
+}
+
+function linearChoice({ label }: DatasetSchema, reason: string): ModelChoice {
+	return { model: { kind: label.kind === "class" ? "softmax_regression" : "linear_regression" }, reason };
+}
+
+/** Returns the probability with which a network's round samples a record. */
+export function samplingRateFor(
+	{ kind }: PlannedModel,
+	{ schema, trainingRows, countedRows, isFederated }: TrainingRequest,
+): number {
+	if (trainingRows === undefined) return DEFAULT_SAMPLING_RATE;
+	const usedRows = countedRows ?? trainingRows;
+	// A round on a cohort takes as long as one on the whole dataset.
+	const timedRows = schema.derivation === undefined ? usedRows : trainingRows;
+
+	const usual = Math.min(DEFAULT_SAMPLING_RATE, BATCH_ROWS / usedRows);
+	const rate = kind === "additive" ? Math.max(usual, ADDITIVE_BATCH_ROWS / timedRows) : usual;
+	const largest = isFederated ? MAX_SHARED_RATE : 1;
+	return Number(Math.min(largest, Math.max(MIN_SAMPLING_RATE, rate)).toPrecision(2));
+}
+
+/** It follows the request's public values alone: neither the measured schema nor the count may decide it. */
+function compositionFor({ trainingRows = 0, countedRows }: TrainingRequest, isOfTrees: boolean) {
+	return trainingRows >= MANY_ROWS && countedRows === undefined && !isOfTrees ? "sum" : "filter";
+}
+
+function roundsOf(model: PlannedModel, { rounds }: TrainingRequest): number {
+	return rounds ?? checkJobSpec({ data: { set: "any" }, model, privacy: { epsilon: 1 } }).training.rounds;
+}
+
+function jobOf(request: TrainingRequest, model: PlannedModel, cost: TrainingCost, samplingRate?: number) {
+	const { dataset, schema, isFederated, rounds } = request;
+	const { rowsPerPerson = DEFAULT_ROWS_PER_PERSON, sitesPerPerson = 1 } = request;
+	const person = { unit: "person", rowsPerPerson, ...(isFederated && { sitesPerPerson }) };
+	return {
+		name: dataset,
+		technique: isFederated ? "federated_learning" : "differential_privacy",
+		data: { set: dataset, ...derivationKeysOf(schema) },
+		model,
+		// Without a learning curve, the final model gets the whole evaluation budget.
+		training: { finalEvaluationShare: 1, ...(rounds !== undefined && { rounds }) },
+		privacy: {
+			epsilon: cost.jobEpsilon,
+			delta: cost.jobDelta,
+			...(samplingRate !== undefined && { samplingRate }),
+			...(schema.person !== undefined && person),
+		},
+	};
+}
+
+function settingsText(rounds: number, samplingRate: number, { schema }: TrainingRequest): string {
+	const share = samplingRate === 1 ? "all" : `${Number((100 * samplingRate).toPrecision(2))}% of the`;
+	const units = schema.person === undefined ? "records" : "persons";
+	return `Settings: ${rounds} rounds, each on ${share} training ${units}. The first ones measure the columns with noise, and the step sizes follow from that.`;
+}
+
+function privacyText({ jobEpsilon }: TrainingCost, { epsilon, before = [] }: TrainingRequest): string {
+	const job = `Privacy: one job with epsilon ${jobEpsilon}`;
+	if (before.length > 0) return `${job}, which composes with the releases before it to at most ${epsilon}.`;
+	return jobEpsilon < epsilon ? `${job}, which this node's ledger counts as at most ${epsilon}.` : `${job}.`;
+}
