@@ -29,6 +29,7 @@ export const JOB_CAPABILITIES = {
 	embeddings: { what: "a schema with text or image columns" },
 	"full-metrics": { what: "AUC and R² in the final evaluation", avoid: "set training.finalMetrics to basic" },
 	"additive-model": { what: "an additive model", avoid: "choose another model.kind" },
+	"additive-cells": { what: "model.cells", avoid: "leave out model.cells" },
 	calibration: { what: "training.calibration", avoid: "set training.calibration to false" },
 	"tight-noise": { what: "privacy.tightNoise", avoid: "set privacy.tightNoise to false" },
 	"learning-rate-factors": {

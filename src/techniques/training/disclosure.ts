@@ -20,7 +20,7 @@ import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionCh
 import { MAX_RANKED_CLASSES } from "../../learning/measures/quality/qualityTally.ts";
 import { qualityShapeOf } from "./evaluation/finalEvaluation.ts";
 import { namedMetricsOf } from "./evaluation/namedMetrics.ts";
-import { isAdditive } from "./job/additiveChoice.ts";
+import { cellsOf, isAdditive } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
@@ -40,9 +40,11 @@ const APPENDED =
 
 const ADDITIVE =
 	"the sums of each round (the number of sampled records or persons, histograms of the numeric columns and of a numeric label, the means and covariances of the model's terms, and gradients with their clipping counts, also for interactions and for calibration)";
+const CELLS =
+	"counts of the buckets into which codes are hashed, and sums of residuals and their weights for each frequent bucket and for each cell of a table of two columns";
 
 function measured(spec: ResolvedJobSpec): string {
-	if (isAdditive(spec)) return ADDITIVE;
+	if (isAdditive(spec)) return cellsOf(spec) === undefined ? ADDITIVE : `${ADDITIVE.slice(0, -1)}; ${CELLS})`;
 	const isExact = spec.privacy.mechanism === "none";
 	const calibration = spec.training.calibration
 		? "; in a classifier's last rounds, the sums that calibrate it"

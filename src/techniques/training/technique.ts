@@ -26,7 +26,7 @@ import {
 } from "./evaluation/evaluationBudget.ts";
 import { finalMechanism, finalRing, tallyBytes, testRecordRoom } from "./evaluation/finalEvaluation.ts";
 import type { GossipPlan } from "./gossip/gossipPlan.ts";
-import { isAdditive, scheduleOf } from "./job/additiveChoice.ts";
+import { cellsOf, isAdditive, scheduleOf } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS, withDefaultCalibration } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
@@ -81,6 +81,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	traits,
 	capabilities: (spec) =>
 		capabilitiesWhere({
+			"additive-cells": cellsOf(spec) !== undefined,
 			"additive-model": isAdditive(spec),
 			"automatic-optimizer": isAutomatic(spec),
 			bundles: "bundle" in spec.model,
@@ -160,8 +161,8 @@ function automaticSettings(spec: ResolvedJobSpec): LabeledValue[] {
 /** Returns the number of the first rounds, which measure the columns, and of the last, which calibrate. */
 function measuringAndCalibrating(spec: ResolvedJobSpec): [number, number] {
 	if (!isAdditive(spec)) return [MEASURING_ROUNDS, calibrationRounds(spec, modelOf(spec))];
-	const { covariances, joint, calibration } = scheduleOf(spec.data.description, spec.training.rounds);
-	return [covariances, calibration - joint];
+	const { covariances, cells, calibration } = scheduleOf(spec);
+	return [covariances, calibration - cells];
 }
 
 function personSettings({ privacy }: JobSpec): LabeledValue[] {

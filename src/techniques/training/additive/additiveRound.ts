@@ -1,12 +1,11 @@
 /** A round of an additive model: a participant's sum, and the public step from the total to the next state. */
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
 import type { Batch } from "../../../learning/batch.ts";
 import { allFinite } from "../../../learning/finite.ts";
 import type { Model } from "../../../learning/model.ts";
 import { countsAfter, exampleNorm, examplesIn, type Total } from "../automatic/counts.ts";
 import { unitSum } from "../automatic/unitSum.ts";
-import { PHASES, type Phase, phaseOf, scheduleOf } from "../job/additiveChoice.ts";
+import { type AdditiveKeys, PHASES, type Phase, phaseOf, scheduleOf } from "../job/additiveChoice.ts";
 import {
 	type AdditivePlan,
 	type AdditiveState,
@@ -16,7 +15,9 @@ import {
 	pooledWith,
 } from "./additiveState.ts";
 import { calibrationPhase } from "./calibrationPhase.ts";
-import { curvesPhase, jointPhase } from "./descent.ts";
+import { bucketsPhase } from "./cells/buckets.ts";
+import { codesPhase, fitPhase, isCellTurn, tablesPhase } from "./cells/cellPhases.ts";
+import { curvesPhase } from "./descent.ts";
 import { labelPhase } from "./labelScale.ts";
 import { covariancesPhase, meansPhase } from "./moments.ts";
 import { networkOf } from "./network.ts";
@@ -30,15 +31,28 @@ const RULES: Readonly<Record<Phase, PhaseRules>> = {
 	means: meansPhase,
 	covariances: covariancesPhase,
 	curves: curvesPhase,
+	buckets: bucketsPhase,
+	codes: codesPhase,
 	screening: screeningPhase,
-	joint: jointPhase,
+	joint: fitPhase,
+	tables: tablesPhase,
+	cells: fitPhase,
 	calibration: calibrationPhase,
 };
 
 export type AdditiveJob = AdditivePlan & Pick<PhaseRound, "spec">;
 
-export function planAdditive(schema: DatasetSchema, rounds: number): AdditivePlan {
-	return { terms: termsOf(schema), schedule: scheduleOf(schema, rounds) };
+export function planAdditive(spec: AdditiveKeys): AdditivePlan {
+	return { terms: termsOf(spec.data.description, spec.model.cells), schedule: scheduleOf(spec) };
+}
+
+/** Names the work of a round. Rounds of one name take equally long. */
+export function workOf({ terms, schedule }: AdditivePlan, round: number): string {
+	const phase = phaseOf(schedule, round);
+	if (terms.cells === 0) return phase;
+	if (phase === "joint" || phase === "cells")
+		return `${phase} ${isCellTurn(phase, schedule[phase] - round - 1)}`;
+	return phase === "tables" ? `${phase} ${round}` : phase;
 }
 
 /** Returns the number of values that a participant sends in each round. */
@@ -59,7 +73,7 @@ export function additiveSum(
 	const now = roundOf(job, state, round);
 	const rules = RULES[now.state.phase];
 	const sum = new Float64Array(additiveLength(job.terms));
-	sum.set(unitSum(batch, rules.length(job.terms), rules.writer(now, batch)));
+	sum.set(unitSum(batch, lengthIn(now), rules.writer(now, batch)));
 	return sum.map((value) => value * exampleNorm(job.spec));
 }
 
@@ -81,7 +95,7 @@ export function afterAdditiveRound(
 
 	const counts = rules.counts ? countsAfter(state.counts, total, bound) : state.counts;
 	const examples = examplesIn(counts, total, bound);
-	const values = total.values.slice(0, rules.length(terms)).map((value) => value / (bound * examples));
+	const values = total.values.slice(0, lengthIn(now)).map((value) => value / (bound * examples));
 	const noise = total.sigma / (bound * examples);
 
 	const changes = rules.step?.(now, { values, noise, examples }) ?? { pooled: pooledWith(state, values) };
@@ -93,6 +107,11 @@ export function afterAdditiveRound(
 			"Training has diverged. Lower training.serverLearningRate.",
 		);
 	return { additive, parameters };
+}
+
+function lengthIn(round: PhaseRound): number {
+	const rules = RULES[round.state.phase];
+	return rules.lengthIn?.(round) ?? rules.length(round.terms);
 }
 
 function roundOf(job: AdditiveJob, before: AdditiveState, round: number): PhaseRound {

@@ -6,6 +6,7 @@ import { finiteVector } from "../automatic/storedVectors.ts";
 import type { UnitMeans, WriteRow } from "../automatic/unitSum.ts";
 import { KNOTS, MAX_PAIRS, PHASES, type Schedule } from "../job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { groupSchema } from "./cells/groups.ts";
 import type { Terms } from "./terms.ts";
 
 const count = z.int().min(0);
@@ -51,6 +52,8 @@ export const additiveStateSchema = z.strictObject({
 	average: finiteVector,
 	averaged: count,
 	calibration: calibrationSchema,
+	/** With `model.cells`: the groups of cells that are being tested, and those of the model (cells/). */
+	cells: z.strictObject({ tested: z.array(groupSchema), kept: z.array(groupSchema) }).optional(),
 });
 
 export type AdditiveState = Readonly<z.output<typeof additiveStateSchema>>;
@@ -75,6 +78,8 @@ export interface PhaseRules {
 	readonly counts?: true;
 	/** Returns the length of a row's vector. */
 	length(terms: Terms): number;
+	/** Returns the length in one round, if that may be less. */
+	lengthIn?(round: PhaseRound): number;
 	writer(round: PhaseRound, batch: Batch): WriteRow;
 	/** Returns what a round's means change. By default, they are pooled. */
 	step?(round: PhaseRound, means: UnitMeans): Partial<AdditiveState>;
@@ -126,6 +131,7 @@ export function initialAdditiveState(terms: Terms): AdditiveState {
 		average: weights,
 		averaged: 0,
 		calibration: initialCalibration(terms.outputs),
+		...(terms.cells > 0 && { cells: { tested: [], kept: [] } }),
 	};
 }
 

@@ -5,6 +5,7 @@
 import { clamp } from "../../../statistics/clamp.ts";
 import { calibrated, calibrationLength, calibrationWriter } from "../automatic/calibration.ts";
 import type { AdditiveState, PhaseRound, PhaseRules } from "./additiveState.ts";
+import { varianceOf } from "./cells/groups.ts";
 import { scoreEffect } from "./effects.ts";
 import { PAIR_VARIANCE } from "./pairs.ts";
 import { scorerOf } from "./scorer.ts";
@@ -65,17 +66,18 @@ export const calibrationPhase: PhaseRules = {
 };
 
 function clippingNormOf({ schedule, state }: PhaseRound): number {
-	const noise = state.noise / Math.sqrt(schedule.calibration - schedule.joint);
+	const noise = state.noise / Math.sqrt(schedule.calibration - schedule.cells);
 	return clamp(WANTED_NOISE / noise, ...CLIPPING_RANGE);
 }
 
 /** Estimates the mean and the standard deviation of a regression's score. */
-function scoreMoments(terms: Terms, { covariances, whitening, average, bias, pairs }: AdditiveState) {
+function scoreMoments(terms: Terms, { covariances, whitening, average, bias, pairs, cells }: AdditiveState) {
 	let { importance: variance } = scoreEffect(terms, covariances, termWeights(terms, whitening, average));
 	for (const [i, { scale }] of pairs.entries()) {
 		const weight = scale * average[terms.count + i]!;
 		variance += PAIR_VARIANCE * weight * weight;
 	}
+	for (const group of cells?.kept ?? []) variance += varianceOf(group, terms.outputs);
 	return {
 		mean: average.at(-1)! * bias,
 		deviation: Math.max(MIN_DEVIATION, Math.sqrt(Math.max(0, variance))),

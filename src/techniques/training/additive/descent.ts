@@ -47,7 +47,13 @@ export function clippingNormOf(terms: Terms, { residual }: AdditiveState, length
 
 function learningRateOf({ terms, schedule, state, spec }: PhaseRound, noise: number): number {
 	const { outputNoise, maxRate } = RULES[terms.task];
-	const steps = schedule.joint - schedule.screening + schedule.curves - schedule.covariances;
+	const steps =
+		schedule.joint -
+		schedule.screening +
+		schedule.cells -
+		schedule.tables +
+		schedule.curves -
+		schedule.covariances;
 	const gradientNoise = noise * clippingNormOf(terms, state, state.length);
 	// Among many classes, the right logit must lead the best of more rivals, which takes longer steps.
 	const reach = Math.sqrt(clamp(terms.outputs / FEW_CLASSES, 1, MAX_CLASS_FACTOR));
@@ -97,7 +103,7 @@ export const jointPhase: PhaseRules = {
 		const weights = state.weights.map((weight, i) => weight - rate * velocity[i]!);
 
 		const share = state.phase === "curves" ? AVERAGED_SHARE.curves : AVERAGED_SHARE.joint;
-		const isAveraged = remaining + 1 < share * (state.sums + 1 + remaining);
+		const isAveraged = state.phase === "cells" || remaining + 1 < share * (state.sums + 1 + remaining);
 		const averaged = isAveraged ? state.averaged + 1 : 1;
 		const average = state.average.map((mean, i) => mean + (weights[i]! - mean) / averaged);
 

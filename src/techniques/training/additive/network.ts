@@ -4,21 +4,17 @@
  *
  * A signal is an affine function of the terms: each output without its interactions, and a + b and a - b for each pair. The
  * first layer has a hinge for each bend of each curve, and carries the rest of each signal as relu(s) and relu(-s). The
- * second has relu(s) and relu(-s) of each whole signal. Their difference is s, and their sum is |s|.
+ * second has relu(s) and relu(-s) of each whole signal. Their difference is s, and their sum is |s|. The units of
+ * cells follow in both layers (cells/cellUnits.ts).
  */
 import { type Model, parameterCount, parameterLayout } from "../../../learning/model.ts";
 import { dot } from "../../../statistics/matrices.ts";
 import { BENDS, KNOTS } from "../job/additiveChoice.ts";
 import type { AdditiveState } from "./additiveState.ts";
+import { type Dense, writeCells } from "./cells/cellUnits.ts";
 import { factorWeights, pairLine } from "./pairs.ts";
 import { type Shape, shapesOf, type Terms, writeCurve } from "./terms.ts";
 import { termWeights } from "./whitening.ts";
-
-/** A dense layer's parameters. The kernel is inputs × units. */
-interface Dense {
-	readonly kernel: Float32Array;
-	readonly bias: Float32Array;
-}
 
 /** @param model the perceptron of `additiveLayers` */
 export function networkOf(model: Model, terms: Terms, state: AdditiveState): Float32Array {
@@ -34,6 +30,7 @@ export function networkOf(model: Model, terms: Terms, state: AdditiveState): Flo
 	for (const [signal, weights] of signalsOf(terms, state).entries())
 		writeSignal(terms, shapes, state.means, { signal, weights }, [layer(0), layer(1)]);
 	writeOutputs(terms, state, layer(2));
+	writeCells(terms, shapes, state, [layer(0), layer(1), layer(2)]);
 	return parameters;
 }
 

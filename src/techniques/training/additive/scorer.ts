@@ -2,6 +2,7 @@
 import type { Batch } from "../../../learning/batch.ts";
 import { softmaxInPlace } from "../automatic/calibration.ts";
 import { type AdditiveState, coordinateCount } from "./additiveState.ts";
+import { cellAdder } from "./cells/groups.ts";
 import { pairWriter } from "./pairs.ts";
 import { shapesOf, type Terms, writeTerms } from "./terms.ts";
 import { whitener } from "./whitening.ts";
@@ -31,6 +32,7 @@ export function scorerOf(
 	const [whiten, writePairs] = [whitener(terms, state), pairWriter(terms, state, state.pairs)];
 	const [values, coordinates] = [new Float64Array(count), new Float64Array(coordinateCount(terms))];
 	const [scores, residuals] = [new Float64Array(outputs), new Float64Array(outputs)];
+	const addCells = cellAdder(terms, state.cells?.kept ?? [], features);
 	coordinates[coordinates.length - 1] = state.bias;
 
 	const score = (row: number): void => {
@@ -43,6 +45,7 @@ export function scorerOf(
 			for (let i = 0; i < coordinates.length; i++) sum += coordinates[i]! * weights[i * outputs + k]!;
 			scores[k] = sum;
 		}
+		addCells(row, scores);
 
 		residuals.set(scores);
 		if (label !== undefined) residuals[0]! -= (labels[row]! - state.label.center) / state.label.scale;

@@ -1,5 +1,6 @@
 /** The terms of an additive model: the functions of one column each, whose weighted sum is the model without interactions. */
 import { FeatureEncoder, rangeOf, scaledLabel } from "../../../data/features/featureEncoder.ts";
+import type { CycleName } from "../../../data/features/timestamps.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { clamp } from "../../../statistics/clamp.ts";
 import { type Blocks, blocksOf } from "../automatic/columns.ts";
@@ -36,6 +37,19 @@ export interface Direct {
 	readonly expected: number;
 }
 
+/** A column whose cells are also hashed into buckets. */
+export interface CodeColumn {
+	/** Its index in `columnStarts`. */
+	readonly column: number;
+	readonly firstBit: number;
+	readonly isNumber: boolean;
+}
+
+/** What the levels of a column are, if it is an axis of a table: a curve's knots, or inputs that are 1 in turn. */
+export type Levels =
+	| { readonly curve: number }
+	| (Pick<Direct, "input" | "firstTerm" | "size"> & { readonly cycle?: CycleName });
+
 type Task = "classes" | "number";
 
 interface CurveRule {
@@ -51,10 +65,15 @@ export interface Terms extends Blocks, CurveRule {
 	readonly inputs: number;
 	readonly outputs: number;
 	readonly count: number;
-	/** Each column's first term, followed by the number of terms. */
+	/** Each column's first term, followed by the number of terms. Each part of a timestamp counts as a column. */
 	readonly columnStarts: readonly number[];
 	readonly curves: readonly Curve[];
 	readonly direct: readonly Direct[];
+	/** For each column; undefined for an embedding, or a number without a curve. */
+	readonly levels: readonly (Levels | undefined)[];
+	readonly codeColumns: readonly CodeColumn[];
+	/** `model.cells`, or 0. */
+	readonly cells: number;
 	readonly label: Measured | undefined;
 	/** The usual total variance of the terms. */
 	readonly variance: number;
@@ -72,11 +91,13 @@ const CURVE_RULES = {
 } satisfies Record<Task, CurveRule>;
 const YES_NO_HEIGHT = 1.4;
 const VECTOR_NORM = 2;
+const CYCLE_HEIGHT = 1;
 const VARIANCE = { curve: 0.48, yesNo: 0.4, category: 0.9, vector: VECTOR_NORM * VECTOR_NORM };
 
-export function termsOf({ features, label }: DatasetSchema): Terms {
+export function termsOf({ features, label }: DatasetSchema, cells = 0): Terms {
 	const { columns, layout, scale, width: inputs } = new FeatureEncoder(features);
 	const [curves, direct, columnStarts]: [Curve[], Direct[], number[]] = [[], [], []];
+	const [levels, codeColumns]: [(Levels | undefined)[], CodeColumn[]] = [[], []];
 	const curved = new Set(curvedAmong(columns));
 	let [count, variance] = [0, 0];
 	const addDirect = (input: number, size: number, factor: number, expected: number, isOneHot = false) => {
@@ -85,27 +106,43 @@ export function termsOf({ features, label }: DatasetSchema): Terms {
 	};
 
 	for (const [column, part] of layout.entries()) {
+		const { firstBit, cycles = [] } = part;
+		if (firstBit !== undefined)
+			codeColumns.push({ column: columnStarts.length, firstBit, isNumber: part.kind === "scaled" });
+
 		columnStarts.push(count);
 		if (part.kind === "oneHot") {
+			levels.push({ input: part.first, firstTerm: count, size: part.values + 1 });
 			addDirect(part.first, part.values + 1, 1, 1 / (part.values + 1), true);
 			variance += (VARIANCE.category * part.values) / (part.values + 1);
 		} else if (part.kind === "vector") {
+			levels.push(undefined);
 			addDirect(part.first, part.width, VECTOR_NORM, 0);
 			variance += VARIANCE.vector;
 		} else {
 			const [least, largest] = rangeOf(part.bounds, scale);
 			const hasFlag = part.fill !== undefined;
 			if (!curved.has(columns[column]!)) {
+				const isYesNo = columns[column]!.kind === "yes-no";
+				levels.push(isYesNo ? { input: part.first, firstTerm: count, size: 1 } : undefined);
 				const factor = YES_NO_HEIGHT / (largest - least);
 				addDirect(part.first, 1, factor, (factor * (least + largest)) / 2);
 				variance += VARIANCE.yesNo;
 			} else {
 				const origin = least - (part.bounds[0] * (largest - least)) / (part.bounds[1] - part.bounds[0]);
+				levels.push({ curve: curves.length });
 				curves.push({ least, largest, input: part.first, hasFlag, firstTerm: count, origin });
 				count += KNOTS;
 				variance += VARIANCE.curve;
 			}
 			if (hasFlag) addDirect(part.first + 1, 1, 1, 0);
+		}
+
+		for (const { name, first, size } of cycles) {
+			columnStarts.push(count);
+			levels.push({ input: first, firstTerm: count, size, cycle: name });
+			addDirect(first, size, CYCLE_HEIGHT, CYCLE_HEIGHT / size);
+			variance += VARIANCE.category * CYCLE_HEIGHT * CYCLE_HEIGHT;
 		}
 	}
 
@@ -122,6 +159,9 @@ export function termsOf({ features, label }: DatasetSchema): Terms {
 		columnStarts: [...columnStarts, count],
 		curves,
 		direct,
+		levels,
+		codeColumns,
+		cells,
 		label: least === undefined ? undefined : { least, largest: largest!, input: undefined, hasFlag: false },
 		variance: usual,
 		embeddedShare: (VARIANCE.vector * layout.filter(({ kind }) => kind === "vector").length) / usual,

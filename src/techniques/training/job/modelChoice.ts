@@ -20,7 +20,14 @@ import {
 	tensorsSchema,
 } from "../../../learning/model.ts";
 import { TREE_KINDS } from "../../../learning/treeKinds.ts";
-import { additiveLayers, curveCount, MAX_CURVES } from "./additiveChoice.ts";
+import {
+	additiveLayers,
+	curveCount,
+	MAX_CELLS,
+	MAX_CURVES,
+	MIN_CELLS,
+	MIN_CELLS_FOR_TABLES,
+} from "./additiveChoice.ts";
 import { buffersSchema } from "./bufferChoice.ts";
 import { flowerSchema } from "./flowerConfig.ts";
 import { impliedImage, impliedSequence } from "./inputShape.ts";
@@ -65,6 +72,14 @@ const networks = [
 			.literal("additive")
 			.describe(
 				"The default model of `althing train`: a curve for each number and a weight for each category, with a few interactions, and calibrated. It needs differential privacy, and takes up to 128 numbers and dates.",
+			),
+		cells: z
+			.int()
+			.min(MIN_CELLS)
+			.max(MAX_CELLS)
+			.optional()
+			.describe(
+				`The most weights for codes and for tables of two columns. Tables need at least ${MIN_CELLS_FOR_TABLES}. Without this key, the model has neither. \`althing train\` sets it from the number of records.`,
 			),
 		start: start.describe("Not supported: an additive model cannot continue from another."),
 	}),
@@ -296,7 +311,12 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 				refuse(
 					`it has more than ${MAX_CURVES} numbers and dates. Choose some with data.features, or use ${classes === 0 ? "linear_regression" : "softmax_regression"}.`,
 				);
-			return multilayerPerceptron(inputs, additiveLayers(description, outputs), outputs, "relu");
+			return multilayerPerceptron(
+				inputs,
+				additiveLayers(description, outputs, choice.cells),
+				outputs,
+				"relu",
+			);
 		case "linear_regression":
 			if (classes > 0) refuse("its labels are classes. Use logistic_regression or softmax_regression.");
 			return linearRegression(inputs);

@@ -5,9 +5,9 @@ import type { StreamedRound } from "../../../jobs/passes.ts";
 import type { Trainer } from "../../../learning/trainer.ts";
 import { warming } from "../../../learning/warmUp.ts";
 import { Padding, padded } from "../../../privacy/kernel/padding.ts";
+import { workOf } from "../additive/additiveRound.ts";
 import { calibrationRounds } from "../automatic/calibratedNetwork.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
-import { phaseOf } from "../job/additiveChoice.ts";
 import { MEASURING_ROUNDS } from "../job/automaticChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clusterPhase } from "../job/personalizationChoice.ts";
@@ -85,7 +85,7 @@ export class Rehearsal {
 
 	#phaseOf(round: number): string | number {
 		const { additive, columns, model } = this.#plan;
-		if (additive !== undefined) return phaseOf(additive.schedule, round);
+		if (additive !== undefined) return workOf(additive, round);
 		if (columns === undefined) return 0;
 		const isCalibrating = round >= this.#spec.training.rounds - calibrationRounds(this.#spec, model);
 		return isCalibrating ? "calibration" : Math.min(round, MEASURING_ROUNDS);

@@ -74,7 +74,7 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	const { privacy, training } = spec;
 	const buffers = bufferCount(spec);
 	const shared = sharedParametersOf(model, spec.personalization, buffers);
-	const additive = isAdditive(spec) ? planAdditive(spec.data.description, training.rounds) : undefined;
+	const additive = isAdditive(spec) ? planAdditive(spec) : undefined;
 	const columns = isAutomatic(spec) && !additive ? columnsOfSchema(spec.data.description) : undefined;
 	const whole = updateLayoutOf(spec, shared.count, { columns, additive });
 	const compression =

@@ -31,7 +31,7 @@ export function specOf(columns: object[], label: object, keys: object = {}, scal
 
 export function jobOf(...parts: Parameters<typeof specOf>) {
 	const spec = specOf(...parts);
-	return { spec, model: modelOf(spec), ...planAdditive(spec.data.description, spec.training.rounds) };
+	return { spec, model: modelOf(spec), ...planAdditive(spec) };
 }
 
 export type Job = ReturnType<typeof jobOf>;

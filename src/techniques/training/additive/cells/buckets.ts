@@ -1,0 +1,81 @@
+/** Counts the buckets of columns of codes. The frequent ones become cells, and all other rows of a column share one more. */
+import { BUCKETS, bucketOfBits } from "../../../../data/features/buckets.ts";
+import type { AdditiveState, PhaseRound, PhaseRules } from "../additiveState.ts";
+import { columnEffects } from "../effects.ts";
+import type { CodeColumn, Terms } from "../terms.ts";
+import { termWeights } from "../whitening.ts";
+import { cellsInRound, MAX_CELL_VALUES } from "./cellSums.ts";
+import { newGroup } from "./groups.ts";
+import { T } from "./tune.ts";
+
+const COLUMNS_IN_ROUND = MAX_CELL_VALUES / BUCKETS;
+/** Two rounds count them all, and even a job of the fewest rounds has two. */
+const MAX_COUNTED = 2 * COLUMNS_IN_ROUND;
+/** In standard deviations of the noise. An empty bucket that passes costs only a cell. */
+const THRESHOLD = 2.8;
+
+/** Returns the columns whose codes are tested: texts before numbers, and then by their importance in the first fit. */
+function countedColumns(terms: Terms, { covariances, whitening, average }: AdditiveState): CodeColumn[] {
+	const effects = columnEffects(terms, covariances, termWeights(terms, whitening, average));
+	const rank = (one: CodeColumn, other: CodeColumn) =>
+		Number(one.isNumber) - Number(other.isNumber) ||
+		effects[other.column]!.importance - effects[one.column]!.importance;
+	return terms.codeColumns.toSorted(rank).slice(0, MAX_COUNTED);
+}
+
+/** Returns the places among the counted columns that a round counts. The columns take turns if they are many. */
+function placesIn({ terms, state }: Pick<PhaseRound, "terms" | "state">, sum = state.sums): number[] {
+	const count = Math.min(MAX_COUNTED, terms.codeColumns.length);
+	const places = Array.from({ length: count }, (_, place) => place);
+	return count <= COLUMNS_IN_ROUND ? places : places.filter((place) => place % 2 === sum % 2);
+}
+
+export const bucketsPhase: PhaseRules = {
+	length: ({ cells, codeColumns }) =>
+		cells === 0 ? 0 : BUCKETS * Math.min(COLUMNS_IN_ROUND, codeColumns.length),
+
+	writer(round, { features }) {
+		const { terms, state } = round;
+		const counted = countedColumns(terms, state);
+		const firstBits = placesIn(round).map((place) => counted[place]!.firstBit);
+		const unit = 1 / Math.sqrt(firstBits.length);
+		return (row, into) => {
+			for (let i = 0; i < firstBits.length; i++) {
+				const bucket = bucketOfBits(features, row * terms.inputs + firstBits[i]!);
+				into[i * BUCKETS + (bucket ?? 0)] = bucket === undefined ? 0 : unit;
+			}
+		};
+	},
+
+	/** `pooled` holds each bucket's total over its rounds, in standard deviations of a round's noise. */
+	step(round, { values, noise }) {
+		const pooled = new Float64Array(BUCKETS * Math.min(MAX_COUNTED, round.terms.codeColumns.length));
+		pooled.set(round.state.pooled);
+		for (const [i, place] of placesIn(round).entries())
+			for (let bucket = 0; bucket < BUCKETS; bucket++)
+				pooled[place * BUCKETS + bucket]! += values[i * BUCKETS + bucket]! / noise;
+		return { pooled };
+	},
+
+	end(terms, state) {
+		if (state.sums === 0) return {};
+
+		const turns = Array.from({ length: state.sums }, (_, sum) => placesIn({ terms, state }, sum)).flat();
+		const counted = countedColumns(terms, state);
+		const frequent = counted
+			.flatMap((_, place) => {
+				const noise = Math.sqrt(Math.max(1, turns.filter((turn) => turn === place).length));
+				const counts = state.pooled.subarray(place * BUCKETS, (place + 1) * BUCKETS);
+				return Array.from(counts, (count, bucket) => ({ place, bucket, sigmas: count / noise }));
+			})
+			.filter(({ sigmas }) => sigmas > T("thr", THRESHOLD))
+			.sort((one, other) => other.sigmas - one.sigmas)
+			.slice(0, Math.max(0, cellsInRound(terms) - counted.length));
+
+		const tested = counted.flatMap(({ firstBit }, place) => {
+			const buckets = frequent.filter((one) => one.place === place).map(({ bucket }) => bucket);
+			return buckets.length === 0 ? [] : newGroup([{ kind: "buckets", firstBit, buckets }], terms.outputs);
+		});
+		return { cells: { tested, kept: [] } };
+	},
+};
