@@ -4,8 +4,15 @@ import { correctionText } from "../../src/audit/disclosureCorrection.ts";
 import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { derivationFacts } from "../../src/data/derivation/derivationText.ts";
+import { BUCKETS } from "../../src/data/features/buckets.ts";
 import { embeddingText, isEmbedded } from "../../src/data/features/embeddedColumns.ts";
-import { columnsOf } from "../../src/data/features/featureColumns.ts";
+import {
+	type CategoryColumn,
+	columnsOf,
+	type FeatureColumn,
+	isDated,
+} from "../../src/data/features/featureColumns.ts";
+import { cyclesOf } from "../../src/data/features/timestamps.ts";
 import { isRehearsalSchema, REHEARSAL_MODEL_WARNING } from "../../src/data/rehearsalSchema.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { type Coverage, coverageSummary, coverageWarnings } from "../../src/jobs/results/coverage.ts";
@@ -214,10 +221,10 @@ function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] 
 		if (isEmbedded(column)) return `${column.name}: ${embeddingText(column)}`;
 		const inputs =
 			column.kind === "category"
-				? `one of ${listed(column.values)}, or another value`
+				? categoryText(column)
 				: column.kind === "yes-no"
 					? "yes or no"
-					: `${column.kind === "date" ? "a date " : ""}${clamped(column.bounds[0], column.bounds[1])}`;
+					: `${isDated(column) ? `a ${column.kind} ` : ""}${clamped(column.bounds[0], column.bounds[1])}`;
 		const unit =
 			column.kind === "number" && column.unit !== undefined && !column.name.includes(column.unit)
 				? ` (${column.unit})`
@@ -228,8 +235,26 @@ function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] 
 				: isBinned
 					? "; missing values have a bin of their own"
 					: `; missing values are replaced by ${column.missing} and flagged by an indicator input`;
-		return `${column.name}${unit}${column.kind === "number" ? "" : ":"} ${inputs}${missing}`;
+		return `${column.name}${unit}${column.kind === "number" ? "" : ":"} ${inputs}${richText(column, isBinned)}${missing}`;
 	});
+}
+
+function categoryText({ values, hashed }: CategoryColumn): string {
+	if (values.length === 0) return "any code";
+	return `${hashed ? "a text in one of the buckets" : "one of"} ${listed(values)}, or another value`;
+}
+
+/** Describes what a model makes of a timestamp, of codes and of `spacing`. */
+function richText(column: FeatureColumn, isBinned: boolean): string {
+	const notes: string[] = [];
+	const cycles = column.kind === "timestamp" ? cyclesOf(column) : [];
+	const hasBits = "codes" in column && !isBinned;
+	if (cycles.length > 0) notes.push(isBinned ? "only its day is used" : `also its ${cycles.join(", ")}`);
+	if ("spacing" in column) notes.push("on a logarithmic scale");
+	if (hasBits) notes.push(`each code counts by its bucket among ${BUCKETS.toLocaleString("en")}`);
+	if (column.kind === "category" && (column.hashed || hasBits))
+		notes.push("the ONNX file needs ONNX Runtime's operators Tokenizer and MurmurHash3 (com.microsoft)");
+	return notes.map((note) => `; ${note}`).join("");
 }
 
 function listed(values: readonly string[]): string {

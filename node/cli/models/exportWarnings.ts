@@ -3,7 +3,7 @@
  * `althing model predict`, or differ from the signed files.
  */
 import { basename } from "node:path";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { columnsOf, hasRichColumns } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { needsDerivation } from "../../../src/learning/formats/derivationJson.ts";
 import { offsetsOf } from "../../../src/learning/formats/describedRecords.ts";
@@ -43,6 +43,10 @@ function derivationWarnings(schema: DatasetSchema, format: ModelFormat, job: str
 	const where = schema.derivation?.where;
 	if (where !== undefined)
 		warnings.push(`The model was trained on rows where ${where}. The export predicts for other rows too.`);
+	if (format === "tfjs" && hasRichColumns(schema.features))
+		warnings.push(
+			`TensorFlow.js cannot encode timestamps, codes or logarithms, so the model takes encoded inputs. Its metadata has their rules. Export as onnx, or compute them in Python with ${APPLIED_BY.tfjs}`,
+		);
 	if (format !== "onnx" && needsDerivation(schema))
 		warnings.push(
 			`The ${format} format carries the job's derived columns, but cannot compute them. Export as onnx, or compute them first: in Python with ${APPLIED_BY[format]}, or with althing model inputs ${job.slice(0, 12)} FILE --derived`,
@@ -67,6 +71,7 @@ async function localFormatWarnings(node: RpcClient, job: string): Promise<string
 }
 
 function float32Warnings(schema: DatasetSchema): string[] {
+	if (hasRichColumns(schema.features)) return [];
 	const offsets = offsetsOf(schema);
 	const names = columnsOf(schema.features).flatMap(({ name }, i) => (offsets[i] === 0 ? [] : [name]));
 	if (names.length === 0) return [];

@@ -6,6 +6,7 @@
  * order determines the order of the model inputs.
  */
 import { z } from "zod";
+import { AlthingError } from "../../../crypto/error.ts";
 import { isBucketName } from "./buckets.ts";
 import { dateFormatSchema, decimalSchema, missingValuesSchema } from "./columnFormat.ts";
 import { cannotEmbed, type EmbeddedColumn, imageColumn, isEmbedded, textColumn } from "./embeddedColumns.ts";
@@ -291,6 +292,11 @@ export function columnsOf(features: Features): readonly FeatureColumn[] {
 	}));
 }
 
+/** Whether any column {@link isRich}. */
+export function hasRichColumns(features: Features): boolean {
+	return "columns" in features && features.columns.some(isRich);
+}
+
 /** Returns the text and image columns. */
 export function embeddedColumnsOf(features: Features): EmbeddedColumn[] {
 	return "columns" in features ? features.columns.filter(isEmbedded) : [];
@@ -303,6 +309,20 @@ export function embeddedColumnsOf(features: Features): EmbeddedColumn[] {
 export function requirePlainColumns(user: string, features: Features): void {
 	const [column] = embeddedColumnsOf(features);
 	if (column !== undefined) throw cannotEmbed(user, column);
+}
+
+/**
+ * @param user what reads only the listed values of a category, such as `Trees`
+ * @throws AlthingError `job.model_mismatch` for a category that has nothing but `codes`
+ */
+export function requireListedValues(user: string, features: Features): void {
+	const column = columnsOf(features).find((one) => one.kind === "category" && one.values.length === 0);
+	if (column === undefined) return;
+	throw new AlthingError(
+		"job.model_mismatch",
+		`${user} cannot use column "${column.name}", which holds codes and lists no value. Leave it out with data.features, or train an additive model.`,
+		{ column: column.name },
+	);
 }
 
 /**

@@ -19,7 +19,7 @@ import {
 	isDated,
 	type PlainColumn,
 } from "./featureColumns.ts";
-import { signedLog } from "./logarithm.ts";
+import { fromSignedLog, signedLog } from "./logarithm.ts";
 import { CYCLE_PLACES, type CycleName, cyclesOf, placeInCycle } from "./timestamps.ts";
 
 /** A one-hot block for a part of a timestamp, all 0 if the cell is missing. */
@@ -125,6 +125,12 @@ export class FeatureEncoder {
 		return true;
 	}
 
+	/** Rounds a code to float32, as some readers always have, unless it would then fall in another bucket. */
+	rounded(column: number, code: number): number {
+		const near = Math.fround(code);
+		return this.layout[column]!.firstBit !== undefined && Number.isInteger(near) ? code : near;
+	}
+
 	#bucketOf(column: number, code: number): number | undefined {
 		const listed = this.#listedBuckets[column];
 		if (listed === undefined) return bucketOfNumber(code);
@@ -143,9 +149,14 @@ export function positionOf({ cycles, isLogarithmic }: ScaledInputs, code: number
 	return isLogarithmic ? signedLog(code) : code;
 }
 
-function writeBits(bucket: number | undefined, into: Floats, at: number): void {
+export function writeBits(bucket: number | undefined, into: Floats, at: number): void {
 	for (let bit = 0; bit < BUCKET_BITS; bit++)
 		into[at + bit] = bucket === undefined ? 0 : 2 * ((bucket >> bit) & 1) - 1;
+}
+
+/** Returns a code at a position, which inverts {@link positionOf}. */
+export function codeAt({ isLogarithmic }: ScaledInputs, position: number): number {
+	return isLogarithmic ? fromSignedLog(position) : position;
 }
 
 function writeCycles(cycles: readonly Cycle[], code: number, into: Floats, offset: number): void {
@@ -201,7 +212,8 @@ function ownInputNames(column: FeatureColumn): string[] {
 	if (column.kind === "category")
 		return [...column.values.map((value) => `${name} = ${value}`), `${name}: other`];
 	if (isEmbedded(column)) return Array.from({ length: column.width }, (_, place) => `${name}[${place}]`);
-	return column.missing === undefined ? [name] : [name, missingIndicator(name)];
+	const value = "spacing" in column && column.spacing === "logarithmic" ? `${name}: logarithm` : name;
+	return column.missing === undefined ? [value] : [value, missingIndicator(name)];
 }
 
 /** The name of the input that is 1 where a column's value is missing. */

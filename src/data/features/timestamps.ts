@@ -37,16 +37,18 @@ export function timestampText(code: number): string {
 		.slice(0, 16);
 }
 
-const OFFSET = "(?: ?(?:[Zz]|(?:UTC|GMT)?[+\\u2212-]\\d\\d?(?::?\\d\\d){0,2}))?";
+const OFFSET = "(?: ?(?:[Zz]|(?:UTC|GMT)?[+\u2212-]\\d\\d?(?::?\\d\\d){0,2}))?";
 /** Only these names, because another word may mean the afternoon. */
 const ZONE = "(?: (?:UTC|MSK|[A-Z]{2,4}T|MES?Z)| ?\\[[\\w/+-]+\\])?";
+/** What may follow a time, in the syntax that JavaScript and RE2 share. */
+export const ZONE_PATTERN = OFFSET + ZONE;
 const MINUTES_AND_SECONDS = "(?:[:.h]?([0-5]\\d)(?:[:.]?([0-5]\\d|60)(?:[.,:]\\d+)?)?)?";
 /**
  * Captures the hour, the minute, the second and the first letter of AM or PM. SAS puts a colon before a time. An hour of
  * one digit needs a separator, since 130 may be 1:30 or 13:0.
  */
 const TIME = new RegExp(
-	`^(?:T|:|\\s+(?:at |- )?)(\\d\\d|\\d(?!\\d))${MINUTES_AND_SECONDS}(?:\\s?([AaPp])\\.?[Mm]\\.?)?${OFFSET}${ZONE}$`,
+	`^(?:T|:|\\s+(?:at |- )?)(\\d\\d|\\d(?!\\d))${MINUTES_AND_SECONDS}(?:\\s?([AaPp])\\.?[Mm]\\.?)?${ZONE_PATTERN}$`,
 );
 
 /**

@@ -20,7 +20,7 @@ export const TEXT_OPERATOR_SET = 20;
  * The domain of operators on classes and strings, supported by every runtime that loads scikit-learn models.
  */
 export const CLASSIC_DOMAIN = "ai.onnx.ml";
-/** ONNX Runtime's own operators, used in training graphs but never in exported models. */
+/** ONNX Runtime's own operators, used in training graphs. An exported model has them only to hash texts. */
 export const RUNTIME_DOMAIN = "com.microsoft";
 export const BLOCKED_DOMAIN = "com.microsoft.nchwc";
 const OTHER_OPERATOR_SETS = [

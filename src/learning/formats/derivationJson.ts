@@ -8,7 +8,8 @@ import {
 	isComputed,
 } from "../../data/derivation/modelInputs.ts";
 import type { Expression } from "../../data/expressions/expression.ts";
-import { type DerivationKeys, derivationKeys } from "../../data/features/derivationKeys.ts";
+import { type DerivationKeys, derivationKeys, derivationKeysIn } from "../../data/features/derivationKeys.ts";
+import { hasRichColumns } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 
 type Records = Pick<DatasetSchema, "features" | "label" | "derivation">;
@@ -16,15 +17,19 @@ type Records = Pick<DatasetSchema, "features" | "label" | "derivation">;
 /** The metadata key of {@link derivationJson} in ONNX and XGBoost files. */
 export const DERIVATION_KEY = "althing.derivation";
 
-/** Readers refuse any other version. Raise it when an operator or a rule changes. */
-const VERSION = 1;
+/** Readers refuse a version that they do not know. Add one when an operator or a rule changes. */
+const VERSIONS = { plain: 1, richColumns: 2 };
 
-/** Returns everything that a reader needs to compute the features, or undefined without a derivation. */
+/**
+ * Returns everything that a reader needs to compute the features. Undefined if they are registered columns of the plain
+ * kinds.
+ */
 export function derivationJson(records: Records): object | undefined {
-	if (records.derivation === undefined) return undefined;
+	const isRich = hasRichColumns((records.derivation?.from ?? records).features);
+	if (records.derivation === undefined && !isRich) return undefined;
 	const cohort = cohortTest(records);
 	return {
-		version: VERSION,
+		version: isRich ? VERSIONS.richColumns : VERSIONS.plain,
 		job: derivationKeysOf(records),
 		...computationJson(featureComputation(records)),
 		features: records.features,
@@ -50,7 +55,7 @@ export function needsDerivation(records: Records): boolean {
 export function jobKeysIn(derivation: unknown): DerivationKeys | undefined {
 	if (derivation === undefined) return undefined;
 	const keys = derivationKeys.safeParse((derivation as { job?: unknown } | null)?.job);
-	if (keys.success) return keys.data;
+	if (keys.success) return derivationKeysIn(keys.data);
 	throw new AlthingError(
 		"learning.invalid_model",
 		"The model's derivation is not valid. Export the model again.",

@@ -8,13 +8,19 @@
  *
  * A plain chain becomes a Sequential, and a model with residual blocks becomes a graph.
  */
-import { columnsOf } from "../../data/features/featureColumns.ts";
 import { float32AsBytes } from "../littleEndian.ts";
 import { type Model, type ParameterSlot, parameterLayout } from "../model.ts";
 import { chainShapes, inputShapeOf, projectionOf, type TensorShape } from "../shapes.ts";
 import { type DescribedRecords, outputNames } from "./describedRecords.ts";
 import { type KerasLayer, kerasWeightName, toKeras } from "./kerasLayers.ts";
-import { featureLayers, type LayerWithWeights, labelLayers, RECORDS, recordCodes } from "./layersRecords.ts";
+import {
+	featureLayers,
+	type LayerWithWeights,
+	labelLayers,
+	RECORDS,
+	recordCodes,
+	takenWidth,
+} from "./layersRecords.ts";
 import {
 	joinTensors,
 	OUTPUT_FUNCTION,
@@ -92,7 +98,7 @@ function layerName(output: string): string {
 function aroundModel(own: readonly Placed[], inputShape: TensorShape, records: DescribedRecords) {
 	const before = featureLayers(records, inputShape);
 	const after = labelLayers(records);
-	const input = { name: `${RECORDS}codes`, shape: [columnsOf(records.features).length] };
+	const input = { name: `${RECORDS}codes`, shape: [takenWidth(records)] };
 	const chained = (layers: readonly LayerWithWeights[], from: string) =>
 		layers.map(({ name, class_name, config }, i) => ({
 			name,

@@ -5,13 +5,17 @@
  *
  * Everything is made of ramps, clip(factor (code - offset)) in [0, 1]: a scaled number is one, a category is the
  * difference of two steps, and a missing value is what lies below any number that there is.
+ *
+ * No layer has a calendar, a hash or a logarithm. A model that needs one takes its encoded inputs, [batch, inputs], and
+ * its metadata has their rules.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { columnsOf } from "../../data/features/featureColumns.ts";
-import { FeatureEncoder, rangeOf } from "../../data/features/featureEncoder.ts";
+import { columnsOf, hasRichColumns } from "../../data/features/featureColumns.ts";
+import { FeatureEncoder, inputCount, rangeOf } from "../../data/features/featureEncoder.ts";
 import { derivationJson, needsDerivation } from "./derivationJson.ts";
 import { type DescribedRecords, rehearsalMark, unitOf } from "./describedRecords.ts";
 import type { KerasLayer } from "./kerasLayers.ts";
+import { inputsJson } from "./recordsJson.ts";
 
 /** The placeholder for a missing value. NaN would propagate through the whole record. */
 const MISSING = -1e38;
@@ -43,15 +47,19 @@ interface Ramp {
 export function recordCodes(records: DescribedRecords, outputs: readonly string[]): object {
 	const columns = needsDerivation(records) ? undefined : columnsOf(records.features);
 	return {
-		columns,
-		missing: MISSING,
+		...(hasRichColumns(records.features) ? inputsJson(records) : { columns, missing: MISSING }),
 		outputs,
 		derivation: derivationJson(records),
 		...rehearsalMark(records),
 	};
 }
 
-/** Layers from [batch, columns] to [batch, ...inputShape]. */
+/** Returns how many numbers the model takes for a record. */
+export function takenWidth({ features }: DescribedRecords): number {
+	return hasRichColumns(features) ? inputCount({ features }) : columnsOf(features).length;
+}
+
+/** Layers from [batch, {@link takenWidth}] to [batch, ...inputShape]. */
 export function featureLayers(
 	{ features }: DescribedRecords,
 	inputShape: readonly number[],
@@ -101,6 +109,8 @@ export function featureLayers(
 	];
 	const arranged =
 		inputShape.length === 1 ? [] : [layer("arranged", "Reshape", { target_shape: inputShape })];
+	if (hasRichColumns(features))
+		return [layer("encoded", "Activation", { activation: "linear" }), ...arranged];
 	// Purely numeric features need no matrix, which would be large for images.
 	if (layout.every((part) => part.kind === "scaled" && part.fill === undefined)) {
 		const isUnit = ramps.every(({ adds: [added] }, i) => added!.times === 1 && base[i] === 0);

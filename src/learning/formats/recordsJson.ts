@@ -2,17 +2,32 @@
  * Describes feature encoding (data/features/featureEncoder.ts) and output decoding as JSON, for formats that
  * only hold weights.
  */
-import { wordsOf } from "../../data/features/featureColumns.ts";
-import { FeatureEncoder, rangeOf } from "../../data/features/featureEncoder.ts";
+import { BUCKET_BITS, BUCKETS, bucketOfText, NUMBER_MODULUS } from "../../data/features/buckets.ts";
+import {
+	type FeatureColumn,
+	type Features,
+	hasRichColumns,
+	wordsOf,
+} from "../../data/features/featureColumns.ts";
+import {
+	type ColumnInputs,
+	FeatureEncoder,
+	rangeOf,
+	type ScaledInputs,
+} from "../../data/features/featureEncoder.ts";
+import { LINEAR_BELOW } from "../../data/features/logarithm.ts";
+import type { CycleName } from "../../data/features/timestamps.ts";
 import type { Model } from "../model.ts";
 import { derivationJson, needsDerivation } from "./derivationJson.ts";
 import { type DescribedRecords, outputNames, unitOf } from "./describedRecords.ts";
 import { OUTPUT_FUNCTION } from "./trainedModel.ts";
 
-/** One of the model's inputs: a scaled value, a 0/1 indicator, or one number of an embedding. */
-export type InputRule = { readonly name: string; readonly column: string } & (
+/** One of the model's inputs: a scaled value, a 0/1 indicator, a bit of a code's bucket, or one number of an embedding. */
+export type InputRule = { readonly name: string; readonly column: string } & Rule;
+
+type Rule =
 	| {
-			/** Days since 1970-01-01 for a date; 0 and 1 for no and yes. */
+			/** Days since 1970-01-01 for a date or a timestamp; 0 and 1 for no and yes. */
 			readonly clampedTo: readonly [number, number];
 			readonly scaledTo: readonly [number, number];
 			/** The value substituted for a missing one, before clamping. */
@@ -21,14 +36,23 @@ export type InputRule = { readonly name: string; readonly column: string } & (
 			readonly texts?: { readonly yes: readonly string[]; readonly no: readonly string[] };
 	  }
 	| { readonly oneIf: "missing" | { readonly equal: string } | { readonly noneOf: readonly string[] } }
-	| { readonly placeInEmbedding: number }
-);
+	/** Its keys differ from those above, so that a reader which knows no logarithm fails. */
+	| {
+			readonly logarithmClampedTo: readonly [number, number];
+			readonly scaledTo: readonly [number, number];
+			readonly logarithmIfMissing?: number;
+	  }
+	| { readonly oneIf: { readonly cycle: CycleName; readonly place: number } }
+	| { readonly oneIf: { readonly bucket: number } | { readonly noBucketOf: readonly number[] } }
+	| { readonly bitOfBucket: number; readonly bucket: "bucketOfText" | "bucketOfNumber" }
+	| { readonly placeInEmbedding: number };
 
 export interface RecordsJson {
 	/** In the order of the model's inputs. */
 	readonly inputs?: readonly InputRule[];
 	/** Replaces `inputs` if the rules apply to the results of `derivation`. */
 	readonly derivedInputs?: readonly InputRule[];
+	readonly definitions?: typeof DEFINITIONS;
 	readonly derivation?: object;
 	/** In the order of the model's outputs, after `outputFunction`. */
 	readonly outputs: readonly string[];
@@ -37,34 +61,79 @@ export interface RecordsJson {
 	readonly unit?: { readonly factor: number; readonly offset: number };
 }
 
+/** The definitions that the rules of timestamps, codes and logarithms refer to. */
+const DEFINITIONS = {
+	cycle:
+		"Of the wall clock as written: hour from 0, weekday from Monday = 0, month from January = 0. All 0 if the cell is missing.",
+	bucketOfText: `Take the cell in Unicode form NFD, in upper and then in lower case, with σ for ς and without surrounding blanks. Write a decimal with a point, a leading digit and no trailing zeros: 4,50 is 4.5 and 4.0 is 4. The bucket is MurmurHash3 (x86, 32 bits, seed 0, unsigned) of its UTF-8 bytes, modulo ${BUCKETS}. The texts #0000 to #4095 name their own buckets. A missing cell has none.`,
+	bucketOfNumber: `A whole number modulo ${NUMBER_MODULUS}, from 0, before clamping. A fraction or a missing cell has none.`,
+	bitOfBucket: "1 if this bit of the bucket is set, else -1. Bit 0 is the lowest. 0 without a bucket.",
+	logarithm: `sign(x) * log2(1 + ${1 / LINEAR_BELOW} * abs(x))`,
+};
+
 export function recordsJson(model: Model, records: DescribedRecords): RecordsJson {
-	const { columns, layout, inputs: names, scale } = new FeatureEncoder(records.features);
-	const inputs = layout.flatMap((part, place): InputRule[] => {
-		const column = columns[place]!;
-		const rule = (offset: number) => ({ name: names[part.first + offset]!, column: column.name });
-		if (column.kind === "category")
-			return [
-				...column.values.map((equal, i) => ({ ...rule(i), oneIf: { equal } })),
-				{ ...rule(column.values.length), oneIf: { noneOf: column.values } },
-			];
-		if (part.kind === "vector")
-			return Array.from({ length: part.width }, (_, i) => ({ ...rule(i), placeInEmbedding: i }));
-		const { bounds: clampedTo, fill } = part as Extract<typeof part, { kind: "scaled" }>;
-		const scaledTo = rangeOf(clampedTo, scale);
-		const texts = column.kind === "yes-no" ? { texts: wordsOf(column) } : {};
-		if (fill === undefined) return [{ ...rule(0), clampedTo, scaledTo, ...texts }];
-		return [
-			{ ...rule(0), clampedTo, scaledTo, ifMissing: fill, ...texts },
-			{ ...rule(1), oneIf: "missing" },
-		];
-	});
 	const unit = unitOf(records);
 	const derivation = derivationJson(records);
 	return {
-		...(needsDerivation(records) ? { derivedInputs: inputs } : { inputs }),
+		...inputsJson(records),
 		...(derivation && { derivation }),
 		outputs: outputNames(model, records),
 		outputFunction: OUTPUT_FUNCTION[model.task],
 		...(unit === undefined ? {} : { unit }),
 	};
+}
+
+/** Returns the rules of a model's inputs. */
+export function inputsJson(
+	records: DescribedRecords,
+): Pick<RecordsJson, "inputs" | "derivedInputs" | "definitions"> {
+	const { columns, layout, inputs: names, scale } = new FeatureEncoder(records.features);
+	const inputs = layout.flatMap((part, place) => {
+		const column = columns[place]!;
+		const rules = [...ownRules(column, part, scale), ...extraRules(column, part)];
+		return rules.map(
+			(rule, i): InputRule => ({ name: names[part.first + i]!, column: column.name, ...rule }),
+		);
+	});
+	return {
+		...(needsDerivation(records) ? { derivedInputs: inputs } : { inputs }),
+		...(hasRichColumns(records.features) && { definitions: DEFINITIONS }),
+	};
+}
+
+function ownRules(column: FeatureColumn, part: ColumnInputs, scale: Features["scale"]): Rule[] {
+	if (column.kind === "category") {
+		const { values, hashed } = column;
+		if (!hashed) return [...values.map((equal) => ({ oneIf: { equal } })), { oneIf: { noneOf: values } }];
+		const buckets = values.map(bucketOfText);
+		return [...buckets.map((bucket) => ({ oneIf: { bucket } })), { oneIf: { noBucketOf: buckets } }];
+	}
+	if (part.kind === "vector") return Array.from({ length: part.width }, (_, i) => ({ placeInEmbedding: i }));
+
+	const { bounds, fill, isLogarithmic } = part as ScaledInputs;
+	const scaledTo = rangeOf(bounds, scale);
+	const indicator: Rule[] = fill === undefined ? [] : [{ oneIf: "missing" }];
+	if (isLogarithmic)
+		return [
+			{ logarithmClampedTo: bounds, scaledTo, ...(fill !== undefined && { logarithmIfMissing: fill }) },
+			...indicator,
+		];
+	const texts = column.kind === "yes-no" ? { texts: wordsOf(column) } : {};
+	return [
+		{ clampedTo: bounds, scaledTo, ...(fill !== undefined && { ifMissing: fill }), ...texts },
+		...indicator,
+	];
+}
+
+function extraRules({ kind }: FeatureColumn, { cycles = [], firstBit }: ColumnInputs): Rule[] {
+	const bucket = kind === "number" ? "bucketOfNumber" : "bucketOfText";
+	return [
+		...cycles.flatMap(({ name, size }) =>
+			Array.from({ length: size }, (_, place) => ({ oneIf: { cycle: name, place } })),
+		),
+		...Array.from(
+			{ length: firstBit === undefined ? 0 : BUCKET_BITS },
+			(_, bit) => ({ bitOfBucket: bit, bucket }) as const,
+		),
+	];
 }

@@ -18,15 +18,16 @@ import pandas
 from .cells import day_number
 from .columns import column_codes, read_columns
 from .expressions import check_steps, evaluate
+from .rich_inputs import extra_inputs, is_rich, position
 
 if TYPE_CHECKING:
     from .connection import Node
 
-VERSION = 1
+VERSION = 2
 _MAX_DERIVED_COLUMNS = 64
 _MAX_MAGNITUDE = 1e38
 _TFJS_MISSING = -1e38
-_KINDS = ("number", "date", "yes-no", "category")
+_KINDS = ("number", "date", "timestamp", "yes-no", "category")
 _SCALES = ("symmetric", "unit", "none")
 
 
@@ -54,7 +55,7 @@ class Derivation:
         self.features: list[dict[str, Any]] = described["features"]["columns"]
 
     def codes(self, records: pandas.DataFrame) -> dict[str, numpy.ndarray]:
-        """Returns each feature's [rows] float64 codes, by name. NaN is a missing value, and -1 an unlisted category."""
+        """Returns each feature's [rows] float64 codes, by name. NaN is a missing value, and an unlisted category is negative."""
         values = _with_derived(self._described, read_columns(self._described["inputs"], records), len(records))
         for column in self._described["derived"]:
             values[column["name"]] = values[column["name"]].clip(-_MAX_MAGNITUDE, _MAX_MAGNITUDE)
@@ -67,11 +68,18 @@ class Derivation:
     def network_inputs(self, records: pandas.DataFrame) -> numpy.ndarray:
         """Returns float32 [rows, inputs] for the weights of a safetensors export, or for `torch.load_model`."""
         codes, scale = self.codes(records), self._described["features"]["scale"]
-        inputs = [one for column in self.features for one in _encoded(column, codes[column["name"]], scale)]
+        inputs = []
+        for column in self.features:
+            inputs += [*_encoded(column, codes[column["name"]], scale), *extra_inputs(column, codes[column["name"]])]
         return numpy.column_stack(inputs).astype(numpy.float32)
 
     def tfjs_inputs(self, records: pandas.DataFrame) -> numpy.ndarray:
-        """Returns float32 [rows, features] for a TensorFlow.js export."""
+        """Returns float32 [rows, features] for a TensorFlow.js export.
+
+        A model with timestamps, codes, hashed categories or logarithmic numbers takes its `network_inputs`.
+        """
+        if any(map(is_rich, self.features)):
+            return self.network_inputs(records)
         codes = self.codes(records)
         return numpy.column_stack([_for_tfjs(column, codes[column["name"]]) for column in self.features]).astype(numpy.float32)
 
@@ -127,9 +135,9 @@ def _encoded(column: dict[str, Any], codes: numpy.ndarray, scale: str) -> list[n
     """A feature's inputs to a network: one-hot with a last one for other values, or scaled with a missing indicator."""
     if column["kind"] == "category":
         return [*(codes == place for place in range(len(column["values"]))), ~(codes >= 0)]
-    least, largest = _bounds(column)
+    least, largest = position(column, _bounds(column))
     is_missing = numpy.isnan(codes)
-    values = numpy.where(is_missing, _code(column, column.get("missing", numpy.nan)), codes).clip(least, largest)
+    values = position(column, numpy.where(is_missing, _code(column, column.get("missing", numpy.nan)), codes)).clip(least, largest)
     unit = (values - least) / (largest - least)
     scaled = {"none": values, "unit": unit, "symmetric": 2 * unit - 1}[scale]
     return [scaled, is_missing] if "missing" in column else [scaled]
@@ -151,15 +159,15 @@ def _code(column: dict[str, Any], value: Any) -> float:
     """The code of a value in the schema."""
     if not isinstance(value, str):
         return float(value)
-    code = day_number(value) if column["kind"] == "date" else {"no": 0, "yes": 1}.get(value)
+    code = day_number(value) if column["kind"] in ("date", "timestamp") else {"no": 0, "yes": 1}.get(value)
     if code is None:
         raise ValueError(f"column {column['name']} has an invalid bound or replacement")
     return code
 
 
 def _check(described: Mapping[str, Any]) -> None:
-    if described["version"] != VERSION:
-        raise ValueError(f"its version is not {VERSION}")
+    if described["version"] not in range(1, VERSION + 1):
+        raise ValueError(f"its version is not from 1 to {VERSION}")
     names = _checked_names(described)
     features = described["features"]
     if features["scale"] not in _SCALES or not features["columns"]:

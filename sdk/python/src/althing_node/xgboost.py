@@ -63,5 +63,5 @@ def _counted(described: dict[str, Any], records: pandas.DataFrame) -> list[dict[
 
 def _typed(column: dict[str, Any], codes: numpy.ndarray) -> pandas.Categorical | numpy.ndarray:
     if column["kind"] == "category":
-        return pandas.Categorical.from_codes(numpy.nan_to_num(codes, nan=-1).astype(int), column["values"])
+        return pandas.Categorical.from_codes(numpy.nan_to_num(codes, nan=-1).clip(min=-1).astype(int), column["values"])
     return codes.astype(numpy.float32)

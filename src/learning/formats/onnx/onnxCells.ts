@@ -1,5 +1,6 @@
 /** ONNX nodes that convert a column's input to codes, following the rules of data/features/cellCodes.ts. */
 
+import { BUCKETS, bucketName, unlistedCode } from "../../../data/features/buckets.ts";
 import {
 	codeOf,
 	MISSING_WORDS,
@@ -8,10 +9,15 @@ import {
 	type ReadColumn,
 } from "../../../data/features/cellCodes.ts";
 import { cannotEmbed } from "../../../data/features/embeddedColumns.ts";
-import { type FeatureColumn, isLenient, wordsOf } from "../../../data/features/featureColumns.ts";
+import {
+	type CategoryColumn,
+	type FeatureColumn,
+	isLenient,
+	wordsOf,
+} from "../../../data/features/featureColumns.ts";
 import { DOUBLE, FLOAT, INT64 } from "../../engine/onnxProtobuf.ts";
 import { BLANKS, type CellRule, cellRules } from "../cellPatterns.ts";
-import { writeDays } from "./onnxDates.ts";
+import { hourPatterns, writeDays } from "./onnxDates.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
 /** The maximum length of one pattern, in characters. RE2 rejects programs larger than 8 MB. */
@@ -19,7 +25,8 @@ const MAX_PATTERN_LENGTH = 30_000;
 
 /**
  * Writes the codes of one column: NaN for a missing value, infinity for an unreadable one. A missing or
- * unlisted category gets the index after the last listed one.
+ * unlisted category gets the index after the last listed one. A timestamp is its day. For a hashed category, use
+ * {@link writeExactCells}.
  * @param input strings or, for a number column, float32 values minus `offset`; [batch, 1]
  * @returns float32 [batch, 1]
  */
@@ -29,9 +36,9 @@ export function writeCells(writer: OnnxWriter, column: FeatureColumn, input: str
 			const numbers = isLenient(column) ? missingWhere(writer, writer.emit("IsInf", [input]), input) : input;
 			return withoutCodes(writer, column, numbers, offset);
 		}
-		case "date": {
-			const marks = matched(writer, column, input, [...MISSING_WORDS], 0);
-			const isMissing = writer.emit("IsNaN", [marks]);
+		case "date":
+		case "timestamp": {
+			const isMissing = writeIsMissing(writer, column, input);
 			const days = writeDays(writer, column.name, isMissing);
 			return withoutCodes(writer, column, missingWhere(writer, isMissing, days), 0);
 		}
@@ -50,18 +57,17 @@ export function writeCells(writer: OnnxWriter, column: FeatureColumn, input: str
 }
 
 /**
- * Writes the codes that expressions read. Numbers keep their precision, and a category is -1 if it is unlisted and
+ * Writes the codes that the node has. Numbers keep their precision, and a category is negative if it is unlisted and
  * NaN if it is missing. The input has the column's name, and is float64 for a number.
+ * @param buckets of the cells, for a category with `hashed` or `codes`. Without them, `codes` is ignored.
  * @returns float64 [batch, 1]
  */
-export function writeExactCells(writer: OnnxWriter, column: ReadColumn): string {
+export function writeExactCells(writer: OnnxWriter, column: ReadColumn, buckets?: string): string {
 	const { name } = column;
+	if (column.kind === "category") return categoryCodes(writer, column, buckets);
 	if (column.kind !== "number") {
-		const codes =
-			column.kind === "category"
-				? matched(writer, column, name, [...column.values, ...MISSING_WORDS], column.otherCode ?? -1)
-				: writeCells(writer, column, name);
-		return writer.emit("Cast", [codes], { to: DOUBLE });
+		const codes = writer.emit("Cast", [writeCells(writer, column, name)], { to: DOUBLE });
+		return column.kind === "timestamp" ? withHours(writer, name, codes) : codes;
 	}
 	const replaced = (condition: string, code: number, values: string) =>
 		writer.emit("Where", [condition, writer.doubles([code]), values]);
@@ -71,6 +77,42 @@ export function writeExactCells(writer: OnnxWriter, column: ReadColumn): string 
 		(rest, code) => replaced(writer.emit("Equal", [rest, writer.doubles([code])]), Number.NaN, rest),
 		replaced(isUnreadable, isLenient(column) ? Number.NaN : Number.POSITIVE_INFINITY, name),
 	);
+}
+
+function categoryCodes(writer: OnnxWriter, column: CategoryColumn & ReadColumn, buckets?: string): string {
+	const { name, values, hashed, otherCode = -1 } = column;
+	if (hashed && buckets !== undefined) {
+		const read = codeOf({ ...column, missingValues: undefined });
+		const table = writer.doubles(Array.from({ length: BUCKETS }, (_, bucket) => read(bucketName(bucket))));
+		const codes = writer.emit("Gather", [table, writer.emit("Cast", [buckets], { to: INT64 })]);
+		return writer.emit("Where", [writeIsMissing(writer, column, name), writer.doubles([Number.NaN]), codes]);
+	}
+
+	const listed = matched(writer, column, name, [...values, ...MISSING_WORDS], otherCode, (code) =>
+		Math.max(-1, code),
+	);
+	const codes = writer.emit("Cast", [listed], { to: DOUBLE });
+	if (buckets === undefined) return codes;
+	const unlisted = writer.emit("Sub", [writer.doubles([unlistedCode(0)]), buckets]);
+	return writer.emit("Where", [writer.emit("Less", [codes, writer.doubles([0])]), unlisted, codes]);
+}
+
+/** Adds the hours of a string input to its days. A time that cannot be read causes an inference error. */
+function withHours(writer: OnnxWriter, input: string, days: string): string {
+	const rules = hourPatterns().map((pattern, hour) => ({ pattern, code: hour }));
+	const number = writer.emit("Cast", [ruleNumber(writer, input, rules)], { to: DOUBLE });
+	const hours = writer.emit("Sub", [number, writer.doubles([1])]);
+	const isPresent = writer.emit("Not", [writer.emit("IsNaN", [days])]);
+	return writer.unless(
+		writer.emit("And", [isPresent, writer.emit("Less", [hours, writer.doubles([0])])]),
+		writer.emit("Add", [days, writer.emit("Div", [hours, writer.doubles([24])])]),
+		`Column ${input} has a time that is not written as 23:59 or 11:59 PM. Convert the file with: althing model inputs JOB FILE`,
+	);
+}
+
+/** Whether each cell is a word or a code for a missing value. */
+function writeIsMissing(writer: OnnxWriter, column: FeatureColumn, input: string): string {
+	return writer.emit("IsNaN", [matched(writer, column, input, [...MISSING_WORDS], 0)]);
 }
 
 function missingWhere(writer: OnnxWriter, condition: string, values: string): string {

@@ -2,6 +2,7 @@
  * ONNX nodes that convert ISO dates to day counts. Other date formats depend on the file, so they cause an
  * inference error.
  */
+import { ZONE_PATTERN } from "../../../data/features/timestamps.ts";
 import { FLOAT, INT64 } from "../../engine/onnxProtobuf.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
@@ -50,15 +51,25 @@ export function writeDays(writer: OnnxWriter, input: string, isMissing: string):
 	return writer.emit("Cast", [days], { to: FLOAT });
 }
 
-/**
- * Passes valid texts through. ONNX has no assertions, so an invalid text causes an out-of-range index in a
- * node whose name explains the error.
- */
 function requireIso(writer: OnnxWriter, column: string, texts: string): string {
-	const isWrong = writer.emit("Not", [writer.emit("RegexFullMatch", [texts], { pattern: ISO_DATE })]);
-	const isRight = writer.emit("Gather", [writer.floats([1]), writer.emit("Cast", [isWrong], { to: INT64 })]);
-	writer.nameLastNode(
+	return writer.unless(
+		writer.emit("Not", [writer.emit("RegexFullMatch", [texts], { pattern: ISO_DATE })]),
+		texts,
 		`Column ${column} has a date that is not written as 1980-12-31. Convert the file with: althing model inputs JOB FILE`,
 	);
-	return writer.emit("Where", [writer.emit("Equal", [isRight, writer.floats([1])]), texts, texts]);
+}
+
+const MINUTES = ":[0-5]\\d(?::(?:[0-5]\\d|60)(?:[.,]\\d+)?)?";
+
+/** Returns, for each hour from 0 to 24, the pattern of the timestamps in it. They are a subset of what the node reads. */
+export function hourPatterns(): string[] {
+	const written = (hour: number) => (hour < 10 ? `0?${hour}` : String(hour));
+	return Array.from({ length: 25 }, (_, hour) => {
+		const half = `[ \\x{A0}\\x{202F}]?${hour < 12 ? "[Aa]" : "[Pp]"}\\.?[Mm]\\.?`;
+		const times =
+			hour === 24
+				? "24:00(?::00(?:[.,]0+)?)?"
+				: `${written(hour)}(?:${MINUTES})?|${written(hour % 12 || 12)}(?:${MINUTES})?${half}`;
+		return `[\\d-]+(?:(?:T| +)(?:${times})${ZONE_PATTERN})${hour === 0 ? "?" : ""}`;
+	});
 }

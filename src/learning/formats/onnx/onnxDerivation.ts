@@ -14,15 +14,26 @@ import type { OnnxWriter } from "./onnxWriter.ts";
 export interface FeatureCodes {
 	/** Writes a feature's codes minus `offset`, in the form that `writeCells` gives. */
 	readonly write: (column: FeatureColumn, offset?: number) => string;
+	/** Writes a feature's codes in the form that `writeExactCells` gives. Call only one of the two for a feature. */
+	readonly writeExact: (column: FeatureColumn) => string;
 	/** float32 [batch, 1]: NaN for a record that training would reject, and 0 otherwise. Set if features can hide that. */
 	readonly nanIfUnfit?: string;
 }
 
-/** Writes the derived columns. The graph's inputs are those of the computation, with numbers in float64. */
-export function writeDerivation(writer: OnnxWriter, { inputs: all, derived }: Computation): FeatureCodes {
+/**
+ * Writes the derived columns. The graph's inputs are those of the computation, with numbers in float64.
+ * @param buckets of the inputs that need them, by name
+ */
+export function writeDerivation(
+	writer: OnnxWriter,
+	{ inputs: all, derived }: Computation,
+	buckets: ReadonlyMap<string, string>,
+): FeatureCodes {
 	const inputs = all.filter((column) => !isEmbedded(column));
 	if (inputs.length === 0) throw cannotEmbed("An ONNX file with constant columns", all[0]!);
-	const codes = new Map(inputs.map((column) => [column.name, writeExactCells(writer, column)]));
+	const codes = new Map(
+		inputs.map((column) => [column.name, writeExactCells(writer, column, buckets.get(column.name))]),
+	);
 	const expressions = new ExpressionWriter(writer, inputs[0]!.name);
 	for (const [name, { steps }] of derived) codes.set(name, expressions.write(steps, codes));
 	const derivedNames = new Set(derived.map(([name]) => name));
@@ -37,7 +48,7 @@ export function writeDerivation(writer: OnnxWriter, { inputs: all, derived }: Co
 		return float32(derivedNames.has(column.name) ? saturated(writer, shifted) : shifted);
 	};
 	const zeros = inputs.map((column) => zeroIfFit(writer, column, float32(codes.get(column.name)!)));
-	return { write, nanIfUnfit: writer.emit("Sum", zeros) };
+	return { write, writeExact: ({ name }) => codes.get(name)!, nanIfUnfit: writer.emit("Sum", zeros) };
 }
 
 /** Uses comparisons, because runtimes differ in how they clamp NaN. */

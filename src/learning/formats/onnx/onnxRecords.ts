@@ -5,12 +5,18 @@
  * NaN for a missing value, and all other columns are strings. A text or an image is its embedding, [batch, width]. Otherwise the graph has one numeric input,
  * `features`. A record that training would reject yields NaN.
  *
- * A model with derived features takes the registered columns that they read, with numbers in float64.
+ * A model with derived features takes the registered columns that they read, with numbers in float64. A number with
+ * `codes` is float64 too, because float32 would merge large codes.
  */
 
 import { featureComputation } from "../../../data/derivation/modelInputs.ts";
 import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
-import { columnsOf, type Features } from "../../../data/features/featureColumns.ts";
+import {
+	columnsOf,
+	type FeatureColumn,
+	type Features,
+	isRich,
+} from "../../../data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
 import {
 	DOUBLE,
@@ -23,8 +29,10 @@ import {
 import type { Model } from "../../model.ts";
 import { needsDerivation } from "../derivationJson.ts";
 import { type DescribedRecords, outputNames } from "../describedRecords.ts";
-import { writeCells } from "./onnxCells.ts";
+import { writeTextBuckets } from "./onnxBuckets.ts";
+import { writeCells, writeExactCells } from "./onnxCells.ts";
 import { type FeatureCodes, writeDerivation } from "./onnxDerivation.ts";
+import { writeRichInputs } from "./onnxRichInputs.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
 /** Prefixes internal names, so that they cannot collide with user-defined column names. */
@@ -58,9 +66,27 @@ export function recordInputs(records: DescribedRecords, offsets: readonly number
 	return columnsOf(features).map((column, index) => {
 		const { name, kind } = column;
 		if (isEmbedded(column)) return { name, shape: ["batch", column.width], type: FLOAT };
-		const numberType = isDerived || offsets[index] ? DOUBLE : FLOAT;
+		const numberType = isDerived || isExact(column, offsets[index]) ? DOUBLE : FLOAT;
 		return { name, shape: ["batch", 1], type: kind === "number" ? numberType : TEXT };
 	});
+}
+
+/** Whether a model without derived features takes this column in float64. */
+function isExact(column: FeatureColumn, offset = 0): boolean {
+	return column.kind === "number" && (offset !== 0 || column.codes === true);
+}
+
+/**
+ * Returns the inputs whose texts the graph hashes, for which it needs ONNX Runtime's own operators.
+ * @param hasBits whether the model reads the bits of `codes`, which trees do not
+ */
+function hashedInputs(records: DescribedRecords, hasBits: boolean): string[] {
+	const features = new Set(columnsOf(records.features).map(({ name }) => name));
+	return columnsOf(graphColumns(records)).flatMap((column) =>
+		column.kind === "category" && (column.hashed || (column.codes && hasBits && features.has(column.name)))
+			? column.name
+			: [],
+	);
 }
 
 /** The name of the graph's output. */
@@ -80,16 +106,33 @@ export function writeCodes(
 	records: DescribedRecords,
 ): { readonly codes: string; readonly nanIfUnfit?: string } {
 	if ("count" in records.features) return { codes: "features" };
-	const { write, ...unfit } = featureCodes(writer, records);
+	const { write, nanIfUnfit } = featureCodes(writer, records, [], false);
 	const codes = columnsOf(records.features).map((column) => write(column));
-	return { codes: concatenated(writer, codes), ...unfit };
+	return { codes: concatenated(writer, codes), ...(nanIfUnfit !== undefined && { nanIfUnfit }) };
 }
 
-function featureCodes(writer: OnnxWriter, records: DescribedRecords): FeatureCodes {
-	if (needsDerivation(records)) return writeDerivation(writer, featureComputation(records));
-	return {
-		write: (column, offset = 0) => writeCells(writer, column, shifted(writer, column.name, [offset]), offset),
+function featureCodes(
+	writer: OnnxWriter,
+	records: DescribedRecords,
+	offsets: readonly number[],
+	hasBits: boolean,
+): FeatureCodes {
+	const buckets = writeTextBuckets(writer, hashedInputs(records, hasBits));
+	if (needsDerivation(records)) return writeDerivation(writer, featureComputation(records), buckets);
+
+	const offsetOf = new Map(columnsOf(records.features).map(({ name }, at) => [name, offsets[at]]));
+	const writeExact = (column: FeatureColumn) =>
+		column.kind === "number" && !isExact(column, offsetOf.get(column.name))
+			? writer.emit("Cast", [writeCells(writer, column, column.name)], { to: DOUBLE })
+			: writeExactCells(writer, column, buckets.get(column.name));
+	const write = (column: FeatureColumn, offset = 0) => {
+		if (!isRich(column)) return writeCells(writer, column, shifted(writer, column.name, [offset]), offset);
+		const codes = writer.emit("Cast", [writeExact(column)], { to: FLOAT });
+		if (column.kind !== "category") return codes;
+		const isListed = writer.emit("Greater", [codes, writer.floats([-1])]);
+		return writer.emit("Where", [isListed, codes, writer.floats([column.values.length])]);
 	};
+	return { write, writeExact };
 }
 
 /**
@@ -102,8 +145,8 @@ export function writeFeatures(
 	records: DescribedRecords,
 	offsets: readonly number[],
 ): string {
-	const { write, nanIfUnfit } = featureCodes(writer, records);
-	const encoded = writeEncoding(writer, records.features, offsets, write);
+	const { nanIfUnfit, ...codes } = featureCodes(writer, records, offsets, true);
+	const encoded = writeEncoding(writer, records.features, offsets, codes);
 	return nanIfUnfit === undefined ? encoded : writer.emit("Add", [encoded, nanIfUnfit]);
 }
 
@@ -111,12 +154,14 @@ function writeEncoding(
 	writer: OnnxWriter,
 	features: Features,
 	offsets: readonly number[],
-	write: FeatureCodes["write"],
+	{ write, writeExact }: FeatureCodes,
 ): string {
 	const encoder = new FeatureEncoder(features);
 	const { columns, layout } = encoder;
 	const parts = layout.flatMap((part, index) =>
-		part.kind === "scaled" ? [{ ...part, column: columns[index]!, offset: offsets[index]! }] : [],
+		part.kind === "scaled" && !isRich(columns[index]!)
+			? [{ ...part, column: columns[index]!, offset: offsets[index]! }]
+			: [],
 	);
 	const codes =
 		"count" in features
@@ -146,6 +191,11 @@ function writeEncoding(
 		if (isEmbedded(column)) {
 			blocks.push(column.name);
 			for (let i = 0; i < column.width; i++) order[first + i] = width++;
+		}
+		if (isRich(column)) {
+			blocks.push(writeRichInputs(writer, encoder, place, writeExact(column)));
+			for (let at = first; at < (layout[place + 1]?.first ?? encoder.width); at++) order[at] = width++;
+			continue;
 		}
 		if (column.kind !== "category") continue;
 		const indices = writer.floats([...column.values.keys(), column.values.length]);

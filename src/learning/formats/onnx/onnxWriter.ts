@@ -2,6 +2,7 @@
 import {
 	doubleTensor,
 	floatTensor,
+	INT64,
 	integerTensor,
 	type OnnxAttributes,
 	type OnnxNode,
@@ -54,8 +55,15 @@ export class OnnxWriter {
 		return name;
 	}
 
-	nameLastNode(name: string): void {
-		this.nodes.push({ ...this.nodes.pop()!, name });
+	/**
+	 * Passes values through if no row is wrong. ONNX has no assertions, so a wrong row causes an out-of-range index in a
+	 * node whose name explains the error.
+	 * @param isWrong booleans [batch, 1]
+	 */
+	unless(isWrong: string, values: string, explanation: string): string {
+		const isRight = this.emit("Gather", [this.floats([1]), this.emit("Cast", [isWrong], { to: INT64 })]);
+		this.nodes.push({ ...this.nodes.pop()!, name: explanation });
+		return this.emit("Where", [this.emit("Equal", [isRight, this.floats([1])]), values, values]);
 	}
 
 	integers(name: string, values: readonly number[]): string {

@@ -243,11 +243,10 @@ describe.each(["unit", "symmetric", "none"] as const)("with scale %s", (scale) =
 					const text = record[place]!.normalize("NFC");
 					if ("oneIf" in rule) {
 						if (rule.oneIf === "missing") return Number(Number.isNaN(code));
-						return Number(
-							"equal" in rule.oneIf ? rule.oneIf.equal === text : !rule.oneIf.noneOf.includes(text),
-						);
+						if ("equal" in rule.oneIf) return Number(rule.oneIf.equal === text);
+						return "noneOf" in rule.oneIf ? Number(!rule.oneIf.noneOf.includes(text)) : Number.NaN;
 					}
-					if ("placeInEmbedding" in rule) return Number.NaN;
+					if (!("clampedTo" in rule)) return Number.NaN;
 					const {
 						clampedTo: [least, largest],
 						scaledTo: [low, high],
