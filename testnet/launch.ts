@@ -14,7 +14,7 @@ import { exitCodeOf } from "../node/cli/common/exitCodes.ts";
 import { addDataset } from "../node/cli/data/addDataset.ts";
 import type { MockRun } from "../node/cli/jobs/mockRun.ts";
 import { resolveSpecification } from "../src/catalog/specification.ts";
-import { FeatureEncoder } from "../src/data/features/featureEncoder.ts";
+import { codeAt, FeatureEncoder } from "../src/data/features/featureEncoder.ts";
 import { isTreeJob } from "../src/techniques/trees/job/treeKinds.ts";
 import { answered } from "./answers.ts";
 import { attackingModule, attackOf } from "./attacks/nodeAttacks.ts";
@@ -111,7 +111,7 @@ function poisonedSlices(slices: DataSlices, { attack, attackers }: TestnetOption
 	if (poison === undefined) return slices;
 	const { layout } = new FeatureEncoder(slices.description.features);
 	const largest = layout.map((part) =>
-		part.kind === "scaled" ? part.bounds[1] : part.kind === "oneHot" ? part.values : 0,
+		part.kind === "scaled" ? codeAt(part, part.bounds[1]) : part.kind === "oneHot" ? part.values : 0,
 	);
 	const sites = slices.sites.map((site, index) =>
 		index < slices.sites.length - attackers ? site : poison(site, (feature) => largest[feature]!),

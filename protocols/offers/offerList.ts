@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { embeddedColumnsOf } from "../../src/data/features/featureColumns.ts";
+import { embeddedColumnsOf, hasRichColumns } from "../../src/data/features/featureColumns.ts";
 import { sharedSchema } from "../../src/data/formats/statedFormats.ts";
 import { type RegisteredSchema, registeredSchemaShape } from "../../src/data/schema.ts";
 import { UnreadMessage } from "../wire.ts";
@@ -59,6 +59,7 @@ export function decodeOffers(encoded: Uint8Array): OfferList {
 const NEEDS = {
 	embeddings: ({ features }: RegisteredSchema) => embeddedColumnsOf(features).length > 0,
 	"disclosure-control": ({ identifying }: RegisteredSchema) => identifying !== undefined,
+	"rich-columns": ({ features }: RegisteredSchema) => hasRichColumns(features),
 };
 export const SCHEMA_CAPABILITIES = Object.keys(NEEDS) as (keyof typeof NEEDS)[];
 

@@ -3,7 +3,8 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../data/derivation/derivationText.ts";
 import { registeredSchemaOf } from "../data/derivation/effectiveSchema.ts";
-import { embeddedColumnsOf } from "../data/features/featureColumns.ts";
+import { usesWeekday } from "../data/expressions/usesWeekday.ts";
+import { embeddedColumnsOf, hasRichColumns } from "../data/features/featureColumns.ts";
 import { capabilitiesWhere, type JobCapability } from "../jobs/capabilities.ts";
 import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
 import { type Disclosure, withCorruption } from "../jobs/disclosure.ts";
@@ -62,6 +63,8 @@ export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
 	const common = capabilitiesWhere({
 		"small-federations": spec.aggregation.assumedCorrupt !== undefined,
 		embeddings: schema !== undefined && embeddedColumnsOf(registeredSchemaOf(schema).features).length > 0,
+		"rich-columns":
+			(schema !== undefined && hasRichColumns(registeredSchemaOf(schema).features)) || usesWeekday(spec),
 		"disclosure-control": schema !== undefined && registeredSchemaOf(schema).identifying !== undefined,
 		waiting: spec.waitFor !== undefined || spec.expires !== undefined,
 	});

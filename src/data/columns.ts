@@ -190,8 +190,6 @@ export class RecordShaper {
 	readonly #label: Label;
 	readonly #encoder: FeatureEncoder;
 	readonly #float32Codes: boolean;
-	/** Which columns' codes are rounded. A rounded whole number would fall in another bucket. */
-	readonly #isRounded: readonly boolean[];
 
 	/**
 	 * @param float32Codes rounds codes to float32 before they are scaled
@@ -209,7 +207,6 @@ export class RecordShaper {
 		this.#label = requireLabel(description);
 		this.#encoder = new FeatureEncoder(description.features, source.embeddings);
 		this.width = this.#encoder.width;
-		this.#isRounded = this.#encoder.layout.map(({ firstBit }) => float32Codes && firstBit === undefined);
 	}
 
 	/**
@@ -224,7 +221,7 @@ export class RecordShaper {
 		const kind = this.#label;
 		for (let i = 0; i < chunk.columns.length; i++) {
 			const code = chunk.columns[i]![row]!;
-			if (!this.#encoder.write(i, this.#isRounded[i] ? Math.fround(code) : code, into))
+			if (!this.#encoder.write(i, this.#float32Codes ? this.#encoder.rounded(i, code) : code, into))
 				throw this.#notNumeric(record, this.#source.columns[i]!);
 		}
 		const label = this.#float32Codes ? Math.fround(chunk.labels[row]!) : chunk.labels[row]!;

@@ -10,7 +10,12 @@ import { categoryIndex } from "./features/categories.ts";
 import { decimalSchema, missingValuesSchema } from "./features/columnFormat.ts";
 import { derivedColumns, expressionKey } from "./features/derivationKeys.ts";
 import type { Embeddings } from "./features/embeddedColumns.ts";
-import { boundsSchema, featuresSchema, requirePlainColumns } from "./features/featureColumns.ts";
+import {
+	boundsSchema,
+	featuresSchema,
+	hasRichColumns,
+	requirePlainColumns,
+} from "./features/featureColumns.ts";
 import { FeatureEncoder, scaledLabel } from "./features/featureEncoder.ts";
 import { identifyingKey, unfitBins } from "./features/identifyingColumns.ts";
 import { keyColumnsOf } from "./features/keyColumns.ts";
@@ -235,7 +240,7 @@ export function prepareAs<Values extends Floats>(
 		features,
 		labels,
 		labelNames,
-		columns: width === given ? dataset.columns : encoder.inputs,
+		columns: width === given && !hasRichColumns(description.features) ? dataset.columns : encoder.inputs,
 	};
 }
 

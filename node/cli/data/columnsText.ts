@@ -13,10 +13,15 @@ export function columnsText({ columns, records }: Pick<DatasetDetail, "columns" 
 
 	const rows = columns.map(({ name, kind }) => {
 		const feature = features.get(name);
-		if (feature !== undefined) return [name, `${kind} (${feature.kind})`, valuesText(feature)];
+		if (feature !== undefined) return [name, `${kind} (${kindText(feature)})`, valuesText(feature)];
 		return [name, kind, schema && kind.startsWith("label") ? valuesText(schema.label) : undefined];
 	});
 	return table(["COLUMN", "KIND", "BOUNDS OR CATEGORIES"], rows, "No columns.");
+}
+
+function kindText(column: FeatureColumn): string {
+	const traits = ["hashed", "codes"].filter((key) => key in column);
+	return [column.kind, ...traits, ...("spacing" in column ? [column.spacing] : [])].join(", ");
 }
 
 function valuesText(column: FeatureColumn | DatasetSchema["label"]): string | undefined {

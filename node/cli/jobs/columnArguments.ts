@@ -1,7 +1,9 @@
 /** The forms of `--where` and `--by` whose meaning depends on a dataset's columns. */
+import { AlthingError } from "../../../crypto/error.ts";
 import { readableColumns } from "../../../src/data/derivation/compile.ts";
 import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
 import { derivationKeys } from "../../../src/data/features/derivationKeys.ts";
+import { isDated } from "../../../src/data/features/featureColumns.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { checkValue } from "../../../src/yaml/issues.ts";
@@ -20,7 +22,7 @@ export function queryCohortOf({ where = [], derive }: CohortOptions, schema: Dat
 	const known = schema ? readableColumns(schema) : [];
 	const columns = [...known, ...(derive ?? []).map(derivedColumnOf)];
 	// A query's own conditions compare no dates.
-	const dates = known.filter(({ kind }) => kind === "date");
+	const dates = known.filter(isDated);
 	const texts = where.map((text) => (ENDS_WITH_DATE.test(text) ? asExpression(text, dates) : text));
 	const { short, sql } = Object.groupBy(texts, (text) => (shortConditionOf(text, columns) ? "short" : "sql"));
 	return { conditions: short, keys: cohortKeysOf({ where: sql, derive }) };
@@ -41,5 +43,10 @@ export function withCategories(
 	const columns = readableColumns(effectiveSchema(schema, keys, "statistics"));
 	const column = columns.find(({ name }) => caseless(name) === caseless(text));
 	if (column?.kind === "yes-no") return { column: column.name, categories: ["no", "yes"] };
-	return column?.kind === "category" ? { column: column.name, categories: column.values } : text;
+	if (column?.kind !== "category") return text;
+	if (column.values.length > 0) return { column: column.name, categories: column.values };
+	throw new AlthingError(
+		"query.invalid",
+		`Column "${column.name}" holds codes and lists no value, so a query cannot count by it. List its values in the schema.`,
+	);
 }

@@ -3,6 +3,7 @@
 import type { Part } from "../../../src/data/batches/streamedPass.ts";
 import type { ColumnChunk } from "../../../src/data/columns.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
+import { FeatureEncoder } from "../../../src/data/features/featureEncoder.ts";
 import { boundedBlocks } from "../../../src/data/persons/boundedRows.ts";
 import { personGroups } from "../../../src/data/persons/personGroups.ts";
 import { labelNamesOf, prepare } from "../../../src/data/schema.ts";
@@ -27,6 +28,7 @@ export async function* personsOfJob(
 	const source = await open();
 	try {
 		const isInPart = rowsOfPart(splitterOf(splitIn(records), source, description), part);
+		const encoder = new FeatureEncoder(description.features);
 		let rows = 0;
 		const keep = (chunk: ColumnChunk, row: number) => {
 			rows++;
@@ -36,8 +38,8 @@ export async function* personsOfJob(
 		for await (const group of personGroups(source, grouping)) {
 			const codes = {
 				...group,
-				features: new Float32Array(group.features),
-				labels: new Float32Array(group.labels),
+				features: group.features.map((code, at) => encoder.rounded(at % encoder.columns.length, code)),
+				labels: group.labels.map(Math.fround),
 			};
 			// Encoding can make a row a thousand times wider, so a group is encoded in pieces.
 			for (const block of boundedBlocks(codes, rowsPerPerson, blockRows))

@@ -3,6 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { Figure } from "../../../src/charts/figure.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
 import {
+	canExplainCodes,
 	networkEffects,
 	scoresOf,
 	whyUnexplained,
@@ -16,6 +17,9 @@ import { figuresOf } from "../../../src/techniques/trees/explanation/pictures.ts
 import { cardSection, SECTION_TITLE } from "../../../src/techniques/trees/explanation/tables.ts";
 import type { ModelArtifact } from "../../api/jobs/models.ts";
 import { explanationFiles } from "../explanationFiles.ts";
+
+const CODES_LEFT_OUT =
+	"The effects of single codes are not drawn, because the model is too large. A column of codes may matter more than is shown.";
 
 export interface ExplainedNetwork {
 	readonly spec: ResolvedJobSpec;
@@ -42,7 +46,10 @@ export async function exportedExplanation(
 		};
 	const { explanation, captions } = found;
 	return {
-		section: cardSection(explanation, captions, true),
+		section: [
+			...cardSection(explanation, captions, true),
+			...(canExplainCodes(modelOf(network.spec), network.spec.data.description) ? [] : ["", CODES_LEFT_OUT]),
+		],
 		files: explanationFiles(explanation, captions),
 	};
 }
@@ -60,8 +67,9 @@ async function explained({ spec, state, header, logits }: ExplainedNetwork) {
 		const outputs = async (features: Float32Array) =>
 			scoresOf(modelOf(spec), data.description, await logits(features));
 		const isLinear = modelOf(spec).layers.length === 1;
+		const withCodes = canExplainCodes(modelOf(spec), data.description);
 		return (
-			(await networkEffects(named, typicalInputs(data.description, state), outputs, isLinear)) ??
+			(await networkEffects(named, typicalInputs(data.description, state), outputs, isLinear, withCodes)) ??
 			"the model's outputs are not finite"
 		);
 	} catch (error) {

@@ -6,8 +6,9 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
+import { BUCKETS, unlistedCode } from "../../data/features/buckets.ts";
 import type { Bounds } from "../../data/features/featureColumns.ts";
-import { FeatureEncoder } from "../../data/features/featureEncoder.ts";
+import { codeAt, FeatureEncoder, positionOf } from "../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { labelNamesOf } from "../../data/schema.ts";
 import { seededRandomForTests } from "../../data/testnetPartition.ts";
@@ -78,11 +79,15 @@ function drawColumns(
 			let deviate = Math.sqrt(1 - COMMON_VARIANCE) * normal(random);
 			for (let k = 0; k < causes; k++) deviate += loadings[column]![k]! * hidden[k]!;
 			if (inputs.kind === "vector") throw refusal("text and images cannot be simulated");
-			if (inputs.kind === "oneHot") codes[at++] = Math.floor(inputs.values / (1 + Math.exp(-deviate)));
+			if (inputs.kind === "oneHot" && inputs.values === 0)
+				codes[at++] = unlistedCode(Math.floor(random() * BUCKETS));
+			else if (inputs.kind === "oneHot") codes[at++] = Math.floor(inputs.values / (1 + Math.exp(-deviate)));
 			else if (inputs.fill !== undefined && random() < MISSING_RATE) codes[at++] = Number.NaN;
 			else {
-				const value = within(inputs.bounds, deviate);
-				codes[at++] = columns[column]!.kind === "number" ? value : Math.round(value);
+				const value = codeAt(inputs, within(inputs.bounds, deviate));
+				const isWhole = columns[column]!.kind !== "number";
+				const hours = inputs.cycles === undefined ? 0 : Math.floor(24 * random()) / 24;
+				codes[at++] = isWhole ? Math.round(value) + hours : value;
 			}
 		}
 	}
@@ -100,10 +105,11 @@ function drawScores(
 	for (const [column, inputs] of layout.entries())
 		for (let row = 0; row < scores.length; row++) {
 			const code = codes[row * layout.length + column]!;
-			if (inputs.kind === "oneHot") scores[row]! += weights[inputs.first + code]! / DEVIATIONS;
+			if (inputs.kind === "oneHot") scores[row]! += weights[inputs.first + Math.max(0, code)]! / DEVIATIONS;
 			else if (inputs.kind === "scaled" && !Number.isNaN(code)) {
 				const [least, largest] = inputs.bounds;
-				scores[row]! += weights[inputs.first]! * ((2 * (code - least)) / (largest - least) - 1);
+				scores[row]! +=
+					weights[inputs.first]! * ((2 * (positionOf(inputs, code) - least)) / (largest - least) - 1);
 			}
 		}
 	const mean = scores.reduce((sum, score) => sum + score, 0) / scores.length;

@@ -36,6 +36,6 @@ export function namesPlaceOrDay(column: string): boolean {
 }
 
 export function isDateOrHighAge(column: FeatureColumn): boolean {
-	if (column.kind === "date") return true;
+	if (column.kind === "date" || column.kind === "timestamp") return true;
 	return column.kind === "number" && /\bage\b/.test(wordsOf(column.name)) && column.bounds[1] > OLDEST_AGE;
 }

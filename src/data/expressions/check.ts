@@ -1,5 +1,6 @@
 /** Parses and type-checks an expression. Only its text and the public schema decide whether it is accepted. */
 import { nearest } from "../../yaml/nearest.ts";
+import { cyclesOf } from "../features/timestamps.ts";
 import { shortList } from "../shortList.ts";
 import { hourOf, literalDay, validDate } from "./calendar.ts";
 import type { ColumnType, Expression, ValueType } from "./expression.ts";
@@ -129,7 +130,8 @@ function column({ value: name, position }: Syntax<"column">, { steps, columns }:
 	if (type.kind !== "date" && type.kind !== "timestamp") return { type, term: codes };
 
 	const day = validDate(steps, steps.apply("floor", codes));
-	return { ...typed("date", day), ...(type.kind === "timestamp" && { hour: hourOf(steps, codes, day) }) };
+	const hasHour = type.kind === "timestamp" && cyclesOf(type).includes("hour");
+	return { ...typed("date", day), ...(hasHour && { hour: hourOf(steps, codes, day) }) };
 }
 
 function columnAdvice(name: string, names: readonly string[]): string {

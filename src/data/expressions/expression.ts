@@ -1,5 +1,6 @@
 /** A checked expression, as plain JSON. README.md defines each operator. */
 import type { YesNoColumn } from "../features/featureColumns.ts";
+import type { CycleName } from "../features/timestamps.ts";
 
 /** The type of a category. A value is an index in `values`, or -1 if it is unlisted. */
 export interface CategoryType {
@@ -22,7 +23,9 @@ type YesNoType = Pick<YesNoColumn, "kind" | "yes" | "no">;
 export type ValueType = { readonly kind: "number" | "date" } | YesNoType | CategoryType;
 
 /** The type of a column. A feature column of a schema is one. A timestamp is a date, except in `hour`. */
-export type ColumnType = ValueType | { readonly kind: "timestamp" };
+export type ColumnType =
+	| ValueType
+	| { readonly kind: "timestamp"; readonly parts?: readonly CycleName[] | undefined };
 
 export type Operator =
 	| "add"

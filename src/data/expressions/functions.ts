@@ -129,7 +129,10 @@ function partOf({ node }: Operand): DatePart {
 
 function hour({ hour, node }: Operand): Typed {
 	if (hour !== undefined) return typed("number", hour);
-	throw invalid(node.position, `${excerpt(node)} has no time of day. Name a column of kind timestamp.`);
+	throw invalid(
+		node.position,
+		`${excerpt(node)} has no time of day. Name a timestamp column with the part \`hour\`.`,
+	);
 }
 
 function namedPart(steps: StepList, part: Operand, date: Operand): Typed {

@@ -12,7 +12,7 @@ export interface Typed {
 	readonly term: Term;
 	/** The literal `null` fits every type. */
 	readonly type: ValueType | { readonly kind: "null" };
-	/** Present for a timestamp column, whose `term` is its day. */
+	/** Present for a timestamp column with hours. Its `term` is its day. */
 	readonly hour?: Term;
 }
 

@@ -3,7 +3,13 @@
  * only the released model and public values, so it costs no privacy.
  */
 import type { Interval } from "../../charts/scales.ts";
-import { type ColumnInputs, FeatureEncoder, rangeOf } from "../../data/features/featureEncoder.ts";
+import {
+	type ColumnInputs,
+	codeAt,
+	FeatureEncoder,
+	rangeOf,
+	writeBits,
+} from "../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { unitOf } from "../../learning/formats/describedRecords.ts";
 import { sum } from "../../learning/measures/arithmetic.ts";
@@ -13,6 +19,7 @@ import { clamp } from "../../statistics/clamp.ts";
 import type { Spread, TypicalInputs } from "../training/quality/typicalInputs.ts";
 import { Captions, type ExplainedBins, MIN_MISSING_SHARE } from "../trees/explanation/captions.ts";
 import { axisOf, centred, type Explanation } from "../trees/explanation/effects.ts";
+import { learnedBuckets, type ProbedPart, partsOf } from "./partEffects.ts";
 
 /** The values at which a number or date is predicted. */
 const POINTS = 32;
@@ -40,10 +47,23 @@ export function whyUnexplained(model: Model, { features }: DatasetSchema): strin
 	if (model.tensors !== undefined) return "the organizations' own trainers compute the model";
 	if (model.inputShape !== undefined || model.layers.some(({ kind }) => kind === "embedding"))
 		return "the model reads its inputs as an image or a sequence";
-	const probes = new FeatureEncoder(features).layout.reduce((sum, part) => sum + cellCount(part), 0);
+	const probes = probeCount(features, false);
 	if (probes === 0) return "none is a number, date or category";
-	const isLarge = probes * model.inputs > MAX.inputs || probes * parameterCount(model) > MAX.work;
-	return isLarge ? "the model has too many inputs or parameters" : undefined;
+	return isAffordable(model, probes) ? undefined : "the model has too many inputs or parameters";
+}
+
+/** Whether the effects of codes can be drawn too, which takes a prediction for each bucket. */
+export function canExplainCodes(model: Model, { features }: DatasetSchema): boolean {
+	return isAffordable(model, probeCount(features, true));
+}
+
+function isAffordable(model: Model, probes: number): boolean {
+	return probes * model.inputs <= MAX.inputs && probes * parameterCount(model) <= MAX.work;
+}
+
+function probeCount(features: DatasetSchema["features"], withCodes: boolean): number {
+	const encoder = new FeatureEncoder(features);
+	return sum(encoder.layout.map(cellCount)) + partCells(partsOf(encoder, withCodes));
 }
 
 function cellCount(part: ColumnInputs): number {
@@ -51,10 +71,15 @@ function cellCount(part: ColumnInputs): number {
 	return part.kind === "scaled" ? POINTS + 1 : 0;
 }
 
+function partCells(parts: readonly ProbedPart[]): number {
+	return sum(parts.map(({ column }) => column.values.length + 1));
+}
+
 /**
  * Returns the effects in descending order of importance. Requires that {@link whyUnexplained} has no objection.
  * @param score returns what {@link scoresOf} does
  * @param isLinear whether every curve is a straight line, so that any two of its points describe it
+ * @param withCodes see {@link canExplainCodes}
  * @returns undefined if the network's outputs are not finite
  * @throws what `score` throws
  */
@@ -63,31 +88,28 @@ export async function networkEffects(
 	typical: TypicalInputs,
 	score: (features: Float32Array) => Promise<Float64Array>,
 	isLinear = false,
+	withCodes = true,
 ): Promise<{ readonly explanation: Explanation; readonly captions: Captions } | undefined> {
 	const encoder = new FeatureEncoder(description.features);
 	const leastMissing = leastClearShare(encoder, typical);
 	const columns = encoder.layout.map((_, column) =>
 		probedColumn(encoder, column, typical, { leastMissing, isLinear }),
 	);
-	const probes = columns.flatMap(({ codes }, column) => codes.map((code) => ({ column, code })));
-	const usual = typical.values.slice();
-	for (const [column, { usualCode }] of columns.entries())
-		if (usualCode !== undefined) encoder.write(column, usualCode, usual);
-	const features = new Float32Array(probes.length * encoder.width);
-	for (const [row, { column, code }] of probes.entries()) {
-		features.set(usual, row * encoder.width);
-		encoder.write(column, code, features, row * encoder.width);
-	}
-
-	const outputs = await score(features);
+	const parts = partsOf(encoder, withCodes);
+	const outputs = await score(probedRecords(encoder, typical, columns, parts));
 	if (!outputs.every(Number.isFinite)) return undefined;
 
 	const classes = description.label.kind === "class" ? description.label.classes.length : 0;
 	const width = widthOf({ classes });
 	let row = 0;
-	const effects = columns.flatMap((probed, column) => {
-		const scores = probed.codes.map(() => outputs.subarray(row * width, ++row * width));
-		if (scores.length === 0) return [];
+	const nextScores = (length: number) =>
+		Array.from({ length }, () => outputs.subarray(row * width, ++row * width));
+	const ofColumns = columns.map((probed) => ({ probed, scores: nextScores(probed.codes.length) }));
+	const ofParts = parts.map((part) => scoredPart(part, typical, nextScores(part.column.values.length + 1)));
+	const scored = [...ofColumns, ...ofParts];
+	const effects = scored.flatMap(({ probed, scores }, column) => {
+		// A category that lists no value has one cell.
+		if (scores.length < 2) return [];
 		const byOutput = Array.from({ length: width }, (_, output) => scores.map((cell) => cell[output]!));
 		const { effect } = centred([axisOf(column, probed, String)], byOutput);
 		const { importanceFactor: factor = 1 } = probed;
@@ -102,12 +124,66 @@ export async function networkEffects(
 	const model = {
 		kind: typical.isMeasured ? "network" : "unmeasured_network",
 		task: classes === 0 ? "regression" : classes === 2 ? "binary" : "multiclass",
-		bins: columns,
+		bins: scored.map(({ probed }) => probed),
 		intercept: new Array<number>(width).fill(0),
 	} as const;
 	return {
 		explanation: { baseline: [], effects: effects.sort((a, b) => b.importance - a.importance) },
-		captions: new Captions(model, description),
+		captions: new Captions(model, {
+			...description,
+			features: {
+				scale: encoder.scale,
+				columns: [...encoder.columns, ...ofParts.map(({ column }) => column)],
+			},
+		}),
+	};
+}
+
+/** Returns a typical record for each cell of the columns, and then of the parts, with only that cell changed. */
+function probedRecords(
+	encoder: FeatureEncoder,
+	typical: TypicalInputs,
+	columns: readonly ProbedColumn[],
+	parts: readonly ProbedPart[],
+): Float32Array {
+	const { layout, width } = encoder;
+	const usual = typical.values.slice();
+	const scratch = new Float32Array(width);
+	// A number's or a day's curve leaves out what its code or its weekday adds.
+	const write = (column: number, code: number, into: Float32Array, offset: number) => {
+		const part = layout[column]!;
+		if (part.kind !== "scaled") return encoder.write(column, code, into, offset);
+		encoder.write(column, code, scratch);
+		return into.set(
+			scratch.subarray(part.first, part.first + (part.fill === undefined ? 1 : 2)),
+			offset + part.first,
+		);
+	};
+	for (const [column, { usualCode }] of columns.entries())
+		if (usualCode !== undefined) write(column, usualCode, usual, 0);
+	for (const { firstBit } of layout) if (firstBit !== undefined) writeBits(undefined, usual, firstBit);
+
+	const rows = sum(columns.map(({ codes }) => codes.length)) + partCells(parts);
+	const features = new Float32Array(rows * width);
+	for (let row = 0; row < rows; row++) features.set(usual, row * width);
+	let row = 0;
+	for (const [column, { codes }] of columns.entries())
+		for (const code of codes) write(column, code, features, row++ * width);
+	for (const part of parts)
+		for (let value = 0; value <= part.column.values.length; value++)
+			part.write(value, features, row++ * width);
+	return features;
+}
+
+/** Of codes, it keeps the buckets with an effect, and takes them for equally common. */
+function scoredPart({ column, first }: ProbedPart, typical: TypicalInputs, all: readonly Float64Array[]) {
+	const kept = first === undefined ? learnedBuckets(all) : [...column.values.keys()];
+	const weights = kept.map((value) => (first === undefined ? 1 : typical.values[first + value]!));
+	const probed: ProbedColumn = { codes: [], edges: [], shares: [...asShares(weights), 0] };
+	return {
+		column: { ...column, values: kept.map((value) => column.values[value]!) },
+		probed,
+		scores: [...kept.map((value) => all[value]!), all.at(-1)!],
 	};
 }
 
@@ -157,7 +233,10 @@ function probedColumn(
 
 	const encoded = rangeOf(part.bounds, encoder.scale);
 	const codeOf = (input: number) =>
-		part.bounds[0] + ((input - encoded[0]) / (encoded[1] - encoded[0])) * (part.bounds[1] - part.bounds[0]);
+		codeAt(
+			part,
+			part.bounds[0] + ((input - encoded[0]) / (encoded[1] - encoded[0])) * (part.bounds[1] - part.bounds[0]),
+		);
 	const missing = part.fill === undefined || typicalAt(1) < leastMissing ? 0 : Math.min(1, typicalAt(1));
 	const withMissing = (weights: readonly number[]) => [
 		...asShares(weights).map((share) => share * (1 - missing)),
@@ -168,7 +247,10 @@ function probedColumn(
 		return { codes: [0, 1, Number.NaN], edges: [0.5], shares: withMissing([1 - centre, centre]) };
 
 	const quantiles = typical.quantiles?.get(part.first)?.map(codeOf) ?? [];
-	const whole = wholeValues(quantiles, part.bounds);
+	const bounds = part.bounds.map((bound) => codeAt(part, bound)) as unknown as Interval;
+	// Ties are judged by the bounds, which say nothing about a logarithmic number.
+	const isSmall = part.isLogarithmic && quantiles.at(-1)! - quantiles[0]! < 1 - 2 * NEAR_WHOLE;
+	const whole = isSmall ? undefined : wholeValues(quantiles, bounds);
 	if (whole !== undefined)
 		return {
 			codes: [...whole, Number.NaN],
@@ -182,7 +264,10 @@ function probedColumn(
 
 	const spread = typical.spreads?.get(part.first);
 	const flag =
-		spread && (isLinear || spread.isStraight) && encoder.columns[column]!.kind === "number"
+		spread &&
+		(isLinear || spread.isStraight) &&
+		!part.isLogarithmic &&
+		encoder.columns[column]!.kind === "number"
 			? asFlag(
 					{
 						center: codeOf(spread.center),

@@ -205,8 +205,10 @@ function canBeSummed({ features, derivation }: OwnRecords["description"], summed
 	const column = columnsOf(features).find(({ name }) => name === summed);
 	// A registered schema may match by position, and then only the file has the names.
 	if (column === undefined) return derivation === undefined;
-	if (isEmbedded(column)) return false;
-	return column.kind !== "category" || column.values.every((value, code) => value === `${code}`);
+	if (isEmbedded(column) || column.kind === "timestamp") return false;
+	return (
+		column.kind !== "category" || (!column.codes && column.values.every((value, code) => value === `${code}`))
+	);
 }
 
 function unfit(spec: PsiJob, own: OwnRecords): Unfit | undefined {

@@ -1,6 +1,6 @@
 /** The warnings on a query's answer. They depend only on the query, the schema and the noisy answer. */
 
-import { type Bounds, columnsOf, dayOf } from "../../data/features/featureColumns.ts";
+import { type Bounds, columnsOf, dayOf, isDated } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { type ContributionBounds, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";
@@ -124,7 +124,7 @@ function schemaBounds({ label, features }: DatasetSchema, name: string): Bounds 
 		const ends = features.bounds.flat();
 		return [ends.reduce((a, b) => Math.min(a, b)), ends.reduce((a, b) => Math.max(a, b))];
 	}
-	if (column?.kind === "date") return [dayOf(column.bounds[0]), dayOf(column.bounds[1])];
+	if (isDated(column)) return [dayOf(column.bounds[0]), dayOf(column.bounds[1])];
 	return column?.kind === "number" ? column.bounds : undefined;
 }
 

@@ -2,7 +2,7 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset, Floats } from "../../data/dataset.ts";
-import { categoryIndex } from "../../data/features/categories.ts";
+import { categoryLookup } from "../../data/features/cellCodes.ts";
 import { isEmbedded } from "../../data/features/embeddedColumns.ts";
 import type { FeatureColumn } from "../../data/features/featureColumns.ts";
 import { numberIn } from "../../data/features/numberTexts.ts";
@@ -25,6 +25,7 @@ export interface QueryRecords {
 interface Column {
 	readonly name: string;
 	readonly names: readonly string[] | undefined;
+	readonly hashed?: true | undefined;
 	at(row: number): number;
 }
 
@@ -53,7 +54,16 @@ function columnOf({ dataset, label, features: kinds }: QueryRecords, given: stri
 			{ column: name },
 		);
 	const { features, columns } = dataset;
-	return { name, names: namesIn(kinds?.[index]), at: (row) => features[row * columns.length + index]! };
+	const described = kinds?.[index];
+	const at = (row: number) => features[row * columns.length + index]!;
+	// A query reads a timestamp as its day.
+	if (described?.kind === "timestamp") return { name, names: undefined, at: (row) => Math.floor(at(row)) };
+	return {
+		name,
+		names: namesIn(described),
+		hashed: described?.kind === "category" ? described.hashed : undefined,
+		at,
+	};
 }
 
 /**
@@ -148,15 +158,15 @@ export function cellOf(records: QueryRecords, dimension: Dimension): (row: numbe
  * @throws AlthingError `query.unknown_category` for a category outside the public list, whose count would be
  *   pure noise
  */
-function categoryCodes({ name, names }: Column): (category: Category) => number {
-	const indexOf = categoryIndex(names ?? []);
+function categoryCodes({ name, names, hashed }: Column): (category: Category) => number {
+	const indexOf = categoryLookup({ values: names ?? [], hashed });
 	return (category) => {
 		if (names !== undefined) {
 			const index = indexOf(String(category));
-			if (index >= 0) return index;
+			if (index !== undefined) return index;
 			throw new AlthingError(
 				"query.unknown_category",
-				`Column "${name}" has no "${category}" in its public list: ${names.join(", ")}.`,
+				`Column "${name}" has no "${category}" in its public list${names.length === 0 ? ", which is empty" : `: ${names.join(", ")}`}.`,
 				{ column: name },
 			);
 		}

@@ -34,7 +34,7 @@ import {
 import { contributorsOf } from "../training/selection/cohort.ts";
 import { treesDisclosure } from "./disclosure.ts";
 import { histogramPasses, treeJobModel } from "./job/opaque.ts";
-import { tableOf } from "./job/table.ts";
+import { tableOf, unusedParts } from "./job/table.ts";
 import {
 	DECLARED_CAP,
 	type ResolvedTreeJob,
@@ -100,9 +100,18 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 			label: "rows per person",
 			value: `at most ${person.rowsPerPerson} in each round, drawn at random`,
 		};
+		const parts = unusedParts(tableOf(spec));
+		const unused = {
+			label: "not used",
+			value: `${parts.join("; ")}. Derive columns from them, or train an additive model`,
+		};
 		return {
 			subject: inWords(spec.model.kind),
-			settings: [modelSetting(spec.model.kind, size), ...(rows ? [rows] : [])],
+			settings: [
+				modelSetting(spec.model.kind, size),
+				...(rows ? [rows] : []),
+				...(parts.length > 0 ? [unused] : []),
+			],
 		};
 	},
 	plan: planTrees,

@@ -31,7 +31,8 @@ interface Response {
 const isNumber: Fits = ({ kind }) => kind === "number";
 const isAmount: Fits = (column) => column.kind === "number" && column.bounds[1] > 0;
 const isTime: Fits = (column) => isAmount(column) && !hasTwoValues(column);
-const isSummarized: Fits = (column) => column.kind !== "category" || formsGroups(column);
+const isSummarized: Fits = (column) =>
+	column.kind !== "category" || (column.levels.length > 0 && formsGroups(column));
 const isTerm: Fits = (column) =>
 	isSummarized(column) && !(column.kind === "category" && column.levels.length < 2);
 const hasCauses: Fits = (column) =>

@@ -34,7 +34,8 @@ export function columnsOf({ schema: { label, features }, header = [] }: Dataset)
 		}
 	}
 	for (const column of "columns" in features ? features.columns : []) {
-		if (column.kind === "category") found.push({ ...column, levels: column.values });
+		if (column.kind === "category")
+			found.push({ name: column.name, kind: "category", levels: column.values });
 		else if (column.kind === "date" || column.kind === "timestamp")
 			found.push({ ...column, kind: "date", bounds: [daysTo(column.bounds[0]), daysTo(column.bounds[1])] });
 		else found.push(column);

@@ -31,6 +31,7 @@ export function askQuery(form: Form, dataset: Dataset): void {
 function askColumn(form: Form, dataset: Dataset, isHistogram: boolean): void {
 	const fitting = columnsOf(dataset)
 		.filter(isPlain)
+		.filter((column) => column.kind !== "category" || column.levels.length > 0)
 		.filter(({ kind }) => (isHistogram ? kind !== "date" : kind === "number"));
 	const columns = new Map(fitting.map((one) => [one.heading ?? one.name, one]));
 	const key = isHistogram ? "query.by.column" : "query.column";

@@ -4,11 +4,11 @@ import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { checkExpression } from "../../../data/expressions/check.ts";
 import { evaluate } from "../../../data/expressions/evaluate.ts";
-import type { Expression, ValueType } from "../../../data/expressions/expression.ts";
+import type { ColumnType, Expression } from "../../../data/expressions/expression.ts";
 import { ListedValues, MAX_CHARACTERS } from "../../../data/expressions/limits.ts";
 import { cachedView, type View } from "../contract/composition.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import type { StudySetting, StudyTable } from "../contract/table.ts";
+import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { columnOf } from "../formula/columns.ts";
 
 const MAX_CONDITIONS = 12;
@@ -90,11 +90,14 @@ export function selectionOf(
 	};
 }
 
+function typeOf(column: StudyColumn): ColumnType {
+	if (column.kind === "category") return { ...column, values: column.levels };
+	return "parts" in column ? { kind: "timestamp", parts: column.parts } : column;
+}
+
 /** @throws AlthingError `job.invalid` */
 export function conditionsOf({ where = [] }: AnalysisSpec, { columns }: StudySetting): Expression[] {
-	const types = new Map<string, ValueType>(
-		columns.map((one) => [one.name, one.kind === "category" ? { kind: one.kind, values: one.levels } : one]),
-	);
+	const types = new Map(columns.map((column) => [column.name, typeOf(column)]));
 	const listed = new ListedValues();
 	return [where].flat().map((text, index) => {
 		const key = typeof where === "string" ? "where" : `where[${index}]`;

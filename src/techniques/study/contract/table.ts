@@ -9,9 +9,16 @@ export type StudyColumn = { readonly name: string } & (
 			readonly unit?: string | undefined;
 			/** The values that the job lists under `levels`. */
 			readonly listed?: readonly number[];
+			/** Present for a date that is a timestamp's day. */
+			readonly parts?: readonly ("hour" | "weekday" | "month")[];
 	  }
 	| { readonly kind: "yes-no" }
-	| { readonly kind: "category"; readonly levels: readonly string[] }
+	| {
+			readonly kind: "category";
+			readonly levels: readonly string[];
+			readonly hashed?: true;
+			readonly codes?: true;
+	  }
 );
 
 /** One participant's cohort, with the training and test sets together, or a block of it. It may have no rows. */
@@ -22,7 +29,10 @@ export interface StudyTable {
 	 * value or an unlisted category.
 	 */
 	values(column: string): Float64Array;
-	/** Returns the values as the records have them: numbers are not clamped, and an unlisted category is -1. */
+	/**
+	 * Returns the values as the records have them: numbers are not clamped, a timestamp has its hour, and an unlisted
+	 * category is negative.
+	 */
 	codes(column: string): Float64Array;
 	/** Returns how many of a column's values were outside its bounds, or were unlisted categories. */
 	outside(column: string): number;

@@ -47,6 +47,11 @@ export function findColumn(
 /** @throws AlthingError `job.invalid` if the schema has no such column */
 export function columnOf(setting: Pick<StudySetting, "columns">, name: string): StudyColumn {
 	const column = findColumn(setting, name);
+	if (column?.kind === "category" && column.levels.length === 0)
+		throw new AlthingError(
+			"job.invalid",
+			`"${column.name}" holds codes and lists no value, so a study cannot use it. List its values in the schema.`,
+		);
 	if (column !== undefined) return column;
 	const known = setting.columns.map((one) => one.name);
 	throw new AlthingError("job.invalid", `The schema has no column "${name}". ${choicesFor(name, known)}`);

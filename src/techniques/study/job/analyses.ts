@@ -4,6 +4,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { readableColumns } from "../../../data/derivation/compile.ts";
 import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
 import { dayBounds, type PlainColumn } from "../../../data/features/featureColumns.ts";
+import { cyclesOf } from "../../../data/features/timestamps.ts";
 import { unitContradiction } from "../../../jobs/keys/privacyUnit.ts";
 import { DEFAULT_SMALLEST_CELL } from "../../../jobs/traits.ts";
 import { type KindWithCohort, requireWithin } from "../cohort/withCohort.ts";
@@ -160,11 +161,14 @@ function studyColumn(column: PlainColumn): StudyColumn {
 		case "number":
 			return { name, kind: "number", bounds: column.bounds, unit: column.unit };
 		case "date":
-		case "timestamp":
 			return { name, kind: "date", bounds: dayBounds(column) };
+		case "timestamp":
+			return { name, kind: "date", bounds: dayBounds(column), parts: cyclesOf(column) };
 		case "yes-no":
 			return { name, kind: "yes-no" };
-		case "category":
-			return { name, kind: "category", levels: column.values };
+		case "category": {
+			const { values, hashed, codes } = column;
+			return { name, kind: "category", levels: values, ...(hashed && { hashed }), ...(codes && { codes }) };
+		}
 	}
 }

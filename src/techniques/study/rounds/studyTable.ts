@@ -66,14 +66,19 @@ function readColumn(
 ): { readonly values: Float64Array; readonly codes: Float64Array; readonly outside: number } {
 	const codeAt = records.codesOf(column.name);
 	const inDomain = domainOf(column);
+	const hasHours = "parts" in column;
 	const values = new Float64Array(records.rows);
 	let outside = 0;
 	for (let row = 0; row < values.length; row++) {
-		const code = codeAt(row);
+		const code = hasHours ? Math.floor(codeAt(row)) : codeAt(row);
 		values[row] = inDomain(code);
 		if (values[row] !== code && !Number.isNaN(code)) outside++;
 	}
-	return { values, codes: outside === 0 ? values : values.map((_, row) => codeAt(row)), outside };
+	return {
+		values,
+		codes: outside === 0 && !hasHours ? values : values.map((_, row) => codeAt(row)),
+		outside,
+	};
 }
 
 /** Returns a function that clamps a number to its bounds, and turns an unlisted category into NaN. */

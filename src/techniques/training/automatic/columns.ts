@@ -1,5 +1,6 @@
 /** What the schema says about a model's inputs before any record is measured. */
 
+import { BUCKET_BITS } from "../../../data/features/buckets.ts";
 import { FeatureEncoder, rangeOf, scaledLabel } from "../../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { packedLength } from "../../../statistics/matrices.ts";
@@ -40,7 +41,7 @@ interface Group {
 export interface Columns extends Blocks {
 	readonly inputs: number;
 	readonly numeric: readonly NumericColumn[];
-	/** The number of categorical columns and missing indicators. Each sets at most one input to 1. */
+	/** The number of categorical columns, cycles, bits of codes and missing indicators. Each sets at most one input. */
 	readonly indicators: number;
 	/** All inputs in order. A categorical column is one group, and any other input is its own. */
 	readonly groups: readonly Group[];
@@ -66,7 +67,10 @@ export function columnsOfSchema({ features, label }: DatasetSchema): Columns {
 				label.bounds.map((bound) => scaledLabel(bound, label.bounds, scale)),
 			),
 		);
-	const indicators = layout.filter((part) => part.kind !== "scaled" || part.fill !== undefined).length;
+	const indicators = layout.reduce((count, part) => {
+		const own = part.kind !== "scaled" || part.fill !== undefined ? 1 : 0;
+		return count + own + (part.cycles?.length ?? 0) + (part.firstBit === undefined ? 0 : BUCKET_BITS);
+	}, 0);
 
 	const sizes = new Map(layout.map((part) => [part.first, part.kind === "oneHot" ? part.values + 1 : 1]));
 	const groups: Group[] = [];

@@ -4,7 +4,7 @@
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Features } from "../../../data/features/featureColumns.ts";
-import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
+import { codeAt, FeatureEncoder } from "../../../data/features/featureEncoder.ts";
 import type { Trainer } from "../../../learning/trainer.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 
@@ -44,7 +44,8 @@ function publicRecords(features: Features): Float32Array {
 			if (part.kind === "vector") continue;
 			const share = record < 2 ? record : (GOLDEN * (record * layout.length + column)) % 1;
 			const [least, largest] = part.kind === "scaled" ? part.bounds : [0, part.values];
-			const value = least + share * (largest - least);
+			const position = least + share * (largest - least);
+			const value = part.kind === "scaled" ? codeAt(part, position) : position;
 			// Category indices and tokens are integers.
 			const isWhole = part.kind === "oneHot" || features.scale === "none";
 			encoder.write(column, isWhole ? Math.round(value) : value, records, record * width);

@@ -96,6 +96,7 @@ function statedInputs({ features }: DatasetSchema): TypicalInputs {
 	const ranges = new Map<number, readonly [number, number]>();
 	for (const part of layout) {
 		if (part.kind === "oneHot") values.fill(1 / part.values, part.first, part.first + part.values);
+		for (const { first, size } of part.cycles ?? []) values.fill(1 / size, first, first + size);
 		if (part.kind !== "scaled") continue;
 		const [least, largest] = rangeOf(part.bounds, scale);
 		ranges.set(part.first, [least, largest]);

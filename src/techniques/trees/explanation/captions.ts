@@ -1,7 +1,13 @@
 /** Labels for columns, cells and scores, in the names and units of the schema. */
 
 import { dateText, type Interval, numberText } from "../../../charts/scales.ts";
-import { columnsOf, dayOf, type FeatureColumn, mayBeMissing } from "../../../data/features/featureColumns.ts";
+import {
+	columnsOf,
+	dayOf,
+	type FeatureColumn,
+	isDated,
+	mayBeMissing,
+} from "../../../data/features/featureColumns.ts";
 import type { DescribedRecords } from "../../../learning/formats/describedRecords.ts";
 import type { ColumnBins, TreeModel } from "../model/treeModel.ts";
 import type { Cell, Effect } from "./effects.ts";
@@ -62,11 +68,11 @@ export class Captions<Model extends ExplainedModel = ExplainedModel> {
 		const { edges, range } = this.model.bins[place]!;
 		if (range !== undefined) {
 			const middle = ((edges[cell.bins[0]! - 1] ?? range[0]) + (edges[cell.bins[0]!] ?? range[1])) / 2;
-			return `at ${column.kind === "date" ? dateText(Math.round(middle)) : numberText(middle, 4)}`;
+			return `at ${isDated(column) ? dateText(Math.round(middle)) : numberText(middle, 4)}`;
 		}
 		const [from, below] = [edges[cell.bins[0]! - 1], edges[cell.bins.at(-1)!]].map((edge) => {
 			if (edge === undefined) return undefined;
-			return column.kind === "date" ? dateText(Math.ceil(edge)) : numberText(edge, 4);
+			return isDated(column) ? dateText(Math.ceil(edge)) : numberText(edge, 4);
 		});
 		if (from === undefined && below === undefined) return "any value";
 		if (column.kind === "yes-no") return below === undefined ? "yes" : "no";
@@ -91,10 +97,15 @@ export class Captions<Model extends ExplainedModel = ExplainedModel> {
 	/** Returns the bounds of a number or date column as codes, or undefined for other columns. */
 	bounds(place: number): Interval | undefined {
 		const column = this.columns[place]!;
-		const { range } = this.model.bins[place]!;
+		const { edges, range } = this.model.bins[place]!;
 		if (range !== undefined) return range;
-		if (column.kind === "date") return [dayOf(column.bounds[0]), dayOf(column.bounds[1])];
-		return column.kind === "number" ? column.bounds : undefined;
+		if (isDated(column)) return [dayOf(column.bounds[0]), dayOf(column.bounds[1])];
+		if (column.kind !== "number") return undefined;
+		// Bounds that are meant to be far too wide would leave no room for the bins.
+		const [first = 0, last = 0] = [edges[0], edges.at(-1)];
+		if (column.spacing === undefined || first >= last) return column.bounds;
+		const margin = (last - first) / 10;
+		return [Math.max(column.bounds[0], first - margin), Math.min(column.bounds[1], last + margin)];
 	}
 }
 

@@ -8,6 +8,7 @@ import {
 	squareRootTicks,
 	type Tick,
 } from "../../../charts/scales.ts";
+import { isDated } from "../../../data/features/featureColumns.ts";
 import type { Captions } from "./captions.ts";
 import type { EffectAxis } from "./effects.ts";
 
@@ -70,7 +71,7 @@ function scaledAxis(
 ): ColumnAxis {
 	const { edges, shares } = captions.model.bins[column]!;
 	const [least, largest] = bounds;
-	const isDate = captions.columns[column]!.kind === "date";
+	const isDate = isDated(captions.columns[column]);
 	const low = edges.reduce(
 		(sum, edge, bin) => sum + (edge <= least + CROWDED.part * (largest - least) ? shares[bin]! : 0),
 		0,

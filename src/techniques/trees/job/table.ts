@@ -2,8 +2,8 @@
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import { cannotEmbed } from "../../../data/features/embeddedColumns.ts";
-import { type Bounds, dayOf } from "../../../data/features/featureColumns.ts";
-import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
+import { type Bounds, dayOf, requireListedValues } from "../../../data/features/featureColumns.ts";
+import { FeatureEncoder, positionOf } from "../../../data/features/featureEncoder.ts";
 import { normalText } from "../../../data/features/text.ts";
 import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
 import type { Task } from "../../../learning/model.ts";
@@ -16,7 +16,7 @@ export interface OrderedColumn {
 	readonly bounds: Bounds;
 	readonly mayBeMissing: boolean;
 	/**
-	 * Ascending float32 codes, or the rule that generates them. A short job file could imply millions of edges,
+	 * Ascending float32 positions (`positionOf`), or the rule that generates them. A short job file could imply millions of edges,
 	 * so generated ones are not listed.
 	 */
 	readonly edges: readonly number[] | "bounds" | "quantiles";
@@ -51,6 +51,7 @@ export function tableOf(spec: ResolvedTreeJob): Table {
 	if ("heldBy" in features) throw mismatch("the node must read the columns itself, but a trainer holds them");
 	if (("count" in features ? features.count : features.columns.length) > MAX_COLUMNS)
 		throw mismatch(`it supports at most ${MAX_COLUMNS} columns; list fewer in the schema`);
+	requireListedValues("Trees", features);
 	const encoder = new FeatureEncoder(features);
 	const places = new Map(encoder.columns.map(({ name }, place) => [name, place]));
 	const placeOf = (name: string, key: string): number => {
@@ -87,7 +88,8 @@ function columnAt(
 	const inputs = encoder.layout[place]!;
 	const { name, kind } = encoder.columns[place]!;
 	if (inputs.kind === "vector") throw cannotEmbed("Trees", { name });
-	if (given?.some((edge) => kind !== (typeof edge === "string" ? "date" : "number")))
+	const fitting = kind === "timestamp" ? "date" : kind;
+	if (given?.some((edge) => fitting !== (typeof edge === "string" ? "date" : "number")))
 		throw mismatch(
 			`bins.edges must be numbers for a numeric column and dates for a date column; column "${name}" is a ${kind}`,
 		);
@@ -97,7 +99,7 @@ function columnAt(
 	}
 	const { bounds } = inputs;
 	const wanted =
-		given?.map((edge) => (typeof edge === "string" ? dayOf(edge) : edge)) ??
+		given?.map((edge) => (typeof edge === "string" ? dayOf(edge) : positionOf(inputs, edge))) ??
 		(kind === "yes-no" ? [0.5] : undefined);
 	const publicEdges = wanted && edgesWithin(bounds, wanted);
 	if (given !== undefined && publicEdges?.length !== given.length)
@@ -106,6 +108,16 @@ function columnAt(
 		);
 	const bins = (publicEdges?.length ?? count - 1) + 2;
 	return { kind: "ordered", bins, bounds, mayBeMissing: inputs.fill !== undefined, edges: publicEdges ?? by };
+}
+
+/** Names the parts of columns that trees do not see, such as `unlisted codes of "ward"`. */
+export function unusedParts({ encoder }: Table): string[] {
+	return encoder.layout.flatMap(({ kind, cycles = [], firstBit }, place) => {
+		const name = JSON.stringify(encoder.columns[place]!.name);
+		if (cycles.length > 0) return `${cycles.map((cycle) => cycle.name).join(", ")} of ${name}`;
+		if (firstBit === undefined) return [];
+		return `${kind === "oneHot" ? "unlisted" : "single"} codes of ${name}`;
+	});
 }
 
 /** Returns the values that can separate two records, as distinct ascending float32 numbers. */

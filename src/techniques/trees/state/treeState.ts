@@ -8,6 +8,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { unitOf } from "../../../learning/formats/describedRecords.ts";
 import { float64FromBytes, float64ToBytes } from "../../../learning/littleEndian.ts";
+import { withCodeEdges } from "../bins/codeEdges.ts";
 import { tableOf } from "../job/table.ts";
 import type { ResolvedTreeJob } from "../job/treeJob.ts";
 import {
@@ -167,13 +168,13 @@ export function modelIn(encoded: Uint8Array, spec: ResolvedTreeJob): TreeModel {
 		terms: [constant, ...terms],
 		trees,
 	} = decodeTreeState(encoded);
-	const { task, outputs } = tableOf(spec);
+	const { task, outputs, encoder } = tableOf(spec);
 	const { factor, offset } = unitOf(spec.data.description) ?? { factor: 1, offset: 0 };
 	const inUnit = (score: number) => score * output.spread * factor;
 	return {
 		kind: spec.model.kind,
 		task,
-		bins,
+		bins: withCodeEdges(bins, encoder),
 		intercept: Array.from(
 			{ length: outputs },
 			(_, k) => offset + output.centre * factor + inUnit(constant?.scores[k] ?? 0),

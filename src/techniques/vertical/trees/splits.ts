@@ -12,6 +12,7 @@ import {
 	type Features,
 	type PlainColumn,
 } from "../../../data/features/featureColumns.ts";
+import { fromSignedLog, signedLog } from "../../../data/features/logarithm.ts";
 import { edgesUpTo } from "../../trees/model/treeModel.ts";
 import { sumsPerLeaf } from "./gradients.ts";
 import type { Codes, Condition } from "./model.ts";
@@ -47,11 +48,18 @@ function gridWithin([least, largest]: Bounds): number[] {
 		.sort((a, b) => a - b);
 }
 
+function logarithmicGrid([least, largest]: Bounds): number[] {
+	const logarithms = gridWithin([signedLog(least), signedLog(largest)]);
+	return [...new Set(logarithms.map((edge) => Math.fround(fromSignedLog(edge))))];
+}
+
 function edgesOf(column: Exclude<PlainColumn, { kind: "category" }>): number[] {
 	if (column.kind === "yes-no") return [0.5];
-	return gridWithin(
-		column.kind === "number" ? column.bounds : [dayOf(column.bounds[0]), dayOf(column.bounds[1])],
-	);
+	if (column.kind === "number")
+		return column.spacing === undefined ? gridWithin(column.bounds) : logarithmicGrid(column.bounds);
+	const days = gridWithin([dayOf(column.bounds[0]), dayOf(column.bounds[1])]);
+	// A threshold within a day would split that day's timestamps.
+	return column.kind === "date" ? days : [...new Set(days.map(Math.ceil))];
 }
 
 /** @param codes the column's code for each record */

@@ -1,5 +1,6 @@
 /** Checks whether an organization's dataset is suitable for vertical trees. */
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { columnsOf } from "../../../data/features/featureColumns.ts";
 import type { OwnRecords, Unfit } from "../../../jobs/ownRecords.ts";
 import { unfit } from "../technique.ts";
 import { columnCount, MAX_COLUMNS, MAX_DESCRIPTION_BYTES } from "./publication.ts";
@@ -10,6 +11,15 @@ import type { VerticalTreesJob } from "./specification.ts";
  * must be small.
  */
 export function unfitForTrees(spec: VerticalTreesJob, own: OwnRecords): Unfit | undefined {
+	const codes = columnsOf(own.description.features).find(
+		(one) => one.kind === "category" && one.values.length === 0,
+	);
+	if (codes !== undefined)
+		return {
+			code: "job.model_mismatch",
+			reason: `trees cannot use column "${codes.name}" of dataset ${spec.data.set}, which holds codes and lists no value`,
+		};
+
 	const columns = columnCount(own.description.features);
 	const sizeBytes = encodeCanonical(own.description as never).length;
 	if (columns >= 1 && columns <= MAX_COLUMNS && sizeBytes <= MAX_DESCRIPTION_BYTES) return unfit(spec, own);
