@@ -1,8 +1,11 @@
 /** Plans the measurement of a file without a schema, and rejects what would fail after its charge. */
 
 import { AlthingError } from "../../crypto/error.ts";
+import { tokensOf } from "../../src/data/expressions/tokens.ts";
+import { caseless } from "../../src/data/features/text.ts";
 import { isIdentifierName } from "../../src/data/identifierNames.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { networkFormats } from "../api/jobs/modelFormats.ts";
 import { groupsOf } from "../data/describing/distinctValues.ts";
 import { areCodes, readerOf } from "../data/describing/fileLook.ts";
 import type { FileTallies, UndescribedFile } from "../data/measuring/fileTallies.ts";
@@ -11,15 +14,17 @@ import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../data/meas
 import {
 	type Declaration,
 	type MeasuringPlan,
+	measuringShareOf,
 	planMeasuring,
 	undeclaredFeatures,
 } from "../data/measuring/measuringPlan.ts";
 import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchema } from "./cohort.ts";
 import { badDeclaration, declarationsOf, noColumn } from "./declarations.ts";
-import { labelKindFor } from "./models.ts";
+import { derivedColumnOf } from "./derivationArguments.ts";
+import { labelKindFor, statedModel } from "./models.ts";
 import type { TrainOptions } from "./options.ts";
+import { shortConditionOf } from "./shortConditions.ts";
 import { openColumns, tooFewRecords } from "./smallTable.ts";
-import { schemaShareOf } from "./trainingJob.ts";
 
 /**
  * With counts this many standard deviations too high, the estimated schema yields about the largest possible
@@ -71,17 +76,22 @@ export async function planFile(options: TrainOptions, name: string, file: Undesc
 		declared,
 	);
 	const columns = { header, label, labelKind: labelKindFor(options), person, declared };
-	const request = { ...columns, publicRows, ...schemaShareOf(options, undeclaredFeatures(columns).length) };
+	const uses = {
+		training: { epsilon: options.epsilon, learnsCodes: isForAdditive(options) },
+		operands: namedColumns(header, { ...options, features: undefined }),
+		compared: comparedColumns(header, options),
+	};
+	const planned = () => {
+		const share = measuringShareOf(options, undeclaredFeatures(columns).length, publicRows);
+		return planMeasuring({ ...columns, ...uses, ...share, publicRows });
+	};
 	const undeclared = header.filter((column) => !declared.has(column));
 	const unused = undeclared.filter((column) => column !== label && !named.has(column));
 	// If anything of a large table is measured, all of it is, so that later runs can reuse it with other features.
-	if (
-		options.features !== undefined &&
-		(unused.length === undeclared.length || planMeasuring(request).isSmall)
-	)
+	if (options.features !== undefined && (unused.length === undeclared.length || planned().size !== "large"))
 		for (const column of unused) declared.set(column, { kind: "ignored" });
 
-	const plan = planMeasuring(request);
+	const plan = planned();
 	const tallies = await file.tally(plan);
 	requireUsable(plan, tallies);
 	const isLabelOptional = tallies.missingLabels > 0 || excludesNullLabel(options);
@@ -96,6 +106,37 @@ export async function planFile(options: TrainOptions, name: string, file: Undesc
 	const expected = schemaOf(name, plan, findings);
 	requireCohort(expected && isLabelOptional ? withLabelAsFeature(expected) : expected, options);
 	return { plan, tallies, isLabelOptional, hidden };
+}
+
+function isForAdditive(options: TrainOptions): boolean {
+	const stated = statedModel(options);
+	return stated ? stated.kind === "additive" : networkFormats.some((format) => format === options.format);
+}
+
+const COMPARISON = /^(?:[<>]=?|<>|[!=]?=|between)$/;
+
+/** Returns the columns of the conditions that compare one column directly with another, as `left > came` does. */
+function comparedColumns(header: readonly string[], { where = [], derive = [] }: TrainOptions): Set<string> {
+	const columnOf = new Map(header.map((name) => [caseless(name), name]));
+	const expressions = [
+		...where.filter(
+			(text) =>
+				shortConditionOf(
+					text,
+					header.map((name) => ({ name })),
+				) === undefined,
+		),
+		...derive.map((text) => String(derivedColumnOf(text).expression)),
+	];
+	const compared = expressions.flatMap((text) => {
+		const words = tokensOf(text).map(({ kind, value }) => (kind === "text" ? "" : caseless(value)));
+		return words.flatMap((word, at) => {
+			const around = COMPARISON.test(word) ? [at - 1, at + 1, ...(word === "between" ? [at + 3] : [])] : [];
+			const names = around.flatMap((place) => columnOf.get(words[place] ?? "") ?? []);
+			return names.length > 1 ? names : [];
+		});
+	});
+	return new Set(compared);
 }
 
 /**

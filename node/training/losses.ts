@@ -11,9 +11,11 @@ import type { DatasetDetail } from "../api/data/datasets.ts";
 import { missingCodesBeside, readingNotices } from "../data/describing/distinctValues.ts";
 import { readerOf } from "../data/describing/fileLook.ts";
 import type { FileTallies } from "../data/measuring/fileTallies.ts";
-import { MAX_NUMERIC_CLASSES } from "../data/measuring/findings.ts";
+import { FORMS } from "../data/measuring/forms.ts";
+import { MAX_NUMERIC_CLASSES } from "../data/measuring/labelFinding.ts";
 import { labelFeatureOf } from "../data/measuring/measuredSchema.ts";
 import type { MeasuringPlan } from "../data/measuring/measuringPlan.ts";
+import { leftOutWarnings, partlyUsedWarnings, unnamedValuesOf } from "./unusedColumns.ts";
 
 interface Estimate {
 	readonly plan: MeasuringPlan;
@@ -26,7 +28,8 @@ interface Estimate {
 /** @param registered the node's answer to the registration, which has counted the cells of every row */
 export function lossWarnings(estimate: Estimate, registered: Pick<DatasetDetail, "summary">): string[] {
 	return [
-		...leftOut(estimate),
+		...leftOutWarnings(estimate),
+		...partlyUsedWarnings(estimate),
 		...outside(estimate, registered),
 		...(registered.summary?.fileWarnings ?? []),
 		...misread(estimate),
@@ -53,18 +56,9 @@ function guessedLabel({ plan, tallies, schema: { label } }: Estimate): string[] 
 	];
 }
 
-function leftOut({ plan, schema: { ignore = [] } }: Estimate): string[] {
-	const left = ignore.filter((name) => !plan.declared.has(name));
-	const units = plan.person === undefined ? "records" : "persons";
-	if (left.length === 0) return [];
-	return [
-		`Left out as identifiers, or for too few ${units} with the same value: ${left.join(", ")}. To use one, declare it with --bounds or --categories, or with --text if it holds free text.`,
-	];
-}
-
 /** Reports the values that are clamped, and those that share the input for other categories. */
 function outside(
-	{ schema: { features, label } }: Estimate,
+	{ plan, tallies, schema: { features, label } }: Estimate,
 	{ summary }: Pick<DatasetDetail, "summary">,
 ): string[] {
 	const counts = new Map(summary?.columns.map((column) => [column.name, column]));
@@ -82,17 +76,25 @@ function outside(
 			? `${count} in "${column.name}" (${sidesText(column.bounds, count, counts.get(column.name)!.below)})`
 			: [],
 	);
-	const merged = lossy.flatMap(({ column, count }) =>
-		"values" in column ? `${count} in "${column.name}" (${column.values.length} kept)` : [],
-	);
+	// With codes, a value keeps a weight of its own without a name.
+	const merged = lossy.flatMap(({ column, count }) => {
+		if (!("values" in column) || column.codes) return [];
+		const tally = tallies.columns.get(column.name);
+		const isListable = tally === undefined || unnamedValuesOf(plan, tally, column.values).areLearnable;
+		return { text: `${count} in "${column.name}" (${column.values.length} kept)`, isListable };
+	});
+	const mergedIf = (isListable: boolean) =>
+		merged.flatMap((one) => (one.isListable === isListable ? one.text : []));
+	const toOther = 'are merged into the category "other"';
 	const findings = [
-		[clamped, "lie outside their bounds and are clamped", "declare wider bounds with --bounds"],
-		[merged, 'are merged into the category "other"', "list a column's categories with --categories"],
+		[clamped, "lie outside their bounds and are clamped", "To keep them, declare wider bounds with --bounds"],
+		[mergedIf(true), toOther, "To keep them, list a column's categories with --categories"],
+		[mergedIf(false), toOther, "Most are too rare for a private model. To use them, group them in the file"],
 	] as const;
 	return findings.flatMap(([items, what, advice]) =>
 		items.length === 0
 			? []
-			: `In ${summary!.rows} records, some values ${what}: ${shortList(items)}. To keep them, ${advice}.`,
+			: `In ${summary!.rows} records, some values ${what}: ${shortList(items)}. ${advice}.`,
 	);
 }
 
@@ -124,8 +126,15 @@ function misread({ plan, tallies, schema }: Estimate): string[] {
 			warnings.push(
 				`Column "${name}": ${atLeast}${kinds.number} cells hold a number among text, and all count as one other value. ${advice}`,
 			);
-		if (kind !== "number" && kind !== "date") continue;
-		const unreadable = tallies.rows - kinds.missing - kinds[kind];
+		if (kind === "yes-no" && kinds.number > kinds.text) {
+			const others = tallies.rows - kinds.missing - tallies.columns.get(name)!.forms[FORMS.indexOf("flag")]!;
+			if (others > 0)
+				warnings.push(
+					`Column "${name}" is read as yes and no: ${atLeast}${others} cells hold neither 0 nor 1, and count as missing. To read it as a number, give its range with --bounds.`,
+				);
+		}
+		if (kind !== "number" && kind !== "date" && kind !== "timestamp") continue;
+		const unreadable = tallies.rows - kinds.missing - kinds[kind === "number" ? kind : "date"];
 		if (unreadable > 0)
 			warnings.push(
 				`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing. ${advice}`,
@@ -145,8 +154,8 @@ export function lostSpellings({
 		const { name, kind } = column;
 		const format = tallies.formats.find((one) => one.column === name);
 		const spellings = tallies.columns.get(name)?.spellings ?? [];
-		const read =
-			kind === "number" || kind === "date" ? readerOf({ name, kind }, spellings) : codeOf(column, format);
+		const isMeasure = kind === "number" || kind === "date" || kind === "timestamp";
+		const read = isMeasure ? readerOf({ name, kind }, spellings) : codeOf(column, format);
 		return readingNotices(name, kind, spellings, read);
 	});
 }

@@ -5,6 +5,7 @@
  */
 
 import { AlthingError } from "../../crypto/error.ts";
+import { categoryIndex } from "../../src/data/features/categories.ts";
 import { DEFAULT_TIME_UNIT } from "../../src/data/features/durations.ts";
 import { isEmbedded } from "../../src/data/features/embeddedColumns.ts";
 import { MIDDLE } from "../../src/data/features/middles.ts";
@@ -13,8 +14,9 @@ import { isDoubtfulWord, valuesAmong } from "../data/describing/distinctValues.t
 import { type ColumnChoice, labelChoice, proposalText } from "../data/describing/proposal.ts";
 import { isYesOrNo, PUBLIC_WORDS } from "../data/describing/publicWords.ts";
 import type { ColumnTally } from "../data/measuring/columnTally.ts";
+import { type Findings, ROW_NUMBER_PAIRS } from "../data/measuring/featureFinding.ts";
 import type { FileTallies } from "../data/measuring/fileTallies.ts";
-import { type Findings, MAX_NUMERIC_CLASSES, ROW_NUMBER_PAIRS } from "../data/measuring/findings.ts";
+import { MAX_NUMERIC_CLASSES } from "../data/measuring/labelFinding.ts";
 import { labelOf, schemaOf, UNNAMED_CLASS } from "../data/measuring/measuredSchema.ts";
 import type { MeasuringPlan } from "../data/measuring/measuringPlan.ts";
 
@@ -42,6 +44,8 @@ export type Undeclared = {
  * and if the label may be a quantity.
  */
 const MAX_UNNAMED = { apart: 0.2, merged: 0.05, ofQuantity: 0.01 };
+/** The share of a numeric label that may lie outside its estimated bounds. */
+const MAX_CLAMPED = 0.1;
 /** A count has at least this many values, of which the largest few are rare. */
 const COUNT = { values: 6, tail: 3, rareShare: 0.01 };
 /** A label with a larger share of numbers that are not integers is suggested as a quantity. */
@@ -49,6 +53,8 @@ const MAX_FRACTIONS = 0.01;
 /** A column with a larger share of other values is suggested as a category, because yes-no would lose them. */
 const MAX_OTHER_ANSWERS = 0.01;
 const MIN_ROWS_OF_ROW_NUMBERS = 20;
+/** With more open columns, leaving some out lowers the records that a table needs by much. */
+const MANY_OPEN = 10;
 
 /**
  * Returns the columns that must be declared before schema estimation is worth its budget.
@@ -62,19 +68,9 @@ export function openColumns(
 	named: ReadonlySet<string>,
 ): OpenColumn[] {
 	const undeclared = undeclaredColumns(plan, tallies);
-	const isLabelOpen = !isLabelFound(plan, tallies, expected);
-	if (!plan.isSmall && isLabelOpen) return undeclared.filter(({ name }) => name === plan.label);
-	const lacksBounds = undeclared.some(
-		({ name, kind }) =>
-			name !== plan.label &&
-			(kind === "date" || (kind === "number" && !isBinary(tallies.columns.get(name)!))),
-	);
-	const hasDeclarations = [...plan.declared.keys()].some((name) => name !== plan.person);
-	const isOpen =
-		isLabelOpen ||
-		schemaOf("draft", plan, expected) === undefined ||
-		(plan.isSmall && (lacksBounds || !hasDeclarations));
-	if (isOpen) return undeclared;
+	if (plan.size === "tiny" && undeclared.some(({ name }) => name !== plan.label)) return undeclared;
+	if (!isLabelFound(plan, tallies, expected)) return undeclared.filter(({ name }) => name === plan.label);
+	if (schemaOf("draft", plan, expected) === undefined) return undeclared;
 	return undeclared.filter(
 		({ name }) => named.has(name) && (expected.get(name)?.kind ?? "ignored") === "ignored",
 	);
@@ -87,12 +83,18 @@ function isLabelFound(
 ): boolean {
 	if (name === undefined) return true;
 	const label = labelOf(name, declared.get(name), expected.get(name));
-	if (label?.kind !== "class" || declared.has(name)) return label !== undefined;
+	if (label === undefined || label.kind === "none" || declared.has(name)) return label !== undefined;
 	const tally = columns.get(name)!;
+	if (label.kind === "number") return tally.numbersOutside(label.bounds) <= MAX_CLAMPED * tally.kinds.number;
+
 	const labelled = rows - tally.missingBeside(label.classes);
 	const unnamed = labelled - tally.countOf(label.classes);
 	// Merging would give the highest counts the label of the most frequent one.
 	if (isCount(tally)) return false;
+	// One class loses nothing without its name.
+	const isOneClass = unnamed > 0 && unnamed === Math.max(0, ...unnamedCounts(tally, label.classes));
+	if (label.otherwise === UNNAMED_CLASS && isOneClass) return true;
+
 	const hasManyNumbers =
 		tally.kinds.number > tally.kinds.text && tally.values.keys.size > MAX_NUMERIC_CLASSES;
 	const limit = hasManyNumbers || isQuantity(tally) ? MAX_UNNAMED.ofQuantity : MAX_UNNAMED.apart;
@@ -103,6 +105,16 @@ function isLabelFound(
 	return unnamed <= (filled.length > 1 ? MAX_UNNAMED.merged * labelled : 0);
 }
 
+function unnamedCounts({ values }: ColumnTally, classes: readonly string[]): number[] {
+	const indexOf = categoryIndex(classes);
+	return [...values.keys].flatMap(([text, count]) => (indexOf(text) < 0 ? count : []));
+}
+
+/** Whether a column's integers number the rows. */
+export function numbersRows({ kinds: { number }, consecutivePairs }: ColumnTally): boolean {
+	return number >= MIN_ROWS_OF_ROW_NUMBERS && consecutivePairs > ROW_NUMBER_PAIRS * number;
+}
+
 /** Returns the undeclared columns, excluding identifiers and row numbers. */
 export function undeclaredColumns({ label }: MeasuringPlan, { columns }: FileTallies): OpenColumn[] {
 	return [...columns].flatMap(([name, tally]): OpenColumn[] => {
@@ -110,7 +122,7 @@ export function undeclaredColumns({ label }: MeasuringPlan, { columns }: FileTal
 		const { number, date, text } = tally.kinds;
 		if (isIdentifierName(name)) return [];
 		if (number > Math.max(date, text)) {
-			if (number >= MIN_ROWS_OF_ROW_NUMBERS && tally.consecutivePairs > ROW_NUMBER_PAIRS * number) return [];
+			if (numbersRows(tally)) return [];
 			return [{ name, kind: isCodeName(name) ? "category" : "number" }];
 		}
 		if (date > text) return [{ name, kind: "date" }];
@@ -120,10 +132,6 @@ export function undeclaredColumns({ label }: MeasuringPlan, { columns }: FileTal
 		const isYesNo = answers > 0 && !hasValueWord && filled - answers <= MAX_OTHER_ANSWERS * filled;
 		return [{ name, kind: isYesNo ? "yes-no" : "category" }];
 	});
-}
-
-function isBinary(tally: ColumnTally): boolean {
-	return tally.countOf(["0", "1"]) === tally.kinds.number;
 }
 
 /** Whether most records hold a number, and the numbers are not a small set of integers. */
@@ -166,10 +174,10 @@ export function tooFewRecords(
 	const columns = open.map((column) => column.name);
 	const listed = columns.map((column) => `"${column}"`).join(", ");
 	const units = plan.person === undefined ? "records" : "persons";
-	const few = plan.isSmall
-		? `The file has too few ${units}`
-		: `Too few ${units} share the values of ${listed}`;
-	const cause = `${few} to find bounds, categories or classes privately at this epsilon.`;
+	const few =
+		plan.size === "tiny" ? `The file has too few ${units}` : `Too few ${units} share the values of ${listed}`;
+	const fewer = plan.size === "tiny" && open.length > MANY_OPEN ? " Fewer features need fewer of them." : "";
+	const cause = `${few} to find bounds, categories or classes privately at this epsilon.${fewer}`;
 	const template = templateOf(name, plan, tallies, isLabelOptional);
 	const facts: Undeclared = { columns, open, label: plan.label, cause, name, template };
 	return new AlthingError(

@@ -176,6 +176,8 @@ it("refuses what does not fit a person before any charge", { ...TEST, tags: "ext
 		"old=age > 50",
 		"--label",
 		"old",
+		"--epsilon",
+		"1",
 	);
 	expect({ code, columns: facts.columns }).toEqual({
 		code: "train.too_few_records",

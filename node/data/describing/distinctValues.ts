@@ -99,7 +99,7 @@ export function readingNotices(
 	];
 	return [
 		...findings.flatMap((finding) => (finding ? `In column "${name}", ${finding}.` : [])),
-		...(kind === "date" ? [] : mergeNotices(name, merged)),
+		...(kind === "date" || kind === "timestamp" ? [] : mergeNotices(name, merged)),
 	];
 }
 

@@ -277,7 +277,7 @@ export function readerOf(
 ): CellCode {
 	if (kind === "yes-no")
 		return words ? codeOf({ name, kind, yes: [words.yes], no: [words.no] }) : answerReader();
-	if (kind !== "number" && kind !== "date")
+	if (kind !== "number" && kind !== "date" && kind !== "timestamp")
 		return codeOf({ name, kind: "category", values: [...values], missingValues: missingCodesBeside(values) });
 
 	const readers =

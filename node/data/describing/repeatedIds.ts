@@ -1,6 +1,6 @@
 /**
  * Recognizes a column that seems to identify persons with several rows, by its name and its values. This is a
- * heuristic, so it only ever causes a warning.
+ * heuristic, so it only ever causes a warning, or keeps a column from a model.
  */
 
 import type { RecordSource, SourceTexts } from "../../../src/data/columns.ts";
@@ -23,6 +23,9 @@ const ID_NAME = /(?:^| )(?:id|id ?(?:code|no|nr|num|number)|identifier|uuid|guid
 /** Things that have ids and many rows, but whose privacy is not at stake. */
 const OTHER_NAME =
 	/(?:^| )(?:ward|hospital|clinic|site|center|centre|facility|department|dept|unit|branch|store|shop|merchant|product|item|sku|category|type|class|source|region|district|county|city|country|zip|postal|postcode|provider|doctor|physician|drug|diagnosis|diag|icd\d*|code|concept|batch|lot|study|trial|school)(?: |$)/;
+/** What belongs to one person, although it is no id of them. */
+const PERSONAL_NAME =
+	/(?:^| )(?:(?:first|last|full|given|family|sur|user) ?name|(?:tele)?phone|mobile|iban|passport|(?:account|acct|card|policy|household|family|ip|home|street) ?(?:id|no|nr|num|number|address))(?: |$)|^(?:name|address|account)$/;
 /** UUIDs, long hexadecimal digests, email addresses, and serial numbers with a prefix such as `P-00123`. */
 const ID_VALUE =
 	/^(?:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|(?=\d*[a-f])[\da-f]{16,128}|[^\s@]{1,64}@[^\s@]{1,255}|[a-z]{1,8}[-_]?\d{5,20})$/i;
@@ -59,9 +62,23 @@ export function namesOnlyRole(name: string): boolean {
 	return new RegExp(`^${PERSON_WORD}$`).test(wordsOf(name));
 }
 
+/** Whether a text is spelled like an identifier. */
+export function isSerial(text: string): boolean {
+	return ID_VALUE.test(text);
+}
+
+/**
+ * Whether a column may get codes. One that seems to identify persons must not, or the model would have a weight for each.
+ * @param hasSerials whether its texts are mostly spelled like identifiers
+ */
+export function mayHoldCodes(name: string, hasSerials: boolean): boolean {
+	const hint = hintOf(name);
+	return hint === "other" || (hint !== "person" && !hasSerials && !PERSONAL_NAME.test(wordsOf(name)));
+}
+
 function hasIdValues(texts: readonly string[]): boolean {
 	const present = texts.filter((text) => !matchesNobody(text));
-	return present.filter((text) => ID_VALUE.test(text.trim())).length > 0.9 * present.length;
+	return present.filter((text) => isSerial(text.trim())).length > 0.9 * present.length;
 }
 
 /** Files spell one serial number as `17`, `017` or `17.0`, by the type of their column. */

@@ -1,6 +1,7 @@
 /** Exact histogram of one column. It stays in the operator's process until noise has been added. */
 
-import { categoryIndex } from "../../../src/data/features/categories.ts";
+import { BUCKETS, bucketOfNumber, bucketOfText } from "../../../src/data/features/buckets.ts";
+import { categoryIndex, categoryKey } from "../../../src/data/features/categories.ts";
 import {
 	ANY_DATE,
 	ANY_NUMBER,
@@ -15,6 +16,9 @@ import type { SparseHistogram } from "../../../src/privacy/mechanisms/partitionS
 import { DATE_EDGES, NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
 import { isDoubtfulWord, isMissingMark, isNone } from "../describing/distinctValues.ts";
 import { PUBLIC_WORDS } from "../describing/publicWords.ts";
+import { isSerial } from "../describing/repeatedIds.ts";
+import { dateFormOf } from "../describing/richColumns.ts";
+import { FORMS, type Form } from "./forms.ts";
 import { FrequentValues } from "./frequentValues.ts";
 
 /** The range cells for numbers come first, followed by those for dates. */
@@ -45,6 +49,10 @@ interface Meaning {
 	readonly value: number;
 	/** The index among the range cells for numbers and dates, or -1 for text. */
 	readonly cell: number;
+	/** Present if the cell counts toward the repeats. */
+	readonly bucket?: number | undefined;
+	/** Absent for a cell that is missing or may be. */
+	readonly form?: Form;
 	/** Set for a word such as `-`, which is missing unless the schema lists it. */
 	readonly isDoubtful?: true;
 }
@@ -54,6 +62,8 @@ export interface TallyOptions {
 	readonly publicRows: number;
 	/** Whether numbers and dates are counted as values as well as in the range cells. */
 	readonly asValues: boolean;
+	/** See {@link ColumnTally.repeats}. Without it, they are not counted. */
+	readonly repeatFloor?: number | undefined;
 }
 
 export class ColumnTally {
@@ -65,10 +75,16 @@ export class ColumnTally {
 	 * completes at most one pair.
 	 */
 	consecutivePairs = 0;
+	/**
+	 * The number of records beyond the first `repeatFloor` of their bucket, among texts and whole numbers other than 0 and 1.
+	 * Each record adds at most one.
+	 */
+	repeats = 0;
 	/** The missing cells that hold a word such as `-`. They are counted as values too, so that a schema can list them. */
 	doubtfulCells = 0;
 	readonly #options: TallyOptions;
 	readonly #cells = new Array<number>(RANGE_CELLS).fill(0);
+	readonly #forms = new Array<number>(FORMS.length).fill(0);
 	readonly #words = new Map(PUBLIC_WORDS.map((word) => [word, 0]));
 	readonly #keys = new FrequentValues();
 	readonly #meanings = new Map<string, Meaning>();
@@ -77,6 +93,9 @@ export class ColumnTally {
 	readonly #day: CellCode;
 	readonly #isCode: ReturnType<typeof missingCodeTest>;
 	#wholeNumbers: Uint8Array | undefined;
+	#buckets: Uint32Array | undefined;
+	/** The counted values by their `categoryKey`, until another is added. */
+	#byKey: Map<string, [text: string, count: number][]> | undefined;
 
 	constructor(options: TallyOptions) {
 		this.#options = options;
@@ -94,7 +113,9 @@ export class ColumnTally {
 		if (meaning.isDoubtful) this.doubtfulCells++;
 		if (meaning.kind === "number" && Number.isInteger(meaning.value)) this.#addWhole(meaning);
 		if (meaning.cell >= 0) this.#cells[meaning.cell]!++;
+		if (meaning.form !== undefined) this.#forms[FORMS.indexOf(meaning.form)]!++;
 		if (this.#isValue(meaning)) this.#addValue(meaning.text);
+		if (meaning.bucket !== undefined) this.#addToBucket(meaning.bucket);
 	}
 
 	/** Returns a consumer for a second pass if there were too many values to count exactly in one. */
@@ -102,6 +123,7 @@ export class ColumnTally {
 		if (!this.#keys.needsRecount) return undefined;
 		this.#keys.recount();
 		return (cell) => {
+			this.#byKey = undefined;
 			const meaning = this.#meaningOf(cell);
 			if (this.#isValue(meaning) && !this.#words.has(meaning.text)) this.#keys.add(meaning.text);
 		};
@@ -112,16 +134,31 @@ export class ColumnTally {
 		return this.#cells;
 	}
 
+	/** The counts of the {@link FORMS}. */
+	get forms(): readonly number[] {
+		return this.#forms;
+	}
+
 	/** Counts of the public words, and of other values. Keys of at most rows / COUNTED_VALUES records may be absent. */
 	get values(): SparseHistogram {
 		return { cells: [...this.#words.values()], keys: this.#keys.counts };
 	}
 
-	/** Returns the number of cells that hold one of these values, as counted by {@link values}. */
+	/** Returns the number of cells that hold one of these values, as counted by {@link values}, in time linear in them. */
 	countOf(values: readonly string[]): number {
 		const indexOf = categoryIndex(values);
-		return [...this.#words, ...this.#keys.counts].reduce(
-			(sum, [text, count]) => (indexOf(text) < 0 ? sum : sum + count),
+		this.#byKey ??= Map.groupBy([...this.#words, ...this.#keys.counts], ([text]) => categoryKey(text));
+		// A text matches only values with its own key.
+		return [...new Set(values.map(categoryKey))]
+			.flatMap((key) => this.#byKey!.get(key) ?? [])
+			.reduce((sum, [text, count]) => (indexOf(text) < 0 ? sum : sum + count), 0);
+	}
+
+	/** Returns the number of cells whose range lies wholly outside these bounds. */
+	numbersOutside([least, largest]: readonly [number, number]): number {
+		const isOutside = (cell: number) => NUMBER_EDGES[cell + 1]! <= least || NUMBER_EDGES[cell]! >= largest;
+		return this.#cells.reduce(
+			(sum, count, cell) => (cell < FIRST_DATE_CELL && isOutside(cell) ? sum + count : sum),
 			0,
 		);
 	}
@@ -144,7 +181,14 @@ export class ColumnTally {
 		);
 	}
 
+	#addToBucket(bucket: number): void {
+		this.#buckets ??= new Uint32Array(BUCKETS);
+		if (this.#buckets[bucket]! < this.#options.repeatFloor!) this.#buckets[bucket]!++;
+		else this.repeats++;
+	}
+
 	#addValue(text: string): void {
+		this.#byKey = undefined;
 		const count = this.#words.get(text);
 		if (count === undefined) this.#keys.add(text);
 		else this.#words.set(text, count + 1);
@@ -165,10 +209,17 @@ export class ColumnTally {
 	#meaningOf(cell: string): Meaning {
 		const known = this.#meanings.get(cell);
 		if (known !== undefined) return known;
-		const meaning = this.#read(normalText(cell));
+		const meaning = this.#withBucket(this.#read(normalText(cell)));
 		if (isMissingWord(meaning.text)) this.#missingWords.add(meaning.text);
 		if (this.#meanings.size < MAX_REMEMBERED) this.#meanings.set(cell, meaning);
 		return meaning;
+	}
+
+	#withBucket(meaning: Meaning): Meaning {
+		if (this.#options.repeatFloor === undefined) return meaning;
+		if (meaning.form === "whole") return { ...meaning, bucket: bucketOfNumber(meaning.value) };
+		const isText = meaning.kind === "text" || meaning.isDoubtful;
+		return isText ? { ...meaning, bucket: bucketOfText(meaning.text) } : meaning;
 	}
 
 	#read(cell: string): Meaning {
@@ -176,8 +227,7 @@ export class ColumnTally {
 		const missing = { kind: "missing", text, value: Number.NaN, cell: -1 } as const;
 		if (isDoubtfulWord(cell) && !this.#isCode(cell, undefined)) return { ...missing, isDoubtful: true };
 		if (isMissingWord(cell) && !isNone(cell)) return missing;
-		if (!MAY_BE_NUMBER_OR_DATE.test(cell))
-			return this.#isCode(cell, undefined) ? missing : { ...missing, kind: "text" };
+		if (!MAY_BE_NUMBER_OR_DATE.test(cell)) return this.#isCode(cell, undefined) ? missing : textMeaning(text);
 		const number = SHORT_WHOLE.test(cell) ? Number(cell) : this.#number(cell);
 		if (this.#isCode(cell, Number.isFinite(number) ? number : undefined)) return missing;
 		if (Number.isFinite(number)) {
@@ -185,17 +235,28 @@ export class ColumnTally {
 			const below = cellOf(NUMBER_EDGES, (edge) =>
 				number > 0 ? edge < number || edge <= TINY : edge <= number,
 			);
-			return { kind: "number", text, value: number, cell: below };
+			return { kind: "number", text, value: number, cell: below, form: numberFormOf(number) };
 		}
 		const day = this.#day(cell);
-		if (!Number.isFinite(day)) return Number.isNaN(day) ? missing : { ...missing, kind: "text" };
+		if (!Number.isFinite(day)) return Number.isNaN(day) ? missing : textMeaning(text);
 		return {
 			kind: "date",
 			text,
 			value: day,
 			cell: FIRST_DATE_CELL + cellOf(DATE_EDGES, (edge) => edge <= day),
+			form: dateFormOf(cell, this.#options.format.dateFormat),
 		};
 	}
+}
+
+function numberFormOf(number: number): Form {
+	return number === 0 || number === 1 ? "flag" : Number.isInteger(number) ? "whole" : "fraction";
+}
+
+/** Among numbers, "none" marks a missing one, so it tells nothing of a column's kind. */
+function textMeaning(text: string): Meaning {
+	const meaning = { kind: "text", text, value: Number.NaN, cell: -1 } as const;
+	return isNone(text) ? meaning : { ...meaning, form: isSerial(text) ? "serial" : "text" };
 }
 
 /**

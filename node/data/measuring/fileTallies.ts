@@ -10,12 +10,14 @@ import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
+import { normalText } from "../../../src/data/features/text.ts";
 import { decideFormats, type EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
 import type { FormatColumn } from "../../../src/data/formats/statedFormats.ts";
 import { isIdentifierName } from "../../../src/data/identifierNames.ts";
 import { roundedCount } from "../../../src/data/roundedCount.ts";
 import type { FileFormat } from "../../api/data/fileFormat.ts";
 import { hasClearHeader } from "../describing/clearHeader.ts";
+import { dateFormOf } from "../describing/richColumns.ts";
 import {
 	durationsIn,
 	type NamedFile,
@@ -45,6 +47,8 @@ export interface FileTallies {
 	readonly missingLabels: number;
 	/** For each column with declared bounds or values, the number of cells that hold such a value. */
 	readonly readable: ReadonlyMap<string, number>;
+	/** The columns that are declared as dates, although some of their cells have a time of day. */
+	readonly timedDates: ReadonlySet<string>;
 	/** The formats that registration needs to read the cells the same way. */
 	readonly formats: DecidedFormats;
 	/** The columns of durations, which are tallied in days. */
@@ -149,16 +153,20 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 		const formatOf = new Map(formats.map((one) => [one.column, one]));
 		const columns = new Map<string, ColumnTally>();
 		const readable = new Map<string, number>();
+		const timedDates = new Set<string>();
 		const readers = new Map<string, CellReader>();
+		const bounded = new Set(plan.columns.flatMap(({ name, findsBounds }) => (findsBounds ? name : [])));
 		let everyLabel: ColumnTally | undefined;
 		let missingLabels = 0;
 		for (const name of plan.header) {
 			const declared = plan.declared.get(name);
 			if (declared === undefined) {
-				const findsBounds = plan.columns.some((column) => column.name === name && column.findsBounds);
+				const findsBounds = bounded.has(name);
 				const isLabel = name === plan.label;
 				const options = { format: formatOf.get(name) ?? {}, publicRows, asValues: isLabel || !findsBounds };
-				const column = new ColumnTally(options);
+				const repeatFloor =
+					plan.maxCodeColumns > 0 && !isLabel && !isIdentifierName(name) ? plan.repeatFloor : undefined;
+				const column = new ColumnTally({ ...options, repeatFloor });
 				const whole = isLabel && drawn !== undefined ? new ColumnTally(options) : undefined;
 				if (isLabel) everyLabel = whole ?? column;
 				columns.set(name, column);
@@ -173,6 +181,10 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 					const code = codeOfCell(cell);
 					const isReadable = declared.kind === "category" ? code >= 0 : Number.isFinite(code);
 					if (isReadable) readable.set(name, readable.get(name)! + 1);
+					const mayBeTimed =
+						declared.kind === "date" && isReadable && cell.includes(":") && !timedDates.has(name);
+					if (mayBeTimed && dateFormOf(normalText(cell), formatOf.get(name)?.dateFormat) === "moment")
+						timedDates.add(name);
 					if (name === plan.label && Number.isNaN(code)) missingLabels++;
 				});
 			}
@@ -200,6 +212,7 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 			wholeLabel: everyLabel,
 			missingLabels: everyLabel?.kinds.missing ?? missingLabels,
 			readable,
+			timedDates,
 			formats: toRestate,
 			durations,
 			warnings: [

@@ -11,12 +11,14 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { curvedAmong, MAX_CURVES } from "../../../src/techniques/training/job/additiveChoice.ts";
 import { missingCodesBeside } from "../describing/distinctValues.ts";
 import { isYesOrNo } from "../describing/publicWords.ts";
-import type { Finding, Findings } from "./findings.ts";
+import { type Finding, type Findings, withoutCodes } from "./featureFinding.ts";
 import type { Declaration, MeasuringPlan } from "./measuringPlan.ts";
 import { looksEstimated } from "./ranges.ts";
 
 /** The maximum number of selected categories per column that get their own input. */
 export const MAX_CATEGORIES = 1000;
+/** A column's codes cost a dozen inputs and many weights, so a schema that is cut to fewer categories than this has none. */
+const MIN_CATEGORIES_WITH_CODES = 100;
 /** The class of the records whose own class is too rare to be named. */
 export const UNNAMED_CLASS = "(other)";
 
@@ -38,24 +40,23 @@ export function schemaOf(
 			? { kind: "none" as const }
 			: labelOf(labelName, declared.get(labelName), findings.get(labelName));
 	const others = header.filter((column) => column !== labelName && column !== person);
-	const loose = others.flatMap((column) => {
-		const found = findings.get(column);
+	// Loose bounds keep a count's hidden tail, but only flags with their own bounds let a wide table have the default model.
+	const curves = others.flatMap((column) => declared.get(column) ?? findings.get(column) ?? []);
+	const isWide = curvedAmong(curves).length > MAX_CURVES;
+	const keepsCodes =
+		maxCategories >= MIN_CATEGORIES_WITH_CODES && curvedAmong(curves.map(narrowed)).length <= MAX_CURVES;
+	const columns = others.flatMap((column): FeatureColumn | [] => {
+		const measured = findings.get(column) ?? { kind: "ignored" };
+		const loose = keepsCodes ? measured : withoutCodes(measured);
+		const found = isWide ? narrowed(loose) : loose;
 		const kept =
-			found?.kind === "category" ? { ...found, values: found.values.slice(0, maxCategories) } : found;
+			found.kind === "category" ? { ...found, values: found.values.slice(0, maxCategories) } : found;
 		const feature = featureOf(column, declared.get(column) ?? kept);
 		// Members that declare the same categories must get the same schema from every version.
 		const codes =
 			feature?.kind === "category" && !declared.has(column) ? missingCodesBeside(feature.values) : [];
 		return feature === undefined ? [] : { ...feature, ...(codes.length > 0 && { missingValues: codes }) };
 	});
-	// Loose bounds keep a count's hidden tail, but only flags with their own bounds let a wide table have the default model.
-	const isWide = curvedAmong(loose).length > MAX_CURVES;
-	const columns = loose.map(
-		(column): FeatureColumn =>
-			isWide && column.kind === "number" && findings.get(column.name)?.seemsBinary
-				? { ...column, bounds: [0, 1] }
-				: column,
-	);
 	if (label === undefined || columns.length === 0) return undefined;
 	const used = new Set(columns.map((column) => column.name));
 	const ignore = [...new Set(others)].filter((column) => !used.has(column));
@@ -66,6 +67,10 @@ export function schemaOf(
 		...(person === undefined ? {} : { person }),
 		...(ignore.length === 0 ? {} : { ignore }),
 	};
+}
+
+function narrowed(found: Finding): Finding {
+	return found.kind === "number" && found.seemsBinary ? { ...found, bounds: [0, 1] } : found;
 }
 
 /**
@@ -150,19 +155,26 @@ export function labelOf(
 /** Returns a schema feature, or undefined if the column is left out. */
 export function featureOf(name: string, known: Finding | undefined): FeatureColumn | undefined {
 	const unreadable = "missing";
+	const codes = known?.codeRecords !== undefined && ({ codes: true } as const);
 	switch (known?.kind) {
 		case "number": {
 			const { kind, bounds, typical = middleOf(bounds) } = known;
-			return { name, kind, bounds, missing: Number(typical), unreadable };
+			const spacing = known.isWide && ({ spacing: "logarithmic" } as const);
+			return { name, kind, bounds, ...spacing, ...codes, missing: Number(typical), unreadable };
 		}
 		case "date": {
-			const { kind, bounds, typical = middleOf(bounds) } = known;
-			return { name, kind, bounds, missing: String(typical), unreadable };
+			const { bounds, typical = middleOf(bounds), cycles = [] } = known;
+			const rest = { bounds, missing: String(typical), unreadable } as const;
+			return cycles.length === 0
+				? { name, kind: "date", ...rest }
+				: { name, kind: "timestamp", parts: [...cycles], ...rest };
 		}
+		case "yes-no":
+			return { name, kind: "yes-no", missing: "no", unreadable };
 		case "category":
-			return known.values.every(isYesOrNo)
+			return !codes && known.values.every(isYesOrNo)
 				? { name, kind: "yes-no", missing: "no", unreadable }
-				: { name, kind: "category", values: known.values.toSorted() };
+				: { name, kind: "category", values: known.values.toSorted(), ...codes };
 		case "text":
 		case "image":
 			return { name, ...known };

@@ -2,16 +2,19 @@
  * Plans the noisy histograms from which `althing train` infers a schema. The plan depends only on public
  * inputs: the header, the operator's declarations, the privacy parameters and the file's rounded size.
  *
- * There are two passes. The survey finds each column's kind and magnitude. The second pass spends the rest on the
- * columns that the survey showed to need it, mostly on naming categories. Gaussian releases compose by the sum of
- * 1 / z^2, and a share is a fraction of that sum. The plan fixes each pass's share, and only the split of the second
- * follows the survey's noisy results. So the passes compose to the plan's one Gaussian mechanism.
+ * There are three passes. The first finds each column's kind, from the forms of its cells. The survey finds the magnitude
+ * of numbers and dates. The last pass spends the rest on the columns that need it, mostly on naming categories. Gaussian
+ * releases compose by the sum of 1 / z^2, and a share is a fraction of that sum. The plan fixes the first pass, and each
+ * later one divides what is left by the noisy results so far. So the passes compose to the plan's one Gaussian mechanism.
  */
+import { BUCKETS } from "../../../src/data/features/buckets.ts";
 import type { EmbeddedEntry } from "../../../src/data/features/embeddedColumns.ts";
 import { isCodeName, isIdentifierName } from "../../../src/data/identifierNames.ts";
-import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
+import { gaussianEpsilon, gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
+import { decimal } from "../../../src/privacy/budget/account.ts";
 import { sigmaFor } from "../../../src/privacy/integerNoise.ts";
 import { accountedDelta } from "../../../src/privacy/slack.ts";
+import { clamp } from "../../../src/statistics/clamp.ts";
 import { COUNTED_VALUES } from "./frequentValues.ts";
 
 /** The operator's declaration of public knowledge about a column. */
@@ -22,7 +25,13 @@ export type Declaration =
 	| EmbeddedEntry
 	| { readonly kind: "ignored" };
 
-export interface MeasuringRequest {
+interface Privacy {
+	readonly epsilon: number;
+	readonly delta: number;
+}
+
+/** Its epsilon and delta are the total for all histograms. */
+export interface MeasuringRequest extends Privacy {
 	/** Names of all columns, in the file's order. */
 	readonly header: readonly string[];
 	/** Undefined if the label is derived, so that every column is measured as a feature. */
@@ -34,22 +43,28 @@ export interface MeasuringRequest {
 	readonly person?: string | undefined;
 	/** The number of records, or of persons, rounded up to two digits. */
 	readonly publicRows: number;
-	/** The total for all histograms. */
-	readonly epsilon: number;
-	readonly delta: number;
+	/** What the training can learn. Without it, no column gets cycles or codes. */
+	readonly training?: { readonly epsilon: number; readonly learnsCodes: boolean } | undefined;
+	/** The columns that expressions compute with. Their 0 and 1 stay numbers. */
+	readonly operands?: ReadonlySet<string> | undefined;
+	/** The columns that expressions compare with one another. They stay dates, because timestamps cannot be compared. */
+	readonly compared?: ReadonlySet<string> | undefined;
 }
 
 export interface MeasuredColumn {
 	readonly name: string;
-	/** Whether the column may hold numbers or dates. Only then is it surveyed. */
+	/** Whether the column may hold numbers or dates. Only then can it be surveyed. */
 	readonly findsBounds: boolean;
-	/** Its share in the survey, or 0. */
-	readonly surveyShare: number;
+	/** Its share in the first pass, or 0. */
+	readonly formShare: number;
 }
 
 export interface MeasuringPlan extends MeasuringRequest {
-	/** The file has too few records to find bounds: they must be declared. */
-	readonly isSmall: boolean;
+	/**
+	 * A small table cannot afford to survey every column. In a tiny one, the noise hides even the columns' kinds, so only its
+	 * label's classes are measured.
+	 */
+	readonly size: "tiny" | "small" | "large";
 	/** The columns to measure. If empty, nothing is charged. */
 	readonly columns: readonly MeasuredColumn[];
 	/** The noise multiplier of the single Gaussian mechanism to which all releases compose. */
@@ -60,25 +75,35 @@ export interface MeasuringPlan extends MeasuringRequest {
 	readonly selectionDelta: number;
 	/** Values that fewer records have are never released. */
 	readonly minimumCount: number;
+	/** How many columns of codes the table's size can serve. It is 0 if the model learns none. */
+	readonly maxCodeColumns: number;
+	/** The records of a bucket beyond this many count as repeats, from which a model can learn a code. */
+	readonly repeatFloor: number;
 }
 
+/**
+ * The share of a command's epsilon grows with the columns, because they divide it and each category must stand out from
+ * the noise. A small table takes up to `ofSmall`, which is a fifth of the command's 1 / z^2.
+ */
+const EPSILON_SHARE = { least: 0.15, perColumn: 0.01, largest: 0.23, ofSmall: 0.45 };
+const DELTA_SHARE = 0.1;
 /**
  * The fraction of delta spent on thresholds. A budget account reserves only 2^-10 of its delta for such terms
  * across all runs.
  */
 const SELECTION_SHARE = 1e-3;
-/** The minimum records per sigma to reliably find a cell that holds a third of the records. */
-const ROWS_PER_SIGMA_FOR_BOUNDS = 20;
-/** The survey aims at this many records per sigma, at which it finds cells with 5% of them. */
-const AMPLE_ROWS_PER_SIGMA = 100;
-/** The minimum records per sigma to reliably find a value shared by half of the records. */
-const ROWS_PER_SIGMA_FOR_VALUES = 14;
-const MIN_SURVEY_SHARE = 0.1;
-const MAX_SURVEY_SHARE = 0.4;
-/** The label's part of the survey, unless that is less than a feature's. */
-const LABEL_IN_SURVEY = 0.2;
-/** The part of the second pass for a label that may hold classes, if features need that pass too. */
-export const LABEL_IN_SECOND_PASS = 0.4;
+/** A table gets more epsilon until it has this many records per sigma, if its columns took equal shares. */
+const WANTED_ROWS_PER_SIGMA = 45;
+/** A table with fewer such records per sigma is small. */
+const LARGE_ROWS_PER_SIGMA = 50;
+/** The label counts as this many columns. */
+const LABEL_COLUMNS = 2;
+/** The first pass aims at `ample` records per sigma, and needs `least`. */
+const FORMS = { ample: 20, least: 5.5, minShare: 0.03, maxShare: 0.35 };
+/** The product of records and epsilon that one more column of codes needs. */
+const SIGNAL_PER_CODE_COLUMN = 1000;
+/** The product of a code's records and epsilon below which a model learns nothing of it. */
+const SIGNAL_PER_CODE = 20;
 
 /** Returns the features whose kind and values must be measured. */
 export function undeclaredFeatures({
@@ -92,49 +117,65 @@ export function undeclaredFeatures({
 	);
 }
 
-/**
- * Plans as much as the file's size allows: all columns, only their categories, or only the label's classes.
- */
+/** Returns the part of a command's epsilon and delta that estimates a schema with this many undeclared features. */
+export function measuringShareOf(command: Privacy, features: number, publicRows: number): Privacy {
+	const { least, perColumn, largest, ofSmall } = EPSILON_SHARE;
+	const delta = decimal(DELTA_SHARE * command.delta);
+	const usual = Math.min(largest, least + perColumn * features);
+
+	const wantedNoise = publicRows / (WANTED_ROWS_PER_SIGMA * Math.sqrt(features + LABEL_COLUMNS));
+	const wanted = gaussianEpsilon(wantedNoise, delta) / command.epsilon;
+	const share = clamp(Math.ceil(100 * wanted) / 100, usual, ofSmall);
+	return { epsilon: decimal(share * command.epsilon), delta };
+}
+
+/** Plans as much as the file's size allows: all columns, or only the label's classes. */
 export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
-	const { label, person, publicRows, epsilon, delta } = request;
+	const { label, person, publicRows, epsilon, delta, training } = request;
 	const declared = new Map(request.declared);
 	if (person !== undefined) declared.set(person, { kind: "ignored" });
 	const labels = label === undefined || declared.has(label) ? [] : [label];
 	const features = undeclaredFeatures(request);
-	const noiseMultiplier = gaussianNoiseMultiplier(epsilon, accountedDelta(delta));
+	const signal = training?.learnsCodes ? publicRows * training.epsilon : 0;
 	const common = {
 		...request,
 		declared,
-		noiseMultiplier,
+		noiseMultiplier: gaussianNoiseMultiplier(epsilon, accountedDelta(delta)),
 		selectionDelta: SELECTION_SHARE * delta,
 		// Above rows / COUNTED_VALUES, so that counting in bounded memory misses no candidate.
 		minimumCount: 2 + Math.floor(publicRows / COUNTED_VALUES),
+		maxCodeColumns: Math.floor(signal / SIGNAL_PER_CODE_COLUMN),
+		repeatFloor: repeatFloorOf(publicRows, training?.epsilon ?? epsilon),
 	};
-	const hasRows = (share: number, perSigma: number): boolean =>
-		publicRows >= perSigma * sigmaOf(common, share);
-	/** Whether the second pass finds frequent values even if every column holds categories. */
-	const findsValues = (passShare: number): boolean =>
-		hasRows(
-			(passShare * (1 - labels.length * LABEL_IN_SECOND_PASS)) / Math.max(1, features.length),
-			ROWS_PER_SIGMA_FOR_VALUES,
-		);
 
-	const surveyed = features.filter((name) => !isCodeName(name));
-	const labelWeight = Math.max(1, (surveyed.length * LABEL_IN_SURVEY) / (1 - LABEL_IN_SURVEY));
-	const weights = surveyed.length + labels.length * labelWeight;
-	const ample = weights * ((AMPLE_ROWS_PER_SIGMA * noiseMultiplier) / publicRows) ** 2;
-	const surveyShare = Math.min(MAX_SURVEY_SHARE, Math.max(MIN_SURVEY_SHARE, ample));
-	const each = surveyShare / Math.max(1, weights);
-	const columnOf = (name: string, share = 0) => ({ name, findsBounds: share > 0, surveyShare: share });
-	if (hasRows(each, ROWS_PER_SIGMA_FOR_BOUNDS) && findsValues(1 - surveyShare)) {
-		const columns = [
-			...labels.map((name) => columnOf(name, labelWeight * each)),
-			...features.map((name) => columnOf(name, isCodeName(name) ? 0 : each)),
-		];
-		return { ...common, isSmall: false, columns };
+	const weights = features.length + labels.length * LABEL_COLUMNS;
+	const passShare = clamp(weights * shareFor(common, FORMS.ample), FORMS.minShare, FORMS.maxShare);
+	const each = passShare / Math.max(1, weights);
+	if (each < shareFor(common, FORMS.least)) {
+		const columns = labels.map((name) => ({ name, findsBounds: false, formShare: 0 }));
+		return { ...common, size: "tiny", columns };
 	}
-	const names = findsValues(1) ? [...labels, ...features] : labels;
-	return { ...common, isSmall: true, columns: names.map((name) => columnOf(name)) };
+
+	const columns = [
+		...labels.map((name) => ({ name, findsBounds: true, formShare: LABEL_COLUMNS * each })),
+		...features.map((name) => ({ name, findsBounds: !isCodeName(name), formShare: each })),
+	];
+	const isSmall = weights * shareFor(common, LARGE_ROWS_PER_SIGMA) > 1;
+	return { ...common, size: isSmall ? "small" : "large", columns };
+}
+
+/** Returns a number of records that a learnable code exceeds, and that values which never repeat hardly put into a bucket. */
+export function repeatFloorOf(rows: number, trainingEpsilon: number): number {
+	const load = rows / BUCKETS;
+	return Math.ceil(load + Math.max(SIGNAL_PER_CODE / trainingEpsilon, 4 * Math.sqrt(load)));
+}
+
+/** Returns the share of the plan at which a release has this many of the table's records per sigma. It may exceed 1. */
+export function shareFor(
+	{ noiseMultiplier, publicRows }: Pick<MeasuringPlan, "noiseMultiplier" | "publicRows">,
+	rowsPerSigma: number,
+): number {
+	return ((rowsPerSigma * noiseMultiplier) / publicRows) ** 2;
 }
 
 /** Returns the sigma of a release of L2 sensitivity 1 that takes this share of the plan. */

@@ -38,6 +38,7 @@ const PROBABLY_FILLED = 2.5;
 const STRAY = { factor: 32, sigmas: 7 };
 /** The factor by which a bound exceeds the bulk. */
 const WIDENING = 16;
+const SMALL_LABEL_WIDENING = 4;
 /**
  * Values of one magnitude, such as years, rarely have long tails. If the ends of a bulk differ by at most this factor,
  * it is widened by only as much.
@@ -49,6 +50,13 @@ const THINNING = 2;
 const MAX_HIDDEN_NEGATIVES = 0.02;
 const ZERO_CELL = NUMBER_EDGES.indexOf(0);
 const DAY_MS = 86_400_000;
+
+/** Public bounds for a column that the histograms missed: the ends of their grids. Numbers then need a logarithm. */
+export const WIDE = {
+	numbers: [NUMBER_EDGES[0]!, NUMBER_EDGES.at(-1)!],
+	dates: ["1900-01-01", "2100-01-01"],
+	typicalDate: "2000-07-01",
+} as const;
 
 export function numberBulk(cells: NoisyCells): Bulk | undefined {
 	const isFilled = filledCellsOf(NUMBER_RUNS, cells, ZERO_CELL);
@@ -88,6 +96,16 @@ export function numberBounds(bulk: Bulk, cells: NoisyCells): [number, number] {
 	const widening = spread <= NARROW_SPREAD ? spread : WIDENING;
 	if (least < 0) return [Math.min(widening * least, -largest), Math.max(widening * largest, -least)];
 	return [spread <= NARROW_SPREAD || endsAtZero(bulk, cells) ? 0 : -largest, widening * largest];
+}
+
+/**
+ * Like {@link numberBounds}, for the label of a small table. Its histogram is so noisy that even a narrow bulk may have
+ * tails, and its training cannot find the scale within very loose bounds.
+ */
+export function smallLabelBounds(bulk: Bulk, cells: NoisyCells): [number, number] {
+	const [least, largest] = bulk.span;
+	const reach = SMALL_LABEL_WIDENING * Math.max(-least, largest);
+	return [least < 0 ? -reach : endsAtZero(bulk, cells) ? 0 : -largest, reach];
 }
 
 /** Whether only the cells of 0 and of 1 stand out. */

@@ -81,8 +81,8 @@ describe("a header", () => {
 describe("a column of numbers", () => {
 	function planned(cells: readonly string[], flags: object = {}) {
 		const path = linesOf("finding,ill", 1200, (row) => `${cells[row % cells.length]},${row % 7 ? 0 : 1}`);
-		const run = { options: { label: "ill", epsilon: 30, delta: 1e-6, ...flags }, out: { json: true } };
-		return withUndescribedFile({ path }, {}, (file) => planFile(run as never, "visits", file));
+		const options = { label: "ill", epsilon: 30, delta: 1e-6, ...flags };
+		return withUndescribedFile({ path }, {}, (file) => planFile(options as never, "visits", file));
 	}
 
 	it.each([

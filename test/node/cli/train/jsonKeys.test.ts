@@ -12,9 +12,9 @@ const withLoad = (rows: number, more = {}) =>
 
 async function headerOf(records: readonly object[], flags: { person?: string; ignore?: string[] } = {}) {
 	const path = saved(records.map((record) => JSON.stringify(record)).join("\n"));
-	const run = { options: { label: "ill", epsilon: 4, ...flags }, out: { json: true } };
+	const options = { label: "ill", epsilon: 4, ...flags };
 	const { plan } = await withUndescribedFile({ path, person: flags.person }, {}, (file) =>
-		planFile(run as never, "patients", file),
+		planFile(options as never, "patients", file),
 	);
 	return plan.header;
 }

@@ -41,7 +41,8 @@ it.each([
 		survey.merge(part.part());
 	}
 
-	const estimate = { plan: { declared: new Map() }, tallies: { formats: [], columns: new Map() }, schema };
+	const tallies = { formats: [], columns: new Map(), timedDates: new Set() };
+	const estimate = { plan: { declared: new Map() }, tallies, schema };
 	const registered = { summary: await survey.summary([], undefined) };
 	expect(lossWarnings(estimate as never, registered as never)).toEqual([expect.stringContaining(text)]);
 });

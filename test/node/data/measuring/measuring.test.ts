@@ -165,21 +165,27 @@ describe("a label of integers", () => {
 it("moves each release by one count at most when a record is added", () => {
 	const cell = fc.oneof(
 		fc.integer({ min: -5, max: 40 }).map(String),
-		fc.constantFrom("", "NA", "yes", "1.0", "1e39", "2001-02-03", " a", "a"),
+		fc.constantFrom("", "NA", "yes", "1.0", "1e39", "2001-02-03", "2001-02-03 17:30", " a", "a", "P-00123"),
 		fc.string(),
 	);
 	const releases = (cells: readonly string[], asValues: boolean) => {
-		const tally = new ColumnTally({ format: {}, publicRows: 20, asValues });
+		const tally = new ColumnTally({ format: {}, publicRows: 20, asValues, repeatFloor: 1 });
 		for (const one of cells) tally.add(one);
-		const { ranges, values, consecutivePairs } = tally;
+		const { ranges, values, forms, consecutivePairs, repeats } = tally;
 		const counted = (prefix: string, counts: readonly number[]) =>
 			counts.map((count, i) => [`${prefix} ${i}`, count] as const);
 		const ofValues = [
 			...counted("word", values.cells),
 			...[...values.keys].map(([key, count]) => [`key ${key}`, count] as const),
 		];
-		const histograms = [ofValues, counted("survey", [...ranges, tally.kinds.text])];
-		return [...histograms, counted("pairs", [consecutivePairs])].map((entries) => new Map(entries));
+		const histograms = [
+			ofValues,
+			counted("survey", [...ranges, tally.kinds.text + tally.doubtfulCells]),
+			counted("forms", forms),
+		];
+		return [...histograms, counted("pairs", [consecutivePairs]), counted("repeats", [repeats])].map(
+			(entries) => new Map(entries),
+		);
 	};
 	fc.assert(
 		fc.property(
@@ -206,6 +212,8 @@ it("makes releases that compose to what is charged, within epsilon and delta", a
 	const CELLS = [
 		(i: number) => i,
 		(i: number) => i % 7,
+		(i: number) => i % 2,
+		(i: number) => i / 7,
 		(i: number) => `v${i % 3}`,
 		() => "2001-02-03",
 		() => "",
@@ -216,14 +224,23 @@ it("makes releases that compose to what is charged, within epsilon and delta", a
 	await fc.assert(
 		fc.asyncProperty(
 			tables,
-			fc.integer({ min: 1, max: 8 }),
+			fc.constantFrom(10, 100, 300, 500, 1000, 3000, 1e4, 1e6, 1e8),
 			epsilons,
 			fc.integer({ min: 5, max: 12 }),
-			async ({ kinds, hasLabel }, rowDigits, epsilon, digits) => {
+			async ({ kinds, hasLabel }, publicRows, epsilon, digits) => {
 				const header = kinds.map((_, place) => ["y", "zip"][place] ?? `x${place}`);
-				const [publicRows, delta] = [10 ** rowDigits, 10 ** -digits];
+				const delta = 10 ** -digits;
 				const label = hasLabel ? "y" : undefined;
-				const plan = planMeasuring({ header, label, declared: new Map(), publicRows, epsilon, delta });
+				const training = { epsilon, learnsCodes: digits % 2 === 0 };
+				const plan = planMeasuring({
+					header,
+					label,
+					declared: new Map(),
+					publicRows,
+					epsilon,
+					delta,
+					training,
+				});
 				fc.pre(plan.columns.length > 0);
 				const columns = plan.columns.map(({ name, findsBounds }) => {
 					const tally = new ColumnTally({
@@ -245,7 +262,8 @@ it("makes releases that compose to what is charged, within epsilon and delta", a
 					if (cells.length === PUBLIC_WORDS.length) thresholdDelta += selection.delta;
 					expect(selection.minimumCount).toBeGreaterThan(publicRows / COUNTED_VALUES);
 				}
-				expect(precision * plan.noiseMultiplier ** 2).toBeCloseTo(1, 3);
+				// A label takes whatever the features do not need.
+				if (hasLabel) expect(precision * plan.noiseMultiplier ** 2).toBeCloseTo(1, 3);
 				expect(precision * plan.noiseMultiplier ** 2).toBeLessThanOrEqual(1 + 1e-9);
 				expect(thresholdDelta).toBeLessThanOrEqual(plan.selectionDelta * (1 + 1e-9));
 				expect(
@@ -253,6 +271,6 @@ it("makes releases that compose to what is charged, within epsilon and delta", a
 				).toBeLessThanOrEqual(delta);
 			},
 		),
-		{ seed: 1, numRuns: 60 },
+		{ seed: 1, numRuns: 100 },
 	);
 });

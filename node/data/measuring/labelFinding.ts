@@ -1,0 +1,94 @@
+/** Derives a label's classes or bounds from what was released about it, by post-processing. */
+import { CLEARLY_FILLED, NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
+import { isDoubtfulWord } from "../describing/distinctValues.ts";
+import type { Finding } from "./featureFinding.ts";
+import { recordsIn, TEXT_FORMS } from "./forms.ts";
+import { type Counted, categoriesAmong, type Measured, numberCells, reaches, total } from "./measured.ts";
+import type { MeasuringPlan } from "./measuringPlan.ts";
+import { numberBounds, numberBulk, smallLabelBounds } from "./ranges.ts";
+
+/** A numeric label with more selected values than this is treated as a quantity. */
+export const MAX_NUMERIC_CLASSES = 20;
+/** A numeric label is also a quantity if its selected values cover less than this share of its numbers. */
+const MIN_CLASS_COVERAGE = 0.8;
+/** Class codes rarely reach this number. */
+export const QUANTITY_MAGNITUDE = 64;
+/** If a label's range cells reach this number and some values have no name, too many classes would be lost. */
+const MANY_CODES = 16;
+/** Each of a count's last `values` named values has at most `ratio` times the records of the one two before it. The last has few. */
+const FADING = { values: 4, ratio: 0.8, lastSigmas: 18 };
+/**
+ * Noise alone leaves this many standard deviations of a label unexplained once in 30,000 runs, or in 160. In a small table,
+ * a class that is overlooked holds much of the records.
+ */
+const CLEARLY_UNEXPLAINED = { large: 4, small: 2.5 };
+
+export function labelFinding(
+	{ labelKind: wanted, size }: Pick<MeasuringPlan, "labelKind" | "size">,
+	{ forms, survey, values, valueSigma }: Pick<Measured, "forms" | "survey" | "values" | "valueSigma">,
+): Finding {
+	/** Whether these values leave clearly more of `count` records unexplained than the noise on both does. */
+	const leaves = (found: Counted, count: number, variance: number): boolean =>
+		count - total(found) >
+		CLEARLY_UNEXPLAINED[size === "large" ? size : "small"] *
+			Math.sqrt(variance + found.length * valueSigma ** 2);
+	if (survey === undefined)
+		return classes(values, !!forms && leaves(values, recordsIn(forms, TEXT_FORMS), 2 * forms.sigma ** 2));
+
+	const cells = numberCells(survey);
+	const numbers = numberBulk(cells);
+	const numeric = values.filter(([value]) => /^[+-]?[\d.,]*\d(?:e[+-]?\d+)?$/i.test(value));
+	const plain = values.filter(([value]) => !isDoubtfulWord(value));
+	if (numbers === undefined || numbers.count < total(plain) - total(numeric))
+		return classes(values, leaves(values, survey.texts, cells.sigma ** 2));
+
+	const hasRareNumbers = leaves(numeric, numbers.count, numbers.filledCells * cells.sigma ** 2);
+	const isQuantity =
+		wanted === "number" ||
+		numeric.length > MAX_NUMERIC_CLASSES ||
+		numeric.some(([value]) => !/^[+-]?\d+$/.test(value)) ||
+		(numeric.length > 2 && hasFractions(cells.counts, cells.sigma)) ||
+		(total(numeric) < MIN_CLASS_COVERAGE * numbers.count && (numeric.length < 2 || hasRareNumbers)) ||
+		(hasRareNumbers && reaches(numbers, wanted === "class" ? QUANTITY_MAGNITUDE : MANY_CODES)) ||
+		(wanted === undefined && fadesOut(numeric, valueSigma));
+	if (!isQuantity) return classes(values, hasRareNumbers);
+	return {
+		kind: "number",
+		bounds: size === "large" ? numberBounds(numbers, cells) : smallLabelBounds(numbers, cells),
+	};
+}
+
+/**
+ * Whether integers run from 0 or 1 without a gap and get rarer until the noise hides them, as counts do. Taken for classes,
+ * the highest counts would get the label of the most frequent one.
+ */
+function fadesOut(integers: Counted, sigma: number): boolean {
+	const ascending = integers.toSorted(([one], [other]) => Number(one) - Number(other));
+	const first = ascending[0]?.[0] === "1" ? 1 : 0;
+	const gap = ascending.findIndex(([value], place) => Number(value) !== first + place);
+	// Near the threshold, chance decides which values are named.
+	const counts = ascending.slice(0, gap < 0 ? undefined : gap).map(([, count]) => count);
+	if (counts.length < FADING.values) return false;
+
+	const tail = counts.slice(-FADING.values);
+	const falls = tail.slice(2).every((count, before) => count < FADING.ratio * tail[before]!);
+	return falls && ascending.slice(counts.length - 1).every(([, count]) => count <= FADING.lastSigmas * sigma);
+}
+
+/** A label has at least two classes, so a single one that implies no other leaves some unnamed. */
+function classes(counted: Counted, leavesRecords: boolean): Finding {
+	const values = categoriesAmong(counted);
+	if (values.length === 0) return { kind: "ignored" };
+	return { kind: "category", values, ...((leavesRecords || values.length === 1) && { hasUnnamed: true }) };
+}
+
+/**
+ * Whether a range cell without any integer stands out from the noise. It gathers fractions that are each too rare to
+ * be selected. Noise alone does this to one label in 30,000, so it does not overrule two classes.
+ */
+function hasFractions(cells: readonly number[], sigma: number): boolean {
+	return cells.some((count, cell) => {
+		const [from, to] = [NUMBER_EDGES[cell]!, NUMBER_EDGES[cell + 1]!];
+		return count > CLEARLY_FILLED * sigma && from > -1 && to < 1 && from !== 0;
+	});
+}
