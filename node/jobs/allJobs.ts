@@ -1,9 +1,10 @@
 /** All jobs of a node: those of its federation, while it is a member, its single-organization jobs, and those from before a restore. */
 
+import type { Wishes } from "./plannedDraft.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
-import type { CallContext } from "../api/call.ts";
+import type { CallContext, Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import { explainingTo } from "../api/jobs/codeFailure.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
@@ -49,6 +50,14 @@ export class AllJobs implements JobService {
 		return checkJobFile(text, (spec) =>
 			explainingTo(context?.caller, this.#taking({ spec }).judge(spec, context?.caller)),
 		);
+	}
+
+	/**
+	 * Plans a training job without `model`, and returns the verdict on it, with its `plan`.
+	 * @throws as {@link submit}
+	 */
+	async planTraining(spec: JsonObject, wishes: Wishes, caller?: Caller): Promise<JobCheck> {
+		return this.#taking({ spec }).judge(spec, caller, wishes);
 	}
 
 	async keys(...[params, context]: Parameters<JobService["keys"]>): ReturnType<JobService["keys"]> {

@@ -1,5 +1,7 @@
 /** Validates, resolves and plans a job file before it is signed or checked. */
 
+import { plannedDraft, type Wishes } from "./plannedDraft.ts";
+import { isOpenTraining } from "../../src/techniques/training/job/openTraining.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
 import { type ResolvedSpecification, resolveSpecification } from "../../src/catalog/specification.ts";
@@ -20,7 +22,7 @@ import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { proposedJob } from "./proposedJob.ts";
 import type { SharedParts } from "./sharedParts.ts";
-import type { Draft } from "./status/jobCheck.ts";
+import { type Draft, judgeDraft } from "./status/jobCheck.ts";
 
 interface Parts extends Pick<SharedParts, "protocols" | "work"> {
 	readonly decisions: JobDecisions;
@@ -39,8 +41,8 @@ export class JobDrafts {
 	 * Drafts a job for its caller, whose token's limits apply to a job that is charged.
 	 * @throws AlthingError `rpc.forbidden` for a sign-in, which would escape the limit on the same person's token
 	 */
-	async draftFor(caller: Caller | undefined, spec: JsonObject, charter: Charter): Promise<Draft> {
-		const draft = await this.draft(spec, charter);
+	async draftFor(caller: Caller | undefined, spec: JsonObject, charter: Charter, wishes?: Wishes): Promise<Draft> {
+		const draft = await this.draft(spec, charter, wishes);
 		if (caller === undefined || draft.plan.total.length === 0) return draft;
 
 		const needsToken =
@@ -48,9 +50,23 @@ export class JobDrafts {
 		return { ...draft, token: needsToken ? tokenHolderOf(caller) : caller.tokenName };
 	}
 
-	async draft(given: JsonObject, charter: Charter): Promise<Draft> {
-		const { self, datasets, evaluatedModels, network } = this.#options;
+	/** @param wishes for a training job without `model` */
+	async draft(given: JsonObject, charter: Charter, wishes: Wishes = {}): Promise<Draft> {
 		const job = withPeerIds(given, (text) => peerNamed(rosterOf(charter), text));
+		if (!isOpenTraining(job)) return this.#drafted(job, charter);
+
+		const { work, decisions } = this.#parts;
+		return plannedDraft(job, wishes, {
+			options: this.#options,
+			work,
+			charter,
+			draft: (planned) => this.#drafted(planned, charter),
+			refusalOf: async (draft) => (await judgeDraft(draft, decisions)).problems[0]?.code,
+		});
+	}
+
+	async #drafted(job: JsonObject, charter: Charter): Promise<Draft> {
+		const { self, datasets, evaluatedModels, network } = this.#options;
 		const named = await this.#parts.protocols.chooseProtocol(await datasets.attachedJobs.models.named(job));
 		const { spec, notices } = proposedJob(named, charter, this.#options);
 		const own = datasets.get(spec.data.set);

@@ -1,5 +1,7 @@
 /** The commands and queries that the RPC and the rest of the node have for the jobs of one federation. */
 
+import type { Wishes } from "./plannedDraft.ts";
+import { isOpenTraining } from "../../src/techniques/training/job/openTraining.ts";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
@@ -147,14 +149,15 @@ export class Jobs implements Omit<JobService, "check"> {
 			...(await reports.summary(job)),
 			disclosure: jobDisclosure(job, self.peer),
 			...refusal,
+			...(draft.planned && { plan: draft.planned }),
 			...(notices.length === 0 ? {} : { notices }),
 		};
 	}
 
 	/** Returns this organization's verdict on a draft, with its cost. Throws as {@link submit} does. */
-	async judge(spec: JsonObject, caller?: Caller): Promise<JobCheck> {
+	async judge(spec: JsonObject, caller?: Caller, wishes?: Wishes): Promise<JobCheck> {
 		const { charter, datasets, offersOf } = this.#options;
-		const draft = await this.#parts.drafts.draftFor(caller, spec, charter());
+		const draft = await this.#parts.drafts.draftFor(caller, spec, charter(), wishes);
 		const schemas = offersOf && schemaFitOf(draft, { own: datasets.get(draft.spec.data.set), offersOf });
 		return { ...(await judgeDraft(draft, this.#parts.decisions)), ...(schemas && { schemas }) };
 	}
@@ -168,15 +171,17 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	async plan({ spec, ...given }: Parameters<JobService["plan"]>[0]): ReturnType<JobService["plan"]> {
-		return this.#parts.protocols.compared(this.#withPeerIds(spec), given);
+		return this.#parts.protocols.compared(await this.#completed(spec), given);
 	}
 
 	/** See {@link Protocols.training}. */
 	async training(spec: JsonObject): Promise<ProposedTraining | undefined> {
-		return this.#parts.protocols.training(this.#withPeerIds(spec));
+		return this.#parts.protocols.training(await this.#completed(spec));
 	}
 
-	#withPeerIds(spec: JsonObject): JsonObject {
+	/** Returns a job with its members' peer ids, and with the planner's model if it names none. */
+	async #completed(spec: JsonObject): Promise<JsonObject> {
+		if (isOpenTraining(spec)) return (await this.#parts.drafts.draft(spec, this.#options.charter())).planned!.job;
 		return withPeerIds(spec, (text) => peerNamed(this.roster, text));
 	}
 

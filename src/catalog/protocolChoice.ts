@@ -1,6 +1,7 @@
 /**
  * Chooses among the protocols that can run a job: it estimates the time of each one and picks the fastest.
  */
+import { isOpenTraining, openTrainingSchema } from "../techniques/training/job/openTraining.ts";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import { withMiddles } from "../data/features/middles.ts";
@@ -19,7 +20,7 @@ import {
 	type ResolvedSpecification,
 	resolveSpecification,
 } from "./specification.ts";
-import { ALL_TECHNIQUES, techniqueOf } from "./techniques.ts";
+import { ALL_TECHNIQUES, techniqueNames, techniqueOf } from "./techniques.ts";
 
 /**
  * The value of `protocol` that leaves the choice to the submitting node. The proposal names the chosen
@@ -113,11 +114,12 @@ function withoutLoopKeys<Spec extends Specification>(spec: Spec): Spec {
 }
 
 /**
- * Parses a job file that may leave its protocol, privacy defaults and the details of its trainer to the submitting node.
+ * Parses a job file that may leave its model, its protocol, privacy defaults and the details of its trainer to the submitting node.
  * Retired options stay as written, because their replacement depends on that node's schema of the dataset.
  * @throws AlthingError `job.invalid_file` with the file, line, column and key; `job.invalid`
  */
 export function parseOpenJob(text: string, file: string): OpenJob {
+	if (leavesModelOpen(text, file)) return readSpecification(text, file, openTrainingSchema);
 	const written: OpenJob = readSpecification(text, file, jobHeadSchema);
 	const technique = techniqueOf(written as unknown as Specification);
 	const trainer = namedTrainerSchema.safeParse(written.model);
@@ -142,6 +144,11 @@ export function parseOpenJob(text: string, file: string): OpenJob {
 		return technique.validated(readSpecification(text, file, schema), file);
 	});
 	return { ...read, protocol: AUTOMATIC };
+}
+
+function leavesModelOpen(text: string, file: string): boolean {
+	const head = z.looseObject({ technique: z.union([z.enum(techniqueNames), z.unknown()]).optional() });
+	return isOpenTraining(readSpecification(text, file, head));
 }
 
 function protocolsOf(job: OpenJob): readonly string[] {

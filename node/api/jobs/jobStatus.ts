@@ -1,5 +1,6 @@
 /** A job's live status, and the result of checking a job file. */
 
+import { trainingPlan } from "./trainingPlan.ts";
 import { z } from "zod";
 import { STEPS } from "../../../protocols/wait.ts";
 import { derivation } from "../../../src/audit/entryTypes/facts.ts";
@@ -63,6 +64,8 @@ export const jobCheck = z.object({
 	 * the other members are enough.
 	 */
 	spec: jsonObject.optional(),
+	/** For a training job without `model`, what the node would submit. */
+	plan: trainingPlan.optional(),
 	/** How the job fits the members' published schemas. Absent if it cannot be planned, or runs at one organization. */
 	schemas: schemaFit.optional(),
 	/** The cost if all members participate. Absent if the job cannot be planned. */

@@ -1,5 +1,6 @@
 /** `althing job`: submits, approves and monitors jobs. */
 
+import { planText } from "../jobs/planText.ts";
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
@@ -60,6 +61,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			const files = code === undefined ? undefined : await listedCode(code, include, out);
 			const submitted = await (await client()).call("job.submit", { spec, code: files });
 			for (const notice of submitted.notices ?? []) out.note(`warning: ${notice}`);
+			if (submitted.plan) out.note(planText(submitted.plan));
 			const held = out.json ? undefined : await heldHere(await client(), submitted);
 			out.result(submitted, (job) =>
 				[jobLine({ ...job, ...held }), ...disclosureBlocks(job.disclosure, out)].join("\n\n"),

@@ -1,4 +1,5 @@
 /** Formats the result of `althing job check` for a terminal. */
+import { planText } from "./planText.ts";
 import { capitalized } from "../../../src/jobs/results/presentation.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { Output } from "../common/output.ts";
@@ -8,7 +9,7 @@ import { costText, disclosureBlocks } from "./disclosureText.ts";
 
 /** Renders the job's disclosure statement, cost and fit to members' schemas, if it can be planned, followed by its problems. */
 export function jobCheckText(check: JobCheck, out: Output): string {
-	const { problems, cost, schemas, notes = [], unapprovedNote } = check;
+	const { problems, cost, plan, schemas, notes = [], unapprovedNote } = check;
 	const verdict =
 		problems.length === 0
 			? "This organization can submit the job. Other members decide for themselves. Nothing was proposed or spent."
@@ -23,6 +24,7 @@ export function jobCheckText(check: JobCheck, out: Output): string {
 	]);
 	return [
 		...disclosureBlocks(disclosure, out),
+		...(plan ? [planText(plan)] : []),
 		costs,
 		...(schemas ? schemaFitBlocks(schemas) : []),
 		...notes,

@@ -2,6 +2,9 @@
  * `althing job rehearse`: runs a job on a testnet with mock rows. The user's own node is only asked for public schemas,
  * the charter and `job.check`, so it reads no record, spends no budget and asks for no approval.
  */
+import { isOpenTraining, openTrainingSchema } from "../../../src/techniques/training/job/openTraining.ts";
+import { modelChoices } from "../../../src/techniques/training/job/plannedJob.ts";
+import { described } from "../../../src/jobs/keys/describedRecords.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { rulesSchema } from "../../../protocols/federation/charter/rules.ts";
 import { AUTOMATIC, anyReading, type OpenJob, protocolOf } from "../../../src/catalog/protocolChoice.ts";
@@ -158,8 +161,15 @@ function requireBuiltInModel({ model }: OpenJob): void {
 		throw cannotRehearse("a trainer reads its own records. Use `althing testnet --trainer`");
 }
 
+/** The mock node plans the job itself, and nothing that is checked here depends on its choice. */
+function withAnyModel(job: OpenJob, schema: DatasetSchema): OpenJob {
+	const open = openTrainingSchema.parse(job);
+	return { ...open, model: modelChoices({ schema: described(open, schema).data.description }).at(-1)!.model };
+}
+
 /** Resolves a job as a node would. @throws AlthingError `job.*`, or `usage.invalid` if mock rows cannot serve it */
-function resolved(job: OpenJob, schema: DatasetSchema, members: number): Specification {
+function resolved(written: OpenJob, schema: DatasetSchema, members: number): Specification {
+	const job = isOpenTraining(written) ? withAnyModel(written, schema) : written;
 	const spec =
 		protocolOf(job) === AUTOMATIC
 			? anyReading(job, schema, members)

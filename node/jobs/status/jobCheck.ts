@@ -1,5 +1,6 @@
 /** Dry run of a job submission. Nothing is signed, sent, charged or stored, and no record is read. */
 
+import type { TrainingPlanView } from "../../api/jobs/trainingPlan.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
@@ -33,6 +34,8 @@ export interface Draft {
 	readonly plan: JobPlan;
 	/** Replaced options and warnings, for the submitter. */
 	readonly notices: string[];
+	/** For a training job without `model`, what the planner chose. */
+	readonly planned?: TrainingPlanView;
 }
 
 type Problem = JobCheck["problems"][number];
@@ -43,6 +46,7 @@ const FILE = "job";
 /** The job key that each refusal code refers to, for messages that do not start with a key. */
 const KEY_BY_CODE: Readonly<Record<string, string>> = {
 	"budget.exceeded": "privacy.epsilon",
+	"train.epsilon_too_small": "privacy.epsilon",
 	"policy.epsilon": "privacy.epsilon",
 	"policy.delta": "privacy.delta",
 	"policy.unit": "privacy.unit",
@@ -111,7 +115,7 @@ export async function ownRefusal(
 
 /** Checks a draft against this organization's policy, data and budget. */
 export async function judgeDraft(
-	{ spec, charter, submitter, token, who: drafted, plan, notices: ofDraft }: Draft,
+	{ spec, charter, submitter, token, who: drafted, plan, notices: ofDraft, planned }: Draft,
 	decisions: Pick<JobDecisions, "judge" | "expected" | "costOf" | "ledgerEpsilonOf">,
 ): Promise<JobCheck> {
 	const job = judgedOf({ spec, charter, submitter, token });
@@ -132,6 +136,7 @@ export async function judgeDraft(
 		...(notes.length === 0 ? {} : { notes }),
 		...(isUnapproved && { unapprovedNote: UNAPPROVED }),
 		...(notices.length === 0 ? {} : { notices }),
+		...(planned && { plan: planned }),
 		cost: {
 			participants: who.participants,
 			rounds,

@@ -1,5 +1,6 @@
 /** This node's local part of a job, for any protocol: loads the records and runs the technique's tasks on worker threads. */
 
+import type { ModelChoice, PlannedJob, TrainingRequest } from "../../../src/techniques/training/job/plannedJob.ts";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
@@ -115,6 +116,11 @@ export class LocalWork {
 	async plan(spec: ResolvedSpecification, participation: Participation, submitter: PeerId): Promise<JobPlan> {
 		const answer = await this.#runPlanning({ kind: "plan", spec, participation }, submitter);
 		return techniqueOf(spec).jobPlan(spec, participation, answerOf(answer, "planned").plan);
+	}
+
+	async planJob(request: TrainingRequest, choice: ModelChoice): Promise<PlannedJob> {
+		const answer = await this.#runPlanning({ kind: "planJob", request, choice }, this.self);
+		return answerOf(answer, "plannedJob").planned;
 	}
 
 	/** Estimates a job's cost under each possible protocol, fastest first. */

@@ -1,5 +1,6 @@
 /** The tasks that the node sends to its worker threads, and their results. Both are plain data. */
 
+import type { ModelChoice, PlannedJob, TrainingRequest } from "../../../src/techniques/training/job/plannedJob.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PieceResult, VectorPiece } from "../../../protocols/aggregation/index.ts";
 import type { Circumstances, OpenJob, ProtocolEstimate } from "../../../src/catalog/protocolChoice.ts";
@@ -16,6 +17,8 @@ import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from 
 export type WorkerTask =
 	/** Calibrates a job's noise, which can take seconds. */
 	| { readonly kind: "plan"; readonly spec: ResolvedSpecification; readonly participation: Participation }
+	/** Chooses a training job, which calibrates its noise several times. */
+	| { readonly kind: "planJob"; readonly request: TrainingRequest; readonly choice: ModelChoice }
 	/** Estimates the job's cost under each protocol, or picks the fastest. */
 	| { readonly kind: "compareProtocols"; readonly job: OpenJob; readonly circumstances: Circumstances }
 	| { readonly kind: "quickestProtocol"; readonly job: OpenJob; readonly circumstances: Circumstances }
@@ -47,6 +50,7 @@ export type WorkerTask =
 
 export type WorkerResult =
 	| { readonly kind: "planned"; readonly plan: unknown }
+	| { readonly kind: "plannedJob"; readonly planned: PlannedJob }
 	| { readonly kind: "protocols"; readonly estimates: readonly ProtocolEstimate[] }
 	| { readonly kind: "protocol"; readonly name: string }
 	| { readonly kind: "site"; readonly result: unknown }

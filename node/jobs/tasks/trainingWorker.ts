@@ -52,6 +52,10 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			const { spec, participation } = task;
 			return { result: { kind: "planned", plan: (await techniqueOf(spec)).plan(spec, participation) } };
 		}
+		case "planJob": {
+			const { plannedJob } = await uninterrupted(() => import("../../../src/techniques/training/job/plannedJob.ts"));
+			return { result: { kind: "plannedJob", planned: plannedJob(task.request, task.choice) } };
+		}
 		case "compareProtocols": {
 			const { compareProtocols } = await uninterrupted(
 				() => import("../../../src/catalog/protocolChoice.ts"),

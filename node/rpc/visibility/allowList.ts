@@ -54,6 +54,7 @@ const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval
 const ROUND = `round attempt term coordinator cohort survivors excluded leftOut fast trainingLoss ${METRICS} epsilonSpent
 	bytesSent bytesReceived seconds finishedAt`;
 const ROUNDS = `history{ ${ROUND} } finalEvaluation{ ${ROUND} }`;
+const PLAN = `hash *job model{ kind reason } reasons cost{ ${COST} jobEpsilon jobDelta ledgerEpsilon }`;
 const CELL = "interval value *list";
 const TABLE = `title columns rows{ ${CELL} }`;
 const PRESENTATION = `subject method settings{ label value{ ${CELL} } } derivation{ label value }
@@ -105,11 +106,12 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		"jobs{ job name state how through model heldBy exportedFiles retraining{ job state } entries }",
 	"erasure.retrain": `job{ ${JOB} notices } withOwnRecords`,
 
-	"job.submit": `${JOB} ${DISCLOSURE} notices cannotRun{ ${MESSAGE} }`,
-	"job.check": `notices notes unapprovedNote cannotRun{ ${MESSAGE} } problems{ ${MESSAGE} key line } *spec
+	"job.submit": `${JOB} ${DISCLOSURE} notices cannotRun{ ${MESSAGE} } plan{ ${PLAN} }`,
+	"job.check": `notices notes unapprovedNote cannotRun{ ${MESSAGE} } problems{ ${MESSAGE} key line } *spec plan{ ${PLAN} }
 		schemas{ members{ ${MEMBER} self fit message ${DIFFERENCES} } needed enough summary }
 		cost{ participants rounds finishesEarly parameters messageBytes promise{ ${COST} unit sitesPerPerson }
 			${DISCLOSURE} derivation{ label value } ${BUDGET} ledgerEpsilon declaredSize }`,
+	"train.plan": `${PLAN} *schema warnings`,
 	"job.keys": "-keys",
 	"job.plan": `forecast{ ${FORECAST} } noForecast notices protocol isChosen participants records roundTripMs
 		megabitsPerSecond protocols{ protocol seconds cpuSeconds bytes rounds refused }`,

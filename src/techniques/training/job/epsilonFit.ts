@@ -35,8 +35,8 @@ export interface Release {
 export interface Allowance {
 	readonly epsilon: number;
 	readonly delta: number;
-	/** The limits of the dataset's account. */
-	readonly ledger: FilterLimits;
+	/** The limits of the dataset's account. Without one, those that members have by default. */
+	readonly ledger?: FilterLimits | undefined;
 	/** The releases that precede the job, such as the measurement of a schema. */
 	readonly before?: readonly Release[] | undefined;
 }
@@ -61,6 +61,7 @@ export interface TrainingCost {
 	readonly delta: number;
 }
 
+const USUAL_LEDGER: FilterLimits = { epsilonLimit: 10, deltaLimit: 1e-5, weights: "broad" };
 /** The range of a job's `privacy.epsilon`. */
 const JOB_EPSILON = { least: 0.01, largest: 100 };
 /** The share of the allowance that the search aims at, and the shares that end it. The node's plan rounds differently. */
@@ -106,7 +107,7 @@ export function fittedCost(allowance: Allowance, steps: Steps): TrainingCost {
  * @param events the job's event for each part of the records that it charges separately
  */
 function epsilonsOf(
-	{ epsilon, delta, ledger, before = [] }: Allowance,
+	{ epsilon, delta, ledger = USUAL_LEDGER, before = [] }: Allowance,
 	events: readonly PrivacyEvent[],
 ): { readonly ledgerEpsilon: number; readonly ownEpsilon: number } {
 	const curves = events.map((event) => rdpOf(composed(...before.map((one) => one.event), event)));

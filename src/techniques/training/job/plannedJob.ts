@@ -87,7 +87,7 @@ export function plannedJob(request: TrainingRequest, choice = modelChoices(reque
 }
 
 /** Returns the models to try, best first. A later one is for a node that refuses those before it. */
-export function modelChoices(request: TrainingRequest): ModelChoice[] {
+export function modelChoices(request: Pick<TrainingRequest, "schema" | "model" | "needsTrees" | "lacked" | "trainingRows">): ModelChoice[] {
 	const { schema, model, needsTrees, lacked = [] } = request;
 	if (model !== undefined) return [{ model, reason: "you asked for it" }];
 	if (needsTrees)

@@ -1,0 +1,71 @@
+/** A training job without `model`, which the submitting node gives the plan of plannedJob.ts before it is signed. */
+import { z } from "zod";
+import { encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { derivationKeys } from "../../../data/features/derivationKeys.ts";
+import { jobDescription, trainingName } from "../../../jobs/keys/commonKeys.ts";
+import { describedData } from "../../../jobs/keys/describedRecords.ts";
+import { unitKeys } from "../../../jobs/keys/privacyUnit.ts";
+import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
+import { isMapping } from "../../../yaml/schemaForms.ts";
+import type { PlannedJob } from "./plannedJob.ts";
+
+type Keys = Readonly<Record<string, unknown>>;
+
+export const DEFAULT_DELTA = 1e-6;
+
+const TECHNIQUES = ["federated_learning", "differential_privacy"] as const;
+const training = z.strictObject({ rounds: z.int().min(1).max(100_000).optional() });
+const privacy = z.strictObject({
+	epsilon: z.number().positive(),
+	delta: z.number().positive().max(1e-2).optional(),
+	...unitKeys,
+});
+
+export const openTrainingSchema = z.strictObject({
+	name: trainingName,
+	technique: z.enum(TECHNIQUES).default("federated_learning"),
+	description: jobDescription,
+	...waitingKeys,
+	data: describedData,
+	training: training.optional(),
+	privacy,
+	// The planned job's own schema checks it.
+	aggregation: z.record(z.string(), z.unknown()).optional(),
+});
+
+export type OpenTraining = z.infer<typeof openTrainingSchema>;
+
+/** Whether a job leaves its model to the planner. One that tunes anything else must name its model. */
+export function isOpenTraining(job: Keys): boolean {
+	const hasOnly = (section: unknown, { shape }: z.ZodObject) =>
+		isMapping(section) && Object.keys(section).every((key) => section[key] === undefined || key in shape);
+	return (
+		[undefined, ...TECHNIQUES].some((name) => name === job.technique) &&
+		hasOnly(job, openTrainingSchema) &&
+		hasOnly(job.privacy, privacy) &&
+		hasOnly(job.training ?? {}, training)
+	);
+}
+
+/** Returns the job to sign. A unit of privacy that contradicts the schema stays, for the job's checks to refuse. */
+export function withPlan(open: OpenTraining, { job }: PlannedJob): Keys {
+	const { epsilon, delta } = job.privacy;
+	const { model, training } = job;
+	return { ...open, model, training, privacy: { ...job.privacy, ...open.privacy, epsilon, delta } };
+}
+
+/** They say what a job is called and when it starts, and not what it computes. */
+const UNHASHED = ["name", "description", "waitFor", "expires"];
+
+/**
+ * Returns the hash that identifies a training's plan, in hex. It is the same whichever client asked for the job.
+ * @param resolved the specification as it is signed. Its schema includes the cohort, however that was written.
+ */
+export function trainingPlanHash(resolved: object): string {
+	const without = (keys: Keys, left: readonly string[]) =>
+		Object.fromEntries(Object.entries(keys).filter(([key]) => !left.includes(key)));
+	const spec = JSON.parse(JSON.stringify(resolved));
+	const plan = { ...without(spec, UNHASHED), data: without(spec.data, Object.keys(derivationKeys.shape)) };
+	return toHex(hashFields("althing/planned-training/1", encodeCanonical(plan as never)));
+}
