@@ -169,7 +169,7 @@ async function trainOnFile(
 	const { requireOutputFolder } = await import("../train/outputFolder.ts");
 	const { notProtected } = await import("../../training/cardText.ts");
 	const { reportText } = await import("../train/result/reportText.ts");
-	const { withCost } = await import("../train/run.ts");
+	const { withCost } = await import("../../training/run.ts");
 	const { train } = await import("../train/train.ts");
 	const { embeddedColumns } = await import("../data/encoders.ts");
 	let hasStarted = false;

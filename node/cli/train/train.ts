@@ -16,13 +16,13 @@ import { type Size, sizeFrom } from "../../training/trainingJob.ts";
 import { isInteractive } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
 import { qualityWarnings } from "./baseline.ts";
-import { medianRows, noisyCounts } from "./countQuery.ts";
+import { medianRows, noisyCounts } from "../../training/countQuery.ts";
 import { askDeclarations, withTemplate } from "./declaring.ts";
 import type { TrainOptions } from "./options.ts";
-import { prepare } from "./registration.ts";
+import { prepare } from "../../training/registration.ts";
 import { balanceOf, followJob } from "./result/following.ts";
 import { exportTrainedModel, type Trained } from "./result/trainedModel.ts";
-import { charging, check, jobFor, type Prepared, READING, type Run, withCost } from "./run.ts";
+import { charging, check, jobFor, type Prepared, READING, type Run, withCost } from "../../training/run.ts";
 
 /** @throws AlthingError `train.*`, `data.*` and the node's refusals. Each reports the budget spent so far. */
 export async function train(

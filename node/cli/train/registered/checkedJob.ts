@@ -11,7 +11,7 @@ import type { StatedModel } from "../../../training/models.ts";
 import { NO_CURVE, samplingRateFor } from "../../../training/trainingJob.ts";
 import { schemaProblems } from "../../data/offerText.ts";
 import type { DatasetOptions } from "../options.ts";
-import { READING } from "../run.ts";
+import { READING } from "../../../training/run.ts";
 
 /** The smallest epsilon of a tree job. A model trained with less is noise. */
 const MIN_EPSILON = 0.01;

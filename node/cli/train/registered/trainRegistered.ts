@@ -18,7 +18,7 @@ import type { DatasetOptions } from "../options.ts";
 import { requireOutputFolder } from "../outputFolder.ts";
 import { balanceOf, followJob, refusalsIn } from "../result/following.ts";
 import { exportTrainedModel, type Trained } from "../result/trainedModel.ts";
-import { charging, READING, type Run, withCost } from "../run.ts";
+import { charging, READING, type Run, withCost } from "../../../training/run.ts";
 import { type CheckedJob, checkJob, fitEpsilon, RefusedJob, registeredJob } from "./checkedJob.ts";
 
 interface DatasetRun extends Pick<Run, "client" | "out" | "spent"> {

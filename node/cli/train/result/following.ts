@@ -7,7 +7,7 @@ import type { JobDetail } from "../../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
 import { printable } from "../../common/text.ts";
 import { isPassing } from "../../jobs/watch.ts";
-import type { Run } from "../run.ts";
+import type { Run } from "../../../training/run.ts";
 
 const POLL_MS = 250;
 /** The steps that can last until a person acts. The steps of a round change too quickly to report. */

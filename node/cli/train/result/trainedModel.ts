@@ -14,7 +14,7 @@ import type { RpcClient } from "../../../rpc/client.ts";
 import { shortId } from "../../common/text.ts";
 import { exportModel, type WrittenFile } from "../../models/modelExport.ts";
 import type { ExportOptions } from "../options.ts";
-import type { Run } from "../run.ts";
+import type { Run } from "../../../training/run.ts";
 
 /** A completed job's model. The metrics are the final model's, on the test set, with noise. */
 interface ExportedModel extends ShownMetrics {

@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
 import { askingOnTerminal, isInteractive } from "../../../../node/cli/common/prompt.ts";
-import { confirmRows } from "../../../../node/cli/train/run.ts";
+import { confirmRows } from "../../../../node/training/run.ts";
 
 vi.mock("../../../../node/cli/common/prompt.ts");
 

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { askingOnTerminal, isInteractive } from "../../../../node/cli/common/prompt.ts";
-import { confirmHeader } from "../../../../node/cli/train/fileFormat.ts";
+import { confirmHeader } from "../../../../node/training/fileFormat.ts";
 import { isClearHeader } from "../../../../node/data/describing/clearHeader.ts";
 import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
 import { planFile } from "../../../../node/training/filePlan.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { check, isBySize, type Run } from "../../../../node/cli/train/run.ts";
+import { check, isBySize, type Run } from "../../../../node/training/run.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 
 it.each([

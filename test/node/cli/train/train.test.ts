@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Session } from "../../../../node/cli/common/session.ts";
 import type { TrainOptions } from "../../../../node/cli/train/options.ts";
-import { measuredClassWarnings } from "../../../../node/cli/train/reuse.ts";
+import { measuredClassWarnings } from "../../../../node/training/reuse.ts";
 import { train } from "../../../../node/cli/train/train.ts";
 import { looksMeasured } from "../../../../node/data/measuring/measuredSchema.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";

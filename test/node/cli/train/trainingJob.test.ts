@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { constantWarning, qualityWarnings } from "../../../../node/cli/train/baseline.ts";
-import { countQuery } from "../../../../node/cli/train/countQuery.ts";
+import { countQuery } from "../../../../node/training/countQuery.ts";
 import { commandWith } from "../../../../node/cli/train/declaring.ts";
 import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";

@@ -3,31 +3,31 @@
  * differential privacy. Only the final schema reaches the node's store.
  */
 
-import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { isFraction } from "../../../src/techniques/training/job/additiveChoice.ts";
-import type { JsonObject } from "../../api/common.ts";
-import type { DatasetDetail } from "../../api/data/datasets.ts";
-import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
-import { type FileTallies, withUndescribedFile } from "../../data/measuring/fileTallies.ts";
-import { type Findings, measureColumns, rehearseColumns } from "../../data/measuring/findings.ts";
+import type { ColumnFormat } from "../../src/data/features/columnFormat.ts";
+import { isEmbedded } from "../../src/data/features/embeddedColumns.ts";
+import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { isFraction } from "../../src/techniques/training/job/additiveChoice.ts";
+import type { JsonObject } from "../api/common.ts";
+import type { DatasetDetail } from "../api/data/datasets.ts";
+import { missingCodesBeside } from "../data/describing/distinctValues.ts";
+import { type FileTallies, withUndescribedFile } from "../data/measuring/fileTallies.ts";
+import { type Findings, measureColumns, rehearseColumns } from "../data/measuring/findings.ts";
 import {
 	MAX_CATEGORIES,
 	schemaOf,
 	withDurationUnit,
 	withLabelAsFeature,
 	withNamedClassesOnly,
-} from "../../data/measuring/measuredSchema.ts";
-import type { ParamsOf } from "../../rpc/methods/index.ts";
-import { fileLabel, isCohortError, trainedSchema } from "../../training/cohort.ts";
-import { LUCKY_SIGMAS, planFile } from "../../training/filePlan.ts";
-import { allowanceOf } from "../../training/ledgerFit.ts";
-import { lossWarnings } from "../../training/losses.ts";
-import { tooFewRecords, undeclaredColumns } from "../../training/smallTable.ts";
-import { sharesOf } from "../../training/trainingJob.ts";
-import { addDataset } from "../data/addDataset.ts";
+} from "../data/measuring/measuredSchema.ts";
+import type { ParamsOf } from "../rpc/methods/index.ts";
+import { fileLabel, isCohortError, trainedSchema } from "./cohort.ts";
+import { LUCKY_SIGMAS, planFile } from "./filePlan.ts";
+import { allowanceOf } from "./ledgerFit.ts";
+import { lossWarnings } from "./losses.ts";
+import { tooFewRecords, undeclaredColumns } from "./smallTable.ts";
+import { sharesOf } from "./trainingJob.ts";
+import { addDataset } from "../cli/data/addDataset.ts";
 import { countQuery } from "./countQuery.ts";
 import {
 	confirmHeader,

@@ -1,6 +1,6 @@
-import { UNDESCRIBED_READING, undescribed } from "../../data/describing/undescribed.ts";
-import { checkImages } from "../../data/streaming/embeddingPass.ts";
-import { noColumn } from "../../training/declarations.ts";
+import { UNDESCRIBED_READING, undescribed } from "../data/describing/undescribed.ts";
+import { checkImages } from "../data/streaming/embeddingPass.ts";
+import { noColumn } from "./declarations.ts";
 import type { Run } from "./run.ts";
 
 /** @throws AlthingError `data.bad_image`, `train.no_column`, or a read error */

@@ -1,18 +1,18 @@
 /** State shared by the steps of `althing train`, and the node's check of a job before any charge. */
 
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { decimal } from "../../../src/privacy/budget/account.ts";
-import type { DatasetDetail } from "../../api/data/datasets.ts";
-import type { RpcClient } from "../../rpc/client.ts";
-import type { ParamsOf } from "../../rpc/methods/index.ts";
-import { cardText } from "../../training/cardText.ts";
-import type { Allowance } from "../../training/ledgerFit.ts";
-import { publicSize, type Shares, type Size, trainingJob } from "../../training/trainingJob.ts";
-import type { Output } from "../common/output.ts";
-import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
-import { printable } from "../common/text.ts";
-import type { TrainOptions } from "./options.ts";
+import { AlthingError, hasCode } from "../../crypto/error.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { decimal } from "../../src/privacy/budget/account.ts";
+import type { DatasetDetail } from "../api/data/datasets.ts";
+import type { RpcClient } from "../rpc/client.ts";
+import type { ParamsOf } from "../rpc/methods/index.ts";
+import { cardText } from "./cardText.ts";
+import type { Allowance } from "./ledgerFit.ts";
+import { publicSize, type Shares, type Size, trainingJob } from "./trainingJob.ts";
+import type { Output } from "../cli/common/output.ts";
+import { askingOnTerminal, isInteractive } from "../cli/common/prompt.ts";
+import { printable } from "../cli/common/text.ts";
+import type { TrainOptions } from "../cli/train/options.ts";
 
 export interface Run {
 	readonly client: RpcClient;

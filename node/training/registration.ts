@@ -2,29 +2,29 @@
 
 import { basename, dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { catalog } from "../../../src/data/catalog.ts";
-import { readableColumns } from "../../../src/data/derivation/compile.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
-import { ignoredBy, mappingShape } from "../../../src/data/mapping/keys.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import type { JsonObject } from "../../api/common.ts";
-import type { Dataset } from "../../api/data/datasets.ts";
-import type { ParamsOf } from "../../rpc/methods/index.ts";
-import { fileLabel, omittedLabelWarnings, reusedSchema, trainedSchema } from "../../training/cohort.ts";
-import { allowanceOf } from "../../training/ledgerFit.ts";
-import { sharesOf } from "../../training/trainingJob.ts";
-import { addDataset, namedSchema } from "../data/addDataset.ts";
-import { IMAGE_TABLE } from "../data/imageFolder.ts";
-import { mappingParam } from "../data/mappingFile.ts";
-import { withEmbeddingProgress } from "../data/passProgress.ts";
-import { completeGrounds, givenGrounds } from "../data/statement/completion.ts";
+import { AlthingError, hasCode } from "../../crypto/error.ts";
+import { catalog } from "../../src/data/catalog.ts";
+import { readableColumns } from "../../src/data/derivation/compile.ts";
+import { normalText } from "../../src/data/features/text.ts";
+import { sharedSchema } from "../../src/data/formats/statedFormats.ts";
+import { ignoredBy, mappingShape } from "../../src/data/mapping/keys.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
+import type { JsonObject } from "../api/common.ts";
+import type { Dataset } from "../api/data/datasets.ts";
+import type { ParamsOf } from "../rpc/methods/index.ts";
+import { fileLabel, omittedLabelWarnings, reusedSchema, trainedSchema } from "./cohort.ts";
+import { allowanceOf } from "./ledgerFit.ts";
+import { sharesOf } from "./trainingJob.ts";
+import { addDataset, namedSchema } from "../cli/data/addDataset.ts";
+import { IMAGE_TABLE } from "../cli/data/imageFolder.ts";
+import { mappingParam } from "../cli/data/mappingFile.ts";
+import { withEmbeddingProgress } from "../cli/data/passProgress.ts";
+import { completeGrounds, givenGrounds } from "../cli/data/statement/completion.ts";
 import { countQuery } from "./countQuery.ts";
 import { showFormat } from "./fileFormat.ts";
 import { requireImages } from "./imageCheck.ts";
 import { addMeasured } from "./measuredDataset.ts";
-import type { TrainOptions } from "./options.ts";
+import type { TrainOptions } from "../cli/train/options.ts";
 import {
 	fitsFlags,
 	formatOptionsOf,

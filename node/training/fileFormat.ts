@@ -1,15 +1,15 @@
 /** The format of the file that `althing train` reads: what it inherits, and what its owner is shown. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import type { EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
-import { shortList } from "../../../src/data/shortList.ts";
-import type { DatasetDetail } from "../../api/data/datasets.ts";
-import type { FileFormat } from "../../api/data/fileFormat.ts";
-import type { InheritedFormat } from "../../data/files/textFormat.ts";
-import { MIN_KEY_ROWS, type UndescribedFile } from "../../data/measuring/fileTallies.ts";
-import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
-import { printable } from "../common/text.ts";
-import { fileFormatsText } from "../data/formatsText.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
+import type { EarlierFormat } from "../../src/data/formats/decideFormats.ts";
+import { shortList } from "../../src/data/shortList.ts";
+import type { DatasetDetail } from "../api/data/datasets.ts";
+import type { FileFormat } from "../api/data/fileFormat.ts";
+import type { InheritedFormat } from "../data/files/textFormat.ts";
+import { MIN_KEY_ROWS, type UndescribedFile } from "../data/measuring/fileTallies.ts";
+import { askingOnTerminal, isInteractive } from "../cli/common/prompt.ts";
+import { printable } from "../cli/common/text.ts";
+import { fileFormatsText } from "../cli/data/formatsText.ts";
 import type { Run } from "./run.ts";
 
 const MAX_SHOWN_NAMES = 40;
