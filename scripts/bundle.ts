@@ -22,6 +22,7 @@ const SCRIPTS = [
 	"node/jobs/runs/mpc/partyWorker.ts",
 	"node/jobs/tasks/trainingWorker.ts",
 	"node/trainers/jobWorker.ts",
+	"node/training/fileWorker.ts",
 	"testnet/attacks/attackingNode.ts",
 ];
 

@@ -37,7 +37,9 @@ import { unregisteredFiles } from "../data/unregisteredFiles.ts";
 import { judgeJob } from "../jobs/admission/acceptance.ts";
 import { costsOf, refusalByBudget } from "../jobs/admission/budgetOutlook.ts";
 import { requireCharter } from "../jobs/admission/charterFloor.ts";
+import { declaredSize, sizedFor } from "../jobs/admission/declaredSize.ts";
 import type { Planner } from "../jobs/admission/judgement.ts";
+import { filterLimitsOf } from "../jobs/plannedDraft.ts";
 import { ownCharter } from "../jobs/singleOrganization.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/tasks/trainingTasks.ts";
 import type { Store } from "../store/index.ts";
@@ -82,9 +84,13 @@ export class TrainAccounts implements TrainService {
 		const account = this.#options.budgets.ledger.account(dataset);
 		if (account === undefined)
 			throw new AlthingError("budget.not_found", `Dataset ${dataset} has no budget.`);
-		const { filterEpsilon: epsilonLimit, filterWeights: weights = "peaked" } = account.period;
-		const filter = { epsilonLimit, deltaLimit: account.limits.delta, weights };
-		return { publicTrainingRows: publicSizes(opened).trainingRows, filter, warnings };
+		const { trainingRows: publicTrainingRows } = publicSizes(opened);
+		return {
+			publicTrainingRows,
+			filter: filterLimitsOf(account),
+			hasCapacity: opened.capacity !== undefined,
+			warnings,
+		};
 	}
 
 	async check(
@@ -121,7 +127,8 @@ export class TrainAccounts implements TrainService {
 			throw refused({ code: "job.too_large", reason });
 		}
 		const charter = ownCharter(self.peer, config.organization.name);
-		const participation = requireCharter(spec, charter);
+		const sized = withPublicSizes(opened);
+		const participation = sizedFor(requireCharter(spec, charter), declaredSize(spec, sized, self.peer));
 		let planned: ReturnType<Planner> | undefined;
 		const plan: Planner = () => {
 			planned ??= pool
@@ -129,7 +136,7 @@ export class TrainAccounts implements TrainService {
 				.then((answer) => techniqueOf(spec).jobPlan(spec, participation, answerOf(answer, "planned").plan));
 			return planned;
 		};
-		const draft = { ...withPublicSizes(opened), description: registeredSchemaOf(spec.data.description!) };
+		const draft = { ...sized, description: registeredSchemaOf(spec.data.description!) };
 		const isStreamed = stream || opened.streamed !== undefined;
 		const view =
 			datasets.forAdmission(dataset) ??

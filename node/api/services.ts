@@ -25,6 +25,7 @@ import type { ModelService } from "./jobs/models.ts";
 import type { ScheduleService } from "./jobs/schedules.ts";
 import type { TrainService } from "./jobs/train.ts";
 import type { TrainerService } from "./jobs/trainers.ts";
+import type { TrainingService } from "./jobs/trainings.ts";
 import type { AlertService } from "./operations/alerts.ts";
 import type { DiskService } from "./operations/disk.ts";
 import type { InboxService } from "./operations/inbox.ts";
@@ -55,6 +56,8 @@ export interface Services {
 	readonly approvals: ApprovalService;
 	readonly queries: QueryService;
 	readonly train: TrainService;
+	/** Loaded when first needed. */
+	readonly trainings: () => Promise<TrainingService>;
 	readonly budgets: BudgetService;
 	readonly recovery: RecoveryService;
 	readonly privacy: PrivacyService;

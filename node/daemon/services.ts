@@ -25,6 +25,7 @@ import { declareState } from "../monitoring/scrape.ts";
 import { CERTIFICATE_CHECK, certificateChecks, proxyChecks } from "../outbound/checks.ts";
 import { lapsedApprovalChecks, recoveryChecks } from "../recovery/checks.ts";
 import { ConfirmedBudgets } from "../recovery/confirmedBudgets.ts";
+import { callOnBehalf } from "../rpc/callOnBehalf.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
@@ -53,6 +54,7 @@ export function servicesOf(
 ): Services {
 	const { directory, config, self } = node;
 	let jobReports: ReturnType<Services["jobReports"]> | undefined;
+	let trainings: ReturnType<Services["trainings"]> | undefined;
 	const { store, pool, auditProofs, trainers, jobs } = parts;
 	const { datasets, budgets, models, privacy, tuning, forecastThread, approvals, curves } = parts.data;
 	const { federation, federationCommands, keys, keyUses: openings, recovery } = parts.membership;
@@ -77,7 +79,7 @@ export function servicesOf(
 		resources: () => resources.read(),
 		peers: () => peersOf(federation),
 	});
-	return {
+	const services: Services = {
 		node: {
 			status,
 			// Delayed so that the response is sent before the RPC server stops.
@@ -125,6 +127,18 @@ export function servicesOf(
 		}),
 		queries: new Queries({ store, pool: () => pool, datasets, budgets, policy: config.policy }),
 		train: new TrainAccounts({ self, config, store, pool, datasets, budgets }),
+		trainings: () => {
+			trainings ??= import("../training/trainings.ts").then(
+				({ Trainings }) =>
+					new Trainings({
+						datasets,
+						jobs,
+						isMember: () => federation.chain !== undefined,
+						call: (...call) => callOnBehalf({ services, tokens, calls: parts.entries.calls }, ...call),
+					}),
+			);
+			return trainings;
+		},
 		recovery,
 		budgets: new ConfirmedBudgets(
 			{ budgets, store, key: self, recovery, jobs, audits },
@@ -148,6 +162,7 @@ export function servicesOf(
 		tuning,
 		peers: { list: async () => peersOf(federation) },
 	};
+	return services;
 }
 
 async function examined(

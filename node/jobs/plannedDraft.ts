@@ -10,12 +10,11 @@ import {
 	DEFAULT_DELTA,
 	type OpenTraining,
 	openTrainingSchema,
-	trainingPlanHash,
+	planView,
 	withPlan,
 } from "../../src/techniques/training/job/openTraining.ts";
-import { modelChoices, type PlannedJob, type TrainingRequest } from "../../src/techniques/training/job/plannedJob.ts";
+import { modelChoices, type TrainingRequest } from "../../src/techniques/training/job/plannedJob.ts";
 import type { JsonObject } from "../api/common.ts";
-import type { TrainingPlanView } from "../api/jobs/trainingPlan.ts";
 import { supportAmong } from "./admission/upgrades.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { Draft } from "./status/jobCheck.ts";
@@ -94,11 +93,9 @@ function requestOf(open: OpenTraining, { options, charter }: Drafting): Training
 
 /** Returns the limits and weights with which an account composes its charges. */
 export function filterLimitsOf({ period, limits }: Account): FilterLimits & { weights: "peaked" | "broad" } {
-	return { epsilonLimit: period.filterEpsilon, deltaLimit: limits.delta, weights: period.filterWeights ?? "peaked" };
-}
-
-/** @param resolved the job as it is signed */
-export function planView(planned: PlannedJob, job: JsonObject, resolved: object): TrainingPlanView {
-	const { modelReason: reason, reasons, cost } = planned;
-	return { hash: trainingPlanHash(resolved), job, model: { kind: planned.job.model.kind, reason }, reasons, cost };
+	return {
+		epsilonLimit: period.filterEpsilon,
+		deltaLimit: limits.delta,
+		weights: period.filterWeights ?? "peaked",
+	};
 }

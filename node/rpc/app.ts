@@ -283,7 +283,7 @@ function parseEventId(text: string | undefined): number | undefined {
 	throw new AlthingError("rpc.invalid_query", "Last-Event-ID must be the ID of an event from this node.", {});
 }
 
-function invalidParams(method: string, all: readonly Issue[]): AlthingError {
+export function invalidParams(method: string, all: readonly Issue[]): AlthingError {
 	const issues = all.slice(0, 20).map((issue) => ({ path: keyOf(issue), message: issue.message }));
 	const sentences = all.slice(0, 3).map((issue) => issueText(issue));
 	return new AlthingError(

@@ -3,28 +3,32 @@
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { privacyUnitOf } from "../../src/data/schema.ts";
 import type { TrainOptions } from "./options.ts";
-import type { Shares } from "./trainingJob.ts";
+import type { Shares } from "./shares.ts";
 
 /** The job's description. The card continues the last sentence with the schema's name. */
 export function cardText(
 	dataset: string,
 	{ label, person }: DatasetSchema,
-	{ epsilon, delta }: TrainOptions,
+	{ epsilon, delta }: Pick<TrainOptions, "epsilon" | "delta">,
 	shares: Shares,
 ): string {
 	const figure = (value: number): number => Number(value.toPrecision(3));
 	const schema =
-		shares.schema.epsilon > 0
+		shares.schema !== undefined
 			? `Kinds, bounds, categories and classes were measured with differential privacy for epsilon ${figure(shares.schema.epsilon)}, except those that the operator declared as public.`
 			: "The schema (kinds, bounds, categories and classes) was declared as public or registered earlier, and this epsilon does not cover it.";
 	const unit = privacyUnitOf({ person });
+	const hasParts = Object.values(shares).some((part) => part !== undefined);
 	return [
 		`Trained by althing train for epsilon ${epsilon}${unit === "person" ? " per person" : ""} at delta ${delta} in all; the table below has the training's part.`,
 		schema,
-		`Counting the ${unit}s took epsilon ${figure(shares.sizeEpsilon)}.`,
+		...(shares.sizeEpsilon === undefined
+			? []
+			: [`Counting the ${unit}s took epsilon ${figure(shares.sizeEpsilon)}.`]),
 		...(shares.medianEpsilon === undefined
 			? []
 			: [`The median number of rows per person took epsilon ${figure(shares.medianEpsilon)}.`]),
+		...(hasParts ? ["The total composes these parts, so it can be below their sum."] : []),
 		...(label.kind === "class" && label.otherwise !== undefined
 			? [`Labels outside the listed classes, if any, were counted as "${label.otherwise}".`]
 			: []),

@@ -1,10 +1,10 @@
-/** The noisy queries from which `althing train` chooses its settings. Both read only the cohort. */
+/** The noisy queries from which a training on a file chooses its settings. Both read only the cohort. */
 import { derivationKeysOf } from "../../src/data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { RowCountsAnswer } from "../../src/techniques/queries/rowCounts.ts";
 import { parseQuerySpec } from "../../src/techniques/queries/spec.ts";
 import type { JsonObject } from "../api/common.ts";
-import { charging, type Prepared, READING, type Run } from "./run.ts";
+import { type Prepared, paying, type Run } from "./run.ts";
 
 /** More rows in a person's mean cost time and gain little. */
 const MAX_MEDIAN_ROWS = 32;
@@ -33,12 +33,19 @@ function withLabel({ label, derivation }: DatasetSchema): JsonObject {
 	return { where: [{ column: label.column, between: [-Number.MAX_VALUE, Number.MAX_VALUE] }] };
 }
 
-/** Returns noisy counts of records or persons: one per class, or a single total for a numeric label. */
-export async function noisyCounts(run: Run, prepared: Prepared): Promise<number[]> {
+/** Returns the noisy number of records or persons that the job will use, or undefined if they need no count. */
+export async function noisySize(run: Run, prepared: Prepared): Promise<number | undefined> {
 	const { sizeEpsilon } = prepared.shares;
+	if (sizeEpsilon === undefined) return undefined;
 	const answer = await ask(run, prepared, countQuery(prepared.schema, sizeEpsilon), sizeEpsilon);
 	const { counts, count } = answer as { counts?: number[]; count?: { value: number } };
-	return counts ?? [count!.value];
+	const cells = counts ?? [count!.value];
+	const size = cells.reduce((sum, cell) => sum + cell, 0);
+
+	// Three standard deviations of the sum of the counts' Laplace noise.
+	if (prepared.schema.derivation !== undefined && size < (3 * Math.sqrt(2 * cells.length)) / sizeEpsilon)
+		run.warnings.push("Within the noise of its count, the cohort is empty. Check --where and the label.");
+	return Math.max(1, Math.round(size));
 }
 
 /** Returns the noisy median of the rows per person, or undefined if it has no budget or is lost in the noise. */
@@ -62,8 +69,8 @@ async function ask(
 ): Promise<JsonObject> {
 	const { where, derive } = derivationKeysOf(schema);
 	const cohort = { ...(where && { where }), ...(derive && { derive: derive as JsonObject[] }) };
-	const { answer } = await charging(run, "size", epsilon, () =>
-		run.client.call("query.ask", { dataset, ...cohort, query }, READING),
+	const { answer } = await paying(run, { part: "size", epsilon }, () =>
+		run.client.call("query.ask", { dataset, ...cohort, query }),
 	);
 	return answer;
 }

@@ -1,4 +1,4 @@
-/** The format of the file that `althing train` reads: what it inherits, and what its owner is shown. */
+/** The format of the file that a training reads: what it inherits, and what its owner is shown. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import type { EarlierFormat } from "../../src/data/formats/decideFormats.ts";
@@ -7,22 +7,15 @@ import type { DatasetDetail } from "../api/data/datasets.ts";
 import type { FileFormat } from "../api/data/fileFormat.ts";
 import type { InheritedFormat } from "../data/files/textFormat.ts";
 import { MIN_KEY_ROWS, type UndescribedFile } from "../data/measuring/fileTallies.ts";
-import { askingOnTerminal, isInteractive } from "../cli/common/prompt.ts";
-import { printable } from "../cli/common/text.ts";
-import { fileFormatsText } from "../cli/data/formatsText.ts";
 import type { Run } from "./run.ts";
 
-const MAX_SHOWN_NAMES = 40;
-
 /** Shows how the file is read, before anything is charged. @param header the names that were found without a schema */
-export function showFormat(
-	{ out }: Run,
-	formats: readonly FileFormat[] | undefined,
+export async function showFormat(
+	{ show }: Run,
+	formats: readonly FileFormat[] = [],
 	header?: readonly string[],
-): void {
-	if (formats?.length) out.note(fileFormatsText(formats));
-	if (header !== undefined)
-		out.note(`Column names, which are public: ${printable(shortList(header, MAX_SHOWN_NAMES))}.`);
+): Promise<void> {
+	await show({ kind: "format", fileFormats: [...formats], ...(header && { names: [...header] }) });
 }
 
 /**
@@ -30,17 +23,13 @@ export function showFormat(
  * @throws AlthingError `data.no_header`
  */
 export async function confirmHeader(
-	{ out, path }: Run,
+	{ show, path }: Pick<Run, "show" | "path">,
 	{ header, isHeaderDoubtful, fileFormats }: UndescribedFile,
 ): Promise<void> {
 	if (!isHeaderDoubtful) return;
 	const line = fileFormats[0]?.headerLine ?? 1;
 
-	if (isInteractive(out)) {
-		const question = `Line ${line} could be a record: ${printable(shortList(header, MAX_SHOWN_NAMES))}.\nColumn names are public. Are these the names of the columns? [y/N] `;
-		const answer = await askingOnTerminal((ask) => ask(question), "cancel");
-		if (/^y(?:es)?$/i.test(answer.trim())) return;
-	}
+	if (await show({ kind: "header", line, names: [...header] })) return;
 	throw new AlthingError(
 		"data.no_header",
 		`Line ${line} of ${path} could be a record, and column names are public. If it holds the column names, pass --header-line ${line}. If it is a record, add a header line.`,

@@ -20,14 +20,9 @@ import {
 	withLabelAsFeature,
 	withNamedClassesOnly,
 } from "../data/measuring/measuredSchema.ts";
+import { addDataset } from "../rpc/addDataset.ts";
 import type { ParamsOf } from "../rpc/methods/index.ts";
 import { fileLabel, isCohortError, trainedSchema } from "./cohort.ts";
-import { LUCKY_SIGMAS, planFile } from "./filePlan.ts";
-import { allowanceOf } from "./ledgerFit.ts";
-import { lossWarnings } from "./losses.ts";
-import { tooFewRecords, undeclaredColumns } from "./smallTable.ts";
-import { sharesOf } from "./trainingJob.ts";
-import { addDataset } from "../cli/data/addDataset.ts";
 import { countQuery } from "./countQuery.ts";
 import {
 	confirmHeader,
@@ -36,17 +31,12 @@ import {
 	measuredLayout,
 	showFormat,
 } from "./fileFormat.ts";
-import {
-	charging,
-	check,
-	checkRequest,
-	confirmRows,
-	isBySize,
-	type Prepared,
-	READING,
-	type Run,
-	rowWarnings,
-} from "./run.ts";
+import { LUCKY_SIGMAS, planFile } from "./filePlan.ts";
+import { lossWarnings } from "./losses.ts";
+import { check, confirmRows, isBySize, type Prepared, paying, type Run, rowWarnings } from "./run.ts";
+import { sharesOf } from "./shares.ts";
+import { tooFewRecords, undeclaredColumns } from "./smallTable.ts";
+import { checkRequest } from "./trainingJob.ts";
 
 const CATEGORY_LIMITS = [MAX_CATEGORIES, 100, 10, 1];
 
@@ -61,7 +51,7 @@ export async function addMeasured(
 	beforeUse: () => Promise<void>,
 	registration?: DatasetDetail,
 ): Promise<Prepared> {
-	const { client, out, path, options } = run;
+	const { client, path, options } = run;
 	const { person, decimal, sheet, headerLine } = options;
 	const columns = [fileLabel(options), person].filter((column) => column !== undefined);
 	const { plan, tallies, isLabelOptional, hidden, fileFormats } = await withUndescribedFile(
@@ -72,7 +62,7 @@ export async function addMeasured(
 			return { ...(await planFile(options, name, file)), fileFormats: file.fileFormats };
 		},
 	);
-	showFormat(run, fileFormats, plan.header);
+	await showFormat(run, fileFormats, plan.header);
 	if (hidden.length > 0) run.warnings.push(hiddenKeysWarning(hidden, person));
 
 	const { label } = plan;
@@ -92,24 +82,11 @@ export async function addMeasured(
 		...(options.stream && { stream: true }),
 		...reading,
 	};
-	const { publicTrainingRows, filter, warnings } = await client.call(
-		"train.open",
-		{ dataset: name, file },
-		READING,
-	);
+	const { filter, warnings, ...size } = await client.call("train.open", { dataset: name, file });
 	run.warnings.push(...warnings, ...tallies.warnings);
 
 	const isMeasured = plan.columns.length > 0;
-	const shares = sharesOf(
-		options,
-		isMeasured ? plan : undefined,
-		person === undefined ? 0 : publicTrainingRows,
-	);
 	const measurement = { noiseMultiplier: plan.noiseMultiplier, selectionDelta: plan.selectionDelta };
-	const allowance = allowanceOf(options.epsilon, filter, {
-		...shares,
-		measured: isMeasured ? plan.noiseMultiplier : undefined,
-	});
 	/** @param before the measurement, if it is not charged yet and `findings` are only rehearsed */
 	const fitted = async (findings: Findings, before: Pick<ParamsOf<"train.check">, "measurement">) => {
 		let refusal: unknown;
@@ -131,9 +108,10 @@ export async function addMeasured(
 			);
 			const trained = withCohort(registered, options, refusal);
 			const schema = before.measurement === undefined ? trained : anonymous(trained);
-			countQuery(schema, shares.sizeEpsilon);
-			const sized = { dataset: name, schema, publicTrainingRows, shares, allowance };
-			const request = checkRequest(run, { ...sized, stream: false });
+			const shares = sharesOf(options, schema, size, isMeasured ? plan : undefined);
+			if (shares.sizeEpsilon !== undefined) countQuery(schema, shares.sizeEpsilon);
+			const sized = { dataset: name, schema, publicTrainingRows: size.publicTrainingRows, shares, filter };
+			const request = checkRequest(options, { ...sized, stream: false });
 			for (const stream of options.stream ? [true] : [false, true]) {
 				try {
 					await check(run, sized, { ...request, stream, ...before });
@@ -151,15 +129,8 @@ export async function addMeasured(
 	if (isMeasured) {
 		await fitted(rehearseColumns(plan, tallies, LUCKY_SIGMAS), { measurement });
 		await beforeUse();
-		const { epsilon } = shares.schema;
-		const charge = async () => {
-			await charging(run, "description", epsilon, () =>
-				client.call("train.charge", { dataset: name, measurement }),
-			);
-			out.note(
-				`Measuring ${plan.columns.length} of the columns, for epsilon ${Number(epsilon.toPrecision(3))} ...`,
-			);
-		};
+		const step = { part: "description", epsilon: plan.epsilon, columns: plan.columns.length } as const;
+		const charge = () => paying(run, step, () => client.call("train.charge", { dataset: name, measurement }));
 		findings = await measureColumns(plan, tallies, charge);
 	}
 	const { measured, registered: schema, prepared, limit } = await fitted(findings, {});
@@ -240,7 +211,7 @@ function formatsFor(
 			const format = {
 				missingValues,
 				...(kind === "number" && { decimal }),
-				...(kind === "date" && { dateFormat }),
+				...((kind === "date" || kind === "timestamp") && { dateFormat }),
 			};
 			return kind === undefined ? [] : [[column, format]];
 		}),

@@ -1,16 +1,9 @@
-/** The kinds of model that `althing train` offers, and the one that its flags name. */
+/** The model that the options of a training name. */
 
-import type { DatasetSchema } from "../../src/data/schema.ts";
+import { AlthingError } from "../../crypto/error.ts";
 import { TREE_KINDS } from "../../src/learning/treeKinds.ts";
-
-export const MODEL_KINDS = [
-	"additive",
-	"linear_regression",
-	"logistic_regression",
-	"softmax_regression",
-	"multilayer_perceptron",
-	...TREE_KINDS,
-] as const;
+import { networkFormats } from "../api/jobs/modelFormats.ts";
+import type { MODEL_KINDS } from "../api/jobs/modelKinds.ts";
 
 export type ModelKind = (typeof MODEL_KINDS)[number];
 
@@ -21,7 +14,7 @@ export interface ModelFlags {
 }
 
 /** The `model` section of a job. */
-export type StatedModel = { readonly kind: ModelKind; readonly hidden?: number[] };
+type StatedModel = { readonly kind: ModelKind; readonly hidden?: number[] };
 
 export function isTreeKind(kind: ModelKind | undefined): boolean {
 	return TREE_KINDS.some((tree) => tree === kind);
@@ -34,13 +27,20 @@ export function statedModel({ model, hidden }: ModelFlags): StatedModel | undefi
 		: { kind: "multilayer_perceptron", hidden: [hidden] };
 }
 
-/** Returns the linear model for a label, with one output for each class. */
-export function linearModel({ label }: Pick<DatasetSchema, "label">): StatedModel {
-	return { kind: label.kind === "class" ? "softmax_regression" : "linear_regression" };
-}
-
 /** Returns the kind of label that a model needs, if it takes only one. */
 export function labelKindFor({ model }: ModelFlags): "class" | "number" | undefined {
 	if (model === "linear_regression") return "number";
 	return model === "logistic_regression" || model === "softmax_regression" ? "class" : undefined;
+}
+
+/** Returns what the options ask of the planner's choice of model. */
+export function wishesOf(options: ModelFlags & { readonly format?: string | undefined }) {
+	const { format = "onnx" } = options;
+	return { model: statedModel(options), needsTrees: !networkFormats.some((held) => held === format) };
+}
+
+/** @throws AlthingError `usage.invalid` */
+export function requireOneModel({ model = "multilayer_perceptron", hidden }: ModelFlags): void {
+	if (hidden !== undefined && model !== "multilayer_perceptron")
+		throw new AlthingError("usage.invalid", `--hidden cannot be used with --model ${model}.`);
 }

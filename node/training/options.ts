@@ -8,7 +8,8 @@ import type { ModelFlags } from "./models.ts";
 
 export interface CommonOptions extends CohortOptions, ModelFlags {
 	/** The format that the model will be exported in, which may hold only some kinds of model. */
-	readonly format: ModelFormat;
+	readonly format?: ModelFormat | undefined;
+	readonly rounds?: number | undefined;
 	/** Column that the model predicts, from the records or derived. */
 	readonly label?: string | undefined;
 	readonly features?: readonly string[] | undefined;
@@ -26,9 +27,9 @@ export interface TrainOptions extends CommonOptions, StatedFormats {
 	readonly person?: string | undefined;
 	/** Stream the file regardless of its size. */
 	readonly stream?: boolean | undefined;
-	/** A catalog name or a YAML file. */
+	/** The name of a stated schema: a catalog name or a YAML file. */
 	readonly description?: string | undefined;
-	/** A YAML file that maps the file's names, units and codes to `description`. */
+	/** The name of a YAML file that maps the file's names, units and codes to `description`. */
 	readonly mapping?: string | undefined;
 	/** `age=0,110` each. */
 	readonly bounds?: readonly string[] | undefined;

@@ -1,30 +1,38 @@
-/** Finds or registers the dataset that `althing train` uses, and has the node check the run before any charge. */
+/** Finds or registers the dataset of a training on a file, and has the node check the run before any charge. */
 
-import { basename, dirname } from "node:path";
+import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { readableColumns } from "../../src/data/derivation/compile.ts";
 import { normalText } from "../../src/data/features/text.ts";
 import { sharedSchema } from "../../src/data/formats/statedFormats.ts";
+import { mappingShapeFor } from "../../src/data/mapping/check.ts";
 import { ignoredBy, mappingShape } from "../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
+import { readYaml } from "../../src/yaml/read.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { Dataset } from "../api/data/datasets.ts";
+import type { TrainStartRequest } from "../api/jobs/trainings.ts";
+import { schemaFrom } from "../data/declarations.ts";
+import { addDataset } from "../rpc/addDataset.ts";
 import type { ParamsOf } from "../rpc/methods/index.ts";
 import { fileLabel, omittedLabelWarnings, reusedSchema, trainedSchema } from "./cohort.ts";
-import { allowanceOf } from "./ledgerFit.ts";
-import { sharesOf } from "./trainingJob.ts";
-import { addDataset, namedSchema } from "../cli/data/addDataset.ts";
-import { IMAGE_TABLE } from "../cli/data/imageFolder.ts";
-import { mappingParam } from "../cli/data/mappingFile.ts";
-import { withEmbeddingProgress } from "../cli/data/passProgress.ts";
-import { completeGrounds, givenGrounds } from "../cli/data/statement/completion.ts";
+import type { TrainOptions } from "./options.ts";
+import { withPerson } from "./schemaPerson.ts";
+import { sharesOf } from "./shares.ts";
+import { checkRequest } from "./trainingJob.ts";
+
+/** What a caller states about a file, beyond the options that shape its training. */
+export type Stated = Pick<
+	NonNullable<TrainStartRequest["file"]>,
+	"name" | "schema" | "mapping" | "statement"
+>;
+
 import { countQuery } from "./countQuery.ts";
 import { showFormat } from "./fileFormat.ts";
 import { requireImages } from "./imageCheck.ts";
 import { addMeasured } from "./measuredDataset.ts";
-import type { TrainOptions } from "../cli/train/options.ts";
 import {
 	fitsFlags,
 	formatOptionsOf,
@@ -34,30 +42,30 @@ import {
 	requireSamePersons,
 	reuseWarnings,
 } from "./reuse.ts";
-import { check, checkRequest, confirmRows, isBySize, type Prepared, type Run, rowWarnings } from "./run.ts";
+import { check, confirmRows, isBySize, type Prepared, type Run, rowWarnings } from "./run.ts";
 
 /**
  * Returns the dataset to train on, reusing the file's registration if one matches. The purpose and legal basis are
  * logged before the first use of its records.
  */
-export async function prepare(asked: Run): Promise<Prepared> {
-	const { client, out } = asked;
-	const statement = givenGrounds(asked.options);
+export async function prepare(asked: Run, stated: Stated): Promise<Prepared> {
+	const { client, show } = asked;
+	const { statement } = stated;
 	const { datasets } = await client.call("data.list", {});
 	const stateGrounds = async (dataset: string) => {
 		if (statement !== undefined) await client.call("processing.state", { dataset, statement });
-		if (!datasets.some(({ name }) => name === dataset))
-			await completeGrounds(client, out, dataset, asked.options);
+		if (!datasets.some(({ name }) => name === dataset)) await show({ kind: "grounds", dataset });
 	};
 	const registrations = await registrationsOf(asked, datasets);
-	const { description } = asked.options;
-	const stated = description === undefined ? undefined : parsed(await namedSchema(description));
-	const options = { ...asked.options, person: personColumnFor(asked.options, stated, registrations) };
+	const options = {
+		...asked.options,
+		person: personColumnFor(asked.options, parsed(stated.schema), registrations),
+	};
 	const run = { ...asked, options };
-	const given = description === undefined ? undefined : await namedSchema(description, options.person);
+	const given = stated.schema === undefined ? undefined : withPerson(stated.schema, options.person);
 	const wanted = parsed(given);
 	if (wanted !== undefined) requireFlagsFit(wanted, options);
-	const mapped = await mappingFor(options, given);
+	const mapped = mappingFor(stated.mapping, options, given);
 	for (const { detail, schema } of registrations) {
 		if (mapped.mapping !== undefined && !isDeepStrictEqual(detail.mapping, mapped.mapping)) continue;
 		// The flags may name columns that only the mapping lists.
@@ -74,48 +82,39 @@ export async function prepare(asked: Run): Promise<Prepared> {
 			...measuredClassWarnings(ofFile, options),
 			...rowWarnings(detail),
 		);
-		showFormat(run, detail.fileFormats);
+		await showFormat(run, detail.fileFormats);
 		await confirmRows(run, detail);
 		const reused = await opened(run, detail, schema);
 		await stateGrounds(reused.dataset);
 		return reused;
 	}
 	requireSamePersons(registrations, options.person, mapped.mapping);
-	// The table of a folder of images has the same name in every folder.
-	const name = freeName(
-		basename(run.path) === IMAGE_TABLE ? dirname(run.path) : run.path,
-		new Set(datasets.map((set) => set.name)),
-	);
+	const name = freeName(stated.name ?? run.path, new Set(datasets.map((set) => set.name)));
+	await show({ kind: "reading", dataset: name });
 	if (given === undefined) {
 		await requireImages(run);
-		return withEmbeddingProgress(
-			client,
-			out,
-			name,
-			addMeasured(run, name, () => stateGrounds(name), registrations[0]?.detail),
-		);
+		return addMeasured(run, name, () => stateGrounds(name), registrations[0]?.detail);
 	}
-	const added = await withEmbeddingProgress(
-		client,
-		out,
-		name,
-		addDescribed(run, name, { description: given, ...mapped }),
-	);
+	const added = await addDescribed(run, name, { description: given, ...mapped });
 	await stateGrounds(name);
 	return added;
 }
 
 /** @throws AlthingError `usage.invalid`, `data.bad_mapping` */
-async function mappingFor(
-	{ mapping }: TrainOptions,
+function mappingFor(
+	text: string | undefined,
+	{ mapping: file = "mapping" }: TrainOptions,
 	given: string | JsonObject | undefined,
-): ReturnType<typeof mappingParam> {
-	if (given === undefined && mapping !== undefined)
+): { readonly mapping?: JsonObject } {
+	if (text === undefined) return {};
+	if (given === undefined)
 		throw new AlthingError(
 			"usage.invalid",
 			"--mapping requires --schema, the schema that it maps the file to.",
 		);
-	return given === undefined ? {} : mappingParam(mapping, given);
+	return {
+		mapping: readYaml(text, mappingShapeFor(schemaFrom(given)), { file, code: "data.bad_mapping" }).data,
+	};
 }
 
 /** Returns undefined for an invalid schema, which the node explains when it is registered. */
@@ -155,7 +154,7 @@ async function addDescribed(
 			...(options.sheet === undefined ? {} : { sheet: options.sheet }),
 		});
 		run.warnings.push(...(added.warnings ?? []));
-		showFormat(run, added.fileFormats);
+		await showFormat(run, added.fileFormats);
 		await confirmRows(run, added);
 		return opened(run, added, datasetSchemaShape.parse(added.records));
 	};
@@ -176,14 +175,20 @@ async function opened(
 	registered: DatasetSchema,
 ): Promise<Prepared> {
 	const { client, options } = run;
-	const { publicTrainingRows, filter } = await client.call("train.open", { dataset });
+	const { filter, ...size } = await client.call("train.open", { dataset });
 	const schema = reusedSchema(registered, options);
 	run.warnings.push(...omittedLabelWarnings(schema, options));
-	const shares = sharesOf(options, undefined, schema.person === undefined ? 0 : publicTrainingRows);
-	countQuery(schema, shares.sizeEpsilon);
-	const allowance = allowanceOf(options.epsilon, filter, shares);
-	const prepared = { dataset, schema, publicTrainingRows, shares, allowance, stream: streamed };
-	await check(run, prepared, checkRequest(run, prepared));
+	const shares = sharesOf(options, schema, size);
+	if (shares.sizeEpsilon !== undefined) countQuery(schema, shares.sizeEpsilon);
+	const prepared = {
+		dataset,
+		schema,
+		publicTrainingRows: size.publicTrainingRows,
+		shares,
+		filter,
+		stream: streamed,
+	};
+	await check(run, prepared, checkRequest(options, prepared));
 	return prepared;
 }
 

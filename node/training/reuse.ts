@@ -1,4 +1,4 @@
-/** Finds the earlier registrations of a file, and decides whether `althing train` can reuse one. */
+/** Finds the earlier registrations of a file, and decides whether a training can reuse one. */
 
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../crypto/error.ts";
@@ -20,7 +20,7 @@ import { featureOf, labelFeatureOf, labelOf, looksMeasured } from "../data/measu
 import type { Declaration } from "../data/measuring/measuringPlan.ts";
 import { fileLabel, hasCohortFlags, isCohortError, trainedSchema } from "./cohort.ts";
 import { declarationsOf } from "./declarations.ts";
-import type { TrainOptions } from "../cli/train/options.ts";
+import type { TrainOptions } from "./options.ts";
 import type { Run } from "./run.ts";
 
 interface Registration {
@@ -36,15 +36,16 @@ export async function registrationsOf(
 	// Another sheet of the same workbook holds other records.
 	const isWorkbook = datasets.some((set) => set.path === path && set.sheet !== undefined);
 	const sheet = isWorkbook ? (await findSheet(path, options.sheet)).name : undefined;
-	return Promise.all(
-		datasets
-			.filter((set) => set.path === path && set.sheet === sheet)
-			.sort((a, b) => (a.addedAt < b.addedAt ? 1 : -1))
-			.map(async ({ name }) => {
-				const detail = await client.call("data.show", { name });
-				return { detail, schema: datasetSchemaShape.parse(detail.records) };
-			}),
-	);
+	const ofFile = datasets
+		.filter((set) => set.path === path && set.sheet === sheet)
+		.sort((a, b) => (a.addedAt < b.addedAt ? 1 : -1));
+
+	const registrations: Registration[] = [];
+	for (const { name } of ofFile) {
+		const detail = await client.call("data.show", { name });
+		registrations.push({ detail, schema: datasetSchemaShape.parse(detail.records) });
+	}
+	return registrations;
 }
 
 /**

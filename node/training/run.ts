@@ -1,27 +1,28 @@
-/** State shared by the steps of `althing train`, and the node's check of a job before any charge. */
+/** State shared by the steps of a training on a file, and the node's check of a job before any charge. */
 
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
-import { decimal } from "../../src/privacy/budget/account.ts";
+import type { FilterLimits } from "../../src/privacy/accounting/filter.ts";
 import type { DatasetDetail } from "../api/data/datasets.ts";
+import type { Spent, TrainingStep } from "../api/jobs/trainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { ParamsOf } from "../rpc/methods/index.ts";
-import { cardText } from "./cardText.ts";
-import type { Allowance } from "./ledgerFit.ts";
-import { publicSize, type Shares, type Size, trainingJob } from "./trainingJob.ts";
-import type { Output } from "../cli/common/output.ts";
-import { askingOnTerminal, isInteractive } from "../cli/common/prompt.ts";
-import { printable } from "../cli/common/text.ts";
-import type { TrainOptions } from "../cli/train/options.ts";
+import type { TrainOptions } from "./options.ts";
+import type { Shares } from "./shares.ts";
+import { charging } from "./spending.ts";
 
 export interface Run {
-	readonly client: RpcClient;
-	readonly out: Output;
+	/** Calls the node with the rights of whoever started the run. */
+	readonly client: Pick<RpcClient, "call">;
+	/**
+	 * Shows a step to that caller, and returns whether the answer is yes.
+	 * @throws AlthingError `train.cancelled`
+	 */
+	show(step: TrainingStep): Promise<boolean>;
 	/** The absolute path of the data file. */
 	readonly path: string;
 	readonly options: TrainOptions;
-	/** An upper bound on the epsilon charged so far, by step. */
-	readonly spent: { description: number; size: number; training: number };
+	readonly spent: Spent;
 	/** Warnings for the operator. They may contain exact counts. */
 	readonly warnings: string[];
 }
@@ -37,13 +38,26 @@ export interface Prepared {
 	/** The node's public count of training records, or of persons if the schema names them. */
 	readonly publicTrainingRows: number;
 	readonly shares: Shares;
-	readonly allowance: Allowance;
+	/** The limits of the dataset's account. */
+	readonly filter: FilterLimits;
 	/** Whether the dataset is streamed, or will be once it is registered. */
 	readonly stream: boolean;
 }
 
-/** A long timeout for calls that read the whole file. */
-export const READING = { timeoutMs: 86_400_000 };
+/** Announces a charge, and makes the call that causes it. */
+export function paying<Answer>(
+	{ spent, show }: Run,
+	{
+		epsilon,
+		...step
+	}: Omit<Extract<TrainingStep, { kind: "charge" }>, "kind"> & { readonly epsilon: number },
+	call: () => Promise<Answer>,
+): Promise<Answer> {
+	return charging(spent, step.part, epsilon, async () => {
+		await show({ kind: "charge", ...step });
+		return call();
+	});
+}
 
 /** Whether fewer categories or streaming might overcome a refusal. */
 export function isBySize(error: unknown): boolean {
@@ -54,62 +68,6 @@ const BY_SIZE =
 	/^(?:policy\.(?:memory|model_size)|job\.(?:message_)?too_large|rpc\.too_large|data\.(?:cannot_stream|streaming_memory))$/;
 
 /**
- * Makes a call that charges the budget. The epsilon counts as spent unless the node refuses the call, because
- * any other error, such as a lost connection, may come after the charge.
- */
-export async function charging<Answer>(
-	{ spent }: Pick<Run, "spent">,
-	step: keyof Run["spent"],
-	epsilon: number,
-	call: () => Promise<Answer>,
-): Promise<Answer> {
-	const before = spent[step];
-	spent[step] = decimal(before + epsilon);
-	return call().catch((error: unknown) => {
-		if (error instanceof AlthingError && REFUSALS[step].test(error.code)) spent[step] = before;
-		throw error;
-	});
-}
-
-/**
- * Adds the privacy budget spent so far to an error's message. For a job that ended early, it states the fact
- * `ledgerRise` instead of the whole job's epsilon. The fact `epsilonSpent` stays an upper bound for the command.
- */
-export function withCost(
-	error: unknown,
-	spent: Run["spent"] = { description: 0, size: 0, training: 0 },
-): AlthingError {
-	const { code, message, facts } =
-		error instanceof AlthingError
-			? error
-			: { code: "cli.failed", message: error instanceof Error ? error.message : String(error), facts: {} };
-	const epsilonSpent = spent.description + spent.size + spent.training;
-	const figure = (epsilon: number): number => Number(epsilon.toPrecision(3));
-	const { ledgerRise } = facts as { ledgerRise?: number };
-	const training = ledgerRise === undefined ? spent.training : 0;
-	const parts = Object.entries({
-		"the schema": spent.description,
-		"counting records": spent.size,
-		training,
-	}).flatMap(([step, epsilon]) => (epsilon === 0 ? [] : `${figure(epsilon)} on ${step}`));
-	const bound = `epsilon ${figure(spent.description + spent.size + training)} at most: ${parts.join(", ")}.`;
-	const earlier = parts.length === 0 ? "" : ` Before it, this run spent ${bound}`;
-	const whole = epsilonSpent === 0 ? "No privacy budget was spent." : `This run spent ${bound}`;
-	const cost =
-		ledgerRise === undefined
-			? whole
-			: `The dataset's ledger rose by epsilon ${figure(ledgerRise)} during the training.${earlier}`;
-	return new AlthingError(code, `${message}\n${cost}`, { ...facts, epsilonSpent }, { cause: error });
-}
-
-/** Error codes that occur before a step's charge. A query is charged before it reads the file. */
-const REFUSALS = {
-	description: /^(?:data|budget)\./,
-	size: /^(?:query|budget|policy)\./,
-	training: /^(?:job|data|budget|policy)\./,
-};
-
-/**
  * @throws AlthingError with the code that the job, or a release before it, would be refused with; `data.needs_stream`
  *   if persons do not fit in memory
  */
@@ -118,7 +76,7 @@ export async function check(
 	{ schema }: Pick<Prepared, "schema">,
 	request: ParamsOf<"train.check">,
 ): Promise<void> {
-	await client.call("train.check", request, READING).catch((error: unknown) => {
+	await client.call("train.check", request).catch((error: unknown) => {
 		// This refusal depends on the number of rows, which one person can change. A retry with fewer categories or
 		// other settings would publish it with the model.
 		if (hasCode(error, "policy.memory") && schema.person !== undefined && !request.stream)
@@ -136,28 +94,6 @@ export async function check(
 	});
 }
 
-/** Returns the job for a size, by default the dataset's public one. */
-export function jobFor(
-	options: TrainOptions,
-	{ dataset, schema, publicTrainingRows, shares, allowance }: Prepared,
-	size: Size = publicSize(publicTrainingRows),
-) {
-	const about = cardText(dataset, schema, options, shares);
-	return trainingJob(dataset, schema, options, { privacy: shares.training, about, allowance, size });
-}
-
-/** Returns the request that checks a run's queries and its job. */
-export function checkRequest({ options }: Run, prepared: Prepared): ParamsOf<"train.check"> {
-	const { sizeEpsilon: queryEpsilon, medianEpsilon } = prepared.shares;
-	return {
-		dataset: prepared.dataset,
-		spec: jobFor(options, prepared),
-		stream: prepared.stream,
-		queryEpsilon,
-		...(medianEpsilon && { medianEpsilon }),
-	};
-}
-
 /** Returns the warnings of a registration about columns that seem to identify persons, and rows that repeat or are no records. */
 export function rowWarnings({ summary }: DatasetDetail): string[] {
 	return (summary?.rowWarnings ?? [])
@@ -166,20 +102,19 @@ export function rowWarnings({ summary }: DatasetDetail): string[] {
 }
 
 /**
- * Warns of totals and repeated records before the training is paid for, because they weaken its guarantee. At a terminal,
- * the operator must agree to go on. Odd files of a folder are named too.
+ * Warns of totals and repeated records before the training is paid for, because they weaken its guarantee. An operator
+ * who is asked must agree to go on. Odd files of a folder are named too.
  * @throws AlthingError `train.cancelled`
  */
-export async function confirmRows({ out }: Run, { summary }: DatasetDetail): Promise<void> {
+export async function confirmRows({ show }: Pick<Run, "show">, { summary }: DatasetDetail): Promise<void> {
 	const doubts = (summary?.rowWarnings ?? []).filter(
 		({ kind }) => kind === "totals" || kind === "repeatedRecords",
 	);
-	for (const message of [...(summary?.fileWarnings ?? []), ...doubts.map((one) => one.message)])
-		out.note(`warning: ${printable(message)}`);
-	if (doubts.length === 0 || !isInteractive(out)) return;
+	const warnings = [...(summary?.fileWarnings ?? []), ...doubts.map((one) => one.message)];
+	if (warnings.length === 0) return;
 
-	const answer = await askingOnTerminal((ask) => ask("Train on these rows anyway? [y/N] "), "cancel");
-	if (!/^y(?:es)?$/i.test(answer.trim()))
+	const isQuestion = doubts.length > 0;
+	if (!(await show({ kind: "rows", warnings, isQuestion })) && isQuestion)
 		throw new AlthingError(
 			"train.cancelled",
 			"Nothing was trained. Correct the files, and run the command again.",

@@ -41,9 +41,9 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 		["audit", "relay", "encoders"],
 		["data", "budget", "federation", "threshold", "models", "trainers"],
 		["jobs"],
-		["analysis", "curves", "schedules", "training"],
+		["analysis", "curves", "schedules"],
 		["compliance", "disk", "integrations", "inbox", "approvals", "monitoring", "recovery"],
-		["rpc", "cli", "daemon", "backup", "index.ts"],
+		["rpc", "training", "cli", "daemon", "backup", "index.ts"],
 	],
 };
 
@@ -76,7 +76,6 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/techniques/training/evaluation/metricText.ts",
 	"src/techniques/training/evaluation/qualityText.ts",
 	"src/techniques/training/evaluation/smoothing.ts",
-	"src/techniques/training/job/additiveChoice.ts",
 ];
 export const WEB_PACKAGES = /^(?:preact(?:\/hooks)?|@preact\/signals|uplot)$/;
 

@@ -1,7 +1,7 @@
 /**
  * Chooses among the protocols that can run a job: it estimates the time of each one and picks the fastest.
  */
-import { isOpenTraining, openTrainingSchema } from "../techniques/training/job/openTraining.ts";
+
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import { withMiddles } from "../data/features/middles.ts";
@@ -12,6 +12,7 @@ import type { Specification } from "../jobs/specification.ts";
 import { readSpecification } from "../jobs/specification.ts";
 import type { JobSpec } from "../techniques/training/job/jobSchema.ts";
 import { namedTrainerSchema } from "../techniques/training/job/modelChoice.ts";
+import { isOpenTraining, openTrainingSchema } from "../techniques/training/job/openTraining.ts";
 import { isMapping } from "../yaml/schemaForms.ts";
 import { withOpenPrivacy } from "./openPrivacy.ts";
 import {
@@ -20,7 +21,7 @@ import {
 	type ResolvedSpecification,
 	resolveSpecification,
 } from "./specification.ts";
-import { ALL_TECHNIQUES, techniqueNames, techniqueOf } from "./techniques.ts";
+import { ALL_TECHNIQUES, techniqueOf } from "./techniques.ts";
 
 /**
  * The value of `protocol` that leaves the choice to the submitting node. The proposal names the chosen
@@ -119,7 +120,9 @@ function withoutLoopKeys<Spec extends Specification>(spec: Spec): Spec {
  * @throws AlthingError `job.invalid_file` with the file, line, column and key; `job.invalid`
  */
 export function parseOpenJob(text: string, file: string): OpenJob {
-	if (leavesModelOpen(text, file)) return readSpecification(text, file, openTrainingSchema);
+	const open = readOpenTraining(text, file);
+	if (open !== undefined) return open;
+
 	const written: OpenJob = readSpecification(text, file, jobHeadSchema);
 	const technique = techniqueOf(written as unknown as Specification);
 	const trainer = namedTrainerSchema.safeParse(written.model);
@@ -146,9 +149,16 @@ export function parseOpenJob(text: string, file: string): OpenJob {
 	return { ...read, protocol: AUTOMATIC };
 }
 
-function leavesModelOpen(text: string, file: string): boolean {
-	const head = z.looseObject({ technique: z.union([z.enum(techniqueNames), z.unknown()]).optional() });
-	return isOpenTraining(readSpecification(text, file, head));
+/** Returns undefined for a file that is not meant as a training job without `model`. */
+function readOpenTraining(text: string, file: string): OpenJob | undefined {
+	const written = readSpecification(text, file, z.unknown());
+	if (!isMapping(written) || written.model !== undefined) return undefined;
+	try {
+		return readSpecification(text, file, openTrainingSchema);
+	} catch (error) {
+		if (isOpenTraining(written)) throw error;
+		return undefined;
+	}
 }
 
 function protocolsOf(job: OpenJob): readonly string[] {

@@ -2,8 +2,6 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { allowanceOf } from "../../node/training/ledgerFit.ts";
-import { publicSize, trainingJob } from "../../node/training/trainingJob.ts";
 import { datasetSchemaShape } from "../../src/data/schema.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { HAS_RUNTIMES, python } from "../node/models/trees/python.ts";
@@ -80,10 +78,10 @@ it("refuses before the first charge, and leaves no dataset", { timeout: TEST_MS 
 			detail: expect.stringMatching(/No privacy budget was spent/),
 		});
 	}
-	// No query can name this label.
+	// No query can name this label, and a cohort needs a count.
 	const label = "y".repeat(201);
 	await writeFile(`${file}.long`, (await readFile(file, "utf8")).replace(",y\n", `,${label}\n`));
-	expect(await train(`${file}.long`, "--label", label)).toMatchObject({
+	expect(await train(`${file}.long`, "--label", label, "--where", "age > 1")).toMatchObject({
 		code: "query.invalid",
 		facts: { epsilonSpent: 0 },
 	});
@@ -121,7 +119,10 @@ it("trains a small table with bounds alone, and charges the selection of its cla
 }, async () => {
 	const file = await patients("bounded", 600, 30);
 	const trained = await train(file, "--bounds", "age=0,110");
-	expect(trained.epsilon).toMatchObject({ description: 0.6, size: 0.04 });
+	expect(trained).toMatchObject({ epsilon: { description: 0.6, size: 0, training: trained.jobEpsilon }, totalEpsilon: 3 });
+	expect(trained.epsilon.description + trained.jobEpsilon).toBeGreaterThan(3);
+	expect(trained.budget.spent).toBeGreaterThan(2.92);
+	expect(trained.budget.spent).toBeLessThanOrEqual(3);
 	const { records } = await node.call("data.show", { name: "bounded" });
 	expect(records).toMatchObject({
 		features: { columns: [{ name: "age", bounds: [0, 110] }, { name: "diagnosis" }] },
@@ -163,14 +164,13 @@ it("charges a measurement's delta, keeps the charge over a kill, and has no data
 		header: ["column 1", "age", "diagnosis", "y"],
 		label: "y",
 	};
-	const { filter } = await node.call("train.open", { dataset: "killed", file });
-	const allowance = allowanceOf(8, filter, { sizeEpsilon: 0.1 });
-	const spec = trainingJob(
-		"killed",
-		SCHEMA,
-		{},
-		{ privacy: { epsilon: 5, delta: 1e-6 }, size: publicSize(900), allowance },
-	);
+	await node.call("train.open", { dataset: "killed", file });
+	const spec = {
+		technique: "differential_privacy",
+		data: { set: "killed", description: SCHEMA },
+		model: { kind: "softmax_regression" },
+		privacy: { epsilon: 5 },
+	};
 	await node.call("train.check", { dataset: "killed", spec });
 	// Each fits the budget by itself.
 	const both = { dataset: "killed", spec, measurement: { noiseMultiplier: 0.75, selectionDelta: 1e-10 } };

@@ -5,7 +5,6 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import type { Session } from "../../node/cli/common/session.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
 import { trainRegistered } from "../../node/cli/train/registered/trainRegistered.ts";
-import type { RpcClient } from "../../node/rpc/client.ts";
 import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { Fleet } from "./fleet.ts";
@@ -40,20 +39,6 @@ beforeAll(async () => {
 
 afterAll(() => fleet?.end());
 
-/** Returns a client that cuts every job to the fewest rounds. The command has no flag for that, and 100 take too long. */
-function inFewRounds(client: RpcClient): RpcClient {
-	const cut = (job: { training: object }) => ({ ...job, training: { ...job.training, rounds: 50 } });
-	const call = (method: never, params: { file?: string; spec?: { training: object } }) => {
-		const { file, spec } = params;
-		const job = {
-			...(file && { file: JSON.stringify(cut(JSON.parse(file))) }),
-			...(spec && { spec: cut(spec) }),
-		};
-		return client.call(method, { ...params, ...job } as never);
-	};
-	return { ...client, call } as RpcClient;
-}
-
 it.each([
 	[["--epsilon", "2", "--bounds", "age=0,110"], "cannot be used with option '--bounds"],
 	[["--epsilon", "90"], "charter does not allow this job"],
@@ -80,10 +65,12 @@ it("trains after one approval, within epsilon at every node, and exports the mod
 		format: "onnx",
 		output,
 		force: false,
+		// The command has no flag for this, and 100 take too long.
+		rounds: 50,
 	} as const;
 	const approver = fleet.node(2);
 	const [trained] = await Promise.all([
-		trainRegistered(session, inFewRounds(fleet.node(0).client), options),
+		trainRegistered(session, fleet.node(0).client, options),
 		approver
 			.until("a proposal", async () => (await approver.call("job.list", {})).jobs[0]?.id)
 			.then((job) => approver.call("job.approve", { job })),
@@ -97,7 +84,7 @@ it("trains after one approval, within epsilon at every node, and exports the mod
 	expect(trained.jobEpsilonSpent).toBeLessThanOrEqual(trained.jobEpsilon);
 	for (const node of fleet.nodes) {
 		const [account] = (await node.call("budget.show", { dataset: "patients" })).budgets;
-		expect(account!.epsilonSpent).toBeGreaterThan(1.5);
+		expect(account!.epsilonSpent).toBeGreaterThan(1.95);
 		expect(account!.epsilonSpent).toBeLessThanOrEqual(2);
 	}
 });

@@ -1,13 +1,12 @@
 import { expect, it } from "vitest";
 import { parse } from "yaml";
-import { firstAccepted } from "../../node/training/chosenModel.ts";
 import { parseAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { capabilitiesOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import type { Typed } from "../../web/pages/newJob/fields.ts";
 import { formOf, withTyped } from "../../web/pages/newJob/form.ts";
-import { MEMBERS, problemsIn, resolvedJob, surroundingsOf } from "./jobForm.ts";
+import { MEMBERS, problemsIn, resolvedFile, resolvedJob, surroundingsOf } from "./jobForm.ts";
 
 const STAYS = datasetSchemaShape.parse({
 	name: "stays",
@@ -43,8 +42,9 @@ it.each([STAYS, catalog.get("breast-cancer")!.description, catalog.get("digits-8
 		const files = filesFor(records);
 		expect(files.length).toBeGreaterThan(20);
 		for (const file of files) {
-			const { promise, model } = traitsOf(resolveSpecification(parseAnyJob(file, "form"), records));
-			expect(promise).toMatchObject({ epsilon: 1, delta: 1e-6 });
+			const { promise, model } = traitsOf(resolvedFile(file, records));
+			const isPlanned = model !== undefined && parse(file).model === undefined;
+			expect(promise).toMatchObject({ epsilon: isPlanned ? expect.closeTo(0.8, 0) : 1, delta: 1e-6 });
 			if (model !== undefined) expect(model.parameters()).toBeGreaterThan(0);
 		}
 	},
@@ -104,8 +104,7 @@ it("makes the person the unit of every query on a dataset that names one", () =>
 it("writes the cohort and the rows per person, and forgets the cohort with its dataset", () => {
 	const records = { ...STAYS, person: "patient" };
 	const typed = { "data.where": "ward = 'a, b' and smokes", "privacy.rowsPerPerson": "3" };
-	const resolved = (given: Typed) =>
-		resolveSpecification(parseAnyJob(formFor(given, records).file, "form"), records);
+	const resolved = (given: Typed) => resolvedJob(records, given);
 	for (const technique of ["federated_learning", "differential_privacy", "query"])
 		expect(resolved({ ...typed, technique }).data.description?.derivation?.where).toBe(typed["data.where"]);
 	expect(traitsOf(resolved(typed)).promise?.person?.rowsPerPerson).toBe(3);
@@ -138,21 +137,10 @@ it("asks for the label if the schema has none", async () => {
 	expect(await problemsIn(records, { "data.label": "smokes" })).toEqual([]);
 });
 
-it.each([128, 129])("chooses the model of `althing train` for %i numbers", async (count) => {
-	for (const label of [STAYS.label, { kind: "class", column: "ill", classes: ["no", "yes"] }]) {
-		const records = datasetSchemaShape.parse({
-			...STAYS,
-			label,
-			features: { count, bounds: [0, 1], scale: "unit" },
-		});
-		const { model } = await firstAccepted(
-			records,
-			{ format: "onnx" },
-			async () => {},
-			(error) => error instanceof Error,
-		);
-		expect(parse(formFor({}, records).file).model).toEqual(model);
-	}
+it("leaves the model to the node, unless one is chosen", () => {
+	expect(parse(formFor({}).file)).not.toHaveProperty("model");
+	expect(resolvedJob(STAYS, {})).toMatchObject({ model: { kind: "additive" } });
+	expect(parse(formFor({ "model.kind": "additive" }).file).model).toEqual({ kind: "additive" });
 });
 
 it("waits for all members for 14 days, or as chosen", async () => {

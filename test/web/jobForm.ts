@@ -1,10 +1,19 @@
 /** The job form in a federation of three, with the node's own parser behind it. */
+
 import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { checkJobFile } from "../../node/jobs/status/jobCheck.ts";
-import { checkAnyJob, parseAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
+import { type OpenJob, parseOpenJob } from "../../src/catalog/protocolChoice.ts";
+import { checkAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { described } from "../../src/jobs/keys/describedRecords.ts";
+import {
+	isOpenTraining,
+	openTrainingSchema,
+	withPlan,
+} from "../../src/techniques/training/job/openTraining.ts";
+import { plannedJob } from "../../src/techniques/training/job/plannedJob.ts";
 import type { Typed } from "../../web/pages/newJob/fields.ts";
 import { formOf } from "../../web/pages/newJob/form.ts";
 import { placeProblem } from "../../web/pages/newJob/problems.ts";
@@ -23,14 +32,29 @@ export function surroundingsOf(schema: DatasetSchema): Surroundings {
 }
 
 export function resolvedJob(schema: DatasetSchema, typed: Typed) {
-	return resolveSpecification(parseAnyJob(formOf(surroundingsOf(schema), typed).file, "form"), schema);
+	return resolvedFile(formOf(surroundingsOf(schema), typed).file, schema);
+}
+
+export function resolvedFile(file: string, schema: DatasetSchema) {
+	return resolved(parseOpenJob(file, "form"), schema);
+}
+
+/** Resolves a job as a node does, which plans one without a model. */
+function resolved(job: OpenJob, own: DatasetSchema) {
+	if (!isOpenTraining(job)) return resolveSpecification(checkAnyJob(job), own);
+	const open = openTrainingSchema.parse(job);
+	const schema = described(open, own).data.description;
+	// All records are sampled, which is the quickest to plan.
+	const request = { dataset: open.data.set, schema, isFederated: false, trainingRows: 100, delta: 1e-6 };
+	const planned = plannedJob({ ...request, epsilon: open.privacy.epsilon });
+	return resolveSpecification(checkAnyJob(withPlan(open, planned)), own);
 }
 
 /** Returns the problems that the node finds without its policy and budget, at their places in the form. */
 export async function problemsIn(schema: DatasetSchema, typed: Typed) {
 	const { file, groups } = formOf(surroundingsOf(schema), typed);
 	const { problems } = await checkJobFile(file, async (spec) => {
-		traitsOf(resolveSpecification(checkAnyJob(spec), schema)).model?.parameters();
+		traitsOf(resolved(spec, schema)).model?.parameters();
 		return { problems: [] };
 	});
 	return problems.map((problem) => placeProblem(problem, groups));

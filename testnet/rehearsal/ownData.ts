@@ -5,6 +5,7 @@ import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { writeOutput } from "../../node/cli/common/outputFiles.ts";
 import { printable } from "../../node/cli/common/text.ts";
 import { readSchemaFile } from "../../node/cli/data/schemaFile.ts";
+import { planText } from "../../node/cli/jobs/planText.ts";
 import { formatOf } from "../../node/cli/jobs/reportFile.ts";
 import { registeredSchemaOf } from "../../src/data/derivation/effectiveSchema.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
@@ -16,7 +17,7 @@ import type { OwnDataOptions, TestnetOptions } from "../options.ts";
 import type { Reporter } from "../reporter.ts";
 import { compare, comparisonText, MIN_TEST_RECORDS } from "./comparison.ts";
 import { unusable } from "./inferredSchema.ts";
-import { defaultJob, readOwnJob } from "./ownJob.ts";
+import { defaultPlan, readOwnJob } from "./ownJob.ts";
 import type { Rehearsal } from "./rehearsal.ts";
 import { readSites, type Site, withTestSet } from "./sites.ts";
 import { rowCount, type Table } from "./table.ts";
@@ -69,7 +70,10 @@ export async function ownDataRehearsal(
 		sites,
 		run: async (daemons, _, signal) => {
 			if (!own.runsJob) return true;
-			const spec = job ?? (await defaultJob(daemons[0]!.client, set, schema, options));
+			const plan = job === undefined ? await defaultPlan(daemons[0]!.client, set, options) : undefined;
+			if (plan !== undefined)
+				reporter.say("notice", planText(plan), { notice: planText(plan), planHash: plan.hash }, "faint");
+			const spec = job ?? plan!.job;
 			const ends = await runJob(daemons, spec, reporter, signal);
 			const problems = problemsOf(daemons, ends);
 			if (test === undefined || problems.length > 0) sayAnswers(daemons, ends, reporter);

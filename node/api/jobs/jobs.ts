@@ -14,6 +14,7 @@ import { checkedForecast, forecast, forecastKeys } from "./forecast.ts";
 import { JOB_STATES } from "./jobEnds.ts";
 import { heldOutMetrics } from "./metrics.ts";
 import { presentation } from "./presentation.ts";
+import { trainingPlan } from "./trainingPlan.ts";
 
 /** The unit of privacy of an epsilon. */
 export const unitFields = {
@@ -229,6 +230,7 @@ export const submittedJob = jobSummary.extend({
 		.object({ code: z.string(), message: z.string() })
 		.optional()
 		.describe("This organization's refusal, if the job cannot run without it."),
+	plan: trainingPlan.optional().describe("For a training job without `model`, what the node chose."),
 });
 
 export type SubmittedJob = z.infer<typeof submittedJob>;

@@ -1,4 +1,4 @@
-/** Parameters and results of the methods behind `althing train`. */
+/** Parameters and results of the single steps of a training on a file. trainings.ts has the whole. */
 import { z } from "zod";
 import { layoutSchema } from "../../../src/data/features/columnFormat.ts";
 import { jsonObject, shortName } from "../common.ts";
@@ -38,6 +38,8 @@ export const trainOpened = z.object({
 		deltaLimit: z.number(),
 		weights: z.enum(["peaked", "broad"]),
 	}),
+	/** Whether the size comes from a declared capacity, which may be far above the number of records. */
+	hasCapacity: z.boolean(),
 	warnings: z.array(z.string()),
 });
 

@@ -4,8 +4,9 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
 import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
+import { MODEL_KINDS } from "../../api/jobs/modelKinds.ts";
 import { DERIVE_OPTION, WHERE_OPTION } from "../../training/derivationArguments.ts";
-import { isTreeKind, MODEL_KINDS, statedModel } from "../../training/models.ts";
+import { isTreeKind, requireOneModel, statedModel } from "../../training/models.ts";
 import { headerLineOption, repeated, sheetOption } from "../common/arguments.ts";
 import type { Bind, Session } from "../common/session.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
@@ -139,7 +140,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 
 /** @throws AlthingError `usage.invalid` for a flag that would have no effect */
 function requireOneForm(file: string | undefined, flags: Omit<Options, "force">): void {
-	const { data, federation, sitesPerPerson, model = "multilayer_perceptron", hidden } = flags;
+	const { data, federation, sitesPerPerson } = flags;
 	if (federation && data === undefined)
 		throw misuse(
 			"--federation needs --data NAME, a dataset that the members registered with `althing data add`.",
@@ -147,8 +148,7 @@ function requireOneForm(file: string | undefined, flags: Omit<Options, "force">)
 	if ((file === undefined) === (data === undefined)) throw misuse("Give either a file or --data NAME.");
 	if (sitesPerPerson !== undefined && !federation) throw misuse("--sites-per-person needs --federation.");
 	if (flags.waitFor !== undefined && !federation) throw misuse("--wait-for needs --federation.");
-	if (hidden !== undefined && model !== "multilayer_perceptron")
-		throw misuse(`--hidden cannot be used with --model ${model}.`);
+	requireOneModel(flags);
 }
 
 function misuse(message: string): AlthingError {
@@ -169,7 +169,7 @@ async function trainOnFile(
 	const { requireOutputFolder } = await import("../train/outputFolder.ts");
 	const { notProtected } = await import("../../training/cardText.ts");
 	const { reportText } = await import("../train/result/reportText.ts");
-	const { withCost } = await import("../../training/run.ts");
+	const { withCost } = await import("../../training/spending.ts");
 	const { train } = await import("../train/train.ts");
 	const { embeddedColumns } = await import("../data/encoders.ts");
 	let hasStarted = false;

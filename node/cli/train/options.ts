@@ -12,7 +12,7 @@ export interface ExportOptions {
 }
 
 /** The options for a registered dataset. */
-export interface DatasetOptions extends CommonOptions, ExportOptions, WaitForFlag {
+export interface DatasetOptions extends Omit<CommonOptions, "format">, ExportOptions, WaitForFlag {
 	/** The dataset's name. */
 	readonly data: string;
 	/** Train with the other members. */
@@ -21,7 +21,15 @@ export interface DatasetOptions extends CommonOptions, ExportOptions, WaitForFla
 }
 
 /** The options for a file. */
-export interface TrainOptions extends FileOptions, ExportOptions, Grounds {
+export interface TrainOptions extends Omit<FileOptions, "format">, ExportOptions, Grounds {
 	/** False for `--no-prompt`. */
 	readonly prompt?: boolean | undefined;
+}
+
+/** Returns the options that a file and a dataset have in common, as `train.plan` and `train.start` take them. */
+export function wantedOf(options: CommonOptions) {
+	const { epsilon, delta, label, model, hidden, format, where, derive, features, rounds, rowsPerPerson } =
+		options;
+	const cohort = { where: where?.slice(), derive: derive?.slice(), features: features?.slice() };
+	return { epsilon, delta, label, model, hidden, format, rounds, rowsPerPerson, ...cohort };
 }

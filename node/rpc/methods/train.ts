@@ -1,7 +1,8 @@
 /**
- * The methods behind `althing train`. They are admin only, because the operator holds the file and measures
- * its schema.
+ * The methods of a default training, and the single steps of one on a file. A file is for admins only, because the
+ * caller chooses a path that the daemon reads.
  */
+
 import { z } from "zod";
 import { actorOf, tokenHolderOf } from "../../api/call.ts";
 import {
@@ -10,12 +11,69 @@ import {
 	trainOpened,
 	trainOpenRequest,
 } from "../../api/jobs/train.ts";
+import {
+	plannedTraining,
+	trainContinueRequest,
+	trainingProgress,
+	trainPlanRequest,
+	trainStartRequest,
+} from "../../api/jobs/trainings.ts";
 import { defineMethod } from "../registry.ts";
 
 /** Reading a large file can take arbitrarily long. */
 const OPEN_TIMEOUT_MS = 86_400_000;
 
+const PLAN_ERRORS = [
+	"data.not_found",
+	"data.bad_derivation",
+	"federation.none",
+	"job.invalid",
+	"policy.epsilon",
+	"policy.delta",
+	"budget.exceeded",
+	"train.epsilon_too_small",
+];
+const FILE_ERRORS = [
+	"data.unreadable",
+	"data.no_header",
+	"train.no_column",
+	"train.bad_declaration",
+	"train.too_few_records",
+];
+
 export const trainMethods = [
+	defineMethod({
+		name: "train.plan",
+		summary:
+			"Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent",
+		roles: ["data_scientist"],
+		params: trainPlanRequest,
+		result: plannedTraining,
+		errors: PLAN_ERRORS,
+		timeoutMs: 120_000,
+		handler: async (context, params) => (await context.services.trainings()).plan(params, context),
+	}),
+	defineMethod({
+		name: "train.start",
+		summary:
+			"Submit the default training of a registered dataset, or of a file, which is measured and registered first",
+		roles: ["data_scientist"],
+		params: trainStartRequest,
+		result: trainingProgress,
+		errors: [...PLAN_ERRORS, ...FILE_ERRORS, "train.busy"],
+		timeoutMs: OPEN_TIMEOUT_MS,
+		handler: async (context, params) => (await context.services.trainings()).start(params, context),
+	}),
+	defineMethod({
+		name: "train.continue",
+		summary: "Answer the step at which a training on a file has paused, and go on to the next",
+		roles: [],
+		params: trainContinueRequest,
+		result: trainingProgress,
+		errors: [...PLAN_ERRORS, ...FILE_ERRORS, "train.not_found", "train.cancelled"],
+		timeoutMs: OPEN_TIMEOUT_MS,
+		handler: async (context, params) => (await context.services.trainings()).continue(params, context),
+	}),
 	defineMethod({
 		name: "train.open",
 		summary: "Find or open the budget account of a file's records, without registering a dataset or a schema",

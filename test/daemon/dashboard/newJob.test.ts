@@ -115,7 +115,8 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 		await choose(page, { Dataset: "rotterdam" });
 		await field(page, "Label").selectOption("death");
 		await toggle(page, "year", "rtime", "recur", "dtime");
-		expect(await field(page, "Model").inputValue()).toBe("additive");
+		expect(await field(page, "Model").inputValue()).toBe("automatic");
+		await page.getByText("Model: additive, because it is the default.").waitFor();
 		await choose(page, { Model: "Logistic regression" });
 		await field(page, "Rounds").fill("2");
 		await choose(page, { "Wait for": "Named members" });

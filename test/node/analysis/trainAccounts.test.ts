@@ -2,8 +2,6 @@
 import { expect, it, onTestFinished } from "vitest";
 import { TrainAccounts } from "../../../node/analysis/trainAccounts.ts";
 import { nodeConfigSchema } from "../../../node/config/schema.ts";
-import { allowanceOf } from "../../../node/training/ledgerFit.ts";
-import { publicSize, trainingJob } from "../../../node/training/trainingJob.ts";
 import { gaussian } from "../../../src/privacy/accounting/events.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import { Site } from "../data/deliveries/site.ts";
@@ -21,13 +19,12 @@ async function registerFolder() {
 	const node = { ...site, config, self: keysForTests(1)[0], pool: { run: onThisThread } };
 	const accounts = new TrainAccounts(node as never);
 
-	const { filter, publicTrainingRows } = await accounts.open({ dataset: "visits" });
-	const terms = {
-		privacy: { epsilon: 0.2, delta: 1e-6 },
-		size: publicSize(publicTrainingRows),
-		allowance: allowanceOf(1.2, filter, { sizeEpsilon: 0.01 }),
+	const spec = {
+		technique: "differential_privacy",
+		data: { set: "visits" },
+		model: { kind: "softmax_regression" },
+		privacy: { epsilon: 0.2 },
 	};
-	const spec = trainingJob("visits", site.datasets.require("visits").description, {}, terms);
 	return { site, accounts, spec };
 }
 

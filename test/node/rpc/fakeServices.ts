@@ -382,6 +382,7 @@ export function fakeServices(): Fakes {
 			}),
 		}),
 		train: fake(),
+		trainings: async () => fake(),
 		queries: fake(),
 		trainers: fake({
 			add: async ({ name, folder }) => ({ ...trainer, name, folder }),

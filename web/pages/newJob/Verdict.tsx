@@ -29,6 +29,7 @@ export function Verdict({
 	unapprovedNote,
 	spec,
 	cost,
+	plan,
 	schemas,
 	error,
 	isCurrent,
@@ -65,7 +66,8 @@ export function Verdict({
 			{spec && !spec.description && (
 				<Notice tone="warning">The job states no purpose, which approvers need.</Notice>
 			)}
-			{cost && <Cost cost={cost} />}
+			{cost && <Cost cost={cost} plan={plan} />}
+			{plan && <p>{plan.reasons.join(" ")}</p>}
 			{schemas && <Schemas {...schemas} />}
 			{cost?.disclosure && (
 				<details>
@@ -89,7 +91,7 @@ export function Verdict({
 							: "It spends no privacy budget, but its results cannot be taken back."}
 					</p>
 					{absence}
-					{cost && <Cost cost={cost} />}
+					{cost && <Cost cost={cost} plan={plan} />}
 				</Confirm>
 			</div>
 		</Section>
@@ -129,7 +131,7 @@ function folded(text: string) {
 	);
 }
 
-function Cost({ cost }: { readonly cost: NonNullable<Check["cost"]> }) {
+function Cost({ cost, plan }: { readonly cost: NonNullable<Check["cost"]>; readonly plan: Check["plan"] }) {
 	const { budget, parameters, participants, rounds, finishesEarly, messageBytes } = cost;
 	const derivation = Object.entries(labeledFacts(cost.derivation)).map(([label, text]) => [
 		label,
@@ -139,6 +141,7 @@ function Cost({ cost }: { readonly cost: NonNullable<Check["cost"]> }) {
 		<Facts
 			facts={{
 				...Object.fromEntries(derivation),
+				Plan: plan && <code title={plan.hash}>{plan.hash.slice(0, 12)}</code>,
 				Privacy: privacyText(cost),
 				"Local budget": budget && (
 					<Meter

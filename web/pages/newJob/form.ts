@@ -36,7 +36,7 @@ export function formOf(around: Surroundings, typed: Typed) {
 
 	if (technique === "study") askStudy(form, dataset);
 	else if (technique === "query") askQuery(form, dataset);
-	else askTraining(form, dataset, technique === LOCAL ? [] : members);
+	else askTraining(form, dataset);
 	if (technique !== LOCAL) askStart(form, members);
 	// The node knows only its own datasets' schemas.
 	if (dataset.header === undefined) form.values.set("data.description", dataset.schema);

@@ -1,26 +1,21 @@
-/** The form's questions about training. The optimizer, clipping and sampling are those of an untuned job. */
+/** The form's questions about training. By default, the node plans the job, as it does for `althing train`. */
 import { MAX_POSITIONAL_COLUMNS } from "../../../src/data/derivation/effectiveSchema.ts";
-import { curvedAmong, MAX_CURVES } from "../../../src/techniques/training/job/additiveChoice.ts";
 import { type Column, columnOptions, columnsOf, type Dataset, oneColumnOf } from "./columns.ts";
 import { type Form, optionsOf } from "./fields.ts";
 import { askBudget, askRowsPerPerson } from "./privacy.ts";
-import { type Member, tooOldFor } from "./surroundings.ts";
 
 const TREES = ["boosted_trees", "explainable_boosting"];
+/** Leaves `model` out of the file. */
+const AUTOMATIC = "automatic";
 
-interface Task {
-	readonly label: Column | undefined;
-	readonly features: readonly Column[];
-}
-
-/** @param members those who train, or none if this organization trains alone */
-export function askTraining(form: Form, dataset: Dataset, members: readonly Member[]): void {
+export function askTraining(form: Form, dataset: Dataset): void {
 	const { features, person } = dataset.schema;
 	form.group("Training");
-	const task = askTask(form, dataset);
-	const { models, hint } =
-		"heldBy" in features ? { models: ["trainer"], hint: "" } : modelsFor(task, members, "count" in features);
+	const label = askTask(form, dataset);
+	const models = "heldBy" in features ? ["trainer"] : [AUTOMATIC, ...modelsFor(label)];
+	const hint = models[0] === AUTOMATIC ? "With automatic, the node chooses the model and its settings." : "";
 	const kind = form.choose({ key: "model.kind", label: "Model", hint }, optionsOf(models));
+	if (kind === AUTOMATIC) form.values.delete("model.kind");
 	if (kind === "trainer")
 		form.ask("text", {
 			key: "model.name",
@@ -50,13 +45,14 @@ export function askTraining(form: Form, dataset: Dataset, members: readonly Memb
 		);
 }
 
-function askTask(form: Form, dataset: Dataset): Task {
+/** Asks for the label and the features, and returns the label. */
+function askTask(form: Form, dataset: Dataset): Column | undefined {
 	const { schema } = dataset;
 	const columns = columnsOf(dataset);
 	const own = schema.label.kind === "none" ? undefined : columns[0];
 	const others = columns.filter((column) => column !== own);
 	if (others.length === 0 || ("count" in schema.features && schema.features.count > MAX_POSITIONAL_COLUMNS))
-		return { label: own, features: others };
+		return own;
 
 	const labels = columns.filter(
 		(one) =>
@@ -87,19 +83,12 @@ function askTask(form: Form, dataset: Dataset): Task {
 		form.values.delete("data.features");
 	form.values.set("data.label", name);
 	if (name === own?.name) form.values.delete("data.label");
-	return { label: columns.find((one) => one.name === name), features };
+	return columns.find((one) => one.name === name);
 }
 
-/** Returns the models that can predict the label. The first is the one that `althing train` chooses. */
-function modelsFor({ label, features }: Task, members: readonly Member[], isPositional: boolean) {
+/** Returns the models that can predict the label. */
+function modelsFor(label: Column | undefined): string[] {
 	const isBinary = label?.kind === "yes-no" || (label?.kind === "category" && label.levels.length === 2);
 	const linear = label?.kind === "number" ? "linear_regression" : "softmax_regression";
-	const others = [linear, ...(isBinary ? ["logistic_regression"] : []), "multilayer_perceptron", ...TREES];
-
-	if ((isPositional ? features : curvedAmong(features)).length > MAX_CURVES)
-		return { models: others, hint: `An additive model takes at most ${MAX_CURVES} numbers and dates.` };
-	const outdated = tooOldFor("additive-model", members);
-	if (outdated)
-		return { models: [...others, "additive"], hint: `${outdated} must upgrade to train an additive model.` };
-	return { models: ["additive", ...others], hint: "The default, additive, needs no tuning." };
+	return ["additive", linear, ...(isBinary ? ["logistic_regression"] : []), "multilayer_perceptron", ...TREES];
 }

@@ -1,32 +1,25 @@
 /** `althing train --data`: trains on a registered dataset with a single job, in the federation or at this organization alone. */
 
 import { setTimeout } from "node:timers/promises";
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
-import { derivationFacts } from "../../../../src/data/derivation/derivationText.ts";
-import { labelName } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { type DatasetSchema, datasetSchemaShape, privacyUnitOf } from "../../../../src/data/schema.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { coveredMembers } from "../../../../src/jobs/results/coverage.ts";
+import type { PlannedTraining } from "../../../api/jobs/trainings.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
-import { firstAccepted } from "../../../training/chosenModel.ts";
-import { omittedLabelWarnings, trainedSchema } from "../../../training/cohort.ts";
-import { linearModel, type StatedModel, statedModel } from "../../../training/models.ts";
+import { balanceOf } from "../../../training/balance.ts";
+import { charging, nothingSpent, withCost } from "../../../training/spending.ts";
 import type { Session } from "../../common/session.ts";
 import { printable, quoted, shortId } from "../../common/text.ts";
+import { planText } from "../../jobs/planText.ts";
 import { waitForKey } from "../../jobs/waitForOption.ts";
 import { qualityWarnings } from "../baseline.ts";
-import type { DatasetOptions } from "../options.ts";
+import { READING } from "../fileSteps.ts";
+import { type DatasetOptions, wantedOf } from "../options.ts";
 import { requireOutputFolder } from "../outputFolder.ts";
-import { balanceOf, followJob, refusalsIn } from "../result/following.ts";
-import { exportTrainedModel, type Trained } from "../result/trainedModel.ts";
-import { charging, READING, type Run, withCost } from "../../../training/run.ts";
-import { type CheckedJob, checkJob, fitEpsilon, RefusedJob, registeredJob } from "./checkedJob.ts";
+import { type Follower, followJob, refusalsIn } from "../result/following.ts";
+import { exportTrainedModel, plannedFacts, schemaOfPlan, type Trained } from "../result/trainedModel.ts";
 
-interface DatasetRun extends Pick<Run, "client" | "out" | "spent"> {
+interface DatasetRun extends Follower {
 	readonly options: DatasetOptions;
-}
-
-interface Chosen extends CheckedJob {
-	readonly reason: string;
 }
 
 /** The members sign a model just after its job ends, if their federation has a key. */
@@ -39,72 +32,29 @@ export async function trainRegistered(
 	client: RpcClient,
 	options: DatasetOptions,
 ): Promise<Trained> {
-	const run = { client, out, options, spent: { description: 0, size: 0, training: 0 } };
+	const run = { client, out, options, spent: nothingSpent() };
+	const { data, federation, sitesPerPerson } = options;
 	try {
-		if (options.federation) await requireFederation(client);
-		const schema = await schemaFor(run);
-		const chosen = await chooseJob(run, schema);
+		const request = { ...wantedOf(options), data, federation, sitesPerPerson, ...waitForKey(options) };
+		const plan = await client.call("train.plan", request);
 		await requireOutputFolder(options);
-		return await resultOf(run, schema, chosen, await submitAndFollow(run, chosen));
+		return await resultOf(run, plan, await submitAndFollow(run, plan));
 	} catch (error) {
 		throw withCost(error, run.spent);
 	}
 }
 
-async function requireFederation(client: RpcClient): Promise<void> {
-	if ((await client.call("node.status", {})).federation !== null) return;
-	throw new AlthingError(
-		"federation.none",
-		"This node is not a member of a federation. Create or join one with `althing federation`, or leave out --federation to train on this organization's records alone.",
-	);
-}
-
-/** @throws AlthingError `data.not_found`, `usage.invalid`, or as {@link trainedSchema} */
-async function schemaFor({ client, options }: DatasetRun): Promise<DatasetSchema> {
-	const { data: name, rowsPerPerson, sitesPerPerson } = options;
-	const registered = datasetSchemaShape.parse((await client.call("data.show", { name })).records);
-	const label = options.label ?? labelName(registered);
-	if (label === undefined)
-		throw new AlthingError(
-			"usage.invalid",
-			`The schema of dataset ${name} has no label. Name one with --label.`,
-		);
-	if (registered.person === undefined && (rowsPerPerson ?? sitesPerPerson) !== undefined)
-		throw new AlthingError(
-			"usage.invalid",
-			`--rows-per-person and --sites-per-person do not apply, because the schema of dataset ${name} names no person.`,
-		);
-	return trainedSchema(registered, { ...options, label });
-}
-
-/** @throws AlthingError with the code that the job would be refused with */
-async function chooseJob({ client, options }: DatasetRun, schema: DatasetSchema): Promise<Chosen> {
-	const stated = statedModel(options);
-	const first = await checkJob(client, registeredJob(schema, stated ?? linearModel(schema), options));
-	const checkedJob = async (model: StatedModel) => {
-		const isChecked = model.kind === first.job.model.kind && model.kind !== "additive";
-		const job = isChecked ? first : await checkJob(client, registeredJob(schema, model, options, first.cost));
-		return await fitEpsilon(client, job);
-	};
-	// One person's rows can decide a refusal for memory.
-	const isRefusal = (error: unknown): error is Error =>
-		error instanceof RefusedJob && !(schema.person !== undefined && hasCode(error, "policy.memory"));
-
-	const { job, reason } = await firstAccepted(schema, options, checkedJob, isRefusal);
-	return { ...job, reason };
-}
-
 /** Submits the job, and returns its id once it has completed. */
-async function submitAndFollow(run: DatasetRun, chosen: Chosen): Promise<string> {
+async function submitAndFollow(run: DatasetRun, plan: PlannedTraining): Promise<string> {
 	const { client, out, options } = run;
-	out.note(choiceText(chosen, options));
+	out.note(planText(plan));
 	const before = await balanceOf(client, options.data);
 	const interrupted = new AbortController();
 	const interrupt = () => interrupted.abort();
 	process.once("SIGINT", interrupt);
 	try {
-		const { id: job, notices = [] } = await charging(run, "training", options.epsilon, () =>
-			client.call("job.submit", { spec: { ...chosen.job, ...waitForKey(options) } }, READING),
+		const { id: job, notices = [] } = await charging(run.spent, "training", options.epsilon, () =>
+			client.call("job.submit", { spec: plan.job }, READING),
 		);
 		for (const notice of notices) out.note(`warning: ${printable(notice)}`);
 		out.note(`Submitted job ${shortId(job)}. \`althing job show ${shortId(job)}\` shows what it reveals.`);
@@ -115,15 +65,6 @@ async function submitAndFollow(run: DatasetRun, chosen: Chosen): Promise<string>
 	} finally {
 		process.removeListener("SIGINT", interrupt);
 	}
-}
-
-function choiceText({ job, cost, reason }: Chosen, { epsilon }: DatasetOptions): string {
-	const own = job.privacy.epsilon;
-	return [
-		`Model: ${job.model.kind}, because ${reason}.`,
-		`Settings: ${cost.rounds} rounds. The first ones measure the columns with noise, and the step sizes follow from that.`,
-		`Privacy: one job with epsilon ${own}${own < epsilon ? `, which this node's ledger counts as at most ${epsilon}` : ""}.`,
-	].join("\n");
 }
 
 function interruption(job: string, { format, output, force }: DatasetOptions): AlthingError {
@@ -144,11 +85,10 @@ function interruption(job: string, { format, output, force }: DatasetOptions): A
 
 async function resultOf(
 	{ client, options, spent }: DatasetRun,
-	schema: DatasetSchema,
-	{ job: spec, reason }: Chosen,
+	plan: PlannedTraining,
 	job: string,
 ): Promise<Trained> {
-	const { federation, data: dataset, delta } = options;
+	const { federation, data: dataset } = options;
 	const isUnsigned = federation && !(await isSigned(client, job));
 	const model = await exportTrainedModel(client, { job, dataset }, options);
 	const detail = await client.call("job.show", { job });
@@ -157,21 +97,15 @@ async function resultOf(
 		"The federation has not signed the model. A later `althing model export` may include its signature.";
 	return {
 		...model,
-		model: { kind: spec.model.kind, reason },
+		...plannedFacts(plan),
 		participants: coverage && coveredMembers(coverage).map(({ organization }) => organization),
-		unit: privacyUnitOf(schema),
-		rowsPerPerson: spec.privacy.rowsPerPerson,
-		sitesPerPerson: spec.privacy.sitesPerPerson,
-		cohort: schema.derivation && { facts: derivationFacts(schema) },
 		epsilon: spent,
-		jobEpsilon: spec.privacy.epsilon,
-		delta,
 		warnings: [
-			...omittedLabelWarnings(schema, options),
+			...plan.warnings,
 			...(coverage?.warnings ?? []).map(({ message }) => message),
 			...refusalsIn(detail),
 			...(detail.notices ?? []),
-			...(await qualityWarnings(client, model, schema)),
+			...(await qualityWarnings(client, model, schemaOfPlan(plan))),
 			...(isUnsigned ? [unsigned] : []),
 		],
 	};

@@ -1,33 +1,24 @@
 /** Follows the job of `althing train` to its end, and reports whom it waits for. */
 import { setTimeout } from "node:timers/promises";
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { isEnd } from "../../../api/jobs/jobEnds.ts";
 import type { JobStatus } from "../../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../../api/jobs/jobs.ts";
+import type { Spent } from "../../../api/jobs/trainings.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
+import { type Balance, balanceOf } from "../../../training/balance.ts";
+import type { Output } from "../../common/output.ts";
 import { printable } from "../../common/text.ts";
 import { isPassing } from "../../jobs/watch.ts";
-import type { Run } from "../../../training/run.ts";
 
 const POLL_MS = 250;
 /** The steps that can last until a person acts. The steps of a round change too quickly to report. */
 const LONG_STEPS = ["approval", "queue", "quorum"];
 
-type Follower = Pick<Run, "client" | "out" | "spent">;
-
-/** The ledger's total epsilon for a dataset. */
-interface Balance {
-	readonly dataset: string;
-	readonly epsilon: number;
-}
-
-/** Read it before the job is submitted, because its first round may be charged at once. */
-export async function balanceOf(client: RpcClient, dataset: string): Promise<Balance> {
-	const { budgets } = await client.call("budget.show", { dataset }).catch((error: unknown) => {
-		if (hasCode(error, "budget.not_found")) return { budgets: [] };
-		throw error;
-	});
-	return { dataset, epsilon: budgets[0]?.epsilonSpent ?? 0 };
+export interface Follower {
+	readonly client: RpcClient;
+	readonly out: Output;
+	readonly spent: Spent;
 }
 
 /**

@@ -14,7 +14,9 @@ export function reportText(trained: Trained, notProtected: string): string {
 		...(description === 0 ? [] : [["schema", figure(description)]]),
 		...(size === 0 ? [] : [[`counting ${unit}s`, figure(size)]]),
 		["training", figure(training)],
-		["total, at most", figure(description + size + training)],
+		description + size === 0
+			? ["total, at most", figure(training)]
+			: ["total, composed", figure(trained.totalEpsilon)],
 	];
 	return [
 		`${files.map((file) => `${file.path}  ${bytesText(file.sizeBytes)}`).join("\n")}`,
@@ -35,10 +37,10 @@ export function reportText(trained: Trained, notProtected: string): string {
 	].join("\n");
 }
 
-function loweredLines({ epsilon: { description, size, training }, jobEpsilon }: Trained): string[] {
+function loweredLines({ epsilon: { training }, jobEpsilon }: Trained): string[] {
 	if (jobEpsilon >= training) return [];
 	return [
-		`The training got epsilon ${figure(jobEpsilon)} instead of ${figure(training)}, so that the budget is charged at most ${figure(description + size + training)}. The ledger, which adds up all jobs, accounts less tightly than the model card.`,
+		`The training got epsilon ${figure(jobEpsilon)} instead of ${figure(training)}, so that the budget is charged at most ${figure(training)}. The ledger, which adds up all jobs, accounts less tightly than the model card.`,
 	];
 }
 
@@ -46,6 +48,7 @@ function settingsLines(trained: Trained): string[] {
 	const { model, participants, unit, rowsPerPerson, sitesPerPerson, cohort } = trained;
 	const lines = [
 		model && `model: ${model.kind}`,
+		`plan: ${shortId(trained.planHash)}`,
 		participants && `participants: ${participants.join(", ")}`,
 		...(cohort?.facts ?? []).map(({ label, value }) => `${label}: ${value}`),
 		cohort?.size !== undefined && `size, with noise: ${cohort.size} ${unit}s`,
@@ -54,7 +57,7 @@ function settingsLines(trained: Trained): string[] {
 		sitesPerPerson !== undefined &&
 			`assumed: no person has rows at more than ${sitesPerPerson} of the participants (--sites-per-person)`,
 	].flatMap((line) => (line ? printable(line) : []));
-	return lines.length === 0 ? [] : [...lines, ""];
+	return [...lines, ""];
 }
 
 function qualityLines(trained: Trained): string[] {

@@ -1,7 +1,8 @@
 /** The result of `althing train`, and the export of its model. */
 import { resolve } from "node:path";
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { DerivationFact } from "../../../../src/data/derivation/derivationText.ts";
+import { type DerivationFact, derivationFacts } from "../../../../src/data/derivation/derivationText.ts";
+import { type DatasetSchema, privacyUnitOf } from "../../../../src/data/schema.ts";
 import type { AccountUnit } from "../../../../src/privacy/budget/records.ts";
 import type { ShownMetrics } from "../../../../src/techniques/training/evaluation/metricText.ts";
 import {
@@ -10,11 +11,11 @@ import {
 	type ShownLabel,
 } from "../../../../src/techniques/training/evaluation/qualityText.ts";
 import { heldOutMetrics } from "../../../api/jobs/metrics.ts";
+import type { PlannedTraining, Spent } from "../../../api/jobs/trainings.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
 import { shortId } from "../../common/text.ts";
 import { exportModel, type WrittenFile } from "../../models/modelExport.ts";
 import type { ExportOptions } from "../options.ts";
-import type { Run } from "../../../training/run.ts";
 
 /** A completed job's model. The metrics are the final model's, on the test set, with noise. */
 interface ExportedModel extends ShownMetrics {
@@ -40,7 +41,7 @@ interface ExportedModel extends ShownMetrics {
 
 /** The result of a run. */
 export interface Trained extends ExportedModel {
-	/** For a registered dataset: the kind of model, and why it was chosen. */
+	/** The kind of model, and why it was chosen. */
 	readonly model?: { readonly kind: string; readonly reason: string } | undefined;
 	/** In a federation, the organizations whose records the model covers. */
 	readonly participants?: readonly string[] | undefined;
@@ -53,12 +54,38 @@ export interface Trained extends ExportedModel {
 	/** With a cohort flag: the cohort, label and features in words and, for a file, its noisy size. */
 	readonly cohort?: { readonly size?: number; readonly facts: readonly DerivationFact[] } | undefined;
 	/** The parts of the command's epsilon. `size` includes the median number of rows per person. */
-	readonly epsilon: Readonly<Run["spent"]>;
+	readonly epsilon: Readonly<Spent>;
+	/** The guarantee of all parts together, at `delta`. They compose, so it can be below their sum. */
+	readonly totalEpsilon: number;
+	/** Identifies the job that the node chose, whichever client asked for it. */
+	readonly planHash: string;
 	/** The job's own epsilon. It is below the training's part if the ledger would otherwise count too much. */
 	readonly jobEpsilon: number;
 	readonly delta: number;
 	/** Warnings for the operator. They may contain exact counts. */
 	readonly warnings: readonly string[];
+}
+
+export function schemaOfPlan({ schema }: PlannedTraining): DatasetSchema {
+	return schema as unknown as DatasetSchema;
+}
+
+/** Returns the part of a result that its plan decides. @param size the noisy size of a file's cohort */
+export function plannedFacts(plan: PlannedTraining, size?: number) {
+	const { hash: planHash, model, cost, job } = plan;
+	const { rowsPerPerson, sitesPerPerson } = job.privacy as Pick<Trained, "rowsPerPerson" | "sitesPerPerson">;
+	const schema = schemaOfPlan(plan);
+	return {
+		model,
+		planHash,
+		unit: privacyUnitOf(schema),
+		rowsPerPerson,
+		sitesPerPerson,
+		cohort: schema.derivation && { ...(size !== undefined && { size }), facts: derivationFacts(schema) },
+		jobEpsilon: cost.jobEpsilon,
+		totalEpsilon: cost.epsilon,
+		delta: cost.delta,
+	};
 }
 
 /**

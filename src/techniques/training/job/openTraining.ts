@@ -69,3 +69,15 @@ export function trainingPlanHash(resolved: object): string {
 	const plan = { ...without(spec, UNHASHED), data: without(spec.data, Object.keys(derivationKeys.shape)) };
 	return toHex(hashFields("althing/planned-training/1", encodeCanonical(plan as never)));
 }
+
+/** Returns a plan as clients see it. @param resolved `job` as it is signed */
+export function planView(planned: PlannedJob, job: Keys, resolved: object) {
+	const { modelReason: reason, reasons, cost } = planned;
+	return {
+		hash: trainingPlanHash(resolved),
+		job,
+		model: { kind: planned.job.model.kind, reason },
+		reasons,
+		cost,
+	};
+}

@@ -6,7 +6,7 @@ import { derivationKeysOf } from "../../../data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import type { JobCapability } from "../../../jobs/capabilities.ts";
 import { TREE_KINDS } from "../../../learning/treeKinds.ts";
-import { curveCount, MAX_CURVES } from "./additiveChoice.ts";
+import { cellsFor, curveCount, MAX_CURVES } from "./additiveChoice.ts";
 import { type Allowance, fittedCost, type TrainingCost } from "./epsilonFit.ts";
 import { checkJobSpec } from "./jobSpec.ts";
 import { DEFAULT_ROWS_PER_PERSON, DEFAULT_SAMPLING_RATE } from "./privacyChoice.ts";
@@ -35,10 +35,17 @@ export interface TrainingRequest extends Allowance {
 	readonly sitesPerPerson?: number | undefined;
 }
 
+type ModelRequest = Pick<
+	TrainingRequest,
+	"schema" | "model" | "needsTrees" | "lacked" | "trainingRows" | "countedRows"
+>;
+
 export interface ModelChoice {
 	readonly model: PlannedModel;
 	/** A clause that follows "because". */
 	readonly reason: string;
+	/** A sentence on what an additive model lacks, compared with the best one. */
+	readonly caveat?: string;
 }
 
 export interface PlannedJob {
@@ -61,6 +68,8 @@ const MIN_SAMPLING_RATE = 0.0035;
 const MAX_SHARED_RATE = 0.5;
 /** From here on, the sampling rate is so small that a sum of epsilons is tighter than a Renyi filter. */
 const MANY_ROWS = 500_000;
+/** For a node that refuses a model with all its cells. */
+const FEW_CELLS = 512;
 
 /**
  * Returns the job, its reasons and its cost. The ledger counts nearly all of `epsilon` for it and the releases before
@@ -69,7 +78,7 @@ const MANY_ROWS = 500_000;
  * @throws AlthingError `train.epsilon_too_small`, `job.invalid`
  */
 export function plannedJob(request: TrainingRequest, choice = modelChoices(request)[0]!): PlannedJob {
-	const { model, reason } = choice;
+	const { model, reason, caveat } = choice;
 	const isOfTrees = TREE_KINDS.some((kind) => kind === model.kind);
 	const samplingRate = isOfTrees ? undefined : samplingRateFor(model, request);
 	// Unsampled Gaussian releases compose into a single one, however many rounds the trees take.
@@ -80,6 +89,7 @@ export function plannedJob(request: TrainingRequest, choice = modelChoices(reque
 
 	const reasons = [
 		`Model: ${model.kind}, because ${reason}.`,
+		...(caveat === undefined ? [] : [caveat]),
 		...(samplingRate === undefined ? [] : [settingsText(rounds, samplingRate, request)]),
 		privacyText(cost, request),
 	];
@@ -87,8 +97,9 @@ export function plannedJob(request: TrainingRequest, choice = modelChoices(reque
 }
 
 /** Returns the models to try, best first. A later one is for a node that refuses those before it. */
-export function modelChoices(request: Pick<TrainingRequest, "schema" | "model" | "needsTrees" | "lacked" | "trainingRows">): ModelChoice[] {
+export function modelChoices(request: ModelRequest): ModelChoice[] {
 	const { schema, model, needsTrees, lacked = [] } = request;
+	if (model?.kind === "additive") return additiveChoices(request, "you asked for it");
 	if (model !== undefined) return [{ model, reason: "you asked for it" }];
 	if (needsTrees)
 		return [{ model: { kind: "explainable_boosting" }, reason: "the format holds only tree models" }];
@@ -100,9 +111,30 @@ export function modelChoices(request: Pick<TrainingRequest, "schema" | "model" |
 	if (lacked.includes("additive-model"))
 		return [linearChoice(schema, "a member must upgrade to train an additive model")];
 	return [
-		{ model: { kind: "additive" }, reason: "it is the default" },
+		...additiveChoices(request, "it is the default"),
 		linearChoice(schema, "an additive model would be refused"),
 	];
+}
+
+/** Cells, the weights of codes and of interaction tables, make the model much larger. */
+function additiveChoices(
+	{ schema, trainingRows, countedRows, lacked = [] }: ModelRequest,
+	reason: string,
+): ModelChoice[] {
+	const kind = "additive";
+	const cells = cellsFor(schema, countedRows ?? trainingRows ?? 0);
+	if (cells === undefined) return [{ model: { kind }, reason }];
+
+	const plain = (why: string) => ({
+		model: { kind },
+		reason,
+		caveat: `The model has no weights for codes or interaction tables, because ${why}.`,
+	});
+	if (lacked.includes("additive-cells")) return [plain("a member must upgrade first")];
+	const tooLarge = "a larger one would be refused";
+	const caveat = `The model has ${FEW_CELLS} weights for codes and interaction tables instead of ${cells}, because ${tooLarge}.`;
+	const fewer = cells > FEW_CELLS ? [{ model: { kind, cells: FEW_CELLS }, reason, caveat }] : [];
+	return [{ model: { kind, cells }, reason }, ...fewer, plain(tooLarge)];
 }
 
 function linearChoice({ label }: DatasetSchema, reason: string): ModelChoice {
@@ -110,7 +142,7 @@ function linearChoice({ label }: DatasetSchema, reason: string): ModelChoice {
 }
 
 /** Returns the probability with which a network's round samples a record. */
-export function samplingRateFor(
+function samplingRateFor(
 	{ kind }: PlannedModel,
 	{ schema, trainingRows, countedRows, isFederated }: TrainingRequest,
 ): number {

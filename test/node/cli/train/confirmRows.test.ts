@@ -1,5 +1,6 @@
 import { expect, it, vi } from "vitest";
 import { askingOnTerminal, isInteractive } from "../../../../node/cli/common/prompt.ts";
+import { answerTo } from "../../../../node/cli/train/fileSteps.ts";
 import { confirmRows } from "../../../../node/training/run.ts";
 
 vi.mock("../../../../node/cli/common/prompt.ts");
@@ -9,8 +10,10 @@ async function notesOn(kind: string, answer?: string) {
 	vi.mocked(isInteractive).mockReturnValue(answer !== undefined);
 	vi.mocked(askingOnTerminal).mockResolvedValue(answer);
 	const notes: string[] = [];
-	const run = { out: { note: (text: string) => notes.push(text) } };
-	await confirmRows(run as never, { summary: { rowWarnings: [{ kind, message: "Look." }] } } as never);
+	const follower = { out: { note: (text: string) => notes.push(text) } };
+	await confirmRows({ show: (step) => answerTo(step, follower as never, {} as never) }, {
+		summary: { rowWarnings: [{ kind, message: "Look." }] },
+	} as never);
 	return notes;
 }
 

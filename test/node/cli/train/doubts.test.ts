@@ -1,10 +1,12 @@
 /** What `althing train` asks about before it publishes anything of a file. */
+
 import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { askingOnTerminal, isInteractive } from "../../../../node/cli/common/prompt.ts";
-import { confirmHeader } from "../../../../node/training/fileFormat.ts";
+import { answerTo } from "../../../../node/cli/train/fileSteps.ts";
 import { isClearHeader } from "../../../../node/data/describing/clearHeader.ts";
 import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
+import { confirmHeader } from "../../../../node/training/fileFormat.ts";
 import { planFile } from "../../../../node/training/filePlan.ts";
 import { refusal, scratch } from "../../data/files/tables.ts";
 
@@ -24,7 +26,7 @@ describe("a header", () => {
 		vi.mocked(isInteractive).mockReturnValue(answer !== undefined);
 		vi.mocked(askingOnTerminal).mockResolvedValue(answer);
 		return withUndescribedFile({ path, given: { columns: [label], line } }, {}, async (file) => {
-			await confirmHeader({ path } as never, file);
+			await confirmHeader({ path, show: (step) => answerTo(step, {} as never, {} as never) }, file);
 			return file.header.join();
 		});
 	}

@@ -10,6 +10,8 @@ const TRAINED: Trained = {
 	unit: "record",
 	epsilon: { description: 0, size: 0, training: 2 },
 	jobEpsilon: 1.77,
+	totalEpsilon: 1.77,
+	planHash: "cd".repeat(32),
 	jobEpsilonSpent: 1.76912,
 	delta: 1e-6,
 	warnings: [],
@@ -21,11 +23,12 @@ it("states the epsilon of the model card, and why it is below the one asked for"
 	expect(text).toContain("got epsilon 1.77 instead of 2, so that the budget is charged at most 2.");
 });
 
-it("adds the other steps, and explains nothing if the job got its whole part", () => {
+it("states the composed total of several parts, and the plan", () => {
 	const text = reportText(
-		{ ...TRAINED, epsilon: { description: 0.2, size: 0.03, training: 1.77 } },
+		{ ...TRAINED, epsilon: { description: 0.46, size: 0.04, training: 1.77 }, totalEpsilon: 2 },
 		"nothing",
 	);
-	expect(text).toMatch(/^total, at most +1\.999$/m);
+	expect(text).toMatch(/^schema +0\.46\ncounting records +0\.04\ntraining +1\.769\ntotal, composed +2$/m);
+	expect(text).toContain("plan: cdcdcdcdcdcd\n");
 	expect(text).not.toContain("instead of");
 });

@@ -1,4 +1,5 @@
 /** `althing train` against a scripted node: failures that a real one gives only at the wrong moment, or on large files. */
+
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,11 +7,13 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Session } from "../../../../node/cli/common/session.ts";
 import type { TrainOptions } from "../../../../node/cli/train/options.ts";
-import { measuredClassWarnings } from "../../../../node/training/reuse.ts";
 import { train } from "../../../../node/cli/train/train.ts";
 import { looksMeasured } from "../../../../node/data/measuring/measuredSchema.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
 import { omittedLabelWarnings, reusedSchema } from "../../../../node/training/cohort.ts";
+import { type FileRequest, startOnFile } from "../../../../node/training/fileTraining.ts";
+import { measuredClassWarnings } from "../../../../node/training/reuse.ts";
+import { nothingSpent, withCost } from "../../../../node/training/spending.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { runCli } from "../cli.ts";
@@ -44,8 +47,18 @@ function trainWith(
 		"data.list": () => ({ datasets: [] }),
 		"data.add": () => ({ records: SCHEMA }),
 		"train.open": () => ({ publicTrainingRows: 2400, filter: FILTER, warnings: [] }),
+		"job.show": () => ({ spec: { data: {} } }),
 		"budget.show": () => ({ budgets: [] }),
 		"query.ask": () => ({ answer: { counts: [1500, 1500] } }),
+		// The node's steps run on this thread, where the scripted answers are.
+		"train.start": async (request) => {
+			const spent = nothingSpent();
+			const caller = { client: { call } as unknown as RpcClient, show: async () => true, spent };
+			const started = await startOnFile(request as FileRequest, caller).catch((error: unknown) => {
+				throw withCost(error, spent, Number(request.epsilon));
+			});
+			return { spent, started };
+		},
 		...answers,
 	};
 	const call = async (method: string, params: Record<string, unknown>) => node[method]?.(params) ?? {};
@@ -77,7 +90,9 @@ it.each([
 	["job.submit", "policy.epsilon", 0.36],
 	["job.submit", "rpc.timeout", 2],
 ])("states the cost when %s fails with %s", TEST, async (method, code, epsilon) => {
-	await expect(trainWith({ [method]: failing(code) })).rejects.toMatchObject({
+	await expect(
+		trainWith({ [method]: failing(code) }, undefined, { where: ["age > 1"] }),
+	).rejects.toMatchObject({
 		code,
 		facts: { epsilonSpent: expect.closeTo(epsilon) },
 	});
@@ -97,22 +112,23 @@ it.each([
 	};
 	const cost =
 		state === "waiting"
-			? "This run spent epsilon 2 at most: 0.04 on counting records, 1.96 on training."
+			? /^This run spent epsilon 1\.8\d at most: 0\.04 on counting records, 1\.7\d on training\.$/
 			: "The dataset's ledger rose by epsilon 0.03 during the training. Before it, this run spent epsilon 0.04 at most: 0.04 on counting records.";
-	const { message, facts } = await trainWith(answers, join(folder, "schema.json")).catch((error) => error);
+	const { message, facts } = await trainWith(answers, join(folder, "schema.json"), {
+		where: ["age > 1"],
+	}).catch((error) => error);
 	const ways =
 		state === "waiting"
 			? " Run `althing job resume JOB`, or `althing job abort JOB` to free its share of the budget."
 			: "";
-	expect(message.replace(/(?<=job (?:resume|abort) )[^`]+/g, "JOB")).toBe(
-		`The training ${summary}${ways}\n${cost}`,
-	);
-	expect(facts).toMatchObject({ epsilonSpent: 2 });
+	const lines = message.replace(/(?<=job (?:resume|abort) )[^`]+/g, "JOB").split("\n");
+	expect(lines).toEqual([`The training ${summary}${ways}`, expect.stringMatching(cost)]);
+	expect(facts).toMatchObject({ epsilonSpent: expect.closeTo(1.8, 1) });
 });
 
 it.each<[string, string, Partial<TrainOptions>]>([
 	["measures the schema", "train.charge", {}],
-	["counts the records", "query.ask", { bounds: ["age=0,110"], categories: ["y=no,yes"] }],
+	["submits the job", "job.submit", { bounds: ["age=0,110"], categories: ["y=no,yes"] }],
 ])("logs the purpose before it %s", TEST, async (_, firstUse, flags) => {
 	const stated: unknown[] = [];
 	const answers: Answers = {
@@ -122,6 +138,37 @@ it.each<[string, string, Partial<TrainOptions>]>([
 	const training = trainWith(answers, undefined, { ...flags, purpose: "Research" });
 	await expect(training).rejects.toMatchObject({ code: "train.used" });
 	expect(stated).toEqual([{ purpose: "Research" }]);
+});
+
+it("counts no records if the public size is theirs, and gives the job the rest", TEST, async () => {
+	const submitted: { privacy: { epsilon: number } }[] = [];
+	const answers: Answers = {
+		"query.ask": failing("query.reached"),
+		"job.submit": ({ spec }) => {
+			submitted.push(spec as never);
+			return failing("job.reached")();
+		},
+	};
+	await expect(trainWith(answers)).rejects.toMatchObject({ code: "job.reached" });
+	expect(submitted[0]!.privacy.epsilon).toBeGreaterThan(1.7);
+
+	const ofCapacity = () => ({ publicTrainingRows: 1e6, filter: FILTER, hasCapacity: true, warnings: [] });
+	await expect(trainWith({ ...answers, "train.open": ofCapacity })).rejects.toMatchObject({
+		code: "query.reached",
+	});
+});
+
+it("falls back to a linear model that the node accepts", TEST, async () => {
+	const kindOf = (spec: unknown) => (spec as { model: { kind: string } }).model.kind;
+	const answers: Answers = {
+		"train.check": ({ spec }) => (kindOf(spec) === "additive" ? failing("policy.model_size")() : {}),
+		"job.submit": ({ spec }) => failing(`job.${kindOf(spec)}`)(),
+	};
+	await expect(trainWith(answers)).rejects.toMatchObject({ code: "job.softmax_regression" });
+	await expect(trainWith(answers, undefined, { model: "additive" })).rejects.toMatchObject({
+		code: "policy.model_size",
+		facts: { epsilonSpent: 0 },
+	});
 });
 
 it("keeps a rare JSON key out of the schema, and in the node's own mapping", TEST, async () => {

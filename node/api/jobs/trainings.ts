@@ -1,0 +1,149 @@
+/** Parameters and results of `train.plan`, `train.start` and `train.continue`, which every client of a default training uses. */
+import { z } from "zod";
+import { statementSchema } from "../../../src/audit/declarations/statement.ts";
+import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
+import { imageColumn, textColumn } from "../../../src/data/features/embeddedColumns.ts";
+import { rowsPerPerson, sitesPerPerson } from "../../../src/jobs/keys/privacyUnit.ts";
+import type { CallContext } from "../call.ts";
+import { count, jsonObject, shortName } from "../common.ts";
+import { fileFormat } from "../data/fileFormat.ts";
+import { modelFormats } from "./modelFormats.ts";
+import { MODEL_KINDS } from "./modelKinds.ts";
+import { trainingPlan } from "./trainingPlan.ts";
+
+const texts = z.array(z.string());
+const column = z.string().min(1);
+
+// New fields go last: R programs may pass these by position.
+const wanted = {
+	epsilon: z.number().positive().describe("What the whole training may cost, as the ledger counts it"),
+	label: column.optional().describe("The column to predict; by default, the label of the dataset's schema"),
+	federation: z.boolean().optional().describe("Train together with the other members"),
+	delta: z.number().positive().optional().describe("1e-6 by default"),
+	model: z.enum(MODEL_KINDS).optional(),
+	hidden: z.number().positive().optional().describe("The hidden units of a perceptron"),
+	format: z.enum(modelFormats).optional().describe("The format that the model will be exported in"),
+	where: texts.optional().describe("Conditions that select a cohort, as for --where"),
+	derive: texts.optional().describe("Computed columns, as for --derive"),
+	features: texts.optional(),
+	rounds: z.int().min(1).optional(),
+	rowsPerPerson,
+	sitesPerPerson,
+	waitFor: z.union([z.string(), texts]).optional().describe("As in a job file"),
+};
+
+export const trainPlanRequest = z.strictObject({
+	data: shortName.describe("A registered dataset"),
+	...wanted,
+});
+
+const trainingFile = z.strictObject({
+	path: z.string().max(4096).startsWith("/", "must be an absolute path"),
+	/** What a new dataset is named after, instead of the file. */
+	name: z.string().max(4096).optional(),
+	/** A catalog name or a schema. Without it, part of epsilon measures one. */
+	schema: z.union([z.string(), jsonObject]).optional(),
+	/** The contents of a mapping file, in YAML or JSON. */
+	mapping: z.string().optional(),
+	/** What errors call the schema and the mapping. */
+	schemaName: z.string().optional(),
+	mappingName: z.string().optional(),
+	person: column.optional(),
+	/** `age=0,110` each. */
+	bounds: texts.optional(),
+	/** `ward=east,west` each. */
+	categories: texts.optional(),
+	ignore: texts.optional(),
+	embedded: z
+		.array(
+			z.discriminatedUnion("kind", [
+				textColumn.extend({ name: column }),
+				imageColumn.extend({ name: column }),
+			]),
+		)
+		.optional(),
+	sheet: z.string().min(1).max(256).optional(),
+	headerLine: z.int().min(1).optional(),
+	stream: z.boolean().optional(),
+	...statedFormatsSchema.shape,
+	/** Fields of the record of processing, which are logged before the first use of the records. */
+	statement: statementSchema.optional(),
+});
+
+export const trainStartRequest = z
+	.strictObject({
+		data: shortName.optional().describe("A registered dataset"),
+		file: trainingFile.optional().describe("A file or folder on the node's machine; for admins only"),
+		...wanted,
+		stepwise: z
+			.boolean()
+			.optional()
+			.describe("With a file, return at each step, and wait for train.continue"),
+	})
+	.refine(({ data, file }) => (data === undefined) !== (file === undefined), "give either data or file");
+
+export const trainContinueRequest = z.strictObject({
+	run: z.string().max(64),
+	answer: z.enum(["yes", "no", "cancel"]).describe("`no` declines a question, and `cancel` ends the run"),
+});
+
+export const plannedTraining = trainingPlan.extend({
+	/** The schema that the model is trained with, including any cohort. */
+	schema: jsonObject,
+	warnings: texts,
+});
+
+/** A point at which a training on a file has something to show or to ask. It may hold exact facts of the file. */
+const trainingStep = z.discriminatedUnion("kind", [
+	/** Asks whether a line that could be a record holds the column names. */
+	z.object({ kind: z.literal("header"), line: count, names: texts }),
+	/** How the file is read, and the names that were found without a schema. */
+	z.object({ kind: z.literal("format"), fileFormats: z.array(fileFormat), names: texts.optional() }),
+	/** The file is about to be read into a new dataset. */
+	z.object({ kind: z.literal("reading"), dataset: z.string() }),
+	/** A new dataset's records are about to be used, so its record of processing should be complete. */
+	z.object({ kind: z.literal("grounds"), dataset: z.string() }),
+	/** Warnings about rows. With `isQuestion`, they weaken the guarantee, and it asks whether to train anyway. */
+	z.object({ kind: z.literal("rows"), warnings: texts, isQuestion: z.boolean() }),
+	/** The budget is about to be charged for a part of `spent`. */
+	z.object({
+		kind: z.literal("charge"),
+		part: z.enum(["description", "size", "training"]),
+		columns: count.optional(),
+	}),
+]);
+
+/** Upper bounds on the epsilon of each part. They compose to less than their sum. */
+const spent = z.object({ description: z.number(), size: z.number(), training: z.number() });
+
+const startedTraining = z.object({
+	job: z.string(),
+	dataset: z.string(),
+	plan: plannedTraining,
+	/** The ledger's epsilon for the dataset just before the job. */
+	epsilonBefore: z.number(),
+	/** The noisy size of a file's cohort. */
+	cohortSize: count.optional(),
+});
+
+export const trainingProgress = z.object({
+	spent,
+	/** With `stepwise`, until the job is submitted. */
+	paused: z.object({ run: z.string(), step: trainingStep }).optional(),
+	started: startedTraining.optional(),
+});
+
+export type TrainPlanRequest = z.infer<typeof trainPlanRequest>;
+export type TrainStartRequest = z.infer<typeof trainStartRequest>;
+export type PlannedTraining = z.infer<typeof plannedTraining>;
+export type TrainingStep = z.infer<typeof trainingStep>;
+export type Spent = z.infer<typeof spent>;
+export type StartedTraining = z.infer<typeof startedTraining>;
+export type TrainingProgress = z.infer<typeof trainingProgress>;
+
+export interface TrainingService {
+	/** Throws the error that would refuse the job. Charges nothing. */
+	plan(params: TrainPlanRequest, context: CallContext): Promise<PlannedTraining>;
+	start(params: TrainStartRequest, context: CallContext): Promise<TrainingProgress>;
+	continue(params: z.infer<typeof trainContinueRequest>, context: CallContext): Promise<TrainingProgress>;
+}

@@ -1,0 +1,136 @@
+/** Drives the trainings on files, each on a thread of its own, and keeps those that wait for their caller's answer. */
+import { toHex } from "../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
+import type { CallContext } from "../api/call.ts";
+import type { Spent, TrainingProgress } from "../api/jobs/trainings.ts";
+import { NO_TIME_LIMIT_MS } from "../api/untimedMethods.ts";
+import type { MethodName } from "../rpc/methods/index.ts";
+import { describeError, restoreError } from "../workers/messages.ts";
+import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
+import type { FileRequest } from "./fileTraining.ts";
+import type { FileHalt, FileTask } from "./fileWorker.ts";
+import { nothingSpent, withCost } from "./spending.ts";
+
+/** Calls a method with the rights of a call's caller. */
+export type CallOnBehalf = (context: CallContext, method: MethodName, params: unknown) => Promise<unknown>;
+
+interface FileRun {
+	readonly id: string;
+	readonly request: FileRequest;
+	/** Only this token may answer. */
+	readonly tokenId: string;
+	readonly thread: WorkerPool<FileTask, FileHalt>;
+	spent: Spent;
+	/** Set while it waits for an answer. */
+	expiry?: NodeJS.Timeout | undefined;
+}
+
+/** A run holds a thread and a file's tallies. */
+export const MAX_FILE_RUNS = 8;
+/** Long enough for a person to answer a question. */
+const PAUSE_MS = 3_600_000;
+
+export class FileRuns {
+	readonly #call: CallOnBehalf;
+	readonly #runs = new Map<string, FileRun>();
+
+	constructor(call: CallOnBehalf) {
+		this.#call = call;
+	}
+
+	/** @throws AlthingError `rpc.forbidden`, `train.busy`, and the training's errors, which state what it has spent */
+	async start(request: FileRequest, context: CallContext): Promise<TrainingProgress> {
+		const { role, tokenId } = context.caller;
+		// The thread reads the path before it makes any call that a role could be refused.
+		if (role !== "admin")
+			throw new AlthingError(
+				"rpc.forbidden",
+				"Only an admin may train on a file, because the node reads its path. Ask one to register it, and train on the dataset.",
+				{ role },
+			);
+		if (this.#runs.size >= MAX_FILE_RUNS)
+			throw new AlthingError(
+				"train.busy",
+				`The node is already preparing ${MAX_FILE_RUNS} trainings on files. Try again when one has started its job.`,
+			);
+
+		const thread = createWorkerPool<FileTask, FileHalt>({
+			script: new URL("./fileWorker.ts", import.meta.url),
+			threads: 1,
+		});
+		const run = { id: toHex(randomBytes(16)), request, tokenId, thread, spent: nothingSpent() };
+		this.#runs.set(run.id, run);
+		return this.#advance(run, { kind: "start", request }, context);
+	}
+
+	/** @throws AlthingError `train.not_found`, `train.cancelled`, and as {@link start} */
+	async continue(
+		id: string,
+		answer: "yes" | "no" | "cancel",
+		context: CallContext,
+	): Promise<TrainingProgress> {
+		const run = this.#runs.get(id);
+		if (run?.expiry === undefined || run.tokenId !== context.caller.tokenId)
+			throw new AlthingError(
+				"train.not_found",
+				"No training of yours waits for this answer. One waits for an hour, and not over a restart. Start it again.",
+			);
+		clearTimeout(run.expiry);
+		run.expiry = undefined;
+
+		if (answer !== "cancel") return this.#advance(run, { kind: "answer", value: answer === "yes" }, context);
+		const cancelled = new AlthingError("train.cancelled", "The training was cancelled before its job.");
+		return this.#advance(run, { kind: "refusal", error: describeError(cancelled) }, context);
+	}
+
+	/** Runs a training until it pauses or ends. A caller who leaves meanwhile ends it. */
+	async #advance(run: FileRun, first: FileTask, context: CallContext): Promise<TrainingProgress> {
+		const { stepwise, epsilon } = run.request;
+		const unseen: string[] = [];
+		try {
+			for (let task = first; ; ) {
+				const halt = await run.thread.run(task, { signal: context.signal, timeoutMs: NO_TIME_LIMIT_MS });
+				const { spent } = halt;
+				run.spent = spent;
+
+				if (halt.kind === "failed") throw restoreError(halt.error);
+				if (halt.kind === "started") {
+					const { plan } = halt.started;
+					const warnings = [...new Set([...unseen, ...plan.warnings])];
+					return { spent, started: { ...halt.started, plan: { ...plan, warnings } } };
+				}
+				if (halt.kind === "call") task = await this.#answer(halt, context);
+				else if (stepwise) {
+					run.expiry = setTimeout(() => void this.#end(run), PAUSE_MS).unref();
+					return { spent, paused: { run: run.id, step: halt.step } };
+				} else {
+					if (halt.step.kind === "rows") unseen.push(...halt.step.warnings);
+					// Nobody is asked, and a line that could be a record must not become public names.
+					task = { kind: "answer", value: halt.step.kind !== "header" };
+				}
+			}
+		} catch (error) {
+			throw error instanceof AlthingError ? withCost(error, run.spent, epsilon) : error;
+		} finally {
+			if (run.expiry === undefined) await this.#end(run);
+		}
+	}
+
+	async #answer(
+		{ method, params }: Extract<FileHalt, { kind: "call" }>,
+		context: CallContext,
+	): Promise<FileTask> {
+		try {
+			return { kind: "answer", value: await this.#call(context, method, params) };
+		} catch (error) {
+			if (!(error instanceof AlthingError)) throw error;
+			return { kind: "refusal", error: describeError(error) };
+		}
+	}
+
+	async #end({ id, thread }: FileRun): Promise<void> {
+		this.#runs.delete(id);
+		await thread.stop();
+	}
+}
