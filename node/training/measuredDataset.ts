@@ -150,12 +150,15 @@ export async function addMeasured(
 		...rowWarnings(added),
 		...lossWarnings({ plan, tallies, schema: measured, isLabelOptional }, added),
 	);
+	const hasCodes = columnsOf(schema.features).some((column) => "codes" in column && column.codes);
 	if (
 		[...findings].some(
 			([column, found]) => column !== label && found.kind === "category" && found.values.length > limit,
 		)
 	)
-		run.warnings.push(`Only the ${limit} most frequent categories of each column get their own model input.`);
+		run.warnings.push(
+			`Only the ${limit} most frequent categories of each column get their own model input${hasCodes ? "" : ", and no column has codes"}.`,
+		);
 	return prepared;
 }
 
@@ -170,22 +173,7 @@ function withCohort(registered: DatasetSchema, options: Run["options"], refusal:
 
 /** Returns a schema for a model of the same size, without any value or bound from the records. */
 function anonymous({ name, label, person, features }: DatasetSchema): DatasetSchema {
-	const blank = (values: readonly string[]) =>
-		values.map((value, i) => String(i).padEnd(Buffer.byteLength(value), "x"));
-	const columns = columnsOf(features).map(
-		(column): FeatureColumn =>
-			column.kind === "category"
-				? { ...column, values: blank(column.values) }
-				: isEmbedded(column)
-					? column
-					: {
-							name: column.name,
-							kind: "number",
-							bounds: [0, isFraction(column) ? 1 : 2],
-							missing: 0.5,
-							unreadable: "missing",
-						},
-	);
+	const columns = columnsOf(features).map(anonymousColumn);
 	return {
 		name,
 		label:
@@ -195,6 +183,36 @@ function anonymous({ name, label, person, features }: DatasetSchema): DatasetSch
 		...(person === undefined ? {} : { person }),
 		features: { scale: features.scale, columns },
 	};
+}
+
+function anonymousColumn(column: FeatureColumn): FeatureColumn {
+	const { name } = column;
+	if (column.kind === "category") return { ...column, values: blank(column.values) };
+	if (column.kind === "yes-no" || isEmbedded(column)) return column;
+	if (column.kind === "timestamp") {
+		const { kind, parts } = column;
+		return {
+			name,
+			kind,
+			parts,
+			bounds: ["2000-01-01", "2001-01-01"],
+			missing: "2000-07-01",
+			unreadable: "missing",
+		};
+	}
+	const codes = "codes" in column && { codes: column.codes };
+	return {
+		name,
+		kind: "number",
+		bounds: [0, isFraction(column) ? 1 : 2],
+		missing: 0.5,
+		unreadable: "missing",
+		...codes,
+	};
+}
+
+function blank(values: readonly string[]): string[] {
+	return values.map((value, i) => String(i).padEnd(Buffer.byteLength(value), "x"));
 }
 
 /** Returns the formats used to measure the schema's columns, so that registration reads them the same way. */

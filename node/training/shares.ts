@@ -16,9 +16,6 @@ export interface Shares {
 	readonly medianEpsilon?: number | undefined;
 }
 
-/** The schema's share grows with the columns, because they divide it and each category must stand out from the noise. */
-const SCHEMA_EPSILON_SHARE = { least: 0.15, perColumn: 0.01, largest: 0.23 };
-const SCHEMA_DELTA_SHARE = 0.1;
 const SIZE_SHARE = 0.05;
 /** It gives a count an error of about 35 records, which is precise enough for any job. */
 const MAX_SIZE_EPSILON = 0.04;
@@ -27,13 +24,6 @@ const MEDIAN_SHARE = 0.025;
 const MIN_MEDIAN_SIGNAL = 50;
 /** The smallest epsilon of a query. */
 const MIN_MEDIAN_EPSILON = 1e-3;
-
-/** Returns the part of a command's epsilon and delta that estimates a schema with this many undeclared features. */
-export function schemaShareOf({ epsilon, delta }: Pick<TrainOptions, "epsilon" | "delta">, features: number) {
-	const { least, perColumn, largest } = SCHEMA_EPSILON_SHARE;
-	const share = Math.min(largest, least + perColumn * features);
-	return { epsilon: decimal(share * epsilon), delta: decimal(SCHEMA_DELTA_SHARE * delta) };
-}
 
 /** @param measured the plan of the schema's measurement, if there is one */
 export function sharesOf(

@@ -14,8 +14,6 @@ import type { TrainOptions } from "./options.ts";
 import type { Prepared } from "./run.ts";
 import { releasesOf } from "./shares.ts";
 
-export { schemaShareOf } from "./shares.ts";
-
 /** What the noisy queries found. */
 export type Counted = Pick<TrainingRequest, "countedRows" | "rowsPerPerson">;
 

@@ -12,6 +12,8 @@ const MAX_PROBES = 500;
 /** Keeps the request below its size limit. */
 const MAX_PROBE_CELLS = 4000;
 const MIN_PROBES = 100;
+/** A model whose risks vary by less than this factor is as good as constant. */
+const MIN_RISK_RATIO = 1.5;
 
 /**
  * Returns the warnings about a model's quality.
@@ -51,9 +53,14 @@ export async function constantWarning(
 			? columns.map(randomCell)
 			: Object.fromEntries(columns.map((column) => [column.name, randomCell(column)])),
 	);
-	const { classes = [] } = await client.call("model.predict", { job, rows });
+	const { classes = [], outputs = [] } = await client.call("model.predict", { job, rows });
 	if (new Set(classes).size !== 1) return undefined;
-	return `The model is no better than predicting the majority class: it predicts "${classes[0]}" for each of ${probes} random inputs.`;
+
+	const finding = `predicts "${classes[0]}" for each of ${probes} random inputs`;
+	const doubts = outputs.map((all) => 1 - Math.max(...all));
+	return Math.max(...doubts) > MIN_RISK_RATIO * Math.min(...doubts)
+		? `The model ${finding}, but its probabilities vary, so it may still rank records well. \`althing model evaluate\` gives its AUC.`
+		: `The model is no better than predicting the majority class: it ${finding}.`;
 }
 
 function randomCell(column: FeatureColumn): string | number {

@@ -34,6 +34,7 @@ export function reportText(trained: Trained, notProtected: string): string {
 			: []),
 		`Not protected: ${notProtected}.`,
 		`Predict with \`althing model predict ${shortId(job)} FILE\`, after \`althing start\` if the node is not running.`,
+		`Is it better than your own? \`althing model evaluate ${shortId(job)} --against own\` tells, and costs no budget.`,
 	].join("\n");
 }
 

@@ -22,6 +22,27 @@ it("warns of a model that predicts one class all over the schema", async () => {
 	expect(await warning(90)).toBeUndefined();
 });
 
+it("does not dismiss a model of a rare class whose probabilities vary", async () => {
+	const warning = (outputs: number[][]) =>
+		constantWarning(
+			{ call: async () => ({ classes: ["no"], outputs }) } as unknown as RpcClient,
+			"job",
+			description,
+		);
+	expect(
+		await warning([
+			[0.998, 0.002],
+			[0.8, 0.2],
+		]),
+	).toMatch(/may still rank/);
+	expect(
+		await warning([
+			[0.95, 0.05],
+			[0.94, 0.06],
+		]),
+	).toMatch(/no better than/);
+});
+
 it("probes a model of many classes unless it ranks better than chance", async () => {
 	const client = { call: async () => ({ classes: ["a"] }) } as unknown as RpcClient;
 	const schema = datasetSchemaShape.parse({
