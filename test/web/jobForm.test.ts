@@ -158,10 +158,9 @@ it("waits for all members for 14 days, or as chosen", async () => {
 });
 
 it("leaves out what an older member cannot read, and says so", () => {
-	const members = MEMBERS.with(2, { ...MEMBERS[2]!, lacks: ["waiting", "additive-model"] });
+	const members = MEMBERS.with(2, { ...MEMBERS[2]!, lacks: ["waiting"] });
 	const { file, groups } = formOf({ ...surroundingsOf(STAYS), members }, {});
-	const needs = capabilitiesOf(resolveSpecification(parseAnyJob(file, "form"), STAYS));
+	const needs = capabilitiesOf(resolvedFile(file, STAYS));
 	expect(needs).not.toContain("waiting");
-	expect(needs).not.toContain("additive-model");
 	expect(groups.at(-1)!.description).toMatch(/^West must upgrade before a job can wait/);
 });

@@ -69,9 +69,10 @@ function randomCell(column: FeatureColumn): string | number {
 		case "number":
 			return column.bounds[0] + (randomInt(101) / 100) * (column.bounds[1] - column.bounds[0]);
 		case "date":
+		case "timestamp":
 			return pick(column.bounds);
 		case "category":
-			return pick(column.values);
+			return pick(column.values.length === 0 ? [""] : column.values);
 		case "yes-no":
 			return pick([wordsOf(column).yes[0]!, wordsOf(column).no[0]!]);
 		default:

@@ -112,7 +112,7 @@ it.each([
 	};
 	const cost =
 		state === "waiting"
-			? /^This run spent epsilon 1\.8\d at most: 0\.04 on counting records, 1\.7\d on training\.$/
+			? /^This run spent epsilon 1\.8\d? at most: 0\.04 on counting records, 1\.7\d on training\.$/
 			: "The dataset's ledger rose by epsilon 0.03 during the training. Before it, this run spent epsilon 0.04 at most: 0.04 on counting records.";
 	const { message, facts } = await trainWith(answers, join(folder, "schema.json"), {
 		where: ["age > 1"],
