@@ -22,14 +22,16 @@ def position(column: dict[str, Any], codes: Any) -> numpy.ndarray:
     values = numpy.asarray(codes, float)
     if column["kind"] == "timestamp":
         return numpy.asarray(numpy.floor(values))
-    return numpy.asarray(numpy.sign(values) * numpy.log2(1 + 1024 * numpy.abs(values))) if "spacing" in column else values
+    if "spacing" in column:
+        return numpy.asarray(numpy.sign(values) * numpy.log2(1 + 1024 * numpy.abs(values)))
+    return values
 
 
 def extra_inputs(column: dict[str, Any], codes: numpy.ndarray) -> list[numpy.ndarray]:
     """Returns the [rows] inputs that follow a column's own."""
     if column["kind"] == "timestamp":
-        places = _places(codes)
-        return [places[name] == place for name, size in _CYCLES.items() if name in column.get("parts", _CYCLES) for place in range(size)]
+        places, parts = _places(codes), column.get("parts", _CYCLES)
+        return [places[name] == place for name, size in _CYCLES.items() if name in parts for place in range(size)]
     if "codes" not in column:
         return []
     buckets = _buckets(column, codes)
