@@ -3,6 +3,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { missingCodesBeside, valuesAmong } from "../../node/data/describing/distinctValues.ts";
 import { type ColumnLook, lookNotices, lookOf, readerOf } from "../../node/data/describing/fileLook.ts";
 import { namesOnlyRole } from "../../node/data/describing/repeatedIds.ts";
+import { MAX_CATEGORIES, textCodesIn, withServedCodes } from "../../node/data/describing/richLooks.ts";
 import { cellOf } from "../../node/models/cells.ts";
 import { categoryIndex } from "../../src/data/features/categories.ts";
 import { ANY_DATE, ANY_NUMBER, codeOf, isMissingWord } from "../../src/data/features/cellCodes.ts";
@@ -11,10 +12,8 @@ import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { REHEARSAL_SCHEMA } from "../../src/data/rehearsalSchema.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../src/data/schema.ts";
 import { shortList } from "../../src/data/shortList.ts";
-import type { Notify, Table } from "./table.ts";
+import { type Notify, rowCount, type Table } from "./table.ts";
 
-/** Each category is a model input, and noise drowns the rare ones. */
-export const MAX_CATEGORIES = 50;
 /** A column with at most this share of other texts, such as `unknown`, still holds numbers or dates. */
 const STRAY_SHARE = 0.1;
 
@@ -46,9 +45,16 @@ export function declaredLook(name: string, cells: readonly string[], declared: r
 	const isQuantity = look.isMeasured || look.kind === "date";
 	if (isQuantity && counts.size > MAX_CATEGORIES && declared.some(isMissingWord)) return look;
 
-	const isIds = counts.size > MAX_CATEGORIES && (isRepeatedId || isMostlyRare(cells.filter(Boolean)));
+	const codes = isRepeatedId
+		? undefined
+		: textCodesIn(
+				name,
+				[...counts].filter(([text]) => text !== ""),
+			);
+	const isIds =
+		!codes && counts.size > MAX_CATEGORIES && (isRepeatedId || isMostlyRare(cells.filter(Boolean)));
 	const kind = isIds ? "names" : "category";
-	return { name, kind, hasGaps, isMeasured: false, declared, ...(isRepeatedId && { isRepeatedId }) };
+	return { name, kind, hasGaps, isMeasured: false, declared, codes, ...(isRepeatedId && { isRepeatedId }) };
 }
 
 /**
@@ -69,13 +75,20 @@ export function lookAt(name: string, files: readonly (readonly string[])[], noti
 	);
 	const hasLongCodes = kind === "number" && [...counts.keys()].some((text) => /^\d{16,}$/.test(text));
 	if (kind !== undefined && !hasLongCodes)
-		return { ...look, kind, isMeasured: own.some(({ isMeasured }) => isMeasured) };
+		return {
+			...look,
+			kind,
+			isMeasured: own.some(({ isMeasured }) => isMeasured),
+			cycles: (own.find(({ cycles }) => cycles?.includes("hour")) ?? own.find(({ cycles }) => cycles))
+				?.cycles,
+			codes: own.find(({ codes }) => codes)?.codes,
+		};
 
 	const present = cells.filter((cell) => !isMissingWord(cell));
 	const others = new Map([...counts].filter(([text]) => /^[-+.,]?\d[^\p{L}]*$/u.test(text)));
 	const strays = present.length - [...others.values()].reduce((sum, count) => sum + count, 0);
 	if (strays === 0 || strays > STRAY_SHARE * present.length)
-		return isMostlyRare(present) ? { ...look, kind: "names" } : look;
+		return !look.codes && isMostlyRare(present) ? { ...look, kind: "names" } : look;
 	const rest = lookOf(name, others);
 	if (rest.kind !== "date" && !rest.isMeasured) return look;
 	notify(strayNotice(rest, present));
@@ -106,12 +119,18 @@ function isMostlyRare(cells: readonly string[]): boolean {
 }
 
 /** Returns a column that reads any number or date, or undefined for another kind. */
-export function anyValueOf({ name, kind }: ColumnLook): FeatureColumn | undefined {
+export function anyValueOf({ name, kind, cycles }: ColumnLook): FeatureColumn | undefined {
 	if (kind === "number") return { ...ANY_NUMBER, name, missing: 0, unreadable: "missing" } as FeatureColumn;
 	if (kind !== "date") return undefined;
 	// These bounds give a two-digit year its century.
 	const bounds: [string, string] = ["1940-01-01", "2039-12-31"];
-	return { name, kind, bounds, missing: bounds[0], unreadable: "missing" };
+	return {
+		name,
+		kind: cycles?.includes("hour") ? "timestamp" : kind,
+		bounds,
+		missing: bounds[0],
+		unreadable: "missing",
+	};
 }
 
 /**
@@ -153,7 +172,10 @@ export function inferredSchema(
 	{ label, person, key }: Roles,
 	notify: Notify,
 ): DatasetSchema {
-	const others = looks.filter(({ name }) => name !== label);
+	const others = withServedCodes(
+		looks.filter(({ name }) => name !== label),
+		rowCount(table),
+	);
 	const columns = others.flatMap((look) => featureOf(look, table.get(look.name)!, notify) ?? []);
 	const unused = others.filter(({ name }) => !columns.some((column) => column.name === name));
 	const leaveOut = (why: string, left: readonly ColumnLook[]) =>
@@ -179,16 +201,19 @@ export function inferredSchema(
 }
 
 function featureOf(look: Look, cells: readonly string[], notify: Notify): FeatureColumn | undefined {
-	const { name, kind, words, declared } = look;
+	const { name, kind, words, declared, cycles } = look;
+	const codes = look.codes && ({ codes: true } as const);
 	const hasGaps = cells.includes("");
 	if (kind === "number" || kind === "date") {
 		const column = kind === "date" ? ANY_DATE : ANY_NUMBER;
 		const values = valuesOf(column, cells);
-		if (values[0] === values.at(-1)) return undefined;
-		const bounds = kind === "date" ? [values[0]!, values.at(-1)!] : roundBounds(values);
+		if (values[0] === values.at(-1) && !cycles?.includes("hour")) return undefined;
+		const bounds =
+			kind === "date" ? [values[0]!, Math.max(values[0]! + 1, values.at(-1)!)] : roundBounds(values);
 		const missing = cellOf(column, values[values.length >> 1]!);
 		return {
 			...{ name, kind, bounds: bounds.map((bound) => cellOf(column, bound)) },
+			...(kind === "date" ? cycles && { kind: "timestamp", parts: cycles } : codes),
 			...(look.isDuration && { unit: DEFAULT_TIME_UNIT }),
 			...(hasGaps && { missing }),
 		} as FeatureColumn;
@@ -205,7 +230,7 @@ function featureOf(look: Look, cells: readonly string[], notify: Notify): Featur
 		};
 
 	const listed = values.slice(0, MAX_CATEGORIES);
-	if (listed.length < values.length)
+	if (listed.length < values.length && !codes)
 		notify(
 			`Column "${name}" has ${values.length} values. All but the ${MAX_CATEGORIES} commonest count as one.`,
 		);
@@ -214,6 +239,7 @@ function featureOf(look: Look, cells: readonly string[], notify: Notify): Featur
 		name,
 		kind: "category",
 		values: ordered(listed, declared),
+		...codes,
 		...(missingValues.length > 0 && { missingValues }),
 	};
 }

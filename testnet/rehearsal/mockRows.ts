@@ -7,15 +7,19 @@ import { compileDerivation, readableColumns, withSources } from "../../src/data/
 import { labelName, registeredSchemaOf } from "../../src/data/derivation/effectiveSchema.ts";
 import { cohortTest } from "../../src/data/derivation/modelInputs.ts";
 import { tokensOf } from "../../src/data/expressions/tokens.ts";
+import { unlistedCode } from "../../src/data/features/buckets.ts";
 import { missingCodeValues } from "../../src/data/features/cellCodes.ts";
 import {
 	type Bounds,
 	dayBounds,
 	dayOf,
 	type FeatureColumn,
+	isDated,
 	wordsOf,
 } from "../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
+import { fromSignedLog, signedLog } from "../../src/data/features/logarithm.ts";
+import { cyclesOf } from "../../src/data/features/timestamps.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { normalCdf, normalQuantile } from "../../src/statistics/normal.ts";
@@ -33,6 +37,8 @@ const COHORT_SHARE = 0.8;
  */
 const REDRAWS = 200;
 const ROWS_PER_PERSON = 2;
+/** The number of codes in a category that lists none. */
+const MOCK_CODES = 50;
 
 /**
  * @param schema the registered schema, or a job's effective one
@@ -102,6 +108,19 @@ function textWriter(column: FeatureColumn): (code: number) => string {
 
 /** Returns a column's code at a quantile of the uniform distribution. Whole bounds give whole numbers, such as event codes. */
 function codeAt(column: FeatureColumn, quantile: number): number {
+	if (column.kind === "timestamp") {
+		const day = codeAt({ ...column, kind: "date" }, quantile);
+		// The quantile's later digits are as good as random.
+		return day + (cyclesOf(column).includes("hour") ? Math.floor(24 * ((quantile * 1e6) % 1)) / 24 : 0);
+	}
+	if (column.kind === "category" && column.values.length === 0)
+		return unlistedCode(Math.floor(quantile * MOCK_CODES));
+	if (column.kind === "number" && column.spacing !== undefined) {
+		const [low, high] = column.bounds.map(signedLog) as [number, number];
+		const value = Number(fromSignedLog(low + quantile * (high - low)).toPrecision(6));
+		return Math.max(column.bounds[0], Math.min(column.bounds[1], value));
+	}
+
 	const [least, largest] = boundsOf(column);
 	if (!Number.isInteger(least) || !Number.isInteger(largest))
 		return Math.max(least, Math.min(largest, Number((least + quantile * (largest - least)).toPrecision(6))));
@@ -115,7 +134,7 @@ function codeAt(column: FeatureColumn, quantile: number): number {
 
 function boundsOf(column: FeatureColumn): Bounds {
 	if (column.kind === "number") return column.bounds;
-	if (column.kind === "date") return dayBounds(column);
+	if (isDated(column)) return dayBounds(column);
 	return [0, column.kind === "category" ? column.values.length - 1 : 1];
 }
 
@@ -135,12 +154,12 @@ function constantsIn({ derivation }: DatasetSchema): number[] {
 
 /** Draws one of the constants within a column's bounds, or a value between it and another one or a bound. */
 function nearConstants(column: FeatureColumn, constants: readonly number[], random: () => number) {
-	if (column.kind !== "number" && column.kind !== "date") return undefined;
+	if (column.kind !== "number" && !isDated(column)) return undefined;
 	const [least, largest] = boundsOf(column);
 	const marks = [least, largest, ...constants.filter((value) => value >= least && value <= largest)];
 	const [from, to] = [0, 1].map(() => marks[Math.floor(random() * marks.length)]!) as [number, number];
 	const value = random() < 0.5 ? from : from + random() * (to - from);
-	return column.kind === "date" ? Math.round(value) : value;
+	return isDated(column) ? Math.round(value) : value;
 }
 
 /** Returns the registered columns on which the cohort or a derived column depends. */

@@ -15,7 +15,7 @@ import type { SourceTexts } from "../../src/data/columns.ts";
 import { codeOf, missingCodeTest } from "../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT, secondsIn, type TimeUnit } from "../../src/data/features/durations.ts";
-import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
+import { type FeatureColumn, isDated } from "../../src/data/features/featureColumns.ts";
 import { normalText } from "../../src/data/features/text.ts";
 
 /** The cells of each column, by its name. A missing cell is empty. */
@@ -113,7 +113,7 @@ export async function inOneFormat(
 	all: readonly FeatureColumn[],
 	notify: Notify,
 ): Promise<Table> {
-	const columns = all.filter(({ kind }) => kind === "number" || kind === "date");
+	const columns = all.filter((column) => column.kind === "number" || isDated(column));
 	if (columns.length === 0) return table;
 	const isRead = (name: string) => columns.some((column) => column.name === name);
 	const formats = Object.fromEntries(Object.entries(stated.formats ?? {}).filter(([name]) => isRead(name)));

@@ -89,13 +89,13 @@ async function labelOf(
 }
 
 async function columnOf(look: ColumnLook, ask: Ask): Promise<ColumnChoice> {
-	const { name, kind, hasGaps, words } = look;
+	const { name, kind, hasGaps, words, cycles, codes } = look;
 	const likely = kind === "names" ? "ignore" : kind;
 	const chosen = await until(ask, `\n${name}: ${KINDS.join(", ")}? [${likely}] `, (answer) =>
 		KINDS.find((one) => one === (answer || likely)),
 	);
 	if (chosen === "ignore") return { name, kind: "names", hasGaps };
-	const column = { name, kind: chosen, hasGaps };
+	const column = { name, kind: chosen, hasGaps, ...(cycles && { cycles }), ...(codes && { codes }) };
 	if (chosen === "category")
 		return { ...column, values: await textsOf(ask, "  public list of categories, separated by commas: ") };
 	if (chosen === "number") {

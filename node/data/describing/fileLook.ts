@@ -14,6 +14,7 @@ import { DATE_ORDERS, dateParts } from "../../../src/data/features/dateTexts.ts"
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { DECIMAL_MARKS, type DecimalMark } from "../../../src/data/features/numberTexts.ts";
 import { normalText } from "../../../src/data/features/text.ts";
+import type { CycleName } from "../../../src/data/features/timestamps.ts";
 import { isIdentifierName, namesCodes } from "../../../src/data/identifierNames.ts";
 import { rowNamesWarning } from "../sources/engine/rowNames.ts";
 import type { ListedFile } from "../sources/folders/listing.ts";
@@ -32,6 +33,7 @@ import {
 } from "./distinctValues.ts";
 import { WORDS } from "./publicWords.ts";
 import { isRepeatedId } from "./repeatedIds.ts";
+import { type CodeLook, cyclesIn, numberCodesIn, textCodesIn, withServedCodes } from "./richLooks.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed, withTexts } from "./undescribed.ts";
 
 export interface ColumnLook {
@@ -50,6 +52,10 @@ export interface ColumnLook {
 	readonly hasStrays?: true;
 	/** Set for a column that the source stores as durations. */
 	readonly isDuration?: true;
+	/** Present for dates that a model should see as timestamps. */
+	readonly cycles?: readonly CycleName[] | undefined;
+	/** Present for numbers or categories that should get `codes`. */
+	readonly codes?: CodeLook | undefined;
 }
 
 export interface FileLook {
@@ -123,7 +129,7 @@ export async function lookInto(
 	const strays = looks.filter(({ hasStrays }) => hasStrays).map(strayWarning);
 	const hasHeader = textFormatsOf(location)[0]?.header !== "none";
 	return {
-		columns: looks,
+		columns: withServedCodes(looks, found.records, file.given?.columns),
 		cells: byName,
 		hasHeader,
 		warnings: [...found.warnings, ...lacked, ...ofColumns, ...strays],
@@ -221,6 +227,7 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 	const words = hasValueWord ? undefined : wordsIn(texts);
 	if (words !== undefined) return { ...look, kind: "yes-no", words };
 
+	const normal = present.map(([text, count]) => [normalText(text), count] as const);
 	const marks = decimal === undefined ? DECIMAL_MARKS : [decimal];
 	const readers = [
 		...marks.map((mark) => ({ kind: "number", read: codeOf(ANY_NUMBER, { decimal: mark }) }) as const),
@@ -228,6 +235,7 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 			(order) =>
 				({
 					kind: "date",
+					order,
 					read: (text: string) => (dateParts(normalText(text), order) ? 0 : Number.NaN),
 				}) as const,
 		),
@@ -238,15 +246,27 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 	const strays = Math.min(...strayRows);
 	// Among few distinct numbers, a text such as "5+" is a category.
 	if (strays === 0 || (strays <= STRAY_SHARE * records && texts.length > MAX_CLASSES)) {
-		const { kind, read } = readers[strayRows.indexOf(strays)]!;
+		const reader = readers[strayRows.indexOf(strays)]!;
+		const { kind, read } = reader;
 		const isMeasured =
 			kind === "number" &&
 			(texts.length > MAX_CLASSES || texts.some((text) => !Number.isInteger(read(text))));
-		if (kind === "date" || !areCodes(name, plain, read))
-			return { ...look, kind, isMeasured, ...(strays > 0 && { hasStrays: true }) };
+		const found = { ...look, kind, isMeasured, ...(strays > 0 && ({ hasStrays: true } as const)) };
+		const readable = normal.filter(([text]) => Number.isFinite(read(text)));
+		if (reader.kind === "date") {
+			const cycles = cyclesIn(name, readable, reader.order);
+			return cycles.length === 0 ? found : { ...found, cycles };
+		}
+		if (!areCodes(name, plain, read)) return withCodes(found, numberCodesIn(name, readable, read));
 	}
 	const isNames = records >= FEWEST_NAMED && texts.length > records / 2;
-	return isNames ? { ...look, kind: "names" } : { ...look, kind: "category" };
+	return isNames
+		? { ...look, kind: "names" }
+		: withCodes({ ...look, kind: "category" }, textCodesIn(name, normal));
+}
+
+function withCodes(look: ColumnLook, codes: CodeLook | undefined): ColumnLook {
+	return codes === undefined ? look : { ...look, codes };
 }
 
 /**
@@ -290,13 +310,14 @@ export function readerOf(
 
 /** Says what a column of this kind takes for missing or for one value. See {@link readingNotices}. */
 export function lookNotices(
-	look: Pick<ColumnLook, "name" | "kind" | "words">,
+	look: Pick<ColumnLook, "name" | "kind" | "words" | "cycles">,
 	cells: Iterable<string>,
 	values?: readonly string[],
 ): string[] {
 	if (look.kind === "names") return [];
 	const texts = distinctTexts(cells);
-	return readingNotices(look.name, look.kind, texts, readerOf(look, texts, values));
+	const kind = look.kind === "date" && look.cycles?.includes("hour") ? "timestamp" : look.kind;
+	return readingNotices(look.name, kind, texts, readerOf(look, texts, values));
 }
 
 /** Returns the values in at least `minRows` cells, in an order that does not tell their counts. */

@@ -6,6 +6,7 @@ import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.
 import { MIDDLE } from "../../../src/data/features/middles.ts";
 import { missingCodesBeside } from "./distinctValues.ts";
 import type { ColumnLook } from "./fileLook.ts";
+import { MAX_CATEGORIES } from "./richLooks.ts";
 
 /** The placeholder that the user must replace. A schema that contains it is invalid. */
 export const FILL = "FILL";
@@ -19,6 +20,8 @@ export interface ColumnChoice {
 	readonly bounds?: readonly [number, number] | readonly [string, string] | undefined;
 	readonly values?: readonly string[] | undefined;
 	readonly words?: ColumnLook["words"];
+	readonly cycles?: ColumnLook["cycles"];
+	readonly codes?: ColumnLook["codes"];
 	/** Null rejects records without a value. */
 	readonly missing?: number | string | null | undefined;
 	/** Cells that are not of the column's kind count as missing. */
@@ -54,6 +57,7 @@ const ABOUT = ` Dataset schema. All participating organizations need these colum
    values   the categories that get their own model input; all others share one
    missing  the value used for an empty cell, or ${MIDDLE} for the midpoint of the bounds; omit it to reject such records.
             Models read it. Studies and queries skip the cell instead`;
+const ABOUT_CODES = `   codes    the default model learns a weight for each frequent value, without a list. Trees and studies use only listed values`;
 
 /** Returns the schema template as commented YAML. */
 export function proposalText({
@@ -80,7 +84,7 @@ export function proposalText({
 		features: {
 			scale: "symmetric",
 			columns: Object.fromEntries([
-				...features.map((column) => [column.name, described(column)]),
+				...features.map((column) => [column.name, described(column, label.kind !== "none")]),
 				...embedded.map(({ name, ...entry }) => [name, entry]),
 			]),
 		},
@@ -89,7 +93,13 @@ export function proposalText({
 	};
 	// With YAML aliases, editing one column's bounds would change those of the others.
 	const document = new Document(schema, { aliasDuplicateObjects: false });
-	document.commentBefore = copied.length === 0 ? ABOUT : `${ABOUT}\n ${copiedNote(copied)}`;
+	const hasCodes = Object.values(schema.features.columns).some((column) => "codes" in (column as object));
+	const notes = [
+		ABOUT,
+		...(hasCodes ? [ABOUT_CODES] : []),
+		...(copied.length > 0 ? [` ${copiedNote(copied)}`] : []),
+	];
+	document.commentBefore = notes.join("\n");
 	comment(document, ["label", "column"], " the column to predict");
 	if (label.kind === "class") comment(document, ["label", "classes"], " as spelled in the files: [no, yes]");
 	comment(document, ["person"], " epsilon covers all rows with the same value");
@@ -151,27 +161,50 @@ export function openIn(value: unknown, path: readonly string[] = []): string[] {
 	return [...new Set(found)];
 }
 
-function described({
-	kind,
-	hasGaps,
-	unit,
-	bounds,
-	values,
-	words,
-	isLenient = false,
-	missing = hasGaps ? FILL : null,
-}: ColumnChoice): object {
+/** @param isForModels whether the schema has a label. Studies and queries need a list of values even beside codes */
+function described(
+	{
+		kind,
+		hasGaps,
+		unit,
+		bounds,
+		values,
+		words,
+		cycles,
+		codes,
+		isLenient = false,
+		missing = hasGaps ? FILL : null,
+	}: ColumnChoice,
+	isForModels: boolean,
+): object {
 	const gaps = missing === null ? {} : { missing, ...(isLenient ? { unreadable: "missing" } : {}) };
 	switch (kind) {
 		case "number":
-			return { kind, ...(unit === undefined ? {} : { unit }), bounds: bounds ?? [FILL, FILL], ...gaps };
+			return {
+				kind,
+				...(unit === undefined ? {} : { unit }),
+				bounds: bounds ?? [FILL, FILL],
+				...(codes && { codes: true }),
+				...gaps,
+			};
 		case "date":
-			return { kind, bounds: bounds ?? [FILL, FILL], ...gaps };
+			return {
+				...(cycles ? { kind: "timestamp", parts: cycles } : { kind }),
+				bounds: bounds ?? [FILL, FILL],
+				...gaps,
+			};
 		case "yes-no":
 			return { kind, ...(words === undefined ? {} : { yes: [words.yes], no: [words.no] }), ...gaps };
 		default: {
 			const missingValues = missingCodesBeside(values ?? []);
-			return { kind: "category", values: values ?? FILL, ...(missingValues.length > 0 && { missingValues }) };
+			// A short list is easily written, and a complete one leaves nothing to codes.
+			const hasCodes = codes !== undefined && codes.values > (values?.length ?? MAX_CATEGORIES);
+			return {
+				kind: "category",
+				values: values ?? (hasCodes && isForModels ? [] : FILL),
+				...(hasCodes && { codes: true }),
+				...(missingValues.length > 0 && { missingValues }),
+			};
 		}
 	}
 }

@@ -1,13 +1,18 @@
 /** When a column is worth the cycles of a timestamp, or codes. Every inference of a schema follows these rules. */
 
+import { BUCKETS } from "../../../src/data/features/buckets.ts";
 import type { DateOrder } from "../../../src/data/features/dateTexts.ts";
 import { CYCLES, type CycleName, timestampIn } from "../../../src/data/features/timestamps.ts";
 import { namesCodes } from "../../../src/data/identifierNames.ts";
 
 /** The training tests the codes of at most this many columns, and divides one share of its budget among them. */
-export const MAX_CODE_COLUMNS = 8;
+const MAX_CODE_COLUMNS = 8;
 /** The least share of a column's records that must repeat a value for it to get codes. Named categories do not count. */
 export const REPEATED_SHARE = { texts: 0.05, numbers: 0.3 };
+/** The product of records and epsilon that one more column of codes needs. */
+const SIGNAL_PER_CODE_COLUMN = 1000;
+/** The product of a code's records and epsilon below which a model learns nothing of it. */
+const SIGNAL_PER_CODE = 20;
 /** A curve has a knot for each of so few whole numbers, so codes would add nothing. */
 const FEW_CODES = 4;
 /** Whole numbers of which a larger share are 0 or 1 are counts. */
@@ -28,7 +33,18 @@ const BIRTH = /birth|geburt|naissance|(?:^|[^a-z])(?:dob|born)(?:$|[^a-z])/i;
 const ONE_CENTURY = [0, 36_524] as const;
 
 /** The number of a column's records with each form of a date. */
-export type DateForms = Readonly<Record<"days" | "moments" | "annotated", number>>;
+type DateForms = Readonly<Record<"days" | "moments" | "annotated", number>>;
+
+/** Returns a number of records that a learnable code exceeds, and that values which never repeat hardly put into a bucket. */
+export function repeatFloorOf(rows: number, trainingEpsilon: number): number {
+	const load = rows / BUCKETS;
+	return Math.ceil(load + Math.max(SIGNAL_PER_CODE / trainingEpsilon, 4 * Math.sqrt(load)));
+}
+
+/** Returns how many columns of codes a table's size can serve. */
+export function codePlacesFor(rows: number, trainingEpsilon: number): number {
+	return Math.floor((rows * trainingEpsilon) / SIGNAL_PER_CODE_COLUMN);
+}
 
 /**
  * Whether a column of whole numbers could be codes, if its values repeat. Counts and other plain quantities gain nothing from them.
@@ -54,7 +70,7 @@ export function mayBeNumericCodes(column: {
  */
 export function codeColumnsAmong(
 	candidates: readonly { readonly name: string; readonly isText: boolean; readonly records: number }[],
-	places = Number.POSITIVE_INFINITY,
+	places: number,
 ): Set<string> {
 	const ranked = candidates.toSorted((one, other) => other.records - one.records);
 	const isFirst = ({ name, isText }: (typeof ranked)[number]) => isText || namesCodes(name);

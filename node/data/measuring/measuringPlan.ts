@@ -7,7 +7,6 @@
  * releases compose by the sum of 1 / z^2, and a share is a fraction of that sum. The plan fixes the first pass, and each
  * later one divides what is left by the noisy results so far. So the passes compose to the plan's one Gaussian mechanism.
  */
-import { BUCKETS } from "../../../src/data/features/buckets.ts";
 import type { EmbeddedEntry } from "../../../src/data/features/embeddedColumns.ts";
 import { isCodeName, isIdentifierName } from "../../../src/data/identifierNames.ts";
 import { gaussianEpsilon, gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
@@ -15,6 +14,7 @@ import { decimal } from "../../../src/privacy/budget/account.ts";
 import { sigmaFor } from "../../../src/privacy/integerNoise.ts";
 import { accountedDelta } from "../../../src/privacy/slack.ts";
 import { clamp } from "../../../src/statistics/clamp.ts";
+import { codePlacesFor, repeatFloorOf } from "../describing/richColumns.ts";
 import { COUNTED_VALUES } from "./frequentValues.ts";
 
 /** The operator's declaration of public knowledge about a column. */
@@ -100,10 +100,6 @@ const LARGE_ROWS_PER_SIGMA = 50;
 const LABEL_COLUMNS = 2;
 /** The first pass aims at `ample` records per sigma, and needs `least`. */
 const FORMS = { ample: 20, least: 5.5, minShare: 0.03, maxShare: 0.35 };
-/** The product of records and epsilon that one more column of codes needs. */
-const SIGNAL_PER_CODE_COLUMN = 1000;
-/** The product of a code's records and epsilon below which a model learns nothing of it. */
-const SIGNAL_PER_CODE = 20;
 
 /** Returns the features whose kind and values must be measured. */
 export function undeclaredFeatures({
@@ -136,7 +132,6 @@ export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
 	if (person !== undefined) declared.set(person, { kind: "ignored" });
 	const labels = label === undefined || declared.has(label) ? [] : [label];
 	const features = undeclaredFeatures(request);
-	const signal = training?.learnsCodes ? publicRows * training.epsilon : 0;
 	const common = {
 		...request,
 		declared,
@@ -144,7 +139,7 @@ export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
 		selectionDelta: SELECTION_SHARE * delta,
 		// Above rows / COUNTED_VALUES, so that counting in bounded memory misses no candidate.
 		minimumCount: 2 + Math.floor(publicRows / COUNTED_VALUES),
-		maxCodeColumns: Math.floor(signal / SIGNAL_PER_CODE_COLUMN),
+		maxCodeColumns: training?.learnsCodes ? codePlacesFor(publicRows, training.epsilon) : 0,
 		repeatFloor: repeatFloorOf(publicRows, training?.epsilon ?? epsilon),
 	};
 
@@ -162,12 +157,6 @@ export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
 	];
 	const isSmall = weights * shareFor(common, LARGE_ROWS_PER_SIGMA) > 1;
 	return { ...common, size: isSmall ? "small" : "large", columns };
-}
-
-/** Returns a number of records that a learnable code exceeds, and that values which never repeat hardly put into a bucket. */
-export function repeatFloorOf(rows: number, trainingEpsilon: number): number {
-	const load = rows / BUCKETS;
-	return Math.ceil(load + Math.max(SIGNAL_PER_CODE / trainingEpsilon, 4 * Math.sqrt(load)));
 }
 
 /** Returns the share of the plan at which a release has this many of the table's records per sigma. It may exceed 1. */

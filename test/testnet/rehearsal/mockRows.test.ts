@@ -40,6 +40,24 @@ describe("mock rows", () => {
 		).toBe(true);
 	});
 
+	it("have times of day, codes without a list, and numbers of every magnitude", () => {
+		const columns = {
+			came: { ...DATE, kind: "timestamp" },
+			procedure: { kind: "category", values: [], codes: true },
+			amount: { kind: "number", bounds: [0, 1e12], spacing: "logarithmic" },
+		};
+		const rows = mockRows(
+			registeredSchemaShape.parse({ name: "rich", features: { scale: "unit", columns } }),
+			500,
+			0,
+		);
+
+		expect(rows.get("came")!.every((cell) => /^20[12]\d-\d\d-\d\dT\d\d:00$/.test(cell))).toBe(true);
+		expect(new Set(rows.get("came")!.map((cell) => cell.slice(11))).size).toBe(24);
+		expect(new Set(rows.get("procedure")).size).toBe(50);
+		expect(rows.get("amount")!.filter((cell) => Number(cell) < 1e4).length).toBeGreaterThan(150);
+	});
+
 	it("fill a narrow cohort", () => {
 		const where = "code = 4711 and dose between 1.2 and 1.3 and arm = 'c'";
 		const rows = mockRows(effectiveSchema(SCHEMA, { where }, "statistics"), 300, 0);

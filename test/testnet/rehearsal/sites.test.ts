@@ -159,6 +159,41 @@ describe("the user's records", () => {
 		expect([...sites[0]!.table.keys()]).toEqual(kept);
 	});
 
+	it("keep their times of day and their codes, but get no codes for a person", async () => {
+		const rows = Array.from({ length: 4500 }, (_, row) => {
+			const day = `${1 + (row % 28)}.03.2022`;
+			return [
+				`${day} ${row % 24}:31`,
+				day,
+				`K${row % 150}`,
+				101 + 7 * (row % 40),
+				20 + (row % 60),
+				`M${row % 150}`,
+				row % 2,
+			];
+		});
+		const path = await file("rich.csv", ["came,day,procedure,unit,age,member,y", ...rows.map(String)]);
+
+		const { sites, notices } = await read("--data", path, "--label", "y");
+
+		const { schema, table } = sites[0]!;
+		expect(columnsOf(schema.features)).toMatchObject([
+			{
+				name: "came",
+				kind: "timestamp",
+				parts: ["hour", "weekday", "month"],
+				bounds: ["2022-03-01", "2022-03-28"],
+			},
+			{ name: "day", kind: "timestamp", parts: ["weekday", "month"] },
+			{ name: "procedure", kind: "category", codes: true },
+			{ name: "unit", kind: "number", codes: true },
+			{ name: "age", kind: "number" },
+		]);
+		expect(columnsOf(schema.features)[4]).not.toHaveProperty("codes");
+		expect(new Set(table.get("came")!.map((cell) => cell.slice(11))).size).toBe(24);
+		expect(notices.join()).not.toMatch(/came|procedure/);
+	});
+
 	it("keep the bounds of a given schema", async () => {
 		const given = registeredSchemaShape.parse({
 			name: "public",

@@ -10,6 +10,7 @@ import { askSchema } from "../../../../node/cli/data/describeWizard.ts";
 import { readSchemaFile } from "../../../../node/cli/data/schemaFile.ts";
 import { type ColumnLook, lookInto, lookOf } from "../../../../node/data/describing/fileLook.ts";
 import { proposalText, unitIn } from "../../../../node/data/describing/proposal.ts";
+import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 
 let folder: string;
@@ -172,6 +173,37 @@ describe("althing data describe", () => {
 			},
 			ignore: ["Name", "Station"],
 		});
+	});
+
+	it("has timestamps and codes where a model can learn from them", async () => {
+		const rows = Array.from({ length: 4500 }, (_, i) => [
+			`2022-03-04 ${10 + (i % 12)}:31`,
+			`19${50 + (i % 40)}-01-02`,
+			`K${i % 150}`,
+			101 + 7 * (i % 40),
+			`W${i % 4}`,
+			`a${i % 150}@example.org`,
+			2 + (i % 30),
+		]);
+		const [path, output] = [join(folder, "rich.csv"), join(folder, "rich.yaml")];
+		writeFileSync(path, ["came,born,procedure,unit,ward,contact,y", ...rows].join("\n"));
+		const bounds = ["came=2020-01-01,2030-01-01", "born=1900-01-01,2030-01-01"];
+		const flags = { label: "y", defaultBounds: "0,1000", bounds, copyCategories: ["ward"] };
+
+		expect((await describeFile(path, { ...flags, output }, quiet)).open).toEqual([]);
+
+		const { features, ignore } = datasetSchemaShape.parse((await readSchemaFile(output)).description);
+		expect(columnsOf(features).map(({ name, kind, ...rest }) => [name, kind, "codes" in rest])).toEqual([
+			["came", "timestamp", false],
+			["born", "date", false],
+			["procedure", "category", true],
+			["unit", "number", true],
+			["ward", "category", false],
+		]);
+		expect(ignore).toEqual(["contact"]);
+		expect((await describeFile(path, { ...flags, label: undefined }, quiet)).open).toEqual([
+			"features.columns.procedure.values",
+		]);
 	});
 
 	it("writes out the default bounds for each column", async () => {

@@ -167,15 +167,10 @@ describe("codes", () => {
 	});
 
 	it("count persons, so that one person's many rows make no code", async () => {
-		const cells: Cells = {
-			who: (row) => row % 1000,
-			token: (row) => `T${row % 1000}`,
-			ward: (row) => `W${row % 2}`,
-		};
 		const many: Cells = {
-			...cells,
 			who: (row) => Math.min(row, 1000),
 			token: (row) => `T${row < 1000 ? row : row % 50}`,
+			ward: (row) => `W${row % 2}`,
 		};
 
 		const [ofPersons, ofRecords] = [
