@@ -2,8 +2,10 @@
 import { randomBytes } from "../crypto/primitives/random.ts";
 import type { Dataset } from "../src/data/dataset.ts";
 import { trainLocally } from "../src/learning/localTraining.ts";
+import { exactAuc } from "../src/learning/measures/ranking.ts";
 import { initialParameters, type Model } from "../src/learning/model.ts";
 import { createTrainer, type Trainer } from "../src/learning/trainer.ts";
+import { measuredOutputs } from "../src/techniques/training/quality/networkOutputs.ts";
 
 const BATCH_SIZE = 64;
 /** The learning rates to try. The best is chosen by training loss, so the test set has no influence. */
@@ -20,13 +22,15 @@ export const LOSS_BOUND = 8;
 export interface Quality {
 	readonly accuracy: number;
 	readonly loss: number;
+	/** Absent for a regression, and if all labels are equal. */
+	readonly auc?: number | undefined;
 }
 
-/** Returns a model's accuracy and mean loss on a dataset. */
+/** Returns a model's accuracy, mean loss and AUC on a dataset. */
 export async function qualityOf(model: Model, parameters: Float32Array, data: Dataset): Promise<Quality> {
 	const trainer = await createTrainer({ model });
 	try {
-		return await evaluated(trainer, parameters, data);
+		return await tested(trainer, model, parameters, data);
 	} finally {
 		await trainer.dispose();
 	}
@@ -44,7 +48,7 @@ export async function pooledBaseline(model: Model, pooled: Dataset, test: Datase
 			const trained = await converged(trainer, model, pooled, learningRate);
 			if (best === undefined || trained.loss < best.loss) best = trained;
 		}
-		return await evaluated(trainer, best!.parameters, test);
+		return await tested(trainer, model, best!.parameters, test);
 	} finally {
 		await trainer.dispose();
 	}
@@ -89,4 +93,16 @@ function bufferedRandom(): (length: number) => Uint8Array {
 async function evaluated(trainer: Trainer, parameters: Float32Array, data: Dataset): Promise<Quality> {
 	const { correct, lossSum, examples } = await trainer.evaluate(parameters, data, LOSS_BOUND);
 	return { accuracy: correct / examples, loss: lossSum / examples };
+}
+
+async function tested(
+	trainer: Trainer,
+	model: Model,
+	parameters: Float32Array,
+	data: Dataset,
+): Promise<Quality> {
+	const { labels, labelNames, features } = data;
+	const outputs = measuredOutputs(model, await trainer.predict(parameters, features));
+	const auc = exactAuc({ classes: labelNames.length, outputs, labels })?.value;
+	return { ...(await evaluated(trainer, parameters, data)), auc };
 }

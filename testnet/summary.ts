@@ -258,6 +258,13 @@ function ownQuality({ accuracy = 0, accuracyInterval, loss }: Outcome["privateMo
 	return accuracy === 0 ? `loss          ${lost}` : `accuracy      ${percent(accuracy)}, loss ${lost}`;
 }
 
+/** With a rare class, two models of the same accuracy can be far apart. */
+function skillLines(federated: Outcome["privateModel"], pooled: Quality): string[] {
+	if (federated.auc === undefined || pooled.auc === undefined) return [];
+	const figures = ({ auc, loss }: Partial<Quality>) => `${auc!.toFixed(3)}, log loss ${loss!.toFixed(3)}`;
+	return [`  AUC           ${figures(federated)} federated; ${figures(pooled)} pooled`];
+}
+
 /** Prints the outcome as a short text, or as the final JSON object. */
 export function saySummary(outcome: Outcome, seconds: number, reporter: Reporter): void {
 	const { problems, models, privateModel, pooledModel, budgets, perRound } = outcome;
@@ -282,6 +289,7 @@ export function saySummary(outcome: Outcome, seconds: number, reporter: Reporter
 				]
 			: [
 					`  accuracy      ${percent(privateModel.accuracy ?? 0)} federated ${isPrivate ? "with" : "without"} differential privacy; ${percent(pooledModel.accuracy)} on the pooled records without privacy`,
+					...skillLines(privateModel, pooledModel),
 					"                (on a test set that no organization had)",
 				]),
 		"  budget left   " +

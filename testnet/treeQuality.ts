@@ -9,6 +9,8 @@ import { trainTrees } from "../src/analysis/simulation/trees.ts";
 import type { Dataset } from "../src/data/dataset.ts";
 import { gather } from "../src/data/dataset.ts";
 import { columnsOf } from "../src/data/features/featureColumns.ts";
+import { widthOf } from "../src/learning/measures/predictions.ts";
+import { exactAuc } from "../src/learning/measures/ranking.ts";
 import type { TreeJob } from "../src/techniques/trees/job/treeJob.ts";
 import { predict } from "../src/techniques/trees/model/treeModel.ts";
 import type { Daemon } from "./daemon.ts";
@@ -54,8 +56,17 @@ export async function treeQuality(
 }
 
 /** @param probabilities each record's class probabilities */
-function judged(probabilities: readonly (readonly number[])[], { labels, rows }: Dataset): Quality {
+function judged(
+	probabilities: readonly (readonly number[])[],
+	{ labels, labelNames, rows }: Dataset,
+): Quality {
 	const right = probabilities.filter((all, row) => all.indexOf(Math.max(...all)) === labels[row]);
 	const losses = probabilities.map((all, row) => Math.min(LOSS_BOUND, -Math.log(all[labels[row]!]!)));
-	return { accuracy: right.length / rows, loss: losses.reduce((sum, loss) => sum + loss) / rows };
+	const { length: classes } = labelNames;
+	const outputs = probabilities.flatMap((all) => all.slice(-widthOf({ classes })));
+	return {
+		accuracy: right.length / rows,
+		loss: losses.reduce((sum, loss) => sum + loss) / rows,
+		auc: exactAuc({ classes, outputs, labels })?.value,
+	};
 }

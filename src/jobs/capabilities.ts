@@ -29,6 +29,10 @@ export const JOB_CAPABILITIES = {
 	embeddings: { what: "a schema with text or image columns" },
 	"rich-columns": { what: "timestamps, weekdays, codes, hashed categories or logarithmic numbers" },
 	"full-metrics": { what: "AUC and R² in the final evaluation", avoid: "set training.finalMetrics to basic" },
+	"full-comparisons": {
+		what: "AUC and R² in the comparisons of an evaluation",
+		avoid: "set evaluation.comparisons to basic",
+	},
 	"additive-model": { what: "an additive model", avoid: "choose another model.kind" },
 	"additive-cells": { what: "model.cells", avoid: "leave out model.cells" },
 	calibration: { what: "training.calibration", avoid: "set training.calibration to false" },

@@ -4,13 +4,13 @@ import { saySummary } from "../../testnet/summary.ts";
 
 function summary(epsilonSpent: number, exactResults: number): string {
 	const written: string[] = [];
-	const quality = { accuracy: 0.9, loss: 0.3 };
+	const quality = { accuracy: 0.9, loss: 0.3, auc: 0.75 };
 	const outcome = {
 		problems: [],
 		models: [{ organization: "A", hash: "ab", rounds: 1 }],
 		parameters: 10,
 		privateModel: quality,
-		pooledModel: quality,
+		pooledModel: { ...quality, auc: 0.95 },
 		budgets: [
 			{
 				organization: "A",
@@ -38,4 +38,8 @@ it("does not call a training without noise private, or free", () => {
 it("calls a training with noise private", () => {
 	expect(summary(4, 0)).toContain("federated with differential privacy");
 	expect(summary(4, 0)).not.toContain("exact");
+});
+
+it("tells apart two models of the same accuracy", () => {
+	expect(summary(4, 0)).toContain("0.750, log loss 0.300 federated; 0.950, log loss 0.300 pooled");
 });

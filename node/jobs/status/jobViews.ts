@@ -207,7 +207,7 @@ export function noticesOf(
 ): string[] {
 	if (traitsOf(spec).evaluates?.sites.length) {
 		return [
-			"this job compares organizations: every participant learns each organization's accuracy and test set size, with noise",
+			"this job compares organizations: every participant learns each organization's metrics and test set size, with noise",
 		];
 	}
 	const onPersons = own?.description && personNotice(traitsOf(spec), own.description);

@@ -1,6 +1,6 @@
 /** The core shared by all sweeps: trial requests, seed ranges, and estimates from fresh seeds. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Distance } from "../../learning/measures/distance.ts";
+import type { Distance, SkillLost } from "../../learning/measures/distance.ts";
 import { type OverSeeds, overSeeds } from "../../learning/measures/seeds.ts";
 import type { Measures } from "../../learning/measures/testMetrics.ts";
 import type { SimulatedJob } from "../simulation/simulatedJob.ts";
@@ -12,10 +12,13 @@ export type Score = "accuracy" | "auc" | "f1" | "r2";
 
 /** Measures of a model's distance from the baseline without privacy. */
 export const DISTANCES = [
+	"aucLost",
+	"logLossAdded",
+	"r2Lost",
 	"accuracyLost",
 	"disagreement",
 	"outputDistance",
-] as const satisfies (keyof Distance)[];
+] as const satisfies (keyof Distance | keyof SkillLost)[];
 export const QUALITIES = [
 	"accuracy",
 	"auc",

@@ -3,7 +3,15 @@
  * non-private baseline.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { type Predictions, predictedClass, probabilityOf, requirePredictions } from "./predictions.ts";
+import {
+	exactR2,
+	logLossAt,
+	type Predictions,
+	predictedClass,
+	probabilityOf,
+	requirePredictions,
+} from "./predictions.ts";
+import { exactAuc } from "./ranking.ts";
 
 export interface Distance<Figure = number> {
 	/**
@@ -17,8 +25,15 @@ export interface Distance<Figure = number> {
 	readonly accuracyLost?: Figure | undefined;
 }
 
+/** How much worse the model ranks or predicts than the reference. With a rare class, its accuracy may be just as high. */
+export interface SkillLost {
+	readonly aucLost?: number | undefined;
+	readonly logLossAdded?: number | undefined;
+	readonly r2Lost?: number | undefined;
+}
+
 /** @throws AlthingError `analysis.bad_predictions`, including when the two cover different records */
-export function distance(model: Predictions, reference: Predictions): Distance {
+export function distance(model: Predictions, reference: Predictions): Distance & SkillLost {
 	requirePredictions(model);
 	requirePredictions(reference);
 	const { classes, labels } = model;
@@ -29,17 +44,26 @@ export function distance(model: Predictions, reference: Predictions): Distance {
 			"Two models can only be compared on the same records and classes.",
 		);
 	}
-	let [apart, differing, lost] = [0, 0, 0];
+	let [apart, differing, lost, added] = [0, 0, 0, 0];
 	for (let row = 0; row < rows; row++) {
 		const one = distanceAt(model, reference, row);
 		apart += one.outputDistance;
 		differing += one.disagreement;
 		lost += one.accuracyLost;
+		if (classes > 0) added += logLossAt(model, row) - logLossAt(reference, row);
 	}
+
+	const [own, other] = [model, reference].map((one) => (classes === 0 ? exactR2(one) : exactAuc(one)?.value));
+	const skillLost = own === undefined || other === undefined ? undefined : other - own;
 	const outputDistance = apart / rows;
-	return classes === 0
-		? { outputDistance }
-		: { outputDistance, disagreement: differing / rows, accuracyLost: lost / rows };
+	if (classes === 0) return { outputDistance, r2Lost: skillLost };
+	return {
+		outputDistance,
+		disagreement: differing / rows,
+		accuracyLost: lost / rows,
+		aucLost: skillLost,
+		logLossAdded: added / rows,
+	};
 }
 
 /** Returns the distances for one record. */

@@ -1,6 +1,6 @@
 /** Exact evaluation metrics, with scikit-learn's definitions. */
 
-import { type Predictions, requirePredictions } from "./predictions.ts";
+import { exactR2, type Predictions, requirePredictions } from "./predictions.ts";
 import { exactAuc } from "./ranking.ts";
 import { Tally } from "./tally.ts";
 import { classMeasuresOf, type Measures } from "./testMetrics.ts";
@@ -28,15 +28,14 @@ export function measure(predictions: Predictions): Measures {
 	};
 }
 
-function unboundedErrors({ outputs, labels }: Predictions): Measures {
+function unboundedErrors(predictions: Predictions): Measures {
+	const { outputs, labels } = predictions;
 	const errors = Array.from(labels, (label, row) => outputs[row]! - label);
-	const centre = mean(Array.from(labels));
-	const variance = mean(Array.from(labels, (label) => (label - centre) ** 2));
 	const squared = mean(errors.map((error) => error * error));
 	return {
 		meanAbsoluteError: mean(errors.map(Math.abs)),
 		rootMeanSquaredError: Math.sqrt(squared),
-		r2: variance > 0 ? 1 - squared / variance : undefined,
+		r2: exactR2(predictions),
 	};
 }
 

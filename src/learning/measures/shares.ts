@@ -114,8 +114,24 @@ export function withBias(estimate: Estimated, bias: number): Estimated {
 export function gap(shares: readonly Share[]): Estimated | undefined {
 	const known = shares.filter((share) => estimated(share) !== undefined);
 	if (known.length < 2) return undefined;
-	const z = -normalQuantile(0.05 / (known.length * (known.length - 1)));
-	const estimates = known.map((share) => estimated(share, z)!);
+	const z = pairwiseQuantile(known.length);
+	const { value, interval } = largestDifference(known.map((share) => estimated(share, z)!));
+	return withinUnit(value, ...interval);
+}
+
+/** Like {@link gap}, for any measure. It stretches the 95% intervals as if they were normal. */
+export function gapAmong(estimates: readonly (Estimated | undefined)[]): Estimated | undefined {
+	const known = estimates.filter((one) => one !== undefined);
+	if (known.length < 2) return undefined;
+	const factor = pairwiseQuantile(known.length) / Z_95;
+	return largestDifference(known.map((one) => mapped(one, (end) => one.value + factor * (end - one.value))!));
+}
+
+function pairwiseQuantile(count: number): number {
+	return -normalQuantile(0.05 / (count * (count - 1)));
+}
+
+function largestDifference(estimates: readonly Estimated[]): Estimated {
 	let [value, low, high] = [0, 0, 0];
 	for (const one of estimates) {
 		for (const other of estimates) {
@@ -126,7 +142,7 @@ export function gap(shares: readonly Share[]): Estimated | undefined {
 			high = Math.max(high, difference + Math.hypot(reachAbove(one), reachBelow(other)));
 		}
 	}
-	return withinUnit(value, low, high);
+	return { value, interval: [low, high] };
 }
 
 /**

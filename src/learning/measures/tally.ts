@@ -5,14 +5,15 @@
  * Sensitivity. A tally is a list of shares, with three sums each, and of score histograms. A record adds (v,
  * 1 - v, t) to a share, with v in [0, 1] and t = v (1 - v), so its squared norm is 1 - 2t + t^2 <= 1. In the
  * histograms it adds 1 for its own class and, with K > 2 classes, 1 / sqrt(K - 1) for each other class, so
- * its squared norm is 1 or 2. No record adds to the same sum twice. Its squared L2 norm is therefore at most
- * the total of the sections' `touched`, whatever the model predicts. Rounding its terms down to a grid only
+ * its squared norm is 1 or 2. A full tally has such histograms for the reference, for each group and for each site too. A
+ * record adds to those of one group and one site. No record adds to the same sum twice. Its squared L2 norm is therefore at most
+ * the total of the sections' `touched` and 1 or 2 for each kind of histograms, whatever the model predicts. Rounding its terms down to a grid only
  * shortens them.
  *
  * A person adds the mean of their records' vectors, which is no longer than the longest of them.
  */
 import { distanceAt } from "./distance.ts";
-import { type Predictions, predictedClass, probabilityOf } from "./predictions.ts";
+import { logLossAt, MAX_LOG_LOSS, type Predictions, predictedClass, probabilityOf } from "./predictions.ts";
 import { rankedClasses, type ScoreHistogram, scoreBin } from "./ranking.ts";
 import { type PredictedRecords, RecordSums } from "./recordSums.ts";
 import type { Share } from "./shares.ts";
@@ -28,6 +29,8 @@ export interface TallyShape {
 	readonly sites: number;
 	/** Whether the model is compared with another. */
 	readonly hasReference: boolean;
+	/** Whether the reference, the groups and the sites get an AUC or R² too. Jobs of earlier releases have none. */
+	readonly isFull?: boolean | undefined;
 }
 
 export interface TalliedRecords extends PredictedRecords {
@@ -40,12 +43,16 @@ export interface TalliedRecords extends PredictedRecords {
 
 const CALIBRATION_BINS = 10;
 const SUMS_A_SHARE = 3;
+/** With more classes, the histograms of groups and sites would be too many. They then get the log loss instead of the AUC. */
+const MAX_CLASSES_OF_PARTS = 20;
+const MAX_BINS_OF_PARTS = 256;
 
 /** Returns the number of shares in each section, and how many of them one record contributes to. */
-function sectionsOf({ classes, groups, sites, hasReference }: TallyShape) {
+function sectionsOf({ classes, groups, sites, hasReference, isFull }: TallyShape) {
 	const section = (shares: number, touched = 1) => ({ shares, touched: Math.min(shares, touched) });
 	// With two classes, one share per label gives the whole confusion matrix at the cost of a single share.
 	const outcomes = classes === 2 ? 2 : 1;
+	const ofPart = !isFull ? 0 : classes === 0 ? 2 : Number(classes > MAX_CLASSES_OF_PARTS);
 	return {
 		/** Whether the prediction is correct or, for regression, the absolute error. */
 		outcomes: section(outcomes),
@@ -62,10 +69,31 @@ function sectionsOf({ classes, groups, sites, hasReference }: TallyShape) {
 		moments: section(classes === 0 ? 2 : 0, 2),
 		/** The output distance and, for classification, the disagreement and (1 + accuracy lost) / 2. */
 		distance: section(hasReference ? (classes === 0 ? 1 : 3) : 0, 3),
+		/** The model's loss, the reference's, and (1 + the second - the first) / 2. */
+		losses: section(hasReference && isFull ? 3 : 0, 3),
+		/** For each group, its loss and, for regression, its label. */
+		groupLosses: section(groups * ofPart, ofPart),
+		siteLosses: section(sites * ofPart, ofPart),
 	};
 }
 
 type Section = keyof ReturnType<typeof sectionsOf>;
+
+/** Returns how many sets of score histograms there are of each kind, and their bins. A record adds to one set of a kind. */
+function rankingsOf({ classes, scoreBins, groups, sites, hasReference, isFull }: TallyShape) {
+	const ofParts = (parts: number) => ({
+		sets: isFull && classes <= MAX_CLASSES_OF_PARTS ? parts : 0,
+		bins: Math.min(scoreBins, MAX_BINS_OF_PARTS),
+	});
+	return {
+		model: { sets: 1, bins: scoreBins },
+		reference: { sets: hasReference && isFull ? 1 : 0, bins: scoreBins },
+		groups: ofParts(groups),
+		sites: ofParts(sites),
+	};
+}
+
+type Ranking = keyof ReturnType<typeof rankingsOf>;
 
 export class Tally extends RecordSums<TalliedRecords> {
 	readonly shape: TallyShape;
@@ -75,7 +103,10 @@ export class Tally extends RecordSums<TalliedRecords> {
 	/** Bound on the number of sums that one record adds to. A person may add to that many for each row. */
 	readonly sumsTouched: number;
 	readonly #sections = {} as Record<Section, { readonly first: number; readonly shares: number }>;
-	readonly #firstScore: number;
+	readonly #rankings = {} as Record<
+		Ranking,
+		{ readonly first: number; readonly sets: number; readonly bins: number }
+	>;
 	readonly #ranked: readonly number[];
 	readonly #negativeWeight: number;
 
@@ -89,12 +120,18 @@ export class Tally extends RecordSums<TalliedRecords> {
 			first += SUMS_A_SHARE * shares;
 			sharesTouched += touched;
 		}
-		this.#firstScore = first;
 		this.#ranked = rankedClasses(shape.classes);
 		this.#negativeWeight = 1 / Math.sqrt(Math.max(1, shape.classes - 1));
-		this.sums = new Float64Array(first + 2 * this.#ranked.length * shape.scoreBins);
-		this.squaredSensitivity = sharesTouched + Math.min(2, this.#ranked.length);
-		this.sumsTouched = SUMS_A_SHARE * sharesTouched + this.#ranked.length;
+
+		let setsTouched = 0;
+		for (const [name, { sets, bins }] of Object.entries(rankingsOf(shape))) {
+			this.#rankings[name as Ranking] = { first, sets, bins };
+			first += sets * 2 * this.#ranked.length * bins;
+			setsTouched += Math.min(1, sets);
+		}
+		this.sums = new Float64Array(first);
+		this.squaredSensitivity = sharesTouched + setsTouched * Math.min(2, this.#ranked.length);
+		this.sumsTouched = SUMS_A_SHARE * sharesTouched + setsTouched * this.#ranked.length;
 	}
 
 	protected addRows(
@@ -109,11 +146,20 @@ export class Tally extends RecordSums<TalliedRecords> {
 			this.#addShare("outcomes", placeOf(0), outcome);
 			this.#addShare("groups", placeOf(groups?.[row] ?? -1), outcome);
 			this.#addShare("sites", site, outcome);
+			this.#addScores("model", 0, predictions, row);
+			this.#addPart("groups", "groupLosses", groups?.[row] ?? -1, predictions, row);
+			this.#addPart("sites", "siteLosses", site, predictions, row);
 			if (reference === undefined) continue;
+
 			const { outputDistance, disagreement, accuracyLost } = distanceAt(predictions, reference, row);
 			this.#addShare("distance", 0, outputDistance / this.width);
 			this.#addShare("distance", 1, disagreement);
 			this.#addShare("distance", 2, (1 + accuracyLost) / 2);
+			const [own, other] = [this.#lossAt(predictions, row), this.#lossAt(reference, row)];
+			this.#addShare("losses", 0, own);
+			this.#addShare("losses", 1, other);
+			this.#addShare("losses", 2, (1 + other - own) / 2);
+			this.#addScores("reference", 0, reference, row);
 		}
 	}
 
@@ -139,15 +185,48 @@ export class Tally extends RecordSums<TalliedRecords> {
 		});
 	}
 
-	/** Returns two score histograms for each ranked class: one for its own records and one for all others. */
-	histograms(noiseVariance: number): [ScoreHistogram, ScoreHistogram][] {
-		const { scoreBins } = this.shape;
+	/**
+	 * Returns two score histograms for each ranked class: one for its own records and one for all others.
+	 * @param set the index of the group or site. If the tally has no such set, there are no histograms.
+	 */
+	histograms(noiseVariance: number, ranking: Ranking = "model", set = 0): [ScoreHistogram, ScoreHistogram][] {
+		const { first, sets, bins } = this.#rankings[ranking];
+		if (set >= sets) return [];
 		const histogram = (place: number, weight: number): ScoreHistogram => {
-			const first = this.#firstScore + place * scoreBins;
-			const counts = Array.from(this.sums.subarray(first, first + scoreBins), (sum) => sum / weight);
+			const from = first + (set * 2 * this.#ranked.length + place) * bins;
+			const counts = Array.from(this.sums.subarray(from, from + bins), (sum) => sum / weight);
 			return { counts, noiseVariance: noiseVariance / weight ** 2 };
 		};
 		return this.#ranked.map((_, i) => [histogram(2 * i, 1), histogram(2 * i + 1, this.#negativeWeight)]);
+	}
+
+	/** Returns a row's squared error or log loss, as a share of the largest that counts. */
+	#lossAt(predictions: Predictions, row: number): number {
+		if (this.shape.classes > 0) return logLossAt(predictions, row) / MAX_LOG_LOSS;
+		const squared = ((predictions.outputs[row]! - predictions.labels[row]!) / this.width) ** 2;
+		return Number.isNaN(squared) ? 1 : Math.min(1, squared);
+	}
+
+	/** Adds a row to its group or site, if the tally is full. */
+	#addPart(ranking: Ranking, losses: Section, part: number, predictions: Predictions, row: number): void {
+		if (part < 0) return;
+		const { classes, bounds } = this.shape;
+		this.#addScores(ranking, part, predictions, row);
+		this.#addShare(losses, classes === 0 ? 2 * part : part, this.#lossAt(predictions, row));
+		if (classes === 0)
+			this.#addShare(losses, 2 * part + 1, (predictions.labels[row]! - bounds[0]) / this.width);
+	}
+
+	/** Adds a row to a set of histograms, ignoring a set that the tally does not have. */
+	#addScores(ranking: Ranking, set: number, predictions: Predictions, row: number): void {
+		const { first, sets, bins } = this.#rankings[ranking];
+		if (set >= sets) return;
+		const label = predictions.labels[row]!;
+		for (const [i, ranked] of this.#ranked.entries()) {
+			const histogram = 2 * (set * this.#ranked.length + i) + Number(ranked !== label);
+			const bin = scoreBin(probabilityOf(predictions, row, ranked), this.shape.classes, bins);
+			this.addTerm(first + histogram * bins + bin, ranked === label ? 1 : this.onGrid(this.#negativeWeight));
+		}
 	}
 
 	/** @returns the absolute error */
@@ -160,7 +239,7 @@ export class Tally extends RecordSums<TalliedRecords> {
 
 	/** @returns 1 for a correct prediction, otherwise 0 */
 	#addClass(predictions: Predictions, row: number): number {
-		const { classes, scoreBins } = this.shape;
+		const { classes } = this.shape;
 		const label = predictions.labels[row]!;
 		const answer = predictedClass(predictions, row);
 		this.#addShare("overlaps", label, Number(answer === label));
@@ -169,11 +248,6 @@ export class Tally extends RecordSums<TalliedRecords> {
 		const probability = probabilityOf(predictions, row, stated);
 		const bin = Math.max(0, Math.ceil(probability * CALIBRATION_BINS) - 1);
 		this.#addShare("calibration", bin, (1 + probability - Number(stated === label)) / 2);
-		for (const [i, ranked] of this.#ranked.entries()) {
-			const first = this.#firstScore + (2 * i + Number(ranked !== label)) * scoreBins;
-			const at = first + scoreBin(probabilityOf(predictions, row, ranked), classes, scoreBins);
-			this.addTerm(at, ranked === label ? 1 : this.onGrid(this.#negativeWeight));
-		}
 		return Number(answer === label);
 	}
 

@@ -1,11 +1,19 @@
 /** Derives metrics, fairness gaps and distances, with confidence intervals, from an exact or noisy tally. */
+import {
+	type ComparedMeasures,
+	type JudgedMeasures,
+	judged,
+	type Compared as SideBySide,
+} from "./comparison.ts";
 import type { Distance } from "./distance.ts";
+import { MAX_LOG_LOSS } from "./predictions.ts";
 import { binnedAuc } from "./ranking.ts";
 import {
 	complement,
 	type Estimated,
 	estimated,
 	gap,
+	gapAmong,
 	mapped,
 	meanOverClasses,
 	pooled,
@@ -47,15 +55,17 @@ const COMPARED = [
 	"meanAbsoluteError",
 ] as const;
 type Compared<Figure> = { readonly [Name in (typeof COMPARED)[number]]?: Figure | undefined };
+/** What a full tally adds to them. The log loss replaces the AUC where there are too many classes. */
+type Skill = { readonly [Name in "auc" | "logLoss" | "r2"]?: Estimated | undefined };
 
 interface Comparison {
 	readonly each: {
 		readonly name: string;
 		readonly records: number;
-		readonly measures: Compared<Estimated>;
+		readonly measures: Compared<Estimated> & Skill;
 	}[];
 	/** The maximum minus the minimum, among the groups that have the measure. */
-	readonly gaps: Compared<Estimated>;
+	readonly gaps: Compared<Estimated> & Skill;
 }
 
 /** A metric is absent if it has no records, or too few relative to the noise. */
@@ -65,6 +75,8 @@ export interface TestMetrics {
 	readonly groups?: Comparison | undefined;
 	readonly sites?: Comparison | undefined;
 	readonly distance?: Partial<Distance<Estimated | undefined>> | undefined;
+	/** Present if a full tally has a reference. */
+	readonly comparison?: JudgedMeasures | undefined;
 }
 
 /**
@@ -77,7 +89,7 @@ export function testMetricsOf(
 	noiseVariance: number,
 	names: Record<"groups" | "sites", readonly string[]>,
 ): TestMetrics {
-	const { classes, hasReference } = tally.shape;
+	const { classes, hasReference, isFull } = tally.shape;
 	const [apart, differing, lost] = tally.shares("distance", noiseVariance).map((share) => estimated(share));
 	const distance = {
 		outputDistance: mapped(apart, (share) => share * tally.width),
@@ -87,9 +99,60 @@ export function testMetricsOf(
 	return {
 		records: recordsIn(tally.shares("outcomes", noiseVariance)),
 		measures: classes === 0 ? errorsOf(tally, noiseVariance) : classMeasuresOf(tally, noiseVariance),
-		groups: comparison(tally, tally.shares("groups", noiseVariance), names.groups),
-		sites: comparison(tally, tally.shares("sites", noiseVariance), names.sites),
+		groups: comparison(tally, noiseVariance, "groups", names.groups),
+		sites: comparison(tally, noiseVariance, "sites", names.sites),
 		distance: hasReference ? distance : undefined,
+		...(hasReference && isFull && { comparison: judged(sideBySide(tally, noiseVariance), WORDING) }),
+	};
+}
+
+const WORDING = { rival: "the other model", counted: "records" };
+
+/** The losses are paired. Histograms are not, so the gain in AUC takes in both intervals, whatever their correlation. */
+function sideBySide(tally: Tally, noiseVariance: number): ComparedMeasures {
+	const [own, other, paired] = tally.shares("losses", noiseVariance).map((share) => estimated(share));
+	if (own === undefined || other === undefined || paired === undefined) return {};
+	const saved = mapped(paired, (share) => 2 * share - 1)!;
+	if (tally.shape.classes === 0) {
+		const spread = varianceOf(tally.shares("moments", noiseVariance)[1]!);
+		return { r2: spread && explainedByBoth(own, other, saved, spread) };
+	}
+
+	const [first, second] = (["model", "reference"] as const).map((one) =>
+		binnedAuc(tally.histograms(noiseVariance, one)),
+	);
+	const auc: SideBySide | undefined = first &&
+		second && {
+			model: first.value,
+			other: second.value,
+			gain: {
+				value: first.value - second.value,
+				interval: [first.interval[0] - second.interval[1], first.interval[1] - second.interval[0]],
+			},
+		};
+	const inNats = (share: number) => share * MAX_LOG_LOSS;
+	return {
+		auc,
+		logLoss: { model: inNats(own.value), other: inNats(other.value), gain: mapped(saved, inNats) },
+	};
+}
+
+/** @param saved the mean squared error that the model saves over the other */
+function explainedByBoth(
+	own: Estimated,
+	other: Estimated,
+	saved: Estimated,
+	{ variance, reach }: Variance,
+): SideBySide {
+	const [low, high] = saved.interval;
+	const interval: Estimated["interval"] = [
+		low / (variance + Math.sign(low) * reach),
+		high / (variance - Math.sign(high) * reach),
+	];
+	return {
+		model: 1 - own.value / variance,
+		other: 1 - other.value / variance,
+		gain: { value: saved.value / variance, interval },
 	};
 }
 
@@ -147,11 +210,14 @@ function errorsOf(tally: Tally, noiseVariance: number): Measures<Estimated> {
 /** A variance below this is the rounding error of constant labels. */
 const NO_VARIANCE = 1e-12;
 
-/**
- * Estimates R^2 from the interval endpoints of the error and the variance. The sampling error of the variance
- * assumes normally distributed labels.
- */
-function explained({ value, interval: [low, high] }: Estimated, labels: Share): Estimated | undefined {
+interface Variance {
+	readonly variance: number;
+	/** Half the width of its interval, which ends above 0. */
+	readonly reach: number;
+}
+
+/** Its sampling error assumes normally distributed labels. */
+function varianceOf(labels: Share): Variance | undefined {
 	const mean = estimated(labels)?.value;
 	if (mean === undefined) return undefined;
 	const records = labels.yes + labels.no;
@@ -159,20 +225,29 @@ function explained({ value, interval: [low, high] }: Estimated, labels: Share): 
 	const reach =
 		(Z_95 * Math.sqrt(2 * records * variance ** 2 + 2 * labels.noiseVariance)) / records +
 		(labels.rounding ?? 0);
-	if (variance - reach < NO_VARIANCE) return undefined;
+	return variance - reach < NO_VARIANCE ? undefined : { variance, reach };
+}
+
+/** Estimates R^2 from the interval endpoints of the error and the variance. */
+function explained({ value, interval: [low, high] }: Estimated, labels: Share): Estimated | undefined {
+	const spread = varianceOf(labels);
+	if (spread === undefined) return undefined;
+	const { variance, reach } = spread;
 	return {
 		value: 1 - value / variance,
 		interval: [1 - high / (variance - reach), 1 - low / (variance + reach)],
 	};
 }
 
-/** @param shares one per name, or two per name if split by label */
 function comparison(
 	tally: Tally,
-	shares: readonly Share[],
+	noiseVariance: number,
+	kind: "groups" | "sites",
 	names: readonly string[],
 ): Comparison | undefined {
 	if (names.length === 0) return undefined;
+	// One share for each name, or two if they are split by label.
+	const shares = tally.shares(kind, noiseVariance);
 	const size = shares.length / names.length;
 	const parts = names.map((name, place) => {
 		const outcomes = shares.slice(place * size, (place + 1) * size);
@@ -181,13 +256,43 @@ function comparison(
 	const measured = COMPARED.filter((measure) => measure in parts[0]!.rates);
 	const byMeasure = (figure: (measure: keyof Compared<Share>) => Estimated | undefined) =>
 		Object.fromEntries(measured.map((one) => [one, mapped(figure(one), (share) => share * tally.width)]));
+
+	const [skill, skills] = tally.shape.isFull ? skillsOf(tally, noiseVariance, kind, names.length) : [];
 	return {
-		each: parts.map(({ rates, ...part }) => ({
+		each: parts.map(({ rates, ...part }, place) => ({
 			...part,
-			measures: byMeasure((one) => estimated(rates[one]!)),
+			measures: { ...byMeasure((one) => estimated(rates[one]!)), ...(skill && { [skill]: skills![place] }) },
 		})),
-		gaps: byMeasure((one) => gap(parts.map(({ rates }) => rates[one]!))),
+		gaps: {
+			...byMeasure((one) => gap(parts.map(({ rates }) => rates[one]!))),
+			...(skill && { [skill]: skillGap(skill, skills!) }),
+		},
 	};
+}
+
+/** Returns the measure that a full tally has for groups or sites, and each one's value. */
+function skillsOf(
+	tally: Tally,
+	noiseVariance: number,
+	kind: "groups" | "sites",
+	count: number,
+): [keyof Skill, (Estimated | undefined)[]] {
+	const losses = tally.shares(kind === "groups" ? "groupLosses" : "siteLosses", noiseVariance);
+	const places = [...Array(count).keys()];
+	if (losses.length === 0)
+		return ["auc", places.map((at) => binnedAuc(tally.histograms(noiseVariance, kind, at)))];
+	if (tally.shape.classes > 0)
+		return ["logLoss", losses.map((share) => mapped(estimated(share), (loss) => loss * MAX_LOG_LOSS))];
+	const r2Of = (at: number) => {
+		const squared = estimated(losses[2 * at]!);
+		return squared && explained(squared, losses[2 * at + 1]!);
+	};
+	return ["r2", places.map(r2Of)];
+}
+
+function skillGap(skill: keyof Skill, values: readonly (Estimated | undefined)[]): Estimated | undefined {
+	const found = gapAmong(values);
+	return found && skill === "auc" ? withinUnit(found.value, ...found.interval) : found;
 }
 
 function ratesOf(classes: number, outcomes: readonly Share[]): Compared<Share> {

@@ -18,7 +18,7 @@ import {
 	personBlocks,
 	rowBlocks,
 } from "./heldOutBlocks.ts";
-import { type Predictor, predictorOf } from "./predictor.ts";
+import { notFinite, type Predictor, predictorOf } from "./predictor.ts";
 import { type EvaluationRequest, shapeOf } from "./request.ts";
 
 /**
@@ -75,7 +75,11 @@ export async function metricsOfParts(
 			row += labels.length;
 		}
 	});
-	const figures = testMetricsOf(tally, 0, { groups: groupNames(question.by), sites: [] });
+	// The exact comparison of two models is paired, and has a pass of its own (analysis/comparison).
+	const { comparison: _, ...figures } = testMetricsOf(tally, 0, {
+		groups: groupNames(question.by),
+		sites: [],
+	});
 	return kept === undefined
 		? figures
 		: { ...figures, measures: { ...figures.measures, auc: exactAuc(kept) } };
@@ -90,12 +94,7 @@ export async function metricsPart(
 	const kept: MetricsPart["kept"][number][] = [];
 	for await (const block of predicted(records, question)) {
 		const { outputs, labels } = block.predictions;
-		if (!Array.from(outputs).every(Number.isFinite)) {
-			throw new AlthingError(
-				"model.not_finite",
-				"The model's output is not finite for some records, which means that training diverged. Train it again with a lower learning rate.",
-			);
-		}
+		if (!Array.from(outputs).every(Number.isFinite)) throw notFinite();
 		tally.add(block);
 		if (isSorted) kept.push({ outputs, labels: new Float32Array(labels) });
 	}
@@ -109,6 +108,7 @@ function fineTally({ description, heldOutRows }: TestSet, { by, models }: Evalua
 		scoreBins: FINE_SCORE_BINS,
 		sites: 0,
 		hasReference: models.length > 1,
+		isFull: by !== undefined,
 	});
 	const isSorted =
 		shape.classes > 0 && description.person === undefined && heldOutRows * widthOf(shape) <= MAX_SORTED;

@@ -1,3 +1,4 @@
+import { AlthingError } from "../../../crypto/error.ts";
 import { type BackendName, createTrainer } from "../../learning/trainer.ts";
 import type { ResolvedJobSpec } from "../training/job/jobSpec.ts";
 import { modelOf } from "../training/plan/plan.ts";
@@ -27,4 +28,12 @@ export async function predictorOf(portable: PortableModel): Promise<Predictor> {
 	const trainer = await createTrainer({ model: modelOf(spec), backend });
 	const outputs = networkOutputs(spec, trainer, parameters);
 	return { outputs: ({ features }) => outputs(features), dispose: () => trainer.dispose() };
+}
+
+/** Only exact metrics may fail like this. In a job, the error would tell of a record. */
+export function notFinite(): AlthingError {
+	return new AlthingError(
+		"model.not_finite",
+		"The model's output is not finite for some records, which means that training diverged. Train it again with a lower learning rate.",
+	);
 }

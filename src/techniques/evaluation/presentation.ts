@@ -5,11 +5,13 @@ import { type Interval, roundedInterval, roundedValue } from "../../jobs/results
 import { answerDetails } from "../../jobs/results/listing.ts";
 import { personUnitText } from "../../jobs/results/personText.ts";
 import type { JobOutcome, Presentation, ResultTable, ResultView } from "../../jobs/results/presentation.ts";
+import { type SideBySide, sideBySideTable } from "./comparisonTable.ts";
 import type { NoisedMetrics } from "./evaluationRound.ts";
 
 const LABELS = {
 	accuracy: "accuracy",
 	auc: "AUC",
+	logLoss: "log loss",
 	f1: "F1",
 	calibrationError: "calibration error",
 	meanAbsoluteError: "mean absolute error",
@@ -26,6 +28,9 @@ const LABELS = {
 const SHARED_PERSONS =
 	"The intervals treat a person at several participants as several persons, so they can understate the sampling error.";
 
+const BASIC_COMPARISONS =
+	"This job compares without AUC or R², because it asked for that or a member ran an older version. With a rare class, equal accuracies say nothing.";
+
 type Name = keyof typeof LABELS;
 type Metric = { readonly value: number; readonly interval: readonly number[] };
 type Metrics = { readonly [One in Name]?: Metric | undefined };
@@ -41,22 +46,31 @@ interface Evaluation {
 	readonly measures: Metrics;
 	readonly distance?: Metrics | undefined;
 	readonly groups?: Comparison | undefined;
+	readonly comparison?: SideBySide | undefined;
 }
 
 export function presentEvaluation(
-	{ model }: { readonly model: { readonly job: string } },
+	{
+		model,
+		evaluation,
+	}: {
+		readonly model: { readonly job: string };
+		readonly evaluation: { readonly comparisons?: string | undefined };
+	},
 	outcome: JobOutcome,
 ): Presentation {
 	return {
 		subject: "evaluation",
 		settings: [{ label: "evaluates", value: `the model of job ${model.job}` }],
-		result: outcome.answer && federatedResult(outcome.answer as NoisedMetrics, outcome),
+		result:
+			outcome.answer &&
+			federatedResult(outcome.answer as NoisedMetrics, outcome, evaluation.comparisons === "full"),
 	};
 }
 
 /** Presents the metrics of a local or a federated evaluation. */
 export function evaluationResult(
-	{ measures, distance, groups }: Evaluation,
+	{ measures, distance, groups, comparison: two }: Evaluation,
 	counted: Counted = "records",
 ): ResultView {
 	const all = { ...measures, ...distance };
@@ -68,17 +82,23 @@ export function evaluationResult(
 		tables: [
 			...(rows.length === 0 ? [] : [{ columns: ["measure", "value", "95 % interval"], rows }]),
 			...(groups === undefined ? [] : [comparison("group", groups, counted)]),
+			...(two === undefined ? [] : sideBySideTable(two)),
 		],
 		summary: [
 			...(rows.length === 0 ? [`There are too few ${counted} to report any metric.`] : []),
 			...(groups !== undefined && counted === "persons"
 				? ["A person with rows in several groups counts in each by the share of their rows."]
 				: []),
+			...(two === undefined ? [] : [two.summary, ...(two.notes ?? [])]),
 		],
 	};
 }
 
-function federatedResult(answer: NoisedMetrics, { contributors, nameOf }: JobOutcome): ResultView {
+function federatedResult(
+	answer: NoisedMetrics,
+	{ contributors, nameOf }: JobOutcome,
+	isFull: boolean,
+): ResultView {
 	const { sites, records, noiseRecords, person } = answer;
 	const counted = person === undefined ? "records" : "persons";
 	const { tables = [], summary = [] } = evaluationResult(answer, counted);
@@ -88,6 +108,7 @@ function federatedResult(answer: NoisedMetrics, { contributors, nameOf }: JobOut
 		tables: named === undefined ? tables : [...tables, comparison("organization", named, counted)],
 		summary: [
 			...summary,
+			...(!isFull && (answer.distance ?? answer.groups ?? sites) ? [BASIC_COMPARISONS] : []),
 			`About ${records} held-out ${counted} of ${contributors} organizations, with noise of ${Number(noiseRecords.toPrecision(2))} ${counted} in each sum.`,
 			`Metrics with too few ${counted} for that noise are left out.`,
 			...(person === undefined

@@ -69,7 +69,13 @@ export const evaluationJobSchema = queryJobSchema.omit({ query: true }).extend({
 			.refine((sites) => new Set(sites).size === sites.length, "must list each member only once")
 			.default([])
 			.describe(
-				"Peer IDs of the members whose individual accuracy and record count are revealed, with noise, to every participant.",
+				"Peer IDs of the members whose individual metrics and record count are revealed, with noise, to every participant.",
+			),
+		comparisons: z
+			.enum(["full", "basic"])
+			.optional()
+			.describe(
+				"With `full`, the second model, the groups and the sites are also compared by AUC or R². With `basic`, they are compared only by accuracy and its rates, or by the mean error. The default is `full`, unless a member runs an older version.",
 			),
 		privacy: evaluationPrivacySchema,
 		maximumRecordsPerSite: statedRecordCap(),
@@ -84,6 +90,13 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 	modelKinds: ["trained"],
 	schema: evaluationJobSchema,
 	validated: (spec, where) => unlessContradicted(spec, unitContradiction(spec.evaluation.privacy), where),
+	proposed: ({ evaluation: { comparisons, ...evaluation }, ...spec }, allSupport) => {
+		const compares = (evaluation.against ?? evaluation.by ?? evaluation.sites[0]) !== undefined;
+		const isFull =
+			compares && (comparisons === undefined ? allSupport("full-comparisons") : comparisons === "full");
+		// Older builds refuse the key, so `basic` is signed as its absence.
+		return { ...spec, evaluation: { ...evaluation, ...(isFull && { comparisons: "full" }) } };
+	},
 	resolved: (spec, own) => {
 		const resolved = described(spec, own);
 		if (resolved.data.description.label.kind !== "none" && tallyShape(resolved).classes <= MAX_CLASSES)
@@ -95,7 +108,10 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 	},
 	hash: (spec) => hashFields("althing/evaluation-job/1", encodeCanonical(spec as never)),
 	capabilities: ({ evaluation, aggregation }) =>
-		capabilitiesWhere({ "wide-sums": needsWideSums(aggregation, evaluation.maximumRecordsPerSite) }),
+		capabilitiesWhere({
+			"full-comparisons": evaluation.comparisons !== undefined,
+			"wide-sums": needsWideSums(aggregation, evaluation.maximumRecordsPerSite),
+		}),
 	traits: (spec) => ({
 		...PLAIN_ROUNDS,
 		isQuery: true,
@@ -104,11 +120,13 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 		evaluates: { models: modelsOf(spec), sites: spec.evaluation.sites },
 		recorded: { privacy: spec.evaluation.privacy, mechanism: "distributed_gaussian", model: spec.model },
 	}),
-	disclosure: ({ evaluation: { by, sites, privacy, maximumRecordsPerSite }, aggregation }) => {
+	disclosure: ({ evaluation, aggregation }) => {
+		const { against, by, sites, privacy, maximumRecordsPerSite } = evaluation;
+		const isFull = evaluation.comparisons === "full";
 		const groups = by === undefined ? "" : `, overall and by ${by.column}`;
-		const metrics = `the model's errors and score histograms on held-out records${groups}, ${summedOver(aggregation)}`;
+		const metrics = `${isFull && against ? "both models'" : "the model's"} errors and score histograms on held-out records${groups}, ${summedOver(aggregation)}`;
 		const counted = privacy.unit === "person" ? "persons" : "records";
-		const own = `the accuracy and number of held-out ${counted} of each organization that the job lists`;
+		const own = `the ${isFull ? "errors, score histograms" : "accuracy"} and number of held-out ${counted} of each organization that the job lists`;
 		return statementOf(
 			[
 				aggregated("held_out_metrics", metrics, privacy),
@@ -175,12 +193,16 @@ function modelsOf({ model, evaluation: { against } }: EvaluationJob): ModelName[
 	return against === undefined ? [model] : [model, against];
 }
 
-function tallyShape({ data, evaluation: { by, sites, against } }: ResolvedEvaluationJob): TallyShape {
+function tallyShape({
+	data,
+	evaluation: { by, sites, against, comparisons },
+}: ResolvedEvaluationJob): TallyShape {
 	return {
 		...shapeOf(data.description, by),
 		scoreBins: SCORE_BINS,
 		sites: sites.length,
 		hasReference: against !== undefined,
+		...(comparisons === "full" && { isFull: true }),
 	};
 }
 

@@ -183,17 +183,17 @@ export function verdictsOn(given: ShownMetrics, label?: ShownLabel): string[] {
 }
 
 function skillVerdict(metrics: ShownMetrics, label: ShownLabel | undefined): string | undefined {
-	// A model may rank well and never predict a rare class. But one that clearly beats the majority class has learned something.
+	// A model may rank well and never predict a rare class. Accuracy therefore decides only what the AUC leaves open.
 	const { auc, aucInterval, accuracyInterval, majorityAccuracy = 1 } = metrics;
 	const byAccuracy =
 		accuracyInterval && standingOf(widened(accuracyInterval), majorityAccuracy, USEFUL_LEAD.accuracy);
-	if (byAccuracy === "better") return undefined;
 	if (aucInterval !== undefined) {
 		const standing = standingOf(aucInterval, 0.5, USEFUL_LEAD.auc);
 		// Few distinct scores leave the AUC wide open, but not the log loss.
-		if (standing === "unknown" && hasLowerLoss(metrics)) return undefined;
+		if (standing === "unknown" && (byAccuracy === "better" || hasLowerLoss(metrics))) return undefined;
 		return verdict(standing, "chance", `AUC ${estimateText(auc, aucInterval)}`);
 	}
+	if (byAccuracy === "better" || (hasManyClasses(label) && hasLowerLoss(metrics))) return undefined;
 	if (!hasManyClasses(label) || byAccuracy === undefined)
 		return "The AUC is unknown, because the test set has too few records of one class. More records or a larger epsilon would tell.";
 	const figure = `accuracy ${accuracyText(metrics)} against ${percentText(majorityAccuracy)}`;

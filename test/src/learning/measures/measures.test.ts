@@ -52,6 +52,8 @@ describe("exact measures", () => {
 			outputDistance: near(0.1),
 			disagreement: 1 / 6,
 			accuracyLost: 1 / 6,
+			aucLost: near(1 / 9),
+			logLossAdded: near(Math.log(4) / 6),
 		});
 		const tally = tallyFor(2, 3, 16);
 		tally.add({ predictions, reference: other, groups: [0, 0, 0, 0, 1, 1] });

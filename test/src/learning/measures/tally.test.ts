@@ -77,3 +77,79 @@ test("intervals keep their coverage if a person's rows are copies, or err in opp
 	];
 	expect(coverage(opposed, ({ groups }) => holds(0, groups!.gaps.accuracy!.interval))).toBeGreaterThan(0.94);
 });
+
+/** Each group and site has every other row. The model is right about the first, and the reference about neither. */
+function fullMetrics(
+	classes: number,
+	labelOf: (row: number) => number,
+	outputsOf: (label: number, isRight: boolean) => number[],
+) {
+	const tally = new Tally({
+		...SHAPE,
+		classes,
+		scoreBins: 16,
+		groups: 2,
+		sites: 2,
+		hasReference: true,
+		isFull: true,
+	});
+	for (let row = 0; row < 4200; row++) {
+		const [part, label] = [row % 2, labelOf(row >> 1)];
+		const predicted = (isRight: boolean) => ({
+			classes,
+			labels: [label],
+			outputs: outputsOf(label, isRight),
+		});
+		tally.add({
+			predictions: predicted(part === 0),
+			reference: predicted(false),
+			groups: [part],
+			site: part,
+		});
+	}
+	return testMetricsOf(tally, 0, { groups: ["a", "b"], sites: ["a", "b"] });
+}
+
+test("a full tally tells apart models, groups and sites of the same accuracy", () => {
+	const { distance, comparison, groups, sites } = fullMetrics(
+		2,
+		(row) => Number(row % 20 === 0),
+		(label, isRight) => [(label === 1) === isRight ? 0.3 : 0.01],
+	);
+	expect(distance!.accuracyLost!.value).toBe(0);
+	expect(comparison).toMatchObject({
+		verdict: "better",
+		measures: { auc: { model: expect.closeTo(0.5), other: 0 } },
+	});
+	expect(comparison!.measures.logLoss!.other).toBeCloseTo(-0.05 * Math.log(0.01) - 0.95 * Math.log(0.7));
+	for (const parts of [groups!, sites!]) {
+		expect(parts.each.map(({ measures }) => measures.auc!.value)).toEqual([1, 0]);
+		expect([parts.gaps.accuracy!.value, parts.gaps.auc!.value]).toEqual([0, 1]);
+	}
+});
+
+test("a full tally compares regressions by R²", () => {
+	const { comparison, sites } = fullMetrics(
+		0,
+		(row) => row % 2,
+		(label, isRight) => [isRight ? label : 0.5],
+	);
+	expect(comparison).toMatchObject({
+		verdict: "better",
+		measures: { r2: { model: 0.5, other: 0, gain: { value: 0.5 } } },
+	});
+	expect(sites!.each.map(({ measures }) => measures.r2!.value)).toEqual([1, 0]);
+});
+
+test.each([
+	[20, "auc"],
+	[21, "logLoss"],
+] as const)("a full tally of %i classes compares sites by %s", (classes, measure) => {
+	const { sites } = fullMetrics(
+		classes,
+		(row) => row % classes,
+		(label, isRight) =>
+			Array.from({ length: classes }, (_, one) => (isRight ? Number(one === label) : 1 / classes)),
+	);
+	expect(sites!.gaps[measure]!.value).toBeCloseTo(measure === "auc" ? 0.5 : Math.log(classes));
+});

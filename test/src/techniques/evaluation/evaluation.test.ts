@@ -132,10 +132,10 @@ describe("at one site", () => {
 });
 
 describe("across sites", () => {
-	it.each([0, 2, 5])(
-		"no record moves the integers by more than the sensitivity, with %i classes",
-		(classes) => {
-			const { plan, shape } = planned(classes, { against: named });
+	it.each([0, 2, 5].flatMap((classes) => [[classes, "basic"] as const, [classes, "full"] as const]))(
+		"no record moves the integers by more than the sensitivity, with %i classes and %s comparisons",
+		(classes, comparisons) => {
+			const { plan, shape } = planned(classes, { against: named, comparisons });
 			const width = widthOf(shape);
 			const output = fc.oneof(
 				fc.double(),
@@ -178,6 +178,20 @@ describe("across sites", () => {
 			expect(largest).toBeGreaterThan(0.9 * plan.encoding.sensitivity);
 		},
 	);
+
+	it("compares fully only if every member can, and signs nothing new otherwise", () => {
+		const proposed = (keys: object, allSupport: boolean) =>
+			evaluations.proposed!(planned(2, keys).spec, () => allSupport).evaluation;
+		expect(proposed({}, true).comparisons).toBe("full");
+		expect(proposed({ comparisons: "full" }, false).comparisons).toBe("full");
+		for (const basic of [
+			proposed({}, false),
+			proposed({ comparisons: "basic" }, true),
+			proposed({ by: undefined, sites: [] }, true),
+		])
+			expect(basic).not.toHaveProperty("comparisons");
+		expect(evaluations.capabilities!(planned(2, { comparisons: "full" }).spec)).toEqual(["full-comparisons"]);
+	});
 
 	it("finds the site that a model fails, under the noise that is charged to held-out records", async () => {
 		const { plan, jobPlan, shape } = planned(2);

@@ -1,0 +1,64 @@
+/** Two models' measures side by side, and the verdict on them. Accuracy has no part in it: with a rare class, it tells nothing. */
+import type { Estimated } from "./shares.ts";
+
+export interface Compared {
+	readonly model: number;
+	readonly other: number;
+	/** Positive if the model is the better one, also for a loss. Absent if there are too few records for an interval. */
+	readonly gain?: Estimated | undefined;
+}
+
+/** The AUC and the log loss, or R². A measure is absent where it is undefined. */
+export interface ComparedMeasures {
+	readonly auc?: Compared | undefined;
+	readonly logLoss?: Compared | undefined;
+	readonly r2?: Compared | undefined;
+}
+
+export const VERDICTS = ["better", "worse", "too_few_records"] as const;
+type Verdict = (typeof VERDICTS)[number];
+
+export interface JudgedMeasures {
+	readonly measures: ComparedMeasures;
+	/** Whether the interval of the gain in AUC or R² lies above 0, below it, or neither. */
+	readonly verdict: Verdict;
+	/** The verdict in one sentence. It also says if the log loss clearly tells another story. */
+	readonly summary: string;
+}
+
+interface Wording {
+	/** Completes "This model is better than ...". */
+	readonly rival: string;
+	/** What there may be too few of, in the plural. */
+	readonly counted: string;
+}
+
+export function judged(measures: ComparedMeasures, { rival, counted }: Wording): JudgedMeasures {
+	const { auc, r2, logLoss } = measures;
+	const [name, gain] = auc === undefined ? ["R²", r2?.gain] : ["AUC", auc.gain];
+	const [verdict, byLoss] = [verdictOn(gain), verdictOn(logLoss?.gain)];
+	const but =
+		byLoss === verdict || byLoss === "too_few_records" ? "" : `, but its log loss is clearly ${byLoss}`;
+
+	const tooFew = `There are too few test ${counted} to tell whether this model is better than ${rival}`;
+	if (gain === undefined) return { measures, verdict, summary: `${tooFew}${but}.` };
+	const [low, high] = gain.interval;
+	if (low === 0 && high === 0)
+		return {
+			measures,
+			verdict,
+			summary: `This model has the same ${name} as ${rival} on these ${counted}${but}.`,
+		};
+
+	const figure = (value: number) => Math.abs(Number(value.toPrecision(2)));
+	const summary =
+		verdict === "too_few_records"
+			? `${tooFew}: its ${name} may be up to ${figure(low)} lower or ${figure(high)} higher`
+			: `This model is ${verdict} than ${rival}: its ${name} is ${figure(gain.value)} ${low > 0 ? "higher" : "lower"}`;
+	return { measures, verdict, summary: `${summary}${but}.` };
+}
+
+export function verdictOn(gain: Estimated | undefined): Verdict {
+	const [low, high] = gain?.interval ?? [0, 0];
+	return low > 0 ? "better" : high < 0 ? "worse" : "too_few_records";
+}
