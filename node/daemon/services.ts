@@ -107,6 +107,7 @@ export function servicesOf(
 		evaluations: new Evaluations({
 			audit: store.audit,
 			models: models.evaluated,
+			budgets,
 			datasets,
 			jobs,
 			members: () => federation.chain?.head.members ?? [],

@@ -51,6 +51,7 @@ export function dataUsed(
 	use: FactsOf<"data.used">["use"],
 	by: Pick<NewEntry, "actor" | "job">,
 	description?: DatasetSchema,
+	ignoredColumns: readonly string[] = [],
 ): NewEntry {
 	return {
 		type: "data.used",
@@ -58,7 +59,7 @@ export function dataUsed(
 		dataset: dataset.name,
 		facts: {
 			use,
-			...extentOf(dataset, description),
+			...extentOf(dataset, description, ignoredColumns),
 			...derivationEntry(description),
 			...rangeField(dataset),
 		},
@@ -71,7 +72,12 @@ function derivationEntry(description: DatasetSchema | undefined): Pick<FactsOf<"
 	return derivation.length === 0 ? {} : { derivation };
 }
 
-function extentOf(dataset: RegisteredDataset, description = dataset.description) {
+/** @param ignoredColumns are read too, although the schema may not use them */
+function extentOf(
+	dataset: RegisteredDataset,
+	description = dataset.description,
+	ignoredColumns: readonly string[] = [],
+) {
 	const { key, person, label, features } = description;
 	const { trainingRows, heldOutRows } = publicSizes(dataset);
 	// Names come only from the schema, because the first line of a headerless file is a record.
@@ -82,6 +88,7 @@ function extentOf(dataset: RegisteredDataset, description = dataset.description)
 			...("columns" in features ? features.columns.map(({ name }) => name) : []),
 		]),
 	];
+	named.unshift(...ignoredColumns.filter((name) => !named.includes(name)));
 	const columns = named.slice(0, MAX_COLUMNS);
 	const furtherColumns = named.length - columns.length + ("count" in features ? features.count : 0);
 	return {

@@ -35,7 +35,7 @@ const POWERS: readonly Power[] = [
 	},
 	{
 		verb: "open a dataset's records",
-		code: /\bdatasets\s*\??\.(?:records|parts|streamed)\(|\bstreams\s*\??\.(?:records|collect|sums|tally|study|histograms|round|testMetrics|overKeys|reaches)\(/g,
+		code: /\bdatasets\s*\??\.(?:records|parts|streamed)\(|\bstreams\s*\??\.(?:records|collect|sums|tally|study|histograms|round|testMetrics|comparison|overKeys|reaches)\(/g,
 		modules: /^node\/data\/sources\/openLocation\.ts$/,
 		// The CLI reads the operator's own files.
 		homes: ["node/data/", "node/cli/data/"],

@@ -70,6 +70,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/jobs/results/presentation.ts",
 	"src/jobs/results/digits.ts",
 	"src/privacy/budget/unitText.ts",
+	"src/techniques/evaluation/comparisonTable.ts",
 	"src/techniques/study/formula/columns.ts",
 	"src/techniques/study/formula/syntax.ts",
 	"src/techniques/study/survival/cumulativeIncidence.ts",

@@ -3,14 +3,17 @@ import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { table } from "../../node/cli/common/text.ts";
 import { cellWriter } from "../../node/models/cells.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
+import { baseline, type CodedRows } from "../../src/analysis/comparison/baseline/baseline.ts";
+import { MIN_TEST_RECORDS, pairedMeasures } from "../../src/analysis/comparison/paired.ts";
 import { labelName } from "../../src/data/derivation/effectiveSchema.ts";
 import { featureComputation } from "../../src/data/derivation/modelInputs.ts";
 import { columnsOf, mayBeMissing } from "../../src/data/features/featureColumns.ts";
+import { FeatureEncoder } from "../../src/data/features/featureEncoder.ts";
+import { normalText } from "../../src/data/features/text.ts";
 import { type DatasetSchema, labelNamesOf } from "../../src/data/schema.ts";
-import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
+import { verdictOn } from "../../src/learning/measures/comparison.ts";
 import { type Predictions, widthOf } from "../../src/learning/measures/predictions.ts";
-import { exactAuc } from "../../src/learning/measures/ranking.ts";
-import { baseline, type Records } from "./baseline.ts";
+import type { Estimated } from "../../src/learning/measures/shares.ts";
 import { type Codes, codesOf, derivedCodes } from "./codes.ts";
 import type { Site } from "./sites.ts";
 import { rowCount, stacked, type Table } from "./table.ts";
@@ -21,8 +24,8 @@ interface Scored {
 	readonly records: number;
 	readonly model: string;
 	readonly score: number | undefined;
-	/** The federated score minus this one, with its 95% interval. */
-	readonly gain?: { readonly value: number; readonly interval: readonly [number, number] } | undefined;
+	/** The federated score minus this one, with its 95% interval. Absent if a class has too few test records. */
+	readonly gain?: Estimated | undefined;
 }
 
 export interface Comparison {
@@ -34,10 +37,6 @@ export interface Comparison {
 	readonly pooled: Scored;
 }
 
-const RESAMPLES = 400;
-const SEED = 2024;
-/** With fewer records, resampling understates the error. */
-export const MIN_TEST_RECORDS = 20;
 const BYTES_A_CALL = 500_000;
 
 /** @returns undefined if the test set is too small, or all its labels are equal */
@@ -50,17 +49,24 @@ export async function compare(
 ): Promise<Comparison | undefined> {
 	const { description: schema } = job.spec.data as unknown as { readonly description: DatasetSchema };
 	const { records: test, codes, rows } = recordsOf(testTable, schema);
-	if (test.rows < MIN_TEST_RECORDS || new Set(test.labels).size < 2) return undefined;
+	if (rows.length < MIN_TEST_RECORDS || new Set(test.labels).size < 2) return undefined;
 	const classes = labelNamesOf(schema.label).length;
 	const predicted = (outputs: ArrayLike<number>): Predictions => ({ classes, outputs, labels: test.labels });
 	const federated = predicted(await federatedOutputs(client, job.id, schema, codes, rows));
 
+	const skillOver = (other: Predictions) => {
+		const { auc, r2 } = pairedMeasures(federated, other, { persons: test.persons });
+		return (auc ?? r2)!;
+	};
+
+	const encoder = new FeatureEncoder(schema.features);
 	const scored = async (name: string, own: Table): Promise<Scored> => {
 		const { records: train } = recordsOf(own, schema);
-		if (train.rows === 0) return { name, records: 0, model: "none", score: undefined };
-		const { model, outputs } = await baseline(train, test, schema, signal);
-		const other = predicted(outputs);
-		return { name, records: train.rows, model, score: scoreOf(other), gain: gainOver(federated, other) };
+		const { length: records } = train.labels;
+		if (records === 0) return { name, records, model: "none", score: undefined };
+		const { learner: model, outputs } = await baseline({ encoder, classes }, train, test.codes, signal);
+		const { other: score, gain } = skillOver(predicted(outputs));
+		return { name, records, model, score, gain };
 	};
 	const alone: Scored[] = [];
 	for (const site of sites) alone.push(await scored(site.name, site.table));
@@ -68,18 +74,18 @@ export async function compare(
 	const { kind } = job.spec.model as { readonly kind: string };
 	return {
 		metric: classes === 0 ? "R²" : "AUC",
-		testRecords: test.rows,
+		testRecords: rows.length,
 		alone,
 		federated: {
 			...{ name: "Federated", records: pooled.records, model: kind.replaceAll("_", " ") },
-			...{ score: scoreOf(federated), privacy: job.promise },
+			...{ score: skillOver(federated).model, privacy: job.promise },
 		},
 		pooled,
 	};
 }
 
 /** Returns the records that a job can use, and their rows in the table. */
-function recordsOf(own: Table, schema: DatasetSchema): { records: Records; codes: Codes; rows: number[] } {
+function recordsOf(own: Table, schema: DatasetSchema): { records: CodedRows; codes: Codes; rows: number[] } {
 	const { codes, inCohort } = derivedCodes(codesOf(own, schema), schema, rowCount(own));
 	const features = columnsOf(schema.features);
 	const label = codes.get(labelName(schema)!)!;
@@ -89,12 +95,12 @@ function recordsOf(own: Table, schema: DatasetSchema): { records: Records; codes
 	const rows = [...inCohort.keys()].filter(
 		(row) => inCohort[row] && hasLabel(row) && needed.every((column) => Number.isFinite(column[row])),
 	);
+	const ids = schema.person === undefined ? undefined : own.get(normalText(schema.person));
+	const numbers = new Map([...new Set(rows.map((row) => ids?.[row]))].map((id, number) => [id, number]));
 	const records = {
-		rows: rows.length,
-		columns: features.map(({ name }) => name),
-		features: Float64Array.from(rows.flatMap((row) => features.map(({ name }) => codes.get(name)![row]!))),
+		codes: Float64Array.from(rows.flatMap((row) => features.map(({ name }) => codes.get(name)![row]!))),
 		labels: Float64Array.from(rows, (row) => label[row]!),
-		labelNames: labelNamesOf(schema.label),
+		persons: ids && Int32Array.from(rows, (row) => numbers.get(ids[row])!),
 	};
 	return { records, codes, rows };
 }
@@ -127,50 +133,17 @@ async function federatedOutputs(
 	return answers.flat();
 }
 
-/** Returns the mean AUC of the classes against the rest, or R². Undefined if all labels are equal. */
-export function scoreOf(predictions: Predictions): number | undefined {
-	if (predictions.classes > 0) return exactAuc(predictions)?.value;
-	const labels = Array.from(predictions.labels);
-	const mean = labels.reduce((sum, label) => sum + label) / labels.length;
-	const errorOf = (guess: (row: number) => number) =>
-		labels.reduce((sum, label, row) => sum + (label - guess(row)) ** 2, 0);
-	const total = errorOf(() => mean);
-	return total === 0 ? undefined : 1 - errorOf((row) => predictions.outputs[row]!) / total;
-}
-
-/** Returns the difference of two scores, with a percentile interval from a paired bootstrap of the test records. */
-export function gainOver(one: Predictions, other: Predictions): Scored["gain"] {
-	const random = seededRandomForTests(SEED);
-	const { length } = one.labels;
-	const width = widthOf(one);
-	const gains = Float64Array.from({ length: RESAMPLES }, () => {
-		const rows = new Int32Array(length).map(() => random() * length);
-		const [first = Number.NaN, second = Number.NaN] = [one, other].map(({ classes, labels, outputs }) =>
-			scoreOf({
-				classes,
-				labels: new Float64Array(length).map((_, at) => labels[rows[at]!]!),
-				outputs: new Float64Array(length * width).map(
-					(_, at) => outputs[rows[Math.floor(at / width)]! * width + (at % width)]!,
-				),
-			}),
-		);
-		return first - second;
-	})
-		.filter(Number.isFinite)
-		.sort();
-	const tail = Math.floor(0.025 * gains.length);
-	return { value: scoreOf(one)! - scoreOf(other)!, interval: [gains[tail]!, gains.at(-1 - tail)!] };
-}
-
 export function comparisonText({ metric, testRecords, alone, federated, pooled }: Comparison): string {
 	const signed = (value: number) => `${value < 0 ? "" : "+"}${value.toFixed(3)}`;
 	const row = ({ name, records, model, score, gain }: Scored, privacy = "none") => [
 		...[name, records, model, privacy, score?.toFixed(3)],
 		gain && `${signed(gain.value)} (${gain.interval.map(signed).join(" to ")})`,
 	];
-	const sitesWhere = (verdict: string, holds: (low: number, high: number) => boolean) => {
-		const names = alone.filter(({ gain }) => gain && holds(...gain.interval)).map(({ name }) => name);
-		return names.length === 0 ? [] : `${verdict}: ${names.join(", ")}.`;
+	const sitesWhere = (title: string, verdict: ReturnType<typeof verdictOn>) => {
+		const names = alone
+			.filter((site) => site.records > 0 && verdictOn(site.gain) === verdict)
+			.map(({ name }) => name);
+		return names.length === 0 ? [] : `${title}: ${names.join(", ")}.`;
 	};
 	const { privacy } = federated;
 	return [
@@ -187,9 +160,9 @@ export function comparisonText({ metric, testRecords, alone, federated, pooled }
 		),
 		"",
 		...[
-			sitesWhere("Better with the federation", (low) => low > 0),
-			sitesWhere("Better alone", (_, high) => high < 0),
-			sitesWhere("No clear difference", (low, high) => low <= 0 && high >= 0),
+			sitesWhere("Better with the federation", "better"),
+			sitesWhere("Better alone", "worse"),
+			sitesWhere("No clear difference", "too_few_records"),
 		].flat(),
 		privacy === undefined
 			? "None of these models has differential privacy."

@@ -4,32 +4,39 @@
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
+import type { Rival } from "../../../src/analysis/comparison/localComparison.ts";
 import {
 	derivationKeysOf,
 	describedColumns,
 	effectiveSchema,
 } from "../../../src/data/derivation/effectiveSchema.ts";
 import { evaluationKeys } from "../../../src/data/derivation/narrowing.ts";
+import { type DatasetSchema, labelNamesOf } from "../../../src/data/schema.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import type {
-	EvaluationService,
-	FederatedEvaluationRequest,
-	LocalEvaluation,
-	LocalEvaluationRequest,
+import {
+	type EvaluationService,
+	type FederatedEvaluationRequest,
+	type LocalEvaluation,
+	type LocalEvaluationRequest,
+	OWN_MODEL,
 } from "../../api/jobs/evaluation.ts";
 import type { JobService } from "../../api/jobs/jobService.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";
+import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
-import { trainerOf } from "../../data/registered.ts";
+import { type RegisteredDataset, trainerOf } from "../../data/registered.ts";
 import { type EvaluatedModels, modelName, requireSameRecords } from "../../models/evaluatedModels.ts";
+import type { LoadedModel } from "../../models/recordedModels.ts";
+import { mayHaveTrainedOn, type Training, unseenRecords } from "./trainedSplit.ts";
 
 interface EvaluationParts {
 	readonly audit: Pick<AuditLog, "append">;
 	readonly models: EvaluatedModels;
-	readonly datasets: Pick<Datasets, "require" | "source" | "streams">;
+	readonly datasets: Pick<Datasets, "get" | "require" | "source" | "streams">;
+	readonly budgets: Pick<Budgets, "ledger">;
 	readonly jobs: Pick<JobService, "submit">;
 	/** The members under the current charter. */
 	readonly members: () => readonly { readonly peer: string }[];
@@ -60,15 +67,53 @@ export class Evaluations implements EvaluationService {
 		}
 		const models = [await measured.model.portable(request.personal ?? false)];
 		if (reference !== undefined) models.push(await reference.model.portable(false));
-		await audit.append(
-			dataUsed(datasets.require(dataset), "evaluation", { actor: actorOf(caller) }, description),
+		const rival = rivalOf(
+			request,
+			description,
+			reference && { name: reference.record.id, model: models[1]! },
 		);
-		const testMetrics = await datasets.streams.testMetrics(datasets.source(dataset, description), {
-			models,
-			by,
-		});
-		const isByPerson = datasets.require(dataset).description.person !== undefined;
-		return { model: measured.record.id, dataset, ...(isByPerson && { unit: "person" }), ...testMetrics };
+		const registered = datasets.require(dataset);
+		const { notes, ...split } = this.#testSetFor(
+			rival,
+			registered,
+			reference ? [measured, reference] : [measured],
+		);
+
+		const scores = rival?.kind === "column" ? [rival.name] : [];
+		await audit.append(dataUsed(registered, "evaluation", { actor: actorOf(caller) }, description, scores));
+		const set = datasets.source(dataset, description);
+		const compared =
+			rival && (await datasets.streams.comparison({ set, question: { model: models[0]!, rival }, ...split }));
+		const testMetrics = await datasets.streams.testMetrics(set, { models, by });
+		return {
+			model: measured.record.id,
+			dataset,
+			...(registered.description.person !== undefined && { unit: "person" }),
+			...testMetrics,
+			comparison: compared && { ...compared, notes: [...compared.notes, ...notes] },
+		};
+	}
+
+	/** Two jobs may have split the records in two ways, so their models are compared on the dataset's own test set. */
+	#testSetFor(rival: Rival | undefined, set: RegisteredDataset, models: readonly LoadedModel[]) {
+		if (rival === undefined) return { notes: [] };
+		if (rival.kind !== "model") return unseenRecords(set, this.#trainingOf(models[0]!));
+		const notes = models
+			.filter((model) => mayHaveTrainedOn(set, this.#trainingOf(model)))
+			.map(
+				({ record }) =>
+					`Model ${record.id} was trained under another split, so it may have seen test records.`,
+			);
+		return { notes };
+	}
+
+	#trainingOf({ record, spec }: LoadedModel): Training {
+		const { budgets, datasets } = this.#parts;
+		return {
+			charged: budgets.ledger.registrationOfJob(record.jobId),
+			dataset: datasets.get(spec.data.set),
+			finishedAt: record.createdAt,
+		};
 	}
 
 	async propose(request: FederatedEvaluationRequest, context: CallContext): Promise<JobSummary> {
@@ -109,7 +154,7 @@ export class Evaluations implements EvaluationService {
 	async #resolved({ job, against, dataset, where, by }: LocalEvaluationRequest) {
 		const { models, datasets } = this.#parts;
 		const measured = await models.find(job);
-		const reference = against === undefined ? undefined : await models.find(against);
+		const reference = against === undefined || against === OWN_MODEL ? undefined : await models.find(against);
 		const set = datasets.require(dataset ?? measured.spec.data.set);
 		if (trainerOf(set) !== undefined) {
 			throw new AlthingError(
@@ -133,4 +178,23 @@ export class Evaluations implements EvaluationService {
 			by: by === undefined ? undefined : checkedGroups(by, describedColumns(description, set.columns)),
 		};
 	}
+}
+
+/** @throws AlthingError `rpc.invalid_params`, `evaluation.bad_column` */
+function rivalOf(
+	{ against, againstColumn: column }: LocalEvaluationRequest,
+	{ label }: DatasetSchema,
+	reference: Omit<Extract<Rival, { kind: "model" }>, "kind"> | undefined,
+): Rival | undefined {
+	if (column === undefined)
+		return against === OWN_MODEL ? { kind: "own" } : reference && { kind: "model", ...reference };
+	if (against !== undefined)
+		throw new AlthingError("rpc.invalid_params", "Give either `against` or `againstColumn`, not both.");
+	const { length: classes } = labelNamesOf(label);
+	if (classes <= 2) return { kind: "column", name: column };
+	throw new AlthingError(
+		"evaluation.bad_column",
+		`One column cannot hold the scores of ${classes} classes. Compare against \`own\` instead.`,
+		{ column },
+	);
 }

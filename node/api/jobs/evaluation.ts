@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { expressionKey } from "../../../src/data/features/derivationKeys.ts";
 import { statedRecordCap } from "../../../src/jobs/keys/recordCap.ts";
+import { VERDICTS } from "../../../src/learning/measures/comparison.ts";
 import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
 import { evaluationPrivacySchema } from "../../../src/techniques/evaluation/request.ts";
 import { columnName } from "../../../src/techniques/queries/spec.ts";
@@ -10,6 +11,9 @@ import type { CallContext } from "../call.ts";
 import type { JobSummary } from "./jobs.ts";
 
 const job = z.string().min(4).max(128);
+
+/** As `against`, the model that this organization could fit alone. It is too short to be a job's ID. */
+export const OWN_MODEL = "own";
 
 const question = z.strictObject({
 	job,
@@ -25,6 +29,22 @@ const question = z.strictObject({
 });
 
 export const localEvaluationRequest = question.extend({
+	against: z
+		.string()
+		.min(OWN_MODEL.length)
+		.max(128)
+		.optional()
+		.describe(
+			"A job whose model to compare against, or `own` for a model that the node fits to this organization's training set without privacy",
+		),
+	againstColumn: z
+		.string()
+		.min(1)
+		.max(1024)
+		.optional()
+		.describe(
+			"A column of the dataset's file with the scores of another model to compare against. The schema may ignore it",
+		),
 	personal: z
 		.boolean()
 		.optional()
@@ -36,7 +56,7 @@ export const federatedEvaluationRequest = question.extend({
 	sites: z
 		.boolean()
 		.optional()
-		.describe("Compare organizations. All participants learn each organization's noisy accuracy"),
+		.describe("Compare organizations. All participants learn each organization's noisy metrics"),
 	maximumRecordsPerSite: statedRecordCap(),
 });
 
@@ -48,11 +68,40 @@ const figures = <Name extends string>(...names: Name[]) =>
 		.partial();
 const compared = figures(
 	"accuracy",
+	"auc",
+	"logLoss",
+	"r2",
 	"positiveRate",
 	"truePositiveRate",
 	"falsePositiveRate",
 	"meanAbsoluteError",
 );
+
+const sideBySide = z
+	.object({
+		model: z.number(),
+		other: z.number(),
+		gain: estimated
+			.optional()
+			.describe(
+				"The paired difference; positive if the model is better. Absent if there are too few records",
+			),
+	})
+	.optional();
+
+const comparison = z.object({
+	against: z.enum(["own", "column", "model"]),
+	learner: z
+		.enum(["constant", "ridge regression", "boosted trees"])
+		.optional()
+		.describe("The kind of the own model"),
+	trainingRows: z.int().optional().describe("The rows that the own model was fitted to"),
+	records: z.int().describe("The test records, or persons, that both models were scored on"),
+	measures: z.object({ auc: sideBySide, logLoss: sideBySide, r2: sideBySide }),
+	verdict: z.enum(VERDICTS).describe("By the interval of the gain in AUC or R²"),
+	summary: z.string().describe("The verdict in one sentence"),
+	notes: z.array(z.string()),
+});
 
 export const localEvaluation = z.object({
 	model: z.string(),
@@ -77,6 +126,7 @@ export const localEvaluation = z.object({
 		})
 		.optional(),
 	distance: figures("outputDistance", "disagreement", "accuracyLost").optional(),
+	comparison: comparison.optional().describe("Present with `against` or `againstColumn`"),
 });
 
 export type LocalEvaluationRequest = z.infer<typeof localEvaluationRequest>;

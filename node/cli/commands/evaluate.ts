@@ -4,7 +4,7 @@ import { type Command, Option } from "commander";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { evaluationResult } from "../../../src/techniques/evaluation/presentation.ts";
-import type { LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
+import { type LocalEvaluationRequest, OWN_MODEL } from "../../api/jobs/evaluation.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, parsePositive, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
@@ -25,6 +25,7 @@ interface EvaluateOptions extends BoundOptions {
 	readonly by?: string;
 	readonly where?: string;
 	readonly against?: string;
+	readonly againstColumn?: string;
 	readonly personal?: boolean;
 	readonly federation?: boolean;
 	readonly sites?: boolean;
@@ -47,12 +48,21 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				"compare up to 64 groups: column, column=value,value,... or column:edge,edge,...",
 			)
 			.option("--where <condition>", "SQL condition that narrows the model's cohort")
-			.option("--against <job>", "report the difference from this job's model")
+			.option(
+				"--against <job>",
+				"compare with this job's model or, with `own`, with one fitted to your own records without privacy",
+			)
+			.addOption(
+				new Option(
+					"--against-column <name>",
+					"compare with the scores of your current model, from this column",
+				).conflicts(["against", "federation"]),
+			)
 			.addOption(
 				new Option("--personal", "evaluate this organization's personalized model").conflicts("federation"),
 			)
 			.option("--federation", "evaluate on all members' test sets and charge their budgets")
-			.option("--sites", "compare organizations; all of them learn each one's noisy accuracy")
+			.option("--sites", "compare organizations; all of them learn each one's noisy metrics")
 			.option("--epsilon <epsilon>", "epsilon to spend on the metrics", parsePositive)
 			.option("--delta <delta>", "delta to spend on the metrics, e.g. 1e-6", parsePositive)
 			.option(
@@ -72,7 +82,10 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				parsePositive,
 			),
 		async (session, [job = ""], options) => {
-			const against = options.against && (await jobIdOf(session, options.against, { list: namedModels }));
+			const against =
+				options.against === OWN_MODEL
+					? OWN_MODEL
+					: options.against && (await jobIdOf(session, options.against, { list: namedModels }));
 			const evaluate = options.federation ? acrossFederation : here;
 			return evaluate(session, job, against ? { ...options, against } : options);
 		},
@@ -95,7 +108,11 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 		);
 	}
 	const client = await session.client();
-	const question = { ...(await questionOf(client, job, options)), personal };
+	const question = {
+		...(await questionOf(client, job, options)),
+		personal,
+		againstColumn: options.againstColumn,
+	};
 	const asked = client
 		.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS })
 		.catch(suggestFederation);
@@ -128,6 +145,12 @@ function suggestFederation(error: unknown): never {
 
 async function acrossFederation(session: Session, job: string, options: EvaluateOptions): Promise<Outcome> {
 	const { epsilon, delta, sites, maximumRecords: maximumRecordsPerSite } = options;
+	if (options.against === OWN_MODEL) {
+		throw new AlthingError(
+			"usage.invalid",
+			"Your own model has no privacy and stays on this node, so --against own cannot be used with --federation.",
+		);
+	}
 	if (epsilon === undefined || delta === undefined) {
 		throw new AlthingError(
 			"usage.invalid",

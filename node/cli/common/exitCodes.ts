@@ -38,6 +38,7 @@ const byCode: Readonly<Record<string, ExitCode>> = {
 	"rpc.forbidden": exitCodes.notPermitted,
 	"dashboard.disabled": exitCodes.notPermitted,
 	"rpc.invalid_params": exitCodes.usage,
+	"evaluation.bad_column": exitCodes.usage,
 	"evaluation.bad_groups": exitCodes.usage,
 	"compliance.always_applies": exitCodes.usage,
 	"compliance.bad_expiry": exitCodes.usage,

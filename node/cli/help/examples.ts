@@ -71,6 +71,8 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 	"schedule add": ["schedule add readmission job.yaml --every month --yearly-epsilon 12"],
 
 	"model evaluate": [
+		"model evaluate JOB --against own",
+		"model evaluate JOB --against-column current_score",
 		"model evaluate JOB --by sex",
 		"model evaluate JOB --by age:18,40,65,100 --against JOB_WITHOUT_PRIVACY",
 		"model evaluate JOB --federation --sites --epsilon 1 --delta 1e-6",

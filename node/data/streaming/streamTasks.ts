@@ -1,5 +1,6 @@
 /** Task and result types of the streaming worker. Both are plain data. */
 
+import type { ComparisonRequest, LocalComparison } from "../../../src/analysis/comparison/localComparison.ts";
 import type { BatchesPart, Rows } from "../../../src/data/batches/plannedBatches.ts";
 import type { Part, PlannedSteps } from "../../../src/data/batches/streamedPass.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
@@ -36,6 +37,7 @@ import type { StoredEmbeddings } from "../sources/embeddingFile.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
 import type { Examined, FileRun } from "../sources/folders/manifest.ts";
 import type { FileLocation, StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
+import type { EarlierSplit } from "./earlierSplit.ts";
 import type { EmbeddingRequest } from "./embeddingPass.ts";
 import type { StreamedRecords } from "./jobRecords.ts";
 
@@ -156,6 +158,14 @@ export type MapTask =
 	| { readonly kind: "testRows"; readonly set: RegisteredStream }
 	| { readonly kind: "metrics"; readonly set: RegisteredStream; readonly question: EvaluationRequest };
 
+/** Compares a model with another on the test set. */
+export interface ComparisonTask {
+	readonly set: RegisteredStream;
+	readonly question: ComparisonRequest;
+	/** The split that the model was trained under, if it is not the dataset's. */
+	readonly earlier?: EarlierSplit | undefined;
+}
+
 export type StreamTask =
 	| MapTask
 	| { readonly kind: "studyProgress"; readonly question: StudyQuestion; readonly tallies: Tallies }
@@ -189,6 +199,7 @@ export type StreamTask =
 	| ({ readonly kind: "histograms"; readonly set: RegisteredStream } & TreeRound)
 	/** Evaluates a model on the test set. */
 	| { readonly kind: "testMetrics"; readonly set: RegisteredStream; readonly question: EvaluationRequest }
+	| ({ readonly kind: "comparison" } & ComparisonTask)
 	/** Compares the training set of a cohort with a minimum size. */
 	| { readonly kind: "minimum"; readonly set: RegisteredStream; readonly minimum: number }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }
@@ -250,6 +261,7 @@ export type StreamResult =
 	| { readonly kind: "sums"; readonly sums: Float64Array }
 	| { readonly kind: "keys"; readonly result: KeyPassResult }
 	| { readonly kind: "testMetrics"; readonly testMetrics: TestMetrics }
+	| { readonly kind: "comparison"; readonly comparison: LocalComparison }
 	| { readonly kind: "studyTallies"; readonly tallies: Tallies }
 	| { readonly kind: "studyProgress"; readonly progress: StudyProgress }
 	| { readonly kind: "trial"; readonly outcome: TrialOutcome }

@@ -133,6 +133,10 @@ async function run(
 				: await readingHeldOut(set, (records) => exactMetrics(records, question), signal);
 			return { result: { kind: "testMetrics", testMetrics } };
 		}
+		case "comparison": {
+			const { comparisonOn } = await import("./comparisonPass.ts");
+			return { result: { kind: "comparison", comparison: await comparisonOn(task, signal) } };
+		}
 		case "studyProgress": {
 			const { progressAfter } = await import("../../../src/techniques/study/passes/studyPass.ts");
 			return { result: { kind: "studyProgress", progress: progressAfter(task.question, task.tallies) } };

@@ -4,6 +4,7 @@
  */
 
 import { hasCode } from "../../../crypto/error.ts";
+import type { LocalComparison } from "../../../src/analysis/comparison/localComparison.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
@@ -181,6 +182,11 @@ export class DataStreams {
 	 */
 	async testMetrics(set: RegisteredStream, question: EvaluationRequest): Promise<TestMetrics> {
 		return answer(await this.#once({ kind: "testMetrics", set, question }), "testMetrics").testMetrics;
+	}
+
+	/** Returns an exact comparison of two models. @throws AlthingError as `comparisonOn` */
+	async comparison(task: TaskOf<"comparison">): Promise<LocalComparison> {
+		return answer(await this.#once({ kind: "comparison", ...task }), "comparison").comparison;
 	}
 
 	/** The exact sums of an evaluation, before noise. @throws AlthingError `data.*`, `learning.*` */

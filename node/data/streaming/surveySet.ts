@@ -4,9 +4,7 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
@@ -43,6 +41,7 @@ import {
 	wholeColumns,
 } from "../splitWarnings.ts";
 import { reading } from "./cohortSet.ts";
+import { digestOfNames } from "./earlierSplit.ts";
 import { splitIn } from "./jobRecords.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
 import { withImages } from "./registration/imageSurvey.ts";
@@ -219,10 +218,6 @@ async function repetitionWarnings(
 /** A delivery's mapping may rename the person column, and the split stays the same. */
 function personName({ texts }: RecordSource, person: string): string {
 	return caseless(texts?.columns.find(({ name }) => caseless(name) === caseless(person))?.hashedAs ?? person);
-}
-
-function digestOfNames(names: readonly string[] = []): string {
-	return toHex(hashFields("althing/columns/1", encodeCanonical([...names]))).slice(0, 16);
 }
 
 function requireRecords(

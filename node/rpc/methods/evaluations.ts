@@ -5,6 +5,7 @@ import {
 	federatedEvaluationRequest,
 	localEvaluation,
 	localEvaluationRequest,
+	OWN_MODEL,
 } from "../../api/jobs/evaluation.ts";
 import { jobSummary } from "../../api/jobs/jobs.ts";
 import { modelWarnings } from "../../api/jobs/models.ts";
@@ -25,21 +26,31 @@ export const evaluationMethods = [
 	defineMethod({
 		name: "model.evaluate",
 		summary:
-			"Evaluate a job's latest model on this organization's test set; the metrics are exact and nothing is charged",
+			"Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged",
 		roles: ["privacy_officer", "auditor"],
 		params: localEvaluationRequest,
 		result: localEvaluation.extend({
 			...modelWarnings.shape,
 			against: modelWarnings.optional().describe("The warnings about the model that it is compared against"),
 		}),
-		errors: [...errors, "model.no_personal", "model.not_finite", "evaluation.no_records"],
+		errors: [
+			...errors,
+			"model.no_personal",
+			"model.not_finite",
+			"evaluation.no_records",
+			"evaluation.bad_column",
+			"evaluation.other_split",
+			"evaluation.too_large",
+		],
 		// This reads every record.
 		timeoutMs: 3_600_000,
 		handler: async (context, params) => {
 			const { services } = context;
 			const warnings = await warningsAbout(params.job, services);
 			const against =
-				params.against === undefined ? undefined : await warningsAbout(params.against, services);
+				params.against === undefined || params.against === OWN_MODEL
+					? undefined
+					: await warningsAbout(params.against, services);
 			const found = await services.evaluations.evaluate(params, context);
 			return { ...found, ...warnings, ...(against && { against }) };
 		},

@@ -184,6 +184,14 @@ class TestFrames(unittest.TestCase):
         rows = frame_of({"records": 90, "measures": measures, "sites": sites})
         self.assertEqual(rows.loc[1, ["name", "measure", "valueLow"]].tolist(), ["Cork", "accuracy", 0.7])
 
+    def test_gives_a_comparison_one_row_for_each_measure(self):
+        auc = {"model": 0.9, "other": 0.7, "gain": {"value": 0.2, "interval": [0.1, 0.3]}}
+        comparison = {"measures": {"auc": auc, "logLoss": {"model": 0.2, "other": 0.3}}, "verdict": "better"}
+        rows = althing.frame({"records": 90, "comparison": comparison})
+        self.assertEqual(rows.loc[0].tolist(), ["auc", 0.9, 0.7, 0.2, 0.1, 0.3])
+        self.assertEqual([rows["gain"].isna().tolist(), rows.attrs], [[False, True], {"verdict": "better"}])
+        self.assertEqual(len(frame_of({"records": 90, "measures": {"auc": auc["gain"]}, "comparison": comparison})), 1)
+
     def test_keeps_the_rounds_of_training(self):
         self.assertEqual(list(frame_of({"classes": [], "intercept": [0], "parts": [], "absent": 0})), ["round"])
         self.assertEqual(list(althing.frame(STUDIES["exact"], "history")), ["round"])

@@ -362,6 +362,14 @@ export class BudgetLedger {
 		return chosen.map(viewOf);
 	}
 
+	/** Returns the account and the train/test split that a job first read, or undefined if it has no such charge. */
+	registrationOfJob(jobId: string): Registration | undefined {
+		const charge = [...this.#charges.all()].find(
+			({ record }) => record.jobId === jobId && record.dealing !== undefined,
+		);
+		return charge && { account: charge.record.dataset, dealing: charge.record.dealing! };
+	}
+
 	/** Returns the charges for one round of a job. */
 	chargesOf(jobId: string, round: number): readonly ChargeView[] {
 		return this.#charges.ofRound(jobId, round).map(viewOf);

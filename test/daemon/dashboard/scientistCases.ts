@@ -80,6 +80,24 @@ function formCases(stage: Stage): void {
 }
 
 function jobCases(stage: Stage): void {
+	it("leaves the comparison with an own model to the roles that may see exact metrics", async () => {
+		const address = `#/models/${stage.completedJob}`;
+		expect(await button(await stage.open("data_scientist", address), "Compare").count()).toBe(0);
+
+		const page = await stage.open("privacy_officer", address);
+		await button(page, "Compare").click();
+		await page.getByRole("status").getByText("than your own model").waitFor();
+		expect(await rowsOf(page, "Comparison").allInnerTexts()).toEqual([
+			expect.stringMatching(/^AUC/),
+			expect.stringMatching(/^log loss/),
+		]);
+		expect(await violations(page)).toEqual([]);
+
+		await field(page, "Column with your current model's scores").fill("score");
+		await button(page, "Compare").click();
+		await page.getByText("One column cannot hold the scores of 10 classes").waitFor();
+	});
+
 	it("downloads a model in each format, whose card alone an auditor gets", async () => {
 		const { completedJob: job } = stage;
 		const node = stage.fleet.node(0);

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import TYPE_CHECKING, Any, Mapping
 
 from .extras import require
@@ -27,6 +28,7 @@ def frame(answer: Mapping[str, Any] | Analysis | Study, key: str | None = None) 
     >>> frame(node.job.list())                      # one row per job
     >>> frame(node.job.show(job="3f2a"))            # the result, or one row per round of training
     >>> frame(node.job.show(job="3f2a"), "history") # one row per round of any job
+    >>> frame(node.model.evaluate(job="3f2a", against="own"))  # one row per measure; the verdict is in `attrs`
 
     Args:
         key: the list to convert, in place of the default.
@@ -40,6 +42,8 @@ def frame(answer: Mapping[str, Any] | Analysis | Study, key: str | None = None) 
 
     if not isinstance(answer, Mapping):
         return answer.frame() if key is None else frame(answer.answer, key)
+    if key is None and "comparison" in answer:
+        return _comparison_frame(answer["comparison"])
     result = result_of(answer) if key is None else None
     if result is not None:
         found, rest = result_rows(result, {one["peer"]: one["organization"] for one in answer.get("participants", [])})
@@ -63,3 +67,16 @@ def frame(answer: Mapping[str, Any] | Analysis | Study, key: str | None = None) 
         if name.endswith("At"):
             rows[name] = pandas.to_datetime(rows[name], utc=True)
     return rows
+
+
+def _comparison_frame(comparison: Mapping[str, Any]) -> pandas.DataFrame:
+    """Returns two models' measures side by side. A gain that is too uncertain for an interval is NaN."""
+    import pandas
+
+    rows = []
+    for measure, both in comparison["measures"].items():
+        gain = both.get("gain", {"value": math.nan, "interval": [math.nan, math.nan]})
+        rows.append([measure, both["model"], both["other"], gain["value"], *gain["interval"]])
+    table = pandas.DataFrame(rows, columns=["measure", "model", "other", "gain", "gainLow", "gainHigh"])
+    table.attrs.update({name: value for name, value in comparison.items() if name != "measures"})
+    return table
