@@ -55,7 +55,7 @@ class TestDerivation(unittest.TestCase):
 
     def test_malformed(self):
         for change in (
-            {"version": 2},
+            {"version": 3},
             {"inputs": []},
             {"inputs": [{**AGE, "kind": "text"}]},
             {"inputs": [{**AGE, "bounds": [1, 1]}]},

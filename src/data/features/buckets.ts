@@ -3,8 +3,9 @@
  *
  * FROZEN: schemas, trained models and exports depend on these results. docs/reference/data-formats.md states the rules.
  */
-import { murmur3 } from "../hashing/murmur3.ts";
+
 import { shortestDecimal } from "./categories.ts";
+import { murmur3 } from "./murmur3.ts";
 
 export const BUCKET_BITS = 12;
 export const BUCKETS = 2 ** BUCKET_BITS;

@@ -37,7 +37,11 @@ export function columnsOf({ schema: { label, features }, header = [] }: Dataset)
 		if (column.kind === "category")
 			found.push({ name: column.name, kind: "category", levels: column.values });
 		else if (column.kind === "date" || column.kind === "timestamp")
-			found.push({ ...column, kind: "date", bounds: [daysTo(column.bounds[0]), daysTo(column.bounds[1])] });
+			found.push({
+				name: column.name,
+				kind: "date",
+				bounds: [daysTo(column.bounds[0]), daysTo(column.bounds[1])],
+			});
 		else found.push(column);
 	}
 	return found;

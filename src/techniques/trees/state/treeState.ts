@@ -8,9 +8,9 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { unitOf } from "../../../learning/formats/describedRecords.ts";
 import { float64FromBytes, float64ToBytes } from "../../../learning/littleEndian.ts";
-import { withCodeEdges } from "../bins/codeEdges.ts";
 import { tableOf } from "../job/table.ts";
 import type { ResolvedTreeJob } from "../job/treeJob.ts";
+import { withCodeEdges } from "../model/codeEdges.ts";
 import {
 	type ColumnBins,
 	leavesOf,

@@ -10,8 +10,8 @@ import type { ColumnFormat } from "../../../../src/data/features/columnFormat.ts
 import { columnsOf, featuresSchema } from "../../../../src/data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../../../src/data/features/featureEncoder.ts";
 import { fromSignedLog, signedLog } from "../../../../src/data/features/logarithm.ts";
+import { murmur3 } from "../../../../src/data/features/murmur3.ts";
 import { timestampText } from "../../../../src/data/features/timestamps.ts";
-import { murmur3 } from "../../../../src/data/hashing/murmur3.ts";
 
 const TIMESTAMP = { kind: "timestamp", bounds: ["1960-01-01", "2030-12-31"] };
 

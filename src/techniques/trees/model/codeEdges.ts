@@ -10,7 +10,7 @@ import {
 	type ScaledInputs,
 	scaled,
 } from "../../../data/features/featureEncoder.ts";
-import type { ColumnBins } from "../model/treeModel.ts";
+import type { ColumnBins } from "./treeModel.ts";
 
 export function withCodeEdges(bins: readonly ColumnBins[], { layout, scale }: FeatureEncoder): ColumnBins[] {
 	return bins.map((column, place) => {
