@@ -82,9 +82,11 @@ function formCases(stage: Stage): void {
 function jobCases(stage: Stage): void {
 	it("leaves the comparison with an own model to the roles that may see exact metrics", async () => {
 		const address = `#/models/${stage.completedJob}`;
-		expect(await button(await stage.open("data_scientist", address), "Compare").count()).toBe(0);
+		const page = await stage.open("data_scientist", address);
+		await page.getByRole("heading", { name: "Model card" }).waitFor();
+		expect(await button(page, "Compare").count()).toBe(0);
 
-		const page = await stage.open("privacy_officer", address);
+		await stage.open("privacy_officer", address);
 		await button(page, "Compare").click();
 		await page.getByRole("status").getByText("than your own model").waitFor();
 		expect(await rowsOf(page, "Comparison").allInnerTexts()).toEqual([

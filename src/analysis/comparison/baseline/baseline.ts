@@ -6,6 +6,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
 import { seededRandomForTests } from "../../../data/testnetPartition.ts";
+import { widthOf } from "../../../learning/measures/predictions.ts";
 import { Boosting } from "./boosting.ts";
 import { Ridge } from "./ridge.ts";
 import {
@@ -50,7 +51,7 @@ const LEAVES = [4, 31];
 const MAX_ROUNDS = 300;
 /** Boosting ends after this many rounds without a lower loss. */
 const PATIENCE_ROUNDS = 15;
-/** No further fold is validated once the folds hold this many rows. */
+/** No further fold is validated once the folds hold this many rows, each counted once for each output. */
 const ENOUGH_VALIDATED_ROWS = 2000;
 const FOLD_SEED = 2024;
 
@@ -81,7 +82,7 @@ export async function baseline(
 	const folds = validationFolds(problem, whole.fitted);
 	let best = await validatedRidge(problem, folds, pause);
 	for (const leaves of folds.length === 0 ? [] : LEAVES) {
-		const trees = await validatedTrees(problem, folds, leaves, pause);
+		const trees = await validatedTrees(problem, folds, { leaves, lossToBeat: best.loss }, pause);
 		if (trees.loss < best.loss) best = trees;
 	}
 	return { learner: best.learner, outputs: await best.predict(whole) };
@@ -100,13 +101,13 @@ function foldsOf({ labels, persons = Int32Array.from(labels.keys()) }: CodedRows
 	return Uint8Array.from(persons, (person) => dealt[person]!);
 }
 
-function validationFolds({ folds }: Problem, rows: Int32Array): Fold[] {
+function validationFolds({ folds, classes }: Problem, rows: Int32Array): Fold[] {
 	const chosen: Fold[] = [];
 	for (let [fold, validated] = [0, 0]; fold < FOLDS && validated < ENOUGH_VALIDATED_ROWS; fold++) {
 		const fitted = rows.filter((row) => folds[row] !== fold);
 		const predicted = rows.filter((row) => folds[row] === fold);
 		if (fitted.length > 0 && predicted.length > 0) chosen.push({ fitted, predicted });
-		validated += predicted.length;
+		validated += predicted.length * widthOf({ classes });
 	}
 	return chosen;
 }
@@ -134,10 +135,11 @@ async function validatedRidge(problem: Problem, folds: readonly Fold[], pause: P
 async function validatedTrees(
 	problem: Problem,
 	folds: readonly Fold[],
-	leaves: number,
+	{ leaves, lossToBeat }: { readonly leaves: number; readonly lossToBeat: number },
 	pause: Pause,
 ): Promise<Candidate> {
 	const models = folds.map((fold) => new Boosting(problem, fold, leaves));
+	const losses: number[] = [];
 	let best = { rounds: 0, loss: Number.POSITIVE_INFINITY };
 	for (let rounds = 1; rounds <= Math.min(MAX_ROUNDS, best.rounds + PATIENCE_ROUNDS); rounds++) {
 		await pause();
@@ -147,8 +149,18 @@ async function validatedTrees(
 			loss += lossOf(problem, folds[at]!.predicted, model.outputs());
 		}
 		if (loss < best.loss) best = { rounds, loss };
+		losses.push(loss);
+		if (isHopeless(losses, lossToBeat)) break;
 	}
 	return { learner: "boosted trees", loss: best.loss, predict: boosted(problem, leaves, best.rounds, pause) };
+}
+
+/** Progress slows down, so trees are given up if their recent pace would not reach a loss in twice as many rounds again. */
+function isHopeless(losses: readonly number[], lossToBeat: number): boolean {
+	if (losses.length <= PATIENCE_ROUNDS) return false;
+	const pace = (losses.at(-1 - PATIENCE_ROUNDS)! - losses.at(-1)!) / PATIENCE_ROUNDS;
+	const ahead = Math.min(MAX_ROUNDS - losses.length, 2 * losses.length);
+	return Math.min(...losses) - Math.max(0, pace) * ahead > lossToBeat;
 }
 
 function boosted(problem: Problem, leaves: number, rounds: number, pause: Pause): Candidate["predict"] {

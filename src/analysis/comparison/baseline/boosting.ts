@@ -39,8 +39,8 @@ export class Boosting {
 	readonly #starts = [0];
 	/** Row-major, the fitted rows first. */
 	readonly #scores: Float64Array;
-	readonly #gradients: Float64Array;
-	readonly #curvatures: Float64Array;
+	/** For each fitted row, the gradient and the curvature of its loss. */
+	readonly #slopes: Float64Array;
 	readonly #spareHistograms: Float64Array[] = [];
 
 	constructor(problem: Problem, fold: Fold, maxLeaves: number) {
@@ -53,8 +53,7 @@ export class Boosting {
 		const constant = constantScores(problem, fold.fitted);
 		const rows = fold.fitted.length + fold.predicted.length;
 		this.#scores = new Float64Array(rows * constant.length).map((_, at) => constant[at % constant.length]!);
-		this.#gradients = new Float64Array(fold.fitted.length);
-		this.#curvatures = new Float64Array(fold.fitted.length);
+		this.#slopes = new Float64Array(2 * fold.fitted.length);
 	}
 
 	/** Returns the outputs for the fold's predicted rows. */
@@ -71,8 +70,8 @@ export class Boosting {
 		for (let output = 0; output < width; output++) {
 			for (let at = 0; at < fitted.length; at++) {
 				const value = outputs[at * width + output]!;
-				this.#gradients[at] = value - targetOf(problem, fitted[at]!, output);
-				this.#curvatures[at] = problem.classes === 0 ? 1 : value * (1 - value);
+				this.#slopes[2 * at] = value - targetOf(problem, fitted[at]!, output);
+				this.#slopes[2 * at + 1] = problem.classes === 0 ? 1 : value * (1 - value);
 			}
 
 			for (const leaf of this.#grownLeaves()) {
@@ -119,17 +118,8 @@ export class Boosting {
 
 	#histogramOf(rows: Int32Array): Float64Array {
 		const histogram = this.#spareHistograms.pop()?.fill(0) ?? new Float64Array(this.#starts.at(-1)!);
-		const [gradients, curvatures] = [this.#gradients, this.#curvatures];
-		for (const [variable, { bins }] of this.#variables.entries()) {
-			const start = this.#starts[variable]!;
-			for (let at = 0; at < rows.length; at++) {
-				const row = rows[at]!;
-				const bin = start + SUMS * bins[row]!;
-				histogram[bin]! += gradients[row]!;
-				histogram[bin + 1]! += curvatures[row]!;
-				histogram[bin + 2]!++;
-			}
-		}
+		for (let variable = 0; variable < this.#variables.length; variable++)
+			addRows(histogram, this.#starts[variable]!, this.#variables[variable]!.bins, rows, this.#slopes);
 		return histogram;
 	}
 
@@ -144,6 +134,22 @@ export class Boosting {
 			}
 		}
 		return { fitted, predicted, histogram, split };
+	}
+}
+
+function addRows(
+	histogram: Float64Array,
+	start: number,
+	bins: Uint8Array,
+	rows: Int32Array,
+	slopes: Float64Array,
+): void {
+	for (let at = 0; at < rows.length; at++) {
+		const row = rows[at]!;
+		const bin = start + SUMS * bins[row]!;
+		histogram[bin]! += slopes[2 * row]!;
+		histogram[bin + 1]! += slopes[2 * row + 1]!;
+		histogram[bin + 2]!++;
 	}
 }
 
