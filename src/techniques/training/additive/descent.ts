@@ -5,6 +5,7 @@
  */
 import { clamp } from "../../../statistics/clamp.ts";
 import { type AdditiveState, coordinateCount, type PhaseRound, type PhaseRules } from "./additiveState.ts";
+import { T } from "./cells/tune.ts";
 import { candidatesOf } from "./pairs.ts";
 import { normOf, scorerOf, writeGradient } from "./scorer.ts";
 import type { Terms } from "./terms.ts";
@@ -32,6 +33,9 @@ const GRADIENT_SHARE = 0.989;
 const VOTE_UNIT = 0.1;
 /** The share of a regression's gradients that should be clipped. */
 const CLIPPED_SHARE = 0.3;
+/** A model with cells clips fewer where the noise on a mean is small, because clipping biases a skewed label. */
+const CLIPPED_PER_NOISE = 80;
+const MIN_CLIPPED_SHARE = 0.06;
 const RESIDUAL_RANGE = { least: 0.02, largest: 30 };
 /** If more of the labels are equal, a constant fits them, and the tracked residual would shrink until the others hardly count. */
 const MAX_TIED_SHARE = 0.4;
@@ -57,9 +61,9 @@ function learningRateOf({ terms, schedule, state, spec }: PhaseRound, noise: num
 	const gradientNoise = noise * clippingNormOf(terms, state, state.length);
 	// Among many classes, the right logit must lead the best of more rivals, which takes longer steps.
 	const reach = Math.sqrt(clamp(terms.outputs / FEW_CLASSES, 1, MAX_CLASS_FACTOR));
-	const quiet = (reach * outputNoise) / (gradientNoise * state.length * Math.sqrt(steps));
+	const quiet = (reach * outputNoise * T("on2", 1)) / (gradientNoise * state.length * Math.sqrt(steps));
 	// Tighter clipping limits each step, so a higher rate is still stable.
-	return spec.training.serverLearningRate * Math.min(quiet, maxRate / Math.sqrt(Math.min(1, state.residual)));
+	return spec.training.serverLearningRate * Math.min(quiet, T("mr", 1) * maxRate / Math.sqrt(Math.min(1, state.residual)));
 }
 
 /** Moves a quantile's estimate toward the value that `wanted` of the rows exceed. Noisy votes move it less. */
@@ -69,9 +73,10 @@ function tracked(estimate: number, vote: number, wanted: number, noise: number):
 	return estimate * (1 + TRACKING_RATE * trust * (above - wanted));
 }
 
-function residualAfter({ residual, label }: AdditiveState, vote: number, noise: number): number {
+function residualAfter({ cells }: Terms, { residual, label }: AdditiveState, vote: number, noise: number): number {
 	const least = clamp((label.tiedShare - MAX_TIED_SHARE) / MAX_TIED_SHARE, RESIDUAL_RANGE.least, 1.5);
-	return clamp(tracked(residual, vote, CLIPPED_SHARE, noise), least, RESIDUAL_RANGE.largest);
+	const share = cells === 0 ? CLIPPED_SHARE : clamp(T("csk", CLIPPED_PER_NOISE) * noise, MIN_CLIPPED_SHARE, CLIPPED_SHARE);
+	return clamp(tracked(residual, vote, share, noise), least, RESIDUAL_RANGE.largest);
 }
 
 export const jointPhase: PhaseRules = {
@@ -108,7 +113,7 @@ export const jointPhase: PhaseRules = {
 		const average = state.average.map((mean, i) => mean + (weights[i]! - mean) / averaged);
 
 		const length = Math.max(state.bias, tracked(state.length, values.at(-2)!, 0.5, noise));
-		const residual = terms.label === undefined ? state.residual : residualAfter(state, values.at(-1)!, noise);
+		const residual = terms.label === undefined ? state.residual : residualAfter(terms, state, values.at(-1)!, noise);
 		return { velocity, weights, average, averaged, length, residual };
 	},
 };

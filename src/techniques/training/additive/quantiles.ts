@@ -15,14 +15,21 @@ const BINS = KNOTS + 2;
 const OUTER_SHARE = { noises: 3, least: 0.02, largest: 0.15 };
 /** Relative to the bounds. It is the resolution of float32 inputs. */
 const MIN_SCALE = 2 ** -24;
+/** The label weighs this share of all curves together. With poor knots a column is lost, but with a poor center the model. */
+const LABEL_WEIGHT = 0.5;
 
 function measuredOf({ curves, label }: Terms): readonly Measured[] {
 	return label === undefined ? curves : [...curves, label];
 }
 
-/** What a row adds to one bin of each histogram. */
-function binUnit(terms: Terms): number {
-	return STATISTICS_NORM / Math.sqrt(Math.max(1, measuredOf(terms).length));
+/** What a row adds to one bin of a histogram: by default, that of a curve. */
+function binUnit({ curves, label, cells }: Terms, column?: Measured): number {
+	// Jobs without cells keep their results.
+	if (cells === 0) return STATISTICS_NORM / Math.sqrt(Math.max(1, curves.length + (label === undefined ? 0 : 1)));
+
+	const ofLabel = label === undefined ? 0 : Math.max(1, LABEL_WEIGHT * curves.length);
+	const weight = column !== undefined && column === label ? ofLabel : 1;
+	return STATISTICS_NORM * Math.sqrt(weight / Math.max(1, curves.length + ofLabel));
 }
 
 export const quantilesPhase: PhaseRules = {
@@ -30,7 +37,8 @@ export const quantilesPhase: PhaseRules = {
 	length: (terms) => 1 + BINS * measuredOf(terms).length,
 
 	writer({ terms, state: { quantiles } }, { features, labels }) {
-		const [measured, unit] = [measuredOf(terms), binUnit(terms)];
+		const measured = measuredOf(terms);
+		const units = measured.map((column) => binUnit(terms, column));
 		return (row, into) => {
 			into[0] = COUNT_UNIT;
 			for (let i = 0; i < measured.length; i++) {
@@ -39,22 +47,23 @@ export const quantilesPhase: PhaseRules = {
 				const value = input === undefined ? labels[row]! : features[at]!;
 				let bin = 0;
 				for (let k = 0; k < KNOTS; k++) bin += value > quantiles[i * KNOTS + k]! ? 1 : 0;
-				into[1 + i * BINS + (hasFlag && features[at + 1] !== 0 ? BINS - 1 : bin)] = unit;
+				into[1 + i * BINS + (hasFlag && features[at + 1] !== 0 ? BINS - 1 : bin)] = units[i]!;
 			}
 		};
 	},
 
 	step({ terms, state, remaining }, { values, noise }) {
-		const [measured, unit] = [measuredOf(terms), binUnit(terms)];
+		const measured = measuredOf(terms);
+		const units = measured.map((column) => binUnit(terms, column));
 		const pooled = pooledWith(state, values);
-		const binNoise = noise / unit;
 		const present = measured.map((column, i) => {
-			const missing = pooled[(i + 1) * BINS]! / unit;
+			const [missing, binNoise] = [pooled[(i + 1) * BINS]! / units[i]!, noise / units[i]!];
 			const isSeen = column.hasFlag && missing > (2 * binNoise) / Math.sqrt(state.sums + 1);
 			return clamp(isSeen ? 1 - missing : 1, Math.min(1, 3 * binNoise), 1);
 		});
 
-		const histogram = (i: number) => values.slice(1 + i * BINS, (i + 1) * BINS).map((value) => value / unit);
+		const histogram = (i: number) =>
+			values.slice(1 + i * BINS, (i + 1) * BINS).map((value) => value / units[i]!);
 		const shares = measured.flatMap((_, i) => cumulativeShares(histogram(i), present[i]!));
 		const probes = {
 			positions: Float64Array.from([...state.probes.positions, ...state.quantiles]),
@@ -64,7 +73,12 @@ export const quantilesPhase: PhaseRules = {
 		const quantiles = measured.flatMap((column, i) => {
 			const points = pointsOf(probes, i, measured.length, present[i]!);
 			const last = state.quantiles.subarray(i * KNOTS, (i + 1) * KNOTS);
-			return quantilesFrom(points, column, last, levelsFor(binNoise / present[i]!, remaining % 2 === 1));
+			return quantilesFrom(
+				points,
+				column,
+				last,
+				levelsFor(noise / units[i]! / present[i]!, remaining % 2 === 1),
+			);
 		});
 		return { pooled, probes, quantiles: Float64Array.from(quantiles) };
 	},

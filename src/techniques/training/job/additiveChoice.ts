@@ -75,13 +75,12 @@ export function cellsOf({ model }: Pick<AdditiveKeys, "model">): number | undefi
 	return isAdditive({ model }) ? model.cells : undefined;
 }
 
-/** Returns the `model.cells` for about this many training records or persons, or undefined if cells could not help. */
-export function cellsFor(schema: DatasetSchema, trainingRecords: number): number | undefined {
-	const codes = codeColumnCount(schema) === 0 ? 0 : Math.max(MIN_CELLS, trainingRecords / RECORDS_PER_CODE);
+/** Returns the `model.cells` for about this many training records or persons. */
+export function cellsFor(schema: DatasetSchema, trainingRecords: number): number {
+	const codes = codeColumnCount(schema) === 0 ? 0 : trainingRecords / RECORDS_PER_CODE;
 	const hasTables = trainingRecords >= MIN_RECORDS_FOR_TABLES && axisCount(schema) > 1;
-	if (!hasTables && codes === 0) return undefined;
 
-	const cells = MIN_CELLS * Math.ceil(codes / MIN_CELLS);
+	const cells = MIN_CELLS * Math.max(1, Math.ceil(codes / MIN_CELLS));
 	return Math.min(MAX_CELLS, hasTables ? Math.max(MIN_CELLS_FOR_TABLES, TABLE_CELLS + cells) : cells);
 }
 

@@ -2,17 +2,20 @@
 import { BUCKETS, bucketOfBits } from "../../../../data/features/buckets.ts";
 import type { AdditiveState, PhaseRound, PhaseRules } from "../additiveState.ts";
 import { columnEffects } from "../effects.ts";
+import { normOf } from "../scorer.ts";
 import type { CodeColumn, Terms } from "../terms.ts";
 import { termWeights } from "../whitening.ts";
 import { cellsInRound, MAX_CELL_VALUES } from "./cellSums.ts";
 import { newGroup } from "./groups.ts";
-import { T } from "./tune.ts";
 
 const COLUMNS_IN_ROUND = MAX_CELL_VALUES / BUCKETS;
 /** Two rounds count them all, and even a job of the fewest rounds has two. */
 const MAX_COUNTED = 2 * COLUMNS_IN_ROUND;
 /** In standard deviations of the noise. An empty bucket that passes costs only a cell. */
-const THRESHOLD = 2.8;
+const THRESHOLD = { text: 1, number: 2.5 };
+/** A number's part of a row's norm, where a text's is 1. A column of numbers usually has fewer values. */
+const NUMBER_PART = 0.5;
+const NUMBER_PRIOR = 0.2;
 
 /** Returns the columns whose codes are tested: texts before numbers, and then by their importance in the first fit. */
 function countedColumns(terms: Terms, { covariances, whitening, average }: AdditiveState): CodeColumn[] {
@@ -37,12 +40,13 @@ export const bucketsPhase: PhaseRules = {
 	writer(round, { features }) {
 		const { terms, state } = round;
 		const counted = countedColumns(terms, state);
-		const firstBits = placesIn(round).map((place) => counted[place]!.firstBit);
-		const unit = 1 / Math.sqrt(firstBits.length);
+		const columns = placesIn(round).map((place) => counted[place]!);
+		const parts = Float64Array.from(columns, ({ isNumber }) => (isNumber ? NUMBER_PART : 1));
+		const norm = normOf(parts);
 		return (row, into) => {
-			for (let i = 0; i < firstBits.length; i++) {
-				const bucket = bucketOfBits(features, row * terms.inputs + firstBits[i]!);
-				into[i * BUCKETS + (bucket ?? 0)] = bucket === undefined ? 0 : unit;
+			for (let i = 0; i < columns.length; i++) {
+				const bucket = bucketOfBits(features, row * terms.inputs + columns[i]!.firstBit);
+				into[i * BUCKETS + (bucket ?? 0)] = bucket === undefined ? 0 : parts[i]! / norm;
 			}
 		};
 	},
@@ -68,13 +72,13 @@ export const bucketsPhase: PhaseRules = {
 				const counts = state.pooled.subarray(place * BUCKETS, (place + 1) * BUCKETS);
 				return Array.from(counts, (count, bucket) => ({ place, bucket, sigmas: count / noise }));
 			})
-			.filter(({ sigmas }) => sigmas > T("thr", THRESHOLD))
+			.filter(({ place, sigmas }) => sigmas > THRESHOLD[counted[place]!.isNumber ? "number" : "text"])
 			.sort((one, other) => other.sigmas - one.sigmas)
 			.slice(0, Math.max(0, cellsInRound(terms) - counted.length));
 
-		const tested = counted.flatMap(({ firstBit }, place) => {
+		const tested = counted.flatMap(({ firstBit, isNumber }, place) => {
 			const buckets = frequent.filter((one) => one.place === place).map(({ bucket }) => bucket);
-			return buckets.length === 0 ? [] : newGroup([{ kind: "buckets", firstBit, buckets }], terms.outputs);
+			return buckets.length === 0 ? [] : newGroup([{ kind: "buckets", firstBit, buckets }], terms.outputs, isNumber ? NUMBER_PRIOR : 1);
 		});
 		return { cells: { tested, kept: [] } };
 	},

@@ -1,4 +1,5 @@
 /** The tables that are worth testing: pairs of important columns, and of the parts of a timestamp. */
+import { clamp } from "../../../../statistics/clamp.ts";
 import { MAX_TABLE_LEVELS } from "../../job/additiveChoice.ts";
 import type { AdditiveState } from "../additiveState.ts";
 import { columnEffects } from "../effects.ts";
@@ -9,7 +10,10 @@ import { cellsInRound } from "./cellSums.ts";
 import { cellCount, type Group, newGroup, sharesOf, varianceOf } from "./groups.ts";
 import { T } from "./tune.ts";
 
+const MIN_CANDIDATES = 6;
 const MAX_CANDIDATES = 24;
+/** The candidates divide a row's norm, so their number is this over the noise on a round's means. */
+const CANDIDATE_NOISE = 0.045;
 /** The hours of a day, and a level for other rows. */
 const MAX_LEVELS = 24;
 const MAX_TABLE_CELLS = 168;
@@ -33,16 +37,20 @@ export function candidateTables(terms: Terms, state: AdditiveState): Group[] {
 	const columns = rankedAxes(terms, state);
 	const pairs = columns
 		.flatMap((one, place) => columns.slice(0, place).map((other) => [other, one] as const))
-		.sort(([a, b], [c, d]) => c.importance * d.importance - a.importance * b.importance)
-		.slice(0, T("cands", MAX_CANDIDATES));
+		.sort((one, other) => promiseOf(other) - promiseOf(one))
+		.slice(0, Math.round(clamp(T("cands", CANDIDATE_NOISE) / state.noise, MIN_CANDIDATES, MAX_CANDIDATES)));
 
 	let room = cellsInRound(terms);
 	return pairs.flatMap(([one, other]) => {
 		const axes = fitting([one.axis, other.axis]);
 		if (cellCount(axes) > room) return [];
 		room -= cellCount(axes);
-		return newGroup(axes, terms.outputs);
+		return newGroup(axes, terms.outputs, Math.sqrt(promiseOf([one, other]) / promiseOf(pairs[0]!)));
 	});
+}
+
+function promiseOf([one, other]: readonly [Ranked, Ranked]): number {
+	return one.importance * other.importance;
 }
 
 /** Returns the axes of the most important columns. */
@@ -61,6 +69,8 @@ function rankedAxes(terms: Terms, state: AdditiveState): Ranked[] {
 	});
 
 	const largest = columns.reduce((most, { importance }) => Math.max(most, importance), 0);
+	if (!(largest > 0)) return [];
+
 	return columns
 		.flatMap(({ axis, importance }, column) => {
 			const least = "cycle" in (terms.levels[column] ?? {}) ? MIN_CYCLE_IMPORTANCE : MIN_IMPORTANCE;

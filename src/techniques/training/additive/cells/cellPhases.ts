@@ -14,7 +14,9 @@ import { type Evidence, evidenceOf } from "./shrinkage.ts";
 import { T } from "./tune.ts";
 
 /** A group is kept if its evidence has this many standard deviations. */
-const THRESHOLD = { codes: 2.5, tables: 3 };
+const THRESHOLD = 3;
+/** The most promising group needs this many fewer at first. Codes that stay below the threshold are dropped after the joint fit. */
+const PRIOR_SIGMAS = { codes: 2, tables: 1 };
 /** After each round, this share of the tables stays in the test. */
 const SURVIVING = 0.7;
 /** Every so many rounds of a fit are the cells'. */
@@ -76,7 +78,7 @@ function fitted(terms: Terms, state: AdditiveState, groups: readonly Group[]): G
 
 function testRules(survivors: (round: PhaseRound, groups: Group[]) => Group[]): PhaseRules {
 	return cellRules(
-		({ state }) => withParts(state.cells?.tested ?? []),
+		({ state }) => withParts(state.cells?.tested ?? [], ({ curvatures, prior }) => Math.sqrt(prior * curvatures.length)),
 		(round, groups) => ({ ...round.state.cells!, tested: survivors(round, groups) }),
 	);
 }
@@ -88,7 +90,7 @@ export const codesPhase: PhaseRules = {
 		if (state.cells === undefined) return {};
 
 		const chosen = ranked(terms, state, state.cells.tested, "gain")
-			.filter(({ sigmas }) => sigmas > T("zc", THRESHOLD.codes))
+			.filter(({ sigmas, group }) => sigmas + PRIOR_SIGMAS.codes * group.prior > THRESHOLD)
 			.slice(0, MAX_CODED);
 		const room = Math.min(cellsInRound(terms), terms.cells) - (hasTables(terms.cells) ? TABLE_CELLS : 0);
 		const kept = within(room, chosen, terms.outputs);
@@ -126,16 +128,19 @@ export const fitPhase: PhaseRules = {
 		({ terms, state }, groups) => ({ tested: [], kept: fitted(terms, state, groups) }),
 	),
 
-	end: (terms, state) =>
-		state.phase === "joint" && hasTables(terms.cells)
-			? { cells: { ...state.cells!, tested: candidateTables(terms, state) } }
-			: {},
+	end(terms, state) {
+		if (state.phase !== "joint" || !hasTables(terms.cells)) return {};
+
+		const kept = state.cells!.kept.filter((group) => evidenceOf(terms, state, group).sigmas > THRESHOLD);
+		return { cells: { kept, tested: candidateTables(terms, { ...state, cells: { kept, tested: [] } }) } };
+	},
 };
 
 export const tablesPhase: PhaseRules = {
 	...testRules(({ terms, state }, groups) =>
 		ranked(terms, state, groups, "sigmas")
-			.slice(0, Math.max(MAX_TABLES + 2, Math.ceil(T("surv", SURVIVING) * groups.length)))
+			.sort((one, other) => other.sigmas + 2 * Math.sqrt(other.group.prior) - one.sigmas - 2 * Math.sqrt(one.group.prior))
+			.slice(0, Math.max(MAX_TABLES + 1, Math.ceil((state.sums === 0 ? 1 : SURVIVING) * groups.length)))
 			.map(({ group }) => group),
 	),
 
@@ -154,7 +159,7 @@ export const tablesPhase: PhaseRules = {
 					sigmas.toFixed(1),
 					evidenceOf(terms, state, group, 1, true).gain.toFixed(4),
 				);
-			if (sigmas <= T("zt", THRESHOLD.tables) || unitCount(group.axes) > room || tables.length === MAX_TABLES)
+			if (sigmas + PRIOR_SIGMAS.tables * Math.sqrt(group.prior) <= THRESHOLD || unitCount(group.axes) > room || tables.length === MAX_TABLES)
 				continue;
 			tables.push(group);
 			room -= unitCount(group.axes);

@@ -9,6 +9,8 @@ import { type Axis, axisSchema, levelCount, positionReader } from "./axes.ts";
 
 export const groupSchema = z.strictObject({
 	axes: z.array(axisSchema).min(1).max(2),
+	/** How promising the group was before its test, from 0 to 1. */
+	prior: z.number().min(0).max(1),
 	/** Cells × outputs. A table's cells are row-major. */
 	weights: finiteVector,
 	/** Means over the group's rounds: of the weights then, of the residuals' sums and of each cell's curvature, per row. */
@@ -32,13 +34,14 @@ export function cellCount(axes: readonly Axis[]): number {
 	return axes.reduce((count, axis) => count * levelCount(axis), 1);
 }
 
-export function newGroup(axes: Axis[], outputs: number): Group {
+export function newGroup(axes: Axis[], outputs: number, prior: number): Group {
 	const cells = cellCount(axes);
 	const weights = new Float64Array(cells * outputs);
 	const noises = { residualNoise: 0, curvatureNoise: 0, samplingNoise: 0 };
 	const curvatures = new Float64Array(cells);
 	return {
 		axes,
+		prior,
 		weights,
 		meanWeights: weights,
 		residuals: weights,

@@ -16,8 +16,6 @@ const OUTSTANDING = 12;
 /** The variance of a clipped residual, over the square of the bound. */
 const RESIDUAL_VARIANCE = 0.45;
 const SWEEPS = 8;
-/** The longest Newton step, over the bound of a residual. */
-const MAX_STEP = 4;
 
 interface Estimates {
 	/** Cells × outputs. */
@@ -67,7 +65,9 @@ export function evidenceOf(
 			values.subarray(cell * outputs, (cell + 1) * outputs).reduce((sum, value) => sum + value * value, 0) /
 			freedom,
 	);
-	const prior = priorVariance(squares, precisions);
+	// Centering has removed a part of the noise.
+	const left = (1 - 1 / width) * (isInteraction ? 1 - width / precisions.length : 1);
+	const prior = priorVariance(squares, precisions, left);
 	const kept = precisions.map((precision, cell) =>
 		Math.max(
 			1 - 1 / (1 + prior * precision),
@@ -80,8 +80,8 @@ export function evidenceOf(
 	let [excess, spread, gain] = [0, 0, 0];
 	for (const [cell, precision] of precisions.entries()) {
 		const weight = Math.min(cap, precision);
-		excess += weight * (squares[cell]! * precision - 1);
-		spread += (2 * weight * weight) / freedom;
+		excess += weight * (squares[cell]! * precision - left);
+		spread += (2 * left * weight * weight) / freedom;
 		gain += curvatures[cell]! * freedom * kept[cell]! * squares[cell]!;
 	}
 	return {
@@ -131,13 +131,13 @@ function center({ values, curvatures }: Estimates, setOf: (cell: number) => numb
 }
 
 /** Returns the variance of the true weights that makes the estimates most likely (Fay and Herriot 1979). */
-function priorVariance(squares: Float64Array, precisions: Float64Array): number {
+function priorVariance(squares: Float64Array, precisions: Float64Array, left: number): number {
 	let prior = 0;
 	for (let sweep = 0; sweep < 2 * SWEEPS; sweep++) {
 		let [excess, total] = [0, 0];
 		for (const [cell, precision] of precisions.entries()) {
 			const trust = precision / (1 + prior * precision);
-			excess += trust * trust * (squares[cell]! - 1 / precision);
+			excess += trust * trust * (squares[cell]! - left / precision);
 			total += trust * trust;
 		}
 		prior = (prior + Math.max(0, excess / total)) / 2;
