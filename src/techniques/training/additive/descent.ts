@@ -5,7 +5,6 @@
  */
 import { clamp } from "../../../statistics/clamp.ts";
 import { type AdditiveState, coordinateCount, type PhaseRound, type PhaseRules } from "./additiveState.ts";
-import { T } from "./cells/tune.ts";
 import { candidatesOf } from "./pairs.ts";
 import { normOf, scorerOf, writeGradient } from "./scorer.ts";
 import type { Terms } from "./terms.ts";
@@ -61,9 +60,9 @@ function learningRateOf({ terms, schedule, state, spec }: PhaseRound, noise: num
 	const gradientNoise = noise * clippingNormOf(terms, state, state.length);
 	// Among many classes, the right logit must lead the best of more rivals, which takes longer steps.
 	const reach = Math.sqrt(clamp(terms.outputs / FEW_CLASSES, 1, MAX_CLASS_FACTOR));
-	const quiet = (reach * outputNoise * T("on2", 1)) / (gradientNoise * state.length * Math.sqrt(steps));
+	const quiet = (reach * outputNoise) / (gradientNoise * state.length * Math.sqrt(steps));
 	// Tighter clipping limits each step, so a higher rate is still stable.
-	return spec.training.serverLearningRate * Math.min(quiet, T("mr", 1) * maxRate / Math.sqrt(Math.min(1, state.residual)));
+	return spec.training.serverLearningRate * Math.min(quiet, maxRate / Math.sqrt(Math.min(1, state.residual)));
 }
 
 /** Moves a quantile's estimate toward the value that `wanted` of the rows exceed. Noisy votes move it less. */
@@ -73,9 +72,15 @@ function tracked(estimate: number, vote: number, wanted: number, noise: number):
 	return estimate * (1 + TRACKING_RATE * trust * (above - wanted));
 }
 
-function residualAfter({ cells }: Terms, { residual, label }: AdditiveState, vote: number, noise: number): number {
+function residualAfter(
+	{ cells }: Terms,
+	{ residual, label }: AdditiveState,
+	vote: number,
+	noise: number,
+): number {
 	const least = clamp((label.tiedShare - MAX_TIED_SHARE) / MAX_TIED_SHARE, RESIDUAL_RANGE.least, 1.5);
-	const share = cells === 0 ? CLIPPED_SHARE : clamp(T("csk", CLIPPED_PER_NOISE) * noise, MIN_CLIPPED_SHARE, CLIPPED_SHARE);
+	const share =
+		cells === 0 ? CLIPPED_SHARE : clamp(CLIPPED_PER_NOISE * noise, MIN_CLIPPED_SHARE, CLIPPED_SHARE);
 	return clamp(tracked(residual, vote, share, noise), least, RESIDUAL_RANGE.largest);
 }
 
@@ -108,12 +113,15 @@ export const jointPhase: PhaseRules = {
 		const weights = state.weights.map((weight, i) => weight - rate * velocity[i]!);
 
 		const share = state.phase === "curves" ? AVERAGED_SHARE.curves : AVERAGED_SHARE.joint;
-		const isAveraged = state.phase === "cells" || remaining + 1 < share * (state.sums + 1 + remaining);
+		// Rounds that cells leave unused go on from the fit before them.
+		const isContinued = state.phase !== "curves" && state.phase !== "joint";
+		const isAveraged = isContinued || remaining + 1 < share * (state.sums + 1 + remaining);
 		const averaged = isAveraged ? state.averaged + 1 : 1;
 		const average = state.average.map((mean, i) => mean + (weights[i]! - mean) / averaged);
 
 		const length = Math.max(state.bias, tracked(state.length, values.at(-2)!, 0.5, noise));
-		const residual = terms.label === undefined ? state.residual : residualAfter(terms, state, values.at(-1)!, noise);
+		const residual =
+			terms.label === undefined ? state.residual : residualAfter(terms, state, values.at(-1)!, noise);
 		return { velocity, weights, average, averaged, length, residual };
 	},
 };

@@ -25,7 +25,8 @@ function measuredOf({ curves, label }: Terms): readonly Measured[] {
 /** What a row adds to one bin of a histogram: by default, that of a curve. */
 function binUnit({ curves, label, cells }: Terms, column?: Measured): number {
 	// Jobs without cells keep their results.
-	if (cells === 0) return STATISTICS_NORM / Math.sqrt(Math.max(1, curves.length + (label === undefined ? 0 : 1)));
+	if (cells === 0)
+		return STATISTICS_NORM / Math.sqrt(Math.max(1, curves.length + (label === undefined ? 0 : 1)));
 
 	const ofLabel = label === undefined ? 0 : Math.max(1, LABEL_WEIGHT * curves.length);
 	const weight = column !== undefined && column === label ? ofLabel : 1;

@@ -15,7 +15,8 @@ const MAX_COUNTED = 2 * COLUMNS_IN_ROUND;
 const THRESHOLD = { text: 1, number: 2.5 };
 /** A number's part of a row's norm, where a text's is 1. A column of numbers usually has fewer values. */
 const NUMBER_PART = 0.5;
-const NUMBER_PRIOR = 0.2;
+/** Most whole numbers are quantities, which their curve fits. */
+const NUMBER_PRIOR = 0.1;
 
 /** Returns the columns whose codes are tested: texts before numbers, and then by their importance in the first fit. */
 function countedColumns(terms: Terms, { covariances, whitening, average }: AdditiveState): CodeColumn[] {
@@ -78,7 +79,9 @@ export const bucketsPhase: PhaseRules = {
 
 		const tested = counted.flatMap(({ firstBit, isNumber }, place) => {
 			const buckets = frequent.filter((one) => one.place === place).map(({ bucket }) => bucket);
-			return buckets.length === 0 ? [] : newGroup([{ kind: "buckets", firstBit, buckets }], terms.outputs, isNumber ? NUMBER_PRIOR : 1);
+			return buckets.length === 0
+				? []
+				: newGroup([{ kind: "buckets", firstBit, buckets }], terms.outputs, isNumber ? NUMBER_PRIOR : 1);
 		});
 		return { cells: { tested, kept: [] } };
 	},

@@ -8,7 +8,6 @@ import { termWeights } from "../whitening.ts";
 import { type Axis, levelCount } from "./axes.ts";
 import { cellsInRound } from "./cellSums.ts";
 import { cellCount, type Group, newGroup, sharesOf, varianceOf } from "./groups.ts";
-import { T } from "./tune.ts";
 
 const MIN_CANDIDATES = 6;
 const MAX_CANDIDATES = 24;
@@ -33,12 +32,13 @@ interface Ranked {
 	readonly importance: number;
 }
 
-export function candidateTables(terms: Terms, state: AdditiveState): Group[] {
-	const columns = rankedAxes(terms, state);
+/** @param coded the model's groups of codes */
+export function candidateTables(terms: Terms, state: AdditiveState, coded: readonly Group[]): Group[] {
+	const columns = rankedAxes(terms, state, coded);
 	const pairs = columns
 		.flatMap((one, place) => columns.slice(0, place).map((other) => [other, one] as const))
 		.sort((one, other) => promiseOf(other) - promiseOf(one))
-		.slice(0, Math.round(clamp(T("cands", CANDIDATE_NOISE) / state.noise, MIN_CANDIDATES, MAX_CANDIDATES)));
+		.slice(0, Math.round(clamp(CANDIDATE_NOISE / state.noise, MIN_CANDIDATES, MAX_CANDIDATES)));
 
 	let room = cellsInRound(terms);
 	return pairs.flatMap(([one, other]) => {
@@ -54,14 +54,12 @@ function promiseOf([one, other]: readonly [Ranked, Ranked]): number {
 }
 
 /** Returns the axes of the most important columns. */
-function rankedAxes(terms: Terms, state: AdditiveState): Ranked[] {
+function rankedAxes(terms: Terms, state: AdditiveState, coded: readonly Group[]): Ranked[] {
 	const effects = columnEffects(terms, state.covariances, termWeights(terms, state.whitening, state.average));
 	const own = ownAxes(terms, state);
 	const columns = effects.map(({ importance }, column) => {
 		const { firstBit } = terms.codeColumns.find((one) => one.column === column) ?? {};
-		const codes = state.cells!.kept.find(
-			({ axes: [axis] }) => axis!.kind === "buckets" && axis!.firstBit === firstBit,
-		);
+		const codes = coded.find(({ axes: [axis] }) => axis!.kind === "buckets" && axis!.firstBit === firstBit);
 		return {
 			axis: (codes && codeAxis(codes)) ?? own[column],
 			importance: importance + (codes ? varianceOf(codes, terms.outputs) : 0),
@@ -89,9 +87,8 @@ function ownAxes(terms: Terms, { quantiles, means }: AdditiveState): (Axis | und
 		if ("curve" in levels) {
 			const { knots: all, slope } = shapes[levels.curve]!;
 			const knots = [all[0]!];
-			for (const [k, knot] of all.entries())
-				if ((T("knots", 127) >> k) & 1 && knot - knots.at(-1)! >= (MIN_GAP * terms.lineHeight) / slope)
-					knots.push(knot);
+			for (const knot of all)
+				if (knot - knots.at(-1)! >= (MIN_GAP * terms.lineHeight) / slope) knots.push(knot);
 			return { kind: "knots", curve: levels.curve, knots };
 		}
 

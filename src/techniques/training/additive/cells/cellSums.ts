@@ -9,13 +9,14 @@ import { clippingNormOf } from "../descent.ts";
 import { normOf, scorerOf } from "../scorer.ts";
 import type { Terms } from "../terms.ts";
 import { type Group, locatorOf } from "./groups.ts";
-import { T } from "./tune.ts";
 
 /** The most values in a round of cells. It bounds the length of every round's sum. */
 export const MAX_CELL_VALUES = 16_384;
 /** The norm of a clipped residual. The curvature gets what a row's residual leaves. */
 const RESIDUAL_UNIT = 0.93;
 const MAX_CURVATURE_FACTOR = 4;
+/** Each round of a group counts this much more than the one before, where the first counts 1. */
+const RECENCY = 0.5;
 
 /** A group, and its part of a row's norm. The parts' squares add up to 1. */
 export interface Summed {
@@ -35,7 +36,7 @@ export function sumLength({ outputs }: Terms, summed: readonly Summed[]): number
 
 /** Returns the norm at which a row's residual is clipped. The descent clips a typical row there too. */
 export function residualBound(terms: Terms, state: AdditiveState): number {
-	return T("bound", 1) * clippingNormOf(terms, state, 1);
+	return clippingNormOf(terms, state, 1);
 }
 
 /** Returns the factor on a classifier's curvatures. They are small if a class is rare, which its intercepts show. */
@@ -94,7 +95,7 @@ export function withSums(
 		const own = means.values.subarray(start, start + group.curvatures.length * (outputs + 1));
 		start += own.length;
 
-		const weight = part * part * (1 + T("recent", 0.5) * group.rounds);
+		const weight = part * part * (1 + RECENCY * group.rounds);
 		const total = group.total + weight;
 		const [old, now] = [group.total / total, weight / total];
 		const ofResidual = (now * residualBound(terms, state)) / (RESIDUAL_UNIT * part);

@@ -7,14 +7,11 @@ import type { Terms } from "../terms.ts";
 import { levelCount } from "./axes.ts";
 import { residualBound } from "./cellSums.ts";
 import type { Group } from "./groups.ts";
-import { T } from "./tune.ts";
 
-/** A curvature counts as this many standard deviations of its noise larger, so that a nearly empty cell takes no long step. */
-const CURVATURE_MARGIN = 1;
 /** A cell keeps its own estimate if the square exceeds its variance about this many times, however small the others are. */
 const OUTSTANDING = 12;
-/** The variance of a clipped residual, over the square of the bound. */
-const RESIDUAL_VARIANCE = 0.45;
+/** About the variance of a clipped residual, over its row's curvature and, for a number, over the square of the bound. */
+const RESIDUAL_VARIANCE = 0.67;
 const SWEEPS = 8;
 
 interface Estimates {
@@ -71,7 +68,7 @@ export function evidenceOf(
 	const kept = precisions.map((precision, cell) =>
 		Math.max(
 			1 - 1 / (1 + prior * precision),
-			1 - T("out", OUTSTANDING) / Math.max(T("out", OUTSTANDING), squares[cell]! * precision),
+			1 - OUTSTANDING / Math.max(OUTSTANDING, squares[cell]! * precision),
 		),
 	);
 
@@ -95,8 +92,8 @@ function estimatesOf(terms: Terms, state: AdditiveState, group: Group, damping: 
 	const { outputs, label } = terms;
 	const { meanWeights, residuals, residualNoise, curvatureNoise, samplingNoise } = group;
 	const bound = residualBound(terms, state);
-	const margin = T("margin", CURVATURE_MARGIN) ** 2 * curvatureNoise;
-	const curvatures = group.curvatures.map((curvature) => Math.sqrt(Math.max(0, curvature) ** 2 + margin));
+	// Never below their noise, so that a nearly empty cell takes no long step.
+	const curvatures = group.curvatures.map((sum) => Math.sqrt(Math.max(0, sum) * sum + curvatureNoise));
 
 	const values = new Float64Array(residuals.length);
 	for (const [cell, curvature] of curvatures.entries()) {
@@ -108,8 +105,7 @@ function estimatesOf(terms: Terms, state: AdditiveState, group: Group, damping: 
 				meanWeights[cell * outputs + k]! - (damping * (residual - mean)) / curvature;
 	}
 
-	// A classifier's residuals vary as much as its curvature, unless they are clipped.
-	const ofRow = label === undefined ? 0.7 : (RESIDUAL_VARIANCE / 0.7) * bound * bound;
+	const ofRow = RESIDUAL_VARIANCE * (label === undefined ? 1 : bound * bound);
 	const precisions = curvatures.map(
 		(curvature) => (curvature * curvature) / (residualNoise + ofRow * curvature * samplingNoise),
 	);
