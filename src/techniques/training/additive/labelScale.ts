@@ -60,7 +60,9 @@ export const labelPhase: PhaseRules = {
 		// In a small table, no bin may stand out, and noise may make the quantiles coincide.
 		const pairs = reaches.map((_, bin) => (pooled[1 + bin] ?? 0) + (pooled[2 + bin] ?? 0));
 		const ofFullest =
-			terms.cells === 0 ? 0 : (TYPICAL * reaches[pairs.indexOf(Math.max(...pairs))]!) / Math.sqrt(RATIO);
+			terms.cells === 0 || state.sums === 0
+				? 0
+				: (TYPICAL * reaches[pairs.indexOf(Math.max(...pairs))]!) / Math.sqrt(RATIO);
 
 		const ofQuantiles = (quantiles.at(-1)! - quantiles.at(-KNOTS)!) / SPREAD_IN_SCALES;
 		const scale = Math.max(Math.sqrt(squares), ofQuantiles, ofFullest, reaches.at(-1)!);

@@ -63,7 +63,9 @@ export const jobSpecSchema = z.strictObject({
 	description: jobDescription,
 	...waitingKeys,
 	data: describedData.describe("The dataset to train on."),
-	model: modelChoiceSchema.describe("The model to train. A job that states only its `data`, its epsilon and delta, its unit of privacy and `training.rounds` may leave it out, and then gets the plan of `althing train`."),
+	model: modelChoiceSchema.describe(
+		"The model to train. A job that states only its `data`, its epsilon and delta, its unit of privacy and `training.rounds` may leave it out, and then gets the plan of `althing train`.",
+	),
 	training: trainingSchema
 		.prefault({})
 		.describe("The algorithm and its hyperparameters. Settings that you leave out are chosen for you."),

@@ -10,9 +10,11 @@ import type { Group } from "./groups.ts";
 
 /** A cell keeps its own estimate if the square exceeds its variance about this many times, however small the others are. */
 const OUTSTANDING = 12;
-/** About the variance of a clipped residual, over its row's curvature and, for a number, over the square of the bound. */
-const RESIDUAL_VARIANCE = 0.67;
+/** About the variance of a clipped residual: over its row's curvature for classes, and over the square of the bound for a number. */
+const RESIDUAL_VARIANCE = { classes: 0.7, number: 0.4 };
 const SWEEPS = 8;
+/** This many of the most precise cells count equally in the test, so that one with most of the rows does not decide it. */
+const LARGEST_CELLS = 3;
 
 interface Estimates {
 	/** Cells × outputs. */
@@ -72,8 +74,7 @@ export function evidenceOf(
 		),
 	);
 
-	// Capped, so that a cell with most of the rows does not decide the test alone.
-	const cap = 4 * precisions.toSorted()[Math.floor(0.75 * precisions.length)]!;
+	const cap = precisions.toSorted().at(-Math.min(LARGEST_CELLS, precisions.length))!;
 	let [excess, spread, gain] = [0, 0, 0];
 	for (const [cell, precision] of precisions.entries()) {
 		const weight = Math.min(cap, precision);
@@ -105,7 +106,7 @@ function estimatesOf(terms: Terms, state: AdditiveState, group: Group, damping: 
 				meanWeights[cell * outputs + k]! - (damping * (residual - mean)) / curvature;
 	}
 
-	const ofRow = RESIDUAL_VARIANCE * (label === undefined ? 1 : bound * bound);
+	const ofRow = RESIDUAL_VARIANCE[terms.task] * (label === undefined ? 1 : bound * bound);
 	const precisions = curvatures.map(
 		(curvature) => (curvature * curvature) / (residualNoise + ofRow * curvature * samplingNoise),
 	);
