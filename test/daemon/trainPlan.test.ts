@@ -1,6 +1,8 @@
 /** One plan for every client, and the RPC behind it, at three nodes that approve nothing. */
+import { execFile, spawnSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { addDataset } from "../../node/rpc/addDataset.ts";
 import { createRpcClient } from "../../node/rpc/client.ts";
@@ -13,6 +15,13 @@ import { runCli } from "../node/cli/cli.ts";
 import { surroundingsOf } from "../web/jobForm.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";
 
+const SDK = join(import.meta.dirname, "../../sdk");
+const HAS_PANDAS =
+	spawnSync("python3", ["-c", "import pandas"], {
+		env: { ...process.env, PYTHONPATH: process.env.ALTHING_PYTHON_PACKAGES },
+	}).status === 0;
+const HAS_R = spawnSync("Rscript", ["-e", "stopifnot(requireNamespace('httr2'))"]).status === 0;
+const run = promisify(execFile);
 const TEST = { timeout: 240_000 };
 const SCHEMA = {
 	name: "visits",
@@ -102,7 +111,60 @@ describe("one plan hash", () => {
 		},
 	);
 
-	// SDK
+	/** Runs a script that prints the hashes for the federation and for a data frame, and then how it was refused. */
+	async function expectHashesFrom(name: string, shift: number, command: string, args: readonly string[]) {
+		const source = await written(`${name}-source.csv`, table("age,ill", shift));
+		const env = {
+			...process.env,
+			ALTHING_DATA_DIR: node.directory,
+			SOURCE: source,
+			PYTHONDONTWRITEBYTECODE: "1",
+		};
+		const PYTHONPATH = [join(SDK, "python/src"), process.env.ALTHING_PYTHON_PACKAGES].join(":");
+		const { stdout } = await run(command, args, { env: { ...env, PYTHONPATH }, cwd: fleet.base });
+
+		expect(stdout.trim().split("\n").at(-1)!.trim().split(" ")).toEqual([
+			(await node.call("train.plan", { ...ALONE, federation: true })).hash,
+			(await node.call("train.plan", { data: name, epsilon: 2 })).hash,
+			"usage.invalid",
+		]);
+		const { records } = await node.call("data.show", { name });
+		expect(records).toMatchObject({ label: { classes: ["no", "yes", 'a, "b"'] } });
+	}
+
+	it.skipIf(!HAS_PANDAS)("comes from Python", { ...TEST, tags: "python" }, async () => {
+		const script = `
+import os, pandas, althing_node as althing
+node = althing.connect()
+shared = althing.train_model(node, "visits", epsilon=2, federation=True, wait=False)
+node.job.abort(job=shared["job"])
+frame = pandas.read_csv(os.environ["SOURCE"])
+asked = dict(file="python.csv", label="ill", epsilon=2, bounds={"age": (0, 110)}, categories={"ill": ["no", "yes", 'a, "b"']})
+own = althing.train_model(node, frame, **asked)
+assert own["model"]["epsilon"] <= own["plan"]["cost"]["jobEpsilon"]
+try:
+    althing.train_model(node, frame.head(300), **asked)
+except althing.AlthingError as error:
+    print(shared["plan"]["hash"], own["plan"]["hash"], error.code)`;
+		await expectHashesFrom("python", 3.1, "python3", ["-c", script]);
+	});
+
+	it.skipIf(!HAS_R)("comes from R", { ...TEST, tags: "r" }, async () => {
+		const flags = ["--no-docs", "--no-test-load", "--no-byte-compile", `--library=${fleet.base}`];
+		await run("R", ["CMD", "INSTALL", ...flags, join(SDK, "r")]);
+		const script = `
+library(althing, lib.loc = ".")
+node <- althing_connect()
+shared <- althing_train_model(node, "visits", epsilon = 2, federation = TRUE, wait = FALSE)
+node$job$abort(job = shared$job)
+frame <- read.csv(Sys.getenv("SOURCE"))
+train <- function(frame) althing_train_model(node, frame, file = "r.csv", label = "ill", epsilon = 2,
+  bounds = list(age = c(0, 110)), categories = list(ill = c("no", "yes", 'a, "b"')))
+own <- train(frame)
+stopifnot(own$model$epsilon <= own$plan$cost$jobEpsilon)
+cat(shared$plan$hash, own$plan$hash, tryCatch(train(head(frame, 300)), althing_error = function(error) error$code))`;
+		await expectHashesFrom("r", 7.3, "Rscript", [await written("train.R", script)]);
+	});
 });
 
 it("keeps the epsilon and the settings of a job that names its model", TEST, async () => {

@@ -1,6 +1,7 @@
 """Python client for an Althing node: jobs, studies, privacy budgets, models and events."""
 
 from .connection import Node, connect
+from .default_training import train_model
 from .errors import AlthingError, AnswerWarning, RefusedError
 from .follow import follow
 from .frames import frame
@@ -23,4 +24,5 @@ __all__ = [
     "read_code",
     "read_job",
     "start_testnet",
+    "train_model",
 ]

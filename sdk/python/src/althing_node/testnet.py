@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import math
 import os
 import re
 import shlex
@@ -18,8 +17,8 @@ from typing import IO, Any, cast
 
 from .cells import MISSING_WORDS
 from .connection import Node, connect
-from .durations import holds_durations, seconds_of
 from .errors import AlthingError, printable
+from .frame_files import write_frame
 
 _NUMBER = re.compile(r"[-+]?\d*\.?\d+")
 
@@ -127,22 +126,8 @@ def _write_frames(frames: Mapping[Any, Any], folder: Path) -> list[Path]:
     """Writes one file for each frame. The testnet names a site after its file."""
     paths = [folder / f"{str(site).replace('/', '-')}.csv" for site in frames]
     for path, frame in zip(paths, frames.values(), strict=True):
-        # pandas would spell some categories, such as intervals and dates, in another way than `str`.
-        spelled = frame.copy(deep=False)
-        for name in frame.select_dtypes("category"):
-            spelled[name] = frame[name].cat.rename_categories(str)
-        for at, (name, column) in enumerate(frame.items()):
-            if holds_durations(column):
-                spelled.isetitem(at, [_duration_text(seconds) for seconds in seconds_of(column)])
-            elif column.dtype.kind not in "biufM" and any(isinstance(one, str) and not one.strip() for one in column):
-                print(printable(f'In column "{name}", empty texts count as missing.'), file=sys.stderr)
-        spelled.to_csv(path, index=False)
+        write_frame(frame, path)
     return paths
-
-
-def _duration_text(seconds: float) -> str:
-    """Writes a duration as in ISO 8601, which the testnet converts to one unit."""
-    return "" if math.isnan(seconds) else f"{'-' if seconds < 0 else ''}PT{abs(seconds):.9f}S"
 
 
 def _categories_of(frames: Sequence[Any]) -> dict[str, list[str]]:
