@@ -21,7 +21,7 @@ import type { Draft } from "./status/jobCheck.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
 
 /** What a caller may ask of the planner beyond the keys of a job file. */
-export type Wishes = Pick<TrainingRequest, "model" | "needsTrees" | "before">;
+export type Wishes = Pick<TrainingRequest, "model" | "needsTrees" | "before" | "ledger" | "countedRows">;
 
 interface Drafting {
 	readonly options: Pick<JobsOptions, "datasets" | "budgets" | "network">;

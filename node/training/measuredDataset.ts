@@ -108,7 +108,7 @@ export async function addMeasured(
 			);
 			const trained = withCohort(registered, options, refusal);
 			const schema = before.measurement === undefined ? trained : anonymous(trained);
-			const shares = sharesOf(options, schema, size, isMeasured ? plan : undefined);
+			const shares = sharesOf(options, trained, size, isMeasured ? plan : undefined);
 			if (shares.sizeEpsilon !== undefined) countQuery(schema, shares.sizeEpsilon);
 			const sized = { dataset: name, schema, publicTrainingRows: size.publicTrainingRows, shares, filter };
 			const request = checkRequest(options, { ...sized, stream: false });

@@ -119,7 +119,10 @@ it("trains a small table with bounds alone, and charges the selection of its cla
 }, async () => {
 	const file = await patients("bounded", 600, 30);
 	const trained = await train(file, "--bounds", "age=0,110");
-	expect(trained).toMatchObject({ epsilon: { description: 0.6, size: 0, training: trained.jobEpsilon }, totalEpsilon: 3 });
+	expect(trained).toMatchObject({
+		epsilon: { description: 0.6, size: 0, training: trained.jobEpsilon },
+		totalEpsilon: 3,
+	});
 	expect(trained.epsilon.description + trained.jobEpsilon).toBeGreaterThan(3);
 	expect(trained.budget.spent).toBeGreaterThan(2.92);
 	expect(trained.budget.spent).toBeLessThanOrEqual(3);
@@ -233,8 +236,8 @@ it.skipIf(!HAS_RUNTIMES)(
 		]);
 		const inputs = await runCli(["--data-dir", node.directory, "model", "inputs", job, file]);
 		expect(inputs.stdout.split("\n", 2)).toEqual([
-			'{"day":"1980-01-01","level":""}',
-			'{"day":"1980-02-02","level":"2.137"}',
+			'{"day":"1980-01-01T00:00","level":""}',
+			'{"day":"1980-02-02T00:00","level":"2.137"}',
 		]);
 		await writeFile(join(output, "rows.jsonl"), inputs.stdout);
 		const manual = await readFile(new URL("../../docs/how-to/export-models.md", import.meta.url), "utf8");

@@ -1,4 +1,4 @@
-/** One plan for every client, and the RPC behind it, at three nodes that approve nothing. */
+/** One plan for every client, and the RPC behind it, at three nodes of which only the first approves by itself. */
 import { execFile, spawnSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -51,7 +51,8 @@ beforeAll(async () => {
 	node = fleet.node(0);
 	await fleet.found();
 	path = await written("visits.csv", table("age,ill", 20));
-	await addDataset(node.client, { name: "visits", path, description: SCHEMA });
+	for (const { client } of fleet.nodes)
+		await addDataset(client, { name: "visits", path, description: SCHEMA });
 }, TEST.timeout);
 
 afterAll(() => fleet?.end());
@@ -129,7 +130,7 @@ describe("one plan hash", () => {
 			"usage.invalid",
 		]);
 		const { records } = await node.call("data.show", { name });
-		expect(records).toMatchObject({ label: { classes: ["no", "yes", 'a, "b"'] } });
+		expect(records).toMatchObject({ label: { classes: ['a, "b"', "no", "yes"] } });
 	}
 
 	it.skipIf(!HAS_PANDAS)("comes from Python", { ...TEST, tags: "python" }, async () => {
@@ -182,7 +183,13 @@ it("plans a linear model where the policy refuses the additive one", TEST, async
 	const columns = Object.fromEntries(names.map((name) => [name, SCHEMA.features.columns.age]));
 	const description = { ...SCHEMA, name: "wide", features: { scale: "symmetric", columns } };
 	const wide = await written("wide.csv", [[...names, "ill"], ...rows].join("\n"));
-	await addDataset(node.client, { name: "wide", path: wide, description });
+	await addDataset(node.client, {
+		name: "wide",
+		path: wide,
+		description,
+		budgetOf: "wide",
+		reason: "other people",
+	});
 
 	const asked = { data: "wide", epsilon: 2 };
 	expect((await node.call("train.plan", asked)).model).toEqual({
@@ -196,7 +203,7 @@ it("plans a linear model where the policy refuses the additive one", TEST, async
 
 it.each([
 	["data.not_found", { data: "absent" }],
-	["budget.exceeded", { epsilon: 12 }],
+	["policy.epsilon", { epsilon: 12 }],
 	["train.epsilon_too_small", { epsilon: 0.001 }],
 	["data.bad_derivation", { label: "nobody" }],
 	["usage.invalid", { rowsPerPerson: 2 }],

@@ -1,8 +1,12 @@
 /** Judges a trained model against its baseline, using only already charged noisy metrics and the model itself. */
+
 import { randomInt } from "node:crypto";
 import { featureComputation } from "../../../src/data/derivation/modelInputs.ts";
+import { BUCKETS, bucketName } from "../../../src/data/features/buckets.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
+import { dayBounds, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
+import { fromSignedLog, signedLog } from "../../../src/data/features/logarithm.ts";
+import { timestampText } from "../../../src/data/features/timestamps.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { ShownMetrics } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { hasManyClasses, verdictsOn } from "../../../src/techniques/training/evaluation/qualityText.ts";
@@ -66,13 +70,21 @@ export async function constantWarning(
 function randomCell(column: FeatureColumn): string | number {
 	const pick = <Value>(values: readonly Value[]): Value => values[randomInt(values.length)]!;
 	switch (column.kind) {
-		case "number":
-			return column.bounds[0] + (randomInt(101) / 100) * (column.bounds[1] - column.bounds[0]);
+		case "number": {
+			const share = randomInt(101) / 100;
+			if (column.spacing === undefined)
+				return column.bounds[0] + share * (column.bounds[1] - column.bounds[0]);
+			const [low, high] = column.bounds.map(signedLog) as [number, number];
+			return Math.round(fromSignedLog(low + share * (high - low)));
+		}
 		case "date":
-		case "timestamp":
 			return pick(column.bounds);
+		case "timestamp": {
+			const [first, last] = dayBounds(column);
+			return timestampText(randomInt(first, last + 1) + randomInt(24) / 24);
+		}
 		case "category":
-			return pick(column.values.length === 0 ? [""] : column.values);
+			return column.codes ? bucketName(randomInt(BUCKETS)) : pick(column.values);
 		case "yes-no":
 			return pick([wordsOf(column).yes[0]!, wordsOf(column).no[0]!]);
 		default:

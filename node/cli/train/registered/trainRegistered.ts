@@ -83,7 +83,8 @@ function interruption(job: string, { format, output, force }: DatasetOptions): A
 	);
 }
 
-async function resultOf(
+/** Exports the model of a completed job, and returns it with its facts and warnings. */
+export async function resultOf(
 	{ client, options, spent }: DatasetRun,
 	plan: PlannedTraining,
 	job: string,
