@@ -16,27 +16,11 @@ from typing import Any
 import numpy as np
 import pandas as pd
 
-from bench.tables.references import ISO_DATE, references, scores
+from bench.tables.references import references, scores
 from bench.tables.sources import DEVELOPMENT, SOURCES, UNSEEN, Source
-from bench.training.untunedTables import MAX_CATEGORIES, loose_bounds, packaged
+from bench.training.untunedTables import packaged
 
 SITES = 3
-
-
-def is_date(values: pd.Series) -> bool:
-    return not pd.api.types.is_numeric_dtype(values) and bool(values.dropna().astype(str).str.match(ISO_DATE).all())
-
-
-def codebook_entry(values: pd.Series) -> dict[str, Any]:
-    """Returns what a codebook would say about a column: common values, whether it has gaps, and loose bounds."""
-    common = sorted(values.dropna().astype(str).value_counts().index[:MAX_CATEGORIES])
-    entry = {"values": common, "hasGaps": bool(values.isna().any())}
-    if is_date(values):
-        decades = values.dropna().str[:3]
-        return {**entry, "bounds": [f"{decades.min()}0-01-01", f"{decades.max()}9-12-31"]}
-    if pd.api.types.is_numeric_dtype(values):
-        return {**entry, "bounds": loose_bounds(values.astype(float))}
-    return entry
 
 
 def write(source: Source, folder: Path) -> None:
@@ -59,7 +43,6 @@ def write(source: Source, folder: Path) -> None:
         "isDevelopment": source in DEVELOPMENT,
         "rows": len(train),
         "references": references(source, train, test),
-        "codebook": {name: codebook_entry(frame[name]) for name in frame},
     }
     (folder / "about.json").write_text(json.dumps(about))
 

@@ -4,14 +4,6 @@ import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { AlthingError } from "../../crypto/error.ts";
 
-/** What a codebook would say about a column. */
-export interface CodebookEntry {
-	/** Present for numbers and dates. */
-	readonly bounds?: readonly [number, number] | readonly [string, string];
-	readonly values: readonly string[];
-	readonly hasGaps: boolean;
-}
-
 export interface RawTable {
 	readonly name: string;
 	/** The R package that publishes it. */
@@ -21,9 +13,8 @@ export interface RawTable {
 	readonly isDevelopment: boolean;
 	/** The number of training records. */
 	readonly rows: number;
-	/** The scores of scikit-learn, by the kind of model. */
-	readonly references: Readonly<Record<string, number>>;
-	readonly codebook: Readonly<Record<string, CodebookEntry>>;
+	/** Scores without privacy, on all rows and on a fifth, and that of DP-EBM, which takes at most two classes. */
+	readonly references: { readonly boosting: number; readonly fifth: number; readonly dpEbm?: number };
 	/** Holds train.csv, site-1.csv to site-3.csv and test.csv. */
 	readonly folder: string;
 }
@@ -70,7 +61,7 @@ async function call(
 	try {
 		return (await running).stdout;
 	} catch (cause) {
-		const message = `${(cause as Error).message.trim()}\n--python must name a Python with rdatasets and scikit-learn.`;
+		const message = `${(cause as Error).message.trim()}\n--python must name a Python with rdatasets, scikit-learn and interpret-core.`;
 		throw new AlthingError("bench.failed", message, {}, { cause });
 	}
 }

@@ -82,7 +82,11 @@ const training = [
 		jobCase(
 			`training/additive model of ${tables === classes ? "classes" : "a number"}`,
 			tables,
-			job("differential_privacy", { model: { kind: "additive" }, training: { rounds: 50 }, privacy: shared }),
+			job("differential_privacy", {
+				model: { kind: "additive", ...(tables === numbers && { cells: 512 }) },
+				training: { rounds: 50 },
+				privacy: shared,
+			}),
 			{ ...ALONE, mustMove: true, isSlow: tables === numbers, only: /training record with extreme/ },
 		),
 	),

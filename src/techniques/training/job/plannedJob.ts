@@ -123,7 +123,6 @@ function additiveChoices(
 ): ModelChoice[] {
 	const kind = "additive";
 	const cells = cellsFor(schema, countedRows ?? trainingRows ?? 0);
-	if (cells === undefined) return [{ model: { kind }, reason }];
 
 	const plain = (why: string) => ({
 		model: { kind },
