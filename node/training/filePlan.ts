@@ -108,7 +108,8 @@ export async function planFile(options: TrainOptions, name: string, file: Undesc
 	return { plan, tallies, isLabelOptional, hidden };
 }
 
-function isForAdditive(options: TrainOptions): boolean {
+/** Whether the flags leave the default model, which is the only one that learns codes. */
+export function isForAdditive(options: TrainOptions): boolean {
 	const stated = statedModel(options);
 	return stated ? stated.kind === "additive" : networkFormats.some((format) => format === options.format);
 }

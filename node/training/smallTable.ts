@@ -68,12 +68,27 @@ export function openColumns(
 	named: ReadonlySet<string>,
 ): OpenColumn[] {
 	const undeclared = undeclaredColumns(plan, tallies);
-	if (plan.size === "tiny" && undeclared.some(({ name }) => name !== plan.label)) return undeclared;
-	if (!isLabelFound(plan, tallies, expected)) return undeclared.filter(({ name }) => name === plan.label);
-	if (schemaOf("draft", plan, expected) === undefined) return undeclared;
+	const isLabelOpen = !isLabelFound(plan, tallies, expected);
+	if (plan.size !== "tiny" && isLabelOpen) return undeclared.filter(({ name }) => name === plan.label);
+	const isOpen = isLabelOpen || schemaOf("draft", plan, expected) === undefined;
+	if (isOpen || (plan.size === "tiny" && lacksDeclarations(plan, tallies, undeclared))) return undeclared;
 	return undeclared.filter(
 		({ name }) => named.has(name) && (expected.get(name)?.kind ?? "ignored") === "ignored",
 	);
+}
+
+/** Whether a tiny table would lose more than the categories and flags that its operator chose not to declare. */
+function lacksDeclarations(
+	{ label, person, declared }: MeasuringPlan,
+	{ columns }: FileTallies,
+	undeclared: readonly OpenColumn[],
+): boolean {
+	const isBinary = (tally: ColumnTally) => tally.countOf(["0", "1"]) === tally.kinds.number;
+	const lacksBounds = undeclared.some(
+		({ name, kind }) =>
+			name !== label && (kind === "date" || (kind === "number" && !isBinary(columns.get(name)!))),
+	);
+	return lacksBounds || [...declared.keys()].every((name) => name === person);
 }
 
 function isLabelFound(

@@ -33,8 +33,10 @@ async function measured(rows: number, cells: Cells, flags: Partial<TrainOptions>
 
 	const draws = await Promise.all(
 		Array.from({ length: 5 }, async () => {
-			const findings = await measureColumns(planned.plan, planned.tallies, async () => {});
-			return datasetSchemaShape.parse(schemaOf("table", planned.plan, findings));
+			const { plan, tallies } = planned;
+			const findings =
+				plan.columns.length === 0 ? new Map() : await measureColumns(plan, tallies, async () => {});
+			return datasetSchemaShape.parse(schemaOf("table", plan, findings));
 		}),
 	);
 	const kindIn = (schema: (typeof draws)[number], name: string): string => {
@@ -235,6 +237,18 @@ describe("a small table", () => {
 		);
 		await expect(measured(300, { ...cells, y: (row) => `class ${row % 12}` })).rejects.toMatchObject({
 			facts: { columns: ["y"] },
+		});
+	});
+
+	it("of 30 records trains on what is declared, but not without a number's bounds", async () => {
+		const tiny: Cells = { age: () => 20 + below(60), remark: (row) => `remark ${row}` };
+		const declared = { categories: ["y=no,yes"] };
+
+		const { kinds, plan } = await measured(30, tiny, { ...declared, bounds: ["age=0,110"] });
+
+		expect([kinds, plan.columns]).toEqual([{ age: "number", remark: "left out" }, []]);
+		await expect(measured(30, tiny, declared)).rejects.toMatchObject({
+			facts: { columns: ["age", "remark"] },
 		});
 	});
 
