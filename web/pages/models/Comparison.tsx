@@ -1,11 +1,11 @@
 /** "Is it better than mine?": compares a model with this organization's own, on request. */
 import { useState } from "preact/hooks";
+import { capitalized, cellText } from "../../../src/jobs/results/presentation.ts";
 import { sideBySideTable } from "../../../src/techniques/evaluation/comparisonTable.ts";
 import { Field, Loaded, Notice, Section, Table, type Tone } from "../../components/index.ts";
 import { formatCount } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import type { ParamsOf, ResultOf } from "../../rpc/types.ts";
-import { answerCellText, answerTables } from "../jobs/answerTables.ts";
 
 type Evaluation = ResultOf<"model.evaluate">;
 type Verdict = NonNullable<Evaluation["comparison"]>["verdict"];
@@ -65,16 +65,16 @@ function Outcome({ comparison, unit }: Evaluation) {
 	return (
 		<>
 			<Notice tone={TONES[verdict]}>{summary}</Notice>
-			{answerTables({ tables: sideBySideTable(comparison) }).map(({ head, rows }) => (
+			{sideBySideTable(comparison).map(({ columns, rows }) => (
 				<Table
-					key={head.join()}
+					key={columns.join()}
 					label="Comparison"
 					rows={rows}
 					rowKey={([measure]) => String(measure)}
 					filterable={false}
-					columns={head.map((title, at) => ({
-						title,
-						cell: (row: (typeof rows)[number]) => answerCellText(row[at]!),
+					columns={columns.map((title, at) => ({
+						title: capitalized(title),
+						cell: (row: (typeof rows)[number]) => cellText(row[at]!),
 						numeric: at > 0,
 					}))}
 				/>

@@ -2,9 +2,15 @@
 
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { schemaFrom } from "../../../../node/data/declarations.ts";
-import { readingHeldOut, recordsOf, withCohortSizes } from "../../../../node/data/streaming/cohortSet.ts";
+import {
+	readingHeldOut,
+	readingWithSplit,
+	recordsOf,
+	withCohortSizes,
+} from "../../../../node/data/streaming/cohortSet.ts";
+import { comparisonOn } from "../../../../node/data/streaming/comparisonPass.ts";
 import { HistogramStream } from "../../../../node/data/streaming/histogramStream.ts";
-import { passOfJob } from "../../../../node/data/streaming/jobRecords.ts";
+import { passOfJob, splitIn } from "../../../../node/data/streaming/jobRecords.ts";
 import { JobStream } from "../../../../node/data/streaming/jobStream.ts";
 import type { MapExecutor } from "../../../../node/data/streaming/mapExecutor.ts";
 import { ShardedSet } from "../../../../node/data/streaming/shardedSet.ts";
@@ -12,6 +18,7 @@ import { filesOf, shardTasks } from "../../../../node/data/streaming/shards.ts";
 import { DataStreams } from "../../../../node/data/streaming/streams.ts";
 import type { RegisteredStream } from "../../../../node/data/streaming/streamTasks.ts";
 import { surveySet } from "../../../../node/data/streaming/surveySet.ts";
+import { sampledRows } from "../../../../src/analysis/comparison/sampledRows.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
 import { derivationKeys } from "../../../../src/data/features/derivationKeys.ts";
@@ -181,6 +188,25 @@ describe("a job over shards", { tags: "slow" }, () => {
 		expect(String(first.features) === String(again.features)).toBe(false);
 		await streams.testMetrics(set, { models: [{ spec, parameters }], by: undefined });
 		expect(executor.seen.map(({ kind }) => kind)).toEqual(expect.arrayContaining(["batches", "metrics"]));
+	});
+
+	it("ends a comparison at its time limit, or with its thread", async () => {
+		const task = { set, question: { model: { spec, parameters }, rival: { kind: "own" } } } as const;
+		await expect(comparisonOn(task, signal, 1)).rejects.toMatchObject({ code: "evaluation.too_large" });
+		await expect(comparisonOn(task, AbortSignal.abort())).rejects.toMatchObject({ code: "data.pass_ended" });
+	});
+
+	it("draws a comparison's samples from all files, up to their limits", async () => {
+		const { description, trainingRows, heldOutRows } = set;
+		const records = { description, split: splitIn(set), rows: trainingRows + heldOutRows, signal };
+		const sampled = (limits: { train: number; test: number }) =>
+			readingWithSplit(set, (source) => sampledRows({ ...records, source }, limits));
+		const { train, test } = await sampled({ train: 50, test: heldOutRows });
+		expect([train.labels.length, train.of, test.labels.length]).toEqual([50, trainingRows, heldOutRows]);
+
+		const all = await sampled({ train: trainingRows, test: heldOutRows - 1 });
+		expect(all.test.labels).toHaveLength(heldOutRows - 1);
+		expect(train.codes).not.toEqual(all.train.codes.subarray(0, train.codes.length));
 	});
 
 	it("evaluates a model with one reader's exact AUC", async () => {
