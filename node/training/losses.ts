@@ -33,6 +33,7 @@ export function lossWarnings(estimate: Estimate, registered: Pick<DatasetDetail,
 		...outside(estimate, registered),
 		...(registered.summary?.fileWarnings ?? []),
 		...misread(estimate),
+		...notOnlyFlags(estimate),
 		...lostSpellings(estimate),
 		...lostLabels(estimate),
 		...guessedLabel(estimate),
@@ -126,13 +127,6 @@ function misread({ plan, tallies, schema }: Estimate): string[] {
 			warnings.push(
 				`Column "${name}": ${atLeast}${kinds.number} cells hold a number among text, and all count as one other value. ${advice}`,
 			);
-		if (kind === "yes-no" && kinds.number > kinds.text) {
-			const others = tallies.rows - kinds.missing - tallies.columns.get(name)!.forms[FORMS.indexOf("flag")]!;
-			if (others > 0)
-				warnings.push(
-					`Column "${name}" is read as yes and no: ${atLeast}${others} cells hold neither 0 nor 1, and count as missing. To read it as a number, give its range with --bounds.`,
-				);
-		}
 		if (kind !== "number" && kind !== "date" && kind !== "timestamp") continue;
 		const unreadable = tallies.rows - kinds.missing - kinds[kind === "number" ? kind : "date"];
 		if (unreadable > 0)
@@ -141,6 +135,24 @@ function misread({ plan, tallies, schema }: Estimate): string[] {
 			);
 	}
 	return warnings;
+}
+
+/** Reports the numbers that the noise made look like flags. */
+function notOnlyFlags({ plan, tallies, schema }: Estimate): string[] {
+	const lossy = columnsOf(schema.features)
+		.flatMap(({ name, kind }) => {
+			const tally = tallies.columns.get(name);
+			if (kind !== "yes-no" || tally === undefined || tally.kinds.number <= tally.kinds.text) return [];
+			const count = tallies.rows - tally.kinds.missing - tally.forms[FORMS.indexOf("flag")]!;
+			return count > 0 ? { name, count } : [];
+		})
+		.sort((one, other) => other.count - one.count);
+	if (lossy.length === 0) return [];
+
+	const items = lossy.map(({ name, count }) => `${atLeastIn(plan)}${count} in "${name}"`);
+	return [
+		`Columns of mostly 0 and 1 are read as yes and no, and their other values count as missing: ${shortList(items)}. To read one as a number, give its range with --bounds.`,
+	];
 }
 
 /** Names the words that count as missing, and the spellings that count as one value. */

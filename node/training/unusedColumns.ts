@@ -43,7 +43,7 @@ function whyLeftOut(plan: MeasuringPlan, name: string, tally: ColumnTally): stri
 		return "Left out, because their values seem to identify persons: @. If one holds categories, list them with --categories.";
 	if (filled < plan.repeatFloor) return `Left out, because too few ${units} have a value to learn from: @.`;
 	if (number + date > text && !isCodeName(name))
-		return `Left out, because too few ${units} have a value to measure them privately: @. To use one, give its range with --bounds.`;
+		return "Left out, because the noise hid their values: @. To use one, give its range with --bounds.";
 
 	const { areLearnable, distinct } = unnamedValuesOf(plan, tally, []);
 	if (!areLearnable)

@@ -225,6 +225,16 @@ describe("a small table", () => {
 		expect(found.draws.every(looksMeasured)).toBe(true);
 	});
 
+	it("names a count that it reads as a flag", async () => {
+		const { kinds, warnings } = await measured(300, {
+			smokes: cells.smokes!,
+			falls: (row) => (row < 3 ? 2 : row % 2),
+		});
+
+		expect(kinds).toEqual({ smokes: "yes-no", falls: "yes-no" });
+		expect(warnings()).toEqual([expect.stringMatching(/as yes and no.*: 3 in "falls"\..*--bounds/)]);
+	});
+
 	it("keeps declared bounds, and 0 and 1 as numbers for an expression", async () => {
 		const { kinds } = await measured(300, cells, { bounds: ["a=0,1"], where: ["smokes + a > 0"] });
 
