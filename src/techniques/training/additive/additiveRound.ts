@@ -15,8 +15,8 @@ import {
 	pooledWith,
 } from "./additiveState.ts";
 import { calibrationPhase } from "./calibrationPhase.ts";
-import { bucketsPhase } from "./cells/buckets.ts";
-import { codesPhase, fitPhase, isCellTurn, tablesPhase } from "./cells/cellPhases.ts";
+import { bucketsPhase } from "./cellFitting/buckets.ts";
+import { codesPhase, fitPhase, isCellTurn, tablesPhase } from "./cellFitting/cellPhases.ts";
 import { curvesPhase } from "./descent.ts";
 import { labelPhase } from "./labelScale.ts";
 import { covariancesPhase, meansPhase } from "./moments.ts";

@@ -5,13 +5,13 @@
  * A signal is an affine function of the terms: each output without its interactions, and a + b and a - b for each pair. The
  * first layer has a hinge for each bend of each curve, and carries the rest of each signal as relu(s) and relu(-s). The
  * second has relu(s) and relu(-s) of each whole signal. Their difference is s, and their sum is |s|. The units of
- * cells follow in both layers (cells/cellUnits.ts).
+ * cells follow in both layers (cellUnits.ts).
  */
 import { type Model, parameterCount, parameterLayout } from "../../../learning/model.ts";
 import { dot } from "../../../statistics/matrices.ts";
 import { BENDS, KNOTS } from "../job/additiveChoice.ts";
 import type { AdditiveState } from "./additiveState.ts";
-import { type Dense, writeCells } from "./cells/cellUnits.ts";
+import { type Dense, writeCells } from "./cellUnits.ts";
 import { factorWeights, pairLine } from "./pairs.ts";
 import { type Shape, shapesOf, type Terms, writeCurve } from "./terms.ts";
 import { termWeights } from "./whitening.ts";

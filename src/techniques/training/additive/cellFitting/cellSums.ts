@@ -89,7 +89,7 @@ export function withSums(
 	means: UnitMeans,
 ): Group[] {
 	const { outputs } = terms;
-	const samplingRate = spec.privacy.samplingRate ?? 1;
+	const samplingRate = ("samplingRate" in spec.privacy && spec.privacy.samplingRate) || 1;
 	let start = 0;
 	return summed.map(({ group, part }) => {
 		const own = means.values.subarray(start, start + group.curvatures.length * (outputs + 1));

@@ -2,12 +2,12 @@
  * Writes the groups of cells into the network. The first layer passes on the bits of codes, and has a unit for each level of
  * a table's axis that its hinges do not give. The second has a unit that is 1 in each cell.
  */
-import { BUCKET_BITS } from "../../../../data/features/buckets.ts";
-import { BENDS, MAX_PAIRS } from "../../job/additiveChoice.ts";
-import type { AdditiveState } from "../additiveState.ts";
-import type { Shape, Terms } from "../terms.ts";
-import { type Axis, levelCount } from "./axes.ts";
-import { cellCount, type Group } from "./groups.ts";
+import { BUCKET_BITS } from "../../../data/features/buckets.ts";
+import { BENDS, MAX_PAIRS } from "../job/additiveChoice.ts";
+import type { AdditiveState } from "./additiveState.ts";
+import { type Axis, levelCount } from "./cells/axes.ts";
+import { cellCount, type Group } from "./cells/groups.ts";
+import type { Shape, Terms } from "./terms.ts";
 
 /** A dense layer's parameters. The kernel is inputs × units. */
 export interface Dense {
@@ -134,7 +134,7 @@ function levelsOf(axis: Axis, shapes: readonly Shape[], addFirst: AddUnit): Affi
 	return [ONE, ...ramps].map((ramp, k) => (k < ramps.length ? sumOf([1, ramp], [-1, ramps[k]!]) : ramp));
 }
 
-/** Returns each cell's part of a row, as `product` in groups.ts gives it: min(a, b) is a - relu(a - b). */
+/** Returns each cell's part of a row, as `product` in cells/groups.ts gives it: min(a, b) is a - relu(a - b). */
 function tableCells(
 	axes: readonly Axis[],
 	[rows, columns]: readonly Affine[][],
