@@ -1,12 +1,12 @@
 /** Counts the buckets of columns of codes. The frequent ones become cells, and all other rows of a column share one more. */
 import { BUCKETS, bucketOfBits } from "../../../../data/features/buckets.ts";
 import type { AdditiveState, PhaseRound, PhaseRules } from "../additiveState.ts";
+import { newGroup } from "../cells/groups.ts";
 import { columnEffects } from "../effects.ts";
 import { normOf } from "../scorer.ts";
 import type { CodeColumn, Terms } from "../terms.ts";
 import { termWeights } from "../whitening.ts";
 import { cellsInRound, MAX_CELL_VALUES } from "./cellSums.ts";
-import { newGroup } from "./groups.ts";
 
 const COLUMNS_IN_ROUND = MAX_CELL_VALUES / BUCKETS;
 /** Two rounds count them all, and even a job of the fewest rounds has two. */

@@ -2,12 +2,12 @@
 import { clamp } from "../../../../statistics/clamp.ts";
 import { MAX_TABLE_LEVELS } from "../../job/additiveChoice.ts";
 import type { AdditiveState } from "../additiveState.ts";
+import { type Axis, levelCount } from "../cells/axes.ts";
+import { cellCount, type Group, newGroup, sharesOf, varianceOf } from "../cells/groups.ts";
 import { columnEffects } from "../effects.ts";
 import { shapesOf, type Terms } from "../terms.ts";
 import { termWeights } from "../whitening.ts";
-import { type Axis, levelCount } from "./axes.ts";
 import { cellsInRound } from "./cellSums.ts";
-import { cellCount, type Group, newGroup, sharesOf, varianceOf } from "./groups.ts";
 
 const MIN_CANDIDATES = 6;
 const MAX_CANDIDATES = 24;

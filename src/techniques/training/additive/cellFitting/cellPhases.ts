@@ -4,11 +4,11 @@
  */
 import { hasTables, type Phase } from "../../job/additiveChoice.ts";
 import type { AdditiveState, PhaseRound, PhaseRules } from "../additiveState.ts";
+import { type Group, varianceOf } from "../cells/groups.ts";
 import { jointPhase } from "../descent.ts";
 import type { Terms } from "../terms.ts";
 import { candidateTables } from "./candidates.ts";
 import { cellsInRound, cellWriter, type Summed, sumLength, withSums } from "./cellSums.ts";
-import { type Group, varianceOf } from "./groups.ts";
 import { chosenCodes, chosenTables, confirmedCodes, survivingTables } from "./selection.ts";
 import { evidenceOf } from "./shrinkage.ts";
 

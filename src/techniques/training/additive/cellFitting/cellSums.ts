@@ -5,10 +5,10 @@
 import type { Batch } from "../../../../learning/batch.ts";
 import type { UnitMeans, WriteRow } from "../../automatic/unitSum.ts";
 import type { AdditiveState, PhaseRound } from "../additiveState.ts";
+import { type Group, locatorOf } from "../cells/groups.ts";
 import { clippingNormOf } from "../descent.ts";
 import { normOf, scorerOf } from "../scorer.ts";
 import type { Terms } from "../terms.ts";
-import { type Group, locatorOf } from "./groups.ts";
 
 /** The most values in a round of cells. It bounds the length of every round's sum. */
 export const MAX_CELL_VALUES = 16_384;

@@ -1,10 +1,10 @@
 /** Chooses the groups of cells that a model keeps: those that stand out from the noise, as far as its cells reach. */
 import { hasTables, MAX_CODED, MAX_TABLES, TABLE_CELLS } from "../../job/additiveChoice.ts";
 import type { AdditiveState } from "../additiveState.ts";
+import { cellCount, type Group } from "../cells/groups.ts";
 import { unitCount } from "../cellUnits.ts";
 import type { Terms } from "../terms.ts";
 import { cellsInRound } from "./cellSums.ts";
-import { cellCount, type Group } from "./groups.ts";
 import { evidenceOf } from "./shrinkage.ts";
 
 /** A group stands out if its evidence has this many standard deviations. */

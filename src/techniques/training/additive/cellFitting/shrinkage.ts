@@ -3,10 +3,10 @@
  * its variance. The estimate is shrunk by the variance that the group's true weights seem to have.
  */
 import type { AdditiveState } from "../additiveState.ts";
+import { levelCount } from "../cells/axes.ts";
+import type { Group } from "../cells/groups.ts";
 import type { Terms } from "../terms.ts";
-import { levelCount } from "./axes.ts";
 import { residualBound } from "./cellSums.ts";
-import type { Group } from "./groups.ts";
 
 /** A cell keeps its own estimate if the square exceeds its variance about this many times, however small the others are. */
 const OUTSTANDING = 12;
