@@ -51,7 +51,7 @@ export async function startOnFile(
 	return { job, dataset, plan, epsilonBefore, cohortSize: schema.derivation && size };
 }
 
-function optionsOf({ file, delta = DEFAULT_DELTA, ...wanted }: FileRequest): TrainOptions {
+function optionsOf({ file, delta = DEFAULT_DELTA, format = "onnx", ...wanted }: FileRequest): TrainOptions {
 	const {
 		schema,
 		schemaName = "that was given",
@@ -64,6 +64,7 @@ function optionsOf({ file, delta = DEFAULT_DELTA, ...wanted }: FileRequest): Tra
 		...wanted,
 		...declared,
 		delta,
+		format,
 		person: person && normalText(person),
 		description: schema === undefined ? undefined : schemaName,
 		mapping: mapping === undefined ? undefined : mappingName,

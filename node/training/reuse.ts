@@ -20,6 +20,7 @@ import { featureOf, labelFeatureOf, labelOf, looksMeasured } from "../data/measu
 import type { Declaration } from "../data/measuring/measuringPlan.ts";
 import { fileLabel, hasCohortFlags, isCohortError, trainedSchema } from "./cohort.ts";
 import { declarationsOf } from "./declarations.ts";
+import { isForAdditive } from "./filePlan.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Run } from "./run.ts";
 
@@ -130,6 +131,9 @@ export function fitsFlags(schema: DatasetSchema, options: TrainOptions): boolean
 		);
 	};
 	if (![...declarationsOf(options, headerOf(schema))].every(isDeclared)) return false;
+	// Other models cannot use a column of codes without listed values.
+	const hasOnlyCodes = columns.some((column) => column.kind === "category" && column.values.length === 0);
+	if (hasOnlyCodes && !isForAdditive(options) && looksMeasured(schema)) return false;
 	try {
 		trainedSchema(schema, options);
 		return true;

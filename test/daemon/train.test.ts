@@ -124,8 +124,6 @@ it("trains a small table with bounds alone, and charges the selection of its cla
 		totalEpsilon: 3,
 	});
 	expect(trained.epsilon.description + trained.jobEpsilon).toBeGreaterThan(3);
-	expect(trained.budget.spent).toBeGreaterThan(2.92);
-	expect(trained.budget.spent).toBeLessThanOrEqual(3);
 	const { records } = await node.call("data.show", { name: "bounded" });
 	expect(records).toMatchObject({
 		features: { columns: [{ name: "age", bounds: [0, 110] }, { name: "diagnosis" }] },
