@@ -6,7 +6,7 @@ const statedItemSchema = z.object({
 	what: z.string(),
 	details: z.array(z.string()).optional().describe("the particulars that `what` summarizes"),
 	to: z.string().describe("who learns the item"),
-	protection: z.enum(["exact", "differential_privacy", "public_size"]),
+	protection: z.enum(["exact", "differential_privacy", "public_size", "declared"]),
 	protectionText: z.string(),
 	assumes: z.array(z.string()).describe("assumptions; if one fails, more is revealed"),
 });

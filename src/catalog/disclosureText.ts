@@ -18,7 +18,7 @@ export interface Reader {
 	readonly nameOf: (peer: string) => string;
 }
 
-const ORDER: readonly Protection["kind"][] = ["exact", "differential_privacy", "public_size"];
+const ORDER: readonly Protection["kind"][] = ["exact", "declared", "differential_privacy", "public_size"];
 /** Keeps the audit entry of a job with a thousand recipients within its size limit. */
 const MAX_NAMES = 25;
 
@@ -116,6 +116,7 @@ function statedItem(
 function protectionText(protection: Protection, size: string): string {
 	if (protection.kind === "exact") return EXACT_TEXT;
 	if (protection.kind === "public_size") return size;
+	if (protection.kind === "declared") return "no noise: a schema, which the submitter has chosen to publish";
 	const { epsilon, delta, unit } = protection;
 	return `differential privacy: epsilon ${epsilon}, delta ${delta.toExponential()} ${UNITS[unit]}`;
 }

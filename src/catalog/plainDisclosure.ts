@@ -50,6 +50,7 @@ const TOPICS: readonly Topic[] = [
 	{ text: "the number of shared records", items: "common_count" },
 	{ text: "a column's total over shared records", items: "common_sum" },
 	{ text: "your column names and ranges", items: "schema" },
+	{ text: "that your file has the requested columns and classes", items: "open_schema" },
 	{ text: "where in the code your trainer fails", items: "trainer_error" },
 	{ text: "traces of rounding", items: "rounding_trace" },
 	{
@@ -102,7 +103,12 @@ export function plainDisclosure(spec: Specification, corruption: number): PlainD
 	const sizeLearner = techniqueOf(spec).alone ? "Whoever sees the job" : MEMBERS;
 	const shared = (some: readonly DisclosedItem[]) => sharedTopics(spec, some);
 	return {
-		exact: learnedSentences(spec, itemsWith("exact"), "can learn", shared).join(" "),
+		exact: learnedSentences(
+			spec,
+			[...itemsWith("exact"), ...itemsWith("declared")],
+			"can learn",
+			shared,
+		).join(" "),
 		worst: learnedSentences(spec, itemsWith("exact"), "could infer", (some) =>
 			topicsIn(some, "atWorst").filter((topic) => !shared(some).includes(topic)),
 		).join(" "),

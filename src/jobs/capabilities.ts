@@ -61,6 +61,7 @@ export const JOB_CAPABILITIES = {
 	// It also covers the charter's `jobDefaults`.
 	waiting: { what: "the keys waitFor and expires", avoid: "leave out waitFor and expires" },
 	"settled-imputation": { what: "imputation that sweeps until it settles", avoid: "leave out `impute`" },
+	"measured-columns": { what: "columns that the members measure together" },
 	"pipelined-sums": { what: "aggregation.pipelined", avoid: "set aggregation.pipelined to false" },
 } as const satisfies Record<string, JobFeature>;
 

@@ -32,7 +32,9 @@ export type Protection =
 	/** No noise. With `minimumRecords`, the item is withheld for groups of fewer records. */
 	| { readonly kind: "exact"; readonly minimumRecords?: number }
 	/** A dataset's public size: its declared capacity, or its number of records rounded up to two digits. */
-	| { readonly kind: "public_size" };
+	| { readonly kind: "public_size" }
+	/** Part of a schema that the submitter read from its own file and chose to publish. */
+	| { readonly kind: "declared" };
 
 export interface DisclosedItem {
 	/** Stable name in snake case. The replay audit exempts observations by this name. */

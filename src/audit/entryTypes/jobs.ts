@@ -72,7 +72,12 @@ export const jobEntries = {
 		.describe("This node learned of a job proposal."),
 	"job.accepted": z
 		/** Under a standing approval, `by` is `policy`, because nobody reviewed this job. */
-		.object({ ...decision, standingApproval: standingUse.optional() })
+		.object({
+			...decision,
+			standingApproval: standingUse.optional(),
+			/** The id of the measurement whose approval by a person covers this training. */
+			follows: label.optional(),
+		})
 		.describe(
 			"This organization accepted a job: by policy, under a standing approval or by a person's decision.",
 		),

@@ -6,7 +6,8 @@ const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 const DURATION = /^([1-9]\d{0,4})([smhd])$/;
 /** The RPC's times have years of four digits. */
 const LATEST_MS = Date.parse("9999-12-31T23:59:59Z");
-const MAX_NAMED = 256;
+/** The most members that `waitFor` can list. */
+export const MAX_NAMED = 256;
 
 /** A time span such as `14d`. */
 export const lifetime = z.string().regex(DURATION, "must be a number and a unit (s, m, h or d), such as 14d");

@@ -85,7 +85,7 @@ function guaranteeSentences(items: readonly DisclosedItem[]): string[] {
 
 function leadOf({ to, protection }: DisclosedItem, nameOf: NameOf): string {
 	const minimum = protection.kind === "exact" ? protection.minimumRecords : undefined;
-	const how = protection.kind === "exact" ? "exactly" : "with noise";
+	const how = protection.kind === "differential_privacy" ? "with noise" : "exactly";
 	return `The following was revealed ${how} to ${audienceText(to, nameOf)}${minimum === undefined ? "" : `, for at least ${minimum} records`}`;
 }
 

@@ -56,7 +56,7 @@ const modelName = z.strictObject({
 		.describe("The model's hash, as shown on its model card."),
 });
 
-export const evaluationJobSchema = queryJobSchema.omit({ query: true }).extend({
+export const evaluationJobSchema = queryJobSchema.omit({ query: true, followedBy: true }).extend({
 	model: modelName.extend({ kind: z.literal("trained") }),
 	evaluation: z.strictObject({
 		against: modelName.optional().describe("A second model to compare it with."),

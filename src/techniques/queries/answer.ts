@@ -3,6 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { Bounds } from "../../data/features/featureColumns.ts";
 import type { ContributionBounds } from "../../jobs/keys/contributionBounds.ts";
 import type { AnswerWarning } from "../../jobs/results/answerWarnings.ts";
+import { type ColumnsAnswer, columnsAnswer } from "./columnGrids.ts";
 import { countEstimate, type Estimate, gaussianLaw, linearEstimate, type NoiseLaw } from "./estimate.ts";
 import { grainOf } from "./grain.ts";
 import { sumScale, VALUE_ROUNDING } from "./localVector.ts";
@@ -38,6 +39,7 @@ type Estimates =
 	| MomentAnswer<"mean">
 	| MomentAnswer<"variance">
 	| HistogramAnswer
+	| ColumnsAnswer
 	| ContingencyAnswer
 	| QuantilesAnswer
 	| TopKAnswer;
@@ -105,6 +107,8 @@ export function answerFrom(
 			return histogramAnswer(spec, law, values);
 		case "contingencyTable":
 			return contingencyAnswer(spec, law, values);
+		case "columns":
+			return columnsAnswer(spec.columns, law.standardDeviation, values);
 		case "topK":
 			return topKAnswer(spec, law, values);
 		case "quantiles":

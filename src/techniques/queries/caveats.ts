@@ -75,6 +75,8 @@ function largestTotal(answer: QueryAnswer): Omit<Estimate, "interval"> | undefin
 		case "histogram":
 		case "contingencyTable":
 			return { ...answer, value: answer.counts.reduce((a, b) => Math.max(a, b)) };
+		case "columns":
+			return undefined;
 		case "topK":
 			return answer.top[0]?.count;
 		default:

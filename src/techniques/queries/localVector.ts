@@ -18,6 +18,7 @@
 import { contributedRows, matchingRows } from "../../data/persons/contributions.ts";
 import { contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import type { RandomWords } from "../../privacy/samplers/randomWords.ts";
+import { gridPlaces } from "./columnGrids.ts";
 import { type CappedQuery, grainOf } from "./grain.ts";
 import { nodeAbove } from "./quantileTree.ts";
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "./records.ts";
@@ -177,6 +178,12 @@ function contributionOf(
 		case "contingencyTable": {
 			const cell = tableCellOf(records, [spec.by].flat());
 			return (row) => addTo(sums, cell(row));
+		}
+		case "columns": {
+			const places = gridPlaces(records, spec.columns);
+			return (row) => {
+				for (const place of places) addTo(sums, place(row));
+			};
 		}
 		case "quantiles": {
 			const value = numberOf(records, spec.column);

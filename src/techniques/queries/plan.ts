@@ -25,6 +25,7 @@ import type { EncodingPlan } from "../../privacy/fixedPoint.ts";
 import { MAX_SIGMA } from "../../privacy/integerNoise.ts";
 import { type NoiseSharePlan, planNoiseShares, slackDelta } from "../../privacy/noiseShares.ts";
 import { accountedDelta, DELTA_RESERVE, MAX_SAMPLER_DISTANCE } from "../../privacy/slack.ts";
+import { gridCells } from "./columnGrids.ts";
 import { MAX_SUMMED_ROWS } from "./grain.ts";
 import { treeLength } from "./quantileTree.ts";
 import { ROW_COUNT_LEVELS } from "./rowCounts.ts";
@@ -213,7 +214,8 @@ function requireNegligibleSlack({ privacy }: Asked, plan: QueryPlan, who: Partic
 	);
 }
 
-function multiplierOf({ privacy }: Asked): number {
+/** @throws AlthingError `query.needs_delta` */
+export function multiplierOf({ privacy }: Asked): number {
 	if ("noiseMultiplier" in privacy) return privacy.noiseMultiplier;
 	if (privacy.delta === undefined) {
 		throw new AlthingError(
@@ -256,6 +258,8 @@ function coordinatesOf(spec: QuerySpec): SumLayout {
 			return { length: cellCount(spec.by), touched: 1 };
 		case "contingencyTable":
 			return { length: spec.by.reduce((cells, one) => cells * cellCount(one), 1), touched: 1 };
+		case "columns":
+			return { length: gridCells(spec.columns), touched: spec.columns.length };
 		case "quantiles":
 			return { length: treeLength(spec.levels), touched: spec.levels };
 		case "rowsPerPerson":

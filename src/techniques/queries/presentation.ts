@@ -1,11 +1,14 @@
 /** Presents the answer to a query: every number with the 95 % interval of its noise. */
 
+import { bucketName } from "../../data/features/buckets.ts";
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { roundedInterval, roundedSpread, roundedValue } from "../../jobs/results/digits.ts";
 import { personUnitText } from "../../jobs/results/personText.ts";
 import type { Cell, JobOutcome, Presentation, ResultView } from "../../jobs/results/presentation.ts";
 import type { Caveats, QueryAnswer } from "./answer.ts";
+import { type ColumnCounts, type ColumnsAnswer, cellsText, FILLED_BUCKET } from "./columnGrids.ts";
 import type { Estimate } from "./estimate.ts";
+import { CLEARLY_FILLED } from "./measuredBounds.ts";
 import type { NoisyCounts } from "./tables.ts";
 
 const INTERVAL = "95 % interval of the noise";
@@ -64,6 +67,8 @@ function estimatesOf(answer: QueryAnswer): ResultView {
 			const title = answer.axes.map(({ column }) => column).join(" / ");
 			return estimates([...counted(answer.axes, answer), row("total", answer.total)], title);
 		}
+		case "columns":
+			return columnsResult(answer);
 		case "topK":
 			return estimates(answer.top.map(({ category, count }) => row(category, count)));
 		case "quantiles":
@@ -77,6 +82,28 @@ function estimatesOf(answer: QueryAnswer): ResultView {
 			return { tables: [{ columns: ["fraction", "answer", INTERVAL], rows }] };
 		}
 	}
+}
+
+/** Shows the cells that stand out from the noise. */
+function columnsResult({ columns, standardError }: ColumnsAnswer): ResultView {
+	const rows = columns.flatMap((one) =>
+		[...namedCells(one, standardError), ["missing", one.missing] as const]
+			.filter(([, count]) => count > FILLED_BUCKET * standardError)
+			.map(([cell, count]) => [one.column, cell, count]),
+	);
+	return {
+		tables: [{ columns: ["column", "cell", "count"], rows }],
+		summary: [
+			`Each count has a standard error of ${Number(standardError.toPrecision(2))}. Cells that do not stand out from it are not shown.`,
+		],
+	};
+}
+
+function namedCells(one: ColumnCounts, standardError: number): (readonly [string, number])[] {
+	if (one.grid === "buckets") return one.buckets.map(({ bucket, count }) => [bucketName(bucket), count]);
+	return one.counts.flatMap((count, cell) =>
+		count > CLEARLY_FILLED * standardError ? [[cellsText(one.grid, cell, cell), count] as const] : [],
+	);
 }
 
 function estimates(rows: readonly Cell[][], title?: string): ResultView {

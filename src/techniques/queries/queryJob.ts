@@ -12,6 +12,7 @@ import {
 import { describedData } from "../../jobs/keys/describedRecords.ts";
 import { sumBits } from "../../jobs/keys/sumBits.ts";
 import { waitingKeys } from "../../jobs/keys/waitingKeys.ts";
+import { followedBySchema } from "./followedBy.ts";
 import { federatedQuerySchema } from "./spec.ts";
 
 export const queryJobSchema = z.strictObject({
@@ -21,6 +22,7 @@ export const queryJobSchema = z.strictObject({
 	...waitingKeys,
 	data: describedData,
 	query: federatedQuerySchema,
+	followedBy: followedBySchema.optional(),
 	aggregation: z
 		.strictObject({ minimumSurvivors, assumedCorrupt, cohortSize, phaseTimeoutMs, sumBits })
 		.prefault({}),

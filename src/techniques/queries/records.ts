@@ -33,7 +33,7 @@ interface Column {
  * @throws AlthingError `query.unknown_column`, `query.not_numeric`. Errors in this file depend only on the columns, never on a
  *   record, so they cannot bypass the noise.
  */
-function columnOf({ dataset, label, features: kinds }: QueryRecords, given: string): Column {
+export function columnOf({ dataset, label, features: kinds }: QueryRecords, given: string): Column {
 	const name = columnNamed({ dataset, label }, given) ?? given;
 	if (label.kind !== "none" && name === label.column) {
 		const { labels, labelNames } = dataset;

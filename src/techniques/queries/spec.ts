@@ -58,6 +58,15 @@ export const dimensionSchema = z
 	.union([categoricalSchema, binnedSchema])
 	.describe("A column with its public categories or bin edges.");
 
+const griddedColumnSchema = z.strictObject({
+	column: columnName,
+	grid: z
+		.enum(["magnitudes", "years", "buckets"])
+		.describe(
+			"The cells: powers of two on both sides of zero for a number, the years from 1900 to 2099 for a date, or the 4,096 buckets of a category.",
+		),
+});
+
 const conditionSchema = z.union([
 	z.strictObject({
 		column: columnName,
@@ -134,6 +143,9 @@ export const whereSchema = z
 
 /** The maximum number of cells in a query. */
 const MAX_DOMAIN = 65_536;
+
+/** The maximum number of columns that are measured at once. */
+export const MAX_GRIDDED_COLUMNS = 500;
 
 const fractionsSchema = z.array(z.number().gt(0).lt(1)).min(1).max(100);
 
@@ -213,6 +225,15 @@ function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 				`a table has at most ${MAX_DOMAIN} cells`,
 			),
 		z.strictObject({
+			kind: z
+				.literal("columns")
+				.describe(
+					"A histogram of each column on a fixed grid, with its number of missing values. Only the buckets above 4.2 standard errors are listed.",
+				),
+			columns: z.array(griddedColumnSchema).min(1).max(MAX_GRIDDED_COLUMNS),
+			...common,
+		}),
+		z.strictObject({
 			kind: z.literal("persons").describe("The number of distinct persons with a matching row."),
 			...common,
 		}),
@@ -236,6 +257,7 @@ export const federatedQuerySchema = queriesUnder(federatedPrivacySchema.extend(c
 export type QuerySpec = z.infer<typeof querySpecSchema>;
 export type FederatedQuery = z.infer<typeof federatedQuerySchema>;
 export type Dimension = z.infer<typeof dimensionSchema>;
+export type GriddedColumn = z.infer<typeof griddedColumnSchema>;
 export type Condition = z.infer<typeof conditionSchema>;
 export type Category = z.infer<typeof categorySchema>;
 export type QueryOf<Kind extends QuerySpec["kind"]> = Extract<QuerySpec, { kind: Kind }>;

@@ -47,6 +47,7 @@ function placesIn(columns: readonly string[], spec: QuerySpec): number[] {
 	const users = [
 		...spec.where,
 		...("column" in spec ? [spec] : []),
+		...("columns" in spec ? spec.columns : []),
 		...("by" in spec ? [spec.by].flat() : []),
 	];
 	const named = new Set(users.map(({ column }) => caseless(column)));

@@ -30,6 +30,7 @@ import { slackDelta } from "../../privacy/noiseShares.ts";
 import { slackEpsilon } from "../../privacy/slack.ts";
 import { requireAnswerable } from "./answerable.ts";
 import { withCaveats } from "./caveats.ts";
+import { followingItems, isMeasuring, measuringContradiction, wholePrivacyOf } from "./followedBy.ts";
 import { namedColumns } from "./namedColumns.ts";
 import { queryPasses } from "./passes.ts";
 import { planQuery, type QueryPlan, withPlannedCap } from "./plan.ts";
@@ -52,6 +53,7 @@ const SUMS_OF: Readonly<Record<QueryJob["query"]["kind"], string>> = {
 	quantiles: "a hierarchical histogram of the column",
 	topK: "the count of every category, including those outside the top k",
 	contingencyTable: "the count in each cell of the table",
+	columns: "a histogram of each column, with its number of missing values",
 	persons: "the number of persons with a matching row",
 	rowsPerPerson: "a hierarchical histogram of the number of matching rows per person",
 };
@@ -63,25 +65,33 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 	resolved: (spec, own) => {
 		const resolved = described(spec, own, "statistics");
 		requireAnswerable(resolved.query, resolved.data.description);
-		return resolved;
+		return isMeasuring(resolved)
+			? unlessContradicted(resolved, measuringContradiction(resolved), "job")
+			: resolved;
 	},
 	hash: queryJobHash,
 	capabilities: ({ query, aggregation }) =>
-		capabilitiesWhere({ "wide-sums": needsWideSums(aggregation, query.maximumRecordsPerSite) }),
-	traits: ({ query }) => ({
+		capabilitiesWhere({
+			"wide-sums": needsWideSums(aggregation, query.maximumRecordsPerSite),
+			"measured-columns": query.kind === "columns",
+		}),
+	traits: ({ query, followedBy }) => ({
 		...PLAIN_ROUNDS,
 		isQuery: true,
 		rounds: 1,
-		columns: () => namedColumns(query),
+		// The training reads the columns that need no measurement too.
+		columns: () => (followedBy === undefined ? namedColumns(query) : undefined),
 		promise: oneSumPromise(query.privacy, contributionBoundsOf(query.privacy)),
 		recorded: { privacy: query.privacy, mechanism: "distributed_gaussian", model: query },
 	}),
-	disclosure: ({ query, aggregation }) => {
+	disclosure: (spec) => {
+		const { query, aggregation } = spec;
 		const what = `${SUMS_OF[query.kind]}, ${summedOver(aggregation)}`;
 		return statementOf(
 			[
-				aggregated("aggregate", what, query.privacy),
-				query.maximumRecordsPerSite === undefined ? DECLARED_SIZE : PUBLIC_SIZE,
+				aggregated("aggregate", what, isMeasuring(spec) ? wholePrivacyOf(spec) : query.privacy),
+				...(isMeasuring(spec) ? followingItems(spec) : []),
+				query.maximumRecordsPerSite === undefined || isMeasuring(spec) ? DECLARED_SIZE : PUBLIC_SIZE,
 			],
 			[aggregation.cohortSize !== undefined && "cohortTrees"],
 		);

@@ -24,9 +24,9 @@ export interface Place {
 export const MODEL = { job: "a1".repeat(32), hash: "b2".repeat(32) };
 export const COUNTRIES = ["de", "fr"];
 
-/** Never generated: the node fills in the schema, `keep` changes no round, and the others need an imported model or an attached trainer. */
+/** Never generated: the node fills in the schema, `keep` changes no round, and the others need an open schema, an imported model or an attached trainer. */
 export const LEFT_OUT =
-	/^(data\.description|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
+	/^(data\.description|followedBy|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
 /** Always drawn, because their defaults take too long or are often refused. */
 export const ALWAYS =
 	/^(training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;
@@ -162,6 +162,13 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 	[/^(model|evaluation\.against)\.job$/, oneOf(MODEL.job)],
 	[/^(model|evaluation\.against)\.hash$/, oneOf(MODEL.hash)],
 
+	[
+		/^query\.columns$/,
+		(place) => [
+			{ column: column("number")(place), grid: "magnitudes" },
+			{ column: column("category", "yes-no")(place), grid: "buckets" },
+		],
+	],
 	[
 		/\.column$/,
 		(place) => {

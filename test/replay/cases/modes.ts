@@ -138,6 +138,13 @@ const QUERIES = [
 	{ kind: "quantiles", ...age, levels: 3 },
 	{ kind: "topK", by: ward, k: 1 },
 	{ kind: "contingencyTable", by: [ward, outcome] },
+	{
+		kind: "columns",
+		columns: [
+			{ column: "age", grid: "magnitudes" },
+			{ column: "ward", grid: "buckets" },
+		],
+	},
 ];
 const answers = { least: 0, largest: 20_000, step: 50 };
 const RELEASE = [

@@ -35,6 +35,14 @@ const QUERIES = [
 	SUM,
 	{ kind: "variance", ...age, ...CAPPED, privacy: threeRows },
 	{ kind: "quantiles", ...age, levels: 3, privacy: threeRows },
+	{
+		kind: "columns",
+		columns: [
+			{ column: "age", grid: "magnitudes" },
+			{ column: "ward", grid: "buckets" },
+		],
+		privacy: threeRows,
+	},
 	{ kind: "persons" },
 	{ kind: "rowsPerPerson" },
 ];

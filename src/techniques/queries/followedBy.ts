@@ -1,0 +1,119 @@
+/**
+ * A query that measures the members' files for a training. Its schema is *open*: it names the columns, their kinds and the
+ * label's classes, and leaves bounds and categories to the query. One approval covers the query and one training within
+ * the terms of `followedBy`.
+ */
+import { z } from "zod";
+import { columnsOf, type FeatureColumn, isDated, isLenient } from "../../data/features/featureColumns.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
+import { isSameValue } from "../../data/schemaDifferences.ts";
+import { aggregated, type StatedPrivacy } from "../../jobs/commonDisclosures.ts";
+import type { DisclosedItem } from "../../jobs/disclosure.ts";
+import { MAX_ROWS_PER_PERSON } from "../../jobs/keys/personLimits.ts";
+import type { Specification } from "../../jobs/specification.ts";
+import { columnName, type FederatedQuery, type GriddedColumn } from "./spec.ts";
+
+export const followedBySchema = z
+	.strictObject({
+		label: columnName.describe("The column that the model predicts."),
+		epsilon: z.number().positive().max(100).describe("The epsilon of the query and the training together."),
+		delta: z.number().positive().max(1e-2).describe("Their delta."),
+		rowsPerPerson: z
+			.int()
+			.min(1)
+			.max(MAX_ROWS_PER_PERSON)
+			.optional()
+			.describe("The most rows of a person that a round of the training averages."),
+	})
+	.describe(
+		"The terms of one training on the measured columns, which the approval of this query also covers. `althing train FILE --federation` writes it.",
+	);
+
+export type TrainingTerms = z.infer<typeof followedBySchema>;
+
+/** A resolved query with the key `followedBy`. */
+export type Measuring = Specification & {
+	readonly data: { readonly description: DatasetSchema };
+	readonly query: Extract<FederatedQuery, { kind: "columns" }>;
+	readonly followedBy: TrainingTerms;
+};
+
+export function isMeasuring(spec: Specification): spec is Measuring {
+	return spec.technique === "query" && (spec as Partial<Measuring>).followedBy !== undefined;
+}
+
+/** Returns the columns of an open schema that are measured, with their grids. */
+export function measuredColumnsOf({ features }: DatasetSchema): GriddedColumn[] {
+	return columnsOf(features).flatMap((one): GriddedColumn | [] => {
+		if (one.kind === "category") return { column: one.name, grid: "buckets" };
+		if (one.kind === "number") return { column: one.name, grid: "magnitudes" };
+		return isDated(one) ? { column: one.name, grid: "years" } : [];
+	});
+}
+
+/**
+ * Returns why a query cannot be followed by a training, if it cannot. No cell may be able to violate the schema: a node
+ * that then failed to register its file would reveal that cell by dropping out.
+ */
+export function measuringContradiction({
+	data,
+	query,
+	aggregation,
+	followedBy,
+}: Measuring): string | undefined {
+	const { label, features, name, person, ...others } = data.description;
+	const columns = "columns" in features ? features.columns : [];
+	const predicted = columns.find((one) => one.name === followedBy.label);
+	const isOpen = (one: FeatureColumn) => one.kind === "category" || isLenient(one);
+
+	if (name !== data.set) return "followedBy needs a schema with the name of the dataset.";
+	if (label.kind !== "none" || Object.values(others).some((value) => value !== undefined))
+		return "followedBy needs a schema of named features and at most a person, without a cohort.";
+	if (columns.length < 2 || !columns.every(isOpen))
+		return "followedBy needs two or more columns, each a category or with `unreadable: missing`.";
+	if (predicted?.kind !== "number" && !hasClasses(predicted))
+		return "followedBy.label must name a number, or a category that lists two or more classes.";
+	if (query.kind !== "columns" || !isSameValue(query.columns, measuredColumnsOf(data.description)))
+		return "followedBy needs a query of kind columns that lists every number, date and category in order.";
+	if (query.where.length > 0 || Reflect.get(aggregation, "cohortSize") !== undefined)
+		return "followedBy cannot be used with query.where or aggregation.cohortSize.";
+	if (query.privacy.epsilon >= followedBy.epsilon || query.privacy.delta > followedBy.delta)
+		return "followedBy.epsilon and followedBy.delta must include those of the query.";
+	if ((person === undefined) !== (followedBy.rowsPerPerson === undefined))
+		return "followedBy.rowsPerPerson is required if the schema names a person, and not allowed otherwise.";
+	return undefined;
+}
+
+function hasClasses(column: FeatureColumn | undefined): boolean {
+	return column?.kind === "category" && column.values.length >= 2 && !column.hashed && !column.codes;
+}
+
+/** Returns the guarantee of the query and the training together. */
+export function wholePrivacyOf({ query, followedBy: { epsilon, delta } }: Measuring) {
+	return { epsilon, delta, unit: query.privacy.unit } satisfies StatedPrivacy;
+}
+
+/** Lists what the proposal itself and the training reveal. */
+export function followingItems(spec: Measuring): DisclosedItem[] {
+	const privacy = wholePrivacyOf(spec);
+	const summed = "summed over the participants";
+	return [
+		{
+			id: "open_schema",
+			what: "the names and kinds of the columns of the submitter's file, the classes of its label, and any bounds and categories that it declared; by approving, you tell that your file fits them, and the limits of its privacy budget",
+			to: { kind: "members" },
+			protection: { kind: "declared" },
+			assumes: [],
+		},
+		aggregated(
+			"model",
+			`one built-in model that is then trained on the measured columns without a further approval, and the sums of each of its rounds (counts, histograms, moments and gradients), ${summed}`,
+			privacy,
+		),
+		aggregated(
+			"held_out_metrics",
+			`that model's loss and number of held-out records, and histograms of its predictions, errors and labels, ${summed}`,
+			privacy,
+		),
+	];
+}
