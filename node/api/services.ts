@@ -21,6 +21,7 @@ import type { CurveService } from "./jobs/curves.ts";
 import type { EvaluationService } from "./jobs/evaluation.ts";
 import type { JobReportService } from "./jobs/jobReports.ts";
 import type { ForecastService, JobService } from "./jobs/jobService.ts";
+import type { JointTrainingService } from "./jobs/jointTraining.ts";
 import type { ModelService } from "./jobs/models.ts";
 import type { ScheduleService } from "./jobs/schedules.ts";
 import type { TrainService } from "./jobs/train.ts";
@@ -58,6 +59,7 @@ export interface Services {
 	readonly train: TrainService;
 	/** Loaded when first needed. */
 	readonly trainings: () => Promise<TrainingService>;
+	readonly jointTrainings: JointTrainingService;
 	readonly budgets: BudgetService;
 	readonly recovery: RecoveryService;
 	readonly privacy: PrivacyService;

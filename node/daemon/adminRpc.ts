@@ -13,8 +13,10 @@ import { localRpc, type ServedRpc } from "../rpc/localRpc.ts";
 import { createRpcServer } from "../rpc/server.ts";
 import { openTokenStore, type TokenStore } from "../rpc/tokens.ts";
 import { Schedules } from "../schedules/schedules.ts";
+import { JointTrainings } from "../training/joint/jointTrainings.ts";
 import { VERSION } from "../version.ts";
 import type { NodeContext } from "./context.ts";
+import { threadMemoryMiB } from "./data.ts";
 import { type RunningParts, servicesOf } from "./services.ts";
 
 export function socketPathOf(directory: string, { rpc }: NodeConfig): string {
@@ -31,6 +33,7 @@ export async function startAdminRpc(node: NodeContext, parts: RunningParts, star
 		watch: parts.auditProofs.watch,
 		runningJobs: () => parts.jobs.running,
 	});
+	const jointTrainings = await start("joint trainings", () => startJointTrainings(node, parts));
 	const { server, rpc } = await start("rpc services", async () => {
 		const tokens = await openTokenStore({ directory, clock, audit });
 		const schedules = startSchedules(node, parts, tokens);
@@ -41,6 +44,7 @@ export async function startAdminRpc(node: NodeContext, parts: RunningParts, star
 			schedules,
 			audits,
 			disk,
+			jointTrainings,
 			controls: () => controls.office(),
 			alerts: () => integrations.alerts(),
 			mlflow: () => integrations.mlflow(),
@@ -96,6 +100,21 @@ function startSchedules(
 			return { tokenId: token.id, tokenName, role: token.role };
 		},
 		log: log.child({ component: "schedules" }),
+	});
+}
+
+function startJointTrainings(node: NodeContext, { data, jobs, membership }: RunningParts): JointTrainings {
+	return new JointTrainings({
+		self: node.self.peer,
+		runs: data.jointRuns,
+		datasets: data.datasets,
+		ledger: data.budgets.ledger,
+		jobs,
+		rules: () => membership.federation.chain?.head.rules,
+		events: node.events,
+		maximumMemoryMiB: threadMemoryMiB(node),
+		log: node.log.child({ component: "jobs" }),
+		report: node.report,
 	});
 }
 

@@ -32,6 +32,8 @@ import type { Part } from "../lifecycle/lifecycle.ts";
 import { Models } from "../models/models.ts";
 import type { JournalState, Store } from "../store/index.ts";
 import { Trainers } from "../trainers/trainers.ts";
+import { FileApprovals } from "../training/joint/cover.ts";
+import { JointRuns } from "../training/joint/runs.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import type { NodeEntries } from "./auditEntries.ts";
 import { MiB, type NodeContext } from "./context.ts";
@@ -48,6 +50,8 @@ interface DataParts extends Part {
 	readonly budgets: Budgets;
 	readonly datasets: Datasets;
 	readonly approvals: StandingApprovals;
+	readonly jointRuns: JointRuns;
+	readonly fileApprovals: FileApprovals;
 	readonly cluster: Cluster | undefined;
 	readonly privacy: Privacy;
 	readonly tuning: Tunings;
@@ -128,12 +132,15 @@ export async function openData(
 	const localStates = new LocalStates(store, node.self.peer);
 	const curves = new SiteCurves(store, node.log.child({ component: "trainers" }));
 	const forecastThread = createForecastThread(threadMemoryMiB(node));
+	const jointRuns = await JointRuns.open(store);
 	return {
 		records: state.records,
 		shelved: state.shelved,
 		budgets,
 		datasets,
 		approvals: await StandingApprovals.open({ self: node.self.peer, audit: store.audit, datasets, budgets }),
+		jointRuns,
+		fileApprovals: new FileApprovals({ runs: jointRuns, datasets, ledger: budgets.ledger }),
 		cluster,
 		privacy,
 		tuning,
@@ -245,6 +252,6 @@ function createModels(
 }
 
 /** A thread's memory limit: the allowance for its task, plus the cache that it keeps for other jobs. */
-function threadMemoryMiB({ config }: NodeContext): number {
+export function threadMemoryMiB({ config }: NodeContext): number {
 	return config.policy.maximumMemoryMiB + WARM_BYTES / MiB;
 }

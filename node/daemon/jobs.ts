@@ -81,6 +81,7 @@ export function openJobs(node: NodeContext, local: LocalParts, scope: JobScope):
 		datasets,
 		budgets,
 		approvals,
+		followUps: scope.of === "federation" ? local.data.fileApprovals : undefined,
 		siteStates: localStates,
 		startingModels: models.starting,
 		evaluatedModels: models.evaluated,

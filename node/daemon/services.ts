@@ -49,7 +49,7 @@ export function servicesOf(
 		...onDemand
 	}: { tokens: TokenStore; audits: LedgerAudits } & Pick<
 		Services,
-		"alerts" | "controls" | "disk" | "mlflow" | "schedules"
+		"alerts" | "controls" | "disk" | "jointTrainings" | "mlflow" | "schedules"
 	>,
 ): Services {
 	const { directory, config, self } = node;
@@ -117,6 +117,8 @@ export function servicesOf(
 		inbox: new Inbox({
 			self: self.peer,
 			approvals,
+			files: parts.data.fileApprovals,
+			jointTrainings: onDemand.jointTrainings,
 			jobs,
 			federation,
 			federationCommands,

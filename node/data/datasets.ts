@@ -213,18 +213,8 @@ export class Datasets implements DataService {
 		const isHeld = trainerOf(unread) !== undefined || "heldBy" in unread.description.features;
 		const reading: Reading = { unread, error: null };
 		this.#reading.set(name, reading);
-		const pass: Promise<ReadDataset & { readonly summary?: DataSummary }> = isHeld
-			? this.#readHeld(unread)
-			: this.#readTable({ ...unread, mapping }, params);
-		const registered = pass.then(async ({ summary, ...read }) => {
-			if (summary !== undefined && params.accept !== true) requireLikely(unread.description, summary);
-			const added = await this.#embeddings.adding(name, async () =>
-				this.#register({ ...read, dataset: await this.#embedDataset(read.dataset) }, params, context),
-			);
-			if (summary !== undefined) this.#summaries.set(name, summary);
-			this.#reading.delete(name);
-			return this.#detail(added, summary);
-		});
+		const pass = isHeld ? this.#readHeld(unread) : this.#readTable({ ...unread, mapping }, params);
+		const registered = pass.then((read) => this.#finishAdding(read, params, context));
 		// Keep the error for `show`, in case the caller has stopped waiting.
 		registered.catch((error: unknown) => {
 			reading.error = error;
@@ -239,6 +229,34 @@ export class Datasets implements DataService {
 			this.#reading.delete(name);
 			throw error;
 		}
+	}
+
+	/**
+	 * Registers a file as {@link add} does, but resolves only after the pass. A dataset of the same name is replaced in
+	 * one step, and keeps its budget and split key.
+	 */
+	async put(params: NewDataset, context?: CallContext): Promise<DatasetDetail> {
+		const splitKey = this.#latest(params.name)?.splitKey ?? randomBytes(32);
+		return this.#finishAdding(
+			await this.#readTable(declaredDataset(params, splitKey), params),
+			params,
+			context,
+		);
+	}
+
+	async #finishAdding(
+		{ summary, ...read }: ReadDataset & { readonly summary?: DataSummary },
+		params: NewDataset,
+		context: CallContext | undefined,
+	): Promise<DatasetDetail> {
+		const { name } = params;
+		if (summary !== undefined && params.accept !== true) requireLikely(read.dataset.description, summary);
+		const added = await this.#embeddings.adding(name, async () =>
+			this.#register({ ...read, dataset: await this.#embedDataset(read.dataset) }, params, context),
+		);
+		if (summary !== undefined) this.#summaries.set(name, summary);
+		this.#reading.delete(name);
+		return this.#detail(added, summary);
 	}
 
 	/** Adds or replaces a delivery, after a pass over its files. */

@@ -10,6 +10,7 @@ import type { CallContext } from "../api/call.ts";
 import type { RegisterService } from "../api/compliance/registers.ts";
 import type { OpeningService } from "../api/federation/decryption.ts";
 import type { ForecastService } from "../api/jobs/jobService.ts";
+import type { JointTrainingService } from "../api/jobs/jointTraining.ts";
 import type { CodeRequest, TrainerService } from "../api/jobs/trainers.ts";
 import type { InboxDetail, InboxForecast, InboxItem, InboxService } from "../api/operations/inbox.ts";
 import type { Datasets } from "../data/datasets.ts";
@@ -27,6 +28,8 @@ export interface InboxParts {
 		waitingForPerson(): WaitingJob[];
 	};
 	readonly approvals: { explain(claim: Claim): string[] };
+	readonly files: { needsFile(job: WaitingJob): boolean; explain(job: WaitingJob): string[] };
+	readonly jointTrainings: Pick<JointTrainingService, "findings">;
 	readonly federation: Pick<Federation, "chain" | "organizations">;
 	readonly federationCommands: Pick<FederationCommands, "show">;
 	readonly openings: Pick<OpeningService, "list">;
@@ -76,10 +79,19 @@ export class Inbox implements InboxService {
 			today: new Date().toISOString().slice(0, 10),
 		});
 		if (request.kind !== "job") return request;
+
+		const { files, jointTrainings } = this.#parts;
+		const { fileWarnings = [] } = await jointTrainings.findings(own?.name, context);
 		return withCode(
 			{
 				...request,
-				warnings: [...this.#missed(found, context), ...request.warnings],
+				...(files.needsFile(found) && { needsFile: true as const }),
+				warnings: [
+					...this.#missed(found, context),
+					...files.explain(found),
+					...request.warnings,
+					...fileWarnings,
+				],
 				...(trial && { trial }),
 			},
 			jobs.code({ job: found.jobId }),

@@ -6,11 +6,13 @@ import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { labelName } from "../../src/data/derivation/effectiveSchema.ts";
 import type { DerivationKeys } from "../../src/data/features/derivationKeys.ts";
+import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import { exactItems } from "../../src/jobs/disclosure.ts";
 import { listText } from "../../src/jobs/results/methods.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import type { Specification } from "../../src/jobs/specification.ts";
+import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
 import { plainAnalyses } from "../../src/techniques/study/job/plainAnalyses.ts";
 import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
@@ -64,6 +66,7 @@ export function jobBrief(spec: ResolvedSpecification, setting: BriefSetting): Br
 		{ name: "Who asks", text: singleSpaced(setting.submitter), isQuoted: true },
 		purposeOf(spec),
 		...argumentsOf(spec),
+		...askedColumnsOf(spec),
 		...factsOf({
 			What: taskText(spec, setting.ownColumns),
 			"Your data": setting.bringsRecords
@@ -99,7 +102,24 @@ function argumentsOf(spec: ResolvedSpecification): Brief {
 	return text === "" ? [] : [{ name: "Arguments", text, isQuoted: true }];
 }
 
+/** Lists what a file must hold. No registered dataset vouches for these names. */
+function askedColumnsOf(spec: ResolvedSpecification): Brief {
+	if (!isMeasuring(spec)) return [];
+	const { features, person } = spec.data.description;
+	const [[label] = [], others = []] = [true, false].map((isLabel) =>
+		columnsOf(features).filter(({ name }) => (name === spec.followedBy.label) === isLabel),
+	);
+	const classes = label?.kind === "category" ? label.values.join(", ") : "a number";
+	return Object.entries({
+		Predicts: `${label?.name} (${classes})`,
+		From: others.map(({ name }) => name).join(", "),
+		...(person !== undefined && { "Person column": person }),
+	}).map(([name, text]) => ({ name, text: singleSpaced(text), isQuoted: true }));
+}
+
 function taskText(spec: ResolvedSpecification, ownColumns: readonly string[]): string {
+	if (isMeasuring(spec))
+		return "Measuring these columns together, and then training one model. One approval covers both.";
 	if (spec.technique === "study") {
 		const study = spec as Specification as ResolvedStudyJob;
 		return `${capitalized(plainAnalyses(study, (names) => ownNamesText(names, ownColumns)))}.`;
@@ -126,6 +146,7 @@ function ownNamesText(names: readonly string[], ownColumns: readonly string[]): 
 }
 
 function dataText(spec: ResolvedSpecification, columns: string | undefined): string {
+	if (isMeasuring(spec) && columns === undefined) return "A file with these columns, which you name.";
 	const chosen = dataChoicesOf(spec);
 	// Rows without a value for a chosen label are left out.
 	const hasCohort = chosen.some(({ where, label }) => (where ?? label) !== undefined);
@@ -162,12 +183,13 @@ function costText(spec: ResolvedSpecification, { bringsRecords, budget }: BriefS
 	if (!bringsRecords) return "No privacy budget is spent.";
 	const { promise } = traitsOf(spec);
 	if (promise === undefined) return "No privacy budget is spent, and none limits exact results.";
+	const { epsilon } = isMeasuring(spec) ? spec.followedBy : promise;
 	const uncovered = exactItems(disclosureOf(spec)).length > 0 ? " No budget limits exact results." : "";
-	if (budget === undefined) return `Privacy budget, for a job with epsilon ${promise.epsilon}.${uncovered}`;
+	if (budget === undefined) return `Privacy budget, for a job with epsilon ${epsilon}.${uncovered}`;
 
 	// Rounded so that the cost is never understated.
 	const { epsilonBefore, epsilonAfter, epsilonLimit } = budget;
 	const percentOf = (epsilon: number) => Math.ceil((100 * epsilon) / epsilonLimit - 1e-9);
 	const left = Math.max(0, 100 - percentOf(epsilonAfter));
-	return `${Math.max(1, percentOf(epsilonAfter - epsilonBefore))}% of the dataset's privacy budget (job epsilon ${promise.epsilon}), leaving ${left}% before other jobs.${uncovered}`;
+	return `${Math.max(1, percentOf(epsilonAfter - epsilonBefore))}% of the dataset's privacy budget (job epsilon ${epsilon}), leaving ${left}% before other jobs.${uncovered}`;
 }

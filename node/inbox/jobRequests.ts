@@ -19,6 +19,7 @@ import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
 import { unitText } from "../../src/privacy/budget/unitText.ts";
+import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
 import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
@@ -73,7 +74,7 @@ export function jobItem(job: WaitingJob, nameOf: (peer: PeerId) => string): Inbo
 		askedBy: nameOf(proposal.submitter),
 		askedAt: proposal.createdAt,
 		...(expiryMs !== undefined && { expiresAt: new Date(expiryMs).toISOString() }),
-		summary: `${words(spec.technique)} on ${spec.data.set}, ${summary}`,
+		summary: `${isMeasuring(spec) ? "training on a file that you name" : `${words(spec.technique)} on ${spec.data.set}`}, ${summary}`,
 	};
 }
 
@@ -149,6 +150,9 @@ function jobFacts(
 			promise === undefined
 				? EXACT_TEXT
 				: `${exactStated(disclosure).length > 0 ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta.toExponential()} ${unitText(unitOf(promise))} over all rounds (${words(promise.mechanism)})`,
+		"Followed by": isMeasuring(spec)
+			? `one training. Together they have epsilon ${spec.followedBy.epsilon}, delta ${spec.followedBy.delta.toExponential()}`
+			: undefined,
 		"Rows per person": promise?.person && `at most ${promise.person.rowsPerPerson}`,
 		"Records from": data.from?.map(nameOf).join(", "),
 		Result: settingsText(result),

@@ -9,6 +9,7 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { PlannedJob } from "../../src/privacy/budget/plans.ts";
+import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
 import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
 import type { Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
@@ -25,6 +26,7 @@ import { costsOf, outlookOf, plannedJob, refusalByAccepted } from "./admission/b
 import { requireCharter } from "./admission/charterFloor.ts";
 import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
 import { affordableFor, pinnedIfPresent, WITHOUT_SPENT } from "./admission/deliveries.ts";
+import { type FollowUps, filterOf, filterText, withTrainingCosts } from "./admission/followUps.ts";
 import { foreseen } from "./admission/foresight.ts";
 import { type Acceptance, type JobPolicy, type Planner, refuse } from "./admission/judgement.ts";
 import type { KeyChecks } from "./admission/keyChecks.ts";
@@ -47,6 +49,7 @@ interface JobDecisionsOptions {
 	readonly charter: () => JobRuntime["charter"];
 	readonly holdsJobs?: () => boolean;
 	readonly approvals?: Pick<Standing, "covering">;
+	readonly followUps?: FollowUps | undefined;
 	readonly limits: { readonly messageBytes: number };
 	readonly budgets: Budgets;
 	readonly datasets: Datasets;
@@ -79,7 +82,11 @@ type Judged = Pick<JobRuntime, "jobId" | "spec" | "charter" | "hasOldNoise"> & {
 };
 
 /** A verdict, with the deliveries that it is about. */
-type Verdict = Acceptance & { readonly dataset?: RegisteredDataset | undefined };
+type Verdict = Acceptance & {
+	readonly dataset?: RegisteredDataset | undefined;
+	/** The measurement whose approval covers the job. */
+	readonly follows?: string | undefined;
+};
 
 export class JobDecisions {
 	readonly #options: JobDecisionsOptions;
@@ -89,6 +96,8 @@ export class JobDecisions {
 	readonly #shares = new WeakMap<JobRuntime, Share>();
 	/** The jobs that were held because of the records. Each such hold counts once toward the limit on them. */
 	readonly #heldByRecords = new WeakSet<JobRuntime>();
+	/** The trainings that arrived before their dataset had its measured schema. */
+	readonly #early = new WeakSet<JobRuntime>();
 
 	constructor(options: JobDecisionsOptions, parts: DecisionParts) {
 		this.#options = options;
@@ -98,6 +107,8 @@ export class JobDecisions {
 	/** Applies the policy, which accepts the job, refuses it or requires manual approval. */
 	async decide(job: JobRuntime): Promise<void> {
 		if (job.paused) return;
+		if (this.#options.followUps?.isEarly(job)) return void this.#early.add(job);
+		this.#early.delete(job);
 
 		const answered = this.#answerByPolicy(job).finally(() => this.#beingJudged.delete(job));
 		this.#beingJudged.set(job, answered);
@@ -123,8 +134,12 @@ export class JobDecisions {
 		return false;
 	}
 
-	/** Accepts a waiting job if a standing approval now covers it. Any other verdict leaves it to a person. */
+	/**
+	 * Judges a job that came early, or accepts a waiting one if a standing approval now covers it. Any other verdict leaves
+	 * it to a person.
+	 */
 	async reconsider(job: JobRuntime): Promise<void> {
+		if (this.#early.has(job)) return this.decide(job);
 		await this.#beingJudged.get(job);
 		const isWaiting = () => this.isLeftToPerson(job) && !job.paused && !job.needsRestart;
 		if (!isWaiting() || this.#heldByRecords.has(job) || this.#coverOf(job) === undefined) return;
@@ -134,12 +149,13 @@ export class JobDecisions {
 	}
 
 	/** @returns whether it has accepted the job. It answers before it awaits anything, so that no two jobs get one share */
-	async #acceptIfAllowed(job: JobRuntime, verdict: Acceptance): Promise<boolean> {
-		const standingApproval = verdict.decision === "accept" ? this.#coverOf(job) : undefined;
+	async #acceptIfAllowed(job: JobRuntime, verdict: Verdict): Promise<boolean> {
+		const { follows } = verdict;
+		const standingApproval = verdict.decision === "accept" && !follows ? this.#coverOf(job) : undefined;
 		if (verdict.decision !== "accept" || (verdict.isRoutine && standingApproval === undefined)) return false;
 
 		// Other members are not told whether there is an approval.
-		await this.#accept(job, verdict, "within our policy", { by: "policy", standingApproval });
+		await this.#accept(job, verdict, "within our policy", { by: "policy", standingApproval, follows });
 		return true;
 	}
 
@@ -173,8 +189,13 @@ export class JobDecisions {
 		const found = await this.#parts.code.verdictOn(job, this.#withStanding(job, await this.judge(job)));
 		await this.#pin(job, found);
 
+		const { followUps, self } = this.#options;
+		const isOfOther = job.proposal.submitter !== self.peer;
+		const follows = isOfOther && found.decision !== "refuse" && (await followUps?.claim(job, found.planned));
+		if (follows) return { decision: "accept", planned: found.planned, follows };
+
 		const judged = await this.#withinKeyQuota(job, found);
-		const holdsAll = this.#options.holdsJobs?.() === true;
+		const holdsAll = this.#options.holdsJobs?.() === true || (isOfOther && followUps?.isReviewed(job));
 		const isHeld = judged.decision === "accept" && (holdsAll || (await this.#isHeldByRecords(job)));
 		const verdict: Verdict = isHeld ? { decision: "ask" } : judged;
 		if (verdict.decision === "ask" && isExactStudy(job.spec)) this.#parts.trials.begin(job);
@@ -211,7 +232,8 @@ export class JobDecisions {
 
 	/** Whether the job is still open and awaits a person's decision. */
 	isLeftToPerson(job: JobRuntime): boolean {
-		return job.agreement.ownResponse === undefined && job.agreement.isOpen && !this.#beingJudged.has(job);
+		const isWithNode = this.#beingJudged.has(job) || this.#early.has(job);
+		return job.agreement.ownResponse === undefined && job.agreement.isOpen && !isWithNode;
 	}
 
 	/**
@@ -247,7 +269,8 @@ export class JobDecisions {
 	costOf(spec: Judged["spec"], plan: JobPlan, dataset: Verdict["dataset"]): ReturnType<typeof outlookOf> {
 		const { budgets, self } = this.#options;
 		const planned = plannedJob({ jobId: "", spec, submitter: self.peer, self: self.peer }, plan, dataset);
-		return planned && outlookOf(budgets.ledger, planned);
+		if (planned === undefined || budgets.ledger.account(planned.dataset) === undefined) return undefined;
+		return outlookOf(budgets.ledger, withTrainingCosts(spec, planned, budgets.ledger));
 	}
 
 	/** Returns the ledger's epsilon for a job alone, if it is finite. The job must have a {@link costOf}. */
@@ -259,13 +282,14 @@ export class JobDecisions {
 
 	/**
 	 * Records a person's approval, if the policy allows the job.
-	 * @throws AlthingError `job.decided`, `job.ended`, `job.refused_by_policy`, `job.no_starting_model`, or as
+	 * @throws AlthingError `job.decided`, `job.ended`, `job.refused_by_policy`, `job.no_starting_model`, `job.needs_file`, or as
 	 *   {@link TravelingCode.requireReady}
 	 */
 	async approve(job: JobRuntime, caller?: Caller): Promise<void> {
 		requireUndecided(job);
 		const verdict = await this.judge(job);
 		requireAllowed(job, verdict);
+		if (job.proposal.submitter !== job.self) this.#options.followUps?.requireFile(job);
 		await this.#parts.code.requireReady(job);
 		await this.#parts.starting.fetch(job);
 		await this.#pin(job, verdict);
@@ -342,7 +366,9 @@ export class JobDecisions {
 
 	#accept(job: JobRuntime, verdict: Acceptance, reason: string, decision: Decision): Promise<void> {
 		if (verdict.decision !== "refuse") this.#commit(verdict.planned);
-		return this.respond(job, true, reason, decision);
+		const { spec } = job;
+		const limits = isMeasuring(spec) ? filterText(filterOf(this.#options.budgets.ledger, spec.data.set)) : "";
+		return this.respond(job, true, reason + limits, decision);
 	}
 
 	/** Counts the costs of a job that was accepted before the node started. */

@@ -13,6 +13,7 @@ import type { Network } from "../network/port.ts";
 import type { Store } from "../store/index.ts";
 import type { JobBeacons } from "../threshold/requests/jobBeacons.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
+import type { FollowUps } from "./admission/followUps.ts";
 import type { JobPolicy } from "./admission/judgement.ts";
 import type { FormerJobs } from "./formerJobs.ts";
 import type { JobProgressOptions } from "./jobProgress.ts";
@@ -31,6 +32,8 @@ export interface JobsOptions extends JobProgressOptions {
 	readonly siteStates: LocalStates;
 	readonly startingModels: StartingModels;
 	readonly former?: Pick<FormerJobs, "has" | "withExactResults" | "withMissedKeys" | "knownSince">;
+	/** The approvals that were given with a file; absent for single-organization jobs. */
+	readonly followUps?: FollowUps | undefined;
 	readonly policy: JobPolicy;
 	/** The characteristics that this organization declares for participant selection. */
 	readonly characteristics: Characteristics;

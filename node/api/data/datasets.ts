@@ -57,6 +57,12 @@ export const datasetDetail = dataset.extend({
 	/** The public schema: bounds, classes and categories. */
 	records: jsonObject.optional(),
 	jobs: z.array(z.string()),
+	/** These two are about a dataset that the members measured together. Only roles that approve get them. */
+	fileWarnings: z.array(z.string()).optional(),
+	bucketLabels: z
+		.array(z.object({ column: z.string(), bucket: z.string(), text: z.string() }))
+		.optional()
+		.describe("This organization's own text for the buckets of hashed categories"),
 	/** Oldest first. Absent if the dataset never grew. Only the operator sees their formats and mappings. */
 	deliveries: z
 		.array(deliveryView.extend({ formats, fileFormats, mapping: jsonObject.optional() }))

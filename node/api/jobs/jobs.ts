@@ -171,6 +171,12 @@ export const jobDetail = jobSummary.extend({
 	deliveries: deliveryRange.optional(),
 	/** Notices for this organization. */
 	notices: z.array(z.string()).optional(),
+	fileWarnings: z
+		.array(z.string())
+		.optional()
+		.describe(
+			"How this organization's file differs from the other members'. Only roles that approve get it.",
+		),
 	/** The local effect of approving the job. Present until this organization decides. */
 	here: z
 		.object({

@@ -55,6 +55,7 @@ export const inboxDetail = inboxItem.extend({
 		.describe(
 			"What the trial of an exact study on this organization's records found. Only roles that approve get it",
 		),
+	needsFile: z.literal(true).optional().describe("The job needs `job.file` before `job.approve`"),
 	/** Present for amendments. */
 	differences: z.array(ruleChange).optional(),
 	/** Present for jobs. */

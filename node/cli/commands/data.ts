@@ -271,6 +271,7 @@ function hasRowCounts({ rows, persons }: Dataset): boolean {
 async function printDataset(set: DatasetDetail, out: Output): Promise<void> {
 	const { readingTexts } = await import("../data/readingText.ts");
 	const { columnsText } = await import("../data/columnsText.ts");
+	for (const warning of set.fileWarnings ?? []) out.note(`warning: ${printable(warning)}`);
 	out.result(set, () => datasetText(set, columnsText(set), readingTexts(set)));
 }
 

@@ -201,7 +201,7 @@ function requestText(
 	const isFull = full || brief === undefined;
 	const approval: [string, string] =
 		refusal === undefined
-			? ["Approve", `althing ${approve} ${shortId(id)}${newCode}`]
+			? ["Approve", `althing ${approve} ${shortId(id)}${newCode}${request.needsFile ? " --file FILE" : ""}`]
 			: ["Cannot be approved", refusal];
 	const rejection: [string, string] = [
 		"Refuse",

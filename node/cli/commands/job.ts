@@ -1,6 +1,5 @@
 /** `althing job`: submits, approves and monitors jobs. */
 
-import { planText } from "../jobs/planText.ts";
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
@@ -21,13 +20,24 @@ import { curvePointer, curveText } from "../jobs/curveText.ts";
 import { disclosureBlocks } from "../jobs/disclosureText.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
 import { jobLine, jobStatusText, jobText, omittedText, waitsText } from "../jobs/jobText.ts";
+import { planText } from "../jobs/planText.ts";
 import { registerJobReport } from "../jobs/reportFile.ts";
+import { type FileFlags, requireNoFileFlags, withFileFlags } from "../train/joint/fileFlags.ts";
 import { reviewJob, reviewTrial } from "./inbox.ts";
 
 /** How long `job submit` waits for the trial of a study on this node. */
 const TRIAL_SECONDS = 5;
 /** How many of the ended jobs `job ls` lists. */
 const LISTED_ENDED = 50;
+
+interface ApproveFlags extends FileFlags {
+	acceptKeys?: boolean;
+	code?: string;
+	charter?: string;
+	yes?: boolean;
+	isNamed?: true;
+	file?: string;
+}
 
 export function registerJob(program: Command, bind: Bind): void {
 	const job = program.command("job").description("submit, approve and monitor jobs");
@@ -233,9 +243,23 @@ export function registerJob(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ acceptKeys?: boolean; code?: string; charter?: string; yes?: boolean; isNamed?: true }>(
-		job
-			.command("approve <job>")
+	bind<FileFlags>(
+		withFileFlags(job.command("file <job> <file>")).description(
+			"name this organization's file for a job that asks for one, without approving the job",
+		),
+		async (session, [id = "", file = ""], flags) => {
+			const { nameFile } = await import("../train/joint/namingFile.ts");
+			const named = await nameFile(session, id, file, flags);
+			session.out.result(named, ({ dataset }) => `Registered the file as dataset ${dataset}.`);
+		},
+	);
+
+	bind<ApproveFlags>(
+		withFileFlags(
+			job
+				.command("approve <job>")
+				.option("--file <file>", "this organization's file, if the job asks for one"),
+		)
 			.description("approve a job on behalf of this organization")
 			.option("--code <request>", "also approve the job's new code, by the ID that `althing inbox JOB` shows")
 			.option("--charter <hash>", "first confirm the charter with this hash, as `federation confirm` does")
@@ -244,13 +268,22 @@ export function registerJob(program: Command, bind: Bind): void {
 				"do not ask for confirmation in a terminal, for a job given by name or a flagged study",
 			)
 			.option(...ACCEPT_KEYS),
-		async (session, [id = ""], { acceptKeys, code, charter, yes, isNamed }) => {
+		async (session, [id = ""], { acceptKeys, code, charter, yes, isNamed, file, ...ofFile }) => {
 			const { client, out } = session;
+			if (file === undefined) requireNoFileFlags(ofFile);
 			if (charter !== undefined) await (await client()).call("federation.confirm", { charterHash: charter });
-			await (isNamed ? reviewJob : reviewTrial)(session, id, yes);
+			const named =
+				file === undefined
+					? undefined
+					: await (await import("../train/joint/namingFile.ts")).nameFile(session, id, file, ofFile);
+			await (isNamed || named?.warnings.length ? reviewJob : reviewTrial)(session, id, yes);
 			await reviewKeys(session, { job: id }, acceptKeys);
 			if (code !== undefined) await (await client()).call("trainer.approve", { request: code });
 			out.result(await (await client()).call("job.approve", { job: id }), jobLine);
+			if (named !== undefined)
+				out.note(
+					`Once all have approved, \`althing job watch ${shortId(id)}\` tells you if your units or spellings differ from the others'.`,
+				);
 		},
 	);
 

@@ -19,6 +19,7 @@ import {
 } from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { waitForOption } from "../jobs/waitForOption.ts";
+import type { JointOptions } from "../train/joint/trainJointly.ts";
 import type { DatasetOptions, TrainOptions } from "../train/options.ts";
 
 type FileFlags = Omit<TrainOptions, "label" | "force" | keyof FormatFlags> & FormatFlags & EmbeddingFlags;
@@ -26,6 +27,8 @@ type FileFlags = Omit<TrainOptions, "label" | "force" | keyof FormatFlags> & For
 interface Options extends FileFlags, Omit<DatasetOptions, "data" | "force"> {
 	data?: string;
 	force?: true;
+	name?: string;
+	yes?: true;
 	passphraseFile?: string;
 }
 
@@ -45,7 +48,12 @@ export function registerTrain(program: Command, bind: Bind): void {
 			.addOption(
 				new Option("--data <name>", "registered dataset to train on, instead of a file").conflicts(OF_A_FILE),
 			)
-			.option("--federation", "with --data, train together with the other members")
+			.option("--federation", "train together with the other members; for a file, each of them names its own")
+			.option(
+				"--name <name>",
+				"with a file and --federation, the name of the job and its dataset (default: from the label)",
+			)
+			.option("--yes", "with a file and --federation, do not ask before publishing its columns and classes")
 			.addOption(waitForOption())
 			.option("--label <column>", "column to predict, from the records or --derive; required for a file")
 			.requiredOption(
@@ -121,7 +129,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 			const options = { ...flags, force, ...(await namedColumns(flags)) };
 			if (data !== undefined) return trainOnDataset(session, { ...options, data });
 			const { CLASS_COLUMN, IMAGE_COLUMN, writeImageTable } = await import("../data/imageFolder.ts");
-			const table = flags.image ? undefined : await writeImageTable(file!, session.out);
+			const table = flags.image || flags.federation ? undefined : await writeImageTable(file!, session.out);
 			const { label = table && CLASS_COLUMN, image = table && !flags.description ? [IMAGE_COLUMN] : [] } =
 				flags;
 			if (label === undefined) throw misuse("required option '--label <column>' not specified");
@@ -133,6 +141,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 				encoding: options.encoding,
 				layout: options.layout,
 			});
+			if (flags.federation) return trainOnFiles(session, file!, { ...others, label, ...formats });
 			return trainOnFile(session, table ?? file!, { ...others, label, image, ...formats }, passphraseFile);
 		},
 	);
@@ -141,10 +150,8 @@ export function registerTrain(program: Command, bind: Bind): void {
 /** @throws AlthingError `usage.invalid` for a flag that would have no effect */
 function requireOneForm(file: string | undefined, flags: Omit<Options, "force">): void {
 	const { data, federation, sitesPerPerson } = flags;
-	if (federation && data === undefined)
-		throw misuse(
-			"--federation needs --data NAME, a dataset that the members registered with `althing data add`.",
-		);
+	if ((flags.name ?? flags.yes) !== undefined && (!federation || data !== undefined))
+		throw misuse("--name and --yes need a file and --federation.");
 	if ((file === undefined) === (data === undefined)) throw misuse("Give either a file or --data NAME.");
 	if (sitesPerPerson !== undefined && !federation) throw misuse("--sites-per-person needs --federation.");
 	if (flags.waitFor !== undefined && !federation) throw misuse("--wait-for needs --federation.");
@@ -188,6 +195,15 @@ async function trainOnFile(
 		// Once training has started, its errors already state their privacy cost.
 		throw hasStarted ? error : withCost(error);
 	}
+}
+
+async function trainOnFiles(session: Session, file: string, options: JointOptions): Promise<void> {
+	const { trainJointly } = await import("../train/joint/trainJointly.ts");
+	const { reportText } = await import("../train/result/reportText.ts");
+	if (statedModel(options) !== undefined) requireFormat(options);
+	const trained = await trainJointly(session, file, options);
+	const notProtected = `the names and kinds of the columns, the label's classes, and each file's number of ${trained.unit}s rounded to two digits`;
+	session.out.result(trained, () => reportText(trained, notProtected));
 }
 
 async function trainOnDataset(session: Session, options: DatasetOptions): Promise<void> {

@@ -28,6 +28,7 @@ const USES: Readonly<Record<string, Use>> = {
 	...{
 		approve: "decide",
 		grant: "decide",
+		file: "decide",
 		reject: "decide",
 		abort: "steer",
 		continue: "steer",
@@ -146,9 +147,15 @@ function ambiguous(problem: string, found: readonly Named[], idText: (id: string
 /** Includes jobs that have ended, so that a job that replaces a namesake does not pass unnoticed. */
 export async function namedJobs(node: RpcClient): Promise<Named[]> {
 	const { jobs } = await node.call("job.list", {}).catch(orNothing({ jobs: [] }));
-	return jobs.map(({ id, name, technique, state, decision, createdAt }) => ({
+	const trainings = new Set(
+		jobs.flatMap(({ technique, name, dataset }) =>
+			technique === "federated_learning" ? `${name} ${dataset}` : [],
+		),
+	);
+	return jobs.map(({ id, name, dataset, technique, state, decision, createdAt }) => ({
 		id,
-		name,
+		// A completed measurement hands its name on to the training that follows it.
+		name: technique === "query" && state === "completed" && trainings.has(`${name} ${dataset}`) ? "" : name,
 		createdAt,
 		job: { state, decision },
 		about: `${technique}, ${state}, proposed ${timeText(createdAt)}`,

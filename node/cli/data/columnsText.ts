@@ -5,7 +5,11 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import { table } from "../common/text.ts";
 
-export function columnsText({ columns, records }: Pick<DatasetDetail, "columns" | "records">): string {
+export function columnsText({
+	columns,
+	records,
+	bucketLabels = [],
+}: Pick<DatasetDetail, "columns" | "records" | "bucketLabels">): string {
 	const schema = records as unknown as DatasetSchema | undefined;
 	const header = columns.filter(({ kind }) => kind === "feature").map(({ name }) => name);
 	const described = schema === undefined ? [] : columnsOf(withNames(schema.features, header));
@@ -13,7 +17,8 @@ export function columnsText({ columns, records }: Pick<DatasetDetail, "columns" 
 
 	const rows = columns.map(({ name, kind }) => {
 		const feature = features.get(name);
-		if (feature !== undefined) return [name, `${kind} (${kindText(feature)})`, valuesText(feature)];
+		if (feature !== undefined)
+			return [name, `${kind} (${kindText(feature)})`, valuesText(withLabels(feature, bucketLabels))];
 		return [name, kind, schema && kind.startsWith("label") ? valuesText(schema.label) : undefined];
 	});
 	return table(["COLUMN", "KIND", "BOUNDS OR CATEGORIES"], rows, "No columns.");
@@ -22,6 +27,21 @@ export function columnsText({ columns, records }: Pick<DatasetDetail, "columns" 
 function kindText(column: FeatureColumn): string {
 	const traits = ["hashed", "codes"].filter((key) => key in column);
 	return [column.kind, ...traits, ...("spacing" in column ? [column.spacing] : [])].join(", ");
+}
+
+/** Adds this organization's own text to each bucket that it fills. */
+function withLabels(
+	column: FeatureColumn,
+	labels: NonNullable<DatasetDetail["bucketLabels"]>,
+): FeatureColumn {
+	if (column.kind !== "category") return column;
+	const texts = new Map(
+		labels.filter((one) => one.column === column.name).map(({ bucket, text }) => [bucket, text]),
+	);
+	return {
+		...column,
+		values: column.values.map((value) => (texts.has(value) ? `${value} (${texts.get(value)})` : value)),
+	};
 }
 
 function valuesText(column: FeatureColumn | DatasetSchema["label"]): string | undefined {

@@ -64,7 +64,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 	"job check": ["job check job.yaml"],
 	"job rehearse": ["job rehearse study.yaml --out mock.pdf"],
 	"job submit": ["job submit job.yaml --wait"],
-	"job approve": ["job approve JOB"],
+	"job approve": ["job approve JOB", "job approve JOB --file patients.csv"],
 	"job reject": ['job reject JOB --reason "not covered by consent"'],
 	"job watch": ["job watch JOB"],
 	"job report": ["job report JOB --out study.pdf"],

@@ -65,6 +65,7 @@ export async function watchToAnswer(
 
 	// The job has completed, even if the node has stopped since.
 	const detail = await client.call("job.show", { job }).catch(() => undefined);
+	for (const warning of detail?.fileWarnings ?? []) out.note(`warning: ${printable(warning)}`);
 	const result = detail?.presentation?.result;
 	if (detail === undefined || (detail.answer ?? result) === undefined) return code;
 	await out.write(

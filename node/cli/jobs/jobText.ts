@@ -122,6 +122,7 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 	if (here?.budget !== undefined) entries.push(["cost here", costText(here.budget)]);
 	if (here?.refusal !== undefined) entries.push(["cannot be approved", here.refusal]);
 	for (const notice of job.notices ?? []) entries.push(["note", notice]);
+	for (const warning of job.fileWarnings ?? []) entries.push(["warning", warning]);
 	return fields(entries);
 }
 

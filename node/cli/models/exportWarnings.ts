@@ -10,6 +10,7 @@ import { offsetsOf } from "../../../src/learning/formats/describedRecords.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { printable } from "../common/text.ts";
+import { fileWarningsOf } from "../train/joint/fileFlags.ts";
 import type { WrittenFile } from "./modelExport.ts";
 import { modelWarnings } from "./modelWarnings.ts";
 import { datasetOf } from "./predictionFormats.ts";
@@ -25,6 +26,7 @@ export async function exportWarnings(
 	const schema = datasetSchemaShape.parse(shown.records);
 	return [
 		...modelWarnings(shown),
+		...(await fileWarningsOf(node, shown.job)),
 		...derivationWarnings(schema, format, shown.job),
 		...(await localFormatWarnings(node, shown.job)),
 		...(format === "tfjs" ? float32Warnings(schema) : []),
@@ -56,9 +58,10 @@ function derivationWarnings(schema: DatasetSchema, format: ModelFormat, job: str
 
 /** An export is identical at every organization, so it cannot reflect one organization's file formats. */
 async function localFormatWarnings(node: RpcClient, job: string): Promise<string[]> {
-	const { formats, stated, mapped } = (await datasetOf(node, job)) ?? {};
+	const { formats, stated, mapped, mapping } = (await datasetOf(node, job)) ?? {};
 	const advice = `Convert such a file first: althing model inputs ${job.slice(0, 12)} FILE`;
-	if (mapped)
+	const onlyIgnores = Object.keys(mapping ?? {}).join() === "ignore" && Array.isArray(mapping?.ignore);
+	if (mapped && !onlyIgnores)
 		return [
 			`The export takes the schema's names, units and codes, not those of this organization's file. ${advice}`,
 		];

@@ -8,10 +8,12 @@ import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
+import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
 import { requireAmendedRules } from "./amendedRules.ts";
 import { plannedJob, refusalByBudget } from "./budgetOutlook.ts";
 import { exactDisclosureOf, requireCharter } from "./charterFloor.ts";
 import { declaredSize, sizedFor } from "./declaredSize.ts";
+import { refusalByTraining, withTrainingCosts } from "./followUps.ts";
 import { type Acceptance, type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
 import { refusalByExactResults, refusalByPolicy } from "./policyChecks.ts";
 import { refusalByMemory, requireDeltaRoom, requireMessageRoom } from "./resourceLimits.ts";
@@ -26,6 +28,9 @@ import { oversizedTestSet } from "./testSetRoom.ts";
 export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	const { spec, charter, policy, ledger } = input;
 	const bringsRecords = traitsOf(spec).bringsRecords?.(input.self) ?? true;
+	// The approver names the file, and the job is then judged again.
+	const awaitsFile =
+		isMeasuring(spec) && input.submitter !== input.self && input.dataset(spec.data.set) === undefined;
 	let plan: JobPlan;
 	try {
 		requireAmendedRules(input, input.currentCharter ?? charter);
@@ -36,12 +41,14 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 		for (const version of [charter, input.currentCharter ?? charter]) requireSumProtection(spec, version);
 		const refusal =
 			refusalByPolicy(spec, policy) ??
-			(bringsRecords ? refusalByData(input) : undefined) ??
+			refusalByTraining(input) ??
+			(bringsRecords && !awaitsFile ? refusalByData(input) : undefined) ??
 			refusalByExactResults(input);
 		if (refusal !== undefined) return refusal;
 		plan = await input.plan(spec, who);
 		requireMessageRoom(plan, input.messageBytes);
 		requireDeltaRoom(spec, plan);
+		if (awaitsFile) return { decision: "ask" };
 		const oversized = dataset && oversizedTestSet(spec, plan, dataset);
 		if (oversized !== undefined) return refuse(oversized.code, oversized.reason);
 		const tooLarge = refusalByMemory(input, plan, who);
@@ -53,7 +60,7 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	const planned = plannedJob(input, plan, input.dataset(spec.data.set));
 	try {
 		// A frozen or expired budget also refuses a job that costs nothing.
-		const job = planned ?? {
+		const job = (planned && withTrainingCosts(spec, planned, ledger)) ?? {
 			jobId: input.jobId,
 			dataset: spec.data.set,
 			analyst: input.submitter,
@@ -88,7 +95,7 @@ export function isUnforeseeable({ spec, self }: Pick<Judgement, "spec" | "self">
 	const isCrafted = start !== undefined && !start.noised;
 	// Within a cohort, comparing keys tests the attributes of named persons. A policy that allows PSI has not agreed to that.
 	const testsPersons = ownChoice(spec, { peer: self, submitted: false }) !== undefined;
-	return isCrafted || testsPersons;
+	return isCrafted || testsPersons || isMeasuring(spec);
 }
 
 function refusalByData({

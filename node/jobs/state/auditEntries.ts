@@ -37,6 +37,8 @@ export interface Decision {
 	/** The code of the rule that refused the job. */
 	readonly code?: string;
 	readonly standingApproval?: StandingUse | undefined;
+	/** The measurement whose approval covers the job. */
+	readonly follows?: string | undefined;
 }
 
 /** Each method resolves when its entry is durable. */

@@ -10,6 +10,7 @@ import { personNotice } from "../../../src/jobs/keyedPersons.ts";
 import { warningsField, warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import { coverageSummary, coverageWarnings, coveredMembers } from "../../../src/jobs/results/coverage.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
+import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
 import type { JsonObject, Role } from "../../api/common.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
@@ -97,7 +98,7 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 				peer,
 				organization,
 				decision: response === undefined ? "pending" : response.accept ? "accepted" : "rejected",
-				...(response === undefined || (response.accept && !isPartial(response))
+				...(response === undefined || (response.accept && !isPartial(response) && !isMeasuring(job.spec))
 					? {}
 					: { reason: response.reason }),
 				...(upgrade === undefined ? {} : { upgrade }),

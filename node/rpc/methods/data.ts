@@ -161,7 +161,11 @@ export const dataMethods = [
 		params: named,
 		result: datasetDetail,
 		errors: ["data.not_found"],
-		handler: async (context, params) => withPublicCounts(await context.services.data.show(params, context)),
+		handler: async (context, params) => {
+			const { data, jointTrainings } = context.services;
+			const findings = await jointTrainings.findings(params.name, context);
+			return { ...withPublicCounts(await data.show(params, context)), ...findings };
+		},
 	}),
 	defineMethod({
 		name: "data.remove",

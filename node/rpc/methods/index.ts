@@ -16,6 +16,7 @@ import { evaluationMethods } from "./evaluations.ts";
 import { federationMethods } from "./federation.ts";
 import { inboxMethods } from "./inbox.ts";
 import { jobMethods } from "./jobs.ts";
+import { jointTrainingMethods } from "./jointTraining.ts";
 import { keyMethods } from "./keys.ts";
 import { mlflowMethods } from "./mlflow.ts";
 import { modelMethods } from "./models.ts";
@@ -51,6 +52,7 @@ const definitions = [
 	...approvalMethods,
 	...queryMethods,
 	...trainMethods,
+	...jointTrainingMethods,
 	...budgetMethods,
 	...auditLogMethods,
 	...auditProofMethods,

@@ -137,8 +137,10 @@ export const jobMethods = [
 		handler: async (context, { job }) => {
 			const detail = await visibleJob(job, context);
 			const erased = (await context.services.registers.erasureWarnings()).get(detail.id);
+			const { fileWarnings } = await context.services.jointTrainings.findings(detail.dataset, context);
 			return {
 				...detail,
+				...(fileWarnings && { fileWarnings }),
 				...(erased !== undefined && { notices: [erased, ...(detail.notices ?? [])] }),
 				forecast: await context.services.forecasts.checked(detail),
 			};
@@ -204,6 +206,7 @@ export const jobMethods = [
 			"job.ended",
 			"job.refused_by_policy",
 			"job.member_gone",
+			"job.needs_file",
 			"trainer.needs_approval",
 			"trainer.away",
 		],

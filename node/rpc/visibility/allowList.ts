@@ -89,7 +89,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"mlflow.status": "url experiment jobs{ job name state rounds run model reason }",
 
 	"data.list": `datasets{ ${DATASET} }`,
-	"data.show": `${DATASET} reading columns{ name kind } *records jobs
+	"data.show": `${DATASET} -fileWarnings -bucketLabels reading columns{ name kind } *records jobs
 		deliveries{ first last addedAt capacity accounts disjoint epsilonSpent epsilonRemaining delta
 			-formats -fileFormats -mapping }
 		durations{ name unit hasFactor isAsStored }
@@ -118,7 +118,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"job.plan": `forecast{ ${FORECAST} } noForecast notices protocol isChosen participants records roundTripMs
 		megabitsPerSecond protocols{ protocol seconds cpuSeconds bytes rounds refused }`,
 	"job.list": `jobs{ ${JOB} } omitted{ completed stopped }`,
-	"job.show": `${JOB} submittedBy decidedBy *spec term coordinator neighbours{ peer weight } spectralGap
+	"job.show": `${JOB} submittedBy decidedBy -fileWarnings *spec term coordinator neighbours{ peer weight } spectralGap
 		participants{ ${MEMBER} decision reason ${UPGRADE} } promise{ mechanism ${COST} unit sitesPerPerson }
 		${DISCLOSURE} disclosureCorrection{ message changes ${DISCLOSURE} }
 		assumedCorrupt keysQueried parameters ${RANGE} notices here{ refusal ${BUDGET} } ${ROUNDS} localMetrics

@@ -383,6 +383,7 @@ export function fakeServices(): Fakes {
 		}),
 		train: fake(),
 		trainings: async () => fake(),
+		jointTrainings: fake({ findings: async () => ({}) }),
 		queries: fake(),
 		trainers: fake({
 			add: async ({ name, folder }) => ({ ...trainer, name, folder }),

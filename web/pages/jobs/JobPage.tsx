@@ -12,6 +12,7 @@ import {
 	Notice,
 	Page,
 	Section,
+	Sentence,
 	Stat,
 	Table,
 	Time,
@@ -70,6 +71,11 @@ function Course({ job: given }: Props) {
 					{formatState(job.state)}: {job.reason}
 				</Notice>
 			)}
+			{job.fileWarnings?.map((warning) => (
+				<Notice key={warning} tone="warning">
+					<Sentence text={warning} />
+				</Notice>
+			))}
 			{job.notices?.map((notice) => (
 				<Notice key={notice} tone="neutral">
 					Note: {notice}

@@ -78,7 +78,7 @@ export function Decision({ request }: { readonly request: Request }) {
 	}
 	return (
 		<>
-			{request.kind === "job" && refusal === undefined && (
+			{request.kind === "job" && refusal === undefined && spec?.followedBy === undefined && (
 				<a class="button" href={href(["approvals", "new"], { job: id })}>
 					Approve the project
 				</a>
@@ -99,7 +99,7 @@ export function Decision({ request }: { readonly request: Request }) {
 				label="Approve"
 				kind="primary"
 				title={`Approve “${title}”?`}
-				disabled={refusal !== undefined}
+				disabled={refusal !== undefined || request.needsFile === true}
 				onConfirm={approve}
 			>
 				<p>

@@ -24,6 +24,7 @@ import { RuleChanges } from "../rules/RuleChanges.tsx";
 import { CodeReview } from "./CodeReview.tsx";
 import { Decision, KINDS, type Request } from "./Decision.tsx";
 import { KeyReport } from "./KeyReport.tsx";
+import { NameFile } from "./NameFile.tsx";
 import { Trial } from "./Trial.tsx";
 
 export const WHEN_ASKED = {
@@ -127,6 +128,9 @@ function Grounds({ request }: { readonly request: Request }) {
 	return (
 		<>
 			{brief ? <Brief request={request} /> : <Alerts request={request} />}
+			{kind === "job" && spec?.followedBy !== undefined && (
+				<NameFile job={id} needsFile={request.needsFile === true} />
+			)}
 			{brief && (
 				<details>
 					<summary>Full statement and details</summary>

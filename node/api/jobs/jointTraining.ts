@@ -1,0 +1,129 @@
+/** Parameters and results of the methods behind `althing train FILE --federation` and `althing job approve --file`. */
+import { z } from "zod";
+import { statementSchema } from "../../../src/audit/declarations/statement.ts";
+import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
+import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
+import type { CallContext } from "../call.ts";
+import { jsonObject, shortName } from "../common.ts";
+import { modelFormats } from "./modelFormats.ts";
+import { MODEL_KINDS } from "./modelKinds.ts";
+import { trainingPlan } from "./trainingPlan.ts";
+
+const column = z.string().min(1).max(200);
+const columns = z.array(z.string().min(1)).max(10_000).optional();
+const job = z.string().min(4).max(128).describe("The ID of the measurement or of the training");
+
+const fileKeys = {
+	path: z.string().max(4096).startsWith("/", "must be an absolute path"),
+	sheet: z.string().min(1).max(256).optional(),
+	...statedFormatsSchema.shape,
+};
+
+const registrationKeys = {
+	...fileKeys,
+	stream: z.boolean().optional().describe("Stream the file regardless of its size"),
+	statement: statementSchema.optional().describe("Fields of the dataset's record of processing"),
+};
+
+const model = z.enum(MODEL_KINDS).optional();
+
+export const outlineRequest = z.strictObject({
+	...fileKeys,
+	label: column,
+	person: column.optional(),
+	model,
+	headerLine: z.int().min(1).optional(),
+	bounds: columns.describe("Public bounds, such as age=0,110"),
+	categories: columns.describe("Public categories or classes, such as ward=east,west"),
+	ignore: columns,
+	features: columns.describe("The only columns to learn from"),
+});
+
+export const outline = z.object({
+	schema: jsonObject.describe("The open schema, which train.propose publishes to all members"),
+	columns: z.array(z.object({ name: z.string(), text: z.string() })).describe("The same, in words"),
+	warnings: z.array(z.string()).describe("For the operator only"),
+});
+
+export const trainingChoices = z.strictObject({
+	label: column,
+	epsilon: z.number().min(0.1).max(100).describe("For the measurement and the training together"),
+	delta: z.number().positive().max(1e-2).default(1e-6),
+	model,
+	hidden: z.int().min(1).optional(),
+	rounds: z.int().min(1).optional(),
+	format: z.enum(modelFormats).optional().describe("The format that the model will be exported in"),
+	rowsPerPerson: z.int().min(1).max(MAX_ROWS_PER_PERSON).optional(),
+	sitesPerPerson: z.int().min(1).optional(),
+});
+
+export const proposeRequest = z.strictObject({
+	...registrationKeys,
+	...trainingChoices.shape,
+	schema: jsonObject.describe("From train.outline"),
+	name: shortName
+		.optional()
+		.describe(
+			"The name of both jobs, and of the dataset if it is new here. By default, it is made from the label",
+		),
+	waitFor: z.union([z.string(), z.array(z.string())]).optional(),
+});
+
+export const jointProgress = z.object({
+	name: z.string(),
+	dataset: z.string(),
+	measurement: z.string().optional().describe("The ID of the job that measures the columns"),
+	measurementEpsilon: z.number(),
+	isMeasured: z.boolean().describe("Whether the dataset has its measured schema"),
+	training: z.string().optional().describe("The ID of the training, once it is proposed"),
+	plan: trainingPlan.optional().describe("At the proposer: the training's plan"),
+	problem: z.string().optional().describe("Why the run does not continue here"),
+	warnings: z.array(z.string()).describe("How this organization's file differs from the others'"),
+});
+
+export const proposed = jointProgress.extend({
+	earlier: z
+		.enum(["same", "measured"])
+		.optional()
+		.describe(
+			"Nothing new was proposed. `same`: this request was made before. `measured`: the file was measured for other terms, so train on `dataset`",
+		),
+	notices: z.array(z.string()),
+});
+
+export const nameFileRequest = z.strictObject({
+	job,
+	...registrationKeys,
+	mapping: jsonObject.optional().describe("Maps the file's names, units and codes to the job's schema"),
+	review: z
+		.boolean()
+		.optional()
+		.describe("The training then waits for a second approval, so that the warnings can be read first"),
+});
+
+export const namedFile = z.object({ dataset: z.string(), warnings: z.array(z.string()) });
+export const progressRequest = z.strictObject({ job });
+
+export type OutlineRequest = z.output<typeof outlineRequest>;
+export type Outline = z.output<typeof outline>;
+export type TrainingChoices = z.output<typeof trainingChoices>;
+export type ProposeRequest = z.output<typeof proposeRequest>;
+export type NameFileRequest = z.output<typeof nameFileRequest>;
+export type JointProgress = z.output<typeof jointProgress>;
+export type Proposed = z.output<typeof proposed>;
+
+/** What this organization has found out about its own file. Only the roles that approve may see it. */
+export interface OwnFindings {
+	readonly fileWarnings?: string[];
+	/** By column and bucket name, this organization's most frequent text. */
+	readonly bucketLabels?: { column: string; bucket: string; text: string }[];
+}
+
+export interface JointTrainingService {
+	outline(params: OutlineRequest): Promise<Outline>;
+	propose(params: ProposeRequest, context: CallContext): Promise<Proposed>;
+	nameFile(params: NameFileRequest, context: CallContext): Promise<z.output<typeof namedFile>>;
+	progress(params: { job: string }): Promise<JointProgress>;
+	/** Empty for other roles, and for a dataset that the members did not measure together. */
+	findings(dataset: string | undefined, context: CallContext): Promise<OwnFindings>;
+}

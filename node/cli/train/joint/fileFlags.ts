@@ -1,0 +1,57 @@
+/** The flags with which a member names its file for a job. */
+import type { Command } from "commander";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { RpcClient } from "../../../rpc/client.ts";
+import { sheetOption } from "../../common/arguments.ts";
+import { encodingOption, type FormatFlags, formatOption, layoutOption } from "../../data/formatOptions.ts";
+import { GROUNDS, type Grounds, withGroundsFlags } from "../../data/statement/flags.ts";
+
+export interface FileFlags extends FormatFlags, Grounds {
+	readonly mapping?: string | undefined;
+	readonly sheet?: string | undefined;
+	readonly stream?: boolean | undefined;
+	readonly review?: boolean | undefined;
+	readonly prompt?: boolean | undefined;
+}
+
+const KEYS = [
+	...([
+		"mapping",
+		"sheet",
+		"stream",
+		"review",
+		"decimal",
+		"dateFormat",
+		"missingValues",
+		"encoding",
+		"layout",
+	] as const),
+	...GROUNDS,
+];
+
+export function withFileFlags(command: Command): Command {
+	return withGroundsFlags(command)
+		.option("--mapping <file>", "YAML file that maps the file's column names, units and codes to the job's")
+		.option("--review", "approve the training separately, after seeing how the file differs from the others'")
+		.addOption(formatOption("decimal"))
+		.addOption(formatOption("dateFormat"))
+		.addOption(formatOption("missingValues"))
+		.addOption(encodingOption())
+		.addOption(layoutOption())
+		.addOption(sheetOption())
+		.option("--stream", "stream the file instead of loading it into memory");
+}
+
+/** @throws AlthingError `usage.invalid` if a flag describes a file */
+export function requireNoFileFlags(flags: FileFlags): void {
+	const key = KEYS.find((one) => flags[one] !== undefined);
+	if (key === undefined) return;
+	const flag = key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+	throw new AlthingError("usage.invalid", `--${flag} needs --file.`);
+}
+
+/** Returns how this organization's file differs from the others', if the job's members measured theirs together. */
+export async function fileWarningsOf(client: RpcClient, job: string): Promise<string[]> {
+	// A model outlives its job, and the node may have stopped since the job ended.
+	return (await client.call("job.show", { job }).catch(() => undefined))?.fileWarnings ?? [];
+}

@@ -1,0 +1,82 @@
+/** The methods of a training on the members' own files. Those that take a path are admin only, as `data.add` is. */
+import {
+	jointProgress,
+	namedFile,
+	nameFileRequest,
+	outline,
+	outlineRequest,
+	progressRequest,
+	proposed,
+	proposeRequest,
+} from "../../api/jobs/jointTraining.ts";
+import { defineMethod } from "../registry.ts";
+
+/** Reading a large file can take arbitrarily long. */
+const READING_MS = 86_400_000;
+
+export const jointTrainingMethods = [
+	defineMethod({
+		name: "train.outline",
+		summary:
+			"Show what proposing a file to the federation would publish: its columns, their kinds and the label's classes",
+		roles: [],
+		params: outlineRequest,
+		result: outline,
+		errors: [
+			"data.unreadable",
+			"data.no_header",
+			"train.no_column",
+			"train.no_features",
+			"train.bad_declaration",
+		],
+		timeoutMs: READING_MS,
+		handler: (context, params) => context.services.jointTrainings.outline(params),
+	}),
+	defineMethod({
+		name: "train.propose",
+		summary:
+			"Propose that the members measure their files together and then train on them, within one epsilon and one approval",
+		roles: [],
+		params: proposeRequest,
+		result: proposed,
+		errors: [
+			"federation.not_member",
+			"data.unreadable",
+			"job.invalid",
+			"job.upgrade_needed",
+			"train.too_few_records",
+			"budget.exceeded",
+		],
+		timeoutMs: READING_MS,
+		handler: (context, params) => context.services.jointTrainings.propose(params, context),
+	}),
+	defineMethod({
+		name: "train.progress",
+		summary:
+			"Show how far a proposal of train.propose has come here, and how this organization's file differs",
+		roles: ["privacy_officer"],
+		params: progressRequest,
+		result: jointProgress,
+		errors: ["job.not_found"],
+		handler: (context, params) => context.services.jointTrainings.progress(params),
+	}),
+	defineMethod({
+		name: "job.file",
+		summary: "Name this organization's file for a job that asks for one; job.approve then accepts the job",
+		roles: [],
+		params: nameFileRequest,
+		result: namedFile,
+		errors: [
+			"job.not_found",
+			"job.decided",
+			"job.takes_no_file",
+			"data.exists",
+			"data.unreadable",
+			"data.wrong_columns",
+			"data.unknown_label",
+			"data.bad_mapping",
+		],
+		timeoutMs: READING_MS,
+		handler: (context, params) => context.services.jointTrainings.nameFile(params, context),
+	}),
+] as const;

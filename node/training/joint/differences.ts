@@ -1,0 +1,186 @@
+/**
+ * Compares this organization's exact histograms with the members' noisy sum, to find other units and spellings. The
+ * results depend on its records, so they are only shown to its operator, and the node never acts on them.
+ */
+import { bucketName, bucketOfText } from "../../../src/data/features/buckets.ts";
+import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { normalText } from "../../../src/data/features/text.ts";
+import { entriesOf, fileNamer, type Mapping } from "../../../src/data/mapping/keys.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import {
+	type ColumnCounts,
+	type ColumnsAnswer,
+	cellsText,
+	EDGES,
+	FILLED_BUCKET,
+} from "../../../src/techniques/queries/columnGrids.ts";
+import type { OwnFindings } from "../../api/jobs/jointTraining.ts";
+import { PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
+import { percent, quoted, type SeenFile } from "./fileFit.ts";
+import { MIN_NAMED_ROWS } from "./openSchema.ts";
+
+/** This organization's texts by column and bucket. */
+export type OwnTexts = ReadonlyMap<string, ReadonlyMap<number, string>>;
+
+/** A cell is peculiar if it is this many times as common here as elsewhere. One other member of two stays well below. */
+const PECULIAR_RATIO = 4;
+/** The share of a column's values that must be peculiar. Populations differ too, so a range needs more than a spelling. */
+const PECULIAR_SHARE = { range: 0.5, spelling: 0.15 };
+/** Counts are compared with this many standard errors of benefit of the doubt. */
+const DOUBT = 2.5;
+
+interface Compared {
+	/** By cell: this organization's exact count, and the others' noisy one. */
+	readonly cells: readonly { readonly cell: number; readonly own: number; readonly others: number }[];
+	readonly own: number;
+	readonly others: number;
+}
+
+/** Returns the most frequent text of each bucket that enough of the file's first records hold, after its mapping. */
+export function ownTextsOf(schema: DatasetSchema, mapping: Mapping, { cells }: SeenFile): OwnTexts {
+	const [inFile, entries] = [fileNamer(mapping), entriesOf(mapping)];
+	const categories = columnsOf(schema.features).filter(({ kind }) => kind === "category");
+	return new Map(
+		categories.map(({ name }) => {
+			const meant = new Map(Object.entries(entries.get(name)?.values ?? {}));
+			const texts = [...(cells.get(inFile(name)) ?? [])]
+				.filter(([text, count]) => count >= MIN_NAMED_ROWS && !isMissingWord(normalText(text)))
+				.sort(([, a], [, b]) => a - b)
+				.map(([text]) => normalText(text));
+			return [name, new Map(texts.map((text) => [bucketOfText(meant.get(text) ?? text), text]))];
+		}),
+	);
+}
+
+export function bucketLabelsOf(
+	schema: DatasetSchema,
+	texts: OwnTexts,
+): NonNullable<OwnFindings["bucketLabels"]> {
+	return columnsOf(schema.features).flatMap((column) =>
+		column.kind !== "category" || !column.hashed
+			? []
+			: column.values.flatMap((bucket) => {
+					const text = texts.get(column.name)?.get(bucketOfText(bucket));
+					return text === undefined ? [] : { column: column.name, bucket, text };
+				}),
+	);
+}
+
+/**
+ * @param own the same query's exact counts here, which are part of `pooled`
+ * @returns a warning, with its remedy, for each column that differs
+ */
+export function differencesOf(
+	own: ColumnsAnswer,
+	pooled: ColumnsAnswer,
+	label: string,
+	texts: OwnTexts,
+): string[] {
+	const sigma = pooled.standardError;
+	return own.columns.flatMap((here, place) => {
+		const compared = comparedCells(here, pooled.columns[place]!, sigma);
+		if (compared.own < MIN_NAMED_ROWS || compared.others < 2 * FILLED_BUCKET * sigma) return [];
+
+		const { column, grid } = here;
+		if (grid !== "buckets") return rangeDifference(column, grid, compared, sigma);
+		// The label's classes were compared by name, and their shares may well differ.
+		return column === label ? [] : spellingDifference(column, compared, sigma, texts.get(column));
+	});
+}
+
+function comparedCells(here: ColumnCounts, pooled: ColumnCounts, sigma: number): Compared {
+	const countsOf = (one: ColumnCounts) =>
+		new Map(
+			one.grid === "buckets" ? one.buckets.map(({ bucket, count }) => [bucket, count]) : one.counts.entries(),
+		);
+	const [ownCounts, allCounts] = [countsOf(here), countsOf(pooled)];
+
+	const cells = [...new Set([...ownCounts.keys(), ...allCounts.keys()])].map((cell) => {
+		const own = ownCounts.get(cell) ?? 0;
+		// A bucket that is not listed may be just below the threshold.
+		return { cell, own, others: Math.max(0, (allCounts.get(cell) ?? FILLED_BUCKET * sigma) - own) };
+	});
+	const clear = cells.filter(({ cell, others }) => allCounts.has(cell) && others > 3 * sigma);
+	return { cells, own: sum(cells.map(({ own }) => own)), others: sum(clear.map(({ others }) => others)) };
+}
+
+/** Returns the cells that are clearly more common here than at the other members. */
+function peculiarCells({ cells, own, others }: Compared, sigma: number): Compared["cells"] {
+	return cells.filter((one) => one.own / own > (PECULIAR_RATIO * (one.others + DOUBT * sigma)) / others);
+}
+
+function rangeDifference(
+	column: string,
+	grid: keyof typeof EDGES,
+	compared: Compared,
+	sigma: number,
+): string[] {
+	const share = sum(peculiarCells(compared, sigma).map(({ own }) => own)) / compared.own;
+	if (share < PECULIAR_SHARE.range) return [];
+
+	const here = spreadOf(compared.cells.map(({ own }) => own));
+	const there = spreadOf(compared.cells.map(({ others }) => (others > 3 * sigma ? others : 0)));
+	const ranges = `Column "${column}" is mostly ${cellsText(grid, here.first, here.last)} here, but ${cellsText(grid, there.first, there.last)} at the other members`;
+	if (grid === "years")
+		return [
+			`${ranges}. If the periods should agree, check the file's dates, and their order with --date-format.`,
+		];
+
+	const ratio = magnitudeAt(there.median) / magnitudeAt(here.median);
+	const factor =
+		ratio > 0 && Number.isFinite(ratio) ? ` F seems to be about ${Number(ratio.toPrecision(1))}.` : "";
+	return [
+		`${ranges}. If its unit differs, convert it with the mapping \`${JSON.stringify(column)}: { factor: F }\`.${factor}`,
+	];
+}
+
+/** Returns the cells of the tenth and ninetieth percentile, and the median's place, which is fractional. */
+function spreadOf(counts: readonly number[]) {
+	const placeOf = (share: number) => {
+		let left = share * sum(counts);
+		for (const [cell, count] of counts.entries()) {
+			if (count > left) return cell + left / count;
+			left -= count;
+		}
+		return counts.length - 1;
+	};
+	return { first: Math.floor(placeOf(0.1)), median: placeOf(0.5), last: Math.floor(placeOf(0.9)) };
+}
+
+function magnitudeAt(place: number): number {
+	const [from, to] = [EDGES.magnitudes[Math.floor(place)]!, EDGES.magnitudes[Math.floor(place) + 1]!];
+	return from * to > 0 ? from * (to / from) ** (place % 1) : 0;
+}
+
+/** Another spelling leaves buckets that only this organization fills, and buckets that only the others fill. */
+function spellingDifference(
+	column: string,
+	compared: Compared,
+	sigma: number,
+	texts: ReadonlyMap<number, string> = new Map(),
+): string[] {
+	const alone = compared.cells
+		.filter(({ own, others }) => own >= MIN_NAMED_ROWS && others <= 3 * sigma && own > 3 * sigma)
+		.filter(({ own }) => (own / compared.own) * compared.others > (3 + DOUBT) * sigma)
+		.sort((a, b) => b.own - a.own);
+	const lacked = compared.cells
+		.filter(({ own, others }) => own === 0 && others > FILLED_BUCKET * sigma)
+		.sort((a, b) => b.others - a.others);
+	const share = sum(alone.map(({ own }) => own)) / compared.own;
+	if (share < PECULIAR_SHARE.spelling || lacked.length === 0) return [];
+
+	const ours = alone.map(({ cell }) => texts.get(cell) ?? bucketName(cell));
+	const theirs = lacked.map(({ cell, others }) => {
+		const word = PUBLIC_WORDS.find((one) => bucketOfText(one) === cell);
+		return `${bucketName(cell)} (${percent(others / compared.others)}${word === undefined ? "" : `, probably "${word}"`})`;
+	});
+	const more = theirs.length > 5 ? ` and ${theirs.length - 5} more` : "";
+	return [
+		`Column "${column}" has values that the other members lack, in ${percent(share)} of its cells: ${quoted(ours)}. They have ${theirs.slice(0, 5).join(", ")}${more}, which you lack. If these mean the same, ask for their spelling, and translate yours with the mapping \`${JSON.stringify(column)}: { values: { ${JSON.stringify(ours[0])}: THEIR_VALUE } }\`.`,
+	];
+}
+
+function sum(terms: readonly number[]): number {
+	return terms.reduce((total, term) => total + term, 0);
+}

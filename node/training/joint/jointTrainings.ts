@@ -1,0 +1,238 @@
+/**
+ * Trainings on the members' own files, without a schema file. One member proposes an open schema. Each other member names
+ * its file and approves once. The nodes then measure the columns together, register the measured schema, and train.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
+import type { CallContext, NodeEvent } from "../../api/call.ts";
+import type { JsonObject } from "../../api/common.ts";
+import { isEnd } from "../../api/jobs/jobEnds.ts";
+import type {
+	JointProgress,
+	JointTrainingService,
+	NameFileRequest,
+	Outline,
+	OutlineRequest,
+	OwnFindings,
+	Proposed,
+	ProposeRequest,
+} from "../../api/jobs/jointTraining.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
+import { isStoreFailure } from "../../store/index.ts";
+import { createWorkerPool } from "../../workers/workerPool.ts";
+import { advance, isUnderWay } from "./advancing.ts";
+import { openColumnText } from "./openSchema.ts";
+import { checkFile, registerFile } from "./ownFile.ts";
+import type { JointParts } from "./parts.ts";
+import { propose } from "./proposing.ts";
+import { type JointRun, storedCaller } from "./runs.ts";
+import type { RunTask, Task } from "./tasks.ts";
+
+interface Options extends Omit<JointParts, "run"> {
+	readonly events: { follow(signal: AbortSignal): AsyncIterable<NodeEvent> };
+	readonly maximumMemoryMiB: number;
+	readonly report: (error: unknown) => void;
+}
+
+const CHECK_MS = 2000;
+/** A step that has failed may have read the whole file, so it is retried less often. */
+const RETRY_MS = 60_000;
+/** How long a view waits for the findings of a measurement that has just ended. */
+const PATIENCE_MS = 5000;
+const READING_MS = 86_400_000;
+
+export class JointTrainings implements JointTrainingService {
+	readonly #parts: JointParts;
+	readonly #report: Options["report"];
+	readonly #stopping = new AbortController();
+	readonly #thread;
+	readonly #timer: NodeJS.Timeout;
+	/** No step of a run overlaps another, or the naming of a file. */
+	readonly #inTurn = oneAtATime();
+	/** The look at all runs that has not begun yet. */
+	#nextLook: Promise<void> | undefined;
+	/** By dataset, when a step last failed. */
+	readonly #failedMs = new Map<string, number>();
+
+	constructor({ events, maximumMemoryMiB, report, ...parts }: Options) {
+		const script = new URL("./jointWorker.ts", import.meta.url);
+		this.#thread = createWorkerPool<Task, unknown>({
+			script,
+			threads: 1,
+			maximumMemoryMiB,
+			mayEndIdle: () => true,
+		});
+		const run = ((name, input) => this.#thread.run({ name, input }, { timeoutMs: READING_MS })) as RunTask;
+		this.#parts = { ...parts, run };
+		this.#report = report;
+
+		parts.datasets.onRemoved((name) => parts.runs.forget(name));
+		this.#timer = setInterval(() => this.#look(), CHECK_MS).unref();
+		this.#follow(events).catch(report);
+	}
+
+	async stop(): Promise<void> {
+		this.#stopping.abort();
+		clearInterval(this.#timer);
+		await this.#thread.stop();
+		// A pass over a large file ends only when the datasets stop.
+		await Promise.race([this.#inTurn(async () => {}), sleep(PATIENCE_MS, undefined, { ref: false })]);
+	}
+
+	async outline(request: OutlineRequest): Promise<Outline> {
+		const { schema, warnings } = await this.#parts.run("outline", request);
+		const columns = columnsOf(schema.features).map((column, place, { length }) => ({
+			name: column.name,
+			text: `${place === length - 1 ? "label: " : ""}${openColumnText(column)}`,
+		}));
+		const person = schema.person === undefined ? [] : [{ name: schema.person, text: "identifies persons" }];
+		return { schema: schema as unknown as JsonObject, columns: [...columns, ...person], warnings };
+	}
+
+	async propose(request: ProposeRequest, context: CallContext): Promise<Proposed> {
+		const made = await this.#inTurn(() => propose(this.#parts, request, context));
+		return { ...progressOf(this.#parts.runs.get(made.dataset)!), ...made };
+	}
+
+	nameFile({ job, review, ...file }: NameFileRequest, context: CallContext) {
+		return this.#inTurn(async () => {
+			const { jobs, runs } = this.#parts;
+			const { id, name, dataset = "" } = await jobs.status({ job });
+			const { schema, label, changes } = await this.#askedBy(id, dataset);
+			const checked = await checkFile(this.#parts, file, schema, label);
+			// An approval may have come while the file was read.
+			await this.#askedBy(id, dataset);
+
+			const caller = storedCaller(context.caller);
+			await runs.put({ ...runs.get(dataset), dataset, name, caller, review, ...changes } as JointRun);
+			return { dataset, warnings: await registerFile(this.#parts, checked, context) };
+		});
+	}
+
+	/** Returns the schema that a job asks a file to have, and what naming one changes in its run. */
+	async #askedBy(jobId: string, set: string) {
+		const { jobs, runs, datasets } = this.#parts;
+		const run = runs.get(set);
+		if (run?.cover !== undefined) {
+			await this.#requireUnused(set);
+			// Nobody has approved this reading of the file, and the earlier comparison is not about it.
+			const changes = { review: true, warnings: [] };
+			return { schema: datasets.require(set).description, label: run.cover.label, changes };
+		}
+
+		const { spec } = (await jobs.runtimeOf(jobId)) ?? {};
+		if (spec === undefined || !isMeasuring(spec))
+			throw new AlthingError(
+				"job.takes_no_file",
+				`The job uses the registered dataset ${set}, and takes no file. Register one with \`althing data add\`.`,
+			);
+		const { state, decision } = await jobs.status({ job: jobId });
+		if (decision !== "pending" || isEnd(state))
+			throw new AlthingError("job.decided", "The job is no longer waiting for this organization's file.");
+		// The proposer chose the name, and must not get a dataset replaced.
+		if (run === undefined ? datasets.latest(set) !== undefined : run.measurement !== jobId)
+			throw new AlthingError(
+				"data.exists",
+				`This organization has used the name ${set} for another dataset. Ask for a proposal with another --name.`,
+			);
+		const changes = { measurement: jobId, measurementEpsilon: spec.query.privacy.epsilon };
+		return { schema: spec.data.description, label: spec.followedBy.label, changes };
+	}
+
+	async #requireUnused(dataset: string): Promise<void> {
+		const { jobs } = this.#parts;
+		for (const job of jobs.using(dataset)) {
+			const { state, decision } = await jobs.status({ job });
+			if (decision === "accepted" && !isEnd(state))
+				throw new AlthingError(
+					"job.decided",
+					`Job ${job.slice(0, 12)} is using dataset ${dataset}. Wait for its end, or stop it with \`althing job abort\`.`,
+					{ job },
+				);
+		}
+	}
+
+	async progress({ job }: { job: string }): Promise<JointProgress> {
+		const { dataset = "" } = await this.#parts.jobs.status({ job });
+		const run = await this.#current(dataset);
+		if (run !== undefined) return progressOf(run);
+		throw new AlthingError("job.not_found", `This organization has no file for job ${job}.`, { job });
+	}
+
+	async findings(dataset: string | undefined, { caller }: CallContext): Promise<OwnFindings> {
+		if (dataset === undefined || (caller.role !== "admin" && caller.role !== "privacy_officer")) return {};
+		const run = await this.#current(dataset);
+		if (run === undefined) return {};
+
+		const { warnings, problem } = progressOf(run);
+		const fileWarnings = [...(problem === undefined ? [] : [problem]), ...warnings];
+		const { bucketLabels = [] } = run;
+		return {
+			...(fileWarnings.length > 0 && { fileWarnings }),
+			...(bucketLabels.length > 0 && { bucketLabels }),
+		};
+	}
+
+	async #current(dataset: string): Promise<JointRun | undefined> {
+		const { runs } = this.#parts;
+		if (runs.get(dataset)?.isMeasured === undefined && runs.get(dataset) !== undefined)
+			await Promise.race([this.#look(), sleep(PATIENCE_MS, undefined, { ref: false })]);
+		return runs.get(dataset);
+	}
+
+	async #follow(events: Options["events"]): Promise<void> {
+		for await (const { type } of events.follow(this.#stopping.signal))
+			if (type === "job.state") void this.#look();
+	}
+
+	/** Advances every run that is under way. Never rejects. */
+	#look(): Promise<void> {
+		const { runs } = this.#parts;
+		if (!runs.all().some(isUnderWay)) return Promise.resolve();
+
+		this.#nextLook ??= this.#inTurn(async () => {
+			this.#nextLook = undefined;
+			for (const run of runs.all().filter(isUnderWay)) await this.#advance(run);
+		}).catch(this.#report);
+		return this.#nextLook;
+	}
+
+	async #advance(run: JointRun): Promise<void> {
+		const { runs, jobs, log } = this.#parts;
+		const { signal } = this.#stopping;
+		const { dataset, caller } = run;
+		if (signal.aborted || performance.now() < (this.#failedMs.get(dataset) ?? -RETRY_MS) + RETRY_MS) return;
+
+		try {
+			await advance(this.#parts, run, { caller, signal });
+		} catch (error) {
+			if (isStoreFailure(error)) throw error;
+			// The node is stopping, or has not opened its federation's jobs yet.
+			if (signal.aborted || hasCode(error, "federation.not_member") || hasCode(error, "rpc.stopping")) return;
+
+			log.warn({ dataset, err: error }, "a joint training cannot continue here");
+			if (!hasCode(error, "train.failed")) this.#failedMs.set(dataset, performance.now());
+			const problem =
+				error instanceof AlthingError
+					? error.message
+					: "The run has stopped. The node's log has the details.";
+			if (problem !== run.problem) await runs.update(dataset, { problem });
+		}
+		const now = runs.get(dataset);
+		// A training that came early can now be judged.
+		if (now?.isMeasured !== run.isMeasured || now?.problem !== run.problem || now === undefined)
+			void jobs.reconsider();
+	}
+}
+
+function progressOf(run: JointRun): JointProgress {
+	const { name, dataset, measurement, measurementEpsilon, isMeasured = false, training, plan, problem } = run;
+	const { warnings = [] } = run;
+	const remedy = `To apply a mapping, write it to a file and run \`althing job file ${(training ?? measurement)?.slice(0, 12)} FILE --mapping MAPPING\`. A training that is under way reads the file as it is, and \`althing job abort\` saves the epsilon of its remaining rounds.`;
+	return {
+		...{ name, dataset, measurement, measurementEpsilon, isMeasured, training, plan, problem },
+		warnings: warnings.length === 0 ? [] : [...warnings, remedy],
+	};
+}

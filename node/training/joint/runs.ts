@@ -1,0 +1,110 @@
+/** The stored state of the joint trainings for which this organization has named a file, by the name of their dataset. */
+import { z } from "zod";
+import { followedBySchema } from "../../../src/techniques/queries/followedBy.ts";
+import type { Caller } from "../../api/call.ts";
+import { role } from "../../api/common.ts";
+import { trainingChoices } from "../../api/jobs/jointTraining.ts";
+import { trainingPlan } from "../../api/jobs/trainingPlan.ts";
+import { type Collection, defineCollection } from "../../store/collection.ts";
+import type { Store } from "../../store/index.ts";
+
+/** What the approval of a measurement covers. */
+const coverSchema = followedBySchema.extend({
+	submitter: z.string(),
+	/** A digest of the members' peer ids. */
+	members: z.string(),
+	datasetAddedAt: z.string(),
+	/** Of the measurement. */
+	noiseMultiplier: z.number(),
+	sitesPerPerson: z.int().optional(),
+	/** The ids of the approved statement's items, and what they assume. */
+	items: z.array(z.string()),
+	assumptions: z.array(z.string()),
+});
+
+const runSchema = z.strictObject({
+	dataset: z.string(),
+	/** The name of both jobs. */
+	name: z.string(),
+	/** The id of the measuring job. Absent while this node is about to submit it. */
+	measurement: z.string().optional(),
+	measurementEpsilon: z.number(),
+	/** Who named the file. */
+	caller: z.strictObject({
+		tokenId: z.string(),
+		tokenName: z.string(),
+		person: z.string().exactOptional(),
+		role,
+	}),
+	/** Present at the proposer. */
+	proposal: z.strictObject({ choices: trainingChoices, openSchema: z.string() }).optional(),
+	/** The operator wants to decide on the training separately. */
+	review: z.boolean().optional(),
+	/** Set once the dataset has its measured schema. */
+	isMeasured: z.boolean().optional(),
+	cover: coverSchema.optional(),
+	/** The id of the one training that was proposed here, or that has used this organization's approval. */
+	training: z.string().optional(),
+	plan: trainingPlan.optional(),
+	/** Why the run has stopped here. It may name the file. */
+	problem: z.string().optional(),
+	/** These two quote only values that at least ten records hold. */
+	warnings: z.array(z.string()).optional(),
+	bucketLabels: z
+		.array(z.strictObject({ column: z.string(), bucket: z.string(), text: z.string() }))
+		.optional(),
+});
+
+export type JointRun = z.infer<typeof runSchema>;
+export type Cover = z.infer<typeof coverSchema>;
+
+export function storedCaller({ tokenId, tokenName, person, role }: Caller): JointRun["caller"] {
+	return { tokenId, tokenName, role, ...(person !== undefined && { person }) };
+}
+
+// A run is a permission, which may have been used since a backup.
+const RUNS = defineCollection("joint-trainings", runSchema, {
+	subject: "Approvals with a file",
+	advice: "They no longer cover a training. Approve that training by itself.",
+});
+
+export class JointRuns {
+	readonly #collection: Collection<JointRun>;
+	readonly #runs = new Map<string, JointRun>();
+
+	private constructor(collection: Collection<JointRun>) {
+		this.#collection = collection;
+	}
+
+	static async open(store: Pick<Store, "collection">): Promise<JointRuns> {
+		const opened = new JointRuns(store.collection(RUNS));
+		for (const run of await opened.#collection.list()) opened.#runs.set(run.dataset, run);
+		return opened;
+	}
+
+	get(dataset: string): JointRun | undefined {
+		return this.#runs.get(dataset);
+	}
+
+	all(): JointRun[] {
+		return [...this.#runs.values()];
+	}
+
+	/** Takes effect at once, and is durable when it resolves. */
+	async put(run: JointRun): Promise<void> {
+		// The store takes no undefined values.
+		const defined: JointRun = JSON.parse(JSON.stringify(run));
+		this.#runs.set(run.dataset, defined);
+		await this.#collection.put(run.dataset, defined);
+	}
+
+	/** As {@link put}. Does nothing if the run is gone. */
+	async update(dataset: string, changes: Partial<JointRun>): Promise<void> {
+		const run = this.#runs.get(dataset);
+		if (run !== undefined) await this.put({ ...run, ...changes });
+	}
+
+	async forget(dataset: string): Promise<void> {
+		if (this.#runs.delete(dataset)) await this.#collection.delete(dataset);
+	}
+}

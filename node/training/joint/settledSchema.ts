@@ -1,0 +1,155 @@
+/**
+ * Closes an open schema with the members' noisy histograms, by the rules that one organization's measurement follows. This
+ * is post-processing. Every member must get the same schema from the same answer, so a change of its results, also through
+ * those rules, needs a new job capability.
+ */
+import { AlthingError } from "../../../crypto/error.ts";
+import { bucketName } from "../../../src/data/features/buckets.ts";
+import {
+	type CategoryColumn,
+	columnsOf,
+	type DatedColumn,
+	type FeatureColumn,
+	isDated,
+} from "../../../src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { ColumnCounts, ColumnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
+import type { TrainingTerms } from "../../../src/techniques/queries/followedBy.ts";
+import { codeColumnsAmong, cyclesFor, REPEATED_SHARE } from "../../data/describing/richColumns.ts";
+import {
+	type Bulk,
+	dateBounds,
+	dateBulk,
+	type NoisyCells,
+	numberBounds,
+	numberBulk,
+	smallLabelBounds,
+	typicalDate,
+	typicalNumber,
+} from "../../data/measuring/ranges.ts";
+import { isOpen, withCycles } from "./openSchema.ts";
+
+type NumberColumn = Extract<FeatureColumn, { kind: "number" }>;
+
+/** Further categories of a column are learned as codes. */
+const MAX_LISTED = 100;
+/** If a histogram shows a smaller share of a column's values, bounds from it could clamp many. */
+const MIN_SEEN_SHARE = 0.75;
+/** With fewer records per standard error, a label's histogram may hide its tails. */
+const AMPLE_UNITS_PER_SIGMA = 50;
+/** The product of records and epsilon that the codes of one column need. */
+const SIGNAL_PER_CODE_COLUMN = 1000;
+const DAYS_IN_YEAR = 365.25;
+
+/** What the answer says of one column. All counts are noisy. */
+interface Evidence {
+	readonly sigma: number;
+	/** The number of records or persons with a value. */
+	readonly present: number;
+	/** The product of all records or persons and epsilon. */
+	readonly signal: number;
+}
+
+/**
+ * A column whose histogram shows too little stays open.
+ * @throws AlthingError `train.too_few_records` if that column is the label
+ */
+export function settledSchema(
+	open: DatasetSchema,
+	{ label, epsilon }: TrainingTerms,
+	answer: ColumnsAnswer,
+): DatasetSchema {
+	const counted = new Map(answer.columns.map((one) => [one.column, one]));
+	const sigma = answer.standardError;
+	const units = presentIn(counted.get(label)!, sigma) + Math.max(0, counted.get(label)!.missing);
+	const signal = units * epsilon;
+
+	const settled = columnsOf(open.features).map((column): { column: FeatureColumn; codeRecords?: number } => {
+		const counts = counted.get(column.name);
+		if (counts === undefined || !isOpen(column)) return { column };
+
+		const evidence = { sigma, present: units - Math.max(0, counts.missing), signal };
+		if (counts.grid === "buckets") return settledCategory(column as CategoryColumn, counts.buckets, evidence);
+		const cells = { counts: counts.counts, sigma };
+		if (isDated(column)) return { column: settledDate(column, cells, evidence) };
+		if (column.name === label) return { column: settledLabel(column as NumberColumn, cells) };
+		return { column: settledNumber(column as NumberColumn, cells, evidence), codeRecords: evidence.present };
+	});
+
+	const candidates = settled.flatMap(({ column, codeRecords: records }) =>
+		"codes" in column && records ? { name: column.name, isText: column.kind === "category", records } : [],
+	);
+	const coded = codeColumnsAmong(candidates, Math.floor(signal / SIGNAL_PER_CODE_COLUMN));
+	const columns = settled.map(({ column }) => (coded.has(column.name) ? column : withoutCodes(column)));
+	return { ...open, features: { scale: open.features.scale, columns } };
+}
+
+/** Returns the noisy number of records or persons in the cells of a column that stand out. */
+export function presentIn(counts: ColumnCounts, sigma: number): number {
+	if (counts.grid === "buckets") return counts.buckets.reduce((sum, { count }) => sum + count, 0);
+	return (counts.grid === "years" ? dateBulk : numberBulk)({ counts: counts.counts, sigma })?.count ?? 0;
+}
+
+/** A category without values keeps its codes, because it has nothing else. */
+function withoutCodes(column: FeatureColumn): FeatureColumn {
+	if (!("codes" in column) || (column.kind === "category" && column.values.length === 0)) return column;
+	const { codes: _, ...plain } = column;
+	return plain;
+}
+
+function settledCategory(
+	column: CategoryColumn,
+	buckets: readonly { readonly bucket: number; readonly count: number }[],
+	{ sigma, present }: Evidence,
+): { column: FeatureColumn; codeRecords?: number } {
+	const listed = buckets.slice(0, MAX_LISTED);
+	const unlisted = listed.reduce((rest, { count }) => rest - count, present);
+	// The number of records is itself a sum of a few noisy counts.
+	const isClear =
+		unlisted > Math.max(REPEATED_SHARE.texts * present, 2.5 * sigma * Math.sqrt(listed.length + 4));
+
+	const values = listed.map(({ bucket }) => bucketName(bucket)).sort();
+	return {
+		column: values.length === 0 ? column : { ...column, values, hashed: true },
+		...(isClear && { codeRecords: unlisted }),
+	};
+}
+
+function settledDate(column: DatedColumn, cells: NoisyCells, { present, signal }: Evidence): DatedColumn {
+	const bulk = seen(dateBulk(cells), present);
+	const bounded = bulk ? { ...column, bounds: dateBounds(bulk), missing: typicalDate(bulk) } : column;
+	if (column.kind === "date") return bounded;
+
+	const moments = Number(column.parts?.includes("hour") ?? true);
+	const spanYears = bulk && (bulk.span[1] - bulk.span[0]) / DAYS_IN_YEAR;
+	const forms = { name: column.name, days: 1 - moments, moments, annotated: 0, spanYears };
+	return withCycles(bounded, cyclesFor(forms, signal));
+}
+
+function settledNumber(column: NumberColumn, cells: NoisyCells, { present }: Evidence): NumberColumn {
+	const bulk = numberBulk(cells);
+	if (bulk === undefined) return column;
+
+	const { spacing: _, ...even } = column;
+	const missing = typicalNumber(bulk);
+	return seen(bulk, present)
+		? { ...even, bounds: numberBounds(bulk, cells), missing }
+		: { ...column, missing };
+}
+
+function settledLabel({ spacing: _, ...column }: NumberColumn, cells: NoisyCells): NumberColumn {
+	const bulk = numberBulk(cells);
+	if (bulk === undefined)
+		throw new AlthingError(
+			"train.too_few_records",
+			`The members have too few records to find the range of label "${column.name}" at this epsilon. Propose the training again with --bounds "${column.name}=MIN,MAX".`,
+			{ column: column.name },
+		);
+
+	const boundsOf = bulk.count < AMPLE_UNITS_PER_SIGMA * cells.sigma ? smallLabelBounds : numberBounds;
+	return { ...column, bounds: boundsOf(bulk, cells), missing: typicalNumber(bulk) };
+}
+
+function seen(bulk: Bulk | undefined, present: number): Bulk | undefined {
+	return bulk !== undefined && bulk.count >= MIN_SEEN_SHARE * present ? bulk : undefined;
+}

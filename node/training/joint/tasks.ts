@@ -1,0 +1,61 @@
+/** The looks into a file that a joint training needs. They run on a worker thread. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { normalText } from "../../../src/data/features/text.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { OutlineRequest } from "../../api/jobs/jointTraining.ts";
+import { lookInto } from "../../data/describing/fileLook.ts";
+import { type NamedFile, UNDESCRIBED_READING, undescribed } from "../../data/describing/undescribed.ts";
+import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
+import type { SeenFile } from "./fileFit.ts";
+import { openSchemaOf } from "./openSchema.ts";
+
+export const TASKS = {
+	/** @throws AlthingError `data.*`, and as {@link openSchemaOf} */
+	async outline(given: OutlineRequest): Promise<{ schema: DatasetSchema; warnings: string[] }> {
+		const { path, sheet, headerLine, decimal, encoding, layout } = given;
+		const request = {
+			...given,
+			label: normalText(given.label),
+			person: given.person && normalText(given.person),
+		};
+		const named = [request.label, ...(request.person ? [request.person] : [])];
+		const stated = { encoding, layout };
+		const file = { path, sheet, stated, given: { columns: named, line: headerLine } };
+
+		const header = await withUndescribedFile({ ...file, person: request.person }, stated, async (opened) => {
+			if (opened.isHeaderDoubtful) throw doubtfulHeader(path, opened.fileFormats[0]?.headerLine);
+			// The name of a rare JSON key could reveal a record.
+			return opened.header.filter((name) => !opened.rare.includes(name) || named.includes(name));
+		});
+		return openSchemaOf(request, header, await lookInto(file, decimal, {}, [request.label]));
+	},
+
+	async header(file: NamedFile): Promise<string[]> {
+		const { columns } = await undescribed(file, UNDESCRIBED_READING);
+		return columns.flatMap(({ name, isRowNames }) => (isRowNames ? [] : name));
+	},
+
+	/** @param label its name in the file */
+	async cells({ file, label }: { file: NamedFile; label?: string }): Promise<SeenFile["cells"]> {
+		return (await lookInto(file, undefined, {}, label === undefined ? [] : [label])).cells;
+	},
+};
+
+export type TaskName = keyof typeof TASKS;
+export type Task<Name extends TaskName = TaskName> = {
+	readonly name: Name;
+	readonly input: Parameters<(typeof TASKS)[Name]>[0];
+};
+/** Runs a task on a worker thread. */
+export type RunTask = <Name extends TaskName>(
+	name: Name,
+	input: Task<Name>["input"],
+) => Promise<Awaited<ReturnType<(typeof TASKS)[Name]>>>;
+
+function doubtfulHeader(path: string, line = 1): AlthingError {
+	return new AlthingError(
+		"data.no_header",
+		`Line ${line} of ${path} could be a record, and column names are published. If it holds the column names, pass --header-line ${line}. If it is a record, add a header line.`,
+		{ path },
+	);
+}

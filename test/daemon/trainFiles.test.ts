@@ -1,0 +1,161 @@
+/** `althing train FILE --federation` at three nodes, which have only their own files. */
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { runCli } from "../node/cli/cli.ts";
+import { patientsCsv } from "../node/training/joint/patients.ts";
+import { Fleet, type FleetNode } from "./fleet.ts";
+
+/** The tutorial's test trains the default model. */
+const QUICK = { model: "logistic_regression", rounds: 16 } as const;
+
+let fleet: Fleet;
+let [a, b, c] = [] as unknown as [FleetNode, FleetNode, FleetNode];
+
+beforeAll(async () => {
+	fleet = await Fleet.start(3, (index) => ({
+		policy: { autoApproveJobs: false },
+		// This ledger counts more for the same job.
+		...(index === 1 && { budgets: { epsilon: 20 } }),
+	}));
+	[a, b, c] = fleet.nodes as [FleetNode, FleetNode, FleetNode];
+	await fleet.found();
+});
+
+afterAll(() => fleet?.end());
+
+async function written(node: FleetNode, name: string, text: string): Promise<string> {
+	const path = join(node.directory, name);
+	await writeFile(path, text);
+	return path;
+}
+
+function althing(node: FleetNode, ...command: string[]) {
+	return runCli(["--data-dir", node.directory, ...command]);
+}
+
+async function propose(path: string, choices: { epsilon: number; name?: string; person?: string }) {
+	const { person, ...terms } = choices;
+	const { schema } = await a.call("train.outline", { path, label: "ill", person });
+	return a.call("train.propose", { path, schema, label: "ill", ...QUICK, ...terms });
+}
+
+function asked(node: FleetNode, request: string) {
+	return node.until("the request", async () => {
+		const { requests } = await node.call("inbox.list", {});
+		return requests.some(({ id }) => id === request) ? node.call("inbox.show", { request }) : undefined;
+	});
+}
+
+function trainingOn(node: FleetNode, dataset: string): Promise<string> {
+	return node.until("the training", async () => {
+		const { jobs } = await node.call("job.list", {});
+		return jobs.find((job) => job.dataset === dataset && job.technique === "federated_learning")?.id;
+	});
+}
+
+async function spentAt(node: FleetNode, dataset: string): Promise<number> {
+	return (await node.call("budget.show", { dataset })).budgets[0]!.epsilonSpent!;
+}
+
+it("measures and trains after one approval each, across restarts, and only once", {
+	timeout: 400_000,
+}, async () => {
+	const ownFile = await written(a, "a.csv", patientsCsv({ seed: 1 }));
+	const { measurement: job = "", dataset } = await propose(ownFile, { epsilon: 2 });
+	const request = await asked(b, job);
+	expect(request).toMatchObject({ needsFile: true, title: "ill" });
+	expect(request.disclosure?.items.map(({ id }) => id)).toEqual(
+		expect.arrayContaining(["open_schema", "model"]),
+	);
+	expect(JSON.stringify(request.spec)).not.toMatch(/female|"id"|a\.csv/);
+
+	// Mistakes are told locally, and leave the request open.
+	const text = patientsCsv({ seed: 2 });
+	const refusalOf = async (name: string, content: string) =>
+		(await althing(b, "job", "approve", job, "--file", await written(b, name, content))).stderr;
+	expect((await althing(b, "job", "approve", job)).stderr).toContain("--file FILE");
+	expect(await refusalOf("renamed.csv", text.replace("weight", "mass"))).toMatch(
+		/lacks the column "weight".*"mass"/,
+	);
+	expect(await refusalOf("spelled.csv", text.replaceAll(",sick", ",ill"))).toMatch(
+		/such as "ill".*--mapping/,
+	);
+	expect((await b.call("data.list", {})).datasets).toEqual([]);
+
+	expect(await althing(b, "job", "approve", job, "--file", await written(b, "b.csv", text))).toMatchObject({
+		code: 0,
+	});
+	await Promise.all([a.kill(), b.kill()]);
+	await Promise.all([a.start(), b.start()]);
+	await fleet.connected();
+	const odd = patientsCsv({ seed: 3, pounds: true, letters: true, hasGaps: true });
+	expect(await althing(c, "job", "approve", job, "--file", await written(c, "c.csv", odd))).toMatchObject({
+		code: 0,
+	});
+
+	const training = await trainingOn(c, dataset);
+	const details = await Promise.all(
+		fleet.nodes.map((node) => node.untilJob(training, ({ state }) => state === "completed")),
+	);
+	expect(details.map(({ fileWarnings = [] }) => fileWarnings.length)).toEqual([0, 0, 3]);
+	expect(details[2]!.fileWarnings!.join("\n")).toMatch(/"weight".*factor.*\n.*"sex".*"F".*probably "female"/);
+	expect(details[0]!.finalEvaluation?.auc).toBeGreaterThan(0.75);
+
+	const shown = await Promise.all(fleet.nodes.map((node) => node.call("data.show", { name: dataset })));
+	expect(shown[1]!.records).toEqual(shown[0]!.records);
+	expect(shown[2]!.records).toEqual(shown[0]!.records);
+	expect((await althing(c, "data", "show", dataset)).stdout).toMatch(/sex .*#\d{4} \(F\)/);
+	for (const node of fleet.nodes) {
+		expect(await spentAt(node, dataset)).toBeGreaterThan(1.9);
+		expect(await spentAt(node, dataset)).toBeLessThanOrEqual(2);
+	}
+
+	// The same command finds the same run, and the same job again needs a person.
+	expect(await propose(ownFile, { epsilon: 2 })).toMatchObject({ earlier: "same", training });
+	expect(await propose(ownFile, { epsilon: 1 })).toMatchObject({ earlier: "measured", dataset });
+	const { id: again } = await a.call("job.submit", { spec: details[0]!.spec });
+	expect((await asked(b, again)).warnings.join()).toContain("it has already covered a training");
+	await a.call("job.abort", { job: again });
+
+	// Another proposal finds the records' budget as it was left.
+	const copy = await written(a, "copy.csv", patientsCsv({ seed: 1 }));
+	const next = await propose(copy, { epsilon: 1, name: "next" });
+	await asked(b, next.measurement!);
+	await b.call("job.file", { job: next.measurement!, path: join(b.directory, "b.csv") });
+	for (const node of [a, b]) expect(await spentAt(node, next.dataset)).toBeGreaterThan(1.9);
+	await b.call("job.reject", { job: next.measurement! });
+	await expect.poll(async () => (await b.call("data.list", {})).datasets.length, { timeout: 30_000 }).toBe(1);
+	await expect(
+		propose(await written(a, "third.csv", patientsCsv({ seed: 1 })), { epsilon: 100 }),
+	).rejects.toThrow("would be refused");
+});
+
+it("protects persons, and lets a member correct its units before the training is paid for", {
+	timeout: 400_000,
+}, async () => {
+	const fileAt = (node: FleetNode, seed: number) =>
+		written(node, "visits.csv", patientsCsv({ seed, rowsPerPerson: 2, pounds: node === c }));
+	const proposed = await propose(await fileAt(a, 4), { epsilon: 2, name: "visits", person: "id" });
+	const { measurement: job = "", dataset } = proposed;
+	await Promise.all([asked(b, job), asked(c, job)]);
+	await althing(b, "job", "approve", job, "--file", await fileAt(b, 5));
+	const path = await fileAt(c, 6);
+	await althing(c, "job", "approve", job, "--file", path, "--review");
+
+	const training = await trainingOn(c, dataset);
+	expect((await asked(c, training)).warnings.join("\n")).toMatch(/asked to review.*"weight" is mostly/s);
+	expect(await spentAt(c, dataset)).toBeLessThan(0.8);
+	const accepted = await b.untilJob(training, ({ decision }) => decision === "accepted");
+	expect(accepted.promise).toMatchObject({ unit: "person" });
+
+	const mapping = await written(c, "mapping.yaml", "weight: { factor: 0.4536 }\n");
+	expect(await althing(c, "job", "approve", training, "--file", path, "--mapping", mapping)).toMatchObject({
+		code: 0,
+	});
+	await c.untilJob(training, ({ round }) => round > 0);
+	expect(await c.call("data.show", { name: dataset })).toMatchObject({
+		mapping: { weight: { factor: 0.4536 } },
+	});
+	await a.call("job.abort", { job: training });
+});

@@ -1,0 +1,147 @@
+/** What one approval with a file covers, whatever its proposer submits next. */
+import { describe, expect, it } from "vitest";
+import { costsOf } from "../../../../node/jobs/admission/budgetOutlook.ts";
+import { type Follower, filterIn, filterText } from "../../../../node/jobs/admission/followUps.ts";
+import { coverOf, FileApprovals } from "../../../../node/training/joint/cover.ts";
+import { measuringJob } from "../../../../node/training/joint/proposing.ts";
+import { type JointRun, JointRuns } from "../../../../node/training/joint/runs.ts";
+import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
+import { asProposed, techniqueOf, traitsOf } from "../../../../src/catalog/techniques.ts";
+import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import type { FilterLimits } from "../../../../src/privacy/accounting/filter.ts";
+import type { Measuring } from "../../../../src/techniques/queries/followedBy.ts";
+import { multiplierOf } from "../../../../src/techniques/queries/plan.ts";
+import { plannedJob } from "../../../../src/techniques/training/job/plannedJob.ts";
+
+const number = { kind: "number", bounds: [0, 128], missing: 1, unreadable: "missing" };
+const columns = { age: number, weight: number, ill: { kind: "category", values: ["no", "yes"] } };
+const schema = datasetSchemaShape.parse({ name: "set", features: { scale: "symmetric", columns } });
+const LEDGER = { epsilonLimit: 10, deltaLimit: 1e-5, weights: "broad" } as const;
+const STRICT = { ...LEDGER, deltaLimit: 1e-7 };
+const WHO = { participants: 3, corruption: 1, minimumSurvivors: 3, largestSize: 2000 };
+
+const resolved = (job: object) => resolveSpecification(asProposed(checkAnyJob(job)), schema);
+const charterOf = (...peers: string[]) =>
+	({ members: peers.map((peer) => ({ peer })) }) as unknown as Follower["charter"];
+const proposed = { charter: charterOf("a", "b", "c"), proposal: { submitter: "a" } };
+const proposal = measuringJob("ill", schema, { label: "ill", epsilon: 2, delta: 1e-6 });
+const measurement = { ...proposed, jobId: "measurement", spec: resolved(proposal) as Measuring };
+
+function plannedFor(kind: string, ledger: FilterLimits = LEDGER) {
+	const { query } = proposal;
+	const request = {
+		...{ dataset: "set", isFederated: true, epsilon: 2, delta: 1e-6, ledger },
+		schema: effectiveSchema(schema, { label: "ill" }, "model"),
+		before: [{ ...query.privacy, event: gaussian(multiplierOf(query)) }],
+	};
+	return plannedJob(request, { model: { kind }, reason: "" }).job;
+}
+
+const planned = plannedFor("additive");
+
+async function member(changes: Partial<JointRun> = {}, { epsilonLimit, deltaLimit }: FilterLimits = LEDGER) {
+	const runs = await JointRuns.open({
+		collection: () => ({ list: async () => [], put: async () => {} }),
+	} as never);
+	const dataset = { addedAt: "then", description: schema };
+	const cover = coverOf(measurement, dataset as never);
+	await runs.put({
+		dataset: "set",
+		measurement: "measurement",
+		isMeasured: true,
+		cover,
+		...changes,
+	} as JointRun);
+
+	const account = {
+		period: { filterEpsilon: epsilonLimit, filterWeights: "broad" },
+		limits: { delta: deltaLimit },
+	};
+	const approvals = new FileApprovals({
+		runs,
+		datasets: { get: () => dataset },
+		ledger: { account: () => account },
+	} as never);
+	/** Resolves with the measurement that covers a job, or with why none does. */
+	async function answer(job: object, others: Partial<Follower> = {}): Promise<string | undefined> {
+		const spec = resolved(job);
+		const technique = techniqueOf(spec);
+		const costs = costsOf(technique.jobPlan(spec, WHO, technique.plan(spec, WHO)), traitsOf(spec).promise);
+		const follower = { ...proposed, jobId: "first", spec, ...others };
+		return (
+			(await approvals.claim(follower, { dataset: "set", costs } as never)) ?? approvals.explain(follower)[0]
+		);
+	}
+	return { answer, approvals, dataset };
+}
+
+describe("an approval with a file", () => {
+	it("covers one training, even of two that arrive together, and that one again after a restart", async () => {
+		const { answer } = await member();
+		const [first, second] = await Promise.all([answer(planned), answer(planned, { jobId: "second" })]);
+		expect(first).toBe("measurement");
+		expect(second).toContain("already covered");
+		expect(await answer(planned)).toBe("measurement");
+	});
+
+	it("covers trees", async () => {
+		expect(await (await member()).answer(plannedFor("boosted_trees"))).toBe("measurement");
+	});
+
+	const withPrivacy = (changes: object) => ({ ...planned, privacy: { ...planned.privacy, ...changes } });
+	const linear = { ...planned, model: { kind: "softmax_regression" } };
+	it.each<[string, object, Partial<Follower>?]>([
+		["would cost epsilon 2.0", withPrivacy({ epsilon: 1.02 * planned.privacy.epsilon })],
+		["unit of privacy or delta", withPrivacy({ delta: 1e-5 })],
+		["or a cohort", { ...planned, data: { ...planned.data, where: "age > 90" } }],
+		["another label", { ...planned, data: { set: "set", label: "age" } }],
+		["more than the approved statement", { ...linear, aggregation: { minimumSurvivors: 2 } }],
+		["another member", planned, { proposal: { submitter: "b" } }],
+		["members have changed", planned, { charter: charterOf("a", "b", "c", "d") }],
+	])("does not cover a job that gets the answer: %s", async (why, job, others) => {
+		const { answer } = await member();
+		expect(await answer(job, others)).toContain(why);
+		expect(await answer(planned, { jobId: "second" })).toBe("measurement");
+	});
+
+	it("covers nothing on a dataset that was registered again, or after --review", async () => {
+		const { answer, dataset } = await member();
+		dataset.addedAt = "now";
+		expect(await answer(planned)).toContain("dataset has changed");
+		expect(await (await member({ review: true })).answer(planned)).toContain("review");
+	});
+
+	it("covers a job only if it was fitted to this member's ledger", async () => {
+		const { answer } = await member({}, STRICT);
+		expect(await answer(planned)).toContain("would cost");
+		expect(filterIn(`approved${filterText(STRICT)}`)).toEqual(STRICT);
+		expect(filterIn(filterText({ ...STRICT, deltaLimit: 2 }))).toBeUndefined();
+		expect(await answer(plannedFor("additive", STRICT))).toBe("measurement");
+	});
+
+	it("holds back a training that arrives before the schema is measured, unless that has failed", async () => {
+		const early = { ...proposed, jobId: "first", spec: resolved(planned) };
+		expect((await member({ isMeasured: false })).approvals.isEarly(early)).toBe(true);
+		expect((await member({ isMeasured: false, problem: "changed" })).approvals.isEarly(early)).toBe(false);
+	});
+});
+
+describe("a measurement that a training follows", () => {
+	const strict = { ...columns, age: { kind: "number", bounds: [0, 1] } };
+	const described = (changes: object) => ({
+		...proposal,
+		data: { set: "set", description: { ...schema, ...changes } },
+	});
+	it.each([
+		["unreadable: missing", described({ features: { scale: "symmetric", columns: strict } })],
+		["at most a person", described({ key: "id" })],
+		["every number", { ...proposal, query: { ...proposal.query, columns: proposal.query.columns.slice(1) } }],
+		["query.where", { ...proposal, query: { ...proposal.query, where: [{ column: "age", equals: 3 }] } }],
+		["must include", { ...proposal, followedBy: { ...proposal.followedBy, epsilon: 0.6 } }],
+		["followedBy.label", { ...proposal, followedBy: { ...proposal.followedBy, label: "other" } }],
+	])("is refused with: %s", (message, job) => {
+		expect(() => resolved(job)).toThrow(message);
+	});
+});
