@@ -24,9 +24,17 @@ describe("the tutorial", { timeout: TEST_MS }, () => {
 		expect(finalAccuracy(output)).toBeGreaterThan(80);
 	});
 
-	it("sets up three organizations, and audits their job", async () => {
-		const output = await follow([...stepsOf("three-organizations"), ...stepsOf("audit-a-job")]);
-		expect(finalAccuracy(output)).toBeGreaterThan(75);
+	it("takes three organizations to a model in eight commands, and audits their job", {
+		timeout: 2 * TEST_MS,
+	}, async () => {
+		const steps = stepsOf("three-organizations");
+		const toModel = steps.slice(0, 1 + steps.findIndex(({ commands }) => commands.includes("model export")));
+		expect(toModel.flatMap(({ commands }) => commands.match(/npx althing/g) ?? [])).toHaveLength(8);
+		expect(toModel.filter(({ commands }) => /\.yaml|<</.test(commands))).toEqual([]);
+
+		const output = await follow([...steps, ...stepsOf("audit-a-job")]);
+		expect(Number(/^AUC +([\d.]+)/m.exec(output)?.[1])).toBeGreaterThan(0.75);
+		expect(output.match(/"height" is mostly/g)).toHaveLength(1);
 		expect(output).toMatch(/^cosigned by: +2 of 2$/m);
 	});
 
