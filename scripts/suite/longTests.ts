@@ -27,7 +27,7 @@ export const LONG_TESTS = [
 	"node/data/{offers,richColumns,sameTable}",
 	"node/data/deliveries/statedFormats",
 	"node/data/files/header",
-	"node/data/measuring/measuring",
+	"node/data/measuring/{measuring,richColumns}",
 	"node/data/overlap/{lostIds,notations,overlap}",
 	"node/data/s3/transfers",
 	"node/inbox/jobBrief",
