@@ -38,7 +38,7 @@ def train_model(
     wait: bool = True,
     **reading: Any,
 ) -> dict[str, Any]:
-    """Trains a private model on a registered dataset, a file or a data frame. The arguments are those of `althing train`.
+    """Trains a private model on a registered dataset, a file or a data frame, with the options of `althing train`.
 
     >>> train_model(node, "admissions", epsilon=2, federation=True)
     >>> train_model(node, file="visits.csv", label="ill", epsilon=2)
@@ -48,7 +48,7 @@ def train_model(
         data: the name of a registered dataset, or a pandas data frame. A frame is saved as `file`, which the node keeps
             reading as a dataset.
         file: a path on the node's machine. It needs an admin's token.
-        bounds, categories: public knowledge by column. They become part of the model, so never take them from the records.
+        bounds, categories: public knowledge by column. They become part of the model, so never take them from records.
         wait: whether to follow the job to its end.
         reading: other keys of `file` in `train.start`, such as `person`, `schema`, `sheet` or `statement`.
 
@@ -72,7 +72,8 @@ def train_model(
         rowsPerPerson=rows_per_person,
         sitesPerPerson=sites_per_person,
     )
-    described = _stated(bounds=_declared(bounds), categories=_declared(categories, '"'), ignore=_listed(ignore), **reading)
+    declared = _stated(bounds=_declared(bounds), categories=_declared(categories, '"'), ignore=_listed(ignore))
+    described = {**declared, **_stated(**reading)}
     progress = _start(node, data, file, asked, described)
 
     started = {**progress["started"], "spent": progress["spent"]}
@@ -124,7 +125,7 @@ def _save(frame: Any, path: Path) -> None:
             saved.write(written.getvalue())
     except FileExistsError:
         if not path.is_file() or path.read_bytes() != written.getvalue():
-            raise _misuse(f"{path} exists, and holds other records than the data frame. Choose another `file`.") from None
+            raise _misuse(f"{path} holds other records than the data frame. Choose another `file`.") from None
 
 
 def _stated(**values: Any) -> dict[str, Any]:
