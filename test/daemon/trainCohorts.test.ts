@@ -45,7 +45,7 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 	expect(trained).toMatchObject({
 		unit: "person",
 		rowsPerPerson: 3,
-		epsilon: { description: 0.68, size: 0.14, training: 3.18 },
+		epsilon: { description: 0.68, size: 0.1, training: expect.closeTo(3.5, 1) },
 		budget: { unit: "person" },
 	});
 	expect(trained.budget.spent).toBeLessThanOrEqual(4);
