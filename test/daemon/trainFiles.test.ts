@@ -6,8 +6,8 @@ import { runCli } from "../node/cli/cli.ts";
 import { patientsCsv } from "../node/training/joint/patients.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";
 
-/** The tutorial's test trains the default model. */
-const QUICK = { model: "logistic_regression", rounds: 16 } as const;
+/** The fewest that an additive model takes. */
+const ROUNDS = 50;
 
 let fleet: Fleet;
 let [a, b, c] = [] as unknown as [FleetNode, FleetNode, FleetNode];
@@ -37,7 +37,7 @@ function althing(node: FleetNode, ...command: string[]) {
 async function propose(path: string, choices: { epsilon: number; name?: string; person?: string }) {
 	const { person, ...terms } = choices;
 	const { schema } = await a.call("train.outline", { path, label: "ill", person });
-	return a.call("train.propose", { path, schema, label: "ill", ...QUICK, ...terms });
+	return a.call("train.propose", { path, schema, label: "ill", rounds: ROUNDS, ...terms });
 }
 
 function asked(node: FleetNode, request: string) {
@@ -95,9 +95,10 @@ it("measures and trains after one approval each, across restarts, and only once"
 	});
 
 	const training = await trainingOn(c, dataset);
-	const details = await Promise.all(
-		fleet.nodes.map((node) => node.untilJob(training, ({ state }) => state === "completed")),
-	);
+	// Each wait has its own deadline, which a busy machine needs.
+	for (let round = 0; round < ROUNDS; round += 5)
+		await c.untilEvent("job.round", ({ job, data }) => job === training && Number(data.round) >= round);
+	const details = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(training)));
 	expect(details.map(({ fileWarnings = [] }) => fileWarnings.length)).toEqual([0, 0, 3]);
 	expect(details[2]!.fileWarnings!.join("\n")).toMatch(/"weight".*factor.*\n.*"sex".*"F".*probably "female"/);
 	expect(details[0]!.finalEvaluation?.auc).toBeGreaterThan(0.75);

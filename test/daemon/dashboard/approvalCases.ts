@@ -1,5 +1,8 @@
-/** The privacy officer's standing approvals. */
+/** The privacy officer's standing approvals, and an approval with a file. */
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { expect, it } from "vitest";
+import { patientsCsv } from "../../node/training/joint/patients.ts";
 import { digitsJob } from "../fleet.ts";
 import { settled, violations, visit } from "./browser.ts";
 import type { Stage } from "./stage.ts";
@@ -56,5 +59,40 @@ export function approvalCases(stage: Stage): void {
 			.filter({ hasText: /Handwriting audit.*Revoked/ })
 			.waitFor();
 		expect(await audited.getByRole("link", { name: "Approve a project" }).count()).toBe(0);
+	});
+
+	it("approves a training on the members' files only after an admin has named one", async () => {
+		const [here, proposer] = [stage.fleet.node(0), stage.fleet.node(1)];
+		const [path, own] = [join(proposer.directory, "patients.csv"), join(here.directory, "patients.csv")];
+		await writeFile(path, patientsCsv({ seed: 1, rows: 300 }));
+		await writeFile(own, patientsCsv({ seed: 2, rows: 300 }).replace("weight", "mass"));
+		const { schema } = await proposer.call("train.outline", { path, label: "ill" });
+		const { measurement: id = "" } = await proposer.call("train.propose", {
+			path,
+			schema,
+			label: "ill",
+			epsilon: 1,
+		});
+		await here.untilEvent("job.approval_wanted", ({ job }) => job === id);
+
+		const officer = await stage.open("privacy_officer", `#/requests/${id}`);
+		await officer.getByText("An admin must name the file").waitFor();
+		expect(await officer.getByRole("button", { name: "Approve" }).isDisabled()).toBe(true);
+
+		const page = await stage.open("admin", `#/requests/${id}`);
+		await page.getByRole("button", { name: "Name the file" }).click();
+		await page.getByLabel("Path").fill(own);
+		expect(await violations(page)).toEqual([]);
+		await page.getByRole("button", { name: "Check the file" }).click();
+		await page.getByText('lacks the column "weight"').waitFor();
+		await writeFile(own, patientsCsv({ seed: 2, rows: 300 }));
+		await page.getByRole("button", { name: "Check the file" }).click();
+		await page.getByText("The file is registered.").waitFor();
+
+		await page.getByRole("button", { name: "Approve" }).click();
+		await page.getByRole("dialog").getByRole("button", { name: "Approve" }).click();
+		await here.untilJob(id, ({ decision }) => decision === "accepted");
+		await settled(page);
+		await proposer.call("job.abort", { job: id });
 	});
 }

@@ -2,9 +2,11 @@
 import { describe, expect, it } from "vitest";
 import { costsOf } from "../../../../node/jobs/admission/budgetOutlook.ts";
 import { type Follower, filterIn, filterText } from "../../../../node/jobs/admission/followUps.ts";
+import { requireWaitable } from "../../../../node/jobs/admission/waiting.ts";
 import { coverOf, FileApprovals } from "../../../../node/training/joint/cover.ts";
 import { measuringJob } from "../../../../node/training/joint/proposing.ts";
 import { type JointRun, JointRuns } from "../../../../node/training/joint/runs.ts";
+import { SPOKEN } from "../../../../protocols/version.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { asProposed, techniqueOf, traitsOf } from "../../../../src/catalog/techniques.ts";
 import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
@@ -129,6 +131,17 @@ describe("an approval with a file", () => {
 });
 
 describe("a measurement that a training follows", () => {
+	it("is refused, by the member's name, if one has an earlier build", () => {
+		const members = ["a", "b", "c"].map((peer) => ({ peer, organization: `Clinic ${peer}` }));
+		const check = (lacked: string) => () => {
+			const capabilities = SPOKEN.capabilities!.filter((name) => name !== lacked);
+			const versions = { of: (peer: string) => (peer === "c" ? { capabilities } : SPOKEN) };
+			requireWaitable({ ...measurement.spec, waitFor: "all" }, { members } as never, { versions } as never);
+		};
+		expect(check("measured-columns")).toThrow("Clinic c must upgrade");
+		expect(check("flower-apps")).not.toThrow();
+	});
+
 	const strict = { ...columns, age: { kind: "number", bounds: [0, 1] } };
 	const described = (changes: object) => ({
 		...proposal,
