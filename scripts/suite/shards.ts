@@ -213,7 +213,7 @@ export const SHARDS: readonly Shard[] = [
 		minutes: 4,
 		tests: ["daemon/{gossip,personalModels,schedules,train*}", "node/{analysis,models}/**"],
 		sources: [
-			"node/{analysis,cli/train,models,schedules}",
+			"node/{analysis,cli/train,models,schedules,training}",
 			"protocols/{gossip,training}",
 			"src/techniques/training",
 		],

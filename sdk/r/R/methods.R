@@ -67,7 +67,8 @@ methods_of <- function(call) {
       abort = function(job, reason = NULL) call("job.abort", list(job = job, reason = reason)),
       resume = function(job) call("job.resume", list(job = job)),
       continue = function(job) call("job.continue", list(job = job)),
-      curve = function(job, first = NULL) call("job.curve", list(job = job, first = first))
+      curve = function(job, first = NULL) call("job.curve", list(job = job, first = first)),
+      file = function(job, path, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, mapping = NULL, review = NULL) call("job.file", list(job = job, path = path, sheet = sheet, decimal = decimal, dateFormat = dateFormat, missingValues = missingValues, formats = as_object(formats), encoding = encoding, layout = as_array(layout), stream = stream, statement = as_object(statement), mapping = as_object(mapping), review = review))
     ),
     schedule = list(
       add = function(name, spec, every, yearlyEpsilon, yearlyDelta = NULL, start = NULL) call("schedule.add", list(name = name, spec = as_object(spec), every = every, yearlyEpsilon = yearlyEpsilon, yearlyDelta = yearlyDelta, start = start)),
@@ -81,7 +82,7 @@ methods_of <- function(call) {
       import = function(path) call("model.import", list(path = path)),
       export = function(job, format, personal = NULL, round = NULL) call("model.export", list(job = job, format = format, personal = personal, round = round)),
       predict = function(job, rows, personal = NULL) call("model.predict", list(job = job, rows = as_array(rows), personal = personal)),
-      evaluate = function(job, dataset = NULL, by = NULL, where = NULL, against = NULL, personal = NULL) call("model.evaluate", list(job = job, dataset = dataset, by = by, where = where, against = against, personal = personal)),
+      evaluate = function(job, dataset = NULL, by = NULL, where = NULL, against = NULL, againstColumn = NULL, personal = NULL) call("model.evaluate", list(job = job, dataset = dataset, by = by, where = where, against = against, againstColumn = againstColumn, personal = personal)),
       proposeEvaluation = function(job, epsilon, delta, dataset = NULL, by = NULL, where = NULL, against = NULL, unit = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, sites = NULL, maximumRecordsPerSite = NULL) call("model.proposeEvaluation", list(job = job, epsilon = epsilon, delta = delta, dataset = dataset, by = by, where = where, against = against, unit = unit, rowsPerPerson = rowsPerPerson, sitesPerPerson = sitesPerPerson, sites = sites, maximumRecordsPerSite = maximumRecordsPerSite))
     ),
     mlflow = list(
@@ -123,9 +124,15 @@ methods_of <- function(call) {
       release = function(dataset, release, where = NULL, derive = NULL) call("query.release", list(dataset = dataset, release = as_object(release), where = where, derive = derive))
     ),
     train = list(
+      plan = function(data, epsilon, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL) call("train.plan", list(data = data, epsilon = epsilon, label = label, federation = federation, delta = delta, model = model, hidden = hidden, format = format, where = as_array(where), derive = as_array(derive), features = as_array(features), rounds = rounds, rowsPerPerson = rowsPerPerson, sitesPerPerson = sitesPerPerson, waitFor = waitFor)),
+      start = function(epsilon, data = NULL, file = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, stepwise = NULL) call("train.start", list(epsilon = epsilon, data = data, file = as_object(file), label = label, federation = federation, delta = delta, model = model, hidden = hidden, format = format, where = as_array(where), derive = as_array(derive), features = as_array(features), rounds = rounds, rowsPerPerson = rowsPerPerson, sitesPerPerson = sitesPerPerson, waitFor = waitFor, stepwise = stepwise)),
+      continue = function(run, answer) call("train.continue", list(run = run, answer = answer)),
       open = function(dataset, file = NULL) call("train.open", list(dataset = dataset, file = as_object(file))),
       check = function(dataset, spec, stream = NULL, measurement = NULL, queryEpsilon = NULL, medianEpsilon = NULL) call("train.check", list(dataset = dataset, spec = as_object(spec), stream = stream, measurement = as_object(measurement), queryEpsilon = queryEpsilon, medianEpsilon = medianEpsilon)),
-      charge = function(dataset, measurement) call("train.charge", list(dataset = dataset, measurement = as_object(measurement)))
+      charge = function(dataset, measurement) call("train.charge", list(dataset = dataset, measurement = as_object(measurement))),
+      outline = function(path, label, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, person = NULL, model = NULL, headerLine = NULL, bounds = NULL, categories = NULL, ignore = NULL, features = NULL) call("train.outline", list(path = path, label = label, sheet = sheet, decimal = decimal, dateFormat = dateFormat, missingValues = missingValues, formats = as_object(formats), encoding = encoding, layout = as_array(layout), person = person, model = model, headerLine = headerLine, bounds = as_array(bounds), categories = as_array(categories), ignore = as_array(ignore), features = as_array(features))),
+      propose = function(path, label, epsilon, schema, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, delta = NULL, model = NULL, hidden = NULL, rounds = NULL, format = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, name = NULL, waitFor = NULL) call("train.propose", list(path = path, label = label, epsilon = epsilon, schema = as_object(schema), sheet = sheet, decimal = decimal, dateFormat = dateFormat, missingValues = missingValues, formats = as_object(formats), encoding = encoding, layout = as_array(layout), stream = stream, statement = as_object(statement), delta = delta, model = model, hidden = hidden, rounds = rounds, format = format, rowsPerPerson = rowsPerPerson, sitesPerPerson = sitesPerPerson, name = name, waitFor = waitFor)),
+      progress = function(job) call("train.progress", list(job = job))
     ),
     budget = list(
       show = function(dataset = NULL, chargesBefore = NULL) call("budget.show", list(dataset = dataset, chargesBefore = chargesBefore)),

@@ -246,7 +246,7 @@ error of the class that is named here.
   \item{\code{node$job$approve(job)}}{Accept a job on behalf of this organization.
     \code{job}: text.
     Roles: admin, privacy_officer.
-    Errors: \code{job.not_found}, \code{job.decided}, \code{job.ended}, \code{job.refused_by_policy}, \code{job.member_gone}, \code{trainer.needs_approval}, \code{trainer.away}.}
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.ended}, \code{job.refused_by_policy}, \code{job.member_gone}, \code{job.needs_file}, \code{trainer.needs_approval}, \code{trainer.away}.}
   \item{\code{node$job$reject(job, reason = NULL)}}{Reject a job on behalf of this organization.
     \code{job}: text.
     \code{reason}: text.
@@ -270,6 +270,22 @@ error of the class that is named here.
     \code{first}: whole number.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{job.not_found}, \code{job.not_disclosed}.}
+  \item{\code{node$job$file(job, path, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, mapping = NULL, review = NULL)}}{Name this organization's file for a job that asks for one; job.approve then accepts the job.
+    \code{job}: text.
+    \code{path}: text.
+    \code{sheet}: text.
+    \code{decimal}: "point", "comma".
+    \code{dateFormat}: text.
+    \code{missingValues}: several: any value or any value.
+    \code{formats}: named list.
+    \code{encoding}: "windows-1252".
+    \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
+    \code{stream}: TRUE or FALSE.
+    \code{statement}: named list.
+    \code{mapping}: named list.
+    \code{review}: TRUE or FALSE.
+    Roles: admin.
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{data.exists}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.bad_mapping}.}
 }}
 \section{schedule}{
 \describe{
@@ -319,15 +335,16 @@ error of the class that is named here.
     \code{personal}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.removed}, \code{model.bad_input}, \code{model.not_finite}, \code{model.no_personal}, \code{model.clustered}, \code{job.not_disclosed}.}
-  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set; the metrics are exact and nothing is charged.
+  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, againstColumn = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged.
     \code{job}: text.
     \code{dataset}: text.
     \code{by}: text or named list.
     \code{where}: text.
     \code{against}: text.
+    \code{againstColumn}: text.
     \code{personal}: TRUE or FALSE.
     Roles: admin, privacy_officer, auditor.
-    Errors: \code{model.not_found}, \code{model.clustered}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}.}
+    Errors: \code{model.not_found}, \code{model.clustered}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}, \code{evaluation.bad_column}, \code{evaluation.other_split}, \code{evaluation.too_large}.}
   \item{\code{node$model$proposeEvaluation(job, epsilon, delta, dataset = NULL, by = NULL, where = NULL, against = NULL, unit = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, sites = NULL, maximumRecordsPerSite = NULL)}}{Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
     \code{job}: text.
     \code{epsilon}: number.
@@ -475,6 +492,49 @@ error of the class that is named here.
 }}
 \section{train}{
 \describe{
+  \item{\code{node$train$plan(data, epsilon, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL)}}{Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
+    \code{data}: text.
+    \code{epsilon}: number.
+    \code{label}: text.
+    \code{federation}: TRUE or FALSE.
+    \code{delta}: number.
+    \code{model}: "additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees".
+    \code{hidden}: number.
+    \code{format}: "onnx", "tfjs", "safetensors", "xgboost".
+    \code{where}: several: text.
+    \code{derive}: several: text.
+    \code{features}: several: text.
+    \code{rounds}: whole number.
+    \code{rowsPerPerson}: whole number.
+    \code{sitesPerPerson}: whole number.
+    \code{waitFor}: text or several: text.
+    Roles: admin, data_scientist.
+    Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}.}
+  \item{\code{node$train$start(epsilon, data = NULL, file = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, stepwise = NULL)}}{Submit the default training of a registered dataset, or of a file, which is measured and registered first.
+    \code{epsilon}: number.
+    \code{data}: text.
+    \code{file}: named list.
+    \code{label}: text.
+    \code{federation}: TRUE or FALSE.
+    \code{delta}: number.
+    \code{model}: "additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees".
+    \code{hidden}: number.
+    \code{format}: "onnx", "tfjs", "safetensors", "xgboost".
+    \code{where}: several: text.
+    \code{derive}: several: text.
+    \code{features}: several: text.
+    \code{rounds}: whole number.
+    \code{rowsPerPerson}: whole number.
+    \code{sitesPerPerson}: whole number.
+    \code{waitFor}: text or several: text.
+    \code{stepwise}: TRUE or FALSE.
+    Roles: admin, data_scientist.
+    Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}, \code{data.unreadable}, \code{data.no_header}, \code{train.no_column}, \code{train.bad_declaration}, \code{train.too_few_records}, \code{train.busy}.}
+  \item{\code{node$train$continue(run, answer)}}{Answer the step at which a training on a file has paused, and go on to the next.
+    \code{run}: text.
+    \code{answer}: "yes", "no", "cancel".
+    Roles: admin.
+    Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}, \code{data.unreadable}, \code{data.no_header}, \code{train.no_column}, \code{train.bad_declaration}, \code{train.too_few_records}, \code{train.not_found}, \code{train.cancelled}.}
   \item{\code{node$train$open(dataset, file = NULL)}}{Find or open the budget account of a file's records, without registering a dataset or a schema.
     \code{dataset}: text.
     \code{file}: named list.
@@ -494,6 +554,54 @@ error of the class that is named here.
     \code{measurement}: named list.
     Roles: admin.
     Errors: \code{data.not_found}, \code{data.changed}, \code{budget.exceeded}, \code{budget.unit}, \code{policy.unit}.}
+  \item{\code{node$train$outline(path, label, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, person = NULL, model = NULL, headerLine = NULL, bounds = NULL, categories = NULL, ignore = NULL, features = NULL)}}{Show what proposing a file to the federation would publish: its columns, their kinds and the label's classes.
+    \code{path}: text.
+    \code{label}: text.
+    \code{sheet}: text.
+    \code{decimal}: "point", "comma".
+    \code{dateFormat}: text.
+    \code{missingValues}: several: any value or any value.
+    \code{formats}: named list.
+    \code{encoding}: "windows-1252".
+    \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
+    \code{person}: text.
+    \code{model}: "additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees".
+    \code{headerLine}: whole number.
+    \code{bounds}: several: text.
+    \code{categories}: several: text.
+    \code{ignore}: several: text.
+    \code{features}: several: text.
+    Roles: admin.
+    Errors: \code{data.unreadable}, \code{data.no_header}, \code{train.no_column}, \code{train.no_features}, \code{train.bad_declaration}.}
+  \item{\code{node$train$propose(path, label, epsilon, schema, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, delta = NULL, model = NULL, hidden = NULL, rounds = NULL, format = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, name = NULL, waitFor = NULL)}}{Propose that the members measure their files together and then train on them, within one epsilon and one approval.
+    \code{path}: text.
+    \code{label}: text.
+    \code{epsilon}: number.
+    \code{schema}: named list.
+    \code{sheet}: text.
+    \code{decimal}: "point", "comma".
+    \code{dateFormat}: text.
+    \code{missingValues}: several: any value or any value.
+    \code{formats}: named list.
+    \code{encoding}: "windows-1252".
+    \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
+    \code{stream}: TRUE or FALSE.
+    \code{statement}: named list.
+    \code{delta}: number.
+    \code{model}: "additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees".
+    \code{hidden}: whole number.
+    \code{rounds}: whole number.
+    \code{format}: "onnx", "tfjs", "safetensors", "xgboost".
+    \code{rowsPerPerson}: whole number.
+    \code{sitesPerPerson}: whole number.
+    \code{name}: text.
+    \code{waitFor}: text or several: text.
+    Roles: admin.
+    Errors: \code{federation.not_member}, \code{data.unreadable}, \code{job.invalid}, \code{job.upgrade_needed}, \code{train.too_few_records}, \code{budget.exceeded}.}
+  \item{\code{node$train$progress(job)}}{Show how far a proposal of train.propose has come here, and how this organization's file differs.
+    \code{job}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{job.not_found}.}
 }}
 \section{budget}{
 \describe{

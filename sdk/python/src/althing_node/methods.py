@@ -392,6 +392,12 @@ class DatasetDetailColumns(TypedDict):
     kind: str
 
 
+class DatasetDetailBucketLabels(TypedDict):
+    column: str
+    bucket: str
+    text: str
+
+
 class DatasetDetailDeliveriesFormats(TypedDict):
     decimal: NotRequired[Literal["point", "comma"]]
     dateFormat: NotRequired[Literal["dmy", "mdy", "ymd"]]
@@ -501,6 +507,8 @@ class DatasetDetail(TypedDict):
     columns: List[DatasetDetailColumns]
     records: NotRequired[dict[str, Any]]
     jobs: List[str]
+    fileWarnings: NotRequired[List[str]]
+    bucketLabels: NotRequired[List[DatasetDetailBucketLabels]]
     deliveries: NotRequired[List[DatasetDetailDeliveries]]
     stated: NotRequired[DatasetDetailStated]
     formats: NotRequired[List[DatasetDetailDeliveriesFormats]]
@@ -649,7 +657,7 @@ class SubmittedJobDisclosureItems(TypedDict):
     what: str
     details: NotRequired[List[str]]
     to: str
-    protection: Literal["exact", "differential_privacy", "public_size"]
+    protection: Literal["exact", "differential_privacy", "public_size", "declared"]
     protectionText: str
     assumes: List[str]
 
@@ -666,6 +674,27 @@ class SubmittedJobDisclosure(TypedDict):
 class SubmittedJobCannotRun(TypedDict):
     code: str
     message: str
+
+
+class SubmittedJobPlanModel(TypedDict):
+    kind: str
+    reason: str
+
+
+class SubmittedJobPlanCost(TypedDict):
+    epsilon: float
+    delta: float
+    jobEpsilon: float
+    jobDelta: float
+    ledgerEpsilon: float
+
+
+class SubmittedJobPlan(TypedDict):
+    hash: str
+    job: dict[str, Any]
+    model: SubmittedJobPlanModel
+    reasons: List[str]
+    cost: SubmittedJobPlanCost
 
 
 class SubmittedJob(TypedDict):
@@ -690,6 +719,7 @@ class SubmittedJob(TypedDict):
     disclosure: NotRequired[SubmittedJobDisclosure]
     notices: NotRequired[List[str]]
     cannotRun: NotRequired[SubmittedJobCannotRun]
+    plan: NotRequired[SubmittedJobPlan]
 
 
 class JobCheckResultProblems(TypedDict):
@@ -756,6 +786,7 @@ class JobCheckResult(TypedDict):
     cannotRun: NotRequired[SubmittedJobCannotRun]
     problems: List[JobCheckResultProblems]
     spec: NotRequired[dict[str, Any]]
+    plan: NotRequired[SubmittedJobPlan]
     schemas: NotRequired[JobCheckResultSchemas]
     cost: NotRequired[JobCheckResultCost]
 
@@ -1100,6 +1131,7 @@ class JobDetail(TypedDict):
     parameters: NotRequired[int]
     deliveries: NotRequired[DataExtendReplace]
     notices: NotRequired[List[str]]
+    fileWarnings: NotRequired[List[str]]
     here: NotRequired[JobDetailHere]
     history: List[RoundView]
     finalEvaluation: NotRequired[RoundView]
@@ -1241,6 +1273,11 @@ class JobCurveResult(TypedDict):
     name: str
     rounds: List[JobCurveResultRounds]
     notes: List[str]
+
+
+class JobFileResult(TypedDict):
+    dataset: str
+    warnings: List[str]
 
 
 class ScheduleAddResultYearlyLimit(TypedDict):
@@ -1520,6 +1557,9 @@ class ModelEvaluateResultMeasures(TypedDict):
 
 class ModelEvaluateResultGroupsEachMeasures(TypedDict):
     accuracy: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    auc: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    logLoss: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    r2: NotRequired[ModelEvaluateResultMeasuresAccuracy]
     positiveRate: NotRequired[ModelEvaluateResultMeasuresAccuracy]
     truePositiveRate: NotRequired[ModelEvaluateResultMeasuresAccuracy]
     falsePositiveRate: NotRequired[ModelEvaluateResultMeasuresAccuracy]
@@ -1543,6 +1583,29 @@ class ModelEvaluateResultDistance(TypedDict):
     accuracyLost: NotRequired[ModelEvaluateResultMeasuresAccuracy]
 
 
+class ModelEvaluateResultComparisonMeasuresAuc(TypedDict):
+    model: float
+    other: float
+    gain: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+
+
+class ModelEvaluateResultComparisonMeasures(TypedDict):
+    auc: NotRequired[ModelEvaluateResultComparisonMeasuresAuc]
+    logLoss: NotRequired[ModelEvaluateResultComparisonMeasuresAuc]
+    r2: NotRequired[ModelEvaluateResultComparisonMeasuresAuc]
+
+
+class ModelEvaluateResultComparison(TypedDict):
+    against: Literal["own", "column", "model"]
+    learner: NotRequired[Literal["constant", "ridge regression", "boosted trees"]]
+    trainingRows: NotRequired[int]
+    records: int
+    measures: ModelEvaluateResultComparisonMeasures
+    verdict: Literal["better", "worse", "too_few_records"]
+    summary: str
+    notes: List[str]
+
+
 class ModelWarnings(TypedDict):
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
@@ -1556,6 +1619,7 @@ class ModelEvaluateResult(TypedDict):
     measures: ModelEvaluateResultMeasures
     groups: NotRequired[ModelEvaluateResultGroups]
     distance: NotRequired[ModelEvaluateResultDistance]
+    comparison: NotRequired[ModelEvaluateResultComparison]
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
     against: NotRequired[ModelWarnings]
@@ -1756,6 +1820,7 @@ class InboxShowResult(TypedDict):
     stated: List[InboxShowResultFacts]
     warnings: List[str]
     trial: NotRequired[InboxShowResultTrial]
+    needsFile: NotRequired[Literal[True]]
     differences: NotRequired[List[RuleChange]]
     disclosure: NotRequired[SubmittedJobDisclosure]
     refusal: NotRequired[str]
@@ -1879,6 +1944,121 @@ class LocalRelease(TypedDict):
     deliveries: NotRequired[DataExtendReplace]
 
 
+class TrainPlanResult(TypedDict):
+    hash: str
+    job: dict[str, Any]
+    model: SubmittedJobPlanModel
+    reasons: List[str]
+    cost: SubmittedJobPlanCost
+    schema: dict[str, Any]
+    warnings: List[str]
+
+
+class TrainStartFileEmbedded1Encoder(TypedDict):
+    name: str
+    sha256: str
+
+
+class TrainStartFileEmbedded1(TypedDict):
+    kind: Literal["text"]
+    encoder: NotRequired[TrainStartFileEmbedded1Encoder]
+    width: NotRequired[int]
+    missingValues: NotRequired[List[Any] | Any]
+    name: str
+
+
+class TrainStartFileEmbedded2(TypedDict):
+    kind: Literal["image"]
+    encoder: TrainStartFileEmbedded1Encoder
+    width: int
+    pixels: int
+    missingValues: NotRequired[List[Any] | Any]
+    name: str
+
+
+class TrainStartFile(TypedDict):
+    path: str
+    name: NotRequired[str]
+    schema: NotRequired[str | dict[str, Any]]
+    mapping: NotRequired[str]
+    schemaName: NotRequired[str]
+    mappingName: NotRequired[str]
+    person: NotRequired[str]
+    bounds: NotRequired[List[str]]
+    categories: NotRequired[List[str]]
+    ignore: NotRequired[List[str]]
+    embedded: NotRequired[List[TrainStartFileEmbedded1 | TrainStartFileEmbedded2]]
+    sheet: NotRequired[str]
+    headerLine: NotRequired[int]
+    stream: NotRequired[bool]
+    decimal: NotRequired[Literal["point", "comma"]]
+    dateFormat: NotRequired[str]
+    missingValues: NotRequired[List[Any] | Any]
+    formats: NotRequired[dict[str, DataAddFormatsValue]]
+    encoding: NotRequired[Literal["windows-1252"]]
+    layout: NotRequired[List[Literal["row-names", "trailing-separator", "literal-quotes"]]]
+    statement: NotRequired[DataAddStatement]
+
+
+class TrainStartResultSpent(TypedDict):
+    description: float
+    size: float
+    training: float
+
+
+class TrainStartResultPausedStep1(TypedDict):
+    kind: Literal["header"]
+    line: int
+    names: List[str]
+
+
+class TrainStartResultPausedStep2(TypedDict):
+    kind: Literal["format"]
+    fileFormats: List[DatasetDetailDeliveriesFileFormats]
+    names: NotRequired[List[str]]
+
+
+class TrainStartResultPausedStep3(TypedDict):
+    kind: Literal["reading"]
+    dataset: str
+
+
+class TrainStartResultPausedStep4(TypedDict):
+    kind: Literal["grounds"]
+    dataset: str
+
+
+class TrainStartResultPausedStep5(TypedDict):
+    kind: Literal["rows"]
+    warnings: List[str]
+    isQuestion: bool
+
+
+class TrainStartResultPausedStep6(TypedDict):
+    kind: Literal["charge"]
+    part: Literal["description", "size", "training"]
+    columns: NotRequired[int]
+
+
+class TrainStartResultPaused(TypedDict):
+    run: str
+    step: TrainStartResultPausedStep1 | TrainStartResultPausedStep2 | TrainStartResultPausedStep3 | TrainStartResultPausedStep4 | TrainStartResultPausedStep5 | TrainStartResultPausedStep6
+
+
+class TrainStartResultStarted(TypedDict):
+    job: str
+    dataset: str
+    plan: TrainPlanResult
+    epsilonBefore: float
+    cohortSize: NotRequired[int]
+
+
+class TrainStartResult(TypedDict):
+    spent: TrainStartResultSpent
+    paused: NotRequired[TrainStartResultPaused]
+    started: NotRequired[TrainStartResultStarted]
+
+
 class TrainOpenFileMapping(TypedDict):
     ignore: List[str]
 
@@ -1905,12 +2085,45 @@ class TrainOpenResultFilter(TypedDict):
 class TrainOpenResult(TypedDict):
     publicTrainingRows: int
     filter: TrainOpenResultFilter
+    hasCapacity: bool
     warnings: List[str]
 
 
 class TrainCheckMeasurement(TypedDict):
     noiseMultiplier: float
     selectionDelta: float
+
+
+class TrainOutlineResult(TypedDict):
+    schema: dict[str, Any]
+    columns: List[InboxShowResultFacts]
+    warnings: List[str]
+
+
+class TrainProposeResult(TypedDict):
+    name: str
+    dataset: str
+    measurement: NotRequired[str]
+    measurementEpsilon: float
+    isMeasured: bool
+    training: NotRequired[str]
+    plan: NotRequired[SubmittedJobPlan]
+    problem: NotRequired[str]
+    warnings: List[str]
+    earlier: NotRequired[Literal["same", "measured"]]
+    notices: List[str]
+
+
+class TrainProgressResult(TypedDict):
+    name: str
+    dataset: str
+    measurement: NotRequired[str]
+    measurementEpsilon: float
+    isMeasured: bool
+    training: NotRequired[str]
+    plan: NotRequired[SubmittedJobPlan]
+    problem: NotRequired[str]
+    warnings: List[str]
 
 
 class BudgetByUnit(TypedDict):
@@ -3167,7 +3380,7 @@ class JobMethods(Group):
         """Accept a job on behalf of this organization.
 
         Roles: admin, privacy_officer.
-        Errors: job.not_found, job.decided, job.ended, job.refused_by_policy, job.member_gone, trainer.needs_approval, trainer.away.
+        Errors: job.not_found, job.decided, job.ended, job.refused_by_policy, job.member_gone, job.needs_file, trainer.needs_approval, trainer.away.
         """
         return self._call("job.approve", {"job": job})
 
@@ -3210,6 +3423,14 @@ class JobMethods(Group):
         Errors: job.not_found, job.not_disclosed.
         """
         return self._call("job.curve", {"job": job, "first": first})
+
+    def file(self, *, job: str, path: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: Literal["windows-1252"] | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, mapping: dict[str, Any] | None = None, review: bool | None = None) -> JobFileResult:
+        """Name this organization's file for a job that asks for one; job.approve then accepts the job.
+
+        Roles: admin.
+        Errors: job.not_found, job.decided, job.takes_no_file, data.exists, data.unreadable, data.wrong_columns, data.unknown_label, data.bad_mapping.
+        """
+        return self._call("job.file", {"job": job, "path": path, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "stream": stream, "statement": statement, "mapping": mapping, "review": review})
 
 
 class ScheduleMethods(Group):
@@ -3285,13 +3506,13 @@ class ModelMethods(Group):
         """
         return self._call("model.predict", {"job": job, "rows": rows, "personal": personal})
 
-    def evaluate(self, *, job: str, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, personal: bool | None = None) -> ModelEvaluateResult:
-        """Evaluate a job's latest model on this organization's test set; the metrics are exact and nothing is charged.
+    def evaluate(self, *, job: str, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, againstColumn: str | None = None, personal: bool | None = None) -> ModelEvaluateResult:
+        """Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged.
 
         Roles: admin, privacy_officer, auditor.
-        Errors: model.not_found, model.clustered, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.no_personal, model.not_finite, evaluation.no_records.
+        Errors: model.not_found, model.clustered, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.no_personal, model.not_finite, evaluation.no_records, evaluation.bad_column, evaluation.other_split, evaluation.too_large.
         """
-        return self._call("model.evaluate", {"job": job, "dataset": dataset, "by": by, "where": where, "against": against, "personal": personal})
+        return self._call("model.evaluate", {"job": job, "dataset": dataset, "by": by, "where": where, "against": against, "againstColumn": againstColumn, "personal": personal})
 
     def proposeEvaluation(self, *, job: str, epsilon: float, delta: float, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, unit: Literal["record", "person"] | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, sites: bool | None = None, maximumRecordsPerSite: int | None = None) -> JobSummary:
         """Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
@@ -3518,6 +3739,30 @@ class QueryMethods(Group):
 
 
 class TrainMethods(Group):
+    def plan(self, *, data: str, epsilon: float, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None) -> TrainPlanResult:
+        """Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
+
+        Roles: admin, data_scientist.
+        Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small.
+        """
+        return self._call("train.plan", {"data": data, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor})
+
+    def start(self, *, epsilon: float, data: str | None = None, file: TrainStartFile | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, stepwise: bool | None = None) -> TrainStartResult:
+        """Submit the default training of a registered dataset, or of a file, which is measured and registered first.
+
+        Roles: admin, data_scientist.
+        Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small, data.unreadable, data.no_header, train.no_column, train.bad_declaration, train.too_few_records, train.busy.
+        """
+        return self._call("train.start", {"epsilon": epsilon, "data": data, "file": file, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "stepwise": stepwise})
+
+    def continue_(self, *, run: str, answer: Literal["yes", "no", "cancel"]) -> TrainStartResult:
+        """Answer the step at which a training on a file has paused, and go on to the next.
+
+        Roles: admin.
+        Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small, data.unreadable, data.no_header, train.no_column, train.bad_declaration, train.too_few_records, train.not_found, train.cancelled.
+        """
+        return self._call("train.continue", {"run": run, "answer": answer})
+
     def open(self, *, dataset: str, file: TrainOpenFile | None = None) -> TrainOpenResult:
         """Find or open the budget account of a file's records, without registering a dataset or a schema.
 
@@ -3541,6 +3786,30 @@ class TrainMethods(Group):
         Errors: data.not_found, data.changed, budget.exceeded, budget.unit, policy.unit.
         """
         return self._call("train.charge", {"dataset": dataset, "measurement": measurement})
+
+    def outline(self, *, path: str, label: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: Literal["windows-1252"] | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, person: str | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, headerLine: int | None = None, bounds: List[str] | None = None, categories: List[str] | None = None, ignore: List[str] | None = None, features: List[str] | None = None) -> TrainOutlineResult:
+        """Show what proposing a file to the federation would publish: its columns, their kinds and the label's classes.
+
+        Roles: admin.
+        Errors: data.unreadable, data.no_header, train.no_column, train.no_features, train.bad_declaration.
+        """
+        return self._call("train.outline", {"path": path, "label": label, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "person": person, "model": model, "headerLine": headerLine, "bounds": bounds, "categories": categories, "ignore": ignore, "features": features})
+
+    def propose(self, *, path: str, label: str, epsilon: float, schema: dict[str, Any], sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: Literal["windows-1252"] | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: int | None = None, rounds: int | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, name: str | None = None, waitFor: str | List[str] | None = None) -> TrainProposeResult:
+        """Propose that the members measure their files together and then train on them, within one epsilon and one approval.
+
+        Roles: admin.
+        Errors: federation.not_member, data.unreadable, job.invalid, job.upgrade_needed, train.too_few_records, budget.exceeded.
+        """
+        return self._call("train.propose", {"path": path, "label": label, "epsilon": epsilon, "schema": schema, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "stream": stream, "statement": statement, "delta": delta, "model": model, "hidden": hidden, "rounds": rounds, "format": format, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "name": name, "waitFor": waitFor})
+
+    def progress(self, *, job: str) -> TrainProgressResult:
+        """Show how far a proposal of train.propose has come here, and how this organization's file differs.
+
+        Roles: admin, privacy_officer.
+        Errors: job.not_found.
+        """
+        return self._call("train.progress", {"job": job})
 
 
 class BudgetMethods(Group):
