@@ -55,7 +55,11 @@ export function withTargetOptions(command: Command): Command {
 			"epsilon to spend, or its upper limit with --accuracy (default: the job's)",
 			parsePositive,
 		)
-		.option("--accuracy <y>", "find the smallest epsilon that reaches this score, e.g. 0.9", parseShare);
+		.option(
+			"--accuracy <y>",
+			"find the smallest epsilon that reaches this accuracy or R², or this value of --score, e.g. 0.9",
+			parseShare,
+		);
 	return withStudy(withEffort(command, { candidates: 27, seeds: 10 }));
 }
 
@@ -82,12 +86,9 @@ function withEffort(command: Command, { candidates, seeds }: Effort): Command {
 function withStudy(command: Command): Command {
 	const synthetic = new Option(
 		"--synthetic <best>",
-		"use synthetic data on which the best model reaches this score, e.g. 0.9",
+		"use synthetic data on which the best model reaches this accuracy or R², e.g. 0.9",
 	);
-	const score = new Option(
-		"--score <measure>",
-		"metric to maximize (default: accuracy, or r2 for regression)",
-	);
+	const score = new Option("--score <measure>", "metric to maximize (default: auc, or r2 for regression)");
 	return command
 		.addOption(values("--clipping", "clipping norms to try"))
 		.addOption(

@@ -22,13 +22,13 @@ export function registerAnalyze(program: Command, bind: Bind): void {
 			epsilon: "0.25,0.5,1,2,4,8",
 			candidates: 27,
 			seeds: 10,
-		}).description("find the best accuracy at each epsilon and the knee of that Pareto frontier"),
+		}).description("find the best score at each epsilon and the knee of that Pareto frontier"),
 		async ({ out }, jobs, options) => (await commands()).pareto(out, jobs, options),
 	);
 
 	bind<SensitivityOptions>(
 		withSensitivityOptions(analyze.command("sensitivity <job>")).description(
-			"rank hyperparameters by their effect on accuracy (Sobol indices)",
+			"rank hyperparameters by their effect on the score (Sobol indices)",
 		),
 		async ({ out }, jobs, options) => (await commands()).sensitivity(out, jobs, options),
 	);

@@ -49,7 +49,7 @@ function conditionsText(conditions: Conditions): string[] {
 		...(group === undefined
 			? []
 			: [
-					`The group gap is the difference in accuracy or mean error between the best and the worst group of "${group}".`,
+					`The group gap is the difference in accuracy or mean error between the best and the worst group of "${group}". A classifier's group AUC gap is their difference in AUC, among the groups whose test records have more than one label.`,
 				]),
 	];
 }

@@ -12,7 +12,7 @@ export interface Conditions {
 	readonly trainingRecords: number;
 	readonly intendedRecords: number | undefined;
 	readonly score: Score;
-	/** The column that defines the groups of `groupGap`. */
+	/** The column that defines the groups of `groupGap` and `groupAucGap`. */
 	readonly group: string | undefined;
 	readonly jobs: readonly {
 		readonly name: string;

@@ -10,15 +10,18 @@ export interface Listing {
 	readonly entries: readonly (readonly [label: string, estimate: Estimate])[];
 }
 
+/** A classifier's score is shown beside its AUC or, if it is the AUC, beside its accuracy. */
 export function settingsTable({ header, entries }: Listing, score: Score): Table {
 	const others = PARAMETERS.filter((parameter) => parameter !== "epsilon");
+	const beside: Measure[] = score === "r2" ? [] : [score === "auc" ? "accuracy" : "auc"];
 	return {
 		title: "Settings",
-		headers: [header, NAMES.epsilon, NAMES[score], ...others.map((parameter) => NAMES[parameter])],
+		headers: [header, NAMES.epsilon, ...[score, ...beside, ...others].map((column) => NAMES[column])],
 		rows: entries.map(([label, estimate]) => [
 			label,
 			epsilonText(estimate),
 			meanText(estimate.score),
+			...beside.map((measure) => meanText(estimate.measures[measure])),
 			...others.map((parameter) => valueText(estimate.setting[parameter])),
 		]),
 	};

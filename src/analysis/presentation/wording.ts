@@ -20,6 +20,7 @@ export const NAMES: Readonly<Record<Parameter | Measure, string>> = {
 	meanAbsoluteError: "mean error",
 	rootMeanSquaredError: "RMSE",
 	groupGap: "group gap",
+	groupAucGap: "group AUC gap",
 	aucLost: "AUC lost",
 	logLossAdded: "log loss added",
 	r2Lost: "R² lost",
@@ -67,13 +68,14 @@ export function spaceText(space: Space): string {
 /** Returns the caveats that a reader needs before relying on the results. */
 export function caveatsOf({
 	source,
+	score,
 	trainingRecords,
 	intendedRecords = trainingRecords,
 }: Conditions): string[] {
 	const caveats: string[] = [];
 	if (source.kind === "synthetic")
 		caveats.push(
-			`The records are synthetic, with a best achievable score of ${source.ceiling}. They show trends, and real records may score very differently.`,
+			`The records are synthetic, with a best achievable ${NAMES[score === "r2" ? score : "accuracy"]} of ${source.ceiling}. They show trends, and real records may score very differently.`,
 		);
 	if (source.kind === "public")
 		caveats.push(`${source.name} was declared public. These results do not protect its records.`);

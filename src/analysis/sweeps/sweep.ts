@@ -28,7 +28,8 @@ export const QUALITIES = [
 	"meanAbsoluteError",
 	"rootMeanSquaredError",
 	"groupGap",
-] as const satisfies (keyof Measures | "groupGap")[];
+	"groupAucGap",
+] as const satisfies (keyof Measures | "groupGap" | "groupAucGap")[];
 const MEASURES = [...QUALITIES, ...DISTANCES] as const;
 export type Measure = (typeof MEASURES)[number];
 
@@ -109,7 +110,7 @@ export function scoreOf(result: TrialResult, score: Score): number {
 	if (value !== undefined) return Math.max(MIN_SCORE, value);
 	throw new AlthingError(
 		"analysis.too_few_records",
-		`A trial has no ${score}, because its test records all have the same label. Use more records or another score.`,
+		`A trial has no ${score}, because its test records all have the same label. Use more records, or choose another measure with --score.`,
 	);
 }
 

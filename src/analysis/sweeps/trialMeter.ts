@@ -11,14 +11,14 @@ import { deal } from "../simulation/partition.ts";
 import { type SimulatedJob, sizedFor, trainsTrees } from "../simulation/simulatedJob.ts";
 import { runTrial } from "../trial.ts";
 import { jobAt } from "./setting.ts";
-import type { TrialRequest, TrialResult } from "./sweep.ts";
+import type { MeasuredTrial, TrialRequest, TrialResult } from "./sweep.ts";
 
 /** Everything that a trial's result depends on, apart from the records. */
 export interface TrialTask extends TrialRequest {
 	readonly job: SimulatedJob;
 	readonly who: Participation;
 	readonly trainingRecords: number;
-	/** The index of the column that defines the groups of `groupGap`. */
+	/** The index of the column that defines the groups of `groupGap` and `groupAucGap`. */
 	readonly groupColumn?: number | undefined;
 }
 
@@ -52,7 +52,7 @@ export class TrialMeter {
 		const model = isReference ? reference : await this.#train(spec, task);
 		const measures = {
 			...measure(model),
-			groupGap: task.groupColumn === undefined ? undefined : this.#groupGap(model, task.groupColumn),
+			...(task.groupColumn === undefined ? {} : this.#groupGaps(model, task.groupColumn)),
 			...(reference === undefined || isReference ? {} : distance(model, reference)),
 		};
 		return { ...privacy, diverged: model.diverged, measures };
@@ -87,20 +87,26 @@ export class TrialMeter {
 		return { classes, outputs, labels: gather(this.#records, testRows).labels, testRows, diverged: true };
 	}
 
-	/** Returns the gap in accuracy or mean absolute error between the best and the worst group. */
-	#groupGap({ classes, outputs, labels, testRows }: Judged, column: number): number | undefined {
+	/** Returns the gaps between the best and the worst group: in accuracy or mean absolute error, and in AUC. */
+	#groupGaps({ classes, outputs, labels, testRows }: Judged, column: number): MeasuredTrial["measures"] {
 		const { features, columns } = this.#records;
 		const width = widthOf({ classes });
 		const groups = Map.groupBy(testRows.keys(), (i) => features[testRows[i]! * columns.length + column]);
-		const figures = [...groups.values()]
+		const measured = [...groups.values()]
 			.filter(({ length }) => length >= MIN_GROUP_RECORDS)
 			.map((members) => {
 				const own = members.flatMap((i) => Array.from({ length: width }, (_, k) => outputs[i * width + k]!));
-				const found = measure({ classes, outputs: own, labels: members.map((i) => labels[i]!) });
-				return found.accuracy ?? found.meanAbsoluteError!;
+				return measure({ classes, outputs: own, labels: members.map((i) => labels[i]!) });
 			});
-		return figures.length < 2 ? undefined : Math.max(...figures) - Math.min(...figures);
+		return {
+			groupGap: gapOf(measured.map((one) => one.accuracy ?? one.meanAbsoluteError!)),
+			groupAucGap: gapOf(measured.flatMap((one) => one.auc ?? [])),
+		};
 	}
+}
+
+function gapOf(figures: readonly number[]): number | undefined {
+	return figures.length < 2 ? undefined : Math.max(...figures) - Math.min(...figures);
 }
 
 /** Plans the job as a node does during admission. */

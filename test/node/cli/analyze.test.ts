@@ -52,7 +52,7 @@ describe("althing analyze", () => {
 		const [headers, first] = read("pareto.csv")
 			.split("\r\n")
 			.map((line) => line.split(","));
-		expect(Number(first![headers!.indexOf("accuracyLow")])).toBe(best[0].score.interval[0]);
+		expect(Number(first![headers!.indexOf("aucLow")])).toBe(best[0].score.interval[0]);
 	});
 
 	it("compares a network and trees on synthetic records", { tags: "slow" }, async () => {
@@ -61,7 +61,9 @@ describe("althing analyze", () => {
 			small("analyze benchmark --synthetic 0.9 --epsilon 2 --seeds 2 --group ward", ...jobs),
 		);
 		expect(code).toBe(0);
-		expect(stdout).toMatch(/AUC.*group gap.*trees +no privacy.*disagreement.*The records are synthetic/s);
+		expect(stdout).toMatch(
+			/AUC.*group gap +group AUC gap.*trees +no privacy.*disagreement.*The records are synthetic/s,
+		);
 		expect(read("benchmark.svg")).not.toContain("NaN");
 	});
 
@@ -89,6 +91,49 @@ describe("althing analyze", () => {
 		["--batch must be from 1", [JOB], { batch: [0.5] }],
 	] as const)("refuses before any trial: %s", async (message, paths, options) => {
 		await expect(readStudy({ note: () => {} }, paths, { sites: 5, ...options }, {})).rejects.toThrow(message);
+	});
+
+	it.each([
+		["auc", {}],
+		["accuracy", { score: "accuracy" }],
+		["accuracy", { accuracy: 0.9 }],
+		["auc", { accuracy: 0.9, score: "auc" }],
+	] as const)("ranks by %s with the options %j", async (score, options) => {
+		const { conditions } = await readStudy({ note: () => {} }, [JOB], { sites: 5, ...options }, {});
+		expect(conditions.score).toBe(score);
+	});
+
+	it("ranks by AUC on a rare label, where all settings have one accuracy", { tags: "slow" }, async () => {
+		const path = join(folder, "rare.csv");
+		const rows = Array.from({ length: 2000 }, (_, row) => {
+			const age = 18 + (row % 80);
+			return `no,${age},10,heart,${age > 80 && row % 7 === 0 ? "ill" : "well"}`;
+		});
+		writeFileSync(path, ["smokes,age,lactate,ward,outcome", ...rows].join("\n"));
+		const words =
+			"tune target --epsilon 8 --seeds 2 --learning-rate 0.05,2 --rounds 20 --records 1600 --json";
+		const args = `${words} --sites 3 --threads 1`.split(" ");
+		const { stdout } = await runCli([
+			...args,
+			jobFile("rare"),
+			"--public",
+			path,
+			"--out",
+			join(folder, "rare"),
+		]);
+
+		const { conditions, tuned } = JSON.parse(stdout);
+		const searched = read("rare/trials.jsonl")
+			.trim()
+			.split("\n")
+			.map((line) => JSON.parse(line))
+			.filter(({ seed }) => seed === 0);
+		expect(searched.length).toBeGreaterThan(1);
+		expect(new Set(searched.map(({ result }) => result.measures.accuracy)).size).toBe(1);
+		expect(conditions.score).toBe("auc");
+		expect(tuned.score).toEqual(tuned.measures.auc);
+		expect(tuned.score.mean).toBeGreaterThan(0.7);
+		expect(read("rare/tuned.html")).toMatch(/>AUC<\/th><th[^>]*>accuracy</);
 	});
 
 	it("reads lists and ranges, and nothing else", () => {

@@ -75,6 +75,20 @@ describe("a trial", () => {
 		const labels = records.labels.map((_, row) => (records.features[4 * row] === 1 ? row % 2 : 0));
 		const { measures } = await trial(jobWith(), {}, { groupColumn: 0 }, { ...records, labels });
 		expect(measures.groupGap).toBeCloseTo(0.5, 1);
+		// The other group has one label, and so no AUC.
+		expect(measures.groupAucGap).toBeUndefined();
+	});
+
+	it("shows a group in which a rare label is ranked backwards", async () => {
+		const records = syntheticRecords(jobWith().data.description, 9000, 0.9);
+		const features = records.features.map((code, at) => (at % 4 === 0 ? Number(at % 20 === 0) : code));
+		const ages = features.filter((_, at) => at % 4 === 1);
+		const [young, old] = [900, 8100].map((rank) => ages.toSorted()[rank]!) as [number, number];
+		const labels = ages.map((age, row) => Number(row % 3 === 0 && (row % 5 === 0 ? age < young : age > old)));
+		const more = { groupColumn: 0, trainingRecords: 4000 };
+		const { measures } = await trial(jobWith(), { rounds: 60 }, more, { ...records, features, labels });
+		expect(measures.groupGap).toBeLessThan(0.03);
+		expect(measures.groupAucGap).toBeGreaterThan(0.4);
 	});
 
 	it("counts a model that diverges as guessing", async () => {
