@@ -116,7 +116,7 @@ const TRUSTED: readonly TrustedPart[] = [
 		duty: "Selects by threshold (schema estimation), by the exponential mechanism, or among trials (tuning).",
 		paths: [
 			...under("src/privacy/", "mechanisms/ tuning/"),
-			...under("src/techniques/", "queries/release training/tuning"),
+			...under("src/techniques/", "queries/release training/tuning training/tuningScore"),
 			...under("node/data/measuring/", "findings measuringPlan"),
 			...under("node/analysis/", "trainAccounts tuning/tunings"),
 		],

@@ -157,7 +157,12 @@ describe("tuning", () => {
 		expect((await node.call("budget.audit", {})).differences).toEqual([]);
 		await node.stop();
 		await node.start();
-		expect(await node.call("tuning.show", { tuning: id })).toMatchObject({ state: "done", chosen, score });
+		expect(await node.call("tuning.show", { tuning: id })).toMatchObject({
+			state: "done",
+			chosen,
+			measure: "auc",
+			score,
+		});
 		await expect(node.call("tuning.show", { tuning: "tuning-0" })).rejects.toMatchObject({
 			code: "tuning.not_found",
 		});

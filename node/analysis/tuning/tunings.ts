@@ -203,7 +203,7 @@ export class Tunings implements TuningService {
 		>;
 		// The trials overran the padding, so extend it by whole multiples.
 		while (ms < Date.now()) ms += longestMs;
-		const outcome = found(receipt.release(tuned, { promise: tuning }), tuning);
+		const outcome = found(receipt.release(tuned, { promise: tuning }), tuning, plan);
 		await record(outcome, new Date(ms).toISOString());
 		return { outcome, ms };
 	}
@@ -274,13 +274,16 @@ interface Recorded extends Pick<TuningView, "deliveries"> {
 
 type KeepOutcome = (outcome: Outcome, hiddenUntil?: string) => Promise<void>;
 
-function found({ candidate, score, scoreInterval }: Tuned, { candidates }: Tuning): Outcome {
+function found(
+	{ candidate, score, scoreInterval }: Tuned,
+	{ candidates }: Tuning,
+	{ measure }: TuningPlan,
+): Outcome {
 	if (candidate === undefined) return { state: "done" };
 	return {
 		state: "done",
 		chosen: { index: candidate, settings: JSON.parse(JSON.stringify(candidates[candidate])) },
-		...(score === undefined || !Number.isFinite(score)
-			? {}
-			: { score, ...(scoreInterval && { scoreInterval }) }),
+		measure,
+		...(score !== undefined && { score, scoreInterval }),
 	};
 }

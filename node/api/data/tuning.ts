@@ -19,6 +19,11 @@ export const tuningView = z.object({
 	toldAt: time.optional(),
 	/** Absent while the run is in progress, or if it made no trials. */
 	chosen: z.object({ index: z.int().nonnegative(), settings: jsonObject }).optional(),
+	/**
+	 * What `score` is: the AUC, the number of correct predictions, or a regression's summed loss over minus 8. Runs of earlier
+	 * releases do not say, and have one of the last two.
+	 */
+	measure: z.enum(["auc", "accuracy", "loss"]).optional(),
 	/** The noisy score of the chosen trial. */
 	score: z.number().optional(),
 	/** A 95% interval that accounts for the noise and for selecting the best of several trials. */

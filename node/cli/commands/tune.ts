@@ -13,6 +13,7 @@ import type { Bind, Outcome, Session } from "../common/session.ts";
 import { fields } from "../common/text.ts";
 
 const POLL_MS = 1000;
+const SCORE_NAMES = { auc: "AUC", accuracy: "correct predictions", loss: "summed loss over -8" } as const;
 
 export function registerTune(program: Command, bind: Bind): void {
 	const tune = program
@@ -28,7 +29,7 @@ export function registerTune(program: Command, bind: Bind): void {
 
 	bind<TargetOptions>(
 		withTargetOptions(tune.command("target <job>")).description(
-			"write a job with the best accuracy for an epsilon, or the smallest epsilon for an accuracy; uses public data and no node",
+			"write a job with the best score for an epsilon, or the smallest epsilon for a score; uses public data and no node",
 		),
 		async ({ out }, jobs, options) => (await import("../analyze/commands.ts")).target(out, jobs, options),
 	);
@@ -69,6 +70,7 @@ function text({
 	state,
 	charged,
 	chosen,
+	measure,
 	score,
 	scoreInterval,
 	reason,
@@ -90,7 +92,7 @@ function text({
 						"score",
 						score === undefined
 							? "-"
-							: `${estimateText(score, scoreInterval)}, noisy and the best of several`,
+							: `${measure ? `${SCORE_NAMES[measure]} ` : ""}${estimateText(score, scoreInterval)}, noisy and the best of several`,
 					],
 				] as [string, string][])
 			: []),

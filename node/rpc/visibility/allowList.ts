@@ -64,7 +64,7 @@ const SCHEDULE = `name *spec every owner nextAt yearlyLimit{ ${COST} } committed
 	problem{ ${MESSAGE} } missed runs{ ${COST} submittedAt job state }`;
 const MODEL = `id job name round parameterCount hash createdAt ${METRICS} evaluatedRounds ${COST} unit sitesPerPerson
 	erasureWarning`;
-const TUNING = `id dataset state charged{ ${COST} } ${RANGE} toldAt chosen{ index *settings } score scoreInterval reason`;
+const TUNING = `id dataset state charged{ ${COST} } ${RANGE} toldAt chosen{ index *settings } measure score scoreInterval reason`;
 
 /** By method. */
 export const RESULT_FIELDS: Readonly<Record<string, string>> = {

@@ -34,8 +34,19 @@ export function scoreBin(probability: number, classes: number, bins: number): nu
 
 /** Returns the mean AUC over classes, computed by sorting, or undefined if all labels are equal. */
 export function exactAuc(predictions: Predictions): Estimated | undefined {
+	const areas = rankedPairs(predictions).map(({ ordered, positives, negatives }) => {
+		const rarer = Math.min(positives, negatives);
+		return rarer === 0 ? undefined : sampled(ordered / (positives * negatives), rarer);
+	});
+	return meanOverClasses(areas, false);
+}
+
+/** For each ranked class, counts its records, the others, and the pairs of both in which its own record scores higher. */
+export function rankedPairs(
+	predictions: Predictions,
+): Record<"ordered" | "positives" | "negatives", number>[] {
 	const { classes, labels } = predictions;
-	const areas = rankedClasses(classes).map((label) => {
+	return rankedClasses(classes).map((label) => {
 		const scores = new Float64Array(labels.length);
 		let [front, back] = [0, labels.length];
 		for (let row = 0; row < labels.length; row++) {
@@ -48,10 +59,8 @@ export function exactAuc(predictions: Predictions): Estimated | undefined {
 			while (atMost < negatives.length && negatives[atMost]! <= score) atMost++;
 			pairs += (below + atMost) / 2;
 		}
-		const rarer = Math.min(positives.length, negatives.length);
-		return rarer === 0 ? undefined : sampled(pairs / (positives.length * negatives.length), rarer);
+		return { ordered: pairs, positives: positives.length, negatives: negatives.length };
 	});
-	return meanOverClasses(areas, false);
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Private hyperparameter tuning on one organization's records. Each trial runs the whole job locally and is
- * scored by a noisy count on the test set.
+ * scored by noisy sums over the test set.
  *
  * A trial costs the job's rounds on the training set and one Gaussian mechanism on the test set. Each
  * partition is charged its own `repeatAndSelect` event.
@@ -25,7 +25,6 @@ import { seal } from "../../privacy/kernel/sealing.ts";
 import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
 import { maxTrials, type TrialLaw } from "../../privacy/tuning/trialCount.ts";
 import { type Trial, tunePrivately } from "../../privacy/tuning/tuning.ts";
-import { normalQuantile } from "../../statistics/normal.ts";
 import type { JobSpec } from "./job/jobSchema.ts";
 import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "./job/jobSpec.ts";
 import type { SharedNoise } from "./job/privacyChoice.ts";
@@ -37,6 +36,15 @@ import { fitsPublicBatch } from "./plan/recordReach.ts";
 import type { TrainingPlan } from "./plan/trainingPlan.ts";
 import { initialState } from "./release/globalState.ts";
 import { applyRelease } from "./release/release.ts";
+import {
+	MAX_SCORE_SUMS,
+	measureFor,
+	meritOf,
+	SCORE_SENSITIVITY,
+	scoreOfBest,
+	scoreSums,
+	type TuningMeasure,
+} from "./tuningScore.ts";
 
 /** The settings that may differ between candidates. None of them changes the cost of a trial. */
 const tuningCandidateSchema = z
@@ -74,6 +82,12 @@ export const tuningSchema = z.strictObject({
 		.union([z.number().gt(-1).lte(1), z.literal("poisson")])
 		.default(1)
 		.describe("The distribution of the number of trials: 1 for geometric, 0 for logarithmic, or `poisson`."),
+	score: z
+		.enum(["auc", "accuracy"])
+		.optional()
+		.describe(
+			"What a classifier's trials are ranked by: `auc` unless stated. A regression's are ranked by their loss.",
+		),
 });
 
 type TuningCandidate = z.infer<typeof tuningCandidateSchema>;
@@ -81,14 +95,13 @@ export type Tuning = z.infer<typeof tuningSchema>;
 
 /** A single organization, which adds all the noise. */
 const ALONE: Participation = { participants: 1, corruption: 0, minimumSurvivors: 1 };
-/** Grid of the score's sum, per held-out record. */
-const SCORE_UNITS = 1024;
 const WIDTH = 1e-3;
 
 export interface TuningPlan {
 	/** One job per candidate, with the epsilon of one trial. */
 	readonly jobs: readonly ResolvedJobSpec[];
 	readonly law: TrialLaw;
+	readonly measure: TuningMeasure;
 	readonly scoreSigma: number;
 	/** The charges to record before the first trial. */
 	readonly charges: readonly RoundCharge[];
@@ -104,7 +117,7 @@ const TRIALS_SHARE = 2 ** -14;
 
 /**
  * Calibrates a trial's noise so that the whole tuning stays within its epsilon and delta.
- * @throws AlthingError `tuning.unsupported` unless the job's rounds are plain sampled sums,
+ * @throws AlthingError `tuning.unsupported` unless the job's rounds are plain sampled sums and the score fits,
  *   `tuning.unreachable_target`, `job.batch_too_small`, and as {@link planTraining}
  */
 export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number): TuningPlan {
@@ -132,7 +145,7 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 	);
 	const [first] = jobs as [ResolvedJobSpec];
 	const plan = planTraining(first, ALONE);
-	const scoreSigma = sigmaFor({ noiseMultiplier: scoreMultiplier, sensitivity: SCORE_UNITS + 1 });
+	const scoreSigma = sigmaFor({ noiseMultiplier: scoreMultiplier, sensitivity: SCORE_SENSITIVITY });
 	let slack = 0;
 	for (let round = 0; round < first.training.rounds; round++)
 		slack += trainingCharges(first, plan, ALONE, {
@@ -143,7 +156,7 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 			newCycles: 0,
 		})[0]!.extraDelta;
 	const scoreSlack =
-		(1 + Math.exp(slackEpsilon(epsilon))) * (latticeSlack({ length: 1 }) + MAX_SAMPLER_DISTANCE);
+		(1 + Math.exp(slackEpsilon(epsilon))) * (latticeSlack({ length: MAX_SCORE_SUMS }) + MAX_SAMPLER_DISTANCE);
 	const tail = TRIALS_SHARE * tuning.delta;
 	const charge = (partition: RoundCharge["partition"], event: PrivacyEvent, each: number): RoundCharge => ({
 		partition,
@@ -153,6 +166,7 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 	return {
 		jobs,
 		law,
+		measure: measureFor(plan, tuning.score),
 		scoreSigma,
 		charges: [
 			charge("train", trainingPart(first, plan), slack),
@@ -165,11 +179,8 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 export interface Tuned {
 	/** The index of the chosen candidate; undefined if no trial was drawn. */
 	readonly candidate: number | undefined;
-	/**
-	 * The chosen trial's noisy score: correct predictions or, for regression, minus the summed loss over 8. As
-	 * the best of several, it is optimistic by about its noise.
-	 */
-	readonly score: number | undefined;
+	/** The chosen trial's noisy score, in the plan's measure. As the best of several, it is optimistic by about its noise. */
+	readonly score?: number | undefined;
 	/** An interval that contains the chosen trial's true score with at least 95% confidence. */
 	readonly scoreInterval?: [low: number, high: number] | undefined;
 }
@@ -200,39 +211,31 @@ export async function runTuning(
 	data: LocalData,
 	options: Omit<TrainerOptions, "model">,
 ): Promise<Noised<Tuned>> {
-	const { jobs, law, charges } = plan;
+	const { jobs, law, charges, measure, scoreSigma: sigma } = plan;
 	const model = planTraining(jobs[0]!, ALONE).model;
 	const trainer = await createTrainer({ ...options, model });
 	try {
 		const candidates = jobs.map((_, index) => index) as [number, ...number[]];
 		const trial = (index: number) => trialOf(jobs[index]!, plan, data, trainer);
 		const best = await tunePrivately({ candidates, law, trial });
-		const scoreInterval = best && intervalOfBest(best.score, plan);
+		const scored = best?.output && scoreOfBest(measure, best.output, { sigma, meanTrials: law.meanTrials });
 		// Each trial has been checked against the event that these repeat.
 		const draws = charges.map(
 			({ partition, event }) => ({ kind: "event", reads: [partition], event }) as const,
 		);
-		return seal({ candidate: best?.candidate, score: best?.score, scoreInterval }, draws);
+		return seal({ candidate: best?.candidate, ...scored }, draws);
 	} finally {
 		await trainer.dispose();
 	}
 }
 
-/**
- * Choosing the best score favours positive noise. The lower end therefore holds for all trials at once, by a union bound
- * over their expected number; the number that ran must stay secret.
- */
-function intervalOfBest(score: number, { scoreSigma, law }: TuningPlan): [number, number] {
-	const reach = (tail: number) => (-normalQuantile(tail) * scoreSigma) / SCORE_UNITS;
-	return [score - reach(0.025 / Math.max(1, law.meanTrials)), score + reach(0.025)];
-}
-
+/** @returns in `output` the trial's noisy sums, unless it diverged */
 async function trialOf(
 	spec: ResolvedJobSpec,
 	tuning: TuningPlan,
 	data: LocalData,
 	trainer: Trainer,
-): Promise<Trial<undefined>> {
+): Promise<Trial<Float64Array | undefined>> {
 	const plan = planTraining(spec, ALONE);
 	// Pass no test records, so that the rounds' evaluations reveal nothing about them.
 	const { heldOut } = data;
@@ -254,20 +257,17 @@ async function trialOf(
 			return { score: Number.NEGATIVE_INFINITY, output: undefined };
 		throw error;
 	}
-	const { lossSum, correct } = await trainer.evaluate(state.parameters, heldOut, plan.lossBound);
-	const value = plan.model.task === "regression" ? -lossSum / plan.lossBound : correct;
-	// One record moves the rounded sum by at most SCORE_UNITS + 1.
-	const score = Float64Array.of(Math.round(value * SCORE_UNITS));
+	const sums = await scoreSums(tuning.measure, { spec, plan, trainer }, state.parameters, heldOut);
 	const noise = new Noise();
-	noise.add(score, {
+	noise.add(sums, {
 		name: "trial score",
 		reads: ["heldOut"],
-		sensitivity: SCORE_UNITS + 1,
+		sensitivity: SCORE_SENSITIVITY,
 		sigma: tuning.scoreSigma,
 	});
 
 	requireCharged([...drawn, ...noise.draws], tuning);
-	return { score: score[0]! / SCORE_UNITS, output: undefined };
+	return { score: meritOf(sums), output: sums };
 }
 
 /** Checks a trial's noise against the events that the tuning's charges repeat. */
