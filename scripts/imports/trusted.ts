@@ -92,7 +92,7 @@ const TRUSTED: readonly TrustedPart[] = [
 		name: "Plug-in: sparse histograms",
 		duty: "Bound a unit's effect on the sums of queries, evaluations and trees.",
 		paths: [
-			...under("src/techniques/queries/", "local localVector plan queryRound workerTasks"),
+			...under("src/techniques/queries/", "columnGrids local localVector plan queryRound workerTasks"),
 			...under("src/techniques/evaluation/", "evaluationRound"),
 			...under(
 				"src/learning/measures/",
@@ -136,6 +136,7 @@ const TRUSTED: readonly TrustedPart[] = [
 		paths: [
 			...under("node/jobs/admission/", "keyChecks minimumRecords"),
 			...under("node/analysis/", "evaluation/evaluations privacy/privacyService"),
+			"node/training/joint/ownComparison.ts",
 		],
 	},
 ];

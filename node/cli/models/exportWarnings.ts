@@ -10,7 +10,6 @@ import { offsetsOf } from "../../../src/learning/formats/describedRecords.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { printable } from "../common/text.ts";
-import { fileWarningsOf } from "../train/joint/fileFlags.ts";
 import type { WrittenFile } from "./modelExport.ts";
 import { modelWarnings } from "./modelWarnings.ts";
 import { datasetOf } from "./predictionFormats.ts";
@@ -32,6 +31,11 @@ export async function exportWarnings(
 		...(format === "tfjs" ? float32Warnings(schema) : []),
 		...signedFiles.flatMap((file) => signatureWarnings(file, shown.signature?.statement ?? "")),
 	].map(printable);
+}
+
+/** Returns how this organization's file differs from the others', if the members measured theirs together. */
+async function fileWarningsOf(node: RpcClient, job: string): Promise<string[]> {
+	return (await datasetOf(node, job))?.fileWarnings ?? [];
 }
 
 const APPLIED_BY = {

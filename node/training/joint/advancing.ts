@@ -3,20 +3,17 @@
  * restart at any point only delays it.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { MAX_NAMED } from "../../../src/jobs/keys/waitingKeys.ts";
-import { type ColumnsAnswer, columnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
+import type { ColumnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
 import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
-import { VALUE_STEPS } from "../../../src/techniques/queries/localVector.ts";
 import type { CallContext } from "../../api/call.ts";
 import { isEnd, isFinal } from "../../api/jobs/jobEnds.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
-import { mappingOf, type RegisteredDataset } from "../../data/registered.ts";
 import { type Follower, filterIn } from "../../jobs/admission/followUps.ts";
 import { coverOf } from "./cover.ts";
-import { bucketLabelsOf, differencesOf, ownTextsOf } from "./differences.ts";
-import { changeSchema, firstCellsOf } from "./ownFile.ts";
+import { compareFile } from "./ownComparison.ts";
+import { changeSchema } from "./ownFile.ts";
 import type { JointParts } from "./parts.ts";
 import { abandon, statusIfKnown } from "./proposing.ts";
 import type { JointRun } from "./runs.ts";
@@ -71,44 +68,11 @@ async function adoptSchema(
 	const { job, answer } = measured;
 	const schema = settledSchema(job.spec.data.description, job.spec.followedBy, answer);
 	const dataset = datasets.require(run.dataset);
-	if (run.warnings === undefined) await compareFile(parts, dataset, schema, measured);
+	if (run.warnings === undefined) await compareFile(parts, dataset, schema, job, answer);
 	if (!isSameValue(dataset.description, schema)) await changeSchema(parts, dataset, schema, context);
 
 	const cover = coverOf(job, datasets.require(run.dataset));
 	await runs.update(run.dataset, { isMeasured: true, cover, problem: undefined });
-}
-
-/** Its outcome must not decide whether the run continues, because the other members would see that. */
-async function compareFile(
-	parts: JointParts,
-	dataset: RegisteredDataset,
-	schema: DatasetSchema,
-	{ job: { jobId, spec }, answer }: Measured,
-): Promise<void> {
-	const { datasets, runs, log } = parts;
-	try {
-		const sums = await datasets.streams.sums(datasets.source(dataset), spec.query);
-		const own = columnsAnswer(
-			spec.query.columns,
-			0,
-			sums.map((sum) => sum / VALUE_STEPS),
-		);
-		const texts = ownTextsOf(schema, mappingOf(dataset) ?? {}, { cells: await firstCellsOf(parts, dataset) });
-		const warnings = differencesOf(own, answer, spec.followedBy.label, texts);
-
-		await runs.update(dataset.name, { warnings, bucketLabels: bucketLabelsOf(schema, texts) });
-		if (warnings.length > 0)
-			log.warn(
-				{ job: jobId, dataset: dataset.name },
-				"the units or spellings of this organization's file seem to differ from the other members'; `althing job show` has the details",
-			);
-	} catch (error) {
-		if (datasets.streams.isStopped) throw error;
-		log.warn(
-			{ job: jobId, err: error },
-			"could not compare this organization's file with the other members'",
-		);
-	}
 }
 
 async function submitTraining(

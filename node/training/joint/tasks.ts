@@ -41,7 +41,7 @@ export const TASKS = {
 	},
 };
 
-export type TaskName = keyof typeof TASKS;
+type TaskName = keyof typeof TASKS;
 export type Task<Name extends TaskName = TaskName> = {
 	readonly name: Name;
 	readonly input: Parameters<(typeof TASKS)[Name]>[0];

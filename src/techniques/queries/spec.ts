@@ -145,7 +145,7 @@ export const whereSchema = z
 const MAX_DOMAIN = 65_536;
 
 /** The maximum number of columns that are measured at once. */
-export const MAX_GRIDDED_COLUMNS = 500;
+const MAX_GRIDDED_COLUMNS = 500;
 
 const fractionsSchema = z.array(z.number().gt(0).lt(1)).min(1).max(100);
 

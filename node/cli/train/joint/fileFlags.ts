@@ -1,7 +1,6 @@
 /** The flags with which a member names its file for a job. */
 import type { Command } from "commander";
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { RpcClient } from "../../../rpc/client.ts";
 import { sheetOption } from "../../common/arguments.ts";
 import { encodingOption, type FormatFlags, formatOption, layoutOption } from "../../data/formatOptions.ts";
 import { GROUNDS, type Grounds, withGroundsFlags } from "../../data/statement/flags.ts";
@@ -48,10 +47,4 @@ export function requireNoFileFlags(flags: FileFlags): void {
 	if (key === undefined) return;
 	const flag = key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 	throw new AlthingError("usage.invalid", `--${flag} needs --file.`);
-}
-
-/** Returns how this organization's file differs from the others', if the job's members measured theirs together. */
-export async function fileWarningsOf(client: RpcClient, job: string): Promise<string[]> {
-	// A model outlives its job, and the node may have stopped since the job ended.
-	return (await client.call("job.show", { job }).catch(() => undefined))?.fileWarnings ?? [];
 }

@@ -1,0 +1,43 @@
+/** Counts this organization's records exactly, and stores how they differ from the measurement, for its operator alone. */
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { type ColumnsAnswer, columnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
+import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
+import { VALUE_STEPS } from "../../../src/techniques/queries/localVector.ts";
+import { mappingOf, type RegisteredDataset } from "../../data/registered.ts";
+import { bucketLabelsOf, differencesOf, ownTextsOf } from "./differences.ts";
+import { firstCellsOf } from "./ownFile.ts";
+import type { JointParts } from "./parts.ts";
+
+/** Its outcome must not decide whether the run continues, because the other members would see that. */
+export async function compareFile(
+	parts: JointParts,
+	dataset: RegisteredDataset,
+	schema: DatasetSchema,
+	{ jobId, spec }: { readonly jobId: string; readonly spec: Measuring },
+	answer: ColumnsAnswer,
+): Promise<void> {
+	const { datasets, runs, log } = parts;
+	try {
+		const sums = await datasets.streams.sums(datasets.source(dataset), spec.query);
+		const own = columnsAnswer(
+			spec.query.columns,
+			0,
+			sums.map((sum) => sum / VALUE_STEPS),
+		);
+		const texts = ownTextsOf(schema, mappingOf(dataset) ?? {}, { cells: await firstCellsOf(parts, dataset) });
+		const warnings = differencesOf(own, answer, spec.followedBy.label, texts);
+
+		await runs.update(dataset.name, { warnings, bucketLabels: bucketLabelsOf(schema, texts) });
+		if (warnings.length > 0)
+			log.warn(
+				{ job: jobId, dataset: dataset.name },
+				"the units or spellings of this organization's file seem to differ from the other members'; `althing job show` has the details",
+			);
+	} catch (error) {
+		if (datasets.streams.isStopped) throw error;
+		log.warn(
+			{ job: jobId, err: error },
+			"could not compare this organization's file with the other members'",
+		);
+	}
+}
