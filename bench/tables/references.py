@@ -24,6 +24,11 @@ PRIVACY = {"epsilon": 2, "delta": 1e-6}
 DP_EBM_RUNS = 3
 
 
+def class_name(label: object) -> str:
+    """Returns a class's name as a model writes it. Pandas writes the whole numbers of a column with gaps as 1.0."""
+    return str(label).removesuffix(".0")
+
+
 def scores(labels: pd.Series, names: list[str] | None, outputs: NDArray[np.float64]) -> dict[str, float]:
     """Returns R², or the mean one-vs-rest AUC and the rarest class's mean predicted risk over its true rate.
 
@@ -32,10 +37,11 @@ def scores(labels: pd.Series, names: list[str] | None, outputs: NDArray[np.float
     if names is None:
         return {"score": float(r2_score(labels, outputs[:, 0]))}
 
-    risks = dict(zip(names, outputs.T, strict=True))
+    risks = dict(zip(map(class_name, names), outputs.T, strict=True))
+    labels = labels.map(class_name)
     unnamed = risks.get(UNNAMED_CLASS, np.zeros(len(labels)))
-    rates = labels.astype(str).value_counts(normalize=True)
-    areas = [roc_auc_score(labels.astype(str) == name, risks.get(name, unnamed)) for name in rates.index]
+    rates = labels.value_counts(normalize=True)
+    areas = [roc_auc_score(labels == name, risks.get(name, unnamed)) for name in rates.index]
     risk = risks.get(rates.index[-1], unnamed).mean() / rates.iloc[-1]
     return {"score": float(np.mean(areas)), "risk": float(risk)}
 

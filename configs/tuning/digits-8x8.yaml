@@ -13,4 +13,4 @@ epsilon: 2 # per record, for the whole search
 delta: 1.0e-6
 meanTrials: 6 # expected number of trials; the actual number is secret
 shape: 1 # geometric distribution
-score: accuracy # the ten digits are equally common; the default, auc, also suits a rare label
+score: accuracy # the ten digits are equally common; a rare label needs auc

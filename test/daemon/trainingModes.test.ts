@@ -128,6 +128,7 @@ describe("tuning", () => {
 			privacy: { samplingRate: 0.5 },
 		});
 		const tuning = {
+			score: "auc",
 			candidates: [{ serverLearningRate: 1 }, { serverLearningRate: 2, clipping: "automatic" }],
 			epsilon: 6,
 			delta: 1e-6,

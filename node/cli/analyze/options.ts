@@ -88,7 +88,10 @@ function withStudy(command: Command): Command {
 		"--synthetic <best>",
 		"use synthetic data on which the best model reaches this accuracy or R², e.g. 0.9",
 	);
-	const score = new Option("--score <measure>", "metric to maximize (default: auc, or r2 for regression)");
+	const score = new Option(
+		"--score <measure>",
+		"metric to maximize (default: accuracy, or r2 for regression); tables show the AUC too",
+	);
 	return command
 		.addOption(values("--clipping", "clipping norms to try"))
 		.addOption(

@@ -37,7 +37,7 @@ import { minSafeSurvivors } from "../../../src/techniques/training/selection/coh
 import { loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
 import type { Output } from "../common/output.ts";
-import type { StudyOptions, TargetOptions } from "./options.ts";
+import type { StudyOptions } from "./options.ts";
 
 export interface Study {
 	/** The jobs in the order of `conditions.jobs`, each with its file's text. */
@@ -63,7 +63,7 @@ const SYNTHETIC_TEST_RECORDS = 2000;
 export async function readStudy(
 	out: Pick<Output, "note">,
 	paths: readonly string[],
-	options: StudyOptions & Pick<TargetOptions, "accuracy">,
+	options: StudyOptions,
 	levels: Space,
 ): Promise<Study> {
 	const files = await readJobs(out, paths, options.description);
@@ -73,7 +73,7 @@ export async function readStudy(
 		who: participationOf(job, options),
 	}));
 	const { data } = files[0]!.job;
-	const score = scoreFor(data.description, options);
+	const score = scoreFor(data.description, options.score);
 	const groupColumn =
 		options.group === undefined ? undefined : groupColumnOf(data.description, options.group);
 	const intendedRecords =
@@ -140,14 +140,9 @@ function participationOf(job: SimulatedJob, { sites, corrupt }: StudyOptions): P
 	);
 }
 
-/** With a rare label, good and useless models have the same accuracy. It is therefore the score only if an option names it. */
-function scoreFor(
-	{ label }: DatasetSchema,
-	{ score: asked, accuracy }: Pick<TargetOptions, "score" | "accuracy">,
-): Score {
+function scoreFor({ label }: DatasetSchema, asked: Score | undefined): Score {
 	const fitting: Score[] = label.kind === "number" ? ["r2"] : ["accuracy", "auc", "f1"];
-	if (asked === undefined) return label.kind === "number" || accuracy !== undefined ? fitting[0]! : "auc";
-	if (fitting.includes(asked)) return asked;
+	if (asked === undefined || fitting.includes(asked)) return asked ?? fitting[0]!;
 	throw misuse(`--score ${asked} does not fit the job's label; choose from ${fitting.join(", ")}.`);
 }
 

@@ -14,6 +14,10 @@ import { fields } from "../common/text.ts";
 
 const POLL_MS = 1000;
 const SCORE_NAMES = { auc: "AUC", accuracy: "correct predictions", loss: "summed loss over -8" } as const;
+const RARE_LABEL_NOTE: [string, string] = [
+	"note",
+	"Accuracy cannot rank trials on a rare label. For one, put `score: auc` in the tuning file.",
+];
 
 export function registerTune(program: Command, bind: Bind): void {
 	const tune = program
@@ -96,5 +100,6 @@ function text({
 					],
 				] as [string, string][])
 			: []),
+		...(measure === "accuracy" ? [RARE_LABEL_NOTE] : []),
 	]);
 }

@@ -86,7 +86,7 @@ export const tuningSchema = z.strictObject({
 		.enum(["auc", "accuracy"])
 		.optional()
 		.describe(
-			"What a classifier's trials are ranked by: `auc` unless stated. A regression's are ranked by their loss.",
+			"What a classifier's trials are ranked by: `accuracy` unless stated. With a rare label, only `auc` tells good trials from useless ones. A regression's are ranked by their loss.",
 		),
 });
 

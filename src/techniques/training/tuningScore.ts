@@ -21,7 +21,7 @@ const PAIR_UNITS = Math.floor((SCORE_SENSITIVITY - 2) / Math.sqrt(1.25));
 
 /** @throws AlthingError `tuning.unsupported` if a regression is asked for a classifier's score */
 export function measureFor({ model }: TrainingPlan, asked: TuningMeasure | undefined): TuningMeasure {
-	if (model.task !== "regression") return asked ?? "auc";
+	if (model.task !== "regression") return asked ?? "accuracy";
 	if (asked === undefined) return "loss";
 	throw new AlthingError(
 		"tuning.unsupported",

@@ -52,7 +52,7 @@ describe("althing analyze", () => {
 		const [headers, first] = read("pareto.csv")
 			.split("\r\n")
 			.map((line) => line.split(","));
-		expect(Number(first![headers!.indexOf("aucLow")])).toBe(best[0].score.interval[0]);
+		expect(Number(first![headers!.indexOf("accuracyLow")])).toBe(best[0].score.interval[0]);
 	});
 
 	it("compares a network and trees on synthetic records", { tags: "slow" }, async () => {
@@ -93,16 +93,6 @@ describe("althing analyze", () => {
 		await expect(readStudy({ note: () => {} }, paths, { sites: 5, ...options }, {})).rejects.toThrow(message);
 	});
 
-	it.each([
-		["auc", {}],
-		["accuracy", { score: "accuracy" }],
-		["accuracy", { accuracy: 0.9 }],
-		["auc", { accuracy: 0.9, score: "auc" }],
-	] as const)("ranks by %s with the options %j", async (score, options) => {
-		const { conditions } = await readStudy({ note: () => {} }, [JOB], { sites: 5, ...options }, {});
-		expect(conditions.score).toBe(score);
-	});
-
 	it("ranks by AUC on a rare label, where all settings have one accuracy", { tags: "slow" }, async () => {
 		const path = join(folder, "rare.csv");
 		const rows = Array.from({ length: 2000 }, (_, row) => {
@@ -111,7 +101,7 @@ describe("althing analyze", () => {
 		});
 		writeFileSync(path, ["smokes,age,lactate,ward,outcome", ...rows].join("\n"));
 		const words =
-			"tune target --epsilon 8 --seeds 2 --learning-rate 0.05,2 --rounds 20 --records 1600 --json";
+			"tune target --score auc --epsilon 8 --seeds 2 --learning-rate 0.05,2 --rounds 20 --records 1600 --json";
 		const args = `${words} --sites 3 --threads 1`.split(" ");
 		const { stdout } = await runCli([
 			...args,

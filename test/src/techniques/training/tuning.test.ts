@@ -53,11 +53,11 @@ describe("tuning at one organization", () => {
 
 	it("tells settings that learn rather than ones that do not", async () => {
 		const [data] = digitsSites(1) as [ReturnType<typeof digitsSites>[number]];
-		const byAuc = opened(await runTuning(plan, data, {}));
+		const byAuc = opened(await runTuning({ ...plan, measure: "auc" }, data, {}));
 		expect(byAuc.score).toBeGreaterThan(byAuc.candidate === 0 ? 0.8 : 0.2);
 		expect(byAuc.scoreInterval![1]).toBeLessThanOrEqual(1);
 
-		const { candidate, score } = opened(await runTuning({ ...plan, measure: "accuracy" }, data, {}));
+		const { candidate, score } = opened(await runTuning(plan, data, {}));
 		// About 360 held-out records: whoever learns gets 200 and more of them, whoever guesses 36.
 		expect(score).toBeGreaterThan(candidate === 0 ? 150 : 0);
 	}, 60_000);
@@ -85,10 +85,10 @@ describe("a trial's score", () => {
 	};
 	const rare = jobFor("logistic_regression", { kind: "class", column: "ill", classes: ["no", "yes"] });
 
-	it("is the AUC unless stated, and a regression's loss", () => {
+	it("is the accuracy unless stated, and a regression's loss", () => {
 		const { plan } = jobFor("linear_regression", { kind: "number", column: "days", bounds: [0, 9] });
-		expect(measureFor(rare.plan, undefined)).toBe("auc");
-		expect(measureFor(rare.plan, "accuracy")).toBe("accuracy");
+		expect(measureFor(rare.plan, undefined)).toBe("accuracy");
+		expect(measureFor(rare.plan, "auc")).toBe("auc");
 		expect(measureFor(plan, undefined)).toBe("loss");
 		expect(() => measureFor(plan, "auc")).toThrow("Remove score");
 	});
