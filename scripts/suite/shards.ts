@@ -56,7 +56,7 @@ export const ALWAYS = {
 		"node/analysis/{privacy/**,queries/**,trainAccounts}",
 		"node/data/{deliveries/*,measuring/measuring,offers,overlap/*,sameTable}",
 		"node/{federation/largeFederation,federation/namedBudgets,network/versions}",
-		"node/approvals/*",
+		"node/{approvals,training/joint}/*",
 		"node/jobs/{admission/*,containment/*,machineDriver}",
 		"node/workers/ending",
 		"node/jobs/runs/{cohortRefunds,repeatedCharges,queriedKeys,trainingWork,treeSettlement,unsentUpdates}",

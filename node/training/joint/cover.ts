@@ -15,7 +15,9 @@ import { composed, gaussian } from "../../../src/privacy/accounting/events.ts";
 import { rdpOf } from "../../../src/privacy/accounting/rdp.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import type { PlannedJob } from "../../../src/privacy/budget/plans.ts";
+import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import { filterFor } from "../../../src/privacy/budget/statement.ts";
+import { partitionsOf } from "../../../src/privacy/budget/units.ts";
 import { DELTA_RESERVE } from "../../../src/privacy/slack.ts";
 import { isMeasuring, type Measuring } from "../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
@@ -117,7 +119,11 @@ export class FileApprovals implements FollowUps {
 	}
 
 	#costMiss({ epsilon, delta, noiseMultiplier }: Cover, { dataset, costs }: PlannedJob): string | undefined {
-		const curves = costs.map(({ event }) => rdpOf(composed(gaussian(noiseMultiplier), event)));
+		// A person at several organizations pays for the training and for the evaluation.
+		const curves = PARTITIONS.map((partition) => {
+			const paid = costs.filter((cost) => partitionsOf(cost).includes(partition));
+			return rdpOf(composed(gaussian(noiseMultiplier), ...paid.map(({ event }) => event)));
+		});
 		// The first filter proves the approved guarantee, however the proposer chose the job from the measurement.
 		const approved = { epsilonLimit: epsilon, deltaLimit: delta * (1 - 2 * DELTA_RESERVE) };
 		const filters = [approved, filterOf(this.#parts.ledger, dataset)].map(filterFor);

@@ -67,13 +67,15 @@ async function member(changes: Partial<JointRun> = {}, { epsilonLimit, deltaLimi
 		ledger: { account: () => account },
 	} as never);
 	/** Resolves with the measurement that covers a job, or with why none does. */
-	async function answer(job: object, others: Partial<Follower> = {}): Promise<string | undefined> {
+	async function answer(job: object, others: Partial<Follower> = {}, unit = {}): Promise<string | undefined> {
 		const spec = resolved(job);
 		const technique = techniqueOf(spec);
 		const costs = costsOf(technique.jobPlan(spec, WHO, technique.plan(spec, WHO)), traitsOf(spec).promise);
+		const charged = costs.map((cost) => ({ ...cost, ...unit }));
 		const follower = { ...proposed, jobId: "first", spec, ...others };
 		return (
-			(await approvals.claim(follower, { dataset: "set", costs } as never)) ?? approvals.explain(follower)[0]
+			(await approvals.claim(follower, { dataset: "set", costs: charged } as never)) ??
+			approvals.explain(follower)[0]
 		);
 	}
 	return { answer, approvals, dataset };
@@ -86,6 +88,11 @@ describe("an approval with a file", () => {
 		expect(first).toBe("measurement");
 		expect(second).toContain("already covered");
 		expect(await answer(planned)).toBe("measurement");
+	});
+
+	it("adds the evaluation to the training for a person at several organizations", async () => {
+		const { answer } = await member();
+		expect(await answer(planned, {}, { unit: "person", sitesPerPerson: 3 })).toContain("would cost");
 	});
 
 	it("covers trees", async () => {

@@ -60,13 +60,13 @@ describe("the model", () => {
 		[["explainable_boosting"], { needsTrees: true }],
 		[["boosted_trees"], { model: { kind: "boosted_trees" } }],
 	])("is one of %j", (kinds, asked) => {
-		expect(modelChoices(requestOf(asked)).map(({ model }) => model.kind)).toEqual(kinds);
+		expect([...new Set(modelChoices(requestOf(asked)).map(({ model }) => model.kind))]).toEqual(kinds);
 	});
 
 	it("has cells only if every member supports them, and then fewer and fewer", () => {
 		const request = requestOf({ trainingRows: 50_000 });
 		const cellsOf = (asked: Asked) => modelChoices({ ...request, ...asked }).map(({ model }) => model.cells);
-		const cells = cellsFor(request.schema, 50_000)!;
+		const cells = cellsFor(request.schema, 50_000);
 
 		expect(cellsOf({}).slice(-2)).toEqual([undefined, undefined]);
 		expect(plannedJob(request).job.model).toEqual({ kind: "additive", cells });

@@ -1,25 +1,25 @@
 /** What trees, studies and explanations make of timestamps, codes, hashed categories and logarithmic numbers. */
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { describe, expect, it } from "vitest";
-import { codesOf } from "../../../node/models/rows.ts";
-import { trainTrees } from "../../../src/analysis/simulation/trees.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { asProposed, capabilitiesOf } from "../../../src/catalog/techniques.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import { bucketName, bucketOfBits, bucketOfText } from "../../../src/data/features/buckets.ts";
-import { dayOf } from "../../../src/data/features/featureColumns.ts";
-import { FeatureEncoder } from "../../../src/data/features/featureEncoder.ts";
-import { datasetSchemaShape, prepare } from "../../../src/data/schema.ts";
-import { networkEffects } from "../../../src/techniques/evaluation/networkEffects.ts";
-import type { TableOne } from "../../../src/techniques/study/contract/answer.ts";
-import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
-import { typicalInputs } from "../../../src/techniques/training/quality/typicalInputs.ts";
-import { exportTreesOnnx } from "../../../src/techniques/trees/formats/onnx.ts";
-import { tableOf, unusedParts } from "../../../src/techniques/trees/job/table.ts";
-import { predict } from "../../../src/techniques/trees/model/treeModel.ts";
-import { planOf } from "./study/pooledTable.ts";
-import { runStudy } from "./study/wholeStudy.ts";
-import { BEACON, treeJob, WHO } from "./trees/training/treeJobs.ts";
+import { codesOf } from "../../../../node/models/rows.ts";
+import { trainTrees } from "../../../../src/analysis/simulation/trees.ts";
+import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
+import { asProposed, capabilitiesOf } from "../../../../src/catalog/techniques.ts";
+import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
+import { bucketName, bucketOfBits, bucketOfText } from "../../../../src/data/features/buckets.ts";
+import { dayOf } from "../../../../src/data/features/featureColumns.ts";
+import { FeatureEncoder } from "../../../../src/data/features/featureEncoder.ts";
+import { datasetSchemaShape, prepare } from "../../../../src/data/schema.ts";
+import { networkEffects } from "../../../../src/techniques/evaluation/networkEffects.ts";
+import type { TableOne } from "../../../../src/techniques/study/contract/answer.ts";
+import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
+import { typicalInputs } from "../../../../src/techniques/training/quality/typicalInputs.ts";
+import { exportTreesOnnx } from "../../../../src/techniques/trees/formats/onnx.ts";
+import { tableOf, unusedParts } from "../../../../src/techniques/trees/job/table.ts";
+import { predict } from "../../../../src/techniques/trees/model/treeModel.ts";
+import { planOf } from "../study/pooledTable.ts";
+import { runStudy } from "../study/wholeStudy.ts";
+import { BEACON, treeJob, WHO } from "../trees/training/treeJobs.ts";
 
 const COLUMNS = {
 	at: { kind: "timestamp", bounds: ["2024-01-01", "2024-01-04"] },
