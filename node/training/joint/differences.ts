@@ -19,6 +19,7 @@ import type { OwnFindings } from "../../api/jobs/jointTraining.ts";
 import { PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import { percent, quoted, type SeenFile } from "./fileFit.ts";
 import { MIN_NAMED_ROWS } from "./openSchema.ts";
+import { otherUnitOf, sum } from "./unitFactor.ts";
 
 /** This organization's texts by column and bucket. */
 export type OwnTexts = ReadonlyMap<string, ReadonlyMap<number, string>>;
@@ -83,7 +84,10 @@ export function differencesOf(
 		if (compared.own < MIN_NAMED_ROWS || compared.others < 2 * FILLED_BUCKET * sigma) return [];
 
 		const { column, grid } = here;
-		if (grid !== "buckets") return rangeDifference(column, grid, compared, sigma);
+		if (grid !== "buckets") {
+			const ranges = rangeDifference(column, grid, compared, sigma);
+			return ranges.length > 0 ? ranges : unitDifference(here, pooled.columns[place]!, sigma);
+		}
 		// The label's classes were compared by name, and their shares may well differ.
 		return column === label ? [] : spellingDifference(column, compared, sigma, texts.get(column));
 	});
@@ -135,6 +139,23 @@ function rangeDifference(
 	];
 }
 
+function unitDifference(here: ColumnCounts, pooled: ColumnCounts, sigma: number): string[] {
+	if (here.grid !== "magnitudes" || pooled.grid !== "magnitudes") return [];
+	const cells = here.counts.map((own, cell) => ({ own, others: pooled.counts[cell]! - own }));
+	const unit = otherUnitOf(cells, sigma);
+	if (unit === undefined) return [];
+
+	const { factor, holdsMost } = unit;
+	const rounded = (ratio: number) => Number(ratio.toPrecision(2));
+	const size = factor > 1 ? `${rounded(factor)} times smaller` : `${rounded(1 / factor)} times larger`;
+	const advice = holdsMost
+		? "You hold most of its values, so another member may be the one to convert: agree on a unit first. If yours must change,"
+		: "If its unit differs,";
+	return [
+		`Column "${here.column}" has values about ${size} here than at the other members. ${advice} convert it with the mapping \`${JSON.stringify(here.column)}: { factor: F }\`. F seems to be about ${rounded(factor)}.`,
+	];
+}
+
 /** Returns the cells of the tenth and ninetieth percentile, and the median's place, which is fractional. */
 function spreadOf(counts: readonly number[]) {
 	const placeOf = (share: number) => {
@@ -179,8 +200,4 @@ function spellingDifference(
 	return [
 		`Column "${column}" has values that the other members lack, in ${percent(share)} of its cells: ${quoted(ours)}. They have ${theirs.slice(0, 5).join(", ")}${more}, which you lack. If these mean the same, ask for their spelling, and translate yours with the mapping \`${JSON.stringify(column)}: { values: { ${JSON.stringify(ours[0])}: THEIR_VALUE } }\`.`,
 	];
-}
-
-function sum(terms: readonly number[]): number {
-	return terms.reduce((total, term) => total + term, 0);
 }
