@@ -32,7 +32,7 @@ import { labelKindFor } from "../models.ts";
 
 type Cells = ReadonlyMap<string, number>;
 
-/** A text in fewer of the proposer's records is not published as a class, and not stored as a bucket's label. */
+/** A text in fewer of the proposer's records is not stored as a bucket's label. A class needs as many records, or persons. */
 export const MIN_NAMED_ROWS = 10;
 const MAX_CLASSES = 100;
 
@@ -45,7 +45,7 @@ export function isOpen(column: FeatureColumn): boolean {
 
 /**
  * @param header the columns whose names may be published, in an order that no record decides
- * @param look with all cells of the label counted
+ * @param look with all cells of the label counted: by persons, if the request names a person
  * @returns the schema, and warnings about the columns that it leaves out
  * @throws AlthingError `train.no_column`, `train.bad_declaration`, `train.no_features`
  */
@@ -185,7 +185,7 @@ function openLabel(
 			? "has fewer than two classes in this file"
 			: classes.length > MAX_CLASSES
 				? `has more than ${MAX_CLASSES} different values`
-				: `has ${rare === 1 ? "a value" : `${rare} values`} in fewer than ${MIN_NAMED_ROWS} records, which publishing would reveal`;
+				: `has ${rare === 1 ? "a value" : `${rare} values`} in fewer than ${MIN_NAMED_ROWS} ${request.person === undefined ? "records" : "persons"}, which publishing would reveal`;
 	throw new AlthingError(
 		"train.bad_declaration",
 		`Label "${name}" ${why}. List the classes to predict with --categories "${name}=A,B", or give a number's range with --bounds.`,

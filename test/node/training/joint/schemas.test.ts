@@ -95,6 +95,19 @@ describe("an open schema", () => {
 		);
 	});
 
+	it("counts persons toward those ten, however many records and spellings each has", async () => {
+		const visitsOf = (id: number) =>
+			["rare", "Rare"].map((ill) => `x${id},50,70.5,male,east,2022-05-01T10:00,${ill}\n`.repeat(6)).join("");
+		const withRare = (persons: number) =>
+			outlineOf(
+				patientsCsv({ seed: 1, rows: 100 }) +
+					Array.from({ length: persons }, (_, id) => visitsOf(id)).join(""),
+				{ person: "id" },
+			);
+		await expect(withRare(9)).rejects.toThrow(/a value in fewer than 10 persons(?!.*rare)/);
+		expect(JSON.stringify(await withRare(10))).toContain('["rare","sick","well"]');
+	});
+
 	it("names only the chosen columns", async () => {
 		const { schema } = await outlineOf(PATIENTS, { features: ["age", "ward"], bounds: ["age=0,110"] });
 		expect(columnsOf(schema.features).map(openColumnText)).toEqual([
