@@ -189,13 +189,14 @@ export class JobDecisions {
 		const found = await this.#parts.code.verdictOn(job, this.#withStanding(job, await this.judge(job)));
 		await this.#pin(job, found);
 
-		const { followUps, self } = this.#options;
+		const { followUps, self, charter, holdsJobs } = this.#options;
 		const isOfOther = job.proposal.submitter !== self.peer;
-		const follows = isOfOther && found.decision !== "refuse" && (await followUps?.claim(job, found.planned));
+		const mayFollow = isOfOther && found.decision !== "refuse" && !holdsJobs?.();
+		const follows = mayFollow && (await followUps?.claim(job, found.planned, charter()));
 		if (follows) return { decision: "accept", planned: found.planned, follows };
 
 		const judged = await this.#withinKeyQuota(job, found);
-		const holdsAll = this.#options.holdsJobs?.() === true || (isOfOther && followUps?.isReviewed(job));
+		const holdsAll = holdsJobs?.() === true || (isOfOther && followUps?.isReviewed(job));
 		const isHeld = judged.decision === "accept" && (holdsAll || (await this.#isHeldByRecords(job)));
 		const verdict: Verdict = isHeld ? { decision: "ask" } : judged;
 		if (verdict.decision === "ask" && isExactStudy(job.spec)) this.#parts.trials.begin(job);
@@ -293,6 +294,7 @@ export class JobDecisions {
 		await this.#parts.code.requireReady(job);
 		await this.#parts.starting.fetch(job);
 		await this.#pin(job, verdict);
+		await this.#options.followUps?.noteDecision(job);
 		const keys = keysQueriedOf(job.spec, this.#options.self.peer);
 		requireAllowed(job, this.#recounted(job, verdict));
 		this.#noteDecision(job);
@@ -310,7 +312,10 @@ export class JobDecisions {
 	async reject(job: JobRuntime, reason = "rejected by a person", caller?: Caller): Promise<void> {
 		requireUndecided(job);
 		this.#noteDecision(job);
-		await this.#refuse(job, reason, { by: "person", caller });
+		await Promise.all([
+			this.#options.followUps?.noteDecision(job),
+			this.#refuse(job, reason, { by: "person", caller }),
+		]);
 	}
 
 	/**

@@ -27,9 +27,12 @@ export interface FollowUps {
 	isReviewed(job: Follower): boolean;
 	/**
 	 * Uses up the approval of a measurement, if it covers this job. That is durable when it resolves.
+	 * @param inForce may be later than the job's charter, which its submitter chose
 	 * @returns the id of that measurement
 	 */
-	claim(job: Follower, planned: PlannedJob | undefined): Promise<string | undefined>;
+	claim(job: Follower, planned: PlannedJob | undefined, inForce: Charter): Promise<string | undefined>;
+	/** Uses up the approval of a measurement, if a person decides on the training that it was for. Takes effect at once. */
+	noteDecision(job: Follower): Promise<void>;
 }
 
 const TRAINING = "federated_learning";

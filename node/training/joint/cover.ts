@@ -84,12 +84,12 @@ export class FileApprovals implements FollowUps {
 		return isTraining(spec) && this.#parts.runs.get(spec.data.set)?.review === true;
 	}
 
-	async claim(job: Follower, planned: PlannedJob | undefined): Promise<string | undefined> {
+	async claim(job: Follower, planned: PlannedJob | undefined, inForce: Charter): Promise<string | undefined> {
 		const { jobId, spec } = job;
 		const run = this.#parts.runs.get(spec.data.set);
 		if (run?.cover === undefined || planned === undefined || !isTraining(spec)) return undefined;
 
-		const why = this.#missOf(job, run, run.cover, planned);
+		const why = this.#missOf(job, run, run.cover, inForce) ?? this.#costMiss(run.cover, planned);
 		if (why !== undefined) {
 			this.#missed.set(run.dataset, { jobId, why });
 			return undefined;
@@ -97,6 +97,15 @@ export class FileApprovals implements FollowUps {
 		// Nothing is awaited between the check and this, so no two trainings get one approval.
 		await this.#parts.runs.update(run.dataset, { training: jobId });
 		return run.measurement;
+	}
+
+	async noteDecision({ jobId, spec, proposal: { submitter } }: Follower): Promise<void> {
+		const { runs } = this.#parts;
+		const run = runs.get(spec.data.set);
+		if (run === undefined || run.proposal !== undefined || run.training !== undefined) return;
+
+		const isOfProposer = submitter === (run.cover?.submitter ?? submitter);
+		if (isTraining(spec) && isOfProposer) await runs.update(run.dataset, { training: jobId });
 	}
 
 	/** Tells an approver why a training waits. */
@@ -107,15 +116,17 @@ export class FileApprovals implements FollowUps {
 			: [];
 	}
 
-	#missOf(job: Follower, run: JointRun, cover: Cover, planned: PlannedJob): string | undefined {
+	#missOf(job: Follower, run: JointRun, cover: Cover, inForce: Charter): string | undefined {
 		const dataset = this.#parts.datasets.get(run.dataset);
-		if ((run.training ?? job.jobId) !== job.jobId) return "it has already covered a training";
+		if ((run.training ?? job.jobId) !== job.jobId)
+			return "it has already covered a training, or you have decided on one";
 		if (run.review) return "you asked to review the training";
 		if (dataset?.addedAt !== cover.datasetAddedAt || dataset.deliveries !== undefined)
 			return "the dataset has changed since";
 		if (job.proposal.submitter !== cover.submitter) return "another member has submitted it";
-		if (membersOf(job.charter) !== cover.members) return "the federation's members have changed since";
-		return termsMiss(job, cover, dataset.description) ?? this.#costMiss(cover, planned);
+		if ([job.charter, inForce].some((charter) => membersOf(charter) !== cover.members))
+			return "the federation's members have changed since";
+		return termsMiss(job, cover, dataset.description);
 	}
 
 	#costMiss({ epsilon, delta, noiseMultiplier }: Cover, { dataset, costs }: PlannedJob): string | undefined {

@@ -43,7 +43,7 @@ const runSchema = z.strictObject({
 	/** Set once the dataset has its measured schema. */
 	isMeasured: z.boolean().optional(),
 	cover: coverSchema.optional(),
-	/** The id of the one training that was proposed here, or that has used this organization's approval. */
+	/** The id of the one training that was proposed here, that has used this organization's approval, or that a person decided on. */
 	training: z.string().optional(),
 	plan: trainingPlan.optional(),
 	/** Why the run has stopped here. It may name the file. */

@@ -69,6 +69,44 @@ it.each([
 	expect([decisions.isLeftToPerson(job), approval.room]).toEqual([true, 1]);
 });
 
+function withFileApproval(options: object = {}) {
+	const followUps = {
+		...{ isEarly: () => false, isReviewed: () => false, requireFile() {} },
+		claim: vi.fn(async () => "measurement"),
+		noteDecision: vi.fn(async () => {}),
+	};
+	const parts = {
+		code: { refusal() {}, verdictOn: async (_: unknown, verdict: unknown) => verdict, requireReady() {} },
+		keyChecks: { resetHolds() {}, holds: async () => false },
+	};
+	return { followUps, ...nodeWith({ options: { followUps, approvals: undefined, ...options }, parts }) };
+}
+
+it("lets an approval with a file cover a job under the charter in force, once that is confirmed", async () => {
+	const inForce = { ...rules, version: rules.version + 1 };
+	let isHeld = true;
+	const { decisions, followUps } = withFileApproval({ charter: () => inForce, holdsJobs: () => isHeld });
+	const [held, covered] = [jobOf(), jobOf()];
+	await decisions.decide(held);
+	expect(decisions.isLeftToPerson(held)).toBe(true);
+	expect(followUps.claim).not.toHaveBeenCalled();
+
+	isHeld = false;
+	await decisions.decide(covered);
+	expect(covered.agreement.ownResponse).toEqual({ accept: true });
+	expect(followUps.claim.mock.lastCall?.at(2)).toBe(inForce);
+});
+
+it.each(["approve", "reject"] as const)(
+	"tells the approvals with a file when a person decides to %s",
+	async (verb) => {
+		const { decisions, followUps } = withFileApproval();
+		const job = jobOf();
+		await decisions[verb](job);
+		expect(followUps.noteDecision).toHaveBeenCalledWith(job);
+	},
+);
+
 it("counts the hold of a flagged study once, also if it first waited for a share", async () => {
 	const description = schemaOf({ age: [20, 30] });
 	const trials = { begin() {}, isFlagged: () => true, holds: vi.fn(async () => true) };

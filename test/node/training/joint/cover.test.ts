@@ -43,6 +43,8 @@ function plannedFor(kind: string, ledger: FilterLimits = LEDGER) {
 
 const planned = plannedFor("additive");
 
+type Others = Partial<Follower & { inForce: Follower["charter"] }>;
+
 async function member(changes: Partial<JointRun> = {}, { epsilonLimit, deltaLimit }: FilterLimits = LEDGER) {
 	const runs = await JointRuns.open({
 		collection: () => ({ list: async () => [], put: async () => {} }),
@@ -67,14 +69,14 @@ async function member(changes: Partial<JointRun> = {}, { epsilonLimit, deltaLimi
 		ledger: { account: () => account },
 	} as never);
 	/** Resolves with the measurement that covers a job, or with why none does. */
-	async function answer(job: object, others: Partial<Follower> = {}, unit = {}): Promise<string | undefined> {
+	async function answer(job: object, others: Others = {}, unit = {}): Promise<string | undefined> {
 		const spec = resolved(job);
 		const technique = techniqueOf(spec);
 		const costs = costsOf(technique.jobPlan(spec, WHO, technique.plan(spec, WHO)), traitsOf(spec).promise);
 		const charged = costs.map((cost) => ({ ...cost, ...unit }));
-		const follower = { ...proposed, jobId: "first", spec, ...others };
+		const follower = { ...proposed, inForce: proposed.charter, jobId: "first", spec, ...others };
 		return (
-			(await approvals.claim(follower, { dataset: "set", costs: charged } as never)) ??
+			(await approvals.claim(follower, { dataset: "set", costs: charged } as never, follower.inForce)) ??
 			approvals.explain(follower)[0]
 		);
 	}
@@ -101,7 +103,7 @@ describe("an approval with a file", () => {
 
 	const withPrivacy = (changes: object) => ({ ...planned, privacy: { ...planned.privacy, ...changes } });
 	const linear = { ...planned, model: { kind: "softmax_regression" } };
-	it.each<[string, object, Partial<Follower>?]>([
+	it.each<[string, object, Others?]>([
 		["would cost epsilon 2.0", withPrivacy({ epsilon: 1.02 * planned.privacy.epsilon })],
 		["unit of privacy or delta", withPrivacy({ delta: 1e-5 })],
 		["or a cohort", { ...planned, data: { ...planned.data, where: "age > 90" } }],
@@ -109,10 +111,23 @@ describe("an approval with a file", () => {
 		["more than the approved statement", { ...linear, aggregation: { minimumSurvivors: 2 } }],
 		["another member", planned, { proposal: { submitter: "b" } }],
 		["members have changed", planned, { charter: charterOf("a", "b", "c", "d") }],
+		["members have changed", planned, { inForce: charterOf("b", "c") }],
 	])("does not cover a job that gets the answer: %s", async (why, job, others) => {
 		const { answer } = await member();
 		expect(await answer(job, others)).toContain(why);
 		expect(await answer(planned, { jobId: "second" })).toBe("measurement");
+	});
+
+	it("is used up by a person's decision on the proposer's training, and on no other job", async () => {
+		const decided = { ...proposed, jobId: "decided", spec: resolved(planned) };
+		const answerAfter = async (job: Follower) => {
+			const { answer, approvals } = await member();
+			await approvals.noteDecision(job);
+			return answer(planned);
+		};
+		expect(await answerAfter(decided)).toContain("you have decided on one");
+		expect(await answerAfter({ ...decided, proposal: { submitter: "b" } })).toBe("measurement");
+		expect(await answerAfter(measurement)).toBe("measurement");
 	});
 
 	it("covers nothing on a dataset that was registered again, or after --review", async () => {
