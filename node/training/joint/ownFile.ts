@@ -1,5 +1,6 @@
 /** Registers this organization's file for a joint training: first with the open schema, and then with the measured one. */
 
+import { AlthingError } from "../../../crypto/error.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { fileNamer, type Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -7,7 +8,13 @@ import type { CallContext } from "../../api/call.ts";
 import type { NameFileRequest } from "../../api/jobs/jointTraining.ts";
 import { mappingFrom, type NewDataset } from "../../data/declarations.ts";
 import type { NamedFile } from "../../data/describing/undescribed.ts";
-import { locationOf, mappingOf, type RegisteredDataset } from "../../data/registered.ts";
+import {
+	accountOf,
+	locationOf,
+	mappingOf,
+	personColumnOf,
+	type RegisteredDataset,
+} from "../../data/registered.ts";
 import { completedMapping, fitWarnings } from "./fileFit.ts";
 import type { JointParts } from "./parts.ts";
 
@@ -15,16 +22,17 @@ type GivenFile = Omit<NameFileRequest, "job" | "review">;
 
 export interface CheckedFile {
 	readonly registration: NewDataset;
+	readonly header: readonly string[];
 	readonly warnings: readonly string[];
 }
 
 /**
  * Compares a file with a schema, and registers nothing.
  * @param schema its name is the dataset's
- * @throws AlthingError `data.wrong_columns`, `data.unknown_label`, `data.bad_mapping`, or a read error
+ * @throws AlthingError `data.wrong_columns`, `data.unknown_label`, `data.bad_mapping`, `budget.unit`, or a read error
  */
 export async function checkFile(
-	{ run }: JointParts,
+	{ run, runs, datasets }: JointParts,
 	given: GivenFile,
 	schema: DatasetSchema,
 	label: string,
@@ -34,23 +42,71 @@ export async function checkFile(
 	const header = await run("header", file);
 	const mapping = completedMapping(schema, header, stated);
 
+	// Until its measurement has run, a dataset's own person column may be corrected.
+	const isSettled = ({ name }: RegisteredDataset) => name !== schema.name || runs.get(name)?.isMeasured;
+	const ofFile = (await registeredIn(datasets)).filter((other) => {
+		const { path, sheet } = givenFileOf(other);
+		return path === given.path && sheet === given.sheet && isSettled(other);
+	});
+	const refusal = refusalByPersons(schema.person && fileNamer(mapping)(schema.person), header, ofFile);
+	if (refusal !== undefined) throw refusal;
+
 	const cells = await run("cells", { file, label: fileNamer(mapping)(label) });
 	const warnings = fitWarnings(schema, label, mapping, { cells }, given);
 	const mapped = { mapping: Object.keys(mapping).length === 0 ? undefined : mapping };
 	return {
 		registration: { ...given, ...mapped, name: schema.name, description: schema, accept: true },
+		header,
 		warnings,
 	};
 }
 
-/** @returns the warnings of the check and of the registration */
+/**
+ * @returns the warnings of the check and of the registration
+ * @throws AlthingError `budget.unit`, and the dataset is then removed
+ */
 export async function registerFile(
 	{ datasets }: JointParts,
-	{ registration, warnings }: CheckedFile,
+	{ registration, header, warnings }: CheckedFile,
 	context: CallContext,
 ): Promise<string[]> {
 	const added = await datasets.put(registration, context);
-	return [...warnings, ...(added.warnings ?? [])];
+
+	// Only the registration finds that a file at another path has the same records.
+	const dataset = datasets.require(registration.name);
+	const sharing = (await registeredIn(datasets)).filter((other) => accountOf(other) === accountOf(dataset));
+	const refusal = refusalByPersons(personColumnOf(dataset), header, sharing);
+	if (refusal === undefined) return [...warnings, ...(added.warnings ?? [])];
+
+	await datasets.remove({ name: dataset.name }, context);
+	throw refusal;
+}
+
+async function registeredIn(datasets: JointParts["datasets"]): Promise<RegisteredDataset[]> {
+	return (await datasets.list()).flatMap(({ name }) => datasets.get(name) ?? []);
+}
+
+/**
+ * The proposer names the person column, and must not get charges per visit counted as charges per patient. A schema
+ * without a person needs no check here, because an account for persons refuses its charges.
+ * @param person its name in the file
+ * @param others the datasets that pay from the file's budget
+ */
+function refusalByPersons(
+	person: string | undefined,
+	header: readonly string[],
+	others: readonly RegisteredDataset[],
+): AlthingError | undefined {
+	if (person === undefined) return undefined;
+	const other = others.find((one) => header.some((name) => name !== person && name === personColumnOf(one)));
+	if (other === undefined) return undefined;
+
+	const column = personColumnOf(other);
+	return new AlthingError(
+		"budget.unit",
+		`The file shares its budget with dataset ${other.name}, which takes the persons from column "${column}" and not "${person}". A budget cannot add up charges for two kinds of person. Map the proposal's person to "${column}" with --mapping, or use a proposal with --person "${column}". If the registration is wrong, run \`althing data rm ${other.name}\`. Nothing was sent.`,
+		{ dataset: other.name, column },
+	);
 }
 
 /**
