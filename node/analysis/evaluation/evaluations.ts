@@ -11,6 +11,7 @@ import {
 	effectiveSchema,
 } from "../../../src/data/derivation/effectiveSchema.ts";
 import { evaluationKeys } from "../../../src/data/derivation/narrowing.ts";
+import { caseless } from "../../../src/data/features/text.ts";
 import { type DatasetSchema, labelNamesOf } from "../../../src/data/schema.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
@@ -65,6 +66,9 @@ export class Evaluations implements EvaluationService {
 				"Auditors cannot evaluate a model with a cohort or derived columns, because exact metrics could single out a record. Ask a privacy officer.",
 			);
 		}
+		const registered = datasets.require(dataset);
+		if (caller.role === "auditor") requireSchemaColumn(request.againstColumn, registered);
+
 		const models = [await measured.model.portable(request.personal ?? false)];
 		if (reference !== undefined) models.push(await reference.model.portable(false));
 		const rival = rivalOf(
@@ -72,7 +76,6 @@ export class Evaluations implements EvaluationService {
 			description,
 			reference && { name: reference.record.id, model: models[1]! },
 		);
-		const registered = datasets.require(dataset);
 		const { notes, ...split } = this.#testSetFor(
 			rival,
 			registered,
@@ -178,6 +181,19 @@ export class Evaluations implements EvaluationService {
 			by: by === undefined ? undefined : checkedGroups(by, describedColumns(description, set.columns)),
 		};
 	}
+}
+
+/**
+ * A comparison would tell an auditor about any column that the schema ignores. The refusal is the same whether or not the
+ * file has the column.
+ * @throws AlthingError `rpc.forbidden`
+ */
+function requireSchemaColumn(column: string | undefined, { columns }: RegisteredDataset): void {
+	if (column === undefined || columns.some((name) => caseless(name) === caseless(column))) return;
+	throw new AlthingError(
+		"rpc.forbidden",
+		"Auditors can compare a model only with a feature column of the schema. Ask a privacy officer.",
+	);
 }
 
 /** @throws AlthingError `rpc.invalid_params`, `evaluation.bad_column` */

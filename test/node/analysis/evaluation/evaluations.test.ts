@@ -13,13 +13,14 @@ function node() {
 		columns: ["arm", "age", "months"],
 	});
 	const data = { set: "simulated-trial", ...registered("simulated-trial") };
-	const [append, testMetrics] = [vi.fn(), vi.fn()];
+	const [append, testMetrics, comparison] = [vi.fn(), vi.fn(), vi.fn()];
 	const evaluations = new Evaluations({
 		audit: { append },
 		models: { find: async () => ({ record: { id: "m-r1" }, spec: { data }, model: { portable: vi.fn() } }) },
-		datasets: { require: registered, source: registered, streams: { testMetrics } },
+		datasets: { require: registered, source: registered, streams: { testMetrics, comparison }, get() {} },
+		budgets: { ledger: { registrationOfJob() {} } },
 	} as never);
-	return { evaluations, append, testMetrics };
+	return { evaluations, append, testMetrics, comparison };
 }
 
 it("logs who has the records read, before they are", async () => {
@@ -33,6 +34,16 @@ it("logs who has the records read, before they are", async () => {
 });
 
 it.each([
+	["auditor", "Age"],
+	["privacy_officer", "points"],
+])("lets the role %s compare with column %s", async (role, name) => {
+	const { evaluations, comparison } = node();
+	await evaluations.evaluate({ job: "m-r1", againstColumn: name }, { caller: { role } } as CallContext);
+	expect(comparison.mock.lastCall?.[0].question.rival).toEqual({ kind: "column", name });
+});
+
+it.each([
+	["rpc.forbidden", { againstColumn: "points" }],
 	["rpc.forbidden", { by: { column: "age", edges: [61, 62] } }],
 	["evaluation.other_records", { dataset: "spambase" }],
 	["query.unknown_column", { by: "sex" }],
