@@ -5,6 +5,7 @@ import { suggestsPerson } from "../describing/repeatedIds.ts";
 import { codeColumnsAmong, cyclesFor, mayBeNumericCodes, REPEATED_SHARE } from "../describing/richColumns.ts";
 import {
 	DATE_FORMS,
+	FORMS,
 	holdsOnlyFlags,
 	holdsWholeNumbers,
 	NUMBER_FORMS,
@@ -50,7 +51,7 @@ export type Findings = ReadonlyMap<string, Finding>;
  */
 export const ROW_NUMBER_PAIRS = 0.3;
 /** The standard deviations that a count of pairs or of repeats must exceed. */
-const CLEAR_SIGMAS = { pairs: 3.5, repeats: 2.5 };
+const CLEAR_SIGMAS = { amounts: 3.5, pairs: 3.5, repeats: 2.5 };
 /** If the survey saw a smaller share of a column's numbers or dates, bounds from it could clamp many. */
 const MIN_SEEN_SHARE = 0.75;
 const DAYS_IN_YEAR = 365.25;
@@ -85,9 +86,15 @@ export function featureFinding(plan: MeasuringPlan, place: number, measured: Mea
 	const magnitude = seen(numbers) && Math.max(...numbers!.span.map(Math.abs));
 	const flagShare = recordsIn(forms, ["flag"]) / most;
 	const mayBeCodes = holdsWholeNumbers(forms) && mayBeNumericCodes({ name, flagShare, magnitude });
+	// An amount that is mostly zero spreads its other values over too many cells to show.
+	const hidesAmounts =
+		numbers !== undefined &&
+		numbers.span[0] === 0 &&
+		numbers.span[1] <= 1 &&
+		forms.counts[FORMS.indexOf("whole")]! > (plan.size === "large" ? CLEAR_SIGMAS.amounts : 1) * forms.sigma;
 	return {
 		kind: "number",
-		...(survey && numbers && seen(numbers)
+		...(survey && numbers && seen(numbers) && !hidesAmounts
 			? { bounds: numberBounds(numbers, numberCells(survey)), seemsBinary: seemsBinary(numbers) }
 			: { bounds: [...WIDE.numbers], isWide: true }),
 		typical: numbers ? typicalNumber(numbers) : 0,

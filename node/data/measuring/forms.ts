@@ -18,7 +18,7 @@ export const TEXT_FORMS: readonly Form[] = ["text", "serial"];
 /** Noise alone lifts a count above this many standard deviations once in 4,000 times. */
 const CLEAR_SIGMAS = 3.5;
 /** A column of 0 and 1 may show this many standard deviations of other numbers. */
-const OTHERS_OF_FLAG = 2.5;
+const OTHERS_OF_FLAG = 2;
 
 /** Returns the noisy number of records that have one of these forms, or 0 if noise alone could explain it. */
 export function recordsIn({ counts, sigma }: NoisyCells, forms: readonly Form[]): number {

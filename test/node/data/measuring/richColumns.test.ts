@@ -225,6 +225,13 @@ describe("a small table", () => {
 		expect(found.draws.every(looksMeasured)).toBe(true);
 	});
 
+	it("gives wide bounds to an amount that is mostly zero", async () => {
+		const { kinds } = await measured(1000, {
+			debt: (row) => (row % 5 ? 0 : 2 + Math.round(2 ** (30 * random()))),
+		});
+		expect(kinds).toEqual({ debt: "number spacing" });
+	});
+
 	it("names a count that it reads as a flag", async () => {
 		const { kinds, warnings } = await measured(300, {
 			smokes: cells.smokes!,
