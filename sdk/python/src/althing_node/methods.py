@@ -2947,6 +2947,7 @@ class TuningView(TypedDict):
     deliveries: NotRequired[DataExtendReplace]
     toldAt: NotRequired[str]
     chosen: NotRequired[TuningViewChosen]
+    measure: NotRequired[Literal["auc", "accuracy", "loss"]]
     score: NotRequired[float]
     scoreInterval: NotRequired[List[float]]
     reason: NotRequired[str]
