@@ -25,6 +25,7 @@ export const jointTrainingMethods = [
 		errors: [
 			"data.unreadable",
 			"data.no_header",
+			"data.missing_person",
 			"train.no_column",
 			"train.no_features",
 			"train.bad_declaration",
@@ -46,6 +47,7 @@ export const jointTrainingMethods = [
 			"job.upgrade_needed",
 			"train.too_few_records",
 			"budget.exceeded",
+			"budget.unit",
 		],
 		timeoutMs: READING_MS,
 		handler: (context, params) => context.services.jointTrainings.propose(params, context),
@@ -75,6 +77,7 @@ export const jointTrainingMethods = [
 			"data.wrong_columns",
 			"data.unknown_label",
 			"data.bad_mapping",
+			"budget.unit",
 		],
 		timeoutMs: READING_MS,
 		handler: (context, params) => context.services.jointTrainings.nameFile(params, context),
