@@ -12,7 +12,7 @@ import type { RpcClient } from "../../rpc/client.ts";
 import { printable } from "../common/text.ts";
 import type { WrittenFile } from "./modelExport.ts";
 import { modelWarnings } from "./modelWarnings.ts";
-import { datasetOf } from "./predictionFormats.ts";
+import { convertsFile, datasetOf } from "./predictionFormats.ts";
 
 /** @param signedFiles the written files that the federation's signature should cover */
 export async function exportWarnings(
@@ -64,8 +64,7 @@ function derivationWarnings(schema: DatasetSchema, format: ModelFormat, job: str
 async function localFormatWarnings(node: RpcClient, job: string): Promise<string[]> {
 	const { formats, stated, mapped, mapping } = (await datasetOf(node, job)) ?? {};
 	const advice = `Convert such a file first: althing model inputs ${job.slice(0, 12)} FILE`;
-	const onlyIgnores = Object.keys(mapping ?? {}).join() === "ignore" && Array.isArray(mapping?.ignore);
-	if (mapped && !onlyIgnores)
+	if (convertsFile({ mapped, mapping }))
 		return [
 			`The export takes the schema's names, units and codes, not those of this organization's file. ${advice}`,
 		];

@@ -42,7 +42,7 @@ export async function predictionFormats(
 	const mapping = mappingOf(dataset, hasSameSchema);
 	if (!hasSameSchema) return { stated: given, trainedOn };
 	const isRegistered = dataset.path === resolve(path);
-	if (mapping !== undefined && !isRegistered)
+	if (convertsFile(dataset) && !isRegistered)
 		warn(
 			`The file is read through the mapping of dataset ${dataset.name}. If it already has the schema's names, units and codes, pass --no-mapping.`,
 		);
@@ -52,6 +52,15 @@ export async function predictionFormats(
 		isRegistered,
 		trainedOn,
 	};
+}
+
+/** Whether a dataset's mapping does more than leave columns out. One that the caller may not read is assumed to. */
+export function convertsFile({
+	mapped,
+	mapping,
+}: Partial<Pick<DatasetDetail, "mapped" | "mapping">>): boolean {
+	const onlyIgnores = Object.keys(mapping ?? {}).join() === "ignore" && Array.isArray(mapping?.ignore);
+	return Boolean(mapped) && !onlyIgnores;
 }
 
 /** Without the mapping, a file in other units but with the schema's names would be misread in silence. */

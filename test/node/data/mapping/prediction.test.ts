@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { mappingParam } from "../../../../node/cli/data/mappingFile.ts";
-import { predictionFormats } from "../../../../node/cli/models/predictionFormats.ts";
+import { convertsFile, predictionFormats } from "../../../../node/cli/models/predictionFormats.ts";
 import { withRows } from "../../../../node/cli/models/rowsFile.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
 import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
@@ -40,6 +40,12 @@ it("reads the same rows through the dataset's mapping, a given one, or none", { 
 	expect(own.warnings).toEqual([expect.stringMatching(/mapping of dataset visits.*--no-mapping/)]);
 	expect(await rowsIn(csvOf(swapped.rows), saved(swapped.mapping))).toEqual({ rows: own.rows, warnings: [] });
 	expect(await rowsIn(csvOf(shared.rows), false)).toEqual({ rows: own.rows, warnings: [] });
+});
+
+it("does not mention a mapping that only leaves columns out", () => {
+	expect(convertsFile({ mapped: true, mapping: { ignore: ["remarks"] } })).toBe(false);
+	expect(convertsFile({ mapped: true, mapping: { ignore: ["remarks"], height: { factor: 3 } } })).toBe(true);
+	expect(convertsFile({ mapped: true })).toBe(true);
 });
 
 it("reads only the inputs of a derived column, from JSON objects too", async () => {
