@@ -35,6 +35,8 @@ type NumberColumn = Extract<FeatureColumn, { kind: "number" }>;
 const MAX_LISTED = 100;
 /** If a histogram shows a smaller share of a column's values, bounds from it could clamp many. */
 const MIN_SEEN_SHARE = 0.75;
+/** Beside zeros, this many unseen values are neither noise nor the ones of a flag, which would fill their cell. */
+const HIDDEN_SIGMAS = 5;
 /** With fewer records per standard error, a label's histogram may hide its tails. */
 const AMPLE_UNITS_PER_SIGMA = 50;
 /** The product of records and epsilon that the codes of one column need. */
@@ -132,7 +134,9 @@ function settledNumber(column: NumberColumn, cells: NoisyCells, { present }: Evi
 
 	const { spacing: _, ...even } = column;
 	const missing = typicalNumber(bulk);
-	return seen(bulk, present)
+	const showsOnlyZeros = bulk.span[0] === 0 && bulk.filledCells === 1;
+	const hidesScale = showsOnlyZeros && present - bulk.count > HIDDEN_SIGMAS * cells.sigma;
+	return seen(bulk, present) && !hidesScale
 		? { ...even, bounds: numberBounds(bulk, cells), missing }
 		: { ...column, missing };
 }

@@ -177,6 +177,16 @@ describe("the measured schema", () => {
 		expect(ward).toMatchObject({ values: bucketsOf("west"), hashed: true, codes: true });
 	});
 
+	it("leaves open an amount that hides behind zeros, but not a rare flag", () => {
+		const ageOf = (cell: (row: number) => number) => {
+			let row = 0;
+			const edited = files.map((text) => text.replace(/^(p[\d-]+),\d+/gm, (_, id) => `${id},${cell(row++)}`));
+			return columnsOf(settledSchema(open, TERMS, measured(edited, 60).pooled).features)[0];
+		};
+		expect(ageOf((row) => (row % 6 ? 0 : 2 ** (2 + (row % 23))))).toHaveProperty("spacing");
+		expect(ageOf((row) => Number(row % 100 === 0))).not.toHaveProperty("spacing");
+	});
+
 	it("leaves open what the noise hides, but not a label", async () => {
 		const [age, , sex] = columnsOf(settledSchema(open, TERMS, measured(files, 2000).pooled).features);
 		expect([age, sex]).toMatchObject([{ spacing: "logarithmic" }, { values: [], codes: true }]);
