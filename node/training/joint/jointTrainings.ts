@@ -24,9 +24,10 @@ import { isStoreFailure } from "../../store/index.ts";
 import { createWorkerPool } from "../../workers/workerPool.ts";
 import { advance, isUnderWay } from "./advancing.ts";
 import { openColumnText } from "./openSchema.ts";
+import { labelBuckets } from "./ownComparison.ts";
 import { checkFile, registerFile } from "./ownFile.ts";
 import type { JointParts } from "./parts.ts";
-import { propose } from "./proposing.ts";
+import { propose, statusIfKnown } from "./proposing.ts";
 import { type JointRun, storedCaller } from "./runs.ts";
 import type { RunTask, Task } from "./tasks.ts";
 
@@ -93,7 +94,7 @@ export class JointTrainings implements JointTrainingService {
 
 	async propose(request: ProposeRequest, context: CallContext): Promise<Proposed> {
 		const made = await this.#inTurn(() => propose(this.#parts, request, context));
-		return { ...progressOf(this.#parts.runs.get(made.dataset)!), ...made };
+		return { ...(await this.#progressOf(this.#parts.runs.get(made.dataset)!)), ...made };
 	}
 
 	nameFile({ job, review, ...file }: NameFileRequest, context: CallContext) {
@@ -107,7 +108,9 @@ export class JointTrainings implements JointTrainingService {
 
 			const caller = storedCaller(context.caller);
 			await runs.put({ ...runs.get(dataset), dataset, name, caller, review, ...changes } as JointRun);
-			return { dataset, warnings: await registerFile(this.#parts, checked, context) };
+			const warnings = await registerFile(this.#parts, checked, context);
+			if (runs.get(dataset)?.cover !== undefined) await labelBuckets(this.#parts, dataset);
+			return { dataset, warnings };
 		});
 	}
 
@@ -118,7 +121,7 @@ export class JointTrainings implements JointTrainingService {
 		if (run?.cover !== undefined) {
 			await this.#requireUnused(set);
 			// Nobody has approved this reading of the file, and the earlier comparison is not about it.
-			const changes = { review: true, warnings: [] };
+			const changes = { review: true, warnings: [], bucketLabels: [] };
 			return { schema: datasets.require(set).description, label: run.cover.label, changes };
 		}
 
@@ -157,7 +160,7 @@ export class JointTrainings implements JointTrainingService {
 	async progress({ job }: { job: string }): Promise<JointProgress> {
 		const { dataset = "" } = await this.#parts.jobs.status({ job });
 		const run = await this.#current(dataset);
-		if (run !== undefined) return progressOf(run);
+		if (run !== undefined) return this.#progressOf(run);
 		throw new AlthingError("job.not_found", `This organization has no file for job ${job}.`, { job });
 	}
 
@@ -166,13 +169,19 @@ export class JointTrainings implements JointTrainingService {
 		const run = await this.#current(dataset);
 		if (run === undefined) return {};
 
-		const { warnings, problem } = progressOf(run);
+		const { warnings, problem } = await this.#progressOf(run);
 		const fileWarnings = [...(problem === undefined ? [] : [problem]), ...warnings];
 		const { bucketLabels = [] } = run;
 		return {
 			...(fileWarnings.length > 0 && { fileWarnings }),
 			...(bucketLabels.length > 0 && { bucketLabels }),
 		};
+	}
+
+	async #progressOf(run: JointRun): Promise<JointProgress> {
+		const needsRemedy = run.training !== undefined && run.warnings !== undefined && run.warnings.length > 0;
+		const training = needsRemedy ? await statusIfKnown(this.#parts, run.training!) : undefined;
+		return progressOf(run, training !== undefined && isEnd(training.state));
 	}
 
 	async #current(dataset: string): Promise<JointRun | undefined> {
@@ -227,10 +236,13 @@ export class JointTrainings implements JointTrainingService {
 	}
 }
 
-function progressOf(run: JointRun): JointProgress {
+function progressOf(run: JointRun, hasTrainingEnded: boolean): JointProgress {
 	const { name, dataset, measurement, measurementEpsilon, isMeasured = false, training, plan, problem } = run;
 	const { warnings = [] } = run;
-	const remedy = `To apply a mapping, write it to a file and run \`althing job file ${(training ?? measurement)?.slice(0, 12)} FILE --mapping MAPPING\`. A training that is under way reads the file as it is, and \`althing job abort\` saves the epsilon of its remaining rounds.`;
+	const effect = hasTrainingEnded
+		? "The training has ended, and read the file as it is, so a mapping corrects only later jobs."
+		: "A training that is under way reads the file as it is, and `althing job abort` saves the epsilon of its remaining rounds.";
+	const remedy = `To apply a mapping, write it to a file and run \`althing job file ${(training ?? measurement)?.slice(0, 12)} FILE --mapping MAPPING\`. ${effect}`;
 	return {
 		...{ name, dataset, measurement, measurementEpsilon, isMeasured, training, plan, problem },
 		warnings: warnings.length === 0 ? [] : [...warnings, remedy],

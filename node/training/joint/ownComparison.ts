@@ -41,3 +41,11 @@ export async function compareFile(
 		);
 	}
 }
+
+/** Labels the buckets again, after a measured dataset has got another file or mapping. */
+export async function labelBuckets(parts: JointParts, name: string): Promise<void> {
+	const dataset = parts.datasets.require(name);
+	const schema = dataset.description;
+	const texts = ownTextsOf(schema, mappingOf(dataset) ?? {}, { cells: await firstCellsOf(parts, dataset) });
+	await parts.runs.update(name, { bucketLabels: bucketLabelsOf(schema, texts) });
+}
