@@ -117,7 +117,7 @@ function schemaFor(request: TrainPlanRequest, registered: DatasetSchema): Datase
 function openJobOf(request: TrainPlanRequest, schema: DatasetSchema): JsonObject {
 	const { data, federation, waitFor, rounds, epsilon, delta, rowsPerPerson, sitesPerPerson } = request;
 	const job = {
-		name: data,
+		name: request.name ?? data,
 		technique: federation ? "federated_learning" : "differential_privacy",
 		waitFor,
 		data: { set: data, ...derivationKeysOf(schema) },

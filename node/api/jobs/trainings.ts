@@ -35,6 +35,7 @@ const wanted = {
 export const trainPlanRequest = z.strictObject({
 	data: shortName.describe("A registered dataset"),
 	...wanted,
+	name: shortName.optional().describe("The job's name; by default, the dataset's"),
 });
 
 const trainingFile = z.strictObject({

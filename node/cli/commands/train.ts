@@ -24,7 +24,7 @@ import type { DatasetOptions, TrainOptions } from "../train/options.ts";
 
 type FileFlags = Omit<TrainOptions, "label" | "force" | keyof FormatFlags> & FormatFlags & EmbeddingFlags;
 
-interface Options extends FileFlags, Omit<DatasetOptions, "data" | "force"> {
+interface Options extends FileFlags, Omit<DatasetOptions, "data" | "force" | "name"> {
 	data?: string;
 	force?: true;
 	name?: string;
@@ -51,7 +51,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 			.option("--federation", "train together with the other members; for a file, each of them names its own")
 			.option(
 				"--name <name>",
-				"with a file and --federation, the name of the job and its dataset (default: from the label)",
+				"name of the job, with --data or --federation; a file's dataset gets it too (default: from the dataset or the label)",
 			)
 			.option("--yes", "with a file and --federation, do not ask before publishing its columns and classes")
 			.addOption(waitForOption())
@@ -150,8 +150,9 @@ export function registerTrain(program: Command, bind: Bind): void {
 /** @throws AlthingError `usage.invalid` for a flag that would have no effect */
 function requireOneForm(file: string | undefined, flags: Omit<Options, "force">): void {
 	const { data, federation, sitesPerPerson } = flags;
-	if ((flags.name ?? flags.yes) !== undefined && (!federation || data !== undefined))
-		throw misuse("--name and --yes need a file and --federation.");
+	if (flags.yes && (!federation || data !== undefined)) throw misuse("--yes needs a file and --federation.");
+	if (flags.name !== undefined && !federation && data === undefined)
+		throw misuse("--name needs --data or --federation.");
 	if ((file === undefined) === (data === undefined)) throw misuse("Give either a file or --data NAME.");
 	if (sitesPerPerson !== undefined && !federation) throw misuse("--sites-per-person needs --federation.");
 	if (flags.waitFor !== undefined && !federation) throw misuse("--wait-for needs --federation.");

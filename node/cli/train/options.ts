@@ -15,6 +15,8 @@ export interface ExportOptions {
 export interface DatasetOptions extends Omit<CommonOptions, "format">, ExportOptions, WaitForFlag {
 	/** The dataset's name. */
 	readonly data: string;
+	/** The job's name. */
+	readonly name?: string | undefined;
 	/** Train with the other members. */
 	readonly federation?: true | undefined;
 	readonly sitesPerPerson?: number | undefined;

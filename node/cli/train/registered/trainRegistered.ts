@@ -33,9 +33,9 @@ export async function trainRegistered(
 	options: DatasetOptions,
 ): Promise<Trained> {
 	const run = { client, out, options, spent: nothingSpent() };
-	const { data, federation, sitesPerPerson } = options;
+	const { data, name, federation, sitesPerPerson } = options;
 	try {
-		const request = { ...wantedOf(options), data, federation, sitesPerPerson, ...waitForKey(options) };
+		const request = { ...wantedOf(options), data, name, federation, sitesPerPerson, ...waitForKey(options) };
 		const plan = await client.call("train.plan", request);
 		await requireOutputFolder(options);
 		return await resultOf(run, plan, await submitAndFollow(run, plan));
