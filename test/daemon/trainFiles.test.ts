@@ -157,6 +157,13 @@ it("protects persons, and lets a member correct its units before the training is
 	await c.untilJob(training, ({ round }) => round > 0);
 	expect(await c.call("data.show", { name: dataset })).toMatchObject({
 		mapping: { weight: { factor: 0.4536 } },
+		bucketLabels: expect.arrayContaining([expect.objectContaining({ column: "ward", text: "east" })]),
 	});
 	await a.call("job.abort", { job: training });
+
+	// The measured dataset serves later jobs, and lends its schema to another file.
+	const later = { data: dataset, label: "ill", epsilon: 1, federation: true, name: "later" };
+	expect((await a.call("train.plan", later)).job).toMatchObject({ name: "later" });
+	const other = await written(a, "other.csv", patientsCsv({ seed: 7, rows: 200, hasGaps: true }));
+	expect(await althing(a, "data", "add", "other", other, "--schema", dataset)).toMatchObject({ code: 0 });
 });

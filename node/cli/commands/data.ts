@@ -52,7 +52,10 @@ export function registerData(program: Command, bind: Bind): void {
 			.description(
 				"register a file, a folder of files on disk or S3, a Postgres table or a remote Parquet file as a dataset",
 			)
-			.option("--schema, --description <name|file>", "schema of the columns: a catalog name or a YAML file")
+			.option(
+				"--schema, --description <name|file>",
+				"schema of the columns: a catalog name, a YAML file, or a registered dataset to copy it from",
+			)
 			.addOption(
 				new Option(
 					"--schema-from <member>",
@@ -92,14 +95,17 @@ export function registerData(program: Command, bind: Bind): void {
 			.option("--accept", "register the data even if its values do not seem to match the schema"),
 		async (session, [name = "", path = ""], options) => {
 			const { client, out } = session;
-			const { addToPublished, publishedSchema } = await import("../data/publishedSchema.ts");
-			const { addDataset, namedSchema } = await import("../data/addDataset.ts");
+			const { addToPublished, addWithoutOthers, publishedSchema } = await import(
+				"../data/publishedSchema.ts"
+			);
+			const { addDataset, copiedSchema, namedSchema } = await import("../data/addDataset.ts");
 			const { completeGrounds, givenGrounds } = await import("../data/statement/completion.ts");
 			const { writeImageTable } = await import("../data/imageFolder.ts");
 			const statement = givenGrounds(options);
+			const copied = await copiedSchema(session, options.description, options.person);
 			const description =
 				options.schemaFrom === undefined
-					? await namedSchema(options.description, options.person)
+					? (copied ?? (await namedSchema(options.description, options.person)))
 					: await publishedSchema(session, name, options.schemaFrom, options.wait);
 			const { mappingParam } = await import("../data/mappingFile.ts");
 			const mapped = await mappingParam(options.mapping, description);
@@ -123,7 +129,8 @@ export function registerData(program: Command, bind: Bind): void {
 				addDataset(node, { name, ...where, ...local, description, stream }, () =>
 					out.note(`Scanning all of ${path} once. The node continues if you interrupt this command.`),
 				);
-			const adding = options.schemaFrom === undefined ? add(mapped) : addToPublished(add, mapped, out);
+			const addOwn = () => (copied === undefined ? add(mapped) : addWithoutOthers(add, mapped, out));
+			const adding = options.schemaFrom === undefined ? addOwn() : addToPublished(add, mapped, out);
 			let added = await withPassProgress(node, out, {}, withEmbeddingProgress(node, out, name, adding));
 			if (options.schemaFrom !== undefined && typeof description !== "string") {
 				const { publishedWarnings, unitText } = await import("../data/publishedUnit.ts");

@@ -2,7 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, labelNamesOf } from "../../../src/data/schema.ts";
 import { evaluationResult } from "../../../src/techniques/evaluation/presentation.ts";
 import { type LocalEvaluationRequest, OWN_MODEL } from "../../api/jobs/evaluation.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -10,6 +10,7 @@ import { parseInteger, parsePositive, sitesPerPersonOption } from "../common/arg
 import { exitCodes } from "../common/exitCodes.ts";
 import { jobIdOf, namedModels } from "../common/names.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
+import { printable } from "../common/text.ts";
 import { withPassProgress } from "../data/passProgress.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
@@ -115,6 +116,7 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	};
 	const asked = client
 		.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS })
+		.catch((error) => suggestRegistration(error, options))
 		.catch(suggestFederation);
 	const found = await withPassProgress(client, session.out, {}, asked);
 	warnAboutModel(session.out, found);
@@ -123,13 +125,26 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	const counted = found.unit === "person" ? "persons" : "records";
 	const weighting =
 		found.unit === "person" ? " Each person counts once, with the mean of all their rows." : "";
+	const classes = found.measures.f1 === undefined ? [] : labelNamesOf((await modelSchema(client, job)).label);
+	const positive = classes.length === 2 ? ` F1 is that of class "${printable(classes[1]!)}".` : "";
 	session.out.result(found, ({ model, dataset, records }) =>
 		[
 			resultText(evaluationResult(found, counted), session.out),
-			`Model ${model} on ${records} test ${counted} of ${dataset}.${weighting} These metrics are exact and not charged, so do not share them.`,
+			`Model ${model} on ${records} test ${counted} of ${dataset}.${weighting}${positive} These metrics are exact and not charged, so do not share them.`,
 		].join("\n\n"),
 	);
 	return exitCodes.ok;
+}
+
+/** Throws the error, with the way to evaluate on a file if `--data` names no dataset. */
+function suggestRegistration(error: unknown, { data }: EvaluateOptions): never {
+	if (data === undefined || !hasCode(error, "data.not_found")) throw error;
+	throw new AlthingError(
+		error.code,
+		`${error.message}\nTo evaluate on a file, register it with the schema of the job's dataset: \`althing data add NAME FILE --schema DATASET\`. Then pass --data NAME.`,
+		error.facts,
+		{ cause: error },
+	);
 }
 
 /** Throws the error, with the alternative that is open to a data scientist. */

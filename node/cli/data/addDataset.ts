@@ -1,9 +1,14 @@
 /** Registers a dataset from the command line. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { JsonObject } from "../../api/common.ts";
+import { catalog } from "../../../src/data/catalog.ts";
+import { type JsonObject, shortName } from "../../api/common.ts";
 import { withPerson } from "../../training/schemaPerson.ts";
+import type { Session } from "../common/session.ts";
+import { registeredSchema } from "./registeredSchema.ts";
 
 export { addDataset } from "../../rpc/addDataset.ts";
+
+const SCHEMA_FILE = /[/\\]|\.(ya?ml|json)$/i;
 
 /**
  * Resolves `--schema` to a catalog name or the contents of a schema file.
@@ -16,8 +21,20 @@ export async function namedSchema(option: string | undefined, person?: string): 
 			"usage.invalid",
 			"Pass --schema FILE, or --schema-from MEMBER for a schema that a member has published. `althing data describe` drafts one.",
 		);
-	if (!/[/\\]|\.(ya?ml|json)$/i.test(option)) return withPerson(option, person);
+	if (!SCHEMA_FILE.test(option)) return withPerson(option, person);
 
 	const { readSchemaFile } = await import("./schemaFile.ts");
 	return withPerson((await readSchemaFile(option)).written, person);
+}
+
+/** Returns the schema of the registered dataset that `--schema` names, if it names neither a file nor a built-in schema. */
+export async function copiedSchema(
+	{ client }: Pick<Session, "client">,
+	option = "",
+	person?: string,
+): Promise<string | JsonObject | undefined> {
+	if (SCHEMA_FILE.test(option) || catalog.has(option) || !shortName.safeParse(option).success)
+		return undefined;
+	const schema = await registeredSchema(await client(), option);
+	return schema && withPerson(schema as unknown as JsonObject, person);
 }

@@ -66,12 +66,21 @@ export async function publishedSchema(
 	return schema;
 }
 
+/** As {@link addWithoutOthers}, with advice that fits another member's schema. */
+export function addToPublished<Added>(
+	add: (mapped: Mapped) => Promise<Added>,
+	mapped: Mapped,
+	out: Output,
+): Promise<Added> {
+	return addWithoutOthers(add, mapped, out).catch((error) => Promise.reject(explained(error)));
+}
+
 /**
- * Registers a file, and leaves out the columns that the published schema lacks.
+ * Registers a file, and leaves out the columns that the schema lacks.
  * @param add registers it with a mapping
  * @throws AlthingError `data.wrong_columns` if the file lacks a column, or as `add`
  */
-export async function addToPublished<Added>(
+export async function addWithoutOthers<Added>(
 	add: (mapped: Mapped) => Promise<Added>,
 	{ mapping }: Mapped,
 	out: Output,
@@ -87,7 +96,7 @@ export async function addToPublished<Added>(
 				return add({ mapping: { ...mapping, ignore } });
 			}
 		}
-		throw explained(error);
+		throw error;
 	}
 }
 
