@@ -148,10 +148,11 @@ function ownNamesText(names: readonly string[], ownColumns: readonly string[]): 
 function dataText(spec: ResolvedSpecification, columns: string | undefined): string {
 	if (isMeasuring(spec) && columns === undefined) return "A file with these columns, which you name.";
 	const chosen = dataChoicesOf(spec);
-	// Rows without a value for a chosen label are left out.
-	const hasCohort = chosen.some(({ where, label }) => (where ?? label) !== undefined);
+	const selectsRows = filtersRows(spec) || chosen.some(({ where }) => where !== undefined);
+	const choosesLabel = chosen.some(({ label }) => label !== undefined);
 	const choices = [
-		(hasCohort || filtersRows(spec)) && "selects rows",
+		selectsRows && "selects rows",
+		!selectsRows && choosesLabel && "chooses the label (rows without one are left out)",
 		chosen.some(({ derive = [] }) => derive.length > 0) && "derives columns",
 	].filter((choice) => choice !== false);
 

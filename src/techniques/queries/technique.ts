@@ -93,7 +93,8 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 				...(isMeasuring(spec) ? followingItems(spec) : []),
 				query.maximumRecordsPerSite === undefined || isMeasuring(spec) ? DECLARED_SIZE : PUBLIC_SIZE,
 			],
-			[aggregation.cohortSize !== undefined && "cohortTrees"],
+			// The training that a measurement's approval covers is not tuned.
+			[aggregation.cohortSize !== undefined && "cohortTrees", isMeasuring(spec) && "automaticOptimizer"],
 		);
 	},
 	present: presentQuery,

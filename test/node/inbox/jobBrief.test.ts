@@ -208,6 +208,7 @@ describe("a brief", () => {
 		const derive = { older: { expression: "age + 1", bounds: [0, 101] } };
 		expect(dataOf({ where: "age >= 50" })).toContain("The requester selects rows.");
 		expect(dataOf({ derive })).toContain("The requester derives columns.");
+		expect(dataOf({ label: "age" })).toContain("The requester chooses the label (rows without");
 		expect(dataOf({})).not.toContain("The requester");
 
 		const { data } = job("psi-multi-pass");
@@ -222,8 +223,8 @@ describe("a brief", () => {
 		["query-example", { query: { kind: "count", privacy: { epsilon: 1, delta: 1e-6 } } }, false],
 		["mpc-mean", {}, true],
 		["mpc-scoring", {}, true],
-	])("knows whether %s with %j selects rows: %s", (name, changes, selects) => {
-		expect(briefOf(job(name, changes))["Your data"]?.includes("selects rows")).toBe(selects);
+	])("knows whether %s with %j leaves rows out: %s", (name, changes, selects) => {
+		expect(/selects rows|are left out/.test(briefOf(job(name, changes))["Your data"]!)).toBe(selects);
 	});
 
 	it("says if one analysis selects rows", () => {
