@@ -38,6 +38,15 @@ class FollowTest(unittest.TestCase):
             ],
         )
 
+    def test_prints_each_state_once(self) -> None:
+        states = ["running", "running", "running", "completed"]
+        jobs = [{"id": "3f2a", "name": "visits", "state": state, "history": []} for state in states]
+        events = iter([mock.Mock(type="job.round")] * 3)
+        node = mock.Mock(**{"job.show.side_effect": jobs, "events.return_value": events})
+        with contextlib.redirect_stdout(io.StringIO()) as printed:
+            althing.follow(node, "3f2a")
+        self.assertEqual(printed.getvalue().splitlines(), ["visits: running", "visits: completed"])
+
     def test_judges_a_mean_error_by_its_size(self) -> None:
         self.assertEqual(smoothed(curve("meanError", [40, 50], 10)), curve("meanError", [40, 50], 10))
         first, second = smoothed(curve("meanError", [30, 34], 10))

@@ -56,13 +56,18 @@ def _is_notebook() -> bool:
 
 def _line() -> Callable[[JobDetail], None]:
     shown: set[str] = set()
+    state = ""
 
     def show(job: JobDetail) -> None:
+        nonlocal state
         lines = [_round_text(_figures(one, job)) for one in smoothed(job["history"])]
-        for line in [*lines, *_final_texts(job), *_coverage_texts(job), _state_text(job)]:
+        for line in [*lines, *_final_texts(job), *_coverage_texts(job)]:
             if line not in shown:
                 print(line, flush=True)
-        shown.update(lines)
+                shown.add(line)
+        if state != _state_text(job):
+            state = _state_text(job)
+            print(state, flush=True)
 
     return show
 
