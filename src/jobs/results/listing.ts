@@ -1,6 +1,7 @@
 /** The default presentation of an answer: every field, rounded, with a table for each list of objects. */
+
+import { isInterval, roundedAnswer } from "../../statistics/digits.ts";
 import { warningsIn, withoutWarnings } from "./answerWarnings.ts";
-import { isInterval, roundedAnswer } from "./digits.ts";
 import {
 	abbreviated,
 	type Cell,

@@ -2,9 +2,10 @@
  * How a technique presents a job, as plain data. The node sends it with `job.show`, and the CLI and the dashboard render
  * it without knowing the technique. The dashboard imports this file, so it imports only types.
  */
+
+import type { Interval } from "../../statistics/digits.ts";
 import type { Disclosure } from "../disclosure.ts";
 import type { AnswerWarning } from "./answerWarnings.ts";
-import type { Interval } from "./digits.ts";
 
 /** One value. Numbers are already rounded for display (digits.ts), and `null` means that there is no value. */
 export type Cell =

@@ -1,4 +1,5 @@
 /** Two models' measures side by side, and the verdict on them. Accuracy has no part in it: with a rare class, it tells nothing. */
+import { roundedInterval, roundedValue } from "../../statistics/digits.ts";
 import type { Estimated } from "./shares.ts";
 
 export interface Compared {
@@ -50,11 +51,12 @@ export function judged(measures: ComparedMeasures, { rival, counted }: Wording):
 			summary: `This model has the same ${name} as ${rival} on these ${counted}${but}.`,
 		};
 
-	const figure = (value: number) => Math.abs(Number(value.toPrecision(2)));
+	// The same digits as in the table above the sentence.
+	const [lower, higher] = roundedInterval(gain.interval).map(Math.abs);
 	const summary =
 		verdict === "too_few_records"
-			? `${tooFew}: its ${name} may be up to ${figure(low)} lower or ${figure(high)} higher`
-			: `This model is ${verdict} than ${rival}: its ${name} is ${figure(gain.value)} ${low > 0 ? "higher" : "lower"}`;
+			? `${tooFew}: its ${name} may be up to ${lower} lower or ${higher} higher`
+			: `This model is ${verdict} than ${rival}: its ${name} is ${Math.abs(roundedValue(gain))} ${low > 0 ? "higher" : "lower"}`;
 	return { measures, verdict, summary: `${summary}${but}.` };
 }
 

@@ -1,6 +1,7 @@
 /** Two models side by side, for the CLI and the dashboard. */
-import { roundedInterval, roundedValue } from "../../jobs/results/digits.ts";
+
 import type { ResultTable } from "../../jobs/results/presentation.ts";
+import { roundedInterval, roundedValue } from "../../statistics/digits.ts";
 
 const MEASURES = { auc: "AUC", logLoss: "log loss", r2: "R squared" } as const;
 const OTHERS = { own: "your own", column: "your scores", model: "other model" } as const;

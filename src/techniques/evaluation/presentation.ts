@@ -1,10 +1,10 @@
 /** Presents the metrics of a model, overall and by group, each with its 95 % interval. */
 
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
-import { type Interval, roundedInterval, roundedValue } from "../../jobs/results/digits.ts";
 import { answerDetails } from "../../jobs/results/listing.ts";
 import { personUnitText } from "../../jobs/results/personText.ts";
 import type { JobOutcome, Presentation, ResultTable, ResultView } from "../../jobs/results/presentation.ts";
+import { type Interval, roundedInterval, roundedValue } from "../../statistics/digits.ts";
 import { type SideBySide, sideBySideTable } from "./comparisonTable.ts";
 import type { NoisedMetrics } from "./evaluationRound.ts";
 

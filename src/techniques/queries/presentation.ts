@@ -2,9 +2,9 @@
 
 import { bucketName } from "../../data/features/buckets.ts";
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
-import { roundedInterval, roundedSpread, roundedValue } from "../../jobs/results/digits.ts";
 import { personUnitText } from "../../jobs/results/personText.ts";
 import type { Cell, JobOutcome, Presentation, ResultView } from "../../jobs/results/presentation.ts";
+import { roundedInterval, roundedSpread, roundedValue } from "../../statistics/digits.ts";
 import type { Caveats, QueryAnswer } from "./answer.ts";
 import { type ColumnCounts, type ColumnsAnswer, cellsText, FILLED_BUCKET } from "./columnGrids.ts";
 import type { Estimate } from "./estimate.ts";

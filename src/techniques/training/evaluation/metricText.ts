@@ -1,5 +1,5 @@
 /** A model's metrics as text. The CLI, model cards and the dashboard share this file, so it imports only the rounding. */
-import { type Interval, intervalText, roundedInterval, roundedValue } from "../../../jobs/results/digits.ts";
+import { type Interval, intervalText, roundedInterval, roundedValue } from "../../../statistics/digits.ts";
 
 /** The metrics of a round or a model, as the RPC returns them. */
 export interface ShownMetrics {

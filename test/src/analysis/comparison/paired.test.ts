@@ -103,6 +103,7 @@ describe("a verdict", () => {
 			"0.2 higher, but its log loss is clearly worse.",
 		],
 		[{ auc: gain(-0.01, 0.3) }, "too_few_records", "its AUC may be up to 0.01 lower or 0.3 higher."],
+		[{ auc: gain(-0.0414, 0.0232) }, "too_few_records", "may be up to 0.042 lower or 0.024 higher."],
 		[{ auc: gain(0, 0) }, "too_few_records", "has the same AUC as yours"],
 	])("is one sentence: %#", (measures, verdict, sentence) => {
 		expect(judged(measures, WORDING)).toMatchObject({ verdict, summary: expect.stringContaining(sentence) });

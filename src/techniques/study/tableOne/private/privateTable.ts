@@ -1,8 +1,8 @@
 /** Table 1 with differential privacy. ../README.md has the method and the bounds of its sums. */
 import type { PersonBounds } from "../../../../jobs/keys/privacyUnit.ts";
 import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
-import { roundedInterval } from "../../../../jobs/results/digits.ts";
 import { clamp } from "../../../../statistics/clamp.ts";
+import { roundedInterval } from "../../../../statistics/digits.ts";
 import type { NoisedSum, PrivateAnalysis, Steps } from "../../contract/analysis.ts";
 import type { TableOne, TableOneRow } from "../../contract/answer.ts";
 import type { Prospect } from "../../contract/kind.ts";
