@@ -166,12 +166,15 @@ export class Models implements ModelService {
 			this.#latest = undefined;
 		const known = await this.#job?.(record.jobId);
 		const unfinishedWarning = unfinishedWarningOf(record, known);
+		const facts = cardFacts(loaded, known);
+		const qualityWarnings = [...(facts.quality?.warnings ?? [])];
 		return {
 			...summaryOf(loaded),
 			architecture: record.architecture as JsonObject,
 			records: spec.data.description as unknown as JsonObject,
-			card: await model.card({ ...cardFacts(loaded, known), ...signed }),
+			card: await model.card({ ...facts, ...signed }),
 			formats: [...model.formats],
+			...(qualityWarnings.length > 0 && { qualityWarnings }),
 			...(keepsModels(spec) && { checkpoints: (await this.#kept.list(record.jobId)).map(checkpointOf) }),
 			...(unfinishedWarning && { unfinishedWarning }),
 			...signed,

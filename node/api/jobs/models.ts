@@ -63,6 +63,10 @@ export const modelDetail = modelSummary.extend({
 	/** The federation's signature, once the job has ended. */
 	signature: federationSignature.optional(),
 	formats: z.array(modelFormat),
+	qualityWarnings: z
+		.array(z.string())
+		.optional()
+		.describe("The card's warnings, such as that the model does not clearly beat chance."),
 	unfinishedWarning: z
 		.string()
 		.optional()

@@ -41,7 +41,10 @@ althing_train_model <- function(node, data = NULL, epsilon, label = NULL, file =
 
   job <- althing_follow(node, started$job)
   if (job$state != "completed") stop(refusal(state_text(job), "train.failed", list(job = job$id)))
-  invisible(c(started, list(model = node$model$show(job = job$id))))
+
+  trained <- node$model$show(job = job$id)
+  for (text in unlist(trained$qualityWarnings)) warning(coded_caution(list(message = text, code = "train.warning")))
+  invisible(c(started, list(model = trained)))
 }
 
 start_training <- function(node, data, file, asked, described) {

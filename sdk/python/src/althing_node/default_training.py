@@ -89,7 +89,11 @@ def train_model(
     if job["state"] != "completed":
         message = printable(f"The training ended as {job['state']}: {job.get('reason', 'see `althing job show`')}")
         raise AlthingError(message, code="train.failed", facts={"job": job["id"]})
-    return {**started, "model": node.model.show(job=job["id"])}
+
+    trained = node.model.show(job=job["id"])
+    for warning in trained.get("qualityWarnings", []):
+        warn(warning, "train.warning")
+    return {**started, "model": trained}
 
 
 def _start(
