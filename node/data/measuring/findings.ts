@@ -21,7 +21,7 @@ import type { FileTallies } from "./fileTallies.ts";
 import { labelFinding } from "./labelFinding.ts";
 import type { Counted, Measured, NoisyCount, Survey } from "./measured.ts";
 import { type MeasuringPlan, sigmaOf } from "./measuringPlan.ts";
-import { lastPassShares, surveyShares } from "./passShares.ts";
+import { lastPassShares, secondLookShares, surveyShares } from "./passShares.ts";
 import type { NoisyCells } from "./ranges.ts";
 
 export type { Findings };
@@ -104,9 +104,15 @@ function releasedBy(plan: MeasuringPlan, tallies: FileTallies, release: Release)
 		return noisy && { count: noisy.counts[0]!, sigma: noisy.sigma };
 	};
 
-	const allForms = columns.map(({ formShare }, place) => releaseCells(exact[place]!.forms, formShare, true));
+	const firstForms = columns.map(({ formShare }, place) =>
+		releaseCells(exact[place]!.forms, formShare, true),
+	);
+	const allForms = secondLookShares(plan, firstForms).map((share, place) => {
+		const again = releaseCells(exact[place]!.forms, share, true);
+		return again ? averaged(firstForms[place]!, again) : firstForms[place];
+	});
 
-	const known = surveyShares(plan, allForms).map((share, place) => {
+	const known = surveyShares(plan, allForms, left).map((share, place) => {
 		const { ranges, kinds, doubtfulCells } = exact[place]!;
 		const cells = releaseCells([...ranges, kinds.text + doubtfulCells], share);
 		return { forms: allForms[place], survey: cells && surveyOf(cells) };

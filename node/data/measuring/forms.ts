@@ -19,6 +19,7 @@ export const TEXT_FORMS: readonly Form[] = ["text", "serial"];
 const CLEAR_SIGMAS = 3.5;
 /** A column of 0 and 1 may show this many standard deviations of other numbers. */
 const OTHERS_OF_FLAG = 2;
+const DOUBTFUL_OTHERS = 0.75;
 
 /** Returns the noisy number of records that have one of these forms, or 0 if noise alone could explain it. */
 export function recordsIn({ counts, sigma }: NoisyCells, forms: readonly Form[]): number {
@@ -41,6 +42,11 @@ export function holdsOnlyFlags(forms: NoisyCells): boolean {
 	const hasOthers = Math.max(whole!, fraction!) > OTHERS_OF_FLAG * forms.sigma;
 	const rest = recordsIn(forms, DATE_FORMS) + recordsIn(forms, TEXT_FORMS);
 	return recordsIn(forms, ["flag"]) > 0 && !hasOthers && rest === 0;
+}
+
+/** Whether the noise could hide many other numbers in a column that shows only 0 and 1. */
+export function mayHoldOtherNumbers({ counts: [, whole, fraction], sigma }: NoisyCells): boolean {
+	return Math.max(whole!, fraction!) > DOUBTFUL_OTHERS * sigma;
 }
 
 /** Whether a column shows integers beyond 0 and 1, and at most a tenth as many fractions. */

@@ -2,10 +2,11 @@
  * Plans the noisy histograms from which `althing train` infers a schema. The plan depends only on public
  * inputs: the header, the operator's declarations, the privacy parameters and the file's rounded size.
  *
- * There are three passes. The first finds each column's kind, from the forms of its cells. The survey finds the magnitude
- * of numbers and dates. The last pass spends the rest on the columns that need it, mostly on naming categories. Gaussian
- * releases compose by the sum of 1 / z^2, and a share is a fraction of that sum. The plan fixes the first pass, and each
- * later one divides what is left by the noisy results so far. So the passes compose to the plan's one Gaussian mechanism.
+ * There are three passes. The first finds each column's kind, from the forms of its cells, and looks twice at doubtful
+ * flags. The survey finds the magnitude of numbers and dates. The last pass spends the rest on the columns that need it,
+ * mostly on naming categories. Gaussian releases compose by the sum of 1 / z^2, and a share is a fraction of that sum. The
+ * plan fixes the first pass, and each later one divides what is left by the noisy results so far. So the passes compose to
+ * the plan's one Gaussian mechanism.
  */
 import type { EmbeddedEntry } from "../../../src/data/features/embeddedColumns.ts";
 import { isCodeName, isIdentifierName } from "../../../src/data/identifierNames.ts";

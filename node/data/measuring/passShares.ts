@@ -5,7 +5,14 @@
 import { clamp } from "../../../src/statistics/clamp.ts";
 import { mayHoldCodes } from "../describing/repeatedIds.ts";
 import { isFlagColumn } from "./featureFinding.ts";
-import { holdsOnlyFlags, holdsOnlyText, holdsWholeNumbers, recordsIn, TEXT_FORMS } from "./forms.ts";
+import {
+	holdsOnlyFlags,
+	holdsOnlyText,
+	holdsWholeNumbers,
+	mayHoldOtherNumbers,
+	recordsIn,
+	TEXT_FORMS,
+} from "./forms.ts";
 import { QUANTITY_MAGNITUDE } from "./labelFinding.ts";
 import { dateCells, type Measured, numberCells, reaches, type Survey } from "./measured.ts";
 import { type MeasuredColumn, type MeasuringPlan, shareFor } from "./measuringPlan.ts";
@@ -19,6 +26,8 @@ export type Needs = Readonly<Record<"values" | "ranges" | "pairs" | "repeats", n
  * nothing in most features.
  */
 const SURVEY = { ample: 100, least: 10, minShare: 0.1, maxShare: 0.4 };
+/** A doubtful flag's forms get this many times their first share, and all of them together at most `maxShare`. */
+const SECOND_LOOK = { timesFirst: 2, maxShare: 0.05 };
 /** The part of the budget beyond the label's that the survey may take: if features hold text, and if none does. */
 const SURVEY_OF_REST = { withText: 0.5, withoutText: 0.8 };
 /** The label's part of the survey, unless that is less than a feature's. */
@@ -41,8 +50,30 @@ const WEIGHTS = { values: 1, unseenRanges: 0.3, ranges: 0.02, pairs: 0.2, repeat
 const SOME_TEXT = 2;
 const NOTHING: Needs = { values: 0, ranges: 0, pairs: 0, repeats: 0 };
 
-/** Returns each column's share in the survey, or 0. Some of the budget is always left. */
-export function surveyShares(plan: MeasuringPlan, allForms: readonly Measured["forms"][]): number[] {
+/**
+ * Returns each column's share in a second look at its forms, or 0. An amount that is mostly zero can pass for a flag, and
+ * would then lose all its other values.
+ */
+export function secondLookShares(plan: MeasuringPlan, allForms: readonly Measured["forms"][]): number[] {
+	const isDoubtful = plan.columns.map(({ name, findsBounds }, place) => {
+		const forms = name !== plan.label && findsBounds ? allForms[place] : undefined;
+		return forms !== undefined && isFlagColumn(plan, name, forms) && mayHoldOtherNumbers(forms);
+	});
+	const most = SECOND_LOOK.maxShare / isDoubtful.filter(Boolean).length;
+	return plan.columns.map(({ formShare }, place) =>
+		isDoubtful[place] ? Math.min(most, SECOND_LOOK.timesFirst * formShare) : 0,
+	);
+}
+
+/**
+ * Returns each column's share in the survey, or 0. Some of the budget is always left.
+ * @param left the share that the forms have left
+ */
+export function surveyShares(
+	plan: MeasuringPlan,
+	allForms: readonly Measured["forms"][],
+	left: number,
+): number[] {
 	const { label, columns } = plan;
 	const isSurveyed = columns.map((column, place) => needsSurvey(plan, column, allForms[place]));
 	const labelPlace = columns.findIndex(({ name }) => name === label);
@@ -57,7 +88,7 @@ export function surveyShares(plan: MeasuringPlan, allForms: readonly Measured["f
 	const labelForms = allForms[labelPlace];
 	const mayHoldClasses = labelForms !== undefined && recordsIn(labelForms, ["fraction"]) === 0;
 	const reserved = ofLabel + (mayHoldClasses ? labelFirst(plan, "values") : 0);
-	const rest = 1 - sum(columns.map(({ formShare }) => formShare)) - reserved;
+	const rest = left - reserved;
 	const hasText = allForms.some((forms, place) => place !== labelPlace && forms && holdsOnlyText(forms));
 	const room = rest * SURVEY_OF_REST[hasText ? "withText" : "withoutText"];
 	const each = Math.min(usual, room / Math.max(1, features));
