@@ -285,7 +285,7 @@ error of the class that is named here.
     \code{mapping}: named list.
     \code{review}: TRUE or FALSE.
     Roles: admin.
-    Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{data.exists}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.bad_mapping}.}
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{data.exists}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.bad_mapping}, \code{budget.unit}.}
 }}
 \section{schedule}{
 \describe{
@@ -492,7 +492,7 @@ error of the class that is named here.
 }}
 \section{train}{
 \describe{
-  \item{\code{node$train$plan(data, epsilon, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL)}}{Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
+  \item{\code{node$train$plan(data, epsilon, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, name = NULL)}}{Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
     \code{data}: text.
     \code{epsilon}: number.
     \code{label}: text.
@@ -508,6 +508,7 @@ error of the class that is named here.
     \code{rowsPerPerson}: whole number.
     \code{sitesPerPerson}: whole number.
     \code{waitFor}: text or several: text.
+    \code{name}: text.
     Roles: admin, data_scientist.
     Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}.}
   \item{\code{node$train$start(epsilon, data = NULL, file = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, stepwise = NULL)}}{Submit the default training of a registered dataset, or of a file, which is measured and registered first.
@@ -572,7 +573,7 @@ error of the class that is named here.
     \code{ignore}: several: text.
     \code{features}: several: text.
     Roles: admin.
-    Errors: \code{data.unreadable}, \code{data.no_header}, \code{train.no_column}, \code{train.no_features}, \code{train.bad_declaration}.}
+    Errors: \code{data.unreadable}, \code{data.no_header}, \code{data.missing_person}, \code{train.no_column}, \code{train.no_features}, \code{train.bad_declaration}.}
   \item{\code{node$train$propose(path, label, epsilon, schema, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, delta = NULL, model = NULL, hidden = NULL, rounds = NULL, format = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, name = NULL, waitFor = NULL)}}{Propose that the members measure their files together and then train on them, within one epsilon and one approval.
     \code{path}: text.
     \code{label}: text.
@@ -597,7 +598,7 @@ error of the class that is named here.
     \code{name}: text.
     \code{waitFor}: text or several: text.
     Roles: admin.
-    Errors: \code{federation.not_member}, \code{data.unreadable}, \code{job.invalid}, \code{job.upgrade_needed}, \code{train.too_few_records}, \code{budget.exceeded}.}
+    Errors: \code{federation.not_member}, \code{data.unreadable}, \code{job.invalid}, \code{job.upgrade_needed}, \code{train.too_few_records}, \code{budget.exceeded}, \code{budget.unit}.}
   \item{\code{node$train$progress(job)}}{Show how far a proposal of train.propose has come here, and how this organization's file differs.
     \code{job}: text.
     Roles: admin, privacy_officer.

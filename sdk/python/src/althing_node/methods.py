@@ -1490,6 +1490,7 @@ class ModelDetail(TypedDict):
     card: str
     signature: NotRequired[FederationSignature]
     formats: List[Literal["onnx", "tfjs", "safetensors", "xgboost"]]
+    qualityWarnings: NotRequired[List[str]]
     unfinishedWarning: NotRequired[str]
     personal: NotRequired[ModelDetailPersonal]
 
@@ -3429,7 +3430,7 @@ class JobMethods(Group):
         """Name this organization's file for a job that asks for one; job.approve then accepts the job.
 
         Roles: admin.
-        Errors: job.not_found, job.decided, job.takes_no_file, data.exists, data.unreadable, data.wrong_columns, data.unknown_label, data.bad_mapping.
+        Errors: job.not_found, job.decided, job.takes_no_file, data.exists, data.unreadable, data.wrong_columns, data.unknown_label, data.bad_mapping, budget.unit.
         """
         return self._call("job.file", {"job": job, "path": path, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "stream": stream, "statement": statement, "mapping": mapping, "review": review})
 
@@ -3740,13 +3741,13 @@ class QueryMethods(Group):
 
 
 class TrainMethods(Group):
-    def plan(self, *, data: str, epsilon: float, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None) -> TrainPlanResult:
+    def plan(self, *, data: str, epsilon: float, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, name: str | None = None) -> TrainPlanResult:
         """Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
 
         Roles: admin, data_scientist.
         Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small.
         """
-        return self._call("train.plan", {"data": data, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor})
+        return self._call("train.plan", {"data": data, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "name": name})
 
     def start(self, *, epsilon: float, data: str | None = None, file: TrainStartFile | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, stepwise: bool | None = None) -> TrainStartResult:
         """Submit the default training of a registered dataset, or of a file, which is measured and registered first.
@@ -3792,7 +3793,7 @@ class TrainMethods(Group):
         """Show what proposing a file to the federation would publish: its columns, their kinds and the label's classes.
 
         Roles: admin.
-        Errors: data.unreadable, data.no_header, train.no_column, train.no_features, train.bad_declaration.
+        Errors: data.unreadable, data.no_header, data.missing_person, train.no_column, train.no_features, train.bad_declaration.
         """
         return self._call("train.outline", {"path": path, "label": label, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "person": person, "model": model, "headerLine": headerLine, "bounds": bounds, "categories": categories, "ignore": ignore, "features": features})
 
@@ -3800,7 +3801,7 @@ class TrainMethods(Group):
         """Propose that the members measure their files together and then train on them, within one epsilon and one approval.
 
         Roles: admin.
-        Errors: federation.not_member, data.unreadable, job.invalid, job.upgrade_needed, train.too_few_records, budget.exceeded.
+        Errors: federation.not_member, data.unreadable, job.invalid, job.upgrade_needed, train.too_few_records, budget.exceeded, budget.unit.
         """
         return self._call("train.propose", {"path": path, "label": label, "epsilon": epsilon, "schema": schema, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "stream": stream, "statement": statement, "delta": delta, "model": model, "hidden": hidden, "rounds": rounds, "format": format, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "name": name, "waitFor": waitFor})
 
