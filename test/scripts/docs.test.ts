@@ -103,7 +103,9 @@ describe("commands in the documentation", () => {
 	// With or without npx, after a prompt or an environment variable; in a container's command it is no call.
 	const calls = lines.flatMap(({ name, line }) => {
 		const call = /^(?:\$ |until |\w+=\$\(|\w+=\S+ )?(?:npx )?althing (.*)$/.exec(line)?.[1];
-		return call === undefined ? [] : [{ name, args: words(call) }];
+		return call === undefined
+			? []
+			: [{ name, args: words(/^\w+=\$\(/.test(line) ? call.replace(/\)$/, "") : call) }];
 	});
 
 	// The service units' own calls, and those of the instructions at their heads.
