@@ -1,6 +1,5 @@
 /** All jobs of a node: those of its federation, while it is a member, its single-organization jobs, and those from before a restore. */
 
-import type { Wishes } from "./plannedDraft.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
@@ -17,6 +16,7 @@ import type { Collection } from "../store/index.ts";
 import { type FormerJobs, noSuchJob } from "./formerJobs.ts";
 import type { Jobs } from "./jobs.ts";
 import { type CompletedJob, completedJobOf, type OpenProposal } from "./knownJobs.ts";
+import type { Wishes } from "./plannedDraft.ts";
 import { exactResultsBefore } from "./runtime/exactResults.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import { checkJobFile } from "./status/jobCheck.ts";

@@ -1,13 +1,12 @@
 /** Validates, resolves and plans a job file before it is signed or checked. */
 
-import { plannedDraft, type Wishes } from "./plannedDraft.ts";
-import { isOpenTraining } from "../../src/techniques/training/job/openTraining.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
 import { type ResolvedSpecification, resolveSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { requirePublicSchema } from "../../src/data/rehearsalSchema.ts";
 import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
+import { isOpenTraining } from "../../src/techniques/training/job/openTraining.ts";
 import { type Caller, tokenHolderOf } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
@@ -20,6 +19,7 @@ import { requireWaitable } from "./admission/waiting.ts";
 import { coarseSumNotices, widened } from "./admission/widening.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
+import { plannedDraft, type Wishes } from "./plannedDraft.ts";
 import { proposedJob } from "./proposedJob.ts";
 import type { SharedParts } from "./sharedParts.ts";
 import { type Draft, judgeDraft } from "./status/jobCheck.ts";
@@ -41,7 +41,12 @@ export class JobDrafts {
 	 * Drafts a job for its caller, whose token's limits apply to a job that is charged.
 	 * @throws AlthingError `rpc.forbidden` for a sign-in, which would escape the limit on the same person's token
 	 */
-	async draftFor(caller: Caller | undefined, spec: JsonObject, charter: Charter, wishes?: Wishes): Promise<Draft> {
+	async draftFor(
+		caller: Caller | undefined,
+		spec: JsonObject,
+		charter: Charter,
+		wishes?: Wishes,
+	): Promise<Draft> {
 		const draft = await this.draft(spec, charter, wishes);
 		if (caller === undefined || draft.plan.total.length === 0) return draft;
 

@@ -1,7 +1,5 @@
 /** The commands and queries that the RPC and the rest of the node have for the jobs of one federation. */
 
-import type { Wishes } from "./plannedDraft.ts";
-import { isOpenTraining } from "../../src/techniques/training/job/openTraining.ts";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
@@ -11,6 +9,7 @@ import type { NamedMember } from "../../src/audit/memberNames.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { isOpenTraining } from "../../src/techniques/training/job/openTraining.ts";
 import type { CallContext, Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import { isFinal } from "../api/jobs/jobEnds.ts";
@@ -26,6 +25,7 @@ import { assembleJobs, type JobParts } from "./assembly.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { JobWatch } from "./jobWatch.ts";
 import type { KnownJobs } from "./knownJobs.ts";
+import type { Wishes } from "./plannedDraft.ts";
 import type { ProposedTraining } from "./protocols.ts";
 import { jobDisclosure } from "./runtime/jobDisclosure.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
@@ -181,7 +181,8 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	/** Returns a job with its members' peer ids, and with the planner's model if it names none. */
 	async #completed(spec: JsonObject): Promise<JsonObject> {
-		if (isOpenTraining(spec)) return (await this.#parts.drafts.draft(spec, this.#options.charter())).planned!.job;
+		if (isOpenTraining(spec))
+			return (await this.#parts.drafts.draft(spec, this.#options.charter())).planned!.job;
 		return withPeerIds(spec, (text) => peerNamed(this.roster, text));
 	}
 

@@ -1,12 +1,12 @@
 /** A job's live status, and the result of checking a job file. */
 
-import { trainingPlan } from "./trainingPlan.ts";
 import { z } from "zod";
 import { STEPS } from "../../../protocols/wait.ts";
 import { derivation } from "../../../src/audit/entryTypes/facts.ts";
 import { jsonObject, peerId } from "../common.ts";
 import { schemaFit } from "../data/offers.ts";
 import { jobDetail, jobSummary, unitFields } from "./jobs.ts";
+import { trainingPlan } from "./trainingPlan.ts";
 
 const count = z.int().nonnegative();
 

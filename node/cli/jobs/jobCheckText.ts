@@ -1,11 +1,12 @@
 /** Formats the result of `althing job check` for a terminal. */
-import { planText } from "./planText.ts";
+
 import { capitalized } from "../../../src/jobs/results/presentation.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { Output } from "../common/output.ts";
 import { fields } from "../common/text.ts";
 import { schemaFitBlocks } from "../data/offerText.ts";
 import { costText, disclosureBlocks } from "./disclosureText.ts";
+import { planText } from "./planText.ts";
 
 /** Renders the job's disclosure statement, cost and fit to members' schemas, if it can be planned, followed by its problems. */
 export function jobCheckText(check: JobCheck, out: Output): string {

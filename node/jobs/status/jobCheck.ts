@@ -1,6 +1,5 @@
 /** Dry run of a job submission. Nothing is signed, sent, charged or stored, and no record is read. */
 
-import type { TrainingPlanView } from "../../api/jobs/trainingPlan.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
@@ -13,6 +12,7 @@ import { unitOf } from "../../../src/privacy/budget/units.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { SubmittedJob } from "../../api/jobs/jobs.ts";
+import type { TrainingPlanView } from "../../api/jobs/trainingPlan.ts";
 import { spentNotices } from "../../data/deliveries/selection.ts";
 import { rangeField } from "../../data/delivery.ts";
 import { exactDisclosureOf } from "../admission/charterFloor.ts";

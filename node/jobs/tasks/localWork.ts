@@ -1,6 +1,5 @@
 /** This node's local part of a job, for any protocol: loads the records and runs the technique's tasks on worker threads. */
 
-import type { ModelChoice, PlannedJob, TrainingRequest } from "../../../src/techniques/training/job/plannedJob.ts";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
@@ -26,6 +25,11 @@ import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/k
 import { isQueryPasses } from "../../../src/techniques/queries/passes.ts";
 import { isStudyPasses } from "../../../src/techniques/study/passes/question.ts";
 import { isTallyRound } from "../../../src/techniques/training/evaluation/finalEvaluation.ts";
+import type {
+	ModelChoice,
+	PlannedJob,
+	TrainingRequest,
+} from "../../../src/techniques/training/job/plannedJob.ts";
 import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
 import { isHistogramPasses } from "../../../src/techniques/trees/job/opaque.ts";
 import type { Budgets } from "../../budget/budgets.ts";

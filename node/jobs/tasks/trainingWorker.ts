@@ -53,7 +53,9 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			return { result: { kind: "planned", plan: (await techniqueOf(spec)).plan(spec, participation) } };
 		}
 		case "planJob": {
-			const { plannedJob } = await uninterrupted(() => import("../../../src/techniques/training/job/plannedJob.ts"));
+			const { plannedJob } = await uninterrupted(
+				() => import("../../../src/techniques/training/job/plannedJob.ts"),
+			);
 			return { result: { kind: "plannedJob", planned: plannedJob(task.request, task.choice) } };
 		}
 		case "compareProtocols": {

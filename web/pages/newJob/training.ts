@@ -90,5 +90,11 @@ function askTask(form: Form, dataset: Dataset): Column | undefined {
 function modelsFor(label: Column | undefined): string[] {
 	const isBinary = label?.kind === "yes-no" || (label?.kind === "category" && label.levels.length === 2);
 	const linear = label?.kind === "number" ? "linear_regression" : "softmax_regression";
-	return ["additive", linear, ...(isBinary ? ["logistic_regression"] : []), "multilayer_perceptron", ...TREES];
+	return [
+		"additive",
+		linear,
+		...(isBinary ? ["logistic_regression"] : []),
+		"multilayer_perceptron",
+		...TREES,
+	];
 }
