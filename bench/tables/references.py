@@ -17,7 +17,7 @@ from sklearn.preprocessing import OneHotEncoder, OrdinalEncoder, StandardScaler
 from bench.tables.sources import Source
 
 # HistGradientBoosting accepts no more categories in a column.
-MAX_REFERENCE_CATEGORIES = 255
+MAX_CATEGORIES = 255
 ISO_DATE = r"\d{4}-\d\d-\d\d"
 UNNAMED_CLASS = "(other)"
 PRIVACY = {"epsilon": 2, "delta": 1e-6}
@@ -55,7 +55,8 @@ def numbers_and_texts(table: pd.DataFrame) -> pd.DataFrame:
         elif values.dropna().astype(str).str.match(ISO_DATE).all():
             times = pd.to_datetime(values, utc=True, format="ISO8601")
             columns[name] = (times - pd.Timestamp(0, tz="UTC")).dt.total_seconds()
-            columns |= {f"{name} {part}": getattr(times.dt, part).astype(float) for part in ("hour", "weekday", "month")}
+            for part in ("hour", "weekday", "month"):
+                columns[f"{name} {part}"] = getattr(times.dt, part).astype(float)
         else:
             columns[name] = values.astype(object).fillna("").astype(str)
     return pd.DataFrame(columns)
@@ -67,7 +68,7 @@ def texts_of(features: pd.DataFrame) -> list[str]:
 
 def linear(source: Source, features: pd.DataFrame) -> Any:
     texts = texts_of(features)
-    one_hot = OneHotEncoder(handle_unknown="infrequent_if_exist", sparse_output=False, max_categories=MAX_REFERENCE_CATEGORIES)
+    one_hot = OneHotEncoder(handle_unknown="infrequent_if_exist", sparse_output=False, max_categories=MAX_CATEGORIES)
     standardized = make_column_transformer(
         (one_hot, texts), remainder=make_pipeline(SimpleImputer(add_indicator=True), StandardScaler())
     )
@@ -76,7 +77,7 @@ def linear(source: Source, features: pd.DataFrame) -> Any:
 
 def boosting(source: Source, features: pd.DataFrame) -> Any:
     texts = texts_of(features)
-    ordinal = OrdinalEncoder(handle_unknown="use_encoded_value", unknown_value=np.nan, max_categories=MAX_REFERENCE_CATEGORIES)
+    ordinal = OrdinalEncoder(handle_unknown="use_encoded_value", unknown_value=np.nan, max_categories=MAX_CATEGORIES)
     kind = HistGradientBoostingRegressor if source.is_regression else HistGradientBoostingClassifier
     coded = make_column_transformer((ordinal, texts), remainder="passthrough")
     return make_pipeline(coded, kind(categorical_features=list(range(len(texts))) or None, random_state=0))
@@ -91,7 +92,7 @@ def dp_ebm(source: Source) -> Any:
 
 
 def references(source: Source, train: pd.DataFrame, test: pd.DataFrame) -> dict[str, float]:
-    """Returns the test scores of scikit-learn's untuned models, of the better one on a fifth of the rows, and of DP-EBM."""
+    """Returns the scores of scikit-learn's untuned models, of the better one on a fifth of the rows, and of DP-EBM."""
     features = numbers_and_texts(pd.concat([train, test], ignore_index=True).drop(columns=source.label))
     labels = train[source.label].to_numpy()
 
