@@ -1,5 +1,6 @@
 /** Converts the cells of user-supplied rows to codes (data/features/featureEncoder.ts), and back. */
 import { BUCKETS, bucketName, bucketOfUnlisted } from "../../src/data/features/buckets.ts";
+import { categoryIndex } from "../../src/data/features/categories.ts";
 import { codeOf, type ReadColumn } from "../../src/data/features/cellCodes.ts";
 import type { CategoryColumn, FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { timestampText } from "../../src/data/features/timestamps.ts";
@@ -50,15 +51,15 @@ export function cellWriter(column: FeatureColumn): (code: number) => Cell {
 }
 
 /** Expressions distinguish an unlisted category from a missing one, so it needs a text that matches no entry. */
-function unlistedText(column: CategoryColumn): string | null {
-	const read = codeOf(column);
-	// A hashed category that lists every bucket has no such text.
-	if (column.hashed)
-		return (
-			Array.from({ length: BUCKETS }, (_, bucket) => bucketName(bucket)).find((name) => read(name) < 0) ??
-			null
-		);
+function unlistedText({ values, missingValues = [], hashed }: CategoryColumn): string | null {
+	const indexOf = categoryIndex([...values, ...missingValues]);
+	if (hashed) {
+		const names = Array.from({ length: BUCKETS }, (_, bucket) => bucketName(bucket));
+		// A category that lists every bucket has no such text.
+		return names.find((name) => indexOf(name) < 0) ?? null;
+	}
+
 	let text = "(unlisted)";
-	while (!(read(text) < 0)) text = `(${text})`;
+	while (indexOf(text) >= 0) text = `(${text})`;
 	return text;
 }
