@@ -210,7 +210,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "training",
-		minutes: 4,
+		minutes: 6,
 		tests: ["daemon/{gossip,personalModels,schedules,train*}", "node/{analysis,models}/**"],
 		sources: [
 			"node/{analysis,cli/train,models,schedules,training}",

@@ -41,10 +41,13 @@ async function propose(path: string, choices: { epsilon: number; name?: string; 
 }
 
 function asked(node: FleetNode, request: string) {
-	return node.until("the request", async () => {
-		const { requests } = await node.call("inbox.list", {});
-		return requests.some(({ id }) => id === request) ? node.call("inbox.show", { request }) : undefined;
-	});
+	// A job leaves the inbox while the node judges it.
+	return node.until("the request", () =>
+		node.call("inbox.show", { request }).catch((error) => {
+			if (error.code !== "inbox.not_found") throw error;
+			return undefined;
+		}),
+	);
 }
 
 function trainingOn(node: FleetNode, dataset: string): Promise<string> {
