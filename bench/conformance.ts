@@ -1,5 +1,5 @@
 /** The whole conformance table (test/conformance), with the worst deviation of each cell. */
-import { roundedExact } from "../src/statistics/digits.ts";
+import { roundedExact } from "../src/statistics/presentation/digits.ts";
 import { ALL_CELLS } from "../test/conformance/allCells.ts";
 import { type Cell, nameOf, type Verdict, verdictOf } from "../test/conformance/cell.ts";
 import type { Bench, Table } from "./bench.ts";

@@ -1,7 +1,7 @@
 /** The test set metrics on a model card, and their caveats. */
 
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
-import { type Interval, roundedInterval } from "../../src/statistics/digits.ts";
+import { type Interval, roundedInterval } from "../../src/statistics/presentation/digits.ts";
 import { lacksInterval, roundedEstimate } from "../../src/techniques/training/evaluation/metricText.ts";
 import {
 	intervalNote,

@@ -68,7 +68,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/jobs/codeLines.ts",
 	"src/jobs/results/reportFormats.ts",
 	"src/jobs/results/presentation.ts",
-	"src/statistics/digits.ts",
+	"src/statistics/presentation/digits.ts",
 	"src/privacy/budget/unitText.ts",
 	"src/techniques/evaluation/comparisonTable.ts",
 	"src/techniques/study/formula/columns.ts",

@@ -92,7 +92,10 @@ const TRUSTED: readonly TrustedPart[] = [
 		name: "Plug-in: sparse histograms",
 		duty: "Bound a unit's effect on the sums of queries, evaluations and trees.",
 		paths: [
-			...under("src/techniques/queries/", "columnGrids local localVector plan queryRound workerTasks"),
+			...under(
+				"src/techniques/queries/",
+				"columnGrids gridEdges local localVector plan queryRound workerTasks",
+			),
 			...under("src/techniques/evaluation/", "evaluationRound"),
 			...under(
 				"src/learning/measures/",

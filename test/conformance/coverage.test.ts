@@ -1,6 +1,6 @@
 /** The 95 % intervals of queries, as they are printed, contain the reference at least that often. */
 import { describe, expect, it } from "vitest";
-import { roundedInterval } from "../../src/statistics/digits.ts";
+import { roundedInterval } from "../../src/statistics/presentation/digits.ts";
 import { planLocally, withRoomFor } from "../../src/techniques/queries/local.ts";
 import { exactSums } from "../../src/techniques/queries/localVector.ts";
 import { layoutOf } from "../../src/techniques/queries/plan.ts";

@@ -19,11 +19,14 @@ interface KindUnion {
 const kindsOf = ({ options }: KindUnion) => options.map(({ shape }) => shape.kind.value);
 const namesOf = (programs: readonly { readonly name: string }[]) => programs.map(({ name }) => name);
 
+// `columns` measures a schema on the product's own grids and hash, which columnGrids.test.ts checks cell by cell.
+const QUERY_KINDS = kindsOf(federatedQuerySchema).filter((kind) => kind !== "columns");
+
 const OFFERED: Readonly<Record<Protocol, readonly string[]>> = {
-	"local query": kindsOf(federatedQuerySchema),
-	"local query with delta": kindsOf(federatedQuerySchema),
+	"local query": QUERY_KINDS,
+	"local query with delta": QUERY_KINDS,
 	"query release": kindsOf(queryReleaseSchema.shape.queries.element),
-	"query job": kindsOf(federatedQuerySchema),
+	"query job": QUERY_KINDS,
 	"secret sharing": namesOf(ALL_PROGRAMS),
 	"secret sharing, two parties": namesOf(ALL_PROGRAMS),
 	// The median is of two organizations' records, and a third party would bring none.

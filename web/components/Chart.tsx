@@ -2,7 +2,7 @@
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
-import type { Interval } from "../../src/statistics/digits.ts";
+import type { Interval } from "../../src/statistics/presentation/digits.ts";
 import { formatNumber, formatTime } from "../format.ts";
 import { Empty } from "./states.tsx";
 import { type Column, Table } from "./Table.tsx";

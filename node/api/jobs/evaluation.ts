@@ -9,11 +9,11 @@ import { evaluationPrivacySchema } from "../../../src/techniques/evaluation/requ
 import { columnName } from "../../../src/techniques/queries/spec.ts";
 import type { CallContext } from "../call.ts";
 import type { JobSummary } from "./jobs.ts";
+import { OWN_MODEL } from "./ownModel.ts";
 
 const job = z.string().min(4).max(128);
 
-/** As `against`, the model that this organization could fit alone. It is too short to be a job's ID. */
-export const OWN_MODEL = "own";
+export { OWN_MODEL };
 
 const question = z.strictObject({
 	job,

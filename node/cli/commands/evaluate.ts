@@ -2,9 +2,10 @@
 
 import { type Command, Option } from "commander";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { type DatasetSchema, labelNamesOf } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { evaluationResult } from "../../../src/techniques/evaluation/presentation.ts";
-import { type LocalEvaluationRequest, OWN_MODEL } from "../../api/jobs/evaluation.ts";
+import type { LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
+import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, parsePositive, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
@@ -125,6 +126,7 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	const counted = found.unit === "person" ? "persons" : "records";
 	const weighting =
 		found.unit === "person" ? " Each person counts once, with the mean of all their rows." : "";
+	const { labelNamesOf } = await import("../../../src/data/schema.ts");
 	const classes = found.measures.f1 === undefined ? [] : labelNamesOf((await modelSchema(client, job)).label);
 	const positive = classes.length === 2 ? ` F1 is that of class "${printable(classes[1]!)}".` : "";
 	session.out.result(found, ({ model, dataset, records }) =>

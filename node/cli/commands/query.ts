@@ -5,7 +5,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PersonBounds } from "../../../src/jobs/keys/privacyUnit.ts";
 import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
-import { roundedExact, roundedSpread } from "../../../src/statistics/digits.ts";
+import { roundedExact, roundedSpread } from "../../../src/statistics/presentation/digits.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { queryResult } from "../../../src/techniques/queries/presentation.ts";
 import type { LocalAnswer } from "../../api/data/queries.ts";

@@ -13,14 +13,13 @@ import {
 	type Mapping,
 } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { shortList } from "../../../src/data/shortList.ts";
 import { type FileLook, readerOf } from "../../data/describing/fileLook.ts";
+import { percent, quoted } from "./warningText.ts";
 
 /** A few stray labels are left out with a warning. More mean that a class is spelled otherwise. */
 const STRAY_LABELS = 0.02;
 /** The share of unreadable cells from which a column seems to be of another kind. */
 const OTHER_KIND = 0.1;
-const MAX_QUOTED = 5;
 
 /** By column, the count of each distinct cell: in all records for the label, otherwise in the first ones. */
 export type SeenFile = Pick<FileLook, "cells">;
@@ -161,15 +160,4 @@ function expectedText(column: FeatureColumn): string {
 function translation(column: FeatureColumn, text: string): string {
 	const meant = column.kind === "category" ? "THEIR_VALUE" : "yes_or_no";
 	return `To translate them, pass --mapping FILE with a line such as \`${JSON.stringify(column.name)}: { values: { ${JSON.stringify(text)}: ${meant} } }\``;
-}
-
-export function quoted(texts: readonly string[], limit = MAX_QUOTED): string {
-	return shortList(
-		texts.map((text) => JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text)),
-		limit,
-	);
-}
-
-export function percent(share: number): string {
-	return share < 0.01 ? "under 1%" : `${Math.round(100 * share)}%`;
 }

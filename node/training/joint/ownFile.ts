@@ -15,7 +15,6 @@ import {
 	personColumnOf,
 	type RegisteredDataset,
 } from "../../data/registered.ts";
-import { completedMapping, fitWarnings } from "./fileFit.ts";
 import type { JointParts } from "./parts.ts";
 
 type GivenFile = Omit<NameFileRequest, "job" | "review">;
@@ -40,6 +39,8 @@ export async function checkFile(
 	const stated = mappingFrom(given.mapping, schema);
 	const file = namedFile(given, schema, stated);
 	const header = await run("header", file);
+	// It loads the file readers, which a daemon starts without.
+	const { completedMapping, fitWarnings } = await import("./fileFit.ts");
 	const mapping = completedMapping(schema, header, stated);
 
 	// Until its measurement has run, a dataset's own person column may be corrected.

@@ -4,6 +4,7 @@
  * FROZEN: schemas, trained models and exports depend on these results. docs/reference/data-formats.md states the rules.
  */
 
+import { bucketName } from "./bucketName.ts";
 import { shortestDecimal } from "./categories.ts";
 import { murmur3 } from "./murmur3.ts";
 
@@ -16,10 +17,7 @@ export const NUMBER_MODULUS = 4093;
 export const BUCKET_NAME = "#(?:[0-3]\\d{3}|40[0-8]\\d|409[0-5])";
 const IS_NAME = new RegExp(`^${BUCKET_NAME}$`);
 
-/** Returns the name of a bucket in a schema, such as `#0123`. */
-export function bucketName(bucket: number): string {
-	return `#${String(bucket).padStart(4, "0")}`;
-}
+export { bucketName };
 
 export function isBucketName(text: string): boolean {
 	return IS_NAME.test(text);

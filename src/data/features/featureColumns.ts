@@ -297,6 +297,12 @@ export function hasRichColumns(features: Features): boolean {
 	return "columns" in features && features.columns.some(isRich);
 }
 
+/** Returns the first category that lists no value. It never expands positional features, which a peer can make a billion. */
+export function columnWithoutValues(features: Features): FeatureColumn | undefined {
+	const columns = "columns" in features ? features.columns : [];
+	return columns.find((one) => one.kind === "category" && one.values.length === 0);
+}
+
 /** Returns the text and image columns. */
 export function embeddedColumnsOf(features: Features): EmbeddedColumn[] {
 	return "columns" in features ? features.columns.filter(isEmbedded) : [];
@@ -316,7 +322,7 @@ export function requirePlainColumns(user: string, features: Features): void {
  * @throws AlthingError `job.model_mismatch` for a category that has nothing but `codes`
  */
 export function requireListedValues(user: string, features: Features): void {
-	const column = columnsOf(features).find((one) => one.kind === "category" && one.values.length === 0);
+	const column = columnWithoutValues(features);
 	if (column === undefined) return;
 	throw new AlthingError(
 		"job.model_mismatch",

@@ -1,6 +1,6 @@
 /** The default presentation of an answer: every field, rounded, with a table for each list of objects. */
 
-import { isInterval, roundedAnswer } from "../../statistics/digits.ts";
+import { isInterval, roundedAnswer } from "../../statistics/presentation/digits.ts";
 import { warningsIn, withoutWarnings } from "./answerWarnings.ts";
 import {
 	abbreviated,

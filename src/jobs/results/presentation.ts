@@ -3,7 +3,7 @@
  * it without knowing the technique. The dashboard imports this file, so it imports only types.
  */
 
-import type { Interval } from "../../statistics/digits.ts";
+import type { Interval } from "../../statistics/presentation/digits.ts";
 import type { Disclosure } from "../disclosure.ts";
 import type { AnswerWarning } from "./answerWarnings.ts";
 

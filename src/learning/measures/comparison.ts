@@ -1,5 +1,5 @@
 /** Two models' measures side by side, and the verdict on them. Accuracy has no part in it: with a rare class, it tells nothing. */
-import { roundedInterval, roundedValue } from "../../statistics/digits.ts";
+import { roundedInterval, roundedValue } from "../../statistics/presentation/digits.ts";
 import type { Estimated } from "./shares.ts";
 
 export interface Compared {

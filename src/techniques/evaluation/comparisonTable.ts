@@ -1,7 +1,7 @@
 /** Two models side by side, for the CLI and the dashboard. */
 
 import type { ResultTable } from "../../jobs/results/presentation.ts";
-import { roundedInterval, roundedValue } from "../../statistics/digits.ts";
+import { roundedInterval, roundedValue } from "../../statistics/presentation/digits.ts";
 
 const MEASURES = { auc: "AUC", logLoss: "log loss", r2: "R squared" } as const;
 const OTHERS = { own: "your own", column: "your scores", model: "other model" } as const;

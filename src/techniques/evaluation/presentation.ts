@@ -4,7 +4,7 @@ import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { answerDetails } from "../../jobs/results/listing.ts";
 import { personUnitText } from "../../jobs/results/personText.ts";
 import type { JobOutcome, Presentation, ResultTable, ResultView } from "../../jobs/results/presentation.ts";
-import { type Interval, roundedInterval, roundedValue } from "../../statistics/digits.ts";
+import { type Interval, roundedInterval, roundedValue } from "../../statistics/presentation/digits.ts";
 import { type SideBySide, sideBySideTable } from "./comparisonTable.ts";
 import type { NoisedMetrics } from "./evaluationRound.ts";
 

@@ -4,7 +4,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { BUCKETS, bucketOfText, bucketOfUnlisted } from "../../data/features/buckets.ts";
-import { DATE_EDGES, NUMBER_EDGES } from "./measuredBounds.ts";
+import { cellsText, EDGES, FILLED_BUCKET, ZERO_CELL } from "./gridEdges.ts";
 import { columnOf, numberOf, type QueryRecords } from "./records.ts";
 import type { GriddedColumn } from "./spec.ts";
 
@@ -27,11 +27,7 @@ export interface ColumnsAnswer {
 	readonly columns: readonly ColumnCounts[];
 }
 
-/** Gaussian noise alone lifts a bucket above this many standard errors in one column of 18. */
-export const FILLED_BUCKET = 4.2;
-
-export const EDGES = { magnitudes: NUMBER_EDGES, years: DATE_EDGES } as const;
-const ZERO_CELL = NUMBER_EDGES.indexOf(0);
+export { cellsText, EDGES, FILLED_BUCKET };
 
 /** Returns the number of a column's cells. The last one counts missing values. */
 function cellsOf(grid: Grid): number {
@@ -92,18 +88,6 @@ function rangeCell(grid: keyof typeof EDGES, value: number): number | undefined 
 		else high = middle - 1;
 	}
 	return low;
-}
-
-/** Names a run of cells, such as `64 to 128` or `2024`. */
-export function cellsText(grid: keyof typeof EDGES, first: number, last: number): string {
-	const edges = EDGES[grid];
-	const [from, to] =
-		grid === "years"
-			? [first, last].map((cell) => new Date(edges[cell]! * 86_400_000).getUTCFullYear())
-			: [edges[first]!, last === ZERO_CELL ? 0 : edges[last + 1]!].map((edge) =>
-					Math.abs(edge) < 1 ? Number(edge.toPrecision(2)) : edge,
-				);
-	return from === to ? `${from}` : `${from} to ${to}`;
 }
 
 /** @param values the query's vector, in records */

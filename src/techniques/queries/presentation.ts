@@ -1,13 +1,14 @@
 /** Presents the answer to a query: every number with the 95 % interval of its noise. */
 
-import { bucketName } from "../../data/features/buckets.ts";
+import { bucketName } from "../../data/features/bucketName.ts";
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { personUnitText } from "../../jobs/results/personText.ts";
 import type { Cell, JobOutcome, Presentation, ResultView } from "../../jobs/results/presentation.ts";
-import { roundedInterval, roundedSpread, roundedValue } from "../../statistics/digits.ts";
+import { roundedInterval, roundedSpread, roundedValue } from "../../statistics/presentation/digits.ts";
 import type { Caveats, QueryAnswer } from "./answer.ts";
-import { type ColumnCounts, type ColumnsAnswer, cellsText, FILLED_BUCKET } from "./columnGrids.ts";
+import type { ColumnCounts, ColumnsAnswer } from "./columnGrids.ts";
 import type { Estimate } from "./estimate.ts";
+import { cellsText, FILLED_BUCKET } from "./gridEdges.ts";
 import { CLEARLY_FILLED } from "./measuredBounds.ts";
 import type { NoisyCounts } from "./tables.ts";
 

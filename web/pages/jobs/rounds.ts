@@ -1,5 +1,5 @@
 /** Extracts chart series and headline metrics from a job's rounds. Displayed rounds count from 1. */
-import type { Interval } from "../../../src/statistics/digits.ts";
+import type { Interval } from "../../../src/statistics/presentation/digits.ts";
 import {
 	accuracyText,
 	errorText,

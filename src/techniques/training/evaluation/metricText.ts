@@ -1,5 +1,10 @@
 /** A model's metrics as text. The CLI, model cards and the dashboard share this file, so it imports only the rounding. */
-import { type Interval, intervalText, roundedInterval, roundedValue } from "../../../statistics/digits.ts";
+import {
+	type Interval,
+	intervalText,
+	roundedInterval,
+	roundedValue,
+} from "../../../statistics/presentation/digits.ts";
 
 /** The metrics of a round or a model, as the RPC returns them. */
 export interface ShownMetrics {

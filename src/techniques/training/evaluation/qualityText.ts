@@ -1,5 +1,5 @@
 /** A final model's quality in words: each measure beside its baseline, what the intervals cover, and warnings. */
-import type { Interval } from "../../../statistics/digits.ts";
+import type { Interval } from "../../../statistics/presentation/digits.ts";
 import {
 	accuracyText,
 	capText,

@@ -1,6 +1,6 @@
 /** Checks whether an organization's dataset is suitable for vertical trees. */
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { columnsOf } from "../../../data/features/featureColumns.ts";
+import { columnWithoutValues } from "../../../data/features/featureColumns.ts";
 import type { OwnRecords, Unfit } from "../../../jobs/ownRecords.ts";
 import { unfit } from "../technique.ts";
 import { columnCount, MAX_COLUMNS, MAX_DESCRIPTION_BYTES } from "./publication.ts";
@@ -11,9 +11,7 @@ import type { VerticalTreesJob } from "./specification.ts";
  * must be small.
  */
 export function unfitForTrees(spec: VerticalTreesJob, own: OwnRecords): Unfit | undefined {
-	const codes = columnsOf(own.description.features).find(
-		(one) => one.kind === "category" && one.values.length === 0,
-	);
+	const codes = columnWithoutValues(own.description.features);
 	if (codes !== undefined)
 		return {
 			code: "job.model_mismatch",

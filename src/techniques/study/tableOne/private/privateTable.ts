@@ -2,7 +2,7 @@
 import type { PersonBounds } from "../../../../jobs/keys/privacyUnit.ts";
 import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 import { clamp } from "../../../../statistics/clamp.ts";
-import { roundedInterval } from "../../../../statistics/digits.ts";
+import { roundedInterval } from "../../../../statistics/presentation/digits.ts";
 import type { NoisedSum, PrivateAnalysis, Steps } from "../../contract/analysis.ts";
 import type { TableOne, TableOneRow } from "../../contract/answer.ts";
 import type { Prospect } from "../../contract/kind.ts";
