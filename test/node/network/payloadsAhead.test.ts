@@ -80,9 +80,10 @@ describe("limits", () => {
 		void slow.send("slow", filled(3 * MiB));
 		await slow.step();
 		const blob = filled(3 * MiB, "other");
+		const helloBytes = waiting.carriedBytes;
 		void waiting.send("waiting", blob);
 		await waiting.step(8);
-		expect(waiting.carriedBytes - MiB).toBeLessThan(1000);
+		expect(waiting.carriedBytes - helloBytes - MiB).toBeLessThan(500);
 		void waiting.send("vote", undefined, { overtakes: true });
 		expect(await waiting.delaysUntil(1)).toBe(1);
 		await slow.delaysUntil(2);
