@@ -3,7 +3,7 @@ import { RECORD_CAP } from "../harness/neighbours.ts";
 import { until } from "../harness/nodes.ts";
 import { advanceCalendar } from "../process/randomness.ts";
 import { type Case, type CaseOptions, caseOf, type JobFile, jobCase, merged } from "./case.ts";
-import { COMMON_ROWS, clinic, patients, withNotes } from "./tables.ts";
+import { COMMON_ROWS, clinic, patients, withNotes, withTimesAndCodes } from "./tables.ts";
 
 const [classes, numbers, streamed] = [clinic(), clinic("number"), clinic("class", { stream: true })];
 const ALONE = { members: 1 };
@@ -89,6 +89,16 @@ const training = [
 			}),
 			{ ...ALONE, mustMove: true, isSlow: tables === numbers, only: /training record with extreme/ },
 		),
+	),
+	jobCase(
+		"training/times and codes",
+		withTimesAndCodes(classes),
+		job("differential_privacy", {
+			model: { kind: "additive", cells: 512 },
+			training: { rounds: 50 },
+			privacy: shared,
+		}),
+		{ ...ALONE, mustMove: true, isSlow: true, only: /training record with extreme|first record/ },
 	),
 	jobCase(
 		"training/text",

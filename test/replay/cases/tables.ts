@@ -112,6 +112,32 @@ export function withNotes(tables: Tables): Tables {
 	};
 }
 
+/** Adds a timestamp, and a column of codes that the schema does not list. Some cells are empty. */
+export function withTimesAndCodes(tables: Tables): Tables {
+	return async (node) => {
+		const { description, header, rows, ...table } = await tables(node);
+		const { features } = description;
+		if (!("columns" in features)) throw new Error(`${description.name} has no named columns.`);
+		const columns = [
+			{ name: "arrived", kind: "timestamp", bounds: ["2024-01-01", "2024-12-31"], missing: "2024-07-01" },
+			{ name: "diagnosis", kind: "category", values: [], codes: true },
+			...features.columns,
+		];
+		const random = seededRandomForTests(node + 300);
+		const whole = (below: number) => Math.floor(random() * below);
+		return {
+			...table,
+			description: datasetSchemaShape.parse({ ...description, features: { ...features, columns } }),
+			header: ["arrived", "diagnosis", ...header],
+			rows: rows.map((row) => [
+				whole(20) === 0 ? "" : `2024-0${1 + whole(9)}-1${whole(10)} 1${whole(10)}:30`,
+				`I${whole(40)}`,
+				...row,
+			]),
+		};
+	};
+}
+
 const MAX_VISITS = 200;
 const INSURERS = ["public", "private"];
 
