@@ -11,6 +11,8 @@ const DOUBTFUL_WORD = /^(?:--?|[Nn]il|NIL|Na)$/;
 /** As pandas, Postgres, R, Excel and ISO 8601 write a duration. */
 const DURATION_TEXT =
 	/^[-+]?(?:\d+(?:\.\d+)? days?\b[-+\d:., ]*|\d+:\d\d:\d\d(?:\.\d+)?|PT?\d[\d.TYMWDHS]*[DHMS])$/;
+/** Rounding leaves this of a small negative number. It is never a code of its own. */
+const NEGATIVE_ZERO = /^-0(?:[.,]0+)?$/;
 const LISTED_GROUPS = 3;
 
 /** Whether a text is "none", which is a value in every list of categories. */
@@ -83,7 +85,7 @@ export function readingNotices(
 	const isList = kind === "category";
 	const missing = texts.filter((text) => text !== "" && isMissingWord(text) && Number.isNaN(read(text)));
 	const values = texts.filter((text) => Number.isFinite(read(text)) && !(isList && read(text) < 0));
-	const merged = groupsOf(values, read);
+	const merged = groupsOf(isList ? values : values.filter((text) => !NEGATIVE_ZERO.test(text)), read);
 	const alike = isList
 		? groupsOf(values, categoryKey).filter((group) => new Set(group.map(read)).size > 1)
 		: [];

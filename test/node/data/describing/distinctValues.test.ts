@@ -149,6 +149,11 @@ describe("a notice names what is lost", () => {
 		}
 	});
 
+	it("a zero with a sign is no loss", async () => {
+		for (const infer of [rehearsed, described, measured])
+			expect((await infer([...many, "0.0", "-0.0"])).said).not.toContain("as one value");
+	});
+
 	it("if long codes are measured as numbers", async () => {
 		expect((await measured(CODES[3]!)).said).toMatch(
 			/"finding".*"39733011000001105" and "39733011000001106"/,
