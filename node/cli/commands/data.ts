@@ -14,9 +14,9 @@ import { deliveryTable, registerExtending } from "../data/extending.ts";
 import {
 	encodingOption,
 	type FormatFlags,
-	formatOption,
 	layoutOption,
 	statedByFlags,
+	withFormatOptions,
 } from "../data/formatOptions.ts";
 import { federationDatasetsText } from "../data/offerText.ts";
 import { withEmbeddingProgress, withPassProgress } from "../data/passProgress.ts";
@@ -48,7 +48,7 @@ export function registerData(program: Command, bind: Bind): void {
 				reason?: string;
 			}
 	>(
-		withGroundsFlags(data.command("add <name> <location>"))
+		withFormatOptions(withGroundsFlags(data.command("add <name> <location>")))
 			.description(
 				"register a file, a folder of files on disk or S3, a Postgres table or a remote Parquet file as a dataset",
 			)
@@ -71,12 +71,6 @@ export function registerData(program: Command, bind: Bind): void {
 			)
 			.option("--table <table>", "table or view to read from postgres://HOST/DATABASE, as [SCHEMA.]TABLE")
 			.option("--credentials <file>", "YAML file with Postgres or S3 credentials (mode 0600)")
-			.addOption(formatOption("decimal"))
-			.addOption(formatOption("dateFormat"))
-			.addOption(formatOption("missingValues"))
-			.addOption(encodingOption())
-			.addOption(layoutOption())
-			.addOption(sheetOption())
 			.option(
 				"--capacity <records>",
 				"public upper bound on the number of records, or of persons if the schema names them; PSI pads to it, so a large value costs time (default: the size, rounded up)",

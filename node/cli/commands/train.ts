@@ -7,16 +7,10 @@ import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../
 import { MODEL_KINDS } from "../../api/jobs/modelKinds.ts";
 import { DERIVE_OPTION, WHERE_OPTION } from "../../training/derivationArguments.ts";
 import { isTreeKind, requireOneModel, statedModel } from "../../training/models.ts";
-import { headerLineOption, repeated, sheetOption } from "../common/arguments.ts";
+import { headerLineOption, repeated } from "../common/arguments.ts";
 import type { Bind, Session } from "../common/session.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
-import {
-	encodingOption,
-	type FormatFlags,
-	formatOption,
-	layoutOption,
-	statedByFlags,
-} from "../data/formatOptions.ts";
+import { type FormatFlags, statedByFlags, withFormatOptions } from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { waitForOption } from "../jobs/waitForOption.ts";
 import type { JointOptions } from "../train/joint/trainJointly.ts";
@@ -41,7 +35,7 @@ const OF_A_FILE = [
 
 export function registerTrain(program: Command, bind: Bind): void {
 	bind<Options>(
-		withGroundsFlags(withEmbeddingFlags(program.command("train [file]")))
+		withFormatOptions(withGroundsFlags(withEmbeddingFlags(program.command("train [file]"))))
 			.description(
 				"train a differentially private model on a file, a folder of images or a registered dataset, and export it",
 			)
@@ -98,12 +92,6 @@ export function registerTrain(program: Command, bind: Bind): void {
 				),
 			)
 			.addOption(declaring("--ignore <column>", "exclude a column; repeatable"))
-			.addOption(formatOption("decimal"))
-			.addOption(formatOption("dateFormat"))
-			.addOption(formatOption("missingValues"))
-			.addOption(encodingOption())
-			.addOption(layoutOption())
-			.addOption(sheetOption())
 			.addOption(headerLineOption().conflicts("description"))
 			.option(
 				"--stream",

@@ -4,16 +4,10 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import type { DeliveryView, Extended, Extension } from "../../api/data/deliveries.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { parseInteger, sheetOption } from "../common/arguments.ts";
+import { parseInteger } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { figure, table } from "../common/text.ts";
-import {
-	encodingOption,
-	formatOption,
-	type InputFlags,
-	layoutOption,
-	statedByFlags,
-} from "./formatOptions.ts";
+import { type InputFlags, statedByFlags, withFormatOptions } from "./formatOptions.ts";
 import { LONGEST_PASS_MS, withEmbeddingProgress, withPassProgress } from "./passProgress.ts";
 import { summaryText } from "./summaryText.ts";
 
@@ -21,8 +15,7 @@ type Flags = InputFlags & Omit<Extension, keyof InputFlags | "name" | "path">;
 
 export function registerExtending(data: Command, bind: Bind): void {
 	bind<Flags>(
-		data
-			.command("extend <name> [location]")
+		withFormatOptions(data.command("extend <name> [location]"))
 			.description("add a delivery: the new files of the dataset's folder, or the given file or folder")
 			.option(
 				"--capacity <records>",
@@ -49,12 +42,6 @@ export function registerExtending(data: Command, bind: Bind): void {
 			.option("--no-mapping", "the files have the schema's names, units and codes")
 			.option("--stream", "stream the dataset from now on")
 			.option("--credentials <file>", "YAML file with S3 credentials (mode 0600), for another folder on S3")
-			.addOption(formatOption("decimal"))
-			.addOption(formatOption("dateFormat"))
-			.addOption(formatOption("missingValues"))
-			.addOption(encodingOption())
-			.addOption(layoutOption())
-			.addOption(sheetOption())
 			.option("--accept", "add the data even if its values do not seem to match the schema"),
 		async ({ client, out }, [name = "", location], options) => {
 			const { capacity, disjoint, replace, reason, stream, sheet, accept } = options;

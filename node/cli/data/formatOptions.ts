@@ -26,7 +26,7 @@ const FLAGS = {
 } as const;
 
 /** Creates the command-line option for a format flag. */
-export function formatOption(key: keyof typeof FLAGS): Option {
+function formatOption(key: keyof typeof FLAGS): Option {
 	const [flag, value, about] = FLAGS[key];
 	return new Option(`${flag} <${value}>`, `${about}; for all columns or one; repeatable`).argParser(repeated);
 }
@@ -49,15 +49,20 @@ export function layoutOption(): Option {
 	]);
 }
 
-/** Adds the options for {@link InputFlags} and `--sheet`. */
-export function withInputOptions(command: Command): Command {
+/** Adds the options for {@link FormatFlags} and `--sheet`. */
+export function withFormatOptions(command: Command): Command {
 	return command
 		.addOption(formatOption("decimal"))
 		.addOption(formatOption("dateFormat"))
 		.addOption(formatOption("missingValues"))
 		.addOption(encodingOption())
 		.addOption(layoutOption())
-		.addOption(sheetOption())
+		.addOption(sheetOption());
+}
+
+/** Adds the options for {@link InputFlags} and `--sheet`. */
+export function withInputOptions(command: Command): Command {
+	return withFormatOptions(command)
 		.option("--mapping <file>", "mapping of the file to the schema (default: that of the job's dataset)")
 		.option("--no-mapping", "the file already has the schema's names, units and codes");
 }

@@ -1,8 +1,7 @@
 /** The flags with which a member names its file for a job. */
 import type { Command } from "commander";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { sheetOption } from "../../common/arguments.ts";
-import { encodingOption, type FormatFlags, formatOption, layoutOption } from "../../data/formatOptions.ts";
+import { type FormatFlags, withFormatOptions } from "../../data/formatOptions.ts";
 import { GROUNDS, type Grounds, withGroundsFlags } from "../../data/statement/flags.ts";
 
 export interface FileFlags extends FormatFlags, Grounds {
@@ -29,15 +28,9 @@ const KEYS = [
 ];
 
 export function withFileFlags(command: Command): Command {
-	return withGroundsFlags(command)
+	return withFormatOptions(withGroundsFlags(command))
 		.option("--mapping <file>", "YAML file that maps the file's column names, units and codes to the job's")
 		.option("--review", "approve the training separately, after seeing how the file differs from the others'")
-		.addOption(formatOption("decimal"))
-		.addOption(formatOption("dateFormat"))
-		.addOption(formatOption("missingValues"))
-		.addOption(encodingOption())
-		.addOption(layoutOption())
-		.addOption(sheetOption())
 		.option("--stream", "stream the file instead of loading it into memory");
 }
 
