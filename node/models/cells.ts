@@ -1,5 +1,6 @@
 /** Converts the cells of user-supplied rows to codes (data/features/featureEncoder.ts), and back. */
-import { BUCKETS, bucketName, bucketOfUnlisted } from "../../src/data/features/buckets.ts";
+import { bucketName } from "../../src/data/features/bucketName.ts";
+import { BUCKETS, bucketOfUnlisted } from "../../src/data/features/buckets.ts";
 import { categoryIndex } from "../../src/data/features/categories.ts";
 import { codeOf, type ReadColumn } from "../../src/data/features/cellCodes.ts";
 import type { CategoryColumn, FeatureColumn } from "../../src/data/features/featureColumns.ts";

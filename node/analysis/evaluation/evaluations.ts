@@ -16,15 +16,15 @@ import { type DatasetSchema, labelNamesOf } from "../../../src/data/schema.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import {
-	type EvaluationService,
-	type FederatedEvaluationRequest,
-	type LocalEvaluation,
-	type LocalEvaluationRequest,
-	OWN_MODEL,
+import type {
+	EvaluationService,
+	FederatedEvaluationRequest,
+	LocalEvaluation,
+	LocalEvaluationRequest,
 } from "../../api/jobs/evaluation.ts";
 import type { JobService } from "../../api/jobs/jobService.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";
+import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";

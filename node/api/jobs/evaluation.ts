@@ -13,8 +13,6 @@ import { OWN_MODEL } from "./ownModel.ts";
 
 const job = z.string().min(4).max(128);
 
-export { OWN_MODEL };
-
 const question = z.strictObject({
 	job,
 	dataset: z.string().max(64).optional().describe("Default: the dataset that the model was trained on"),

@@ -2,7 +2,8 @@
 
 import { randomInt } from "node:crypto";
 import { featureComputation } from "../../../src/data/derivation/modelInputs.ts";
-import { BUCKETS, bucketName } from "../../../src/data/features/buckets.ts";
+import { bucketName } from "../../../src/data/features/bucketName.ts";
+import { BUCKETS } from "../../../src/data/features/buckets.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { dayBounds, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
 import { fromSignedLog, signedLog } from "../../../src/data/features/logarithm.ts";

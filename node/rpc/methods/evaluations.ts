@@ -5,10 +5,10 @@ import {
 	federatedEvaluationRequest,
 	localEvaluation,
 	localEvaluationRequest,
-	OWN_MODEL,
 } from "../../api/jobs/evaluation.ts";
 import { jobSummary } from "../../api/jobs/jobs.ts";
 import { modelWarnings } from "../../api/jobs/models.ts";
+import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import { defineMethod } from "../registry.ts";
 import { warningsAbout } from "./modelWarnings.ts";
 

@@ -2,7 +2,8 @@
  * Compares this organization's exact histograms with the members' noisy sum, to find other units and spellings. The
  * results depend on its records, so they are only shown to its operator, and the node never acts on them.
  */
-import { bucketName, bucketOfText } from "../../../src/data/features/buckets.ts";
+import { bucketName } from "../../../src/data/features/bucketName.ts";
+import { bucketOfText } from "../../../src/data/features/buckets.ts";
 import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";

@@ -4,7 +4,7 @@
  * those rules, needs a new job capability.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { bucketName } from "../../../src/data/features/buckets.ts";
+import { bucketName } from "../../../src/data/features/bucketName.ts";
 import {
 	type CategoryColumn,
 	columnsOf,

@@ -4,7 +4,6 @@
  * FROZEN: schemas, trained models and exports depend on these results. docs/reference/data-formats.md states the rules.
  */
 
-import { bucketName } from "./bucketName.ts";
 import { shortestDecimal } from "./categories.ts";
 import { murmur3 } from "./murmur3.ts";
 
@@ -16,8 +15,6 @@ export const NUMBER_MODULUS = 4093;
 /** The names of buckets, from #0000 to #4095, in the syntax that JavaScript and RE2 share. */
 export const BUCKET_NAME = "#(?:[0-3]\\d{3}|40[0-8]\\d|409[0-5])";
 const IS_NAME = new RegExp(`^${BUCKET_NAME}$`);
-
-export { bucketName };
 
 export function isBucketName(text: string): boolean {
 	return IS_NAME.test(text);

@@ -4,7 +4,8 @@
  */
 
 import { columnsNamed, isPositionalName, statesOrder } from "../columnOrder.ts";
-import { BUCKETS, bucketName, bucketOfUnlisted } from "../features/buckets.ts";
+import { bucketName } from "../features/bucketName.ts";
+import { BUCKETS, bucketOfUnlisted } from "../features/buckets.ts";
 import { codeOf, MISSING_WORDS, missingCodeValues, type ReadColumn } from "../features/cellCodes.ts";
 import { isEmbedded } from "../features/embeddedColumns.ts";
 import { type CategoryColumn, type FeatureColumn, isDated, isLenient } from "../features/featureColumns.ts";

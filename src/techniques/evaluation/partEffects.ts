@@ -1,5 +1,6 @@
 /** The hours, weekdays, months and codes of a network's columns, which networkEffects.ts shows as categories of their own. */
-import { BUCKETS, bucketName } from "../../data/features/buckets.ts";
+import { bucketName } from "../../data/features/bucketName.ts";
+import { BUCKETS } from "../../data/features/buckets.ts";
 import type { CategoryColumn } from "../../data/features/featureColumns.ts";
 import { type FeatureEncoder, writeBits } from "../../data/features/featureEncoder.ts";
 import { CYCLE_PLACES } from "../../data/features/timestamps.ts";

@@ -1,6 +1,7 @@
 /** ONNX nodes that convert a column's input to codes, following the rules of data/features/cellCodes.ts. */
 
-import { BUCKETS, bucketName, unlistedCode } from "../../../data/features/buckets.ts";
+import { bucketName } from "../../../data/features/bucketName.ts";
+import { BUCKETS, unlistedCode } from "../../../data/features/buckets.ts";
 import {
 	codeOf,
 	MISSING_WORDS,

@@ -64,7 +64,7 @@ export const jobSpecSchema = z.strictObject({
 	...waitingKeys,
 	data: describedData.describe("The dataset to train on."),
 	model: modelChoiceSchema.describe(
-		"The model to train. A job that states only its `data`, its epsilon and delta, its unit of privacy and `training.rounds` may leave it out, and then gets the plan of `althing train`.",
+		"The model to train. The exception is a job that states only its `data`, its epsilon and delta, its unit of privacy and `training.rounds`: without this key, it gets the plan of `althing train`.",
 	),
 	training: trainingSchema
 		.prefault({})

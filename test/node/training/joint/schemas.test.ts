@@ -9,7 +9,8 @@ import { completedMapping, fitWarnings } from "../../../../node/training/joint/f
 import { jobNameFor, openColumnText } from "../../../../node/training/joint/openSchema.ts";
 import { settledSchema } from "../../../../node/training/joint/settledSchema.ts";
 import { TASKS } from "../../../../node/training/joint/tasks.ts";
-import { bucketName, bucketOfText } from "../../../../src/data/features/buckets.ts";
+import { bucketName } from "../../../../src/data/features/bucketName.ts";
+import { bucketOfText } from "../../../../src/data/features/buckets.ts";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";

@@ -1,10 +1,6 @@
 import { describe, expect, test } from "vitest";
-import {
-	bucketName,
-	bucketOfBits,
-	bucketOfNumber,
-	bucketOfText,
-} from "../../../../src/data/features/buckets.ts";
+import { bucketName } from "../../../../src/data/features/bucketName.ts";
+import { bucketOfBits, bucketOfNumber, bucketOfText } from "../../../../src/data/features/buckets.ts";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";
 import type { ColumnFormat } from "../../../../src/data/features/columnFormat.ts";
 import { columnsOf, featuresSchema } from "../../../../src/data/features/featureColumns.ts";
