@@ -11,7 +11,7 @@ import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import type { Disclosure } from "../../../src/jobs/disclosure.ts";
-import { composed, gaussian } from "../../../src/privacy/accounting/events.ts";
+import { composed, gaussian, selfComposed } from "../../../src/privacy/accounting/events.ts";
 import { rdpOf } from "../../../src/privacy/accounting/rdp.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import type { PlannedJob } from "../../../src/privacy/budget/plans.ts";
@@ -48,6 +48,12 @@ export function coverOf(
 		items: disclosureOf(spec).items.map(({ id }) => id),
 		assumptions: assumptionsOf(disclosureOf(spec)),
 	};
+}
+
+/** Returns how often a completed measurement counts here. An attempt before a restart is not always refunded. */
+export function timesCharged(ledger: BudgetLedger, measurement: string): number {
+	const counted = ledger.history(measurement).filter(({ state }) => state !== "refunded");
+	return Math.max(1, ...PARTITIONS.map((one) => counted.filter(({ partition }) => partition === one).length));
 }
 
 export class FileApprovals implements FollowUps {
@@ -89,7 +95,7 @@ export class FileApprovals implements FollowUps {
 		const run = this.#parts.runs.get(spec.data.set);
 		if (run?.cover === undefined || planned === undefined || !isTraining(spec)) return undefined;
 
-		const why = this.#missOf(job, run, run.cover, inForce) ?? this.#costMiss(run.cover, planned);
+		const why = this.#missOf(job, run, run.cover, inForce) ?? this.#costMiss(run, run.cover, planned);
 		if (why !== undefined) {
 			this.#missed.set(run.dataset, { jobId, why });
 			return undefined;
@@ -129,19 +135,26 @@ export class FileApprovals implements FollowUps {
 		return termsMiss(job, cover, dataset.description);
 	}
 
-	#costMiss({ epsilon, delta, noiseMultiplier }: Cover, { dataset, costs }: PlannedJob): string | undefined {
+	#costMiss(
+		{ measurement }: JointRun,
+		{ epsilon, delta, noiseMultiplier }: Cover,
+		{ dataset, costs }: PlannedJob,
+	): string | undefined {
+		const times = timesCharged(this.#parts.ledger, measurement!);
+		const measured = selfComposed(gaussian(noiseMultiplier), times);
 		// A person at several organizations pays for the training and for the evaluation.
 		const curves = PARTITIONS.map((partition) => {
 			const paid = costs.filter((cost) => partitionsOf(cost).includes(partition));
-			return rdpOf(composed(gaussian(noiseMultiplier), ...paid.map(({ event }) => event)));
+			return rdpOf(composed(measured, ...paid.map(({ event }) => event)));
 		});
 		// The first filter proves the approved guarantee, however the proposer chose the job from the measurement.
 		const approved = { epsilonLimit: epsilon, deltaLimit: delta * (1 - 2 * DELTA_RESERVE) };
 		const filters = [approved, filterOf(this.#parts.ledger, dataset)].map(filterFor);
 		const total = Math.max(...filters.flatMap((filter) => curves.map((curve) => filter.epsilonOf(curve))));
+		const repeated = times === 1 ? "" : `, which was charged ${times} times`;
 		return total <= epsilon
 			? undefined
-			: `with the measurement, it would cost epsilon ${Number(total.toPrecision(3))} here, and ${epsilon} was approved`;
+			: `with the measurement${repeated}, it would cost epsilon ${Number(total.toPrecision(3))} here, and ${epsilon} was approved`;
 	}
 }
 

@@ -19,6 +19,8 @@ interface Planning {
 	readonly units: number;
 	/** The limits of the participants' budgets, as they stated them. */
 	readonly ledgers?: readonly FilterLimits[];
+	/** How often this organization was charged for the measurement. */
+	readonly charges?: number;
 }
 
 /**
@@ -27,7 +29,7 @@ interface Planning {
  */
 export async function planTraining(
 	{ ledger, jobs }: Pick<JointParts, "ledger" | "jobs">,
-	{ measurement: { name, data, query, followedBy }, choices, units, ledgers = [] }: Planning,
+	{ measurement: { name, data, query, followedBy }, choices, units, ledgers = [], charges = 1 }: Planning,
 	caller: Caller,
 ): Promise<TrainingPlanView> {
 	const { label, epsilon, delta, rowsPerPerson } = followedBy;
@@ -39,7 +41,10 @@ export async function planTraining(
 		const wishes = {
 			...wishesOf(choices),
 			ledger: limits,
-			before: [{ ...query.privacy, event: gaussian(multiplierOf(query)) }],
+			before: Array.from({ length: charges }, () => ({
+				...query.privacy,
+				event: gaussian(multiplierOf(query)),
+			})),
 			// With a count, the planner composes by the filter that the members check (cover.ts).
 			countedRows: Math.max(1, Math.round((1 - HELD_OUT_FRACTION) * units)),
 		};

@@ -13,6 +13,7 @@ import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { gaussian } from "../../../../src/privacy/accounting/events.ts";
 import type { FilterLimits } from "../../../../src/privacy/accounting/filter.ts";
+import { PARTITIONS } from "../../../../src/privacy/budget/records.ts";
 import type { Measuring } from "../../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../../src/techniques/queries/plan.ts";
 import { plannedJob } from "../../../../src/techniques/training/job/plannedJob.ts";
@@ -45,7 +46,12 @@ const planned = plannedFor("additive");
 
 type Others = Partial<Follower & { inForce: Follower["charter"] }>;
 
-async function member(changes: Partial<JointRun> = {}, { epsilonLimit, deltaLimit }: FilterLimits = LEDGER) {
+/** @param states of the measurement's charges, for each partition */
+async function member(
+	changes: Partial<JointRun> = {},
+	{ epsilonLimit, deltaLimit }: FilterLimits = LEDGER,
+	states = ["released"],
+) {
 	const runs = await JointRuns.open({
 		collection: () => ({ list: async () => [], put: async () => {} }),
 	} as never);
@@ -63,10 +69,11 @@ async function member(changes: Partial<JointRun> = {}, { epsilonLimit, deltaLimi
 		period: { filterEpsilon: epsilonLimit, filterWeights: "broad" },
 		limits: { delta: deltaLimit },
 	};
+	const charges = states.flatMap((state) => PARTITIONS.map((partition) => ({ partition, state })));
 	const approvals = new FileApprovals({
 		runs,
 		datasets: { get: () => dataset },
-		ledger: { account: () => account },
+		ledger: { account: () => account, history: () => charges },
 	} as never);
 	/** Resolves with the measurement that covers a job, or with why none does. */
 	async function answer(job: object, others: Others = {}, unit = {}): Promise<string | undefined> {
@@ -95,6 +102,13 @@ describe("an approval with a file", () => {
 	it("adds the evaluation to the training for a person at several organizations", async () => {
 		const { answer } = await member();
 		expect(await answer(planned, {}, { unit: "person", sitesPerPerson: 3 })).toContain("would cost");
+	});
+
+	it("counts a measurement that a restart has charged twice, unless one charge was refunded", async () => {
+		const answerAfter = async (first: string) =>
+			(await member({}, LEDGER, [first, "released"])).answer(planned);
+		expect(await answerAfter("held")).toContain("which was charged 2 times");
+		expect(await answerAfter("refunded")).toBe("measurement");
 	});
 
 	it("covers trees", async () => {
