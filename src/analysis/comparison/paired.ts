@@ -13,6 +13,11 @@ export const MIN_TEST_RECORDS = 20;
 export const MIN_CLASS_RECORDS = 5;
 /** Beyond this, Student's quantile hardly changes, and takes long to find. */
 const MAX_FREEDOM = 2000;
+/**
+ * Two good models may rank all of a few cases alike, and DeLong's variance then misses the cases on which they differ. So a
+ * class with fewer units than `below` gets one more, whose placements differ by `gap`, as in Agresti and Coull (1998).
+ */
+const UNSEEN_CASE = { below: 40, gap: 0.25 };
 
 interface Units {
 	readonly count: number;
@@ -154,7 +159,10 @@ function pairedAuc(model: Predictions, other: Predictions, units: Units): Compar
 		}
 	}
 
-	const variance = total(influences.map((influence) => influence ** 2));
+	const unseen = ranked.flatMap(({ rarer }) =>
+		rarer < UNSEEN_CASE.below ? UNSEEN_CASE.gap / rarer / ranked.length : [],
+	);
+	const variance = total(Float64Array.from([...influences, ...unseen], (influence) => influence ** 2));
 	const gain = around(own - others, variance, Math.min(...ranked.map(({ rarer }) => rarer)), units);
 	const interval = gain?.interval.map((end) => Math.max(-1, Math.min(1, end))) as Estimated["interval"];
 	return { model: own, other: others, gain: gain && { ...gain, interval } };

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { pairedMeasures } from "../../../../src/analysis/comparison/paired.ts";
 import { readScores } from "../../../../src/analysis/comparison/scoreColumn.ts";
+import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 import { type ComparedMeasures, judged } from "../../../../src/learning/measures/comparison.ts";
 import cases from "../../../vectors/paired-intervals/cases.json" with { type: "json" };
 
@@ -36,6 +37,22 @@ describe("paired measures", () => {
 		expect(compared(2, labels, outputs).auc!.gain!.interval).toEqual(
 			delong!.map((end) => expect.closeTo(end, 9)),
 		);
+	});
+
+	it("cover the true gain of two good models with twelve cases", () => {
+		const random = seededRandomForTests(1);
+		const normal = () => Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
+		const labels = Array.from({ length: 100 }, (_, row) => Number(row < 12));
+		const covered = Array.from({ length: 400 }, () => {
+			const shared = labels.map(normal);
+			// These shifts give AUCs of 0.99 and 0.97.
+			const outputs = [3.29, 2.66].map((shift) =>
+				labels.map((label, row) => shift * label + Math.sqrt(0.8) * shared[row]! + Math.sqrt(0.2) * normal()),
+			);
+			const [low, high] = compared(2, labels, outputs).auc!.gain!.interval;
+			return low <= 0.02 && 0.02 <= high;
+		});
+		expect(covered.filter(Boolean).length / 400).toBeGreaterThan(0.93);
 	});
 
 	it("gain nothing from copies of a person's row", () => {
