@@ -14,6 +14,7 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	round: async () => (await import("./daemons/round.ts")).round as unknown as AnyBench,
 	trees: async () => (await import("./trees/accuracy.ts")).treeAccuracy as unknown as AnyBench,
 	untuned: async () => (await import("./training/untuned.ts")).untuned as unknown as AnyBench,
+	corpus: async () => (await import("./corpus/corpus.ts")).corpus as unknown as AnyBench,
 	tables: async () => (await import("./tables/tables.ts")).tables as unknown as AnyBench,
 	embeddings: async () => (await import("./embeddings/embeddings.ts")).embeddings as unknown as AnyBench,
 	mnist: async () => (await import("./training/mnist.ts")).mnist as unknown as AnyBench,
