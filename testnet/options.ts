@@ -6,6 +6,7 @@ import { AlthingError } from "../crypto/error.ts";
 import { shortName } from "../node/api/common.ts";
 import { SYNONYMS } from "../node/cli/common/synonyms.ts";
 import type { FormatFlags } from "../node/cli/data/formatOptions.ts";
+import { MAX_ROWS_ABOVE } from "../node/data/files/header.ts";
 import { catalog } from "../src/data/catalog.ts";
 import { normalText } from "../src/data/features/text.ts";
 import { isNodeAttack, type NodeAttack, nodeAttacks } from "./attacks/nodeAttacks.ts";
@@ -33,6 +34,7 @@ export interface OwnDataOptions extends FormatFlags {
 	/** A JSON file with the categories of some columns, in order. */
 	readonly categoriesFile?: string | undefined;
 	readonly sheet?: string | undefined;
+	readonly headerLine?: number | undefined;
 	readonly siteColumn?: string | undefined;
 	readonly label?: string | undefined;
 	readonly person?: string | undefined;
@@ -130,7 +132,8 @@ unless you pass both --keep and --directory:
   --categories-file FILE
                      columns to infer as categories, the reference first: { "stage": ["2", "1"] }
   --schema FILE      a public schema (default: the job's, or one inferred for rehearsal only)
-  --sheet, --decimal, --date-format, --missing-values, --encoding   as for althing data add
+  --sheet, --decimal, --date-format, --missing-values, --encoding, --layout, --header-line
+                     as for althing train
 
 Exit codes: 0 all checks passed, 1 failure, 2 usage error, 130 interrupted.`;
 
@@ -198,6 +201,8 @@ const OWN_DATA_FLAGS = {
 	"date-format": { type: "string", multiple: true },
 	"missing-values": { type: "string", multiple: true },
 	encoding: { type: "string" },
+	layout: { type: "string", multiple: true },
+	"header-line": { type: "string" },
 } as const;
 
 /** Validates the options of a run on a bundled dataset. */
@@ -227,7 +232,11 @@ function ownData(flags: Flags, more: readonly string[], nodes: number | undefine
 		throw invalid("--name cannot be combined with --job, because the job file names its dataset");
 	const [badName] = shortName.safeParse(name).error?.issues ?? [];
 	if (badName !== undefined) throw invalid(`--name ${badName.message}`);
-	if (encoding !== undefined && encoding !== "windows-1252") throw invalid("--encoding must be windows-1252");
+	const headerLine = number("--header-line", flags["header-line"], {
+		least: 1,
+		most: MAX_ROWS_ABOVE,
+		whole: true,
+	});
 
 	const [siteColumn, label, person, key] = (["site-column", "label", "person", "key"] as const).map(
 		(flag) => flags[flag] && normalText(flags[flag]),
@@ -241,7 +250,7 @@ function ownData(flags: Flags, more: readonly string[], nodes: number | undefine
 	return {
 		...{ files, name, nodes, job, runsJob: !flags["no-job"], schema, siteColumn, label, person, key, ignore },
 		...{ sheet, decimal, encoding, dateFormat: flags["date-format"], missingValues: flags["missing-values"] },
-		out,
+		...{ out, headerLine, layout: flags.layout },
 		categoriesFile: flags["categories-file"],
 	};
 }

@@ -8,8 +8,8 @@ import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { shortList } from "../../src/data/shortList.ts";
 import type { DatasetDetail } from "../api/data/datasets.ts";
+import { isBeyondLimit, readerOf } from "../data/describing/columnLook.ts";
 import { missingCodesBeside, readingNotices } from "../data/describing/distinctValues.ts";
-import { readerOf } from "../data/describing/fileLook.ts";
 import type { FileTallies } from "../data/measuring/fileTallies.ts";
 import { FORMS } from "../data/measuring/forms.ts";
 import { MAX_NUMERIC_CLASSES } from "../data/measuring/labelFinding.ts";
@@ -110,6 +110,9 @@ function sidesText(
 	return below === count ? `below ${least}` : `${below} below ${least} and ${count - below} above ${largest}`;
 }
 
+const MAP_LIMITS =
+	'To keep results beyond a limit, such as "> 89", replace them with numbers in the file, or pass --schema with a --mapping that lists them under `values`.';
+
 /** Reports cells that are not of their column's kind. */
 function misread({ plan, tallies, schema }: Estimate): string[] {
 	const atLeast = atLeastIn(plan);
@@ -129,9 +132,10 @@ function misread({ plan, tallies, schema }: Estimate): string[] {
 			);
 		if (kind !== "number" && kind !== "date" && kind !== "timestamp") continue;
 		const unreadable = tallies.rows - kinds.missing - kinds[kind === "number" ? kind : "date"];
+		const hasLimits = kind === "number" && tallies.columns.get(name)!.spellings.some(isBeyondLimit);
 		if (unreadable > 0)
 			warnings.push(
-				`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing. ${advice}`,
+				`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing. ${hasLimits ? MAP_LIMITS : advice}`,
 			);
 	}
 	return warnings;

@@ -6,6 +6,7 @@ import { categoryIndex } from "../../src/data/features/categories.ts";
 import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { isCodeName, isIdentifierName, namesCodes } from "../../src/data/identifierNames.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { lookOf } from "../data/describing/columnLook.ts";
 import { PUBLIC_WORDS } from "../data/describing/publicWords.ts";
 import { mayHoldCodes } from "../data/describing/repeatedIds.ts";
 import type { ColumnTally } from "../data/measuring/columnTally.ts";
@@ -39,6 +40,8 @@ function whyLeftOut(plan: MeasuringPlan, name: string, tally: ColumnTally): stri
 	if (isIdentifierName(name) || (number > text && numbersRows(tally)))
 		return "Left out as identifiers or row numbers: @.";
 	if (filled === 0) return "Left out as empty: @.";
+	if (hasShortYears(name, tally))
+		return "Left out, because their dates have two-digit years: @. To use one, give --bounds of less than 100 years, which choose the century.";
 	if (!mayHoldCodes(name, countOf(tally, "serial") > countOf(tally, "text")))
 		return "Left out, because their values seem to identify persons: @. If one holds categories, list them with --categories.";
 	if (filled < plan.repeatFloor) return `Left out, because too few ${units} have a value to learn from: @.`;
@@ -100,6 +103,8 @@ function whyPartlyUsed(plan: MeasuringPlan, column: FeatureColumn, tally: Column
 		return plan.compared?.has(name)
 			? `Column "${name}" is compared with another, so it is read as dates and the model does not see its times of day. To use them, compare with cast("${name}" as date).`
 			: `The model does not see the times of day in column "${name}". To use them, write the part of the day into a column of its own.`;
+	if (column.kind === "category" && hasShortYears(name, tally))
+		return `Column "${name}" is read as categories, because its dates have two-digit years. To use them as dates, ${START_OVER} with --bounds of less than 100 years, which choose the century.`;
 	if (column.kind !== "number") return undefined;
 
 	if (numbersRows(tally))
@@ -107,6 +112,10 @@ function whyPartlyUsed(plan: MeasuringPlan, column: FeatureColumn, tally: Column
 	if (namesCodes(name) && !column.codes && countOf(tally, "whole") > countOf(tally, "fraction"))
 		return `Column "${name}" is read as a quantity. If it holds codes, list the frequent ones with --categories.`;
 	return undefined;
+}
+
+function hasShortYears(name: string, { spellings }: ColumnTally): boolean {
+	return lookOf(name, new Map(spellings.map((cell) => [cell, 1]))).hasShortYears === true;
 }
 
 function countOf({ forms }: ColumnTally, form: Form): number {

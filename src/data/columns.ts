@@ -37,6 +37,11 @@ export interface ColumnChunk {
 	 * of the cell's code, which differs between passes.
 	 */
 	readonly cellDigests?: readonly (Float64Array | undefined)[];
+	/**
+	 * On request, the `WRITTEN` of each cell (features/writtenCells.ts), for each feature column and then for the label.
+	 * Undefined for a column in which no cell can change.
+	 */
+	readonly written?: readonly (Float64Array | undefined)[];
 	/** One key per record, if the schema has a key. A missing key is empty. */
 	readonly keys?: readonly string[];
 	/** May replace `keys` under {@link PassHints.hashedKeys}. */

@@ -1,7 +1,6 @@
 /** Detects the character encoding of a text file. */
 import { isAscii, isUtf8 } from "node:buffer";
-
-export type Encoding = "utf-8" | "utf-16le" | "utf-16be" | "windows-1252";
+import type { Encoding } from "./encodingNames.ts";
 
 /** Decodes a short text in its detected encoding, without the byte order mark. */
 export function decodedText(bytes: Buffer): string {
@@ -9,7 +8,7 @@ export function decodedText(bytes: Buffer): string {
 }
 
 /**
- * Detects the encoding of a text.
+ * Detects the encoding of a text. Windows-1252 stands for any code page.
  * @param start its first bytes, which may end within a character
  */
 export function encodingOf(start: Buffer): Encoding {
@@ -29,6 +28,10 @@ export function encodingOf(start: Buffer): Encoding {
 const UTF8_LETTER =
 	/[\xc2-\xdf][\x80-\xbf]|(?:\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f])[\x80-\xbf]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf]{2}/;
 
+/** A whole word of a script other than Latin in UTF-8. Parts of such words in a code page often are UTF-8 by chance. */
+const UTF8_WORD =
+	/(?<![\x80-\xff])(?:(?:[\xe0-\xef][\x80-\xbf]{2}){2,}|(?:[\xcd-\xdb][\x80-\xbf]){3,})(?![\x80-\xff])/;
+
 /**
  * The end of a word in Windows-1252 that is also UTF-8: a letter such as ß or É, and closing punctuation. The letters
  * that begin Latin ones and punctuation in UTF-8 are left out.
@@ -42,7 +45,10 @@ export class EncodingSigns {
 	hasLetters = false;
 	/** Whether it has other such sequences, which Windows-1252 has by chance, as in `„groß“`. */
 	hasLookalikes = false;
-	#hasOthers = false;
+	/** Whether such sequences make up a whole word or a whole chunk. */
+	hasWords = false;
+	/** The first chunk that is not UTF-8. */
+	others: Buffer | undefined;
 	/** The byte before the next ones, as Latin-1. */
 	#before = "";
 	#cut: Buffer = Buffer.alloc(0);
@@ -57,14 +63,16 @@ export class EncodingSigns {
 	/** Ends the text, and returns whether all of it is UTF-8. */
 	end(): boolean {
 		this.#check(this.#cut);
-		return !this.#hasOthers;
+		return this.others === undefined;
 	}
 
 	#check(bytes: Buffer): void {
 		const before = this.#before;
 		if (bytes.length > 0) this.#before = bytes.toString("latin1", bytes.length - 1).replace(/[^A-Za-z]/, "");
 		if (isAscii(bytes)) return;
-		this.#hasOthers ||= !isUtf8(bytes);
+		const isWhole = isUtf8(bytes);
+		if (!isWhole) this.others ??= Buffer.from(bytes);
+		this.hasWords ||= isWhole || UTF8_WORD.test(bytes.toString("latin1"));
 		if (this.hasLetters) return;
 
 		const text = before + bytes.toString("latin1");

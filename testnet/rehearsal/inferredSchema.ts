@@ -1,7 +1,13 @@
 /** Infers a schema from the records themselves, without noise. It is for rehearsal only (src/data/rehearsalSchema.ts). */
 import { AlthingError } from "../../crypto/error.ts";
+import {
+	type ColumnLook,
+	lookAcross,
+	lookNotices,
+	lookOf,
+	readerOf,
+} from "../../node/data/describing/columnLook.ts";
 import { missingCodesBeside, valuesAmong } from "../../node/data/describing/distinctValues.ts";
-import { type ColumnLook, lookNotices, lookOf, readerOf } from "../../node/data/describing/fileLook.ts";
 import { namesOnlyRole } from "../../node/data/describing/repeatedIds.ts";
 import { MAX_CATEGORIES, textCodesIn, withServedCodes } from "../../node/data/describing/richLooks.ts";
 import { cellOf } from "../../node/models/cells.ts";
@@ -13,9 +19,6 @@ import { REHEARSAL_SCHEMA } from "../../src/data/rehearsalSchema.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../src/data/schema.ts";
 import { shortList } from "../../src/data/shortList.ts";
 import { type Notify, rowCount, type Table } from "./table.ts";
-
-/** A column with at most this share of other texts, such as `unknown`, still holds numbers or dates. */
-const STRAY_SHARE = 0.1;
 
 /** The columns that are not features. */
 export interface Roles {
@@ -58,48 +61,38 @@ export function declaredLook(name: string, cells: readonly string[], declared: r
 }
 
 /**
- * Infers a column's kind as `althing data describe` does, but tolerates a few stray texts among numbers and dates.
+ * Infers a column's kind, and says what becomes of the cells that do not fit it.
  * @param files the column's cells in each file
  */
 export function lookAt(name: string, files: readonly (readonly string[])[], notify: Notify): ColumnLook {
-	const cells = files.flat();
-	const counts = countsOf(cells);
-	const look = lookOf(name, counts);
-	if (look.hasStrays) notify(strayNotice(look, cells));
-	if (look.isRepeatedId || (look.kind !== "category" && look.kind !== "names")) return look;
+	const look = lookAcross(name, files.map(countsOf));
+	if (look.hasStrays) notify(strayNotice(look, files));
+	if (look.hasShortYears)
+		notify(
+			`Column "${name}" has two-digit years. Their century is chosen so that they lie from ${lastCentury().join(" to ")}. For another, pass a --schema with the column's bounds.`,
+		);
 
-	// Each file may have its own decimal mark and date format.
-	const own = files.filter((one) => !one.every(isMissingWord)).map((one) => lookOf(name, countsOf(one)));
-	const kind = (["number", "date"] as const).find(
-		(one) => own.length > 1 && own.every(({ kind }) => kind === one),
-	);
-	const hasLongCodes = kind === "number" && [...counts.keys()].some((text) => /^\d{16,}$/.test(text));
-	if (kind !== undefined && !hasLongCodes)
-		return {
-			...look,
-			kind,
-			isMeasured: own.some(({ isMeasured }) => isMeasured),
-			cycles: (own.find(({ cycles }) => cycles?.includes("hour")) ?? own.find(({ cycles }) => cycles))
-				?.cycles,
-			codes: own.find(({ codes }) => codes)?.codes,
-		};
-
-	const present = cells.filter((cell) => !isMissingWord(cell));
-	const others = new Map([...counts].filter(([text]) => /^[-+.,]?\d[^\p{L}]*$/u.test(text)));
-	const strays = present.length - [...others.values()].reduce((sum, count) => sum + count, 0);
-	if (strays === 0 || strays > STRAY_SHARE * present.length)
-		return !look.codes && isMostlyRare(present) ? { ...look, kind: "names" } : look;
-	const rest = lookOf(name, others);
-	if (rest.kind !== "date" && !rest.isMeasured) return look;
-	notify(strayNotice(rest, present));
-	return rest;
+	const isUnlistable =
+		look.kind === "category" &&
+		!look.codes &&
+		isMostlyRare(files.flat().filter((cell) => !isMissingWord(cell)));
+	return isUnlistable ? { ...look, kind: "names" } : look;
 }
 
-function strayNotice(look: ColumnLook, cells: readonly string[]): string {
-	const read = readerOf(look, [...new Set(cells)]);
-	const strays = cells.filter((cell) => read(cell) === Number.POSITIVE_INFINITY);
+/** The hundred years that end today. */
+function lastCentury(): [string, string] {
+	const today = new Date();
+	const first = new Date(Date.UTC(today.getUTCFullYear() - 100, today.getUTCMonth(), today.getUTCDate() + 1));
+	return [first.toISOString().slice(0, 10), today.toISOString().slice(0, 10)];
+}
+
+function strayNotice(look: ColumnLook, files: readonly (readonly string[])[]): string {
+	const strays = files.flatMap((cells) => {
+		const read = readerOf(look, [...new Set(cells)]);
+		return cells.filter((cell) => read(cell) === Number.POSITIVE_INFINITY);
+	});
 	const texts = shortList(commonestFirst(strays).map((text) => JSON.stringify(text)));
-	return `Column "${look.name}" has ${strays.length} cells that are not a ${look.kind}. They count as missing: ${texts}.`;
+	return `Column "${look.name}" has ${strays.length} cells that are not a ${look.kind}. They count as missing: ${texts}.${look.hasLimits ? " To keep results beyond a limit, replace them with numbers in the file." : ""}`;
 }
 
 /**
@@ -123,7 +116,7 @@ export function anyValueOf({ name, kind, cycles }: ColumnLook): FeatureColumn | 
 	if (kind === "number") return { ...ANY_NUMBER, name, missing: 0, unreadable: "missing" } as FeatureColumn;
 	if (kind !== "date") return undefined;
 	// These bounds give a two-digit year its century.
-	const bounds: [string, string] = ["1940-01-01", "2039-12-31"];
+	const bounds = lastCentury();
 	return {
 		name,
 		kind: cycles?.includes("hour") ? "timestamp" : kind,

@@ -2,7 +2,7 @@
 import { parse } from "node:path";
 import { printable } from "../../node/cli/common/text.ts";
 import { statedByFlags } from "../../node/cli/data/formatOptions.ts";
-import { durationLook } from "../../node/data/describing/fileLook.ts";
+import { durationLook } from "../../node/data/describing/columnLook.ts";
 import { durationNotice } from "../../node/data/sources/durationUnits.ts";
 import { readableColumns } from "../../src/data/derivation/compile.ts";
 import { requirePlainColumns } from "../../src/data/features/featureColumns.ts";
@@ -126,11 +126,13 @@ async function readFiles(
 	if (given !== undefined) requireNamedColumns(given);
 	const stated = overriding(given ? formatsIn(given) : {}, await statedByFlags(options));
 	const categories = await readCategories(options.categoriesFile);
+	const named = [options.label, person, key, siteColumn].filter((name) => name !== undefined);
+	const header = { columns: named, line: options.headerLine };
 	const found: FileTable[] = [];
 	let cellsLeft = MAX_CELLS;
 	for (const path of files) {
 		const unitOf = (column: string) => durationUnit(given, column, path);
-		const one = await readTable({ path, sheet, stated, unitOf }, cellsLeft, notify);
+		const one = await readTable({ path, sheet, stated, given: header, unitOf }, cellsLeft, notify);
 		cellsLeft -= one.table.size * rowCount(one.table);
 		found.push(one);
 	}

@@ -2,17 +2,18 @@
 import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
-import { groupsOf, isMissingMark, mergeNotices } from "../../node/data/describing/distinctValues.ts";
+import { groupsOf, mergeNotices, statedCodeTest } from "../../node/data/describing/distinctValues.ts";
 import {
 	durationsIn,
 	UNDESCRIBED_READING,
 	undescribed,
 	withTexts,
 } from "../../node/data/describing/undescribed.ts";
+import type { GivenHeader } from "../../node/data/files/textLayout.ts";
 import { examined } from "../../node/data/sources/openLocation.ts";
 import { cellOf } from "../../node/models/cells.ts";
 import type { SourceTexts } from "../../src/data/columns.ts";
-import { codeOf, missingCodeTest } from "../../src/data/features/cellCodes.ts";
+import { codeOf } from "../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT, secondsIn, type TimeUnit } from "../../src/data/features/durations.ts";
 import { type FeatureColumn, isDated } from "../../src/data/features/featureColumns.ts";
@@ -32,6 +33,7 @@ export interface Source {
 	readonly path: string;
 	readonly sheet?: string | undefined;
 	readonly stated: StatedFormats;
+	readonly given?: GivenHeader;
 	/** The unit in which a column of durations is read. The default is days. */
 	readonly unitOf?: (column: string) => TimeUnit;
 }
@@ -51,8 +53,11 @@ const SECONDS = /^-?PT\d+(?:\.\d+)?S$/;
  * @throws AlthingError `data.*`, or `usage.invalid` past the limit
  */
 export async function readTable(source: Source, maxCells: number, notify: Notify): Promise<FileTable> {
-	const { path, sheet, stated, unitOf = () => DEFAULT_TIME_UNIT } = source;
-	const found = await undescribed({ path: resolve(path), sheet, stated }, UNDESCRIBED_READING);
+	const { path, sheet, stated, given, unitOf = () => DEFAULT_TIME_UNIT } = source;
+	const found = await undescribed(
+		{ path: resolve(path), sheet, stated, ...(given && { given }) },
+		UNDESCRIBED_READING,
+	);
 	for (const warning of found.warnings) notify(warning);
 	const read = [...found.columns.entries()].filter(
 		([, { name, isRowNames }]) => !isRowNames && !found.partial.includes(name),
@@ -65,19 +70,14 @@ export async function readTable(source: Source, maxCells: number, notify: Notify
 		);
 
 	const cells = read.map((): string[] => []);
-	const isCode = read.map(([, { name }]) => {
-		const missingValues = [...(stated.missingValues ?? []), ...(stated.formats?.[name]?.missingValues ?? [])];
-		// The code NA must not take the value Na with it.
-		const values = missingValues.some(isMissingMark) && !missingValues.includes("Na") ? ["Na"] : [];
-		return missingCodeTest({ name, kind: "category", values }, { missingValues });
-	});
+	const isCode = read.map(([, { name }]) => statedCodeTest(name, stated));
 	const spellings = read.map(() => new Set<string>());
 	const readCells = async (texts: SourceTexts) => {
 		for await (const chunk of texts.chunks(read.map(([place]) => place)))
 			for (const [at, column] of chunk.entries())
 				for (const cell of column) {
 					const text = normalText(cell);
-					cells[at]!.push(isCode[at]!(text, undefined) ? "" : text);
+					cells[at]!.push(isCode[at]!(text) ? "" : text);
 					if (spellings[at]!.size < MAX_COMPARED_CELLS && text !== "") spellings[at]!.add(cell);
 				}
 	};

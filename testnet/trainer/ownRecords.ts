@@ -7,7 +7,8 @@ import { basename, dirname, isAbsolute, join, relative, resolve, sep } from "nod
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { AlthingError } from "../../crypto/error.ts";
-import { type ColumnLook, lookInto } from "../../node/data/describing/fileLook.ts";
+import type { ColumnLook } from "../../node/data/describing/columnLook.ts";
+import { lookInto } from "../../node/data/describing/fileLook.ts";
 import { likelyLabel } from "../../node/data/describing/proposal.ts";
 import { rowsOf } from "../../node/data/files/separator.ts";
 import { type TextFormat, textFormat } from "../../node/data/files/textFormat.ts";

@@ -1,10 +1,11 @@
 /** How a delimited text file or a worksheet is read. It is public configuration, like the schema. */
 import { z } from "zod";
+import { ENCODINGS } from "../../../src/data/encodingNames.ts";
 import { layoutSchema } from "../../../src/data/features/columnFormat.ts";
 
 export const fileFormat = z.object({
 	/** Absent for a worksheet, as is `separator`. */
-	encoding: z.enum(["utf-8", "utf-16le", "utf-16be", "windows-1252"]).optional(),
+	encoding: z.enum(ENCODINGS).optional(),
 	/** A blank stands for any run of blanks. */
 	separator: z.string().optional(),
 	/** The line of the column names, from 1. Absent if the file has none. */

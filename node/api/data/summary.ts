@@ -16,11 +16,18 @@ export const summary = z.object({
 			outside: count,
 			/** How many of those lie below the bounds. The others lie above them. */
 			below: count.optional(),
+			/** How many of the missing cells hold a code, a word or an invalid value. It is absent for 0, as are the next two. */
+			madeMissing: count.optional(),
+			/** The number of cells that count as a value which other spellings or codes have too. */
+			merged: count.optional(),
+			/** The number of cells that are read in another unit or as another value, or lose a part of their time. */
+			converted: count.optional(),
 			/** Whether clamping to the bounds collapses different values into one. */
 			flattened: z.boolean(),
 			/** The first such cells: `lines 4, 9`, or `records 3, 8` for a source without lines. */
 			where: z
 				.object({ missing: z.string(), unreadable: z.string(), outside: z.string() })
+				.extend({ madeMissing: z.string(), merged: z.string(), converted: z.string() })
 				.partial()
 				.optional(),
 		}),

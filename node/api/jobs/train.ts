@@ -1,6 +1,6 @@
 /** Parameters and results of the single steps of a training on a file. trainings.ts has the whole. */
 import { z } from "zod";
-import { layoutSchema } from "../../../src/data/features/columnFormat.ts";
+import { encodingSchema, layoutSchema } from "../../../src/data/features/columnFormat.ts";
 import { jsonObject, shortName } from "../common.ts";
 
 export const trainOpenRequest = z.strictObject({
@@ -17,7 +17,7 @@ export const trainOpenRequest = z.strictObject({
 			person: z.string().min(1).optional(),
 			stream: z.boolean().optional(),
 			decimal: z.enum(["point", "comma"]).optional(),
-			encoding: z.literal("windows-1252").optional(),
+			encoding: encodingSchema.optional(),
 			layout: layoutSchema.optional(),
 			/** Columns that `header` leaves out. */
 			mapping: z.strictObject({ ignore: z.array(z.string()).min(1) }).optional(),

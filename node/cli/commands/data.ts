@@ -3,7 +3,7 @@
 import { basename, resolve } from "node:path";
 import { type Command, Option } from "commander";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
-import { headerLineOption, parseInteger, repeated, sheetOption } from "../common/arguments.ts";
+import { headerLineOption, parseInteger, repeated } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, printable, table } from "../common/text.ts";
@@ -11,13 +11,7 @@ import { waitOption } from "../common/waiting.ts";
 import type { DescribeOptions } from "../data/describeFile.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
 import { deliveryTable, registerExtending } from "../data/extending.ts";
-import {
-	encodingOption,
-	type FormatFlags,
-	layoutOption,
-	statedByFlags,
-	withFormatOptions,
-} from "../data/formatOptions.ts";
+import { type FormatFlags, statedByFlags, withFormatOptions } from "../data/formatOptions.ts";
 import { federationDatasetsText } from "../data/offerText.ts";
 import { withEmbeddingProgress, withPassProgress } from "../data/passProgress.ts";
 import { publishAdded, registerPublishing } from "../data/publishing.ts";
@@ -142,7 +136,7 @@ export function registerData(program: Command, bind: Bind): void {
 	registerExtending(data, bind);
 
 	bind<EmbeddingFlags & DescribeOptions>(
-		withEmbeddingFlags(data.command("describe <file>"))
+		withFormatOptions(withEmbeddingFlags(data.command("describe <file>")))
 			.description("draft a schema from the columns of a file or folder, for you to complete")
 			.option("--name <name>", "name of the schema (default: the file's name)")
 			.option("--credentials <file>", "YAML file with the credentials for a folder on S3 (mode 0600)")
@@ -172,10 +166,6 @@ export function registerData(program: Command, bind: Bind): void {
 				"write the schema to this file; on a terminal, the command prompts for details",
 			)
 			.option("--force", "overwrite an existing file")
-			.addOption(new Option("--decimal <mark>", "decimal mark of all columns").choices(["point", "comma"]))
-			.addOption(encodingOption())
-			.addOption(layoutOption())
-			.addOption(sheetOption())
 			.addOption(headerLineOption()),
 		async (session, [file = ""], options) => {
 			const { out } = session;

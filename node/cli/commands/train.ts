@@ -121,14 +121,8 @@ export function registerTrain(program: Command, bind: Bind): void {
 			const { label = table && CLASS_COLUMN, image = table && !flags.description ? [IMAGE_COLUMN] : [] } =
 				flags;
 			if (label === undefined) throw misuse("required option '--label <column>' not specified");
-			const { passphraseFile, decimal, dateFormat, missingValues, ...others } = options;
-			const formats = await statedByFlags({
-				decimal,
-				dateFormat,
-				missingValues,
-				encoding: options.encoding,
-				layout: options.layout,
-			});
+			const { passphraseFile, decimal, dateFormat, missingValues, encoding, layout, ...others } = options;
+			const formats = await statedByFlags({ decimal, dateFormat, missingValues, encoding, layout });
 			if (flags.federation) return trainOnFiles(session, file!, { ...others, label, ...formats });
 			return trainOnFile(session, table ?? file!, { ...others, label, image, ...formats }, passphraseFile);
 		},

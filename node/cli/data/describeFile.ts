@@ -5,11 +5,11 @@ import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { StatedLayout } from "../../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT, timeUnitIn } from "../../../src/data/features/durations.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import { CONFIG_FILE } from "../../api/paths.ts";
-import { type FileLook, lookInto, lookNotices } from "../../data/describing/fileLook.ts";
+import { lookNotices } from "../../data/describing/columnLook.ts";
+import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
 import {
 	type ColumnChoice,
 	copiedNote,
@@ -33,25 +33,33 @@ import {
 	MIN_COPIED_ROWS,
 } from "./declaredColumns.ts";
 import { askSchema } from "./describeWizard.ts";
+import { type FormatFlags, statedByFlags } from "./formatOptions.ts";
 import { groundsArguments } from "./statement/completion.ts";
 import { askGrounds } from "./statement/questions.ts";
 
-export interface DescribeOptions extends DeclaringFlags {
+export interface DescribeOptions extends DeclaringFlags, FormatFlags {
 	/** See `data.streaming.remote.allowHostRole`. */
 	readonly allowHostRole?: boolean | undefined;
 	readonly name?: string;
 	/** The columns to describe, besides the label and the person. */
 	readonly columns?: readonly string[];
 	readonly output?: string;
-	readonly decimal?: "point" | "comma";
 	readonly sheet?: string;
-	readonly encoding?: "windows-1252";
-	readonly layout?: StatedLayout;
 	readonly headerLine?: number;
 	readonly credentials?: string;
 	readonly force?: true;
 	readonly embedded?: readonly EmbeddedColumn[];
 }
+
+const READING_FLAGS = [
+	["credentials", "--credentials"],
+	["sheet", "--sheet"],
+	["decimal", "--decimal"],
+	["dateFormat", "--date-format"],
+	["missingValues", "--missing-values"],
+	["encoding", "--encoding"],
+	["layout", "--layout"],
+] as const;
 
 const NO_LABEL =
 	"The draft has no label, so each training job names the column to predict. To draft one, pass --label COLUMN.";
@@ -139,9 +147,7 @@ export async function describeFile(
 	const grounds =
 		isTerminal && output !== undefined ? await askingOnTerminal((ask) => askGrounds(ask, {}), "skip") : {};
 	const addFlags = [
-		...(["credentials", "sheet", "decimal", "encoding", "layout"] as const).flatMap((flag) =>
-			[options[flag] ?? []].flat().flatMap((value) => [`--${flag}`, value]),
-		),
+		...READING_FLAGS.flatMap(([key, flag]) => [options[key] ?? []].flat().flatMap((value) => [flag, value])),
 		...groundsArguments(grounds),
 	]
 		.map((word) => ` ${quoted(word)}`)
@@ -178,8 +184,8 @@ function draftNotices({ label, person, columns }: SchemaChoice, cells: FileLook[
 	);
 }
 
-function lookAt(path: string, options: DescribeOptions): Promise<FileLook> {
-	const { sheet, credentials, decimal, encoding, layout, label, person, headerLine } = options;
+async function lookAt(path: string, options: DescribeOptions): Promise<FileLook> {
+	const { sheet, credentials, label, person, headerLine } = options;
 	const file = locate({ path, sheet, credentials });
 	if (file.kind !== "file")
 		throw new AlthingError(
@@ -187,11 +193,12 @@ function lookAt(path: string, options: DescribeOptions): Promise<FileLook> {
 			"This command reads a local file or folder, or a folder on S3.",
 		);
 	const columns = [label, person].filter((column) => column !== undefined);
+	const stated = await statedByFlags(options);
 	// No node takes part: the user's own process reads, with the user's own credentials.
-	const named = { ...file, stated: { encoding, layout }, given: { columns, line: headerLine } };
+	const named = { ...file, stated, given: { columns, line: headerLine } };
 	return lookInto(
 		named,
-		decimal,
+		stated.decimal,
 		{ remote: { allowHostRole: options.allowHostRole } },
 		copiedColumns(options),
 	);

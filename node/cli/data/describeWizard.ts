@@ -1,6 +1,6 @@
 /** Prompts for a dataset's schema, column by column. */
 
-import type { ColumnLook } from "../../data/describing/fileLook.ts";
+import type { ColumnLook } from "../../data/describing/columnLook.ts";
 import {
 	type ColumnChoice,
 	draftedUnit,

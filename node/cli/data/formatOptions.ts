@@ -10,8 +10,8 @@ export interface FormatFlags {
 	readonly decimal?: readonly string[] | undefined;
 	readonly dateFormat?: readonly string[] | undefined;
 	readonly missingValues?: readonly string[] | undefined;
-	readonly encoding?: StatedFormats["encoding"];
-	readonly layout?: StatedFormats["layout"];
+	readonly encoding?: string | undefined;
+	readonly layout?: readonly string[] | undefined;
 }
 
 /** The flags for a model's input file. `mapping` is a path, or false for `--no-mapping`. */
@@ -31,9 +31,9 @@ function formatOption(key: keyof typeof FLAGS): Option {
 	return new Option(`${flag} <${value}>`, `${about}; for all columns or one; repeatable`).argParser(repeated);
 }
 
-export function encodingOption(): Option {
-	const about = "encoding of a text file whose bytes leave it in doubt";
-	return new Option("--encoding <name>", about).choices(["windows-1252"]);
+function encodingOption(): Option {
+	const about = "encoding of a text file that is not in UTF-8, such as windows-1250 or shift_jis";
+	return new Option("--encoding <name>", about);
 }
 
 export function layoutOption(): Option {
@@ -73,12 +73,17 @@ export function withInputOptions(command: Command): Command {
  */
 export async function statedByFlags(flags: FormatFlags): Promise<StatedFormats> {
 	// Imported lazily, so that other commands start without loading these modules.
-	const { columnFormatSchema } = await import("../../../src/data/features/columnFormat.ts");
+	const { columnFormatSchema, statedFormatsSchema } = await import(
+		"../../../src/data/features/columnFormat.ts"
+	);
 	const { overriding } = await import("../../../src/data/formats/statedFormats.ts");
-	let [forAll, forOne]: [StatedFormats, StatedFormats] = [
-		{ encoding: flags.encoding, layout: flags.layout },
-		{},
-	];
+
+	const ofFile = statedFormatsSchema.safeParse({ encoding: flags.encoding, layout: flags.layout });
+	const [issue] = ofFile.error?.issues ?? [];
+	if (issue !== undefined)
+		throw new AlthingError("usage.invalid", `--${String(issue.path[0])} ${issue.message}.`);
+
+	let [forAll, forOne]: [StatedFormats, StatedFormats] = [ofFile.data!, {}];
 	for (const key of Object.keys(FLAGS) as (keyof typeof FLAGS)[])
 		for (const text of flags[key] ?? []) {
 			const equals = text.lastIndexOf("=");

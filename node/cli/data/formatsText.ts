@@ -1,4 +1,5 @@
 /** The formats in which the node reads a dataset's files and their cells. */
+import { encodingTitle } from "../../../src/data/encodingNames.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { FileFormat } from "../../api/data/fileFormat.ts";
 import { table } from "../common/text.ts";
@@ -26,12 +27,6 @@ const SEPARATOR_NAMES: Readonly<Record<string, string>> = {
 	"|": "pipes",
 	" ": "blanks",
 };
-const ENCODING_NAMES = {
-	"utf-8": "UTF-8",
-	"utf-16le": "UTF-16",
-	"utf-16be": "UTF-16",
-	"windows-1252": "Windows-1252",
-} as const;
 
 /** Returns one line for each format. */
 export function fileFormatsText(formats: readonly FileFormat[]): string {
@@ -42,7 +37,7 @@ function traitsOf({ encoding, separator, headerLine, layout }: FileFormat): stri
 	const header = headerLine === undefined ? "no header" : `header in line ${headerLine}`;
 	if (encoding === undefined || separator === undefined) return ["worksheet", header];
 	return [
-		ENCODING_NAMES[encoding],
+		encodingTitle(encoding),
 		`separated by ${SEPARATOR_NAMES[separator] ?? JSON.stringify(separator)}`,
 		header,
 		...(layout.includes("row-names") ? ["row names without a header cell"] : []),

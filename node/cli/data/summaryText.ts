@@ -14,7 +14,27 @@ function findingsOf(column: Column) {
 		["missing", "missing"],
 		["unreadable", "invalid value"],
 		["outside", hasList(column) ? "not listed" : "out of bounds"],
+		["madeMissing", "made missing"],
+		["merged", "merged"],
+		["converted", "converted"],
 	] as const;
+}
+
+/** Lists the columns in which cells are not read as they are written. */
+function changesText(columns: readonly Column[]): string {
+	const changed = columns.filter(({ madeMissing, merged, converted }) => madeMissing ?? merged ?? converted);
+	if (changed.length === 0) return "";
+	const cells = table(
+		["COLUMN", "MADE MISSING", "MERGED", "CONVERTED"],
+		changed.map(({ name, madeMissing = 0, merged = 0, converted = 0 }) => [
+			name,
+			madeMissing,
+			merged,
+			converted,
+		]),
+		"No columns.",
+	);
+	return `\n\nCells that are not read as written:\n${cells}`;
 }
 
 export function summaryText({ rows, columns, persons, unseenClasses }: Summary): string {
@@ -44,5 +64,5 @@ export function summaryText({ rows, columns, persons, unseenClasses }: Summary):
 		persons === undefined
 			? ""
 			: `\n\nPersons: ${persons.count}. Rows per person: median ${persons.medianRows}, maximum ${persons.maxRows}.`;
-	return `Exact counts for ${rows} records (do not share):\n${cells}${lines}${unseen}${perPerson}`;
+	return `Exact counts for ${rows} records (do not share):\n${cells}${changesText(columns)}${lines}${unseen}${perPerson}`;
 }

@@ -3,32 +3,25 @@
  * `-`, `nil` or `Na` for missing unless the schema lists it (src/data/features/cellCodes.ts), so an inference must list it.
  */
 import { categoryKey } from "../../../src/data/features/categories.ts";
-import { ANY_NUMBER, type CellCode, codeOf, isMissingWord } from "../../../src/data/features/cellCodes.ts";
+import {
+	ANY_NUMBER,
+	type CellCode,
+	codeOf,
+	isDoubtfulWord,
+	isMissingMark,
+	isMissingWord,
+	missingCodeTest,
+} from "../../../src/data/features/cellCodes.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { DECIMAL_MARKS } from "../../../src/data/features/numberTexts.ts";
+import { hasMinutes } from "../../../src/data/features/writtenCells.ts";
 
-/** Words for a missing value that are also results, grades and symbols of elements. */
-const DOUBTFUL_WORD = /^(?:--?|[Nn]il|NIL|Na)$/;
 /** As pandas, Postgres, R, Excel and ISO 8601 write a duration. */
 const DURATION_TEXT =
 	/^[-+]?(?:\d+(?:\.\d+)? days?\b[-+\d:., ]*|\d+:\d\d:\d\d(?:\.\d+)?|PT?\d[\d.TYMWDHS]*[DHMS])$/;
 /** Rounding leaves this of a small negative number. It is never a code of its own. */
 const NEGATIVE_ZERO = /^-0(?:[.,]0+)?$/;
 const LISTED_GROUPS = 3;
-
-/** Whether a text is "none", which is a value in every list of categories. */
-export function isNone(text: string): boolean {
-	return text.toLowerCase() === "none";
-}
-
-/** Whether only the other cells of its column tell if a normalized text is a value or marks a missing one. */
-export function isDoubtfulWord(text: string): boolean {
-	return DOUBTFUL_WORD.test(text);
-}
-
-/** Whether a normalized text marks a missing value in any column, as `NA` and `NULL` do. */
-export function isMissingMark(text: string): boolean {
-	return isMissingWord(text) && !isNone(text) && !isDoubtfulWord(text);
-}
 
 /**
  * Returns the texts that are values of a column of categories or classes. A dash is one beside `+`, but not beside
@@ -65,6 +58,15 @@ export function areAnswers(texts: readonly string[]): boolean {
 	);
 }
 
+/** Builds the test for the normalized cells of a column that `--missing-values` declares missing. */
+export function statedCodeTest(name: string, stated: StatedFormats = {}): (text: string) => boolean {
+	const missingValues = [...(stated.missingValues ?? []), ...(stated.formats?.[name]?.missingValues ?? [])];
+	// The code NA must not take the value Na with it.
+	const values = missingValues.some(isMissingMark) && !missingValues.includes("Na") ? ["Na"] : [];
+	const isCode = missingCodeTest({ name, kind: "category", values }, { missingValues });
+	return (text) => isCode(text, undefined);
+}
+
 /** Returns the `missingValues` that a list of categories needs, because `NA` would otherwise match its `Na`. */
 export function missingCodesBeside(values: readonly string[]): string[] {
 	return values.includes("Na") && !values.includes("NA") ? ["NA"] : [];
@@ -94,6 +96,7 @@ export function readingNotices(
 	const findings = [
 		missing.length > 0 && `${listText(missing)} ${missing.length > 1 ? "count" : "counts"} as missing`,
 		merged.length > 0 && kind === "date" && "cells of the same day count as one value",
+		kind === "timestamp" && values.some(hasMinutes) && "times within the same hour count as one value",
 		alike.length > 0 &&
 			`${groupsText(alike)} are different categories, although they are spelled almost alike`,
 		areDurations &&

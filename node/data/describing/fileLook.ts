@@ -3,19 +3,8 @@
  * categories: a schema is public, so those must come from public knowledge and not from the records.
  */
 import type { SourceTexts } from "../../../src/data/columns.ts";
-import {
-	ANY_DATE,
-	ANY_NUMBER,
-	type CellCode,
-	codeOf,
-	isMissingWord,
-} from "../../../src/data/features/cellCodes.ts";
-import { DATE_ORDERS, dateParts } from "../../../src/data/features/dateTexts.ts";
-import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { DECIMAL_MARKS, type DecimalMark } from "../../../src/data/features/numberTexts.ts";
+import type { DecimalMark } from "../../../src/data/features/numberTexts.ts";
 import { normalText } from "../../../src/data/features/text.ts";
-import type { CycleName } from "../../../src/data/features/timestamps.ts";
-import { isIdentifierName, namesCodes } from "../../../src/data/identifierNames.ts";
 import { rowNamesWarning } from "../sources/engine/rowNames.ts";
 import type { ListedFile } from "../sources/folders/listing.ts";
 import { type Examined, examinedFiles } from "../sources/folders/manifest.ts";
@@ -23,40 +12,10 @@ import { type StreamSettings, textFormatsOf, type UnreadFile } from "../sources/
 import { examiningOptions } from "../sources/openLocation.ts";
 import type { FileAccess } from "../sources/remoteSettings.ts";
 import { type Partition, partitionOf } from "../sources/tables/partitions.ts";
-import {
-	answerReader,
-	areAnswers,
-	groupsOf,
-	missingCodesBeside,
-	readingNotices,
-	valuesAmong,
-} from "./distinctValues.ts";
-import { WORDS } from "./publicWords.ts";
-import { isRepeatedId } from "./repeatedIds.ts";
-import { type CodeLook, cyclesIn, numberCodesIn, textCodesIn, withServedCodes } from "./richLooks.ts";
+import { type ColumnLook, durationLook, lookOf } from "./columnLook.ts";
+import { statedCodeTest } from "./distinctValues.ts";
+import { withServedCodes } from "./richLooks.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed, withTexts } from "./undescribed.ts";
-
-export interface ColumnLook {
-	readonly name: string;
-	/** `names` means that almost all cells are distinct, as with names, keys and free text. */
-	readonly kind: FeatureColumn["kind"] | "names";
-	/** Whether some cells are empty. */
-	readonly hasGaps: boolean;
-	/** The words of a yes-no column, if they are not English. */
-	readonly words?: { readonly yes: string; readonly no: string };
-	/** Whether the numbers look continuous, so that a label would be regressed and not classified. */
-	readonly isMeasured: boolean;
-	/** Set if the column seems to identify persons who have several rows. Its kind is then `names`. */
-	readonly isRepeatedId?: true;
-	/** Set for numbers or dates among which a few cells are other texts. */
-	readonly hasStrays?: true;
-	/** Set for a column that the source stores as durations. */
-	readonly isDuration?: true;
-	/** Present for dates that a model should see as timestamps. */
-	readonly cycles?: readonly CycleName[] | undefined;
-	/** Present for numbers or categories that should get `codes`. */
-	readonly codes?: CodeLook | undefined;
-}
 
 export interface FileLook {
 	/** The columns, excluding row names. */
@@ -72,12 +31,6 @@ const SAMPLE_ROWS = 20_000;
 /** The number of files of a folder that are inspected, and of their cells that are held in memory. */
 const SAMPLE_FILES = 8;
 const SAMPLE_CELLS = 2_000_000;
-/** A numeric column with more distinct values is not treated as classes. */
-const MAX_CLASSES = 20;
-/** The minimum number of records needed to distinguish names from categories. */
-const FEWEST_NAMED = 20;
-/** Totals and footnotes put at most this share of texts into a column of numbers or dates. */
-const STRAY_SHARE = 0.01;
 /** A column whose values are copied is read to its end, unless it has more distinct cells. */
 const MAX_COPIED_CELLS = 100_000;
 
@@ -115,10 +68,14 @@ export async function lookInto(
 	);
 	const whole = copied.length === 0 ? [] : await allCellsOf(file, copied, settings);
 	for (const [name, counts] of whole) byName.set(name, counts);
+	for (const [name, counts] of byName)
+		byName.set(name, withoutCodes(counts, statedCodeTest(name, file.stated)));
 	const looks = columns.flatMap(({ name, isRowNames, storedUnit }): ColumnLook | [] => {
 		if (isRowNames) return [];
 		const counts = byName.get(name)!;
-		const look = storedUnit ? durationLook(name, counts.has("")) : lookOf(name, counts, decimal);
+		const look = storedUnit
+			? durationLook(name, counts.has(""))
+			: lookOf(name, counts, file.stated?.formats?.[name]?.decimal ?? decimal);
 		const isUnusable = partial.includes(name) || counts.size > MAX_COPIED_CELLS;
 		return isUnusable ? { name, kind: "names", hasGaps: true, isMeasured: false } : look;
 	});
@@ -127,21 +84,36 @@ export async function lookInto(
 	);
 	const lacked = partial.map((name) => `Column "${name}" is ignored, because some files lack it.`);
 	const strays = looks.filter(({ hasStrays }) => hasStrays).map(strayWarning);
+	const shortYears = looks.filter(({ hasShortYears }) => hasShortYears).map(centuryWarning);
 	const hasHeader = textFormatsOf(location)[0]?.header !== "none";
 	return {
 		columns: withServedCodes(looks, found.records, file.given?.columns),
 		cells: byName,
 		hasHeader,
-		warnings: [...found.warnings, ...lacked, ...ofColumns, ...strays],
+		warnings: [...found.warnings, ...lacked, ...ofColumns, ...strays, ...shortYears],
 	};
 }
 
-/** Durations are a quantity, however few different ones there are. */
-export function durationLook(name: string, hasGaps: boolean): ColumnLook {
-	return { name, kind: "number", hasGaps, isMeasured: true, isDuration: true };
+/** Counts the cells that stand for a missing value as empty. */
+function withoutCodes(
+	cells: ReadonlyMap<string, number>,
+	isCode: (text: string) => boolean,
+): Map<string, number> {
+	const counts = new Map<string, number>();
+	for (const [cell, count] of cells) {
+		const text = isCode(normalText(cell)) ? "" : cell;
+		counts.set(text, count + (counts.get(text) ?? 0));
+	}
+	return counts;
 }
 
-function strayWarning({ name, kind }: ColumnLook): string {
+function centuryWarning({ name }: ColumnLook): string {
+	return `Column "${name}" has two-digit years. Its bounds choose their century, so they must span less than 100 years.`;
+}
+
+function strayWarning({ name, kind, hasLimits }: ColumnLook): string {
+	if (hasLimits)
+		return `Column "${name}" holds numbers, and results beyond a limit, written like "> 89". Give each a number in a --mapping for \`althing data add\`, under \`values\`. To count them as missing, add \`unreadable: missing\` to the column.`;
 	return `Column "${name}" holds ${kind}s, but also a few texts, such as notes or the titles of totals. \`althing data add\` names their lines. Remove those that are no records, and add \`unreadable: missing\` to the column for the others.`;
 }
 
@@ -197,148 +169,4 @@ async function countCells(
 		left -= chunk[0]!.length;
 		if (left <= 0) return;
 	}
-}
-
-/**
- * Infers a column's kind. It is numeric or a date if one format parses nearly all cells. Registration later decides
- * which format.
- * @param cells the count of each distinct cell
- */
-export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal?: DecimalMark): ColumnLook {
-	const present = [...cells].filter(([text]) => !isMissingWord(normalText(text)));
-	const texts = present.map(([text]) => text);
-	const records = present.reduce((sum, [, count]) => sum + count, 0);
-	const look = { name, hasGaps: present.length < cells.size, isMeasured: false };
-	if (texts.length === 0) return { ...look, kind: "category" };
-	if (isRepeatedId(name, cells)) return { ...look, kind: "names", isRepeatedId: true };
-	// All cells are distinct, and the name suggests an identifier.
-	const isKey =
-		texts.length === records &&
-		records >= FEWEST_NAMED &&
-		(isIdentifierName(name) || /(?:^|[^a-z])(?:id|key|nr|no|number)$/i.test(name));
-	if (isKey) return { ...look, kind: "names" };
-	const plain = distinctTexts(texts);
-	// A word such as `none` is a third answer, or the second value beside one number.
-	const hasValueWord = valuesAmong(distinctTexts(cells.keys())).some(isMissingWord);
-	// A column of only zeros or only ones may as well be a count.
-	const isConstant = plain.length === 1 && /\d/.test(plain[0]!);
-	if (hasValueWord && plain.length === 1) return { ...look, kind: "category" };
-	if (!hasValueWord && !isConstant && areAnswers(plain)) return { ...look, kind: "yes-no" };
-	const words = hasValueWord ? undefined : wordsIn(texts);
-	if (words !== undefined) return { ...look, kind: "yes-no", words };
-
-	const normal = present.map(([text, count]) => [normalText(text), count] as const);
-	const marks = decimal === undefined ? DECIMAL_MARKS : [decimal];
-	const readers = [
-		...marks.map((mark) => ({ kind: "number", read: codeOf(ANY_NUMBER, { decimal: mark }) }) as const),
-		...DATE_ORDERS.map(
-			(order) =>
-				({
-					kind: "date",
-					order,
-					read: (text: string) => (dateParts(normalText(text), order) ? 0 : Number.NaN),
-				}) as const,
-		),
-	];
-	const strayRows = readers.map(({ read }) =>
-		present.reduce((sum, [text, count]) => sum + (Number.isFinite(read(text)) ? 0 : count), 0),
-	);
-	const strays = Math.min(...strayRows);
-	// Among few distinct numbers, a text such as "5+" is a category.
-	if (strays === 0 || (strays <= STRAY_SHARE * records && texts.length > MAX_CLASSES)) {
-		const reader = readers[strayRows.indexOf(strays)]!;
-		const { kind, read } = reader;
-		const isMeasured =
-			kind === "number" &&
-			(texts.length > MAX_CLASSES || texts.some((text) => !Number.isInteger(read(text))));
-		const found = { ...look, kind, isMeasured, ...(strays > 0 && ({ hasStrays: true } as const)) };
-		const readable = normal.filter(([text]) => Number.isFinite(read(text)));
-		if (reader.kind === "date") {
-			const cycles = cyclesIn(name, readable, reader.order);
-			return cycles.length === 0 ? found : { ...found, cycles };
-		}
-		if (!areCodes(name, plain, read)) return withCodes(found, numberCodesIn(name, readable, read));
-	}
-	const isNames = records >= FEWEST_NAMED && texts.length > records / 2;
-	return isNames
-		? { ...look, kind: "names" }
-		: withCodes({ ...look, kind: "category" }, textCodesIn(name, normal));
-}
-
-function withCodes(look: ColumnLook, codes: CodeLook | undefined): ColumnLook {
-	return codes === undefined ? look : { ...look, codes };
-}
-
-/**
- * Whether numbers are codes, which a column of numbers would merge: `250.1` and `250.10`, `01` and `1`, or integers with
- * more digits than a float64 keeps. Among many measurements, such spellings are one value, and `4.0` always is `4`.
- */
-export function areCodes(name: string, texts: readonly string[], read: CellCode): boolean {
-	const isLong = (text: string) => /^\d+$/.test(text) && !Number.isSafeInteger(Number(text));
-	const numbers = texts.filter((text) => Number.isFinite(read(text)));
-	const spellings = new Set(numbers.map((text) => text.replace(/[.,]0+$/, "")));
-	const merged = groupsOf([...spellings], read).flat();
-	if (merged.some(isLong)) return true;
-	return (texts.length <= MAX_CLASSES || namesCodes(name)) && (merged.length > 0 || texts.some(isLong));
-}
-
-export function distinctTexts(cells: Iterable<string>): string[] {
-	return [...new Set(Array.from(cells, normalText))];
-}
-
-/**
- * Builds the reader of a column's cells, before its bounds and its format are known.
- * @param values the categories, if it has them
- */
-export function readerOf(
-	{ name, kind, words }: Pick<ColumnLook, "name" | "kind" | "words">,
-	texts: readonly string[],
-	values: readonly string[] = valuesAmong(texts),
-): CellCode {
-	if (kind === "yes-no")
-		return words ? codeOf({ name, kind, yes: [words.yes], no: [words.no] }) : answerReader();
-	if (kind !== "number" && kind !== "date" && kind !== "timestamp")
-		return codeOf({ name, kind: "category", values: [...values], missingValues: missingCodesBeside(values) });
-
-	const readers =
-		kind === "number"
-			? DECIMAL_MARKS.map((decimal) => codeOf(ANY_NUMBER, { decimal }))
-			: DATE_ORDERS.map((dateFormat) => codeOf(ANY_DATE, { dateFormat }));
-	const readable = readers.map((read) => texts.filter((text) => Number.isFinite(read(text))).length);
-	return readers[readable.indexOf(Math.max(...readable))]!;
-}
-
-/** Says what a column of this kind takes for missing or for one value. See {@link readingNotices}. */
-export function lookNotices(
-	look: Pick<ColumnLook, "name" | "kind" | "words" | "cycles">,
-	cells: Iterable<string>,
-	values?: readonly string[],
-): string[] {
-	if (look.kind === "names") return [];
-	const texts = distinctTexts(cells);
-	const kind = look.kind === "date" && look.cycles?.includes("hour") ? "timestamp" : look.kind;
-	return readingNotices(look.name, kind, texts, readerOf(look, texts, values));
-}
-
-/** Returns the values in at least `minRows` cells, in an order that does not tell their counts. */
-export function valuesIn(cells: ReadonlyMap<string, number>, minRows: number): string[] {
-	const counts = new Map<string, number>();
-	for (const [text, count] of cells)
-		counts.set(normalText(text), count + (counts.get(normalText(text)) ?? 0));
-
-	const { compare } = new Intl.Collator("en", { numeric: true });
-	// The collator takes `01` and `1` for equal, which would leave them in the order of the records.
-	return valuesAmong([...counts.keys()].sort())
-		.filter((value) => counts.get(value)! >= minRows)
-		.sort(compare);
-}
-
-/** Returns the column's yes and no words as spelled in the file, if they form a known pair. */
-function wordsIn(texts: readonly string[]): ColumnLook["words"] {
-	const found = texts.map(normalText);
-	const lower = found.map((text) => text.toLowerCase());
-	const pair = WORDS.find((words) => lower.length === 2 && words.every((word) => lower.includes(word)));
-	if (pair === undefined) return undefined;
-	const [yes, no] = pair.map((word) => found[lower.indexOf(word)]!) as [string, string];
-	return { yes, no };
 }

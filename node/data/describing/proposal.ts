@@ -4,8 +4,8 @@ import { Document, isMap, isPair, isScalar, isSeq, visit } from "yaml";
 import { DEFAULT_TIME_UNIT, timeUnitIn } from "../../../src/data/features/durations.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import { MIDDLE } from "../../../src/data/features/middles.ts";
+import type { ColumnLook } from "./columnLook.ts";
 import { missingCodesBeside } from "./distinctValues.ts";
-import type { ColumnLook } from "./fileLook.ts";
 import { MAX_CATEGORIES } from "./richLooks.ts";
 
 /** The placeholder that the user must replace. A schema that contains it is invalid. */

@@ -83,6 +83,8 @@ function hasNamesAsValues(row: readonly string[], rows: Rows, names: ReadonlySet
  * @param given the column names that the user gave, normalized with `caseless`
  */
 export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | undefined {
+	if (headsRowNumbers(rows)) return 0;
+
 	const first = rows.slice(0, MAX_ROWS_ABOVE);
 	// A title fills few cells. The first full row is the header, or a record below a header with gaps.
 	const { width } = commonWidth(rows);
@@ -116,6 +118,27 @@ export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | u
 	return (
 		above.findLast(isHeader) ??
 		above.findLast((place) => hasTextAboveNumbers(first[place]!, rows.slice(place + 1)))
+	);
+}
+
+/**
+ * Whether the first row names all columns but one of row numbers, as pandas and R write it. A record would have a number
+ * there. The other cells may then be anything, such as years.
+ */
+function headsRowNumbers([first = [], ...below]: Rows): boolean {
+	const [corner, ...names] = first;
+	const records = below.filter((row) => !isBlank(row));
+	if (corner !== "" || names.length === 0 || records.length < 2 || names.some((name) => name.trim() === ""))
+		return false;
+	const start = Number(records[0]![0]);
+	const isCounted =
+		(start === 0 || start === 1) && records.every(([cell], row) => cell === String(start + row));
+	// A selection of rows keeps their numbers, and only text shows that the row is no record.
+	const areNumbers = records.every(([cell = ""]) => /^\d+$/.test(cell));
+	const areDistinct = new Set(records.map(([cell]) => cell)).size === records.length;
+	return (
+		isCounted ||
+		(areNumbers && areDistinct && hasTextAboveNumbers(first, records) && !looksLikeRecord(first, records))
 	);
 }
 

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
-import type { Encoding } from "../../../src/data/textEncoding.ts";
+import type { Encoding } from "../../../src/data/encodingNames.ts";
 import { BlanksToTabs } from "./blankSeparated.ts";
 import { CHUNK_BYTES, chunksOf } from "./fileCalls.ts";
 import { brokenGzip, unreadable } from "./fileKind.ts";
@@ -51,7 +51,7 @@ export async function* unpacked(
 	}
 }
 
-/** The text for the engine. With `utf-8` nothing is decoded, so the bytes of Windows-1252 pass unchanged. */
+/** The text for the engine. With `utf-8` nothing is decoded, so the bytes of a code page pass unchanged. */
 export async function* inUtf8(
 	text: PackedText,
 	encoding: Encoding,

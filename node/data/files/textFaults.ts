@@ -45,10 +45,3 @@ export function twoQuotings(path: string, line: number): AlthingError {
 function notWellFormed(path: string, what: string, line: number | undefined): AlthingError {
 	return new AlthingError("data.malformed", `Data file ${path} is not well-formed: ${what}.`, { path, line });
 }
-
-export function twoEncodings(path: string, isUtf8: boolean): AlthingError {
-	const problem = isUtf8
-		? "is in UTF-8, but is stated to be in Windows-1252. Omit --encoding, or save it in the encoding of the dataset's other files"
-		: "is partly in UTF-8 and partly in another encoding, as when two files are joined. Save all of it in UTF-8. If all of it is in Windows-1252, pass --encoding windows-1252";
-	return new AlthingError("data.malformed", `Data file ${path} ${problem}.`, { path });
-}

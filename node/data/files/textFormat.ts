@@ -3,10 +3,11 @@
  * dialect is detected once and stored with the dataset, so that every later pass reads the file the same way.
  */
 import { z } from "zod";
+import { ENCODINGS, type Encoding, isCodePage } from "../../../src/data/encodingNames.ts";
 import type { StatedFormats, StatedLayout } from "../../../src/data/features/columnFormat.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { type Encoding, encodingOf } from "../../../src/data/textEncoding.ts";
+import { type EncodingHints, encodingOfStart } from "./encodingChoice.ts";
 import { empty } from "./fileKind.ts";
 import { isBlank, lastFilled, looksLikeRecord } from "./header.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";
@@ -19,7 +20,9 @@ import { sheetSchema } from "./workbook/sheet.ts";
 
 export const textFormatSchema = z.strictObject({
 	gzip: z.boolean(),
-	encoding: z.enum(["utf-8", "utf-16le", "utf-16be", "windows-1252"]),
+	encoding: z.enum(ENCODINGS),
+	/** The encoding is a code page that neither the operator nor the schema's words have confirmed. */
+	isEncodingAssumed: z.literal(true).optional(),
 	separator: z.string().length(1),
 	/** See PackedText. */
 	sheet: sheetSchema.optional(),
@@ -87,7 +90,8 @@ export async function textFormat(
 	{ description, given, decimal, encoding, layout: traits = [], inherited }: TextExpectation = {},
 ): Promise<TextFormat> {
 	const { path, gzip, sheet } = file;
-	const { guessed, ...sample } = await sampleOf(file);
+	const hints = { stated: encoding, earlier: inherited?.encoding, description };
+	const { guessed, ...sample } = await sampleOf(file, hints);
 	const layoutFor = (separator: string | undefined, literalQuotes: boolean | undefined) =>
 		layoutOf({ path, ...sample, separator, literalQuotes }, description, given, traits, inherited);
 	const isLiteral = traits.includes("literal-quotes");
@@ -95,18 +99,13 @@ export async function textFormat(
 	const { separator, blankSeparated } = first;
 
 	const headerLine = sample.text.split(/\r\n?|\n/, first.headerRow + 1)[first.headerRow] ?? "";
-	const { layout, ...checked } = await checkText(
-		{ ...file, blankSeparated, stated: encoding, earlier: inherited?.encoding },
-		guessed,
-		first,
-		{
-			isLiteral,
-			wasLiteral: inherited?.literalQuotes === true,
-			description,
-			hasQuotedHeader: /^\ufeff?"/.test(headerLine),
-			layoutWith: (literalQuotes) => layoutFor(separator, literalQuotes),
-		},
-	);
+	const { layout, ...checked } = await checkText({ ...file, blankSeparated, ...hints }, guessed, first, {
+		isLiteral,
+		wasLiteral: inherited?.literalQuotes === true,
+		description,
+		hasQuotedHeader: /^\ufeff?"/.test(headerLine),
+		layoutWith: (literalQuotes) => layoutFor(separator, literalQuotes),
+	});
 
 	const { headerRow, header, cells, names } = layout;
 	const { bytes, records, isFilled, oneLineEnd, blankRows } = checked.structure;
@@ -116,6 +115,7 @@ export async function textFormat(
 		(place) => place < width && !names[place] && !isFilled[place],
 	);
 	const optional = {
+		isEncodingAssumed: checked.isAssumed || undefined,
 		sheet,
 		blankSeparated,
 		literalQuotes: layout.literalQuotes,
@@ -151,7 +151,7 @@ export function statedAs({
 	const layout: StatedLayout = ["trailing-separator"];
 	if (header === "short") layout.push("row-names");
 	if (literalQuotes) layout.push("literal-quotes");
-	return { layout, ...(encoding === "windows-1252" && { encoding }) };
+	return { layout, ...(isCodePage(encoding) && { encoding }) };
 }
 
 function recordsAbove({ fullRowsAbove, records }: TextLayout): number {
@@ -182,11 +182,11 @@ export async function formerFormat(text: PackedText): Promise<TextFormat> {
 	};
 }
 
-async function sampleOf(file: PackedText) {
+async function sampleOf(file: PackedText, hints: EncodingHints) {
 	const read = async (bytes: number) => {
 		const start = await startOf(file, bytes);
-		const guessed = encodingOf(start);
-		return { guessed, text: new TextDecoder(guessed).decode(start), isWhole: start.length < bytes };
+		const guessed = await encodingOfStart(start, hints);
+		return { guessed, text: new TextDecoder(guessed.encoding).decode(start), isWhole: start.length < bytes };
 	};
 	const sample = await read(SAMPLE_BYTES);
 	const lines = sample.text.split(/[\r\n]+/, MIN_SAMPLE_LINES + 1).length - 1;

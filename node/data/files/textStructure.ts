@@ -2,21 +2,20 @@
  * Full scans of a delimited text file that determine its encoding, its faults and the line number of each
  * record.
  */
+
+import { type Encoding, hidesAscii } from "../../../src/data/encodingNames.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { type Encoding, EncodingSigns } from "../../../src/data/textEncoding.ts";
+import { EncodingSigns } from "../../../src/data/textEncoding.ts";
+import { type Choice, type EncodingHints, encodingOfWhole, scannedBytes } from "./encodingChoice.ts";
 import { fitOf, typedColumn } from "./schemaFit.ts";
 import { judgeSpans } from "./strayQuotes.ts";
 import { inUtf8, type PackedText } from "./textBytes.ts";
-import { malformed, swallowedRecords, twoEncodings, twoQuotings } from "./textFaults.ts";
+import { malformed, swallowedRecords, twoQuotings } from "./textFaults.ts";
 import type { TextLayout } from "./textLayout.ts";
 import { type ScannedLayout, TextScan, type TextStructure } from "./textScan.ts";
 
-/** A text, with the encoding that the operator has declared, and that of the dataset's earlier files. */
-type StatedText = PackedText & {
-	readonly stated?: Encoding | undefined;
-	readonly earlier?: Encoding | undefined;
-};
+type StatedText = PackedText & EncodingHints;
 
 export interface Quoting {
 	/** The operator has declared the quotes ordinary characters. */
@@ -34,9 +33,8 @@ const QUOTED_CELL = /^"[^"]*(?:""[^"]*)*"$/;
 /** Fewer may all be quotations, even if their column has nothing else. */
 const MIN_QUOTED_CELLS = 3;
 
-interface Scanned {
+interface Scanned extends Choice {
 	readonly structure: TextStructure;
-	readonly encoding: Encoding;
 }
 
 export interface CheckedText extends Scanned {
@@ -55,7 +53,7 @@ export interface CheckedText extends Scanned {
  */
 export async function checkText(
 	text: StatedText,
-	guessed: Encoding,
+	guessed: Choice,
 	layout: TextLayout,
 	quoting: Quoting,
 ): Promise<CheckedText> {
@@ -111,29 +109,17 @@ function quotesValues({ names, records }: TextLayout, description: DatasetSchema
 }
 
 /** Also determines the encoding, because the first non-ASCII character may come late in the file. */
-async function scan(text: StatedText, guessed: Encoding, layout: ScannedLayout): Promise<Scanned> {
+async function scan(text: StatedText, guessed: Choice, layout: ScannedLayout): Promise<Scanned> {
 	const structure = new TextScan(layout);
 	const signs = new EncodingSigns();
-	const isWide = guessed.startsWith("utf-16");
-	for await (const chunk of inUtf8(text, isWide ? guessed : "utf-8", true)) {
+	for await (const chunk of scannedBytes(text, guessed.encoding, signs)) {
 		structure.add(chunk);
-		if (structure.isPastLimit) return { structure: structure.end(), encoding: guessed };
-		if (!isWide) signs.add(chunk);
-	}
-	return { structure: structure.end(), encoding: isWide ? guessed : chosenEncoding(text, signs) };
-}
-
-/** A text with letters in both encodings is refused, because either one would garble some. */
-function chosenEncoding({ path, sheet, stated, earlier }: StatedText, signs: EncodingSigns): Encoding {
-	const isUtf8 = signs.end();
-	if (sheet !== undefined) return isUtf8 ? "utf-8" : "windows-1252";
-	if (!signs.hasLetters) {
-		const isKnown = signs.hasLookalikes && (stated ?? earlier) === "windows-1252";
-		return isUtf8 && !isKnown ? "utf-8" : "windows-1252";
+		if (structure.isPastLimit) return { structure: structure.end(), ...guessed };
 	}
 
-	if (isUtf8 === (stated !== undefined)) throw twoEncodings(path, isUtf8);
-	return stated ?? "utf-8";
+	const chosen = await encodingOfWhole(text, guessed, signs);
+	const isMisread = hidesAscii(chosen.encoding) && chosen.encoding !== guessed.encoding;
+	return isMisread ? scan(text, chosen, layout) : { structure: structure.end(), ...chosen };
 }
 
 /**

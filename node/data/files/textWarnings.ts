@@ -2,6 +2,7 @@
  * Warnings for the operator about how a delimited text file was parsed. They cite line numbers and column
  * names, never a cell.
  */
+import { encodingTitle } from "../../../src/data/encodingNames.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import type { TextFormat } from "./textFormat.ts";
 
@@ -10,6 +11,7 @@ const MAX_NAMED = 12;
 export function textWarnings(format: TextFormat): string[] {
 	const { sheet, header, headerRow, literalQuotes, trailingSeparator, doubtfulLines, recordsAbove } = format;
 	return [
+		format.isEncodingAssumed && assumedEncodingWarning(format),
 		sheet?.isFound &&
 			`The workbook has several sheets with data. Only "${sheet.name}" has the schema's columns, so it is the one read. Choose another with --sheet NAME.`,
 		sheet?.totalRows !== undefined && totalsWarning(sheet.totalRows),
@@ -24,10 +26,14 @@ export function textWarnings(format: TextFormat): string[] {
 	].filter((warning) => typeof warning === "string");
 }
 
+function assumedEncodingWarning({ encoding }: TextFormat): string {
+	return `The file is not in UTF-8, and its encoding is assumed to be ${encodingTitle(encoding)}. Another one would spell its words differently. State it with --encoding, such as windows-1252 (Western European), windows-1250 (Central European), windows-1251 (Cyrillic), shift_jis or gbk.`;
+}
+
 function totalsWarning(rows: readonly number[]): string {
 	return `Rows that the workbook marks as totals, by a table or by their formulas, are left out (row${rows.length > 1 ? "s" : ""} ${shortList(rows, MAX_NAMED)}). If one is a record, replace its formulas with their values.`;
 }
 
 export function headerlessWarning({ columns, headerRow }: TextFormat): string {
-	return `The file has no header. Line ${headerRow + 1} is read as a record, and the columns in this order: ${shortList(columns, MAX_NAMED)}. If it holds the column names, pass --header-line ${headerRow + 1} or use them in the schema. To change the order, list the columns under \`columnOrder\` in the schema.`;
+	return `The file has no header. Line ${headerRow + 1} is read as a record, and the columns in this order: ${shortList(columns, MAX_NAMED)}. If it holds the column names, use them in the schema, or without a schema pass --header-line ${headerRow + 1}. To change the order, list the columns under \`columnOrder\` in the schema.`;
 }

@@ -7,14 +7,16 @@ import {
 	ANY_NUMBER,
 	type CellCode,
 	codeOf,
+	isDoubtfulWord,
+	isMissingMark,
 	isMissingWord,
+	isNone,
 	missingCodeTest,
 } from "../../../src/data/features/cellCodes.ts";
 import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { SparseHistogram } from "../../../src/privacy/mechanisms/partitionSelection.ts";
 import { DATE_EDGES, NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
-import { isDoubtfulWord, isMissingMark, isNone } from "../describing/distinctValues.ts";
 import { PUBLIC_WORDS } from "../describing/publicWords.ts";
 import { isSerial } from "../describing/repeatedIds.ts";
 import { dateFormOf } from "../describing/richColumns.ts";

@@ -3,6 +3,7 @@
  */
 import type { CellCode, ReadColumn } from "../../../src/data/features/cellCodes.ts";
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
+import { writtenOf } from "../../../src/data/features/writtenCells.ts";
 import { canonicalNumber, canonicalText } from "../files/canonicalCell.ts";
 import { legacyRawCodeOf } from "../files/legacyRawCode.ts";
 import { booleanCodeOf } from "./columns/booleanCells.ts";
@@ -52,6 +53,18 @@ export class ColumnPlan {
 			return this.#number(place, this.#codes.ofNumbers(name, as, type), lengthSql);
 		const codeOf = (read: ReadColumn) => this.#codes.ofTexts(name, read);
 		return this.text(place, type === "BOOLEAN" ? booleanCodeOf(as, codeOf) : codeOf(as));
+	}
+
+	/** @returns the index of the buffer for how a schema column's cells are written, unless none can change */
+	written(place: number, as: ReadColumn): number | undefined {
+		const { name, type, lengthSql } = this.#table.columns[place]!;
+		if (as.kind === "number" && (lengthSql !== undefined || this.#isNumeric(place))) {
+			const code = this.#codes.writtenOfNumbers(name, as);
+			return code && this.#number(place, code, lengthSql);
+		}
+		// A Boolean has no spelling of its own.
+		const code = type === "BOOLEAN" && as.mapped === undefined ? undefined : writtenOf(as);
+		return code && this.text(place, code);
 	}
 
 	/** @returns the index of the buffer for a column's raw codes */

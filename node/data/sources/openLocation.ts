@@ -99,7 +99,12 @@ async function openReader(
 	const reading = { ...options, formats: location.formats, limits, copiesFolder, remote };
 	switch (location.kind) {
 		case "postgres":
-			return (await import("./postgres/postgresSource.ts")).openPostgres(location, description, authorities);
+			return (await import("./postgres/postgresSource.ts")).openPostgres(
+				location,
+				description,
+				authorities,
+				options.written,
+			);
 		case "remote":
 			return (await import("./remoteSource.ts")).openRemote(location, description, reading);
 		case "folder":

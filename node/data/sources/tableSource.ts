@@ -39,6 +39,8 @@ export interface TableSourceOptions {
 	readonly raw: boolean;
 	/** Whether to return {@link ColumnChunk.cells}. */
 	readonly cells?: boolean;
+	/** Whether to return {@link ColumnChunk.written}. */
+	readonly written?: boolean;
 	/** Read only the key and person columns. */
 	readonly keysOnly?: boolean;
 	/** Receives the cells of every pass. */
@@ -64,6 +66,7 @@ export class TableSource implements RecordSource {
 	readonly #raw: readonly number[];
 	readonly #cells: readonly number[];
 	readonly #cellDigests: readonly (number | undefined)[];
+	readonly #written: readonly (number | undefined)[];
 	readonly #counts: CellCounts | undefined;
 	readonly #counted: readonly number[];
 	readonly #rooms: number;
@@ -76,7 +79,7 @@ export class TableSource implements RecordSource {
 		engine: LockedEngine,
 		stored: Table,
 		description: DatasetSchema,
-		{ raw, cells = false, keysOnly = false, counts, formats }: TableSourceOptions,
+		{ raw, cells = false, written = false, keysOnly = false, counts, formats }: TableSourceOptions,
 	) {
 		const table = withLengths(stored, formats);
 		const described = describedColumns(description, table.columns, table.name);
@@ -104,6 +107,8 @@ export class TableSource implements RecordSource {
 			const digested = cells ? digestColumn(as) : undefined;
 			return digested && plan.code(place, digested);
 		});
+		const read = [...features, ...(label ? [{ ...label, as: labelColumn(description) }] : [])];
+		this.#written = written ? read.map(({ place, as }) => plan.written(place, as)) : [];
 		this.#counts = counts;
 		this.#counted = counts?.places.map((place) => plan.text(place, counts.codeOf(place))) ?? [];
 		this.#rooms = plan.rooms;
@@ -160,9 +165,9 @@ export class TableSource implements RecordSource {
 			reader,
 			codes: into.map((place) => room[place]!),
 		}));
-		const cellDigests = this.#cellDigests.map((place) =>
-			place === undefined ? undefined : (room[place] as Float64Array),
-		);
+		const bufferAt = (place: number | undefined) =>
+			place === undefined ? undefined : (room[place] as Float64Array);
+		const [cellDigests, written] = [this.#cellDigests.map(bufferAt), this.#written.map(bufferAt)];
 		let read = first;
 		const chunks = engineChunks(this.#engine, table, wanted, (chunk, rows) => {
 			copyColumns(chunk, rows, columns);
@@ -179,6 +184,7 @@ export class TableSource implements RecordSource {
 					? {}
 					: { cells: this.#cells.map((place) => room[place] as Float64Array) }),
 				...(cellDigests.some(Boolean) && { cellDigests }),
+				...(written.length > 0 && { written }),
 				...(keys ? keysIn(keys, rows, hashedKeys) : {}),
 			};
 		});

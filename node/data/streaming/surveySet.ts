@@ -69,7 +69,14 @@ export async function surveySet(
 		const isSharded = location.kind === "folder" && description.person === undefined;
 		const survey = (source: RecordSource) =>
 			surveyAt({ ...set, location }, source, signal, isSharded ? mapper : undefined);
-		return reading({ ...set, location }, survey, { raw: true, cells: true, counts, signal, shared });
+		return reading({ ...set, location }, survey, {
+			raw: true,
+			cells: true,
+			written: true,
+			counts,
+			signal,
+			shared,
+		});
 	};
 
 	try {

@@ -13,7 +13,8 @@ import {
 	type Mapping,
 } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { type FileLook, readerOf } from "../../data/describing/fileLook.ts";
+import { readerOf } from "../../data/describing/columnLook.ts";
+import type { FileLook } from "../../data/describing/fileLook.ts";
 import { percent, quoted } from "./warningText.ts";
 
 /** A few stray labels are left out with a warning. More mean that a class is spelled otherwise. */

@@ -15,8 +15,9 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import type { OutlineRequest } from "../../api/jobs/jointTraining.ts";
+import type { ColumnLook } from "../../data/describing/columnLook.ts";
 import { valuesAmong } from "../../data/describing/distinctValues.ts";
-import type { ColumnLook, FileLook } from "../../data/describing/fileLook.ts";
+import type { FileLook } from "../../data/describing/fileLook.ts";
 import { mayHoldCodes } from "../../data/describing/repeatedIds.ts";
 import {
 	cyclesFor,

@@ -22,7 +22,17 @@ export type ReadColumn = FeatureColumn & {
 	readonly otherCode?: number;
 	/** For a text or an image: see embeddedCells.ts. */
 	readonly cellCode?: CellCode;
+	readonly mapped?: MappedCells | undefined;
 };
+
+/** What a mapping does to the cells of a file's column (../mapping/fileSchema.ts). */
+export interface MappedCells {
+	/** The texts that stand for a number, such as `> 89`, each with that number in the file's unit. */
+	readonly numbers?: readonly (readonly [text: string, value: number])[];
+	readonly changesUnit?: boolean;
+	/** The translated codes, each with its `WRITTEN` (writtenCells.ts). */
+	readonly codes?: readonly (readonly [text: string, written: number])[];
+}
 
 /** Parses normalized text. Returns undefined if it is not a valid value for the column. */
 export type ValueReader = (text: string) => number | undefined;
@@ -56,6 +66,29 @@ export const MISSING_WORDS: ReadonlySet<string> = new Set([
 /** Whether a normalized text is a common spelling of a missing value. */
 export function isMissingWord(text: string): boolean {
 	return text.length < 7 && MISSING_WORDS.has(text.toLowerCase());
+}
+
+/** Words for a missing value that are also results, grades and symbols of elements. */
+const DOUBTFUL_WORD = /^(?:--?|[Nn]il|NIL|Na)$/;
+
+/** Whether a text is "none", which is a value in every list of categories. */
+export function isNone(text: string): boolean {
+	return text.toLowerCase() === "none";
+}
+
+/** Whether only the other cells of its column tell if a normalized text is a value or marks a missing one. */
+export function isDoubtfulWord(text: string): boolean {
+	return DOUBTFUL_WORD.test(text);
+}
+
+/** Whether a normalized text marks a missing value in any column, as `NA` and `NULL` do. */
+export function isMissingMark(text: string): boolean {
+	return isMissingWord(text) && !isNone(text) && !isDoubtfulWord(text);
+}
+
+/** Results beyond a limit are written as `>89` and `> 89` alike. */
+export function withoutBlanks(text: string): string {
+	return text.replace(/\s+/g, "");
 }
 
 /**
@@ -132,10 +165,13 @@ export function missingCodeTest(
 }
 
 /** Builds the reader of a column's values, without regard to missing ones. */
-export function valueReader(column: FeatureColumn, { decimal, dateFormat }: ColumnFormat): ValueReader {
+export function valueReader(column: ReadColumn, { decimal, dateFormat }: ColumnFormat): ValueReader {
 	switch (column.kind) {
-		case "number":
-			return (text) => numberIn(text, decimal);
+		case "number": {
+			const mapped = new Map(column.mapped?.numbers?.map(([text, value]) => [withoutBlanks(text), value]));
+			if (mapped.size === 0) return (text) => numberIn(text, decimal);
+			return (text) => numberIn(text, decimal) ?? mapped.get(withoutBlanks(text));
+		}
 		case "date": {
 			const bounds = dayBounds(column);
 			return (text) => {

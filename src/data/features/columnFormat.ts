@@ -3,6 +3,7 @@
  * stored datasets.
  */
 import { z } from "zod";
+import { ENCODINGS, encodingName } from "../encodingNames.ts";
 import { DATE_ORDERS } from "./dateTexts.ts";
 import { TIME_UNITS } from "./durations.ts";
 import { DECIMAL_MARKS } from "./numberTexts.ts";
@@ -44,8 +45,20 @@ export const columnFormatSchema = z.strictObject({
 });
 export type ColumnFormat = z.infer<typeof columnFormatSchema>;
 
+export const encodingSchema = z
+	.string()
+	.max(32)
+	.transform(encodingName)
+	.pipe(z.enum(ENCODINGS, "must name an encoding, such as windows-1250, windows-1251, shift_jis or gbk"))
+	.describe("Encoding of a text file that is not in UTF-8, such as windows-1250 or shift_jis.");
+
 export const layoutSchema = z
-	.array(z.enum(["row-names", "trailing-separator", "literal-quotes"]))
+	.array(
+		z.enum(
+			["row-names", "trailing-separator", "literal-quotes"],
+			"must be row-names, trailing-separator or literal-quotes",
+		),
+	)
 	.max(3)
 	.describe("How to read a text file whose lines can be read in two ways.");
 export type StatedLayout = z.infer<typeof layoutSchema>;
@@ -56,10 +69,7 @@ export type StatedLayout = z.infer<typeof layoutSchema>;
  */
 export const statedFormatsSchema = columnFormatSchema.extend({
 	formats: z.record(z.string(), columnFormatSchema).optional(),
-	encoding: z
-		.literal("windows-1252")
-		.optional()
-		.describe("Encoding of a text file whose bytes leave it in doubt."),
+	encoding: encodingSchema.optional(),
 	layout: layoutSchema.optional(),
 });
 export type StatedFormats = z.infer<typeof statedFormatsSchema>;

@@ -2,9 +2,10 @@
 import type { z } from "zod";
 import { columnsNamed } from "../columnOrder.ts";
 import { categoryIndex } from "../features/categories.ts";
-import { ANY_NUMBER, valueReader } from "../features/cellCodes.ts";
+import { ANY_NUMBER, valueReader, withoutBlanks } from "../features/cellCodes.ts";
 import type { FeatureColumn } from "../features/featureColumns.ts";
 import { idColumnsOf } from "../features/keyColumns.ts";
+import { DECIMAL_MARKS, numberIn } from "../features/numberTexts.ts";
 import { normalText } from "../features/text.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { shortList } from "../shortList.ts";
@@ -20,7 +21,7 @@ interface Problem {
 const KEYS = {
 	text: ["missingValues"],
 	image: ["missingValues"],
-	number: ["factor", "offset", "missingValues", "decimal"],
+	number: ["values", "factor", "offset", "missingValues", "decimal"],
 	date: ["missingValues", "dateFormat"],
 	timestamp: ["missingValues", "dateFormat"],
 	category: ["values", "missingValues"],
@@ -87,7 +88,28 @@ function entryProblems(entry: ColumnMapping, column: FeatureColumn | undefined):
 			path: [key],
 			message: `does not apply to ${kind} column, which takes ${allowed.join(", ")}`,
 		}));
+	if (column?.kind === "number") return numberProblems(entry);
 	return column?.kind === "category" || column?.kind === "yes-no" ? codeProblems(entry, column) : [];
+}
+
+function numberProblems({ values = {}, missingValues = [] }: ColumnMapping): Problem[] {
+	const keyOf = (text: string) => withoutBlanks(normalText(text));
+	const spellings = Map.groupBy(Object.keys(values), keyOf);
+	const missing = new Set(missingValues.map(keyOf));
+	const problemOf = (text: string) => {
+		if (keyOf(text) === "") return "an empty cell is always a missing value, and cannot be mapped";
+		if (DECIMAL_MARKS.some((mark) => numberIn(normalText(text), mark) !== undefined))
+			return "is a number already. Only texts such as `> 89` can be given one. If it stands for a missing value, list it under `missingValues`";
+		if (spellings.get(keyOf(text))![0] !== text) return "is listed twice";
+		if (missing.has(keyOf(text))) return "is also listed under `missingValues`";
+		return numberIn(values[text]!) === undefined
+			? `"${values[text]}" is not a number with a decimal point`
+			: undefined;
+	};
+	return Object.keys(values).flatMap((text) => {
+		const message = problemOf(text);
+		return message === undefined ? [] : [{ path: ["values", text], message }];
+	});
 }
 
 function codeProblems(

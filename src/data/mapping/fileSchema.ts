@@ -6,6 +6,7 @@
 import { columnsNamed, isPositionalName, statesOrder } from "../columnOrder.ts";
 import { bucketName } from "../features/bucketName.ts";
 import { BUCKETS, bucketOfUnlisted } from "../features/buckets.ts";
+import { categoryKey } from "../features/categories.ts";
 import { codeOf, MISSING_WORDS, missingCodeValues, type ReadColumn } from "../features/cellCodes.ts";
 import { isEmbedded } from "../features/embeddedColumns.ts";
 import { type CategoryColumn, type FeatureColumn, isDated, isLenient } from "../features/featureColumns.ts";
@@ -14,7 +15,7 @@ import { numberIn } from "../features/numberTexts.ts";
 import { caseless, normalText } from "../features/text.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { type ColumnMapping, entriesOf, fileNamer, ignoredBy, type Mapping } from "./keys.ts";
-import { type LocalCode, listCodes, localWords, unclaimed } from "./localCodes.ts";
+import { type LocalCode, listCodes, localWords, unclaimed, writtenCodes, yesNoTarget } from "./localCodes.ts";
 import { changesUnit, inSchemaUnit } from "./units.ts";
 
 /** Turns a code under the file's schema into the code under the shared one. */
@@ -26,7 +27,8 @@ interface Restated<Column> {
 	readonly convert?: Conversion | undefined;
 }
 
-type Label = DatasetSchema["label"];
+/** The label of a file's schema. */
+export type Label = DatasetSchema["label"] & Pick<ReadColumn, "mapped">;
 type NumberColumn = Extract<FeatureColumn, { kind: "number" }>;
 
 /** Stands for the class under `otherwise`, whose own name may be one of the file's codes for another class. */
@@ -106,20 +108,22 @@ function restatedColumn(column: ReadColumn, entry: ColumnMapping): Restated<Read
 	if (isDated(column))
 		return { local: { ...column, missingValues, dateFormat: entry.dateFormat ?? column.dateFormat } };
 	if (isEmbedded(column) || entry.values === undefined) return { local: { ...column, missingValues } };
-	if (column.kind === "yes-no") return { local: { ...column, missingValues, ...localWords(column, entry) } };
-	if (column.hashed || column.codes) return restatedBuckets(column, entry, missingValues);
+	const mapped = writtenCodes(entry, column.kind === "yes-no" ? yesNoTarget(column) : categoryKey);
+	if (column.kind === "yes-no")
+		return { local: { ...column, missingValues, mapped, ...localWords(column, entry) } };
+	if (column.hashed || column.codes) return restatedBuckets({ ...column, mapped }, entry, missingValues);
 	const codes = listCodes(column.values, entry);
 	// A class label with `otherwise` is read like this when a model takes it as an input.
 	const other = column.otherCode === undefined ? {} : { otherCode: codes.length };
 	return {
-		local: { ...column, missingValues, values: codes.map(([text]) => text), ...other },
+		local: { ...column, missingValues, mapped, values: codes.map(([text]) => text), ...other },
 		convert: recoder([...codes, [OTHER_CLASS, column.otherCode ?? -1]]),
 	};
 }
 
 /** The file is read with `codes`, so that a cell which the mapping does not translate keeps its bucket. */
 function restatedBuckets(
-	column: CategoryColumn,
+	column: CategoryColumn & ReadColumn,
 	entry: ColumnMapping,
 	missingValues: string[],
 ): Restated<ReadColumn> {
@@ -148,7 +152,7 @@ function restatedBuckets(
  * The schema's missing-value codes are in the schema's unit, so they apply after a conversion. They apply to the
  * file's cells too, except where such a cell converts to a value within the bounds: 99 months is an age.
  */
-function restatedNumber(column: NumberColumn, entry: ColumnMapping): Restated<NumberColumn> {
+function restatedNumber(column: NumberColumn, entry: ColumnMapping): Restated<NumberColumn & ReadColumn> {
 	const [least, largest] = column.bounds;
 	const isValue = (code: string) => {
 		const value = inSchemaUnit(numberIn(code) ?? Number.NaN, entry);
@@ -156,7 +160,11 @@ function restatedNumber(column: NumberColumn, entry: ColumnMapping): Restated<Nu
 	};
 	const shared = (column.missingValues ?? []).filter((code) => !isValue(code));
 	const missingValues = [...shared, ...(entry.missingValues ?? [])];
-	const local = { ...column, missingValues, decimal: entry.decimal ?? column.decimal };
+	const numbers = Object.entries(entry.values ?? {}).map(
+		([text, value]) => [normalText(text), numberIn(value)!] as const,
+	);
+	const mapped = { numbers, changesUnit: changesUnit(entry) };
+	const local = { ...column, missingValues, mapped, decimal: entry.decimal ?? column.decimal };
 	if (!changesUnit(entry)) return { local };
 	const missing = missingCodeValues(column);
 	const unreadable = isLenient(column) ? Number.NaN : Number.POSITIVE_INFINITY;
@@ -172,7 +180,8 @@ function restatedNumber(column: NumberColumn, entry: ColumnMapping): Restated<Nu
 function restatedLabel(label: Exclude<Label, { kind: "none" }>, entry: ColumnMapping): Restated<Label> {
 	if (label.kind === "number") {
 		const { local, convert } = restatedNumber({ ...label, name: label.column }, entry);
-		return { local: { ...label, missingValues: local.missingValues, decimal: local.decimal }, convert };
+		const { missingValues, decimal, mapped } = local;
+		return { local: { ...label, missingValues, decimal, mapped }, convert };
 	}
 	const { classes, otherwise } = label;
 	const codes = [
@@ -183,6 +192,7 @@ function restatedLabel(label: Exclude<Label, { kind: "none" }>, entry: ColumnMap
 	const local = {
 		...label,
 		classes: codes.map(([text]) => text),
+		mapped: writtenCodes(entry, categoryKey),
 		...(otherwise && { otherwise: OTHER_CLASS }),
 	};
 	return { local, convert: recoder(codes) };

@@ -19,7 +19,7 @@ export const columnMappingShape = z.strictObject({
 		.record(z.string().max(MAX_MAPPED_TEXT_LENGTH), text)
 		.optional()
 		.describe(
-			"For a category, class or yes-no column: each code in the file, and the schema's value for it. Several codes may share a value.",
+			"Each code in the file, and the schema's value for it. Several codes may share a value. For a numeric column: texts such as `> 89`, and their numbers in the file's unit.",
 		),
 	factor: z
 		.number()

@@ -1,8 +1,9 @@
 /** Relates the codes in a mapped file to the public list of a category, class or yes-no column. */
 import { categoryIndex, listLookup } from "../features/categories.ts";
-import { valueReader } from "../features/cellCodes.ts";
+import { type MappedCells, valueReader } from "../features/cellCodes.ts";
 import { wordsOf, type YesNoColumn } from "../features/featureColumns.ts";
 import { normalText } from "../features/text.ts";
+import { WRITTEN } from "../features/writtenCells.ts";
 import type { ColumnMapping } from "./keys.ts";
 
 /** A text in the file, and its code in the shared schema (features/featureEncoder.ts). */
@@ -52,6 +53,27 @@ export function localWords(column: YesNoColumn, entry: ColumnMapping): { yes: st
 	];
 	const { yes, no } = wordsOf(column);
 	return { yes: words(1, yes), no: words(0, no) };
+}
+
+/**
+ * Says of each code that a mapping translates whether it is merged with another, or only converted.
+ * @param targetOf identifies a value of the schema
+ */
+export function writtenCodes(
+	{ values = {} }: ColumnMapping,
+	targetOf: (value: string) => unknown,
+): MappedCells {
+	const byTarget = Map.groupBy(Object.entries(values), ([, value]) => targetOf(value));
+	const codes = [...byTarget.values()].flatMap((same) =>
+		same.map(([text, value]) => {
+			const isKept = normalText(text) === value;
+			return [
+				normalText(text),
+				same.length > 1 ? WRITTEN.merged : isKept ? WRITTEN.plain : WRITTEN.converted,
+			] as const;
+		}),
+	);
+	return { codes };
 }
 
 function translated(

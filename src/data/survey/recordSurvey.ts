@@ -1,12 +1,14 @@
 import type { ColumnChunk } from "../columns.ts";
 import { columnsOf, dayBounds, type FeatureColumn, isDated } from "../features/featureColumns.ts";
+import { WRITTEN } from "../features/writtenCells.ts";
 import type { PersonSummary } from "../persons/personSurvey.ts";
 import { type LineFinder, placeNamer, RecordTally, type Tallied } from "../recordTally.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { addDigests } from "../split/splitSurvey.ts";
 import { type NonRecordFinding, NonRecords, type NonRecordsPart } from "./nonRecords.ts";
 
-const FINDINGS = ["missing", "unreadable", "outside"] as const;
+const CHANGES = ["madeMissing", "merged", "converted"] as const;
+const FINDINGS = ["missing", "unreadable", "outside", ...CHANGES] as const;
 
 export interface ColumnSummary {
 	readonly name: string;
@@ -21,6 +23,12 @@ export interface ColumnSummary {
 	readonly outside: number;
 	/** How many of those lie below the bounds. Absent if there are no bounds, or no cell is outside them. */
 	readonly below?: number;
+	/** How many of the missing cells hold more than a mark such as `NA`: a code, a word or an invalid value. Absent for 0. */
+	readonly madeMissing?: number;
+	/** Cells that count as a value which other spellings or codes have too. Absent for 0. */
+	readonly merged?: number;
+	/** Cells that are read in another unit or as another value, or lose a part of their time. Absent for 0. */
+	readonly converted?: number;
 	/** Whether clamping makes differing values all equal. */
 	readonly flattened: boolean;
 	/** The locations of the first cells of each finding, such as `lines 4, 9`. */
@@ -54,7 +62,8 @@ export function withWarnings(summary: DataSummary, more: readonly string[]): Dat
 
 type TallyPart = Record<(typeof FINDINGS)[number], Tallied> & Record<"below" | "least" | "largest", number>;
 
-type Counts = Record<(typeof FINDINGS)[number], number>;
+const COUNTED_BY_FILE = ["missing", "unreadable", "outside"] as const;
+type Counts = Record<(typeof COUNTED_BY_FILE)[number], number>;
 
 /** The counts of one file of a folder. */
 export interface FileCells {
@@ -79,6 +88,9 @@ class Tally {
 	readonly missing = new RecordTally();
 	readonly unreadable = new RecordTally();
 	readonly outside = new RecordTally();
+	readonly madeMissing = new RecordTally();
+	readonly merged = new RecordTally();
+	readonly converted = new RecordTally();
 	#below = 0;
 	#least = Number.POSITIVE_INFINITY;
 	#largest = Number.NEGATIVE_INFINITY;
@@ -109,10 +121,22 @@ class Tally {
 		}
 	}
 
+	/** @param written the {@link WRITTEN} of each cell */
+	addChanges(codes: Float64Array, written: Float64Array, rows: number, before: number): void {
+		for (let row = 0; row < rows; row++) {
+			const how = written[row]!;
+			const code = codes[row]!;
+			if (how === WRITTEN.absent || (how === WRITTEN.plain && !Number.isNaN(code))) continue;
+			if (Number.isNaN(code)) this.madeMissing.add(before + row + 1);
+			else if (Number.isFinite(code))
+				(how === WRITTEN.merged ? this.merged : this.converted).add(before + row + 1);
+		}
+	}
+
 	/** Returns the counts since the last call. */
 	takeCounts(): Counts {
 		const counts = { ...this.#taken };
-		for (const finding of FINDINGS) {
+		for (const finding of COUNTED_BY_FILE) {
 			counts[finding] = this[finding].count - this.#taken[finding];
 			this.#taken[finding] = this[finding].count;
 		}
@@ -120,8 +144,9 @@ class Tally {
 	}
 
 	part(): TallyPart {
-		const { missing, unreadable, outside } = this;
-		return { missing, unreadable, outside, below: this.#below, least: this.#least, largest: this.#largest };
+		const { missing, unreadable, outside, madeMissing, merged, converted } = this;
+		const range = { below: this.#below, least: this.#least, largest: this.#largest };
+		return { missing, unreadable, outside, madeMissing, merged, converted, ...range };
 	}
 
 	merge(part: TallyPart, before: number): void {
@@ -186,10 +211,13 @@ export class RecordSurvey {
 	}
 
 	add(chunk: ColumnChunk): void {
-		const { rows, columns, labels, raw } = chunk;
+		const { rows, columns, labels, raw, written = [] } = chunk;
 		this.#nonRecords.add(chunk, this.#rows);
 		for (const [i, { tally }] of this.#features.entries()) tally.add(columns[i]!, rows, this.#rows);
 		this.#label?.add(labels, rows, this.#rows);
+		for (const [i, tally] of this.#tallies.entries())
+			if (written[i])
+				tally.addChanges(i < this.#features.length ? columns[i]! : labels, written[i], rows, this.#rows);
 		if (this.#seen.length > 0)
 			for (let row = 0; row < rows; row++) {
 				const seen = this.#seen[labels[row]!];
@@ -285,6 +313,9 @@ function summaryOf(
 		...(firstUnreadable === undefined ? {} : { firstUnreadable }),
 		outside: outside.count,
 		...(below === undefined ? {} : { below }),
+		...Object.fromEntries(
+			CHANGES.flatMap((change) => (tally[change].count > 0 ? [[change, tally[change].count]] : [])),
+		),
 		flattened,
 		...(found.length === 0 ? {} : { where }),
 	};

@@ -46,7 +46,8 @@ interface Problem {
 const MEANT = { number: "numbers", date: "dates", timestamp: "timestamps", "yes-no": "yes or no" } as const;
 
 const CORRECTION = {
-	number: "Replace such cells with numbers, including results beyond a detection limit.",
+	number:
+		'Replace such cells with numbers. For results beyond a limit, a mapping can do that, as in `age: { values: { "> 89": 90 } }`.',
 	date: "Write dates as 1980-12-31, or state their order with --date-format. Serial numbers of a spreadsheet, such as 29586, are not dates: give their cells a date format and export again. Nor are the timestamps of pandas' to_json: pass date_format='iso'.",
 	timestamp:
 		"Write timestamps as 1980-12-31 23:59, or state the order of their dates with --date-format. Counts of seconds or days are not timestamps.",

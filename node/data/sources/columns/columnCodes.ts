@@ -7,6 +7,7 @@ import {
 	type ValueReader,
 } from "../../../../src/data/features/cellCodes.ts";
 import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
+import { writtenOfNumbers } from "../../../../src/data/features/writtenCells.ts";
 import { type LegacyNotation, legacyDayIn, legacyNumberIn } from "../../files/legacyRawCode.ts";
 import { type NumberCode, numberCodeOf } from "./numberColumn.ts";
 
@@ -15,6 +16,8 @@ export interface ColumnCodes {
 	ofTexts(name: string, column: ReadColumn): CellCode;
 	/** @param type the engine's type of a column that holds numbers */
 	ofNumbers(name: string, column: ReadColumn, type: string): NumberCode;
+	/** See {@link writtenOfNumbers}. */
+	writtenOfNumbers(name: string, column: ReadColumn): NumberCode | undefined;
 }
 
 /**
@@ -26,6 +29,10 @@ export function columnCodes(formats: DecidedFormats | undefined, notation: Legac
 	return {
 		ofTexts: (name, column) =>
 			codeOf(column, byName.get(name), formats === undefined ? legacyReader(column, notation) : undefined),
+		writtenOfNumbers(name, column) {
+			const format = byName.get(name);
+			return writtenOfNumbers(column, format, format?.durationUnit !== undefined);
+		},
 		ofNumbers(name, column, type) {
 			const code = numberCodeOf(column, type);
 			const missing = missingCodeValues(column, byName.get(name));

@@ -5,6 +5,7 @@ import { ANY_NUMBER, type ReadColumn } from "../../../../src/data/features/cellC
 import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
 import { type TimeUnit, timeRatio } from "../../../../src/data/features/durations.ts";
 import { caseless, normalText } from "../../../../src/data/features/text.ts";
+import type { Label } from "../../../../src/data/mapping/fileSchema.ts";
 import type { LineFinder } from "../../../../src/data/recordTally.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import type { LegacyNotation } from "../../files/legacyRawCode.ts";
@@ -92,12 +93,13 @@ export function withLengths(table: Table, formats: DecidedFormats = []): Table {
 }
 
 /** Returns the column definition by which the label is parsed. */
-export function labelColumn({ label }: DatasetSchema): ReadColumn {
+export function labelColumn({ label }: { readonly label: Label }): ReadColumn {
 	if (label.kind === "none") return ANY_NUMBER;
-	if (label.kind === "number") return { ...ANY_NUMBER, missingValues: label.missingValues };
+	const { mapped } = label;
+	if (label.kind === "number") return { ...ANY_NUMBER, missingValues: label.missingValues, mapped };
 	const { classes, otherwise } = label;
 	const other = otherwise === undefined ? {} : { otherCode: classes.indexOf(otherwise) };
-	return { kind: "category", name: "", values: classes.map(normalText), ...other };
+	return { kind: "category", name: "", values: classes.map(normalText), mapped, ...other };
 }
 
 /** Sorts columns by caseless name, so that neither their order nor their case matters. A null leaves its column out. */

@@ -4,6 +4,7 @@
  */
 import type { ReadColumn } from "../../../../src/data/features/cellCodes.ts";
 import { secondsIn, type TimeUnit } from "../../../../src/data/features/durations.ts";
+import { writtenOf } from "../../../../src/data/features/writtenCells.ts";
 import { legacyRawCodeOf } from "../../files/legacyRawCode.ts";
 import { booleanCodeOf } from "../columns/booleanCells.ts";
 import type { ColumnCodes } from "../columns/columnCodes.ts";
@@ -60,6 +61,20 @@ export function cellCodeOf(
 	const codeOf = (read: ReadColumn) => codes.ofTexts(name, read);
 	const code = type === "boolean" ? booleanCodeOf(as, codeOf) : codeOf(as);
 	return (cell) => code(textOf(column, cell));
+}
+
+/** Returns the function from a cell to how it is written, unless no cell of the column can change. */
+export function writtenCodeOf(
+	column: PostgresColumn,
+	as: ReadColumn,
+	codes: ColumnCodes,
+): ((cell: Cell) => number) | undefined {
+	if (as.kind === "number" && (column.holds === "numbers" || column.type === "interval")) {
+		const code = codes.writtenOfNumbers(column.name, as);
+		return code && ((cell) => code(cell === null ? Number.NaN : 0));
+	}
+	const code = column.type === "boolean" && as.mapped === undefined ? undefined : writtenOf(as);
+	return code && ((cell) => code(textOf(column, cell)));
 }
 
 /** An interval in Postgres's default style, such as `1 year 2 mons -3 days +04:05:06.5`. */

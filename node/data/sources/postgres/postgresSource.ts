@@ -25,6 +25,7 @@ import {
 	type PostgresColumn,
 	postgresColumn,
 	textOf,
+	writtenCodeOf,
 } from "./postgresCells.ts";
 import { connect, explained, nameOf, type PostgresTable } from "./postgresConnection.ts";
 
@@ -53,6 +54,7 @@ export async function openPostgres(
 	table: PostgresTable,
 	description: DatasetSchema,
 	authorities?: readonly string[],
+	written = false,
 ): Promise<RecordSource> {
 	const name = nameOf(table);
 	const { client, socket } = await connect(table, name, authorities);
@@ -78,7 +80,18 @@ export async function openPostgres(
 		const query = `SELECT ${selected.join(", ")} FROM ${sqlName(table.schema)}.${sqlName(table.table)}`;
 		const wanted = describedColumns(description, columns, name);
 		const { formats } = table;
-		return new PostgresSource({ name, client, socket, query, columns, wanted, description, formats, zone });
+		return new PostgresSource({
+			name,
+			client,
+			socket,
+			query,
+			columns,
+			wanted,
+			description,
+			formats,
+			zone,
+			written,
+		});
 	} catch (error) {
 		socket.destroy();
 		throw explained(error, name);
@@ -106,6 +119,8 @@ interface Opened {
 	readonly description: DatasetSchema;
 	readonly formats: DecidedFormats | undefined;
 	readonly zone: string | undefined;
+	/** Whether to return {@link ColumnChunk.written}. */
+	readonly written: boolean;
 }
 
 class PostgresSource implements RecordSource {
@@ -122,6 +137,11 @@ class PostgresSource implements RecordSource {
 	readonly #label: (cell: Cell) => number;
 	/** Present for the features that are texts. */
 	readonly #digests: readonly (((cell: Cell) => number) | undefined)[];
+	/** For each feature and then the label, if the pass asks how cells are written. */
+	readonly #written: readonly {
+		readonly place: number;
+		readonly code: ((cell: Cell) => number) | undefined;
+	}[];
 	/** One for each column. */
 	readonly #raw: readonly ((cell: Cell) => number)[];
 
@@ -141,6 +161,14 @@ class PostgresSource implements RecordSource {
 			const digested = digestColumn(as);
 			return digested && cellCodeOf(columns[place]!, digested, codes);
 		});
+		const read = [
+			...wanted.features,
+			...(wanted.label ? [{ ...wanted.label, as: labelColumn(description) }] : []),
+		];
+		this.#written = (opened.written ? read : []).map(({ place, as }) => ({
+			place,
+			code: writtenCodeOf(columns[place]!, as, codes),
+		}));
 		this.#raw = columns.map(legacyRawCellCode);
 		this.texts = {
 			columns: columns.map(({ name, type, holds, isZoned, isRowNames }) => ({
@@ -218,6 +246,9 @@ class PostgresSource implements RecordSource {
 			raw: this.allPlaces.map((place) => new Float32Array(read(place, this.#raw[place]!))),
 			cells: this.#cellPlaces.map((place) => Float64Array.from(this.#textsAt(place, rows), canonicalText)),
 			...(cellDigests.some(Boolean) && { cellDigests }),
+			...(this.#written.length > 0 && {
+				written: this.#written.map(({ place, code }) => code && read(place, code)),
+			}),
 			...(keys.length === 0 ? {} : { keys: rows.map((_, row) => keyOf(row)) }),
 			...(person && { persons: this.#personsAt(person.place, rows, first) }),
 		};

@@ -90,7 +90,7 @@ function explained(path: string, error: unknown): AlthingError {
 		);
 	if (/^(?:IO|HTTP) Error/.test(said)) return unreadable(path, "it cannot be read to its end");
 	const line = /^.*CSV Error on Line: (\d+)$/m.exec(said)?.[1];
-	// Windows-1252 characters can take more bytes in UTF-8.
+	// The characters of a code page can take more bytes in UTF-8.
 	if (line !== undefined && /^Maximum line size of/m.test(said)) return lineTooLong(path, Number(line));
 	return new AlthingError(
 		"data.malformed",

@@ -36,7 +36,7 @@ export async function runRegistrationTask(
 			};
 			return {
 				kind: "validated",
-				part: await reading(task.set, validate, { raw: true, cells: true, signal }),
+				part: await reading(task.set, validate, { raw: true, cells: true, written: true, signal }),
 			};
 		}
 		case "identifiers": {

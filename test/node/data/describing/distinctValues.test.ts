@@ -134,6 +134,57 @@ describe("distinct values stay distinct", () => {
 	});
 });
 
+describe("every inference", () => {
+	const ages = Array.from({ length: 40 }, (_, i) => `${45 + i}`);
+	const births = Array.from({ length: 40 }, (_, i) => `${13 + (i % 15)}.03.${55 + i}`);
+
+	it.each([1, 30])("keeps numbers beside %i of 70 results beyond a limit, and names them", async (count) => {
+		const cells = Array.from({ length: 70 }, (_, i) => (i < count ? "> 89" : ages[i % 40]!));
+		for (const infer of [rehearsed, described, measured]) {
+			const { column, said } = await infer(cells);
+			expect(column.kind).toBe("number");
+			expect(said).toMatch(/"finding".*beyond a limit/);
+		}
+	});
+
+	it("keeps a few counts with an open end as categories", async () => {
+		for (const infer of [rehearsed, described])
+			expect((await infer(["0", "1", "2", "3+"])).column.kind).toBe("category");
+	});
+
+	it("names two-digit years", async () => {
+		for (const infer of [rehearsed, described, measured])
+			expect((await infer(births)).said).toContain("two-digit years");
+	});
+
+	it("puts no two-digit year in the future", async () => {
+		const { codes } = await rehearsed(
+			Array.from({ length: 100 }, (_, year) => `17.03.${`${year}`.padStart(2, "0")}`),
+		);
+		expect(new Set(codes).size).toBe(100);
+		expect(Math.max(...codes)).toBeLessThanOrEqual(Date.now() / 86_400_000);
+	});
+
+	it("takes the flags that its messages advise", async () => {
+		const cells = [...ages, "unknown", "unknown", "unknown", "unknown", "unknown", "unknown"];
+		const flags = [
+			"--header-line",
+			"1",
+			"--layout",
+			"literal-quotes",
+			"--encoding",
+			"cp1250",
+			"--missing-values",
+			"unknown",
+		];
+		expect((await rehearsed(cells, ...flags)).column.kind).toBe("number");
+		expect(
+			(await described(cells, { missingValues: ["finding=unknown"], dateFormat: ["dmy"] })).column.kind,
+		).toBe("number");
+		expect((await described(cells)).column.kind).toBe("category");
+	});
+});
+
 describe("a notice names what is lost", () => {
 	const many = Array.from({ length: 40 }, (_, i) => `${i + 1}.5`);
 	it.each([

@@ -9,7 +9,7 @@ const out = { json: true, note() {} } as never;
 const table = (city: string) => `city\tvotes\n${`${city}\t32.924\n`.repeat(12)}`;
 
 it("passes the flags for reading on to data add", { tags: "slow" }, async () => {
-	const flags = { decimal: "comma", layout: ["literal-quotes", "trailing-separator"] } as const;
+	const flags = { decimal: ["comma"], layout: ["literal-quotes", "trailing-separator"] } as const;
 	const { addFlags } = await describeFile(saved(table("Rome")), { ...flags, layout: [...flags.layout] }, out);
 	expect(addFlags).toBe(" --decimal comma --layout literal-quotes --layout trailing-separator");
 });

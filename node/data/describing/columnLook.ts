@@ -1,0 +1,259 @@
+/**
+ * Infers a column's kind from its exact cells, for `data describe`, `train --federation`, the testnet and the notebooks.
+ * What `althing train` publishes must be noised, so it decides from histograms instead (../measuring).
+ */
+import { ANY_NUMBER, type CellCode, codeOf, isMissingWord } from "../../../src/data/features/cellCodes.ts";
+import { DATE_ORDERS, dateParts } from "../../../src/data/features/dateTexts.ts";
+import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
+import { DECIMAL_MARKS, type DecimalMark } from "../../../src/data/features/numberTexts.ts";
+import { normalText } from "../../../src/data/features/text.ts";
+import type { CycleName } from "../../../src/data/features/timestamps.ts";
+import { isIdentifierName, namesCodes } from "../../../src/data/identifierNames.ts";
+import {
+	answerReader,
+	areAnswers,
+	groupsOf,
+	missingCodesBeside,
+	readingNotices,
+	valuesAmong,
+} from "./distinctValues.ts";
+import { WORDS } from "./publicWords.ts";
+import { isRepeatedId } from "./repeatedIds.ts";
+import { type CodeLook, cyclesIn, numberCodesIn, textCodesIn } from "./richLooks.ts";
+
+export interface ColumnLook {
+	readonly name: string;
+	/** `names` means that almost all cells are distinct, as with names, keys and free text. */
+	readonly kind: FeatureColumn["kind"] | "names";
+	/** Whether some cells are empty. */
+	readonly hasGaps: boolean;
+	/** The words of a yes-no column, if they are not English. */
+	readonly words?: { readonly yes: string; readonly no: string };
+	/** Whether the numbers look continuous, so that a label would be regressed and not classified. */
+	readonly isMeasured: boolean;
+	/** Set if the column seems to identify persons who have several rows. Its kind is then `names`. */
+	readonly isRepeatedId?: true;
+	/** Set for numbers or dates among which a few cells are other texts. */
+	readonly hasStrays?: true;
+	/** Set if some of those texts are results beyond a limit, such as `> 89`. */
+	readonly hasLimits?: true;
+	/** Set for dates of which some lack their century. */
+	readonly hasShortYears?: true;
+	/** Set for a column that the source stores as durations. */
+	readonly isDuration?: true;
+	/** Present for dates that a model should see as timestamps. */
+	readonly cycles?: readonly CycleName[] | undefined;
+	/** Present for numbers or categories that should get `codes`. */
+	readonly codes?: CodeLook | undefined;
+}
+
+type Counts = readonly (readonly [text: string, count: number])[];
+
+/** A numeric column with more distinct values is not treated as classes. */
+const MAX_CLASSES = 20;
+/** The minimum number of records needed to distinguish names from categories. */
+const FEWEST_NAMED = 20;
+/** A column with at most this share of other texts, such as totals or `unknown`, still holds numbers or dates. */
+const STRAY_SHARE = 0.1;
+/** Among numbers that may be codes, such as diagnoses, more texts are codes too. */
+const STRAY_SHARE_OF_CODES = 0.01;
+/** Its bounds span 100 years, so that a two-digit year is a value too. */
+const DATE_OF_ANY_CENTURY: FeatureColumn = { name: "", kind: "date", bounds: ["2000-01-01", "2099-12-31"] };
+const BEYOND_LIMIT = /^(?:[<>≤≥]=?\s*[-+]?[\d.,]+|[\d.,]+\+)$/;
+
+/** Durations are a quantity, however few different ones there are. */
+export function durationLook(name: string, hasGaps: boolean): ColumnLook {
+	return { name, kind: "number", hasGaps, isMeasured: true, isDuration: true };
+}
+
+/**
+ * Infers a column's kind. It is numeric or a date if one format parses nearly all cells. Registration later decides
+ * which format.
+ * @param cells the count of each distinct cell
+ */
+export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal?: DecimalMark): ColumnLook {
+	const present = [...cells].filter(([text]) => !isMissingWord(normalText(text)));
+	const texts = present.map(([text]) => text);
+	const records = rowsIn(present);
+	const look = { name, hasGaps: present.length < cells.size, isMeasured: false };
+	if (texts.length === 0) return { ...look, kind: "category" };
+	if (isRepeatedId(name, cells)) return { ...look, kind: "names", isRepeatedId: true };
+	// All cells are distinct, and the name suggests an identifier.
+	const isKey =
+		texts.length === records &&
+		records >= FEWEST_NAMED &&
+		(isIdentifierName(name) || /(?:^|[^a-z])(?:id|key|nr|no|number)$/i.test(name));
+	if (isKey) return { ...look, kind: "names" };
+	const plain = distinctTexts(texts);
+	// A word such as `none` is a third answer, or the second value beside one number.
+	const hasValueWord = valuesAmong(distinctTexts(cells.keys())).some(isMissingWord);
+	// A column of only zeros or only ones may as well be a count.
+	const isConstant = plain.length === 1 && /\d/.test(plain[0]!);
+	if (hasValueWord && plain.length === 1) return { ...look, kind: "category" };
+	if (!hasValueWord && !isConstant && areAnswers(plain)) return { ...look, kind: "yes-no" };
+	const words = hasValueWord ? undefined : wordsIn(texts);
+	if (words !== undefined) return { ...look, kind: "yes-no", words };
+
+	const normal = present.map(([text, count]) => [normalText(text), count] as const);
+	const marks = decimal === undefined ? DECIMAL_MARKS : [decimal];
+	const readers = [
+		...marks.map((mark) => ({ kind: "number", read: codeOf(ANY_NUMBER, { decimal: mark }) }) as const),
+		...DATE_ORDERS.map(
+			(order) =>
+				({
+					kind: "date",
+					order,
+					read: (text: string) => (dateParts(normalText(text), order) ? 0 : Number.NaN),
+				}) as const,
+		),
+	];
+	const strayRows = readers.map(({ read }) =>
+		rowsIn(present.filter(([text]) => !Number.isFinite(read(text)))),
+	);
+	const reader = readers[strayRows.indexOf(Math.min(...strayRows))]!;
+	const { kind, read } = reader;
+	const { readable = [], strays = [] } = Object.groupBy(normal, ([text]) =>
+		Number.isFinite(read(text)) ? "readable" : "strays",
+	);
+	const isMeasured =
+		kind === "number" &&
+		(readable.length > MAX_CLASSES || readable.some(([text]) => !Number.isInteger(read(text))));
+	// Among few distinct integers, a text such as "5+" is a category.
+	const isQuantity = isMeasured || (kind === "date" && readable.length > 0);
+	if (strays.length === 0 || (isQuantity && areStrays(name, strays, records, kind))) {
+		const hasLimits = kind === "number" && strays.some(([text]) => isBeyondLimit(text));
+		const found: ColumnLook = {
+			...{ ...look, kind, isMeasured },
+			...(strays.length > 0 && { hasStrays: true }),
+			...(hasLimits && { hasLimits }),
+		};
+		if (reader.kind === "date") {
+			const cycles = cyclesIn(name, readable, reader.order);
+			const hasShortYears = readable.some(([text]) => !dateParts(text, reader.order)!.hasCentury);
+			return { ...found, ...(cycles.length > 0 && { cycles }), ...(hasShortYears && { hasShortYears }) };
+		}
+		if (!areCodes(name, plain, read)) return withCodes(found, numberCodesIn(name, readable, read));
+	}
+	const isNames = records >= FEWEST_NAMED && texts.length > records / 2;
+	return isNames
+		? { ...look, kind: "names" }
+		: withCodes({ ...look, kind: "category" }, textCodesIn(name, normal));
+}
+
+/** Whether a normalized text is a result beyond a limit, such as `> 89`, `<0.01` or `90+`. */
+export function isBeyondLimit(text: string): boolean {
+	return BEYOND_LIMIT.test(text);
+}
+
+function rowsIn(cells: Counts): number {
+	return cells.reduce((sum, [, count]) => sum + count, 0);
+}
+
+/** Whether the texts among a column's numbers or dates are too few to be its values. Limits count at any share. */
+function areStrays(name: string, strays: Counts, records: number, kind: "number" | "date"): boolean {
+	const others = strays.filter(([text]) => kind === "date" || !isBeyondLimit(text));
+	const mayBeCodes =
+		kind === "number" && (namesCodes(name) || others.some(([text]) => /\p{L}\d/u.test(text)));
+	return rowsIn(others) <= (mayBeCodes ? STRAY_SHARE_OF_CODES : STRAY_SHARE) * records;
+}
+
+/**
+ * Infers the kind of a column that several files have. Each may have its own decimal mark and date format.
+ * @param files the count of each distinct cell in each file
+ */
+export function lookAcross(name: string, files: readonly ReadonlyMap<string, number>[]): ColumnLook {
+	const all = new Map<string, number>();
+	for (const cells of files) for (const [text, count] of cells) all.set(text, count + (all.get(text) ?? 0));
+	const look = lookOf(name, all);
+	const filled = files.filter((cells) => ![...cells.keys()].every(isMissingWord));
+	const isSettled = look.kind !== "category" && look.kind !== "names" && !look.hasStrays;
+	if (filled.length < 2 || isSettled || look.isRepeatedId) return look;
+
+	const own = filled.map((cells) => lookOf(name, cells));
+	const kind = (["number", "date"] as const).find((one) => own.every(({ kind }) => kind === one));
+	if (kind === undefined || [...all.keys()].some((text) => /^\d{16,}$/.test(text))) return look;
+	const timed = own.find(({ cycles }) => cycles?.includes("hour")) ?? own.find(({ cycles }) => cycles);
+	return Object.assign({}, ...own, {
+		hasGaps: look.hasGaps,
+		isMeasured: own.some(({ isMeasured }) => isMeasured),
+		cycles: timed?.cycles,
+	});
+}
+
+function withCodes(look: ColumnLook, codes: CodeLook | undefined): ColumnLook {
+	return codes === undefined ? look : { ...look, codes };
+}
+
+/**
+ * Whether numbers are codes, which a column of numbers would merge: `250.1` and `250.10`, `01` and `1`, or integers with
+ * more digits than a float64 keeps. Among many measurements, such spellings are one value, and `4.0` always is `4`.
+ */
+export function areCodes(name: string, texts: readonly string[], read: CellCode): boolean {
+	const isLong = (text: string) => /^\d+$/.test(text) && !Number.isSafeInteger(Number(text));
+	const numbers = texts.filter((text) => Number.isFinite(read(text)));
+	const spellings = new Set(numbers.map((text) => text.replace(/[.,]0+$/, "")));
+	const merged = groupsOf([...spellings], read).flat();
+	if (merged.some(isLong)) return true;
+	return (texts.length <= MAX_CLASSES || namesCodes(name)) && (merged.length > 0 || texts.some(isLong));
+}
+
+function distinctTexts(cells: Iterable<string>): string[] {
+	return [...new Set(Array.from(cells, normalText))];
+}
+
+/**
+ * Builds the reader of a column's cells, before its bounds and its format are known.
+ * @param values the categories, if it has them
+ */
+export function readerOf(
+	{ name, kind, words }: Pick<ColumnLook, "name" | "kind" | "words">,
+	texts: readonly string[],
+	values: readonly string[] = valuesAmong(texts),
+): CellCode {
+	if (kind === "yes-no")
+		return words ? codeOf({ name, kind, yes: [words.yes], no: [words.no] }) : answerReader();
+	if (kind !== "number" && kind !== "date" && kind !== "timestamp")
+		return codeOf({ name, kind: "category", values: [...values], missingValues: missingCodesBeside(values) });
+
+	const readers =
+		kind === "number"
+			? DECIMAL_MARKS.map((decimal) => codeOf(ANY_NUMBER, { decimal }))
+			: DATE_ORDERS.map((dateFormat) => codeOf(DATE_OF_ANY_CENTURY, { dateFormat }));
+	const readable = readers.map((read) => texts.filter((text) => Number.isFinite(read(text))).length);
+	return readers[readable.indexOf(Math.max(...readable))]!;
+}
+
+/** Says what a column of this kind takes for missing or for one value. See {@link readingNotices}. */
+export function lookNotices(
+	look: Pick<ColumnLook, "name" | "kind" | "words" | "cycles">,
+	cells: Iterable<string>,
+	values?: readonly string[],
+): string[] {
+	if (look.kind === "names") return [];
+	const texts = distinctTexts(cells);
+	const kind = look.kind === "date" && look.cycles?.includes("hour") ? "timestamp" : look.kind;
+	return readingNotices(look.name, kind, texts, readerOf(look, texts, values));
+}
+
+/** Returns the values in at least `minRows` cells, in an order that does not tell their counts. */
+export function valuesIn(cells: ReadonlyMap<string, number>, minRows: number): string[] {
+	const counts = new Map<string, number>();
+	for (const [text, count] of cells)
+		counts.set(normalText(text), count + (counts.get(normalText(text)) ?? 0));
+
+	const { compare } = new Intl.Collator("en", { numeric: true });
+	// The collator takes `01` and `1` for equal, which would leave them in the order of the records.
+	return valuesAmong([...counts.keys()].sort())
+		.filter((value) => counts.get(value)! >= minRows)
+		.sort(compare);
+}
+
+/** Returns the column's yes and no words as spelled in the file, if they form a known pair. */
+function wordsIn(texts: readonly string[]): ColumnLook["words"] {
+	const found = texts.map(normalText);
+	const lower = found.map((text) => text.toLowerCase());
+	const pair = WORDS.find((words) => lower.length === 2 && words.every((word) => lower.includes(word)));
+	if (pair === undefined) return undefined;
+	const [yes, no] = pair.map((word) => found[lower.indexOf(word)]!) as [string, string];
+	return { yes, no };
+}

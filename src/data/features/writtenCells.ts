@@ -1,0 +1,86 @@
+/**
+ * How a cell was written, which its code no longer shows. With the code, it tells registration whether the cell became
+ * missing, was merged with others or was converted. Each cell is judged alone, in the pass that decodes it.
+ */
+import { categoryIndex } from "./categories.ts";
+import { type CellCode, isMissingMark, missingCodesOf, type ReadColumn, withoutBlanks } from "./cellCodes.ts";
+import type { ColumnFormat } from "./columnFormat.ts";
+import { isEmbedded } from "./embeddedColumns.ts";
+import { isLenient } from "./featureColumns.ts";
+import { normalText } from "./text.ts";
+
+export const WRITTEN = {
+	/** Empty, or a mark such as `NA`. */
+	absent: 0,
+	plain: 1,
+	/** It counts as a listed value that other spellings or codes have too. */
+	merged: 2,
+	/** It is read in another unit or as another value, or loses a part of its time. */
+	converted: 3,
+} as const;
+
+/** Builds the function from a cell to its {@link WRITTEN}, or returns undefined for free text and images. */
+export function writtenOf(column: ReadColumn): CellCode | undefined {
+	if (isEmbedded(column)) return undefined;
+	const ofValue = valueJudge(column);
+	return (cell) => {
+		const text = normalText(cell);
+		const written = text === "" ? WRITTEN.absent : ofValue(text);
+		return written === WRITTEN.plain && isMissingMark(text) ? WRITTEN.absent : written;
+	};
+}
+
+function valueJudge(column: ReadColumn): (text: string) => number {
+	const { mapped } = column;
+	if (column.kind === "number") {
+		const replaced = new Set(mapped?.numbers?.map(([text]) => withoutBlanks(text)));
+		if (mapped?.changesUnit) return (text) => (isMissingMark(text) ? WRITTEN.absent : WRITTEN.converted);
+		if (replaced.size === 0) return () => WRITTEN.plain;
+		return (text) => (replaced.has(withoutBlanks(text)) ? WRITTEN.converted : WRITTEN.plain);
+	}
+	if (column.kind === "date") return (text) => (hasTime(text) ? WRITTEN.converted : WRITTEN.plain);
+	if (column.kind === "timestamp") return (text) => (hasMinutes(text) ? WRITTEN.converted : WRITTEN.plain);
+
+	const codes = mapped?.codes ?? [];
+	const placeOf = categoryIndex(codes.map(([text]) => text));
+	const listed = column.kind === "category" && !column.hashed ? column.values.map(normalText) : [];
+	const indexOf = categoryIndex(listed);
+	return (text) => {
+		const code = codes[placeOf(text)];
+		if (code !== undefined) return code[1];
+		const value = listed[indexOf(text)];
+		if (value === undefined)
+			return column.otherCode === undefined || isMissingMark(text) ? WRITTEN.plain : WRITTEN.merged;
+		// Programs write integers as 4.0 in a column with gaps.
+		return value === text || value === text.replace(/[.,]0+$/, "") ? WRITTEN.plain : WRITTEN.merged;
+	};
+}
+
+/** SAS puts a colon between the year and the time, which must not pass for minutes. */
+const TIME = /(?:[T ,]|[A-Za-z]\d{2,4}:)(\d\d?):(\d\d)(?::(\d\d))?(?:[.,]\d+)? ?(AM)?/i;
+
+function hasTime(text: string): boolean {
+	const [, hour = "0", , , morning] = TIME.exec(text) ?? [];
+	return hasMinutes(text) || Number(hour) !== (morning === undefined ? 0 : 12);
+}
+
+/** Whether a timestamp lies between two full hours. */
+export function hasMinutes(text: string): boolean {
+	const [, , minutes = "0", seconds = "0"] = TIME.exec(text) ?? [];
+	return Number(minutes) + Number(seconds) > 0;
+}
+
+/**
+ * As {@link writtenOf}, for a column that its source stores as numbers. Returns undefined if no cell can change.
+ * @param isDuration whether the numbers are durations, which are converted to the schema's unit
+ */
+export function writtenOfNumbers(
+	column: ReadColumn,
+	format: ColumnFormat | undefined,
+	isDuration: boolean,
+): ((value: number) => number) | undefined {
+	const written = isDuration || column.mapped?.changesUnit ? WRITTEN.converted : WRITTEN.plain;
+	if (written === WRITTEN.plain && missingCodesOf(column, format).length === 0 && !isLenient(column))
+		return undefined;
+	return (value) => (Number.isNaN(value) ? WRITTEN.absent : written);
+}

@@ -1,0 +1,28 @@
+/** What pandas and R write by default has a header, whatever its cells hold. */
+import { expect, it } from "vitest";
+import { textFormat } from "../../../../node/data/files/textFormat.ts";
+import { scratch } from "./tables.ts";
+
+const { saved } = scratch();
+const formatOf = (first: string, row: (i: number) => string) =>
+	textFormat({
+		path: saved([first, ...Array.from({ length: 300 }, (_, i) => row(i))].join("\n")),
+		gzip: false,
+	});
+
+it.each<[string, string, (i: number) => string]>([
+	["late values", ",age,lactate", (i) => `${i},${20 + (i % 67)},${i < 60 ? "" : i % 9}`],
+	["an empty column", ",age,lactate", (i) => `${i},${20 + (i % 67)},`],
+	["selected rows", ",age,lactate", (i) => `${3 * i + 7},${20 + (i % 67)},${i < 60 ? "" : i % 9}`],
+	["years as names", ",2000,2001", (i) => `${i},${1990 + (i % 30)},${1990 + (i % 20)}`],
+	["one column from R", '"","x"', (i) => `"${i + 1}",${i % 7 === 1 ? "NA" : i % 5}`],
+])("reads an export with %s", async (_, header, row) => {
+	const format = await formatOf(header, row);
+	expect(format).toMatchObject({ headerRow: 0, rowNames: true, records: 300 });
+	expect(format.header).toBeUndefined();
+});
+
+it("takes no record with an empty first cell for a header", async () => {
+	const format = await formatOf(",34,1.5", (i) => `${1000 + 7 * i},${20 + (i % 67)},${i % 9}.5`);
+	expect(format).toMatchObject({ header: "none", records: 301 });
+});
