@@ -36,6 +36,8 @@ const NODE_CAPABILITIES = [
 	"removed-jobs",
 	// The node reads charters in which a restored node takes its predecessor's seat.
 	"succession",
+	// The node reads published schemas whose columns have descriptions.
+	"column-descriptions",
 ] as const;
 
 export type Capability = JobCapability | (typeof NODE_CAPABILITIES)[number];

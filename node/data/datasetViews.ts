@@ -88,11 +88,13 @@ export function detailOf(
 			: [...budgetWarning(dataset), ...uncomparedWarning(dataset)]),
 		...(report?.warnings ?? []),
 	];
+	const texts = new Map(dataset.columnDescriptions?.map(({ column, text }) => [column, text]));
+	const described = (name: string) => ({ name, ...(texts.has(name) && { description: texts.get(name) }) });
 	return {
 		...viewOf(dataset),
 		columns: [
-			...dataset.columns.map((name) => ({ name, kind: "feature" })),
-			...(label.kind === "none" ? [] : [{ name: label.column, kind: `label (${label.kind})` }]),
+			...dataset.columns.map((name) => ({ ...described(name), kind: "feature" })),
+			...(label.kind === "none" ? [] : [{ ...described(label.column), kind: `label (${label.kind})` }]),
 			...keyColumnsOf({ key }).map((name) => ({ name, kind: "key" })),
 			...(person === undefined ? [] : [{ name: person, kind: "person" }]),
 		],

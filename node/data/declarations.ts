@@ -6,6 +6,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { Statement } from "../../src/audit/declarations/statement.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
+import { descriptionsIn } from "../../src/data/features/descriptions.ts";
 import { withMiddles } from "../../src/data/features/middles.ts";
 import { formatsIn, overriding, sharedSchema } from "../../src/data/formats/statedFormats.ts";
 import { mappingShapeFor } from "../../src/data/mapping/check.ts";
@@ -47,11 +48,13 @@ export function declaredDataset(params: NewDataset, splitKey: Uint8Array): Decla
 	const schema = schemaFrom(description);
 	const mapping = mappingFrom(params.mapping, schema);
 	const stated = overriding(formatsIn(fileSchema(schema, mapping)), params);
+	const columnDescriptions = descriptionsIn(schema);
 	return {
 		name,
 		path: isAddress(path) ? path : resolve(path),
 		source: typeof description === "string" ? description : "inline",
 		description: sharedSchema(schema),
+		...(columnDescriptions.length > 0 && { columnDescriptions }),
 		mapping,
 		...(Object.keys(stated).length === 0 ? {} : { stated }),
 		splitKey,

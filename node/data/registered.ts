@@ -4,6 +4,7 @@ import { z } from "zod";
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { statedFormatsSchema } from "../../src/data/features/columnFormat.ts";
+import { descriptionsSchema, withDescriptions } from "../../src/data/features/descriptions.ts";
 import { embeddedColumnsOf } from "../../src/data/features/featureColumns.ts";
 import { fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
@@ -19,6 +20,8 @@ export const registeredSchema = z.strictObject({
 	/** Catalog name, or `inline`. */
 	source: z.string(),
 	description: datasetSchemaShape,
+	/** The descriptions of columns, which the stored schema lacks. */
+	columnDescriptions: descriptionsSchema.optional(),
 	/** The formats that the operator declared, in the schema or on the command line. */
 	stated: statedFormatsSchema.optional(),
 	/** The secret key of the train/test split. It is kept as long as the budget. */
@@ -75,6 +78,11 @@ export type RegisteredDataset = z.infer<typeof registeredSchema> & {
 	/** Present if it has grown. Its location and counts are then those of these deliveries, which are stored apart. */
 	readonly deliveries?: readonly Delivery[];
 };
+
+/** Returns the schema as it is published: with the descriptions of its columns. */
+export function describedSchemaOf({ description, columnDescriptions }: RegisteredDataset): DatasetSchema {
+	return withDescriptions(description, columnDescriptions);
+}
 
 /** Returns the name of the dataset's split, which release 0.1 did not store. */
 export function splitOf({ split, description }: Pick<RegisteredDataset, "split" | "description">): string {

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
+import { descriptionsIn, withDescriptions } from "../../src/data/features/descriptions.ts";
 import { embeddedColumnsOf, hasRichColumns } from "../../src/data/features/featureColumns.ts";
 import { sharedSchema } from "../../src/data/formats/statedFormats.ts";
 import { type RegisteredSchema, registeredSchemaShape } from "../../src/data/schema.ts";
@@ -31,7 +32,7 @@ const listSchema = z.array(
 export function encodeOffers(offers: OfferList): Uint8Array {
 	const list = [...offers]
 		.sort(([a], [b]) => (a < b ? -1 : 1))
-		.map(([name, schema]) => ({ name, schema: sharedSchema(schema) }));
+		.map(([name, schema]) => ({ name, schema: offeredSchema(schema) }));
 	const encoded = encodeCanonical(list as never);
 	decodeOffers(encoded);
 	return encoded;
@@ -52,7 +53,16 @@ export function decodeOffers(encoded: Uint8Array): OfferList {
 	)
 		throw pastLimit(`${MAX_POSITIONAL_FEATURES} positional features each`);
 	if (list.some(({ name }, at) => at > 0 && name <= list[at - 1]!.name)) throw malformed();
-	return new Map(list.map(({ name, schema }) => [name, sharedSchema(schema)]));
+	return new Map(list.map(({ name, schema }) => [name, offeredSchema(schema)]));
+}
+
+function offeredSchema(schema: RegisteredSchema): RegisteredSchema {
+	return withDescriptions(sharedSchema(schema), descriptionsIn(schema));
+}
+
+/** Returns the schemas as jobs have them. */
+export function withoutDescriptions(offers: OfferList): OfferList {
+	return new Map([...offers].map(([name, schema]) => [name, sharedSchema(schema)]));
 }
 
 /** Whether a schema needs a capability. A build without it would refuse the whole list. */
@@ -60,12 +70,14 @@ const NEEDS = {
 	embeddings: ({ features }: RegisteredSchema) => embeddedColumnsOf(features).length > 0,
 	"disclosure-control": ({ identifying }: RegisteredSchema) => identifying !== undefined,
 	"rich-columns": ({ features }: RegisteredSchema) => hasRichColumns(features),
+	"column-descriptions": (schema: RegisteredSchema) => descriptionsIn(schema).length > 0,
 };
 export const SCHEMA_CAPABILITIES = Object.keys(NEEDS) as (keyof typeof NEEDS)[];
 
 /** Returns the offers that a build without these capabilities can read. */
 export function readableWithout(offers: OfferList, lacked: typeof SCHEMA_CAPABILITIES): OfferList {
-	return new Map([...offers].filter(([, schema]) => !lacked.some((capability) => NEEDS[capability](schema))));
+	const all = lacked.includes("column-descriptions") ? withoutDescriptions(offers) : offers;
+	return new Map([...all].filter(([, schema]) => !lacked.some((capability) => NEEDS[capability](schema))));
 }
 
 function requireSmall(root: unknown): void {

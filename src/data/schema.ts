@@ -9,6 +9,7 @@ import type { Dataset, Floats } from "./dataset.ts";
 import { categoryIndex } from "./features/categories.ts";
 import { decimalSchema, missingValuesSchema } from "./features/columnFormat.ts";
 import { derivedColumns, expressionKey } from "./features/derivationKeys.ts";
+import { descriptionKey } from "./features/descriptions.ts";
 import type { Embeddings } from "./features/embeddedColumns.ts";
 import {
 	boundsSchema,
@@ -27,6 +28,7 @@ export const labelSchema = z.discriminatedUnion("kind", [
 	z.strictObject({
 		kind: z.literal("class").describe("Classification: the model predicts one of `classes`."),
 		column: z.string().min(1).describe("Name of the label column."),
+		description: descriptionKey,
 		classes: z
 			.array(publicText)
 			.min(2)
@@ -41,6 +43,7 @@ export const labelSchema = z.discriminatedUnion("kind", [
 	z.strictObject({
 		kind: z.literal("number").describe("Regression: the model predicts a number."),
 		column: z.string().min(1).describe("Name of the label column."),
+		description: descriptionKey,
 		bounds: boundsSchema.describe(
 			"Public minimum and maximum of the label. Values outside them are clamped.",
 		),

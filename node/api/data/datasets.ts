@@ -53,7 +53,7 @@ const fileFormats = z.array(fileFormat).optional();
 export const datasetDetail = dataset.extend({
 	/** True during the first read. The dataset is not registered yet, and its counts are missing. */
 	reading: z.boolean().optional(),
-	columns: z.array(z.object({ name: z.string(), kind: z.string() })),
+	columns: z.array(z.object({ name: z.string(), kind: z.string(), description: z.string().optional() })),
 	/** The public schema: bounds, classes and categories. */
 	records: jsonObject.optional(),
 	jobs: z.array(z.string()),

@@ -12,8 +12,8 @@ export function columnsText({
 }: Pick<DatasetDetail, "columns" | "records" | "bucketLabels">): string {
 	const schema = records as unknown as DatasetSchema | undefined;
 	const header = columns.filter(({ kind }) => kind === "feature").map(({ name }) => name);
-	const described = schema === undefined ? [] : columnsOf(withNames(schema.features, header));
-	const features = new Map(described.map((column) => [column.name, column]));
+	const named = schema === undefined ? [] : columnsOf(withNames(schema.features, header));
+	const features = new Map(named.map((column) => [column.name, column]));
 
 	const rows = columns.map(({ name, kind }) => {
 		const feature = features.get(name);
@@ -21,7 +21,10 @@ export function columnsText({
 			return [name, `${kind} (${kindText(feature)})`, valuesText(withLabels(feature, bucketLabels))];
 		return [name, kind, schema && kind.startsWith("label") ? valuesText(schema.label) : undefined];
 	});
-	return table(["COLUMN", "KIND", "BOUNDS OR CATEGORIES"], rows, "No columns.");
+	const titles = ["COLUMN", "KIND", "BOUNDS OR CATEGORIES"];
+	if (columns.every(({ description }) => description === undefined)) return table(titles, rows, "No columns.");
+	const described = rows.map((row, place) => [...row, columns[place]!.description]);
+	return table([...titles, "DESCRIPTION"], described, "No columns.");
 }
 
 function kindText(column: FeatureColumn): string {

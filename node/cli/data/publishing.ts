@@ -38,5 +38,5 @@ export async function publishAdded(node: RpcClient, name: string, out: Output): 
 }
 
 function publishedText(name: string): string {
-	return `Published the schema of ${name}. Members can see its column names, bounds and categories.`;
+	return `Published the schema of ${name}. Members can see its column names, descriptions, bounds and categories.`;
 }

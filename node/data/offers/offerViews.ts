@@ -2,6 +2,7 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { OfferList } from "../../../protocols/offers/offerList.ts";
+import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
 import type { RegisteredSchema } from "../../../src/data/schema.ts";
 import { privacyUnitOf } from "../../../src/data/schema.ts";
 import { schemaDifferences, schemaParts } from "../../../src/data/schemaDifferences.ts";
@@ -56,9 +57,9 @@ export function comparedDatasets(
 				holders: holders.map(({ member, schema }) => ({
 					...member,
 					published: !member.self || published.has(name),
-					...(member.self && looksMeasured(schema) && { warning: MEASURED_WARNING }),
+					...(member.self && looksMeasured(sharedSchema(schema)) && { warning: MEASURED_WARNING }),
 					unit: privacyUnitOf(schema),
-					differences: schemaDifferences(reference.schema, schema),
+					differences: schemaDifferences(sharedSchema(reference.schema), sharedSchema(schema)),
 					...(only === undefined ? {} : { schema }),
 				})),
 			};
@@ -69,6 +70,6 @@ export function comparedDatasets(
 function referenceOf(holders: readonly Holder[]): Holder {
 	const own = holders.find(({ member }) => member.self);
 	if (own !== undefined) return own;
-	const alike = [...Map.groupBy(holders, ({ schema }) => JSON.stringify(schema)).values()];
+	const alike = [...Map.groupBy(holders, ({ schema }) => JSON.stringify(sharedSchema(schema))).values()];
 	return alike.reduce((largest, group) => (group.length > largest.length ? group : largest))[0]!;
 }

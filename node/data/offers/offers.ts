@@ -6,7 +6,8 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { CharterChain } from "../../../protocols/federation/index.ts";
 import { OfferExchange, type OffersChanged } from "../../../protocols/offers/exchange.ts";
 import { decodeOfferMessage, type OfferMessage } from "../../../protocols/offers/messages.ts";
-import { encodeOffers, type OfferList } from "../../../protocols/offers/offerList.ts";
+import { encodeOffers, type OfferList, withoutDescriptions } from "../../../protocols/offers/offerList.ts";
+import { withDescriptions } from "../../../src/data/features/descriptions.ts";
 import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
 import { actorOf, type CallContext, type NewEvent } from "../../api/call.ts";
 import type { FederationDatasets, OfferService, Publication } from "../../api/data/offers.ts";
@@ -17,6 +18,7 @@ import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
 import type { Network } from "../../network/port.ts";
 import type { Datasets } from "../datasets.ts";
 import { looksMeasured } from "../measuring/measuredSchema.ts";
+import { describedSchemaOf } from "../registered.ts";
 import { comparedDatasets, MEASURED_WARNING } from "./offerViews.ts";
 import type { Publications } from "./publications.ts";
 
@@ -66,16 +68,17 @@ export class Offers implements OfferService {
 		options.datasets.onRemoved((name, actor) => this.#withdraw(name, actor));
 	}
 
-	/** Returns another member's offers, or undefined if they are unknown. */
+	/** Returns another member's schemas as jobs have them, or undefined if they are unknown. */
 	offersOf(peer: PeerId): OfferList | undefined {
-		return this.#machine.offersOf(peer);
+		const offers = this.#machine.offersOf(peer);
+		return offers && withoutDescriptions(offers);
 	}
 
 	async publish(
 		...[{ name, accept }, { caller }]: Parameters<OfferService["publish"]>
 	): Promise<Publication> {
 		const { datasets, publications } = this.#options;
-		const { description } = datasets.require(name);
+		const { description, columnDescriptions } = datasets.require(name);
 		if (this.#chain === undefined)
 			throw new AlthingError(
 				"federation.not_member",
@@ -89,7 +92,7 @@ export class Offers implements OfferService {
 			);
 		await publications.add(name, this.#chain.federationId, actorOf(caller));
 		this.#publishOwn();
-		return { name, schema: sharedSchema(description) };
+		return { name, schema: withDescriptions(sharedSchema(description), columnDescriptions) };
 	}
 
 	/** Returns the datasets whose publication a restore has suspended. */
@@ -118,7 +121,7 @@ export class Offers implements OfferService {
 	async list({ name }: { name?: string | undefined }): Promise<FederationDatasets> {
 		const { self, organization, datasets } = this.#options;
 		const own = new Map(
-			(await datasets.list()).map(({ name }) => [name, datasets.require(name).description]),
+			(await datasets.list()).map(({ name }) => [name, describedSchemaOf(datasets.require(name))]),
 		);
 		const links = this.#membership?.network.peers() ?? [];
 		const connected = new Set([self, ...links.filter((link) => link.connected).map(({ peer }) => peer)]);
@@ -129,12 +132,12 @@ export class Offers implements OfferService {
 		}));
 		const holdings = [
 			{ member: members.find((one) => one.self) ?? { peer: self, organization, self: true }, schemas: own },
-			...members.map((member) => ({ member, schemas: this.offersOf(member.peer) })),
+			...members.map((member) => ({ member, schemas: this.#machine.offersOf(member.peer) })),
 		];
 		return {
 			members: members.map((member) => ({
 				...member,
-				known: member.self || this.offersOf(member.peer) !== undefined,
+				known: member.self || this.#machine.offersOf(member.peer) !== undefined,
 				connected: connected.has(member.peer),
 			})),
 			datasets: comparedDatasets(holdings, this.#own(), name),

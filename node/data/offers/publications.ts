@@ -7,6 +7,7 @@ import { oneAtATime } from "../../api/oneAtATime.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { Datasets } from "../datasets.ts";
+import { describedSchemaOf } from "../registered.ts";
 
 /** Consent covers one registration and one federation, so it does not pass to a dataset that reuses the name. */
 const consentSchema = z.strictObject({
@@ -67,7 +68,7 @@ export class Publications {
 				const dataset = this.#datasets.get(name);
 				const isOffered = dataset?.addedAt === consent.addedAt && consent.federationId === federationId;
 				const isWanted = (consent.isSuspended === true) === areSuspended;
-				return isOffered && isWanted ? [[name, dataset.description] as const] : [];
+				return isOffered && isWanted ? [[name, describedSchemaOf(dataset)] as const] : [];
 			}),
 		);
 	}
@@ -75,11 +76,12 @@ export class Publications {
 	/** @throws AlthingError `data.not_found`, `offers.past_limit` */
 	add(name: string, federationId: string, actor: string | undefined): Promise<void> {
 		return this.#inTurn(async () => {
-			const { addedAt, description } = this.#datasets.require(name);
+			const dataset = this.#datasets.require(name);
+			const { addedAt } = dataset;
 			const offers = this.offersTo(federationId);
 			if (offers.has(name)) return;
 			// Refuses a list that the members would refuse.
-			encodeOffers(new Map([...offers, [name, description]]));
+			encodeOffers(new Map([...offers, [name, describedSchemaOf(dataset)]]));
 			// Logged first, so that no schema leaves without an entry.
 			await this.#audit.append({ type: "data.published", actor, dataset: name, facts: {} });
 			await this.#collection.put(name, { addedAt, federationId });

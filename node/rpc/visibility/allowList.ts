@@ -89,7 +89,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"mlflow.status": "url experiment jobs{ job name state rounds run model reason }",
 
 	"data.list": `datasets{ ${DATASET} }`,
-	"data.show": `${DATASET} -fileWarnings -bucketLabels reading columns{ name kind } *records jobs
+	"data.show": `${DATASET} -fileWarnings -bucketLabels reading columns{ name kind description } *records jobs
 		deliveries{ first last addedAt capacity accounts disjoint epsilonSpent epsilonRemaining delta
 			-formats -fileFormats -mapping }
 		durations{ name unit hasFactor isAsStored }

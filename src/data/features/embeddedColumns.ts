@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { missingValuesSchema } from "./columnFormat.ts";
+import { descriptionKey } from "./descriptions.ts";
 
 export const MAX_EMBEDDING_WIDTH = 4096;
 
@@ -31,6 +32,7 @@ const width = z.int().gte(2).lte(MAX_EMBEDDING_WIDTH);
 
 export const textColumn = z.strictObject({
 	kind: z.literal("text").describe("Free text, such as a note."),
+	description: descriptionKey,
 	encoder: pinnedEncoder
 		.optional()
 		.describe("The pretrained encoder. Without this key, the words of a text are hashed."),
@@ -40,6 +42,7 @@ export const textColumn = z.strictObject({
 
 export const imageColumn = z.strictObject({
 	kind: z.literal("image").describe("Names of image files, relative to the dataset's folder."),
+	description: descriptionKey,
 	encoder: pinnedEncoder.describe("The pretrained encoder."),
 	width: width.describe("Number of model inputs that an image becomes."),
 	pixels: z

@@ -9,6 +9,7 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { isBucketName } from "./buckets.ts";
 import { dateFormatSchema, decimalSchema, missingValuesSchema } from "./columnFormat.ts";
+import { descriptionKey } from "./descriptions.ts";
 import { cannotEmbed, type EmbeddedColumn, imageColumn, isEmbedded, textColumn } from "./embeddedColumns.ts";
 import { normalizedText } from "./text.ts";
 import { CYCLES } from "./timestamps.ts";
@@ -52,6 +53,7 @@ const codes = z
 
 const numberColumn = z.strictObject({
 	kind: z.literal("number").describe("A numeric column."),
+	description: descriptionKey,
 	bounds: boundsSchema.describe(
 		"Public minimum and maximum, in the column's unit. Values outside them are clamped.",
 	),
@@ -73,6 +75,7 @@ const numberColumn = z.strictObject({
 });
 const categoryColumn = z.strictObject({
 	kind: z.literal("category").describe("A categorical column, one-hot encoded."),
+	description: descriptionKey,
 	values: z
 		.array(normalizedText)
 		.describe(
@@ -87,6 +90,7 @@ const categoryColumn = z.strictObject({
 });
 const yesNoColumn = z.strictObject({
 	kind: z.literal("yes-no").describe("A Boolean column."),
+	description: descriptionKey,
 	yes: z
 		.array(normalizedText)
 		.min(1)
@@ -108,6 +112,7 @@ const yesNoColumn = z.strictObject({
 });
 const dateColumn = z.strictObject({
 	kind: z.literal("date").describe("A date column."),
+	description: descriptionKey,
 	bounds: z
 		.tuple([isoDate, isoDate])
 		.refine(([first, last]) => first < last, "the first date must be before the last one")

@@ -13,8 +13,8 @@ import type { DatasetSchema } from "../schema.ts";
 type Notation = Pick<ColumnFormat, "decimal" | "dateFormat">;
 
 /**
- * Returns a schema without the keys that describe one organization's file. A schema without such keys is
- * unchanged.
+ * Returns a schema without the keys that describe one organization's file, and without the descriptions of its
+ * columns. A schema without such keys is unchanged.
  */
 export function sharedSchema(schema: DatasetSchema): DatasetSchema {
 	const { label, features } = schema;
@@ -27,7 +27,8 @@ export function sharedSchema(schema: DatasetSchema): DatasetSchema {
 }
 
 function withoutNotation<Column extends object>(column: Column): Column {
-	const { decimal: _decimal, dateFormat: _dateFormat, ...shared } = column as Column & Notation;
+	const own = column as Column & Notation & { description?: string };
+	const { decimal: _decimal, dateFormat: _dateFormat, description: _description, ...shared } = own;
 	return shared as Column;
 }
 

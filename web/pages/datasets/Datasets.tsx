@@ -110,7 +110,7 @@ function Publish({ name, published, warning }: Row) {
 			<p>
 				{published
 					? "Members stop listing it, but they may have kept a copy."
-					: "Current and future members see its name, columns, bounds and categories. Its size and location are not sent."}
+					: "Current and future members see its name, columns, descriptions, bounds and categories. Its size and location are not sent."}
 			</p>
 			{warning && !published && <Notice tone="warning">{warning}</Notice>}
 		</Confirm>
