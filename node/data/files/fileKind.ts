@@ -7,11 +7,14 @@ import { encodingOf } from "../../../src/data/textEncoding.ts";
 import { bytesIfSmall } from "./fileCalls.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";
 import { GZIPPED_BINARY, OPEN_DOCUMENT, otherFormatOf, UNKNOWN_BINARY, wrongFormat } from "./otherFormats.ts";
+import type { StatisticsFormat } from "./statistics/statisticsTable.ts";
 
 export interface FileKind {
 	/** `zip` may be an Excel workbook. Only the directory at the end of the archive shows that. */
-	readonly kind: "parquet" | "idx" | "json" | "text" | "zip";
+	readonly kind: "parquet" | "idx" | "json" | "text" | "zip" | "statistics";
 	readonly gzip: boolean;
+	/** Present for a file from SPSS, Stata or SAS. */
+	readonly statistics?: { readonly format: StatisticsFormat; readonly namesEncoding: boolean };
 }
 
 /** Enough bytes to match every signature and to skip blank lines before a JSON record. */
@@ -37,12 +40,27 @@ export async function fileKind(path: string): Promise<FileKind> {
 		if (gzip) throw wrongFormat(path, GZIPPED_BINARY);
 		return { kind: isZip ? "zip" : "parquet", gzip };
 	}
+	const statistics = statisticsFormatOf(text);
+	if (statistics && gzip) throw wrongFormat(path, GZIPPED_BINARY);
+	if (statistics) return { kind: "statistics", gzip, statistics };
 	if (IDX.some((start) => text.startsWith(start))) return { kind: "idx", gzip };
 	let other = otherFormatOf(text) ?? (isBinary(first) ? UNKNOWN_BINARY : undefined);
 	if (other?.needsWholeLine)
 		other = otherFormatOf((await startOf(path, LOOKED_AT_BYTES + MAX_LINE_BYTES)).first.toString("latin1"));
 	if (other !== undefined) throw wrongFormat(path, other);
 	return { kind: JSON_START.test(text) ? "json" : "text", gzip };
+}
+
+/** @param start the first bytes of a file, as Latin-1 */
+function statisticsFormatOf(start: string): FileKind["statistics"] {
+	if (/^\$FL[23]/.test(start)) return { format: "sav", namesEncoding: true };
+	// Format 117 is that of Stata 13.
+	if (start.startsWith("<stata_dta>")) return { format: "dta", namesEncoding: !start.includes("<release>117<") };
+	// Before Stata 13: format 102 to 115, byte order, file type.
+	if (/^[f-s]/.test(start) && ["\x01\x01", "\x02\x01"].includes(start.slice(1, 3)))
+		return { format: "dta", namesEncoding: false };
+	if (start.startsWith(`${"\0".repeat(12)}\xc2\xea\x81\x60`)) return { format: "sas7bdat", namesEncoding: true };
+	return start.startsWith("HEADER RECORD*******LIB") ? { format: "xport", namesEncoding: false } : undefined;
 }
 
 /** Random bytes have 10 % control characters, and most binary formats more. */

@@ -19,11 +19,6 @@ function withPython(packages: string, module: string, table: string): OtherForma
 		`Convert it with Python (pip install ${packages}): python -c "import sys, ${module}; ${table}.to_csv(sys.argv[2], index=False)" ${file} table.csv`;
 }
 
-/** No npm library for these formats is as widely tested as ReadStat, which pyreadstat wraps. */
-function withReadStat(reader: string): OtherFormat["advice"] {
-	return withPython("pandas pyreadstat", "pyreadstat", `pyreadstat.${reader}(sys.argv[1])[0]`);
-}
-
 function withR(table: string): OtherFormat["advice"] {
 	return (file) =>
 		`Convert it with R: Rscript -e 'a <- commandArgs(TRUE); write.csv(${table}, a[2], row.names = FALSE)' ${file} table.csv`;
@@ -33,12 +28,11 @@ export const ZIP_ARCHIVE: OtherFormat = { what: "a ZIP archive", advice: unpack 
 export const BINARY_WORKBOOK: OtherFormat = { what: "a binary Excel workbook (.xlsb)", advice: saveAsXlsx };
 export const OPEN_DOCUMENT: OtherFormat = { what: "an OpenDocument spreadsheet (.ods)", advice: saveAsXlsx };
 export const UNKNOWN_BINARY: OtherFormat = { what: "a binary file of unknown format", advice: saveAsTable };
-export const GZIPPED_BINARY: OtherFormat = { what: "a Parquet or ZIP file inside gzip", advice: unpack };
+export const GZIPPED_BINARY: OtherFormat = { what: "a Parquet, ZIP, SPSS, Stata or SAS file inside gzip", advice: unpack };
 
 /** A format's first bytes as Latin-1, or a pattern if it has no fixed prefix. */
 type Signature = OtherFormat & { readonly start?: string; readonly has?: RegExp };
 
-const STATA = { what: "a Stata file (.dta)", advice: withReadStat("read_dta") };
 const FEATHER = {
 	what: "an Arrow (Feather) file",
 	advice: withPython("pandas pyarrow", "pandas", "pandas.read_feather(sys.argv[1])"),
@@ -72,22 +66,20 @@ const SIGNATURES: readonly Signature[] = [
 	{ start: "\x93NUMPY", what: "a NumPy file", advice: saveAsTable },
 	{ start: "ARROW1", ...FEATHER },
 	{ start: "FEA1\0", ...FEATHER },
-	{ has: /^\$FL[23]/, what: "an SPSS file (.sav or .zsav)", advice: withReadStat("read_sav") },
-	{ has: /^.{400,500}SPSSPORT/s, what: "an SPSS portable file (.por)", advice: withReadStat("read_por") },
-	{ start: "<stata_dta>", ...STATA },
-	// Before Stata 13: format 102 to 115, byte order, file type.
-	...Array.from({ length: 14 }, (_, i) => String.fromCharCode(102 + i)).flatMap((version) =>
-		["\x01", "\x02"].map((order) => ({ start: `${version}${order}\x01`, ...STATA })),
-	),
 	{
-		start: `${"\0".repeat(12)}\xc2\xea\x81\x60`,
-		what: "a SAS file (.sas7bdat)",
-		advice: withReadStat("read_sas7bdat"),
+		has: /^.{400,500}SPSSPORT/s,
+		what: "an SPSS portable file (.por)",
+		advice: () => "Save it as .sav and add that file.",
 	},
 	{
-		start: "HEADER RECORD*******LIB",
-		what: "a SAS transport file (.xpt)",
-		advice: withReadStat("read_xport"),
+		start: `${"\0".repeat(12)}\xc2\xea\x81\x63`,
+		what: "a SAS catalog (.sas7bcat)",
+		advice: () => "Add the .sas7bdat file, and keep the catalog beside it.",
+	},
+	{
+		start: "**COMPRESSED** **COMPRESSED**",
+		what: "a SAS file from PROC CPORT",
+		advice: () => "Export it with the XPORT engine, or add the .sas7bdat file.",
 	},
 	{ start: "X\n\0\0\0", what: "an R object (.rds)", advice: withR("readRDS(a[1])") },
 	{ has: /^RD[AX]\d\n/, what: "an R data file (.RData)", advice: withR("get(load(a[1]))") },
@@ -114,11 +106,15 @@ export function otherFormatOf(start: string): OtherFormat | undefined {
 	return SIGNATURES.find((one) => start.startsWith(one.start ?? "") && (one.has?.test(start) ?? true));
 }
 
+/** Quotes a path for a shell. */
+export function shellWord(path: string): string {
+	return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+}
+
 export function wrongFormat(path: string, { what, advice }: OtherFormat): AlthingError {
-	const file = /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 	return new AlthingError(
 		"data.wrong_format",
-		`Data file ${path} is ${what}, which Althing does not read. ${advice(file)}`,
+		`Data file ${path} is ${what}, which Althing does not read. ${advice(shellWord(path))}`,
 		{ path },
 	);
 }

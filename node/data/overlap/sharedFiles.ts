@@ -21,7 +21,7 @@ export function sketchedFiles(
 	const files = location.kind === "folder" ? location.files : [{ ...location, records: rows }];
 	return files.flatMap(({ digest, records, format }) => {
 		// The sheets of one workbook are different tables.
-		if (digest === undefined || format?.sheet !== undefined) return [];
+		if (digest === undefined || format?.sheet?.name !== undefined) return [];
 		const keyed = Buffer.from(hashFields("althing/sketch-file/1", key, digest));
 		return [[keyed.readUIntLE(0, DIGEST_BYTES), records] as const];
 	});

@@ -49,7 +49,7 @@ const oneFileSchema = z.strictObject({
 	version: z.string().optional(),
 	/** The record count of a JSON file. Absent if an earlier release registered it. */
 	records: z.int().optional(),
-	/** The dialect of a CSV file or workbook. Absent if release 0.1 registered it. */
+	/** The dialect of a CSV file, or of one that is converted to CSV. Absent if release 0.1 registered it. */
 	format: textFormatSchema.optional(),
 });
 
@@ -178,18 +178,18 @@ export interface StreamSettings {
 
 /**
  * Detects a file's format. This reads the whole file, unless it is Parquet or IDX.
- * @throws AlthingError `data.*`: see fileKind, findSheet, textFormat and countJsonRecords
+ * @throws AlthingError `data.*`: see fileKind, findSheet, surveyTable, textFormat and countJsonRecords
  */
 export async function recognized(
 	{ path, decimal, sheet: name, mapping, given, stated, inherited }: Omit<UnreadFile, "kind">,
 	shared?: DatasetSchema,
 ): Promise<FileLocation> {
-	const { kind, gzip } = await fileKind(path);
+	const { kind, gzip, statistics } = await fileKind(path);
 	if (name !== undefined && kind !== "zip")
 		throw new AlthingError("data.choose_sheet", `Data file ${path} is not an Excel workbook. Omit --sheet.`, {
 			path,
 		});
-	if (given?.line !== undefined && (kind === "json" || kind === "parquet" || kind === "idx"))
+	if (given?.line !== undefined && kind !== "text" && kind !== "zip")
 		throw new AlthingError("data.no_header", `Data file ${path} has no header line. Omit --header-line.`, {
 			path,
 		});
@@ -206,10 +206,13 @@ export async function recognized(
 	const sheet =
 		kind === "zip"
 			? await (await import("../files/workbook/sheetText.ts")).findSheet(path, name, description)
-			: undefined;
+			: statistics &&
+				(await (await import("../files/statistics/statisticsText.ts")).surveyTable(path, statistics, description, stated?.encoding));
 	const format = await textFormat(
 		{ path, gzip, sheet },
-		{ description, given, decimal, encoding: stated?.encoding, layout: stated?.layout, inherited },
+		statistics
+			? { description, given: { line: 1 } }
+			: { description, given, decimal, encoding: stated?.encoding, layout: stated?.layout, inherited },
 	);
 	if (format.header === "none" && shared && mapping && leavesOrderOpen(shared, mapping))
 		throw new AlthingError(

@@ -1,8 +1,9 @@
-/** The worksheet of a workbook that a dataset is read from, as stored with its registration. */
+/** The table in a binary file that is read as CSV, as stored with its registration. */
 import { z } from "zod";
+import { type StatisticsTable, statisticsTableSchema } from "../statistics/statisticsTable.ts";
 
 /** A worksheet, and the range of columns in which it has cells. */
-export const sheetSchema = z.strictObject({
+const worksheetSchema = z.strictObject({
 	name: z.string(),
 	/** Set if the sheet was not named, but selected from several by the schema's columns. */
 	isFound: z.literal(true).optional(),
@@ -13,4 +14,10 @@ export const sheetSchema = z.strictObject({
 	/** The rows, from 1, that the workbook marks as totals and that are left out. Earlier releases kept them. */
 	totalRows: z.array(z.int()).optional(),
 });
-export type Sheet = z.infer<typeof sheetSchema>;
+export type Worksheet = z.infer<typeof worksheetSchema>;
+
+/** A worksheet, or the only table of an SPSS, Stata or SAS file, which has no name. */
+export type Sheet =
+	| (Worksheet & { statistics?: undefined })
+	| (StatisticsTable & { [Key in keyof Worksheet]?: undefined });
+export const sheetSchema: z.ZodType<Sheet> = z.union([worksheetSchema, statisticsTableSchema]);

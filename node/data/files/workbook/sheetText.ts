@@ -7,7 +7,7 @@ import { empty } from "../fileKind.ts";
 import { knownNames, MAX_ROWS_ABOVE } from "../header.ts";
 import { pastLimit } from "../limits.ts";
 import { CommaColumns, withoutDecimalMark } from "./commaColumns.ts";
-import type { Sheet } from "./sheet.ts";
+import type { Sheet, Worksheet } from "./sheet.ts";
 import { sheetRows } from "./sheetRows.ts";
 import { openWorkbook, type Workbook } from "./workbook.ts";
 
@@ -23,7 +23,7 @@ export async function findSheet(
 	path: string,
 	name: string | undefined,
 	description?: DatasetSchema,
-): Promise<Sheet> {
+): Promise<Worksheet> {
 	const workbook = await openWorkbook(path);
 	try {
 		const names = [...workbook.sheets.keys()];
@@ -37,7 +37,7 @@ export async function findSheet(
 	}
 }
 
-async function onlySheet(workbook: Workbook, description: DatasetSchema | undefined): Promise<Sheet> {
+async function onlySheet(workbook: Workbook, description: DatasetSchema | undefined): Promise<Worksheet> {
 	const { path } = workbook.archive;
 	const names = new Set(description === undefined ? [] : columnsNamed(description).map(caseless));
 	const filled: string[] = [];
@@ -77,7 +77,7 @@ async function extentOf(
 	workbook: Workbook,
 	name: string,
 	description: DatasetSchema | undefined,
-): Promise<Sheet> {
+): Promise<Worksheet> {
 	const { path } = workbook.archive;
 	let firstColumn = Number.POSITIVE_INFINITY;
 	let lastColumn = -1;
@@ -116,10 +116,11 @@ async function extentOf(
 }
 
 /** Yields the sheet in UTF-8 with one line per row, so that line numbers match Excel's row numbers. */
-export async function* sheetText(
-	path: string,
-	{ name, firstColumn, columns, commaColumns, totalRows }: Sheet,
-): AsyncGenerator<Buffer> {
+export async function* sheetText(path: string, sheet: Sheet): AsyncGenerator<Buffer> {
+	if (sheet.statistics !== undefined)
+		return yield* (await import("../statistics/statisticsText.ts")).statisticsText(path, sheet);
+
+	const { name, firstColumn, columns, commaColumns, totalRows } = sheet;
 	const workbook = await openWorkbook(path);
 	try {
 		const commas = new Set(commaColumns);

@@ -12,6 +12,8 @@ const MAX_FILES = 10_000;
 
 /** Hidden files, checksums and markers such as _SUCCESS. A partition may begin with an underscore. */
 const MARKER = /^\.|^_(?!_HIVE_DEFAULT_PARTITION__$)[^=]*$|_\$folder\$$|^(?:Thumbs\.db|desktop\.ini)$/;
+/** It holds the labels of the files beside it. */
+const SAS_CATALOG = /\.sas7bcat$/i;
 const UNFINISHED = /^_temporary$|^__magic|\._COPYING_$/;
 const TRANSACTIONAL = [
 	["Delta Lake", /^_delta_log$/],
@@ -60,6 +62,7 @@ export class FolderLayout {
 			if (UNFINISHED.test(name)) throw this.#unfinished();
 			const [, stage, id] = COMMIT.exec(name) ?? [];
 			if (id !== undefined) this.#noteWrite(names.slice(0, depth).join("/"), id, stage === "committed");
+			if (SAS_CATALOG.test(name)) return false;
 			if (!MARKER.test(name)) return true;
 
 			if (name.startsWith("_")) this.#underscored.add(names.slice(0, depth + 1).join("/"));

@@ -80,12 +80,7 @@ describe("typed columns", () => {
 
 describe("other formats", () => {
 	it.each([
-		["visits.sav", /SPSS file.*read_sav/],
-		["visits.zsav", /SPSS file.*read_sav/],
-		["visits.por", /SPSS portable.*read_por/],
-		["visits-114.dta", /Stata.*read_dta/],
-		["visits-118.dta", /Stata.*read_dta/],
-		["visits.xpt", /SAS transport.*read_xport/],
+		["visits.por", /SPSS portable.*\.sav/],
 		["visits.feather", /Feather.*read_feather/],
 	])("%s is named with its conversion", async (name, message) => {
 		await expect(fileKind(fixture(name))).rejects.toMatchObject(refusal("data.wrong_format", message));
@@ -93,7 +88,7 @@ describe("other formats", () => {
 
 	const random = seededRandomForTests(1);
 	it.each([
-		[/SAS file.*read_sas7bdat/, Buffer.from(`${"00".repeat(12)}c2ea8160b31411cfbd920800`, "hex")],
+		[/SAS catalog.*beside/, Buffer.from(`${"00".repeat(12)}c2ea8163b31411cfbd920800`, "hex")],
 		[/\.xls.*soffice/, Buffer.from("d0cf11e0a1b11ae1", "hex")],
 		[/\.ods.*soffice/, "PK\x03\x04\x14mimetypeapplication/vnd.oasis.opendocument.spreadsheet"],
 		[/\.rds.*readRDS/, gzipSync("X\n\0\0\0\x03")],

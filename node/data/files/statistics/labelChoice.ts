@@ -1,0 +1,52 @@
+/** Decides whether a variable is read as its labels or as its codes. The choice is part of the file's format. */
+import { valueReader } from "../../../../src/data/features/cellCodes.ts";
+import { columnsOf, type FeatureColumn } from "../../../../src/data/features/featureColumns.ts";
+import { idColumnsOf } from "../../../../src/data/features/keyColumns.ts";
+import { numberIn } from "../../../../src/data/features/numberTexts.ts";
+import { caseless, normalText } from "../../../../src/data/features/text.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { typedColumn } from "../schemaFit.ts";
+
+export interface LabelledVariable {
+	readonly name: string;
+	/** Each code and its label, without the codes for missing values. */
+	readonly labels: readonly (readonly [string, string])[];
+	/** The numbers of cells with a value, and of those with a label. */
+	readonly filled: number;
+	readonly withLabel: number;
+	/** The number of different values without a label, up to that of the labels. */
+	readonly unlabelledValues: number;
+}
+
+/** Typing errors leave a few codes of a category without a label. */
+const MIN_LABELLED_SHARE = 0.9;
+
+/**
+ * A schema decides without the records, so that a delivery or a single row to predict is read like the first file.
+ * @param schema in the file's terms
+ */
+export function takesLabels(variable: LabelledVariable, schema: DatasetSchema | undefined): boolean {
+	const { name, labels, filled, withLabel, unlabelledValues } = variable;
+	if (labels.length === 0) return false;
+	// Two persons may have one name.
+	if (schema && idColumnsOf(schema).some((id) => caseless(id) === caseless(name))) return false;
+
+	// Stata's `encode` turns numbers that were texts into labels, and numbers their codes from 1.
+	const areNumbers = labels.every(([, label]) => numberIn(label) !== undefined);
+	const isCategory = withLabel >= MIN_LABELLED_SHARE * filled && unlabelledValues < labels.length;
+	const column = schema && columnIn(schema, name);
+	if (column === undefined) return isCategory || areNumbers;
+	if (column.kind === "number") return areNumbers;
+	if (column.kind === "text" || column.kind === "image") return true;
+
+	const read = valueReader(column.kind === "category" ? { ...column, codes: undefined } : column, {});
+	const listed = (side: 0 | 1) => labels.filter((pair) => read(normalText(pair[side])) !== undefined).length;
+	const [ofCodes, ofLabels] = [listed(0), listed(1)];
+	if (ofCodes + ofLabels > 0) return ofLabels >= ofCodes;
+	return isCategory || areNumbers || "codes" in column;
+}
+
+function columnIn(schema: DatasetSchema, name: string): FeatureColumn | undefined {
+	const isNamed = (column: FeatureColumn) => caseless(column.name) === caseless(name);
+	return typedColumn(schema, name) ?? columnsOf(schema.features).find(isNamed);
+}

@@ -1,0 +1,65 @@
+/** How the table of an SPSS, Stata or SAS file is converted, as stored with its registration. */
+import { z } from "zod";
+
+/** The formats, by the names of pyreadstat's readers. */
+export const STATISTICS_FORMATS = ["sav", "dta", "sas7bdat", "xport"] as const;
+export type StatisticsFormat = (typeof STATISTICS_FORMATS)[number];
+
+export const PROGRAMS = { sav: "SPSS", dta: "Stata", sas7bdat: "SAS", xport: "SAS" } as const;
+
+/** Numbers of cells, by the name of their column. Only the operator may see them. */
+const cellCounts = z.array(z.tuple([z.string(), z.int()]));
+
+export const statisticsTableSchema = z.strictObject({
+	statistics: z.enum(STATISTICS_FORMATS),
+	/** The columns, from 0, whose codes are replaced by their labels. */
+	labelled: z.array(z.int()),
+	/** The SAS catalog with the labels, and its SHA-256 in hex. */
+	catalog: z.strictObject({ path: z.string(), digest: z.string() }).optional(),
+	/** For a format that stores no encoding: the operator's, or null for the reader's default. */
+	encoding: z.string().nullable().optional(),
+	records: z.int(),
+	changes: z.strictObject({
+		missing: cellCounts,
+		labels: cellCounts,
+		withoutLabel: cellCounts,
+		merged: cellCounts,
+		codes: cellCounts,
+		withoutCatalog: cellCounts,
+		dates: cellCounts,
+		seconds: cellCounts,
+	}),
+});
+export type StatisticsTable = z.infer<typeof statisticsTableSchema>;
+
+const CHANGES: Readonly<Record<keyof StatisticsTable["changes"], string>> = {
+	missing: "Cells with a missing-value code are missing",
+	labels: "Codes are replaced by their labels",
+	withoutLabel: "Codes that have no label are read as they are",
+	merged: "Different codes have the same label, and become one value",
+	codes:
+		"Labelled values are read as their codes. If one means missing, name it with --missing-values. Cells",
+	withoutCatalog:
+		"Values whose format is in no catalog are read as they are. For their labels, put formats.sas7bcat beside the file. Cells",
+	dates: "Dates and times are converted",
+	seconds: "Times of day and durations are read as seconds",
+};
+
+/**
+ * Tells the operator what the conversion changed, as counts by column. It never quotes a label.
+ * @param records the number of records in the converted text, which has no empty ones
+ */
+export function conversionNotices(table: StatisticsTable, records: number): string[] {
+	const { statistics, changes, encoding } = table;
+	const ofCells = Object.entries(CHANGES).flatMap(([change, text]) => {
+		const counts = changes[change as keyof typeof CHANGES].map(([name, cells]) => `"${name}" ${cells}`);
+		return counts.length === 0 ? [] : `${text}: ${counts.join(", ")}.`;
+	});
+	return [
+		...ofCells,
+		...(records < table.records ? [`Records without any value are left out: ${table.records - records}.`] : []),
+		...(statistics === "dta" && encoding === null
+			? ["Before version 14, files name no encoding, and Windows-1252 is assumed. State another with --encoding."]
+			: []),
+	].map((notice) => `${PROGRAMS[statistics]} file: ${notice}`);
+}

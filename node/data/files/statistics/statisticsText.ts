@@ -1,0 +1,113 @@
+/** Converts an SPSS, Stata or SAS file to CSV, so that it shares one parser with delimited text files. */
+import { readdir } from "node:fs/promises";
+import { dirname, join, parse } from "node:path";
+import { z } from "zod";
+import { asDescription } from "../../../../src/data/features/descriptions.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { changed } from "../../../../src/data/split/split.ts";
+import { digestOf } from "../../sources/fileDigest.ts";
+import { empty, type FileKind, unreadable } from "../fileKind.ts";
+import { answerTo, converted } from "./converter.ts";
+import { takesLabels } from "./labelChoice.ts";
+import type { StatisticsTable } from "./statisticsTable.ts";
+
+type StatisticsFile = NonNullable<FileKind["statistics"]>;
+
+const count = z.int().gte(0);
+const surveySchema = z.object({
+	records: count,
+	variables: z.array(
+		z.object({
+			name: z.string(),
+			isDate: z.boolean(),
+			isSeconds: z.boolean(),
+			lacksLabels: z.boolean(),
+			labels: z.array(z.tuple([z.string(), z.string()])),
+			missingCodes: count,
+			filled: count,
+			withLabel: count,
+			unlabelledValues: count,
+			merged: count,
+		}),
+	),
+});
+type Variable = z.infer<typeof surveySchema>["variables"][number];
+
+/**
+ * Reads a file once, to decide how it is converted and to count what that changes.
+ * @param schema in the file's terms
+ * @param stated the operator's encoding. A file that names its own is read in that
+ * @throws AlthingError `data.empty`, and as {@link converted}
+ */
+export async function surveyTable(
+	path: string,
+	{ format, namesEncoding }: StatisticsFile,
+	schema: DatasetSchema | undefined,
+	stated: string | undefined,
+): Promise<StatisticsTable> {
+	const catalog = format === "sas7bdat" || format === "xport" ? await catalogBeside(path) : undefined;
+	const encoding = namesEncoding ? undefined : (stated ?? null);
+	const survey = { task: "survey", path, format, catalog: catalog?.path, encoding } as const;
+	const { records, variables } = await answerTo(survey, surveySchema);
+	if (records === 0) throw empty(path);
+
+	const labelled = new Set(variables.filter((variable) => takesLabels(variable, schema)));
+	const cells = (countIn: (variable: Variable, isLabelled: boolean) => number | false) =>
+		variables.flatMap((variable): [string, number][] => {
+			const found = countIn(variable, labelled.has(variable));
+			return found ? [[variable.name, found]] : [];
+		});
+	return {
+		statistics: format,
+		labelled: variables.flatMap((variable, place) => (labelled.has(variable) ? place : [])),
+		...(catalog && { catalog }),
+		...(encoding !== undefined && { encoding }),
+		records,
+		changes: {
+			missing: cells(({ missingCodes }) => missingCodes),
+			labels: cells(({ withLabel }, isLabelled) => isLabelled && withLabel),
+			withoutLabel: cells(({ filled, withLabel }, isLabelled) => isLabelled && filled - withLabel),
+			merged: cells(({ merged }, isLabelled) => isLabelled && merged),
+			codes: cells(({ withLabel }, isLabelled) => !isLabelled && withLabel),
+			withoutCatalog: cells(({ lacksLabels, filled }) => lacksLabels && filled),
+			dates: cells(({ isDate, filled }) => isDate && filled),
+			seconds: cells(({ isSeconds, filled }) => isSeconds && filled),
+		},
+	};
+}
+
+/**
+ * Yields the table in UTF-8, with its names in line 1.
+ * @throws AlthingError `data.changed` if its catalog is not the registered one, and as {@link converted}
+ */
+export async function* statisticsText(path: string, table: StatisticsTable): AsyncGenerator<Buffer> {
+	const { statistics: format, labelled, catalog, encoding } = table;
+	if (catalog && (await digestOf({ kind: "file", path: catalog.path })) !== catalog.digest)
+		throw changed(`The catalog ${catalog.path}`);
+	yield* converted({ task: "text", path, format, labelled, catalog: catalog?.path, encoding });
+}
+
+/**
+ * Returns each variable's label, and whether it counts seconds. It reads no record.
+ * @throws AlthingError as {@link converted}
+ */
+export async function variablesIn(path: string, { format, namesEncoding }: StatisticsFile, stated?: string) {
+	const shape = z.array(z.object({ name: z.string(), label: z.string(), isSeconds: z.boolean() }));
+	const encoding = namesEncoding ? undefined : stated;
+	const variables = await answerTo({ task: "variables", path, format, encoding }, shape);
+	return variables.map(({ label, ...variable }) => ({ ...variable, description: asDescription(label) }));
+}
+
+/** Finds the catalog that has the file's name, or else SAS's default one. */
+async function catalogBeside(path: string): Promise<StatisticsTable["catalog"]> {
+	const names = await readdir(dirname(path)).catch(() => []);
+	const [name] = [parse(path).name, "formats"].flatMap((stem) =>
+		names.filter((one) => one.toLowerCase() === `${stem.toLowerCase()}.sas7bcat`),
+	);
+	if (name === undefined) return undefined;
+
+	const catalog = join(dirname(path), name);
+	const digest = await digestOf({ kind: "file", path: catalog });
+	if (digest === undefined) throw unreadable(catalog, "the catalog with the labels");
+	return { path: catalog, digest };
+}
