@@ -86,11 +86,12 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "python",
 		minutes: 6,
-		tests: ["daemon/{notebooks,python,textAndImages}", "node/data/cluster/driver"],
+		tests: ["daemon/{clinical/*,notebooks,python,textAndImages}", "node/data/{cluster/driver,statistics/*}"],
 		sources: [
 			"sdk/python",
 			"examples",
 			"node/cli/jobs",
+			"node/data/{files/statistics,redcap}",
 			"node/models",
 			"node/encoders",
 			"src/audit",

@@ -4,11 +4,16 @@ import { catalog } from "../../../src/data/catalog.ts";
 import { type JsonObject, shortName } from "../../api/common.ts";
 import { withPerson } from "../../training/schemaPerson.ts";
 import type { Session } from "../common/session.ts";
+import { isDictionary } from "./redcap.ts";
 import { registeredSchema } from "./registeredSchema.ts";
 
 export { addDataset } from "../../rpc/addDataset.ts";
 
 const SCHEMA_FILE = /[/\\]|\.(ya?ml|json)$/i;
+
+async function namesFile(option: string): Promise<boolean> {
+	return SCHEMA_FILE.test(option) || isDictionary(option);
+}
 
 /**
  * Resolves `--schema` to a catalog name or the contents of a schema file.
@@ -21,7 +26,7 @@ export async function namedSchema(option: string | undefined, person?: string): 
 			"usage.invalid",
 			"Pass --schema FILE, or --schema-from MEMBER for a schema that a member has published. `althing data describe` drafts one.",
 		);
-	if (!SCHEMA_FILE.test(option)) return withPerson(option, person);
+	if (!(await namesFile(option))) return withPerson(option, person);
 
 	const { readSchemaFile } = await import("./schemaFile.ts");
 	return withPerson((await readSchemaFile(option)).written, person);
@@ -33,7 +38,7 @@ export async function copiedSchema(
 	option = "",
 	person?: string,
 ): Promise<string | JsonObject | undefined> {
-	if (SCHEMA_FILE.test(option) || catalog.has(option) || !shortName.safeParse(option).success)
+	if ((await namesFile(option)) || catalog.has(option) || !shortName.safeParse(option).success)
 		return undefined;
 	const schema = await registeredSchema(await client(), option);
 	return schema && withPerson(schema as unknown as JsonObject, person);

@@ -9,6 +9,7 @@ import type { Bind } from "../common/session.ts";
 import { figure, table } from "../common/text.ts";
 import { type InputFlags, statedByFlags, withFormatOptions } from "./formatOptions.ts";
 import { LONGEST_PASS_MS, withEmbeddingProgress, withPassProgress } from "./passProgress.ts";
+import type { MappedTable } from "./redcap.ts";
 import { summaryText } from "./summaryText.ts";
 
 type Flags = InputFlags & Omit<Extension, keyof InputFlags | "name" | "path">;
@@ -54,7 +55,11 @@ export function registerExtending(data: Command, bind: Bind): void {
 			const stated = await statedByFlags(options);
 			const source = { path, credentials, sheet, stream, ...stated };
 			const node = await client();
-			const mapped = await mappingOf(node, name, options.mapping);
+			const mapped = await mappingOf(node, name, options.mapping, {
+				path,
+				sheet,
+				warn: (warning) => out.note(`warning: ${warning}`),
+			});
 			const params = { name, ...source, ...mapped, capacity, disjoint, replace, reason, accept };
 			const call = node.call("data.extend", params, { timeoutMs: LONGEST_PASS_MS });
 			const extended = await withPassProgress(node, out, {}, withEmbeddingProgress(node, out, name, call));
@@ -69,10 +74,13 @@ async function mappingOf(
 	node: RpcClient,
 	name: string,
 	flag: InputFlags["mapping"],
+	table: Omit<MappedTable, "path"> & { readonly path: string | undefined },
 ): Promise<Pick<Extension, "mapping">> {
 	if (typeof flag !== "string") return flag === false ? { mapping: {} } : {};
 	const { mappingParam } = await import("./mappingFile.ts");
-	return mappingParam(flag, (await node.call("data.show", { name })).records ?? {});
+	const { records = {}, path } = await node.call("data.show", { name });
+	// Without the key, the files would inherit the latest delivery's mapping.
+	return { mapping: {}, ...(await mappingParam({ mapping: flag }, records, { ...table, path: table.path ?? path })) };
 }
 
 function parseRange(text: string): Extension["replace"] {

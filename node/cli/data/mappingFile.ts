@@ -4,27 +4,38 @@ import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { readYaml } from "../../../src/yaml/read.ts";
 import type { JsonObject } from "../../api/common.ts";
-import { schemaFrom } from "../../data/declarations.ts";
+import { mappingFrom, schemaFrom } from "../../data/declarations.ts";
 import { readInput } from "../common/inputFile.ts";
+import { dictionaryMapping, isDictionary, type MappedTable } from "./redcap.ts";
 
 /**
+ * @param path of a mapping, or of a REDCap dictionary
  * @param schema the registered schema that the file maps to
- * @throws AlthingError `usage.unreadable_file`, `data.bad_mapping`
+ * @returns undefined for a REDCap export that needs no mapping
+ * @throws AlthingError `usage.unreadable_file`, `data.bad_mapping`, and as {@link dictionaryMapping}
  */
-export async function readMappingFile(path: string, schema: DatasetSchema): Promise<Mapping> {
+export async function readMappingFile(
+	path: string,
+	schema: DatasetSchema,
+	table: MappedTable,
+): Promise<Mapping | undefined> {
+	if (await isDictionary(path)) return mappingFrom(await dictionaryMapping(path, schema, table), schema);
 	return readYaml(await readInput(path), mappingShapeFor(schema), { file: path, code: "data.bad_mapping" })
 		.data;
 }
 
 /**
- * Returns the parameter of `data.add` for `--mapping`.
+ * Returns the parameter of `data.add` for `--mapping`. A REDCap dictionary in `--schema` is also the default mapping.
  * @param description the result of `namedSchema`
  * @throws AlthingError as {@link readMappingFile} and {@link schemaFrom}
  */
 export async function mappingParam(
-	path: string | undefined,
+	flags: { readonly mapping?: string | undefined; readonly description?: string | undefined },
 	description: string | JsonObject,
+	table: MappedTable,
 ): Promise<{ readonly mapping?: JsonObject }> {
+	const path = flags.mapping ?? ((await isDictionary(flags.description)) ? flags.description : undefined);
 	if (path === undefined) return {};
-	return { mapping: (await readMappingFile(path, schemaFrom(description))) as JsonObject };
+	const mapping = await readMappingFile(path, schemaFrom(description), table);
+	return mapping === undefined ? {} : { mapping: mapping as JsonObject };
 }

@@ -7,9 +7,11 @@ import { readYaml } from "../../../src/yaml/read.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { FILL, openIn, openText } from "../../data/describing/proposal.ts";
 import { readInput } from "../common/inputFile.ts";
+import { dictionarySchema, isDictionary } from "./redcap.ts";
 
 /**
  * Returns the validated schema, and its original form for the RPC.
+ * @param path of a schema, or of a REDCap dictionary
  * @throws AlthingError `usage.unreadable_file`, `data.bad_description`, or `usage.open_description` for an
  *   incomplete draft from `data describe`
  */
@@ -17,7 +19,8 @@ export async function readSchemaFile(
 	path: string,
 ): Promise<{ readonly description: DatasetSchema; readonly written: JsonObject }> {
 	const schema = z.preprocess((value) => withMiddles(completed(value, path)), registeredSchemaShape);
-	const { data, written } = readYaml(await readInput(path), schema, {
+	const text = (await isDictionary(path)) ? await dictionarySchema(path) : await readInput(path);
+	const { data, written } = readYaml(text, schema, {
 		file: path,
 		code: "data.bad_description",
 	});

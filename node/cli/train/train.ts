@@ -3,6 +3,7 @@
 import { basename, dirname, resolve } from "node:path";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { overriding } from "../../../src/data/formats/statedFormats.ts";
+import type { JsonObject } from "../../api/common.ts";
 import type { TrainStartRequest } from "../../api/jobs/trainings.ts";
 import { isAddress } from "../../data/sources/address.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -13,6 +14,7 @@ import { isInteractive } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
 import { namedSchema } from "../data/addDataset.ts";
 import { IMAGE_TABLE } from "../data/imageFolder.ts";
+import { isDictionary } from "../data/redcap.ts";
 import { givenGrounds } from "../data/statement/completion.ts";
 import { qualityWarnings } from "./baseline.ts";
 import { askDeclarations, withTemplate } from "./declaring.ts";
@@ -54,7 +56,7 @@ export async function train(
 async function declaring(follower: Follower, path: string, asked: TrainOptions) {
 	for (let options = asked; ; )
 		try {
-			return await startedOnFile(follower, await requestOf(path, options), options);
+			return await startedOnFile(follower, await requestOf(path, options, follower.out), options);
 		} catch (error) {
 			if (!hasCode(error, "train.too_few_records")) throw error;
 			const undeclared = error.facts as Undeclared;
@@ -71,19 +73,30 @@ async function declaring(follower: Follower, path: string, asked: TrainOptions) 
 		}
 }
 
+/** Returns the text of a mapping file, or of the mapping that a REDCap dictionary gives. */
+async function mappingText(path: string, options: TrainOptions, schema: string | JsonObject, out: Follower["out"]) {
+	const { mapping: file, description, sheet } = options;
+	if (!(await isDictionary(file ?? description))) return file && readInput(file);
+	const { mappingParam } = await import("../data/mappingFile.ts");
+	const warn = (warning: string) => out.note(`warning: ${warning}`);
+	const { mapping } = await mappingParam(options, schema, { path, sheet, warn });
+	return mapping && JSON.stringify(mapping);
+}
+
 /** @throws AlthingError `usage.*`, or the errors of a schema file */
-async function requestOf(path: string, options: TrainOptions): Promise<TrainStartRequest> {
+async function requestOf(path: string, options: TrainOptions, out: Follower["out"]): Promise<TrainStartRequest> {
 	const { description, mapping, person, bounds, categories, ignore, embedded, sheet, headerLine, stream } =
 		options;
+	const schema = description === undefined ? undefined : await namedSchema(description);
 	const file = {
 		path,
 		// The table of a folder of images has the same name in every folder.
 		name: basename(path) === IMAGE_TABLE ? dirname(path) : undefined,
 		statement: givenGrounds(options),
-		schema: description === undefined ? undefined : await namedSchema(description),
+		schema,
 		schemaName: description,
 		// Without a schema, the node refuses any mapping.
-		mapping: mapping && (description === undefined ? "" : await readInput(mapping)),
+		mapping: schema === undefined ? mapping && "" : await mappingText(path, options, schema, out),
 		mappingName: mapping,
 		person,
 		bounds: bounds?.slice(),

@@ -189,7 +189,8 @@ export async function recognized(
 		throw new AlthingError("data.choose_sheet", `Data file ${path} is not an Excel workbook. Omit --sheet.`, {
 			path,
 		});
-	if (given?.line !== undefined && kind !== "text" && kind !== "zip")
+	const isConfirmed = kind === "statistics" && given?.line === 1;
+	if (given?.line !== undefined && kind !== "text" && kind !== "zip" && !isConfirmed)
 		throw new AlthingError("data.no_header", `Data file ${path} has no header line. Omit --header-line.`, {
 			path,
 		});

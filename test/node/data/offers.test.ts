@@ -176,6 +176,28 @@ describe("discovery", { tags: "slow" }, () => {
 		expect(entries).toHaveLength(4);
 	});
 
+	it("publishes descriptions, which make no schema differ", async () => {
+		const { client, add, cli } = nodes[2]!;
+		const description = "Age at the <b>first</b> visit";
+		await client.call("data.remove", { name: "visits" });
+		await expect(add(schemaWith({ description: "a\u001b[2J" }))).rejects.toThrow(/one line of printable/);
+		await add(schemaWith({ description }));
+		await client.call("data.publish", { name: "visits" });
+		expect((await cli("data", "show", "visits")).stdout).toMatch(/^age .* Age at the <b>first<\/b> visit$/m);
+
+		await eventually(async () => expect(await fitsOf(COUNT)).toMatchObject({ West: "matches" }));
+		const { datasets } = await nodes[0]!.client.call("data.offers", { name: "visits" });
+		expect(datasets[0]!.holders.find(({ organization }) => organization === "West")).toMatchObject({
+			differences: [],
+			schema: { features: { columns: [{ description }] } },
+		});
+		const stating = { ...COUNT, data: { set: "visits", description: schemaWith({ description: "Other" }) } };
+		expect(await fitsOf(stating)).toEqual({ North: "matches", South: "matches", West: "matches" });
+
+		await client.call("data.unpublish", { name: "visits" });
+		await eventually(async () => expect(await holdersAt(0)).toEqual(["North", "South"]));
+	});
+
 	it("keeps its publications across a restart, and catches up", async () => {
 		await nodes[1]!.stop();
 		nodes[1] = await start(nodes[1]!.directory);

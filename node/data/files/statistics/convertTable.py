@@ -166,18 +166,23 @@ def require_one_table(path: str) -> None:
             sys.exit(SEVERAL_TABLES)
 
 
+def format_name(display: str) -> str:
+    """Returns a format of SPSS or SAS without its width."""
+    return re.sub(r"[\d.]*$", "", display).upper()
+
+
 def catalog_labels(path: str) -> dict[str, dict[Any, str]]:
     try:
         _, meta = pyreadstat.read_sas7bcat(path, output_format="dict")
     except (pyreadstat.ReadstatError, pyreadstat.PyreadstatError, UnicodeError):
         sys.exit(BAD_CATALOG)
-    return {name.upper(): labels for name, labels in meta.value_labels.items()}
+    return {format_name(name): labels for name, labels in meta.value_labels.items()}
 
 
 def variable_of(name: str, meta: Any, program: str, catalog: dict[str, dict[Any, str]]) -> Variable:
     display = meta.original_variable_types[name] or ""
     if program != "Stata":
-        display = re.sub(r"[\d.]*$", "", display).upper()
+        display = format_name(display)
     stored = meta.readstat_variable_types[name]
     dates = [] if stored == "string" else [read for pattern, read in DATES[program] if re.fullmatch(pattern, display)]
     is_seconds = stored != "string" and program in TIMES and re.fullmatch(TIMES[program], display) is not None

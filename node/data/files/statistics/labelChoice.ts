@@ -28,8 +28,8 @@ const MIN_LABELLED_SHARE = 0.9;
 export function takesLabels(variable: LabelledVariable, schema: DatasetSchema | undefined): boolean {
 	const { name, labels, filled, withLabel, unlabelledValues } = variable;
 	if (labels.length === 0) return false;
-	// Two persons may have one name.
-	if (schema && idColumnsOf(schema).some((id) => caseless(id) === caseless(name))) return false;
+	// The codes of labelled ids differ from file to file, which would split a person in two.
+	if (schema && idColumnsOf(schema).some((id) => caseless(id) === caseless(name))) return true;
 
 	// Stata's `encode` turns numbers that were texts into labels, and numbers their codes from 1.
 	const areNumbers = labels.every(([, label]) => numberIn(label) !== undefined);

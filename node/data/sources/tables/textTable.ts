@@ -2,6 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { unreadable } from "../../files/fileKind.ts";
 import { lineTooLong, MAX_LINE_BYTES } from "../../files/limits.ts";
+import { conversionNotices } from "../../files/statistics/statisticsTable.ts";
 import type { TextFormat } from "../../files/textFormat.ts";
 import { linesOfRecords } from "../../files/textStructure.ts";
 import { textWarnings } from "../../files/textWarnings.ts";
@@ -62,7 +63,7 @@ export function textTable(format: TextFormat, { path, copy, plain = new Set() }:
 		notation: format,
 		linesOf: (records) =>
 			linesOfRecords(copy ?? path, copy === undefined ? format : asCopied(format), records),
-		warnings: textWarnings(format),
+		warnings: [...textWarnings(format), ...(format.sheet?.statistics ? conversionNotices(format.sheet, format.records) : [])],
 		explain: (error) => explained(path, error),
 	};
 }

@@ -1,0 +1,139 @@
+/** REDCap dictionaries as schemas and mappings. */
+import { describe, expect, it } from "vitest";
+import { parse } from "yaml";
+import { namedSchema } from "../../../node/cli/data/addDataset.ts";
+import { readMappingFile } from "../../../node/cli/data/mappingFile.ts";
+import { dictionaryDraft, isDictionary } from "../../../node/cli/data/redcap.ts";
+import { readSchemaFile } from "../../../node/cli/data/schemaFile.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { refusal, schemaOf, scratch } from "./files/tables.ts";
+import { recordsIn } from "./reading.ts";
+
+const { saved } = scratch();
+const HEADER =
+	'\ufeff"Variable / Field Name","Form Name","Section Header","Field Type","Field Label","Choices, Calculations, OR Slider Labels","Field Note","Text Validation Type OR Show Slider Number","Text Validation Min","Text Validation Max",Identifier?';
+const FIELDS = `record_id,baseline,,text,Record ID,,,,,,
+born,baseline,,text,Date of birth,,,date_dmy,,,y
+intro,baseline,,descriptive,Welcome,,,,,,
+weight,baseline,,text,"<p>Body\n<b>weight</b></p>",,kg,number_1dp_comma_decimal,30,"250,5",
+ward,baseline,,radio,Ward,"1, surgery, general | 2, medicine",,,,,
+children,baseline,,dropdown,Children,"1, 0 | 2, 1 | 3, 2",,,,,
+smokes,baseline,,yesno,Smokes?,,,,,,
+signs,visit,,checkbox,Signs,"A, cough | -1, fever > 38",,,,,
+seen,visit,,text,Seen on,,,date_mdy,2020-01-01,2029-12-31,
+pain,visit,,slider,Pain,none | worst,,,,,
+remark,visit,,notes,Remark,,,,,,`;
+const dictionaryWith = (...more: string[]) => saved([HEADER, FIELDS, ...more].join("\r\n"));
+
+const NAMES =
+	"record_id,born,weight,ward,children,smokes,baseline_complete,signs___a,signs____1,seen,pain,remark,visit_complete";
+const HEADINGS =
+	"Record ID,Date of birth,Body weight,Ward,Children,Smokes?,Complete?,Signs (choice=cough),Signs (choice=fever > 38),Seen on,Pain,Remark,Complete?";
+const CODES = `1,1980-04-03,"70,5",1,1,1,2,1,0,2020-01-02,10,Ann,2\n2,,81,2,2,0,2,0,1,2020-01-03,,,0`;
+const LABELS = `1,1980-04-03,"70,5","surgery, general",0,Yes,Complete,Checked,Unchecked,2020-01-02,10,Ann,Complete
+2,,81,medicine,1,No,Complete,Unchecked,Checked,2020-01-03,,,Incomplete`;
+
+async function read(dictionary: string, text: string, given?: DatasetSchema) {
+	const schema = given ?? (await readSchemaFile(dictionary)).description;
+	const [path, warnings] = [saved(text), [] as string[]];
+	const mapping = await readMappingFile(dictionary, schema, { path, warn: (one) => warnings.push(one) });
+	const { features } = await recordsIn({ kind: "file", path, mapping }, schema);
+	return { codes: [...features], warnings };
+}
+
+describe("a dictionary", () => {
+	it("becomes a schema, under any file name", async () => {
+		const answer = (description: string) => ({ kind: "yes-no", description, missing: "no" });
+		expect(await namedSchema(dictionaryWith())).toEqual({
+			name: "redcap",
+			person: "record_id",
+			ignore: ["born", "baseline_complete", "remark", "visit_complete"],
+			features: {
+				scale: "symmetric",
+				columns: {
+					weight: { kind: "number", description: "Body weight", unit: "kg", bounds: [30, 250.5], missing: 140.25 },
+					ward: { kind: "category", description: "Ward", values: ["surgery, general", "medicine"] },
+					children: { kind: "category", description: "Children", values: ["0", "1", "2"] },
+					smokes: answer("Smokes?"),
+					signs___a: answer("Signs: cough"),
+					signs____1: answer("Signs: fever > 38"),
+					seen: { kind: "date", description: "Seen on", bounds: ["2020-01-01", "2029-12-31"], missing: "2024-12-31" },
+					pain: { kind: "number", description: "Pain", bounds: [0, 100], missing: 50 },
+				},
+			},
+		});
+	});
+
+	it("says how to give the bounds that it lacks, and takes them", async () => {
+		const path = dictionaryWith("bmi,visit,,calc,BMI,1+1,,,,,", "at,visit,,text,At,,,datetime_dmy,2020-01-01 00:00,now,");
+		await expect(readSchemaFile(path)).rejects.toMatchObject(
+			refusal("usage.open_description", /bounds of bmi, at .*data describe .* --mapping /s),
+		);
+
+		const flags = { defaultBounds: "0,99", bounds: ["at=2020-01-01,2030-01-01"], label: "smokes", ignore: ["pain"] };
+		const draft = await dictionaryDraft(path, flags);
+		expect(parse(draft)).toMatchObject({
+			label: { kind: "class", column: "smokes", classes: ["no", "yes"], description: "Smokes?" },
+			features: { columns: { weight: { bounds: [30, 250.5] }, bmi: { bounds: [0, 99] }, at: { kind: "timestamp" } } },
+			ignore: expect.arrayContaining(["pain"]),
+		});
+		await expect(readSchemaFile(saved(draft))).resolves.toBeDefined();
+		await expect(dictionaryDraft(path, { label: "remark" })).rejects.toThrow(/label must be/);
+	});
+
+	it("is recognized as the API writes it, and with semicolons", async () => {
+		const api = "field_name;form_name\nid;a;;text;Id;;;;;;\nill;a;;truefalse;Ill;;;;;;";
+		expect(await namedSchema(saved(api))).toMatchObject({ features: { columns: { ill: { kind: "yes-no" } } } });
+		expect(await isDictionary(saved(`${NAMES}\n${CODES}`))).toBe(false);
+	});
+
+	it.each([
+		["x,visit,,radio,X,surgery | medicine,,,,,", /malformed choices in field "x"/],
+		["x,visit,,wheel,X,,,,,,", /unknown type/],
+		["pain,visit,,yesno,X,,,,,,", /"pain" twice/],
+		["x,visit,,te", /incomplete in field 12/],
+	])("is refused with the field %s", async (field, message) => {
+		await expect(readSchemaFile(dictionaryWith(field))).rejects.toMatchObject(
+			refusal("data.bad_description", message),
+		);
+	});
+});
+
+describe("an export", () => {
+	const DAY = 18_263;
+	const EXPECTED = [70.5, 0, 0, 1, 1, 0, DAY, 10, 81, 1, 1, 0, 0, 1, DAY + 1, Number.NaN];
+
+	it.each([
+		["raw", NAMES, CODES],
+		["labelled", HEADINGS, LABELS],
+		["with labelled cells only", NAMES, LABELS],
+		["with a labelled header only", HEADINGS, CODES],
+	])("gives the same records: %s", async (_, header, cells) => {
+		expect(await read(dictionaryWith(), `${header}\n${cells}`)).toEqual({ codes: EXPECTED, warnings: [] });
+	});
+
+	it("fits a schema that lists codes, or omits fields and choices", async () => {
+		const schema = schemaOf({
+			ward: { kind: "category", values: [2, 1] },
+			children: { kind: "category", values: [0, 1] },
+		});
+		expect((await read(dictionaryWith(), `${HEADINGS}\n${LABELS}`, schema)).codes).toEqual([1, 0, 0, 1]);
+		const raw = "record_id,ward,children\n1,1,1\n2,2,2\n3,2,3";
+		expect((await read(dictionaryWith(), raw, schema)).codes).toEqual([1, 0, 0, 1, 0, -1]);
+	});
+
+	it("warns of events, and of columns that the dictionary lacks", async () => {
+		const text = `${NAMES},redcap_event_name\n${CODES.replace(/$/gm, ",baseline_arm_1")}`;
+		expect(await read(dictionaryWith(), text)).toEqual({
+			codes: EXPECTED,
+			warnings: [expect.stringMatching(/lacks.*redcap_event_name/), expect.stringMatching(/row for each event/)],
+		});
+	});
+
+	it("is refused if two fields have its heading", async () => {
+		const path = dictionaryWith("ward2,visit,,yesno,Ward,,,,,,");
+		await expect(read(path, `${HEADINGS}\n${LABELS}`)).rejects.toMatchObject(
+			refusal("data.bad_mapping", /"ward".*raw data/),
+		);
+	});
+});

@@ -1,0 +1,198 @@
+/** SPSS, Stata and SAS files. fixtures/make.py shows what each holds. */
+import { execFileSync } from "node:child_process";
+import { appendFileSync, copyFileSync, mkdtempSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { withVariableLabels } from "../../../../node/cli/data/variableLabels.ts";
+import { UNDESCRIBED_READING, undescribed } from "../../../../node/data/describing/undescribed.ts";
+import { takesLabels } from "../../../../node/data/files/statistics/labelChoice.ts";
+import { inUtf8 } from "../../../../node/data/files/textBytes.ts";
+import { openTable } from "../../../../node/data/sources/fileSource.ts";
+import { type FileLocation, fileLocationSchema, recognized } from "../../../../node/data/sources/location.ts";
+import { fixture as otherFixture, refusal, schemaOf, scratch, tableIn } from "../files/tables.ts";
+import { HAS_PYREADSTAT, usePyreadstat } from "./python.ts";
+
+const { folder, saved } = scratch();
+const fixture = (name: string) => join(import.meta.dirname, "fixtures", name);
+const SUED = 'Süd, "B"';
+usePyreadstat();
+
+function copied(names: Record<string, string>): string {
+	const into = mkdtempSync(join(folder, "copy-"));
+	for (const [name, original] of Object.entries(names)) copyFileSync(fixture(original), join(into, name));
+	return into;
+}
+
+async function textAt({ path, format }: FileLocation): Promise<string> {
+	return Buffer.concat(await Array.fromAsync(inUtf8({ ...format!, path }, "utf-8"))).toString();
+}
+
+describe.skipIf(!HAS_PYREADSTAT)("with pyreadstat", () => {
+	it.each(["ward.sav", "ward.zsav"])("reads the labels, missing codes and dates of %s", async (name) => {
+		expect(await tableIn(fixture(name))).toEqual({
+			names: ["ward", "pain", "weight", "sex", "born", "seen", "stay"],
+			rows: [
+				["surgery", "0", "71.1250", "female", "1980-04-03", "1980-04-03 23:59:59", "90000"],
+				[SUED, "3", "", "male", "1900-01-31", "1900-01-31 23:59:59", "60"],
+				["", "7", "", "", "2024-01-31", "2024-01-31 23:59:59", ""],
+				["surgery", "10", "0.1", "female", "", "1960-01-01 23:59:59", "0"],
+			],
+			warnings: [
+				'SPSS file: Cells with a missing-value code are missing: "ward" 1, "weight" 2, "sex" 1, "born" 1.',
+				'SPSS file: Codes are replaced by their labels: "ward" 3, "sex" 3.',
+				expect.stringMatching(/read as their codes.*: "pain" 2\.$/),
+				'SPSS file: Dates and times are converted: "born" 3, "seen" 4.',
+				'SPSS file: Times of day and durations are read as seconds: "stay" 3.',
+			],
+		});
+	});
+
+	it("reads Stata's .a, encoded numbers, and dates in any display format", async () => {
+		const { rows, warnings } = await tableIn(fixture("ward.dta"));
+		expect(rows).toEqual([
+			["surgery", "50", "1980-04-03", "1960-01-01", "1980-04-03 23:59:59"],
+			[SUED, "12.5", "1900-01-31", "1980-04-01", "1900-01-31 23:59:59"],
+			["", "50", "2024-01-31", "1959-12-01", "2024-01-31 23:59:59"],
+			["surgery", "12.5", "1960-01-01", "", "1960-01-01 23:59:59"],
+		]);
+		expect(warnings[0]).toMatch(/missing: "ward" 1\.$/);
+	});
+
+	it.each(["visits.sav", "visits.zsav", "visits-114.dta", "visits-118.dta", "visits.xpt"])(
+		"reads the numbers of %s",
+		async (name) => {
+			const text = await textAt(await recognized({ path: otherFixture(name) }));
+			expect(text).toBe("age,dose\r\n54,1.2340\r\n61,0.1\r\n47,\r\n70,2.5\r\n");
+		},
+	);
+
+	it("takes the encoding of an old Stata file, and of no file that names its own", async () => {
+		const [path, stated] = [fixture("polish.dta"), { encoding: "windows-1252" } as const];
+		expect((await tableIn(path)).warnings).toEqual([expect.stringContaining("--encoding")]);
+		const polish = await recognized({ path, stated: { encoding: "windows-1250" as never } });
+		expect(await textAt(polish)).toBe("city,dose\r\nŁódź,0.1\r\nKielce,2.5\r\n");
+		expect(await textAt(await recognized({ path: fixture("ward.dta"), stated }))).toContain("Süd");
+	});
+
+	it("takes SAS's labels from the catalog beside the file, and notices its change", async () => {
+		const into = copied({ "a.sas7bdat": "ward.sas7bdat", "FORMATS.sas7bcat": "ward.sas7bcat" });
+		const location = fileLocationSchema.parse(await recognized({ path: join(into, "a.sas7bdat") }));
+		expect(await textAt(location)).toBe(
+			"ward,born\r\nsurgery,1980-04-03\r\nmedicine,1900-01-31\r\n,2024-01-31\r\nsurgery,1960-01-01\r\n",
+		);
+
+		appendFileSync(join(into, "FORMATS.sas7bcat"), "\0");
+		await expect(textAt(location)).rejects.toMatchObject({ code: "data.changed" });
+	});
+
+	it("says when SAS's labels are not at hand", async () => {
+		const { rows, warnings } = await tableIn(join(copied({ a: "ward.sas7bdat" }), "a"));
+		expect(rows.map(([ward]) => ward)).toEqual(["1", "2", "", "1"]);
+		expect(warnings).toContainEqual(expect.stringMatching(/formats\.sas7bcat.*: "ward" 3\.$/));
+	});
+
+	it("reads a folder of SAS files with their catalog", async () => {
+		const table = "ward.sas7bdat";
+		const path = copied({ "a.sas7bdat": table, "b.sas7bdat": table, "formats.sas7bcat": "ward.sas7bcat" });
+		expect(await undescribed({ path }, UNDESCRIBED_READING)).toMatchObject({
+			records: 8,
+			warnings: expect.arrayContaining([expect.stringMatching(/b\.sas7bdat.*labels: "ward" 3/)]),
+		});
+	});
+
+	it("reads each record of a long file once, and counts merged, unlabelled and empty ones", async () => {
+		const path = join(folder, "long.sav");
+		const write = `import sys, pandas, pyreadstat
+table = pandas.DataFrame({"id": [*range(60_000), None], "ward": [1, 2, 3] * 19_999 + [7, 7, 1, None]})
+pyreadstat.write_sav(table, sys.argv[1], row_compress=True, variable_value_labels={"ward": {1: "a", 2: "b", 3: "b"}})`;
+		execFileSync("python3", ["-c", write, path]);
+
+		const { rows, warnings } = await tableIn(path);
+		expect(rows.map(([id]) => id).join()).toBe(Array.from({ length: 60_000 }, (_, id) => id).join());
+		expect(warnings).toEqual([
+			expect.stringMatching(/their labels: "ward" 59998\.$/),
+			expect.stringMatching(/no label.*: "ward" 2\.$/),
+			expect.stringMatching(/one value: "ward" 39998\.$/),
+			expect.stringMatching(/left out: 1\.$/),
+		]);
+	});
+
+	it("keeps its copy private, and only while the table is open", async () => {
+		const copiesFolder = mkdtempSync(join(folder, "copies-"));
+		const location = await recognized({ path: fixture("ward.xpt") });
+		const { engine } = await openTable(location, { limits: { threads: 1, memoryMiB: 256 }, copiesFolder });
+		const modes = readdirSync(copiesFolder, { recursive: true, encoding: "utf8" }).map(
+			(name) => statSync(join(copiesFolder, name)).mode & 0o777,
+		);
+		engine.close();
+
+		expect(modes).toEqual([0o700, 0o600]);
+		expect(readdirSync(copiesFolder)).toEqual([]);
+	});
+
+	it("refuses files that are cut, packed, or hold two tables", async () => {
+		const [transport, sas] = [readFileSync(fixture("ward.xpt")), readFileSync(fixture("ward.sas7bdat"))];
+		const cases = [
+			[readFileSync(fixture("ward.sav")).subarray(0, -70), "data.unreadable", /SPSS file damaged/],
+			[readFileSync(fixture("ward.dta")).subarray(0, -300), "data.unreadable", /Stata file damaged/],
+			[sas.subarray(0, -100), "data.unreadable", /SAS file damaged/],
+			[transport.subarray(0, -60), "data.unreadable", /SAS file damaged/],
+			[Buffer.concat([transport, transport.subarray(240)]), "data.unreadable", /several tables/],
+			[gzipSync(sas), "data.wrong_format", /inside gzip.*Unpack/],
+		] as const;
+		for (const [content, code, message] of cases)
+			await expect(recognized({ path: saved(content) })).rejects.toMatchObject(refusal(code, message));
+	});
+
+	it("drafts descriptions and units from the variable labels", async () => {
+		const columns = ["weight", "pain", "stay"].map((name) => ({ name, kind: "number" as const, hasGaps: true }));
+		const draft = { name: "ward", label: { kind: "none" }, columns } as const;
+		const labelled = await withVariableLabels(draft, fixture("ward.sav"), undefined);
+		expect(labelled.columns.map(({ unit }) => unit)).toEqual(["kg", undefined, "seconds"]);
+		expect(labelled.descriptions?.get("ward")).toBe("Ward [2J at admission");
+	});
+});
+
+it("names the command that installs the reader", async () => {
+	vi.stubEnv("ALTHING_PYTHON", "/no such/python");
+	onTestFinished(() => void vi.stubEnv("ALTHING_PYTHON", undefined));
+	await expect(recognized({ path: fixture("ward.dta") })).rejects.toMatchObject(
+		refusal("data.wrong_format", /Stata.*run: '\/no such\/python' -m pip install '.*sdk\/python\[statistics\]'$/),
+	);
+});
+
+describe("labels or codes", () => {
+	const variable = (labels: Record<string, string>, withLabel = 100, unlabelledValues = 0) => ({
+		...{ name: "X", labels: Object.entries(labels) },
+		...{ filled: 100, withLabel, unlabelledValues },
+	});
+	const SEX = { 1: "female", 2: "male" };
+
+	it.each([
+		[true, variable(SEX, 90, 1)],
+		[false, variable(SEX, 89, 1)],
+		[false, variable({ 0: "none", 99: "unknown" }, 95, 2)],
+		[false, variable({})],
+	])("without a schema, labels: %s", (expected, one) => {
+		expect(takesLabels(one, undefined)).toBe(expected);
+	});
+
+	it.each([
+		[true, SEX, { kind: "category", values: ["Female", "Male"] }],
+		[true, SEX, { kind: "category", values: [], codes: true }],
+		[false, SEX, { kind: "category", values: [1, 2] }],
+		[false, SEX, { kind: "number", bounds: [0, 9] }],
+		[true, { 1: "50", 2: "12.5" }, { kind: "number", bounds: [0, 9] }],
+		[true, { 0: "Yes", 1: "No" }, { kind: "yes-no" }],
+		[true, { 1: "Yes", 2: "No" }, { kind: "yes-no" }],
+		[false, { 0: "alive", 1: "dead" }, { kind: "yes-no" }],
+	])("a schema decides whatever the records: %s for %j as %j", (expected, labels, x) => {
+		for (const one of [variable(labels), variable(labels, 0, 2)])
+			expect(takesLabels(one, schemaOf({ x }))).toBe(expected);
+	});
+
+	it("takes a person's label, because codes differ between files", () => {
+		expect(takesLabels(variable(SEX, 0, 2), schemaOf({ y: { kind: "yes-no" } }, { person: "x" }))).toBe(true);
+	});
+});
