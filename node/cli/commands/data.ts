@@ -48,7 +48,7 @@ export function registerData(program: Command, bind: Bind): void {
 			)
 			.option(
 				"--schema, --description <name|file>",
-				"schema of the columns: a catalog name, a YAML file, or a registered dataset to copy it from",
+				"schema of the columns: a catalog name, a YAML file, a REDCap data dictionary, or a registered dataset to copy it from",
 			)
 			.addOption(
 				new Option(
@@ -58,7 +58,7 @@ export function registerData(program: Command, bind: Bind): void {
 			)
 			.addOption(waitOption("admission and for the schema of --schema-from"))
 			.option("--person <column>", "column that identifies persons, as `person` in the schema does")
-			.option("--mapping <file>", "YAML file that maps your column names, units and codes to the schema")
+			.option("--mapping <file>", "YAML file or REDCap data dictionary that maps your column names, units and codes to the schema")
 			.option(
 				"--stream",
 				"stream the data instead of loading it into memory; large files without a person column are always streamed",
@@ -96,7 +96,8 @@ export function registerData(program: Command, bind: Bind): void {
 					? (copied ?? (await namedSchema(options.description, options.person)))
 					: await publishedSchema(session, name, options.schemaFrom, options.wait);
 			const { mappingParam } = await import("../data/mappingFile.ts");
-			const mapped = await mappingParam(options.mapping, description);
+			const warn = (warning: string) => out.note(`warning: ${warning}`);
+			const mapped = await mappingParam(options, description, { path, sheet: options.sheet, warn });
 			const node = await client();
 			const stream = options.stream ?? false;
 			const isAddress = /^[a-z][a-z0-9]*:\/\//.test(path);
@@ -137,7 +138,7 @@ export function registerData(program: Command, bind: Bind): void {
 
 	bind<EmbeddingFlags & DescribeOptions>(
 		withFormatOptions(withEmbeddingFlags(data.command("describe <file>")))
-			.description("draft a schema from the columns of a file or folder, for you to complete")
+			.description("draft a schema from a file, a folder or a REDCap data dictionary, for you to complete")
 			.option("--name <name>", "name of the schema (default: the file's name)")
 			.option("--credentials <file>", "YAML file with the credentials for a folder on S3 (mode 0600)")
 			.option("--label <column>", "column that models will predict (default: none, as for studies)")
@@ -178,7 +179,9 @@ export function registerData(program: Command, bind: Bind): void {
 			const flags = { ...ofImages, ...options };
 			const embedded = await embeddedColumns(session, flags);
 			const allowHostRole = file.startsWith("s3://") && (await allowsHostRole(session.dataDirectory));
-			const { text, open, name, addFlags } = await describeFile(
+			const { describeDictionary, isDictionary } = await import("../data/redcap.ts");
+			const [describe, records] = (await isDictionary(file)) ? [describeDictionary, "EXPORT.csv"] : [describeFile, file];
+			const { text, open, name, addFlags } = await describe(
 				table ?? file,
 				{ ...flags, embedded, allowHostRole },
 				out,
@@ -189,7 +192,7 @@ export function registerData(program: Command, bind: Bind): void {
 				out.result(
 					{ output: options.output },
 					({ output }) =>
-						`Wrote ${output}. ${open.length === 0 ? "Next" : `Left to fill in:\n${openText(open.map(printable))}\nThen run`}: althing data add ${name} ${file} --schema ${output}${addFlags}`,
+						`Wrote ${output}. ${open.length === 0 ? "Next" : `Left to fill in:\n${openText(open.map(printable))}\nThen run`}: althing data add ${name} ${records} --schema ${output}${addFlags}`,
 				);
 		},
 	);

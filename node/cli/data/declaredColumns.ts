@@ -79,7 +79,7 @@ export function draftedColumn(look: ColumnLook, declared: Partial<ColumnChoice> 
 	return { ...look, unit: draftedUnit(look), missing, ...declared, kind };
 }
 
-function defaultBoundsOf({ defaultBounds }: DeclaringFlags): ColumnChoice["bounds"] {
+export function defaultBoundsOf({ defaultBounds }: DeclaringFlags): ColumnChoice["bounds"] {
 	if (defaultBounds === undefined) return undefined;
 	try {
 		return (parseBounds("any", defaultBounds, true) as Pick<ColumnChoice, "bounds">).bounds;

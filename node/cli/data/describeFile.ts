@@ -36,6 +36,7 @@ import { askSchema } from "./describeWizard.ts";
 import { type FormatFlags, statedByFlags } from "./formatOptions.ts";
 import { groundsArguments } from "./statement/completion.ts";
 import { askGrounds } from "./statement/questions.ts";
+import { withVariableLabels } from "./variableLabels.ts";
 
 export interface DescribeOptions extends DeclaringFlags, FormatFlags {
 	/** See `data.streaming.remote.allowHostRole`. */
@@ -80,7 +81,7 @@ export async function describeFile(
 	readonly name: string;
 	readonly addFlags: string;
 }> {
-	const { label, person, output, force = false, embedded = [], columns } = options;
+	const { label, person, output, embedded = [], columns } = options;
 	const { columns: all, cells, hasHeader, warnings } = await lookAt(path, options);
 	for (const warning of warnings) out.note(`warning: ${warning}`);
 	// Nothing then tells a header from a record, whose cells would be published as column names.
@@ -134,16 +135,12 @@ export async function describeFile(
 	if (choice.label.kind === "none") out.note(NO_LABEL);
 
 	const text = proposalText({
-		...choice,
+		...(await withVariableLabels(choice, path, options.encoding)),
 		embedded,
 		copied,
 		columnOrder: hasHeader ? undefined : all.map((look) => look.name),
 	});
-	if (output !== undefined)
-		await writeFile(output, text, { flag: force ? "w" : "wx" }).catch((cause: NodeJS.ErrnoException) => {
-			const why = cause.code === "EEXIST" ? "it exists. Pass --force to overwrite it" : cause.code;
-			throw new AlthingError("usage.file_exists", `${output} cannot be written: ${why}.`, { path: output });
-		});
+	await writeDraft(text, options);
 	const grounds =
 		isTerminal && output !== undefined ? await askingOnTerminal((ask) => askGrounds(ask, {}), "skip") : {};
 	const addFlags = [
@@ -166,6 +163,15 @@ export async function describeFile(
 			columns: looks.map((look) => declared.get(look.name) ?? draftedColumn(look)),
 		};
 	}
+}
+
+/** Writes a draft to `output`, if that is given. @throws AlthingError `usage.file_exists` */
+export async function writeDraft(text: string, { output, force }: DescribeOptions): Promise<void> {
+	if (output === undefined) return;
+	await writeFile(output, text, { flag: force ? "w" : "wx" }).catch((cause: NodeJS.ErrnoException) => {
+		const why = cause.code === "EEXIST" ? "it exists. Pass --force to overwrite it" : cause.code;
+		throw new AlthingError("usage.file_exists", `${output} cannot be written: ${why}.`, { path: output });
+	});
 }
 
 /** Says which of the inspected cells the draft takes for missing, or for one value. */

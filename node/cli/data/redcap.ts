@@ -18,7 +18,7 @@ import { badDeclaration, declarationsOf, noColumn } from "../../training/declara
 import { unreadableFile } from "../common/inputFile.ts";
 import { printable } from "../common/text.ts";
 import { defaultBoundsOf } from "./declaredColumns.ts";
-import type { DescribeOptions } from "./describeFile.ts";
+import type { DescribeOptions, describeFile } from "./describeFile.ts";
 import { unitInLabel } from "./variableLabels.ts";
 
 /** Enough for the first two names of the header, also in UTF-16. */
@@ -79,6 +79,14 @@ export async function dictionaryDraft(path: string, options: DescribeOptions = {
 	const descriptions = new Map(fields.map((field) => [field.name, field.description]));
 	const { embedded = [] } = options;
 	return proposalText({ name, label: labelChoice(predicted), person, columns, embedded, descriptions });
+}
+
+/** `describeFile` for a dictionary. @throws AlthingError as {@link dictionaryDraft}, and `usage.file_exists` */
+export async function describeDictionary(path: string, options: DescribeOptions): ReturnType<typeof describeFile> {
+	const text = await dictionaryDraft(path, options);
+	await (await import("./describeFile.ts")).writeDraft(text, options);
+	const name = options.name ?? SCHEMA_NAME;
+	return { text, open: openIn(parse(text)), name, addFlags: ` --mapping ${shellWord(path)}` };
 }
 
 function choiceOf(field: DictionaryColumn, loose: ColumnChoice["bounds"]): ColumnChoice {

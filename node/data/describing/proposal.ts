@@ -46,6 +46,8 @@ export interface SchemaChoice {
 	readonly columnOrder?: readonly string[] | undefined;
 	/** The columns whose values the operator declared public and had copied from a file. */
 	readonly copied?: readonly string[];
+	/** By the column's name. */
+	readonly descriptions?: ReadonlyMap<string, string | undefined>;
 }
 
 const ABOUT = ` Dataset schema. All participating organizations need these columns, in any order, and this same schema.
@@ -68,24 +70,26 @@ export function proposalText({
 	embedded = [],
 	columnOrder,
 	copied = [],
+	descriptions,
 }: SchemaChoice): string {
+	const about = (column: string) => ({ description: descriptions?.get(column) });
 	const others = columns.filter(({ name: column }) => column !== label.column && column !== person);
 	const features = others.filter(({ kind }) => kind !== "names");
 	const ignored = others.filter(({ kind }) => kind === "names");
 	const schema = {
 		name,
 		...(label.kind === "number" && {
-			label: { kind: "number", column: label.column, bounds: label.bounds ?? [FILL, FILL] },
+			label: { kind: "number", column: label.column, ...about(label.column), bounds: label.bounds ?? [FILL, FILL] },
 		}),
 		...(label.kind === "class" && {
-			label: { kind: "class", column: label.column, classes: label.classes ?? FILL },
+			label: { kind: "class", column: label.column, ...about(label.column), classes: label.classes ?? FILL },
 		}),
 		...(person === undefined ? {} : { person }),
 		features: {
 			scale: "symmetric",
 			columns: Object.fromEntries([
-				...features.map((column) => [column.name, described(column, label.kind !== "none")]),
-				...embedded.map(({ name, ...entry }) => [name, entry]),
+				...features.map((column) => [column.name, { ...described(column, label.kind !== "none"), ...about(column.name) }]),
+				...embedded.map(({ name, ...entry }) => [name, { ...entry, ...about(name) }]),
 			]),
 		},
 		...(ignored.length === 0 ? {} : { ignore: ignored.map((column) => column.name) }),

@@ -65,7 +65,8 @@ it.skipIf(!HAS_PYREADSTAT)("equals the pooled result", { timeout: JOURNEY_TIMEOU
 		harbor.run(`job approve ${id} --wait 300 --charter ${lakesidesHash}`),
 		lakeside.run(`job approve ${id} --wait 300 --charter ${harborsHash}`),
 	]);
-	const { analyses } = await north.waitFor(`job show ${id}`, ({ answer }: { answer?: { analyses: unknown } }) => answer);
+	await north.run(`job watch ${id}`);
+	const { analyses } = (await north.json<{ answer: { analyses: unknown } }>(`job show ${id}`)).answer;
 
 	console.log(drafted, shown, north.read("schema.yaml"), JSON.stringify(analyses));
 	expect(analyses).toMatchObject(
@@ -80,7 +81,7 @@ it.skipIf(!HAS_PYREADSTAT)("equals the pooled result", { timeout: JOURNEY_TIMEOU
 
 	// Value labels are cells, which a draft leaves out. Variable labels are not.
 	const draft = await lakeside.run(`data describe ${spss}`);
-	expect(draft).toContain("SEX: { kind: category, description: Sex as registered, values: FILL }");
-	expect(draft).toContain("AGE: { kind: number, description: Age (years), unit: years,");
+	expect(draft).toContain("SEX: { kind: category, values: FILL, description: Sex as registered }");
+	expect(draft).toMatch(/AGE: . kind: number, unit: years, .* description: Age \(years\)/);
 	await Promise.all(members.map((member) => member.stop()));
 });
