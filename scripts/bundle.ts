@@ -55,7 +55,11 @@ const ASSETS = [
 	"dejavu-fonts-ttf/ttf/DejaVuSansCondensed-Bold.ttf",
 	"node-seal/dist/seal_throws.wasm",
 ];
-const PYTHON_SCRIPTS = ["node/data/cluster/rayDriver.py", "node/data/files/statistics/convertTable.py", "node/encoders/predict.py"];
+const PYTHON_SCRIPTS = [
+	"node/data/cluster/rayDriver.py",
+	"node/data/files/statistics/convertTable.py",
+	"node/encoders/predict.py",
+];
 
 /**
  * Writes the bundle and the dashboard's files.

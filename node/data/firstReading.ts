@@ -30,7 +30,16 @@ import type { StreamedSet, Surveyed } from "./streaming/streamTasks.ts";
 
 export type UnreadDataset = Pick<
 	RegisteredDataset,
-	"name" | "path" | "source" | "description" | "columnDescriptions" | "splitKey" | "addedAt" | "capacity" | "safeHarbor" | "stated"
+	| "name"
+	| "path"
+	| "source"
+	| "description"
+	| "columnDescriptions"
+	| "splitKey"
+	| "addedAt"
+	| "capacity"
+	| "safeHarbor"
+	| "stated"
 >;
 
 export interface StreamingConfig extends StreamSettings {

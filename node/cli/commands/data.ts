@@ -58,7 +58,10 @@ export function registerData(program: Command, bind: Bind): void {
 			)
 			.addOption(waitOption("admission and for the schema of --schema-from"))
 			.option("--person <column>", "column that identifies persons, as `person` in the schema does")
-			.option("--mapping <file>", "YAML file or REDCap data dictionary that maps your column names, units and codes to the schema")
+			.option(
+				"--mapping <file>",
+				"YAML file or REDCap data dictionary that maps your column names, units and codes to the schema",
+			)
 			.option(
 				"--stream",
 				"stream the data instead of loading it into memory; large files without a person column are always streamed",
@@ -180,7 +183,9 @@ export function registerData(program: Command, bind: Bind): void {
 			const embedded = await embeddedColumns(session, flags);
 			const allowHostRole = file.startsWith("s3://") && (await allowsHostRole(session.dataDirectory));
 			const { describeDictionary, isDictionary } = await import("../data/redcap.ts");
-			const [describe, records] = (await isDictionary(file)) ? [describeDictionary, "EXPORT.csv"] : [describeFile, file];
+			const [describe, records] = (await isDictionary(file))
+				? [describeDictionary, "EXPORT.csv"]
+				: [describeFile, file];
 			const { text, open, name, addFlags } = await describe(
 				table ?? file,
 				{ ...flags, embedded, allowHostRole },

@@ -22,7 +22,8 @@ export function columnsText({
 		return [name, kind, schema && kind.startsWith("label") ? valuesText(schema.label) : undefined];
 	});
 	const titles = ["COLUMN", "KIND", "BOUNDS OR CATEGORIES"];
-	if (columns.every(({ description }) => description === undefined)) return table(titles, rows, "No columns.");
+	if (columns.every(({ description }) => description === undefined))
+		return table(titles, rows, "No columns.");
 	const described = rows.map((row, place) => [...row, columns[place]!.description]);
 	return table([...titles, "DESCRIPTION"], described, "No columns.");
 }

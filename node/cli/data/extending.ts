@@ -80,7 +80,10 @@ async function mappingOf(
 	const { mappingParam } = await import("./mappingFile.ts");
 	const { records = {}, path } = await node.call("data.show", { name });
 	// Without the key, the files would inherit the latest delivery's mapping.
-	return { mapping: {}, ...(await mappingParam({ mapping: flag }, records, { ...table, path: table.path ?? path })) };
+	return {
+		mapping: {},
+		...(await mappingParam({ mapping: flag }, records, { ...table, path: table.path ?? path })),
+	};
 }
 
 function parseRange(text: string): Extension["replace"] {

@@ -9,7 +9,13 @@ import { CYCLES } from "../../../src/data/features/timestamps.ts";
 import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { decodedText } from "../../../src/data/textEncoding.ts";
-import { type ColumnChoice, labelChoice, openIn, openText, proposalText } from "../../data/describing/proposal.ts";
+import {
+	type ColumnChoice,
+	labelChoice,
+	openIn,
+	openText,
+	proposalText,
+} from "../../data/describing/proposal.ts";
 import { shellWord } from "../../data/files/otherFormats.ts";
 import { type DictionaryColumn, dictionaryColumns, startsDictionary } from "../../data/redcap/dictionary.ts";
 import { exportMapping, formOf } from "../../data/redcap/exportMapping.ts";
@@ -82,7 +88,10 @@ export async function dictionaryDraft(path: string, options: DescribeOptions = {
 }
 
 /** `describeFile` for a dictionary. @throws AlthingError as {@link dictionaryDraft}, and `usage.file_exists` */
-export async function describeDictionary(path: string, options: DescribeOptions): ReturnType<typeof describeFile> {
+export async function describeDictionary(
+	path: string,
+	options: DescribeOptions,
+): ReturnType<typeof describeFile> {
 	const text = await dictionaryDraft(path, options);
 	await (await import("./describeFile.ts")).writeDraft(text, options);
 	const name = options.name ?? SCHEMA_NAME;
@@ -125,7 +134,9 @@ export async function dictionaryMapping(
 ): Promise<Mapping | undefined> {
 	const columns = await readDictionary(path);
 	const readForm = async () => {
-		const { UNDESCRIBED_READING, undescribed, withTexts } = await import("../../data/describing/undescribed.ts");
+		const { UNDESCRIBED_READING, undescribed, withTexts } = await import(
+			"../../data/describing/undescribed.ts"
+		);
 		const given = { columns: columns.flatMap(({ name, heading }) => [name, heading]) };
 		const found = await undescribed({ path: table, sheet, given }, UNDESCRIBED_READING);
 		return withTexts(found, UNDESCRIBED_READING, (texts) => formOf(texts, columns));

@@ -16,14 +16,19 @@ export async function withVariableLabels(
 	encoding: string | undefined,
 ): Promise<SchemaChoice> {
 	if (isAddress(path)) return draft;
-	const file = (await isFolder(path)) ? (await listFolder({ path })).find(({ sizeBytes }) => sizeBytes > 0)!.path : path;
+	const file = (await isFolder(path))
+		? (await listFolder({ path })).find(({ sizeBytes }) => sizeBytes > 0)!.path
+		: path;
 	const { statistics } = await fileKind(file);
 	if (statistics === undefined) return draft;
 
 	const { variablesIn } = await import("../../data/files/statistics/statisticsText.ts");
 	const variables = await variablesIn(file, statistics, encoding);
 	const units = new Map(
-		variables.map(({ name, description = "", isSeconds }) => [name, isSeconds ? "seconds" : unitInLabel(description)]),
+		variables.map(({ name, description = "", isSeconds }) => [
+			name,
+			isSeconds ? "seconds" : unitInLabel(description),
+		]),
 	);
 	return {
 		...draft,

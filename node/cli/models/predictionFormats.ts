@@ -34,7 +34,11 @@ export async function predictionFormats(
 	// A dataset that was registered again after the job may be read in other units than the model knows.
 	const trainedOn = dataset?.durations && dataset.addedAt <= createdAt ? dataset.durations : [];
 	if (typeof flags.mapping === "string")
-		return { stated: given, trainedOn, mapping: await readMappingFile(flags.mapping, registered, { path, warn }) };
+		return {
+			stated: given,
+			trainedOn,
+			mapping: await readMappingFile(flags.mapping, registered, { path, warn }),
+		};
 	// The formats of a mapped dataset describe files in the organization's own terms.
 	if (dataset === undefined || (dataset.mapped && flags.mapping === false))
 		return { stated: given, trainedOn };

@@ -74,7 +74,12 @@ async function declaring(follower: Follower, path: string, asked: TrainOptions) 
 }
 
 /** Returns the text of a mapping file, or of the mapping that a REDCap dictionary gives. */
-async function mappingText(path: string, options: TrainOptions, schema: string | JsonObject, out: Follower["out"]) {
+async function mappingText(
+	path: string,
+	options: TrainOptions,
+	schema: string | JsonObject,
+	out: Follower["out"],
+) {
 	const { mapping: file, description, sheet } = options;
 	if (!(await isDictionary(file ?? description))) return file && readInput(file);
 	const { mappingParam } = await import("../data/mappingFile.ts");
@@ -84,7 +89,11 @@ async function mappingText(path: string, options: TrainOptions, schema: string |
 }
 
 /** @throws AlthingError `usage.*`, or the errors of a schema file */
-async function requestOf(path: string, options: TrainOptions, out: Follower["out"]): Promise<TrainStartRequest> {
+async function requestOf(
+	path: string,
+	options: TrainOptions,
+	out: Follower["out"],
+): Promise<TrainStartRequest> {
 	const { description, mapping, person, bounds, categories, ignore, embedded, sheet, headerLine, stream } =
 		options;
 	const schema = description === undefined ? undefined : await namedSchema(description);

@@ -79,7 +79,12 @@ export function proposalText({
 	const schema = {
 		name,
 		...(label.kind === "number" && {
-			label: { kind: "number", column: label.column, ...about(label.column), bounds: label.bounds ?? [FILL, FILL] },
+			label: {
+				kind: "number",
+				column: label.column,
+				...about(label.column),
+				bounds: label.bounds ?? [FILL, FILL],
+			},
 		}),
 		...(label.kind === "class" && {
 			label: { kind: "class", column: label.column, ...about(label.column), classes: label.classes ?? FILL },
@@ -88,7 +93,10 @@ export function proposalText({
 		features: {
 			scale: "symmetric",
 			columns: Object.fromEntries([
-				...features.map((column) => [column.name, { ...described(column, label.kind !== "none"), ...about(column.name) }]),
+				...features.map((column) => [
+					column.name,
+					{ ...described(column, label.kind !== "none"), ...about(column.name) },
+				]),
 				...embedded.map(({ name, ...entry }) => [name, { ...entry, ...about(name) }]),
 			]),
 		},

@@ -55,11 +55,13 @@ export async function fileKind(path: string): Promise<FileKind> {
 function statisticsFormatOf(start: string): FileKind["statistics"] {
 	if (/^\$FL[23]/.test(start)) return { format: "sav", namesEncoding: true };
 	// Format 117 is that of Stata 13.
-	if (start.startsWith("<stata_dta>")) return { format: "dta", namesEncoding: !start.includes("<release>117<") };
+	if (start.startsWith("<stata_dta>"))
+		return { format: "dta", namesEncoding: !start.includes("<release>117<") };
 	// Before Stata 13: format 102 to 115, byte order, file type.
 	if (/^[f-s]/.test(start) && ["\x01\x01", "\x02\x01"].includes(start.slice(1, 3)))
 		return { format: "dta", namesEncoding: false };
-	if (start.startsWith(`${"\0".repeat(12)}\xc2\xea\x81\x60`)) return { format: "sas7bdat", namesEncoding: true };
+	if (start.startsWith(`${"\0".repeat(12)}\xc2\xea\x81\x60`))
+		return { format: "sas7bdat", namesEncoding: true };
 	return start.startsWith("HEADER RECORD*******LIB") ? { format: "xport", namesEncoding: false } : undefined;
 }
 

@@ -29,7 +29,18 @@ export interface DictionaryColumn {
 /** As the website and the API write it. The user's settings choose the separator. */
 const HEADER = /^\ufeff?"?(?:Variable \/ Field Name|field_name)"?([,;\t|^])"?(?:Form Name|form_name)\b/;
 /** The places of a field's properties in its row. */
-const PLACES = { name: 0, form: 1, type: 3, label: 4, choices: 5, note: 6, check: 7, min: 8, max: 9, identifier: 10 };
+const PLACES = {
+	name: 0,
+	form: 1,
+	type: 3,
+	label: 4,
+	choices: 5,
+	note: 6,
+	check: 7,
+	min: 8,
+	max: 9,
+	identifier: 10,
+};
 type Field = Readonly<Record<keyof typeof PLACES, string>>;
 
 const IGNORED_TYPES = ["notes", "file", "sql"];
@@ -118,7 +129,12 @@ function choicesIn(text: string): Choice[] | undefined {
 }
 
 /** A limit may also be `today` or another field, which is no public bound. */
-function quantityOf({ type, check, min, max }: Field): Pick<DictionaryColumn, "kind" | "bounds" | "hasDecimalComma"> {
+function quantityOf({
+	type,
+	check,
+	min,
+	max,
+}: Field): Pick<DictionaryColumn, "kind" | "bounds" | "hasDecimalComma"> {
 	if (type === "text" && /^date(?:time)?_/.test(check)) {
 		const [first, last] = [min, max].map((limit) => /^\d{4}-\d\d-\d\d\b/.exec(limit)?.[0]);
 		const bounds = first && last && first < last ? ([first, last] as const) : undefined;
@@ -128,7 +144,8 @@ function quantityOf({ type, check, min, max }: Field): Pick<DictionaryColumn, "k
 
 	const limits = type === "slider" ? [min || SLIDER_BOUNDS.min, max || SLIDER_BOUNDS.max] : [min, max];
 	const [least, most] = limits.map((limit) => numberIn(limit.replace(",", "."), "point"));
-	const bounds = least !== undefined && most !== undefined && least < most ? ([least, most] as const) : undefined;
+	const bounds =
+		least !== undefined && most !== undefined && least < most ? ([least, most] as const) : undefined;
 	return { kind: "number", bounds, hasDecimalComma: check.endsWith("comma_decimal") };
 }
 
@@ -137,7 +154,14 @@ function stateOf(form: string): DictionaryColumn {
 	return { name: `${form}_complete`, heading: "Complete?", kind: "ignored", choices };
 }
 
-const ENTITIES: Readonly<Record<string, string>> = { nbsp: " ", amp: "&", lt: "<", gt: ">", quot: '"', "#39": "'" };
+const ENTITIES: Readonly<Record<string, string>> = {
+	nbsp: " ",
+	amp: "&",
+	lt: "<",
+	gt: ">",
+	quot: '"',
+	"#39": "'",
+};
 
 /** Removes the HTML of REDCap's editor, as its exports do. The result is only ever shown as text. */
 function plain(label: string): string {

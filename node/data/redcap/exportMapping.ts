@@ -34,7 +34,8 @@ export async function formOf(texts: SourceTexts, columns: readonly DictionaryCol
 	const places = new Map(header.map((name, place) => [comparable(name), place]));
 	const found = (key: "name" | "heading") => columns.filter((one) => places.has(comparable(one[key])));
 	// Names and labels can differ in case alone.
-	const exact = (key: "name" | "heading") => found(key).length + columns.filter((one) => header.includes(one[key])).length;
+	const exact = (key: "name" | "heading") =>
+		found(key).length + columns.filter((one) => header.includes(one[key])).length;
 	const hasLabelledHeader = exact("heading") > exact("name");
 
 	const key = hasLabelledHeader ? "heading" : "name";
@@ -43,7 +44,10 @@ export async function formOf(texts: SourceTexts, columns: readonly DictionaryCol
 	if (coded.length > 0)
 		for await (const chunk of texts.chunks(coded.map((one) => places.get(comparable(one[key]))!))) {
 			for (const [i, { choices = [] }] of coded.entries()) {
-				const [labels, codes] = [new Set(choices.map((one) => one.shown)), new Set(choices.map((one) => one.code))];
+				const [labels, codes] = [
+					new Set(choices.map((one) => one.shown)),
+					new Set(choices.map((one) => one.code)),
+				];
 				for (const cell of chunk[i]!) lead += Number(labels.has(cell)) - Number(codes.has(cell));
 			}
 			if (lead !== 0) break;
@@ -71,7 +75,8 @@ export function exportMapping(
 		const field = fields.get(caseless(name));
 		const key = field ? headingOf(field) : comparable(name);
 		const [column] = inHeader.get(key) ?? [];
-		if (hasLabelledHeader && column !== undefined && (headings.get(key)?.length ?? 0) > 1) throw sameLabel(name);
+		if (hasLabelledHeader && column !== undefined && (headings.get(key)?.length ?? 0) > 1)
+			throw sameLabel(name);
 		read.add(key);
 		const entry = {
 			...(column !== undefined && caseless(column) !== caseless(name) && { column }),
@@ -81,11 +86,14 @@ export function exportMapping(
 	});
 
 	const ignored = new Set(schema.ignore?.map(caseless));
-	const ignore = [...new Set(header)].filter((name) => !read.has(comparable(name)) && !ignored.has(caseless(name)));
+	const ignore = [...new Set(header)].filter(
+		(name) => !read.has(comparable(name)) && !ignored.has(caseless(name)),
+	);
 	const known = new Set(columns.map(headingOf));
 	const unknown = ignore.filter((name) => !known.has(comparable(name)));
 	const warnings = [
-		unknown.length > 0 && `The dictionary lacks these columns, so no job can use them: ${shortList(unknown)}.`,
+		unknown.length > 0 &&
+			`The dictionary lacks these columns, so no job can use them: ${shortList(unknown)}.`,
 		header.some((name) => SEVERAL_ROWS.test(name)) &&
 			"The export has a row for each event or repeated instrument, in which the fields of other forms are empty. Studies count each row as a record. For one row per person, export one event without repeated instruments.",
 	].filter((warning) => typeof warning === "string");
@@ -108,7 +116,9 @@ function cellsOf(
 
 	const read = valueReader(column.kind === "category" ? { ...column, codes: undefined } : column, {});
 	const listed = (key: keyof Choice) => choices.filter((one) => read(one[key]) !== undefined).length;
-	const target = (["value", "shown", "code"] as const).reduce((best, key) => (listed(key) > listed(best) ? key : best));
+	const target = (["value", "shown", "code"] as const).reduce((best, key) =>
+		listed(key) > listed(best) ? key : best,
+	);
 	const pairs = choices
 		.map((one) => [hasLabelledCells ? one.shown : one.code, one[target]] as const)
 		.filter(([cell, value]) => read(cell) !== read(value) || ("codes" in column && cell !== value));

@@ -208,7 +208,9 @@ export async function recognized(
 		kind === "zip"
 			? await (await import("../files/workbook/sheetText.ts")).findSheet(path, name, description)
 			: statistics &&
-				(await (await import("../files/statistics/statisticsText.ts")).surveyTable(path, statistics, description, stated?.encoding));
+				(await (
+					await import("../files/statistics/statisticsText.ts")
+				).surveyTable(path, statistics, description, stated?.encoding));
 	const format = await textFormat(
 		{ path, gzip, sheet },
 		statistics

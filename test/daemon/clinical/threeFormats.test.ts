@@ -19,9 +19,12 @@ analyses:
 const DIGITS = 6;
 
 const { folder } = scratch();
-const [dictionary, redcap, stata, spss] = ["dictionary.csv", "export.csv", "patients.dta", "patients.sav"].map(
-	(name) => join(folder, name),
-);
+const [dictionary, redcap, stata, spss] = [
+	"dictionary.csv",
+	"export.csv",
+	"patients.dta",
+	"patients.sav",
+].map((name) => join(folder, name));
 usePyreadstat();
 
 async function federate(members: readonly [Terminal, Terminal, Terminal]): Promise<string[]> {
@@ -50,7 +53,9 @@ it.skipIf(!HAS_PYREADSTAT)("equals the pooled result", { timeout: JOURNEY_TIMEOU
 	const [north, harbor, lakeside] = members;
 	const [harborsHash, lakesidesHash] = await federate(members);
 
-	await expect(north.run(`data add patients ${redcap} --schema ${dictionary}`)).rejects.toThrow(/bounds of bmi/);
+	await expect(north.run(`data add patients ${redcap} --schema ${dictionary}`)).rejects.toThrow(
+		/bounds of bmi/,
+	);
 	const drafted = await north.run(`data describe ${dictionary} --bounds bmi=5,100 --output schema.yaml`);
 	expect(drafted).toContain(`--schema schema.yaml --mapping ${dictionary}`);
 	await north.run(`data add patients ${redcap} --schema schema.yaml --mapping ${dictionary} --publish`);

@@ -17,7 +17,13 @@ const csv = (header: string, ...lines: string[]) => [
 	...lines.map((line) => [line.split(",")[0]!, line] as const),
 ];
 const OMOP_EXPORT: Export = {
-	"person.csv": csv("person_id,year_of_birth,gender_concept_id", "1,1950,8532", "2,1961,8507", "3,1970,0", "4,1980,8507"),
+	"person.csv": csv(
+		"person_id,year_of_birth,gender_concept_id",
+		"1,1950,8532",
+		"2,1961,8507",
+		"3,1970,0",
+		"4,1980,8507",
+	),
 	"condition_occurrence.csv": csv(
 		"person_id,condition_concept_id,condition_start_date",
 		...["1,201826,2020-06-01", "1,4193704,2018-03-01", "2,4193704,2021-01-01", "3,201826,2019-01-01"],
@@ -30,17 +36,25 @@ const OMOP_EXPORT: Export = {
 		...["2,3004410,2020-12-03,,8554", "4,3004410,2020-12-01,5,8554"],
 	),
 	"death.csv": csv("person_id,death_date", "1,2023-01-01", "1,2023-01-02"),
-	"concept_ancestor.csv": [["", "ancestor_concept_id,descendant_concept_id\n201826,201826\n201826,4193704\n320128,320128"]],
+	"concept_ancestor.csv": [
+		["", "ancestor_concept_id,descendant_concept_id\n201826,201826\n201826,4193704\n320128,320128"],
+	],
 };
 
-const patient = (id: string, more: object) => [id, JSON.stringify({ resourceType: "Patient", id, ...more })] as const;
+const patient = (id: string, more: object) =>
+	[id, JSON.stringify({ resourceType: "Patient", id, ...more })] as const;
 function observation(id: string, day: string, value: number, more: object = {}) {
 	const coding = [
 		{ system: "urn:local", code: "lab" },
 		{ system: "http://loinc.org", code: "4548-4" },
 	];
 	const resource = {
-		...{ resourceType: "Observation", status: "final", code: { coding }, subject: { reference: `Patient/${id}` } },
+		...{
+			resourceType: "Observation",
+			status: "final",
+			code: { coding },
+			subject: { reference: `Patient/${id}` },
+		},
 		...{ effectiveDateTime: day, valueQuantity: { value, code: "%" }, ...more },
 	};
 	return [id, JSON.stringify(resource)] as const;
@@ -57,7 +71,9 @@ const FHIR_EXPORT: Export = {
 		observation("a", "2019-01-01", 70, { status: "entered-in-error" }),
 		observation("b", "2020-01-01", 8),
 		observation("b", "2021-01-01", 64, { valueQuantity: { value: 64, code: "mmol/mol" } }),
-		observation("c", "2021-01-01", 80, { code: { coding: [{ system: "http://loinc.org", code: "29463-7" }] } }),
+		observation("c", "2021-01-01", 80, {
+			code: { coding: [{ system: "http://loinc.org", code: "29463-7" }] },
+		}),
 	],
 };
 
@@ -65,12 +81,20 @@ const FHIR_EXPORT: Export = {
 async function exported(query: string, files: Export, without?: string) {
 	const into = mkdtempSync(join(folder, "export-"));
 	for (const [name, lines] of Object.entries(files))
-		writeFileSync(join(into, name), lines.map(([person, line]) => (person === without ? "" : `${line}\n`)).join(""));
+		writeFileSync(
+			join(into, name),
+			lines.map(([person, line]) => (person === without ? "" : `${line}\n`)).join(""),
+		);
 
-	const instance = await DuckDBInstance.create(":memory:", { threads: "1", autoinstall_known_extensions: "false" });
+	const instance = await DuckDBInstance.create(":memory:", {
+		threads: "1",
+		autoinstall_known_extensions: "false",
+	});
 	const connection = await instance.connect();
 	try {
-		await connection.run(query.replace(/'(\w+\.(?:csv|ndjson|parquet))'/g, (_, name) => `'${join(into, name)}'`));
+		await connection.run(
+			query.replace(/'(\w+\.(?:csv|ndjson|parquet))'/g, (_, name) => `'${join(into, name)}'`),
+		);
 		const result = await connection.runAndReadAll(`FROM '${join(into, "patients.parquet")}' ORDER BY 1`);
 		return result.getRowsJS();
 	} finally {
@@ -85,7 +109,8 @@ async function influential(query: string, files: Export): Promise<string[]> {
 	const found = [];
 	for (const person of new Set(Object.values(files).flatMap((lines) => lines.map(([id]) => id)))) {
 		const rest = all.filter(([id]) => id !== person);
-		if (person !== "" && JSON.stringify(await exported(query, files, person)) !== JSON.stringify(rest)) found.push(person);
+		if (person !== "" && JSON.stringify(await exported(query, files, person)) !== JSON.stringify(rest))
+			found.push(person);
 	}
 	return found;
 }

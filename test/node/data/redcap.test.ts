@@ -51,13 +51,24 @@ describe("a dictionary", () => {
 			features: {
 				scale: "symmetric",
 				columns: {
-					weight: { kind: "number", description: "Body weight", unit: "kg", bounds: [30, 250.5], missing: 140.25 },
+					weight: {
+						kind: "number",
+						description: "Body weight",
+						unit: "kg",
+						bounds: [30, 250.5],
+						missing: 140.25,
+					},
 					ward: { kind: "category", description: "Ward", values: ["surgery, general", "medicine"] },
 					children: { kind: "category", description: "Children", values: ["0", "1", "2"] },
 					smokes: answer("Smokes?"),
 					signs___a: answer("Signs: cough"),
 					signs____1: answer("Signs: fever > 38"),
-					seen: { kind: "date", description: "Seen on", bounds: ["2020-01-01", "2029-12-31"], missing: "2024-12-31" },
+					seen: {
+						kind: "date",
+						description: "Seen on",
+						bounds: ["2020-01-01", "2029-12-31"],
+						missing: "2024-12-31",
+					},
 					pain: { kind: "number", description: "Pain", bounds: [0, 100], missing: 50 },
 				},
 			},
@@ -65,16 +76,26 @@ describe("a dictionary", () => {
 	});
 
 	it("says how to give the bounds that it lacks, and takes them", async () => {
-		const path = dictionaryWith("bmi,visit,,calc,BMI,1+1,,,,,", "at,visit,,text,At,,,datetime_dmy,2020-01-01 00:00,now,");
+		const path = dictionaryWith(
+			"bmi,visit,,calc,BMI,1+1,,,,,",
+			"at,visit,,text,At,,,datetime_dmy,2020-01-01 00:00,now,",
+		);
 		await expect(readSchemaFile(path)).rejects.toMatchObject(
 			refusal("usage.open_description", /bounds of bmi, at .*data describe .* --mapping /s),
 		);
 
-		const flags = { defaultBounds: "0,99", bounds: ["at=2020-01-01,2030-01-01"], label: "smokes", ignore: ["pain"] };
+		const flags = {
+			defaultBounds: "0,99",
+			bounds: ["at=2020-01-01,2030-01-01"],
+			label: "smokes",
+			ignore: ["pain"],
+		};
 		const draft = await dictionaryDraft(path, flags);
 		expect(parse(draft)).toMatchObject({
 			label: { kind: "class", column: "smokes", classes: ["no", "yes"], description: "Smokes?" },
-			features: { columns: { weight: { bounds: [30, 250.5] }, bmi: { bounds: [0, 99] }, at: { kind: "timestamp" } } },
+			features: {
+				columns: { weight: { bounds: [30, 250.5] }, bmi: { bounds: [0, 99] }, at: { kind: "timestamp" } },
+			},
 			ignore: expect.arrayContaining(["pain"]),
 		});
 		await expect(readSchemaFile(saved(draft))).resolves.toBeDefined();
@@ -83,7 +104,9 @@ describe("a dictionary", () => {
 
 	it("is recognized as the API writes it, and with semicolons", async () => {
 		const api = "field_name;form_name\nid;a;;text;Id;;;;;;\nill;a;;truefalse;Ill;;;;;;";
-		expect(await namedSchema(saved(api))).toMatchObject({ features: { columns: { ill: { kind: "yes-no" } } } });
+		expect(await namedSchema(saved(api))).toMatchObject({
+			features: { columns: { ill: { kind: "yes-no" } } },
+		});
 		expect(await isDictionary(saved(`${NAMES}\n${CODES}`))).toBe(false);
 	});
 
@@ -126,7 +149,10 @@ describe("an export", () => {
 		const text = `${NAMES},redcap_event_name\n${CODES.replace(/$/gm, ",baseline_arm_1")}`;
 		expect(await read(dictionaryWith(), text)).toEqual({
 			codes: EXPECTED,
-			warnings: [expect.stringMatching(/lacks.*redcap_event_name/), expect.stringMatching(/row for each event/)],
+			warnings: [
+				expect.stringMatching(/lacks.*redcap_event_name/),
+				expect.stringMatching(/row for each event/),
+			],
 		});
 	});
 

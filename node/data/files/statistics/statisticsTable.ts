@@ -57,9 +57,13 @@ export function conversionNotices(table: StatisticsTable, records: number): stri
 	});
 	return [
 		...ofCells,
-		...(records < table.records ? [`Records without any value are left out: ${table.records - records}.`] : []),
+		...(records < table.records
+			? [`Records without any value are left out: ${table.records - records}.`]
+			: []),
 		...(statistics === "dta" && encoding === null
-			? ["Before version 14, files name no encoding, and Windows-1252 is assumed. State another with --encoding."]
+			? [
+					"Before version 14, files name no encoding, and Windows-1252 is assumed. State another with --encoding.",
+				]
 			: []),
 	].map((notice) => `${PROGRAMS[statistics]} file: ${notice}`);
 }

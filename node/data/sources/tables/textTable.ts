@@ -63,7 +63,10 @@ export function textTable(format: TextFormat, { path, copy, plain = new Set() }:
 		notation: format,
 		linesOf: (records) =>
 			linesOfRecords(copy ?? path, copy === undefined ? format : asCopied(format), records),
-		warnings: [...textWarnings(format), ...(format.sheet?.statistics ? conversionNotices(format.sheet, format.records) : [])],
+		warnings: [
+			...textWarnings(format),
+			...(format.sheet?.statistics ? conversionNotices(format.sheet, format.records) : []),
+		],
 		explain: (error) => explained(path, error),
 	};
 }

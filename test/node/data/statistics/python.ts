@@ -3,7 +3,9 @@ import { spawnSync } from "node:child_process";
 import { delimiter } from "node:path";
 import { afterAll, beforeAll, vi } from "vitest";
 
-const PYTHONPATH = [process.env.ALTHING_PYTHON_PACKAGES, process.env.PYTHONPATH].filter(Boolean).join(delimiter);
+const PYTHONPATH = [process.env.ALTHING_PYTHON_PACKAGES, process.env.PYTHONPATH]
+	.filter(Boolean)
+	.join(delimiter);
 const LOOK = "import sys, importlib.util as u; sys.exit(not all(map(u.find_spec, ['pandas', 'pyreadstat'])))";
 
 export const HAS_PYREADSTAT =

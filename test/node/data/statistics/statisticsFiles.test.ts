@@ -146,7 +146,11 @@ pyreadstat.write_sav(table, sys.argv[1], row_compress=True, variable_value_label
 	});
 
 	it("drafts descriptions and units from the variable labels", async () => {
-		const columns = ["weight", "pain", "stay"].map((name) => ({ name, kind: "number" as const, hasGaps: true }));
+		const columns = ["weight", "pain", "stay"].map((name) => ({
+			name,
+			kind: "number" as const,
+			hasGaps: true,
+		}));
 		const draft = { name: "ward", label: { kind: "none" }, columns } as const;
 		const labelled = await withVariableLabels(draft, fixture("ward.sav"), undefined);
 		expect(labelled.columns.map(({ unit }) => unit)).toEqual(["kg", undefined, "seconds"]);
@@ -158,7 +162,10 @@ it("names the command that installs the reader", async () => {
 	vi.stubEnv("ALTHING_PYTHON", "/no such/python");
 	onTestFinished(() => void vi.stubEnv("ALTHING_PYTHON", undefined));
 	await expect(recognized({ path: fixture("ward.dta") })).rejects.toMatchObject(
-		refusal("data.wrong_format", /Stata.*run: '\/no such\/python' -m pip install '.*sdk\/python\[statistics\]'$/),
+		refusal(
+			"data.wrong_format",
+			/Stata.*run: '\/no such\/python' -m pip install '.*sdk\/python\[statistics\]'$/,
+		),
 	);
 });
 
