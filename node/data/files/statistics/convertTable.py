@@ -130,13 +130,12 @@ class Table:
     def __init__(self, request: dict[str, Any]) -> None:
         self.path, self.format = request["path"], request["format"]
         self.options = {"output_format": "dict", "disable_datetime_conversion": True}
-        if self.format == "xport":
-            require_one_table(self.path)
-        else:
+        if self.format != "xport":
             self.options["user_missing"] = True
         if request.get("encoding"):
             self.options["encoding"] = request["encoding"]
 
+        require_whole(self.path, self.format)
         _, meta = self.read(metadataonly=True)
         catalog = catalog_labels(request["catalog"]) if request.get("catalog") else {}
         self.variables = [variable_of(name, meta, PROGRAMS[self.format], catalog) for name in meta.column_names]
@@ -156,13 +155,19 @@ class Table:
             offset, cells = offset + limit, min(8 * cells, MAX_CHUNK_CELLS)
 
 
-def require_one_table(path: str) -> None:
-    """ReadStat would take a transport file's second table for records of the first, and accept a file that is cut."""
+def require_whole(path: str, kind: str) -> None:
+    """Refuses what ReadStat would misread.
+
+    It drops the labels of a Stata file that is cut short, and the last records of a transport file. It takes a
+    transport file's second table for records of the first.
+    """
     with open(path, "rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as content:
-        if len(content) % XPORT_RECORD_BYTES != 0:
+        if content[:11] == b"<stata_dta>" and content.rfind(b"</stata_dta>") < 0:
+            sys.exit(DAMAGED)
+        if kind == "xport" and len(content) % XPORT_RECORD_BYTES != 0:
             sys.exit(DAMAGED)
         member = b"HEADER RECORD*******MEMB"
-        if content.find(member) != content.rfind(member):
+        if kind == "xport" and content.find(member) != content.rfind(member):
             sys.exit(SEVERAL_TABLES)
 
 

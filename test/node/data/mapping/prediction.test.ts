@@ -19,7 +19,8 @@ async function rowsIn(text: string, mapping?: string | false, { schema = SCHEMA,
 		records: SCHEMA,
 		mapped: true,
 		stated: { formats: { Befund: { missingValues: ["9"] }, Kelvin: { decimal: "comma" } } },
-		...(isOperator && (await mappingParam(saved(german.mapping), WRITTEN))),
+		...(isOperator &&
+			(await mappingParam({ mapping: saved(german.mapping) }, WRITTEN, { path: "", warn: () => {} }))),
 	};
 	const call = async (method: string) =>
 		method === "job.show" ? { spec: { data: { set: "visits" } } } : dataset;

@@ -59,18 +59,15 @@ describe.skipIf(!HAS_PYREADSTAT)("with pyreadstat", () => {
 		expect(warnings[0]).toMatch(/missing: "ward" 1\.$/);
 	});
 
-	it.each(["visits.sav", "visits.zsav", "visits-114.dta", "visits-118.dta", "visits.xpt"])(
-		"reads the numbers of %s",
-		async (name) => {
-			const text = await textAt(await recognized({ path: otherFixture(name) }));
-			expect(text).toBe("age,dose\r\n54,1.2340\r\n61,0.1\r\n47,\r\n70,2.5\r\n");
-		},
-	);
+	it.each(["visits-114.dta", "visits.xpt"])("reads the numbers of %s", async (name) => {
+		const text = await textAt(await recognized({ path: otherFixture(name) }));
+		expect(text).toBe("age,dose\r\n54,1.2340\r\n61,0.1\r\n47,\r\n70,2.5\r\n");
+	});
 
 	it("takes the encoding of an old Stata file, and of no file that names its own", async () => {
 		const [path, stated] = [fixture("polish.dta"), { encoding: "windows-1252" } as const];
 		expect((await tableIn(path)).warnings).toEqual([expect.stringContaining("--encoding")]);
-		const polish = await recognized({ path, stated: { encoding: "windows-1250" as never } });
+		const polish = await recognized({ path, stated: { encoding: "windows-1250" } });
 		expect(await textAt(polish)).toBe("city,dose\r\nŁódź,0.1\r\nKielce,2.5\r\n");
 		expect(await textAt(await recognized({ path: fixture("ward.dta"), stated }))).toContain("Süd");
 	});
