@@ -4,9 +4,11 @@ import type { TextFormat } from "../files/textFormat.ts";
 import { surplusIn } from "../files/textLayout.ts";
 import { type StreamedLocation, textFormatsOf } from "./location.ts";
 
-/** Returns each distinct format once, in the order of the files. */
+/** Returns each distinct format once, in the order of the files. SPSS, Stata and SAS leave none to choose. */
 export function fileFormatsOf(location: StreamedLocation): FileFormat[] {
-	const formats = textFormatsOf(location).map(shownFormat);
+	const formats = textFormatsOf(location)
+		.filter(({ sheet }) => !sheet?.statistics)
+		.map(shownFormat);
 	return [...new Map(formats.map((format) => [JSON.stringify(format), format])).values()];
 }
 

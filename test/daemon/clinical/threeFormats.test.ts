@@ -14,7 +14,7 @@ data: { set: patients }
 privacy: { mechanism: none }
 analyses:
   - { kind: glm, family: binomial, formula: "status ~ age + sex + bmi" }
-  - { kind: cox, formula: "Surv(futime, status) ~ age + sex + bmi" }
+  - { kind: cox, errors: model, formula: "Surv(futime, status) ~ age + sex + bmi" }
 `;
 const DIGITS = 6;
 
@@ -73,7 +73,6 @@ it.skipIf(!HAS_PYREADSTAT)("equals the pooled result", { timeout: JOURNEY_TIMEOU
 	await north.run(`job watch ${id}`);
 	const { analyses } = (await north.json<{ answer: { analyses: unknown } }>(`job show ${id}`)).answer;
 
-	console.log(drafted, shown, north.read("schema.yaml"), JSON.stringify(analyses));
 	expect(analyses).toMatchObject(
 		[references.logistic, references.cox].map((fit) => ({
 			records: references.records,
