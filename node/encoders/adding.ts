@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
-import { MAX_PIXELS, MIN_PIXELS } from "../../src/data/features/embeddedColumns.ts";
+import { MAX_PIXELS, MIN_PIXELS, NEWEST_RULES } from "../../src/data/features/embeddedColumns.ts";
 import { weightFilesOf, withWeightsInside } from "./externalWeights.ts";
 import { type Graph, openGraph } from "./graph.ts";
 import { imageEncoder } from "./imageEncoder.ts";
@@ -118,7 +118,7 @@ async function derived(read: ModelFiles, pixels: number | undefined): Promise<Ma
 			? await imageRules(graph, preprocessor, pixels)
 			: await textRules(graph, files);
 		const digests = Object.fromEntries([...files].map(([file, bytes]) => [file, sha256Hex(bytes)]));
-		return { recipe: recipeSchema.parse({ version: 1, ...rules, files: digests }), files };
+		return { recipe: recipeSchema.parse({ ...rules, files: digests }), files };
 	} finally {
 		await graph.close();
 	}
@@ -138,7 +138,7 @@ async function readModel(read: ModelFiles): Promise<Buffer> {
 async function textRules(graph: Graph, files: EncoderFiles) {
 	const { model_max_length: stated } = JSON.parse(String(files.get(TOKENIZER_CONFIG_FILE)));
 	const windowTokens = Math.min(MAX_WINDOW_TOKENS, stated ?? MAX_WINDOW_TOKENS);
-	const rules = { kind: "text", output: outputOf(graph, OUTPUTS.text), windowTokens };
+	const rules = { kind: "text", version: 1, output: outputOf(graph, OUTPUTS.text), windowTokens };
 	const tried = await textEncoder(graph, files, rules)("a ".repeat(windowTokens - 2));
 	return { ...rules, width: tried.length };
 }
@@ -150,6 +150,7 @@ async function imageRules(graph: Graph, preprocessor: Buffer, chosenPixels: numb
 		throw new Error(`Choose a size of ${MIN_PIXELS} to ${MAX_PIXELS} with --pixels.`);
 	const rules = {
 		kind: "image",
+		version: NEWEST_RULES,
 		output: outputOf(graph, OUTPUTS.image),
 		pixels,
 		mean: stated.do_normalize ? stated.image_mean : perChannel.parse([0, 0, 0]),

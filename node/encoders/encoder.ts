@@ -1,6 +1,6 @@
 /** Opens the encoder of a schema's text or image column. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { EmbeddedColumn } from "../../src/data/features/embeddedColumns.ts";
+import { type EmbeddedColumn, rulesOf } from "../../src/data/features/embeddedColumns.ts";
 import { hashedWords } from "./hashedWords.ts";
 import { ImageError } from "./imageFaults.ts";
 import { decodeImage } from "./images.ts";
@@ -27,7 +27,10 @@ const LENGTH = 1 - 2 ** -23;
 export async function openEncoder(folder: string, column: EmbeddedColumn): Promise<Encoder> {
 	const { encoder: pinned, width } = column;
 	if (pinned === undefined)
-		return { embed: async (text) => normalized(hashedWords(String(text), width)), close: async () => {} };
+		return {
+			embed: async (text) => normalized(hashedWords(String(text), width, rulesOf(column))),
+			close: async () => {},
+		};
 
 	const { recipe, files } = await readEncoder(folder, pinned);
 	requireFit(column, recipe);
@@ -38,7 +41,7 @@ export async function openEncoder(folder: string, column: EmbeddedColumn): Promi
 		sumsOf = (text) => encode(String(text));
 	} else {
 		const encode = (await import("./imageEncoder.ts")).imageEncoder(graph, recipe);
-		sumsOf = async (file) => encode(await decodeImage(file, recipe.pixels));
+		sumsOf = async (file) => encode(await decodeImage(file, recipe.pixels, recipe.version));
 	}
 
 	return {
@@ -77,11 +80,11 @@ export async function embedAll(
 /** @throws AlthingError `encoder.mismatch` */
 function requireFit(column: EmbeddedColumn, recipe: Recipe): void {
 	const shapeOf = (one: EmbeddedColumn | Recipe) =>
-		`kind: ${one.kind}, width: ${one.width}${one.kind === "image" ? `, pixels: ${one.pixels}` : ""}`;
+		`kind: ${one.kind}, width: ${one.width}${one.kind === "image" ? `, pixels: ${one.pixels}` : ""}${one.version === 2 ? ", version: 2" : ""}`;
 	if (shapeOf(column) === shapeOf(recipe)) return;
 	throw new AlthingError(
 		"encoder.mismatch",
-		`Column "${column.name}" does not fit its encoder. Give it \`${shapeOf(recipe)}\` in the schema.`,
+		`Column "${column.name}" does not fit its encoder. Give it \`${shapeOf(recipe)}\`${recipe.version < rulesOf(column) ? " and no version" : ""} in the schema.`,
 		{ column: column.name },
 	);
 }

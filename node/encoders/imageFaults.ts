@@ -6,14 +6,27 @@ export const MAX_MEGAPIXELS = 100;
 /** JPEG's own limit. It bounds the weights of resizing. */
 export const MAX_SIDE_PIXELS = 65_535;
 
+/** The optional package that decodes compressed DICOM. package.json has the same version. */
+export const DICOM_CODECS = { name: "dcmjs-codecs", version: "0.0.8" };
+
+const TO_PNG = "Convert it with ImageMagick: `mogrify -format png FILE`";
+
 /** Each completes "the image ...". */
 export const IMAGE_FAULTS = {
 	outside: "is outside the folder of its table",
 	absent: "does not exist, or cannot be opened",
-	format: "is not a PNG, JPEG, TIFF or WebP file",
-	variant: "is a variant of JPEG or TIFF that must be converted to PNG first",
+	format: "is not a PNG, JPEG, TIFF, WebP, BMP or DICOM file. Save it as PNG",
+	gif: `is a GIF file, which is not read. ${TO_PNG}`,
+	heif: `is a HEIC or AVIF file, which is not read. ${TO_PNG}`,
+	jpeg2000: `is a JPEG 2000 file, which is read only within DICOM. ${TO_PNG}`,
+	variant: `is a rare variant of JPEG, TIFF or BMP. ${TO_PNG}`,
+	dicom:
+		"is a variant of DICOM that is not read, such as video, 32-bit gray or 16-bit color. Convert it with DCMTK: `dcm2img --write-png FILE FILE.png`",
+	headless: "lacks the header of a DICOM file. Add it with DCMTK: `dcmconv FILE FILE`",
+	report: "is a DICOM file without pixels, such as a report",
+	codecs: `is compressed DICOM, which needs an optional package. Install it beside Althing, and restart the node: \`npm install -g --ignore-scripts ${DICOM_CODECS.name}@${DICOM_CODECS.version}\``,
 	oversized: `has more than ${MAX_MEGAPIXELS} megapixels, ${MAX_SIDE_PIXELS} pixels a side or ${MAX_IMAGE_MIB} MiB`,
-	pages: "has several pages or frames",
+	pages: "has several pages or frames. Save each one that you need as a file of its own",
 	depth: "has samples other than unsigned integers of up to 16 bits",
 	damaged: "is damaged",
 } as const;

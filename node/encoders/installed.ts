@@ -106,7 +106,11 @@ export function removeEncoder(folder: string, { sha256 }: Pick<PinnedEncoder, "s
 
 /** Returns the entry of a schema's column that uses an encoder. */
 export function columnWith({ name, sha256, recipe }: InstalledEncoder) {
-	const common = { encoder: { name, sha256 }, width: recipe.width };
+	const common = {
+		encoder: { name, sha256 },
+		width: recipe.width,
+		...(recipe.version !== 1 && { version: recipe.version }),
+	};
 	return (
 		recipe.kind === "text" ? { kind: "text", ...common } : { kind: "image", ...common, pixels: recipe.pixels }
 	) satisfies Partial<EmbeddedColumn>;

@@ -15,8 +15,6 @@ const digest = z.string().regex(/^[0-9a-f]{64}$/);
 const perChannel = z.tuple([z.number(), z.number(), z.number()]);
 
 const common = {
-	/** Names the rules of textEncoder.ts, imageEncoder.ts and resizing.ts. Other rules need another number. */
-	version: z.literal(1),
 	/** The graph's output that holds the embedding. */
 	output: z.string(),
 	width: z.int().min(2).max(MAX_EMBEDDING_WIDTH),
@@ -25,6 +23,8 @@ const common = {
 export const recipeSchema = z.discriminatedUnion("kind", [
 	z.strictObject({
 		kind: z.literal("text"),
+		/** Names the rules of textEncoder.ts. Other rules need another number. */
+		version: z.literal(1),
 		...common,
 		/** The most tokens of one run, with the special ones. */
 		windowTokens: z.int().min(8),
@@ -36,6 +36,8 @@ export const recipeSchema = z.discriminatedUnion("kind", [
 	}),
 	z.strictObject({
 		kind: z.literal("image"),
+		/** Names the rules of imageEncoder.ts, resizing.ts and formats/. They differ in formats/deepSamples.ts. */
+		version: z.literal([1, 2]),
 		...common,
 		/** The side of the square to which an image is resized. */
 		pixels: z.int().min(MIN_PIXELS).max(MAX_PIXELS),

@@ -4,6 +4,7 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { descriptionsIn, withDescriptions } from "../../src/data/features/descriptions.ts";
+import { hasRevisedRules } from "../../src/data/features/embeddedColumns.ts";
 import { embeddedColumnsOf, hasRichColumns } from "../../src/data/features/featureColumns.ts";
 import { sharedSchema } from "../../src/data/formats/statedFormats.ts";
 import { type RegisteredSchema, registeredSchemaShape } from "../../src/data/schema.ts";
@@ -68,6 +69,7 @@ export function withoutDescriptions(offers: OfferList): OfferList {
 /** Whether a schema needs a capability. A build without it would refuse the whole list. */
 const NEEDS = {
 	embeddings: ({ features }: RegisteredSchema) => embeddedColumnsOf(features).length > 0,
+	"revised-embeddings": ({ features }: RegisteredSchema) => hasRevisedRules(embeddedColumnsOf(features)),
 	"disclosure-control": ({ identifying }: RegisteredSchema) => identifying !== undefined,
 	"rich-columns": ({ features }: RegisteredSchema) => hasRichColumns(features),
 	"column-descriptions": (schema: RegisteredSchema) => descriptionsIn(schema).length > 0,

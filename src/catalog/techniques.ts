@@ -4,6 +4,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../data/derivation/derivationText.ts";
 import { registeredSchemaOf } from "../data/derivation/effectiveSchema.ts";
 import { usesWeekday } from "../data/expressions/usesWeekday.ts";
+import { hasRevisedRules } from "../data/features/embeddedColumns.ts";
 import { embeddedColumnsOf, hasRichColumns } from "../data/features/featureColumns.ts";
 import { capabilitiesWhere, type JobCapability } from "../jobs/capabilities.ts";
 import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
@@ -60,9 +61,11 @@ export function traitsOf(spec: Specification): JobTraits {
 /** The capabilities that a member needs to read and run a resolved job. */
 export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
 	const schema = spec.data.description;
+	const embedded = schema === undefined ? [] : embeddedColumnsOf(registeredSchemaOf(schema).features);
 	const common = capabilitiesWhere({
 		"small-federations": spec.aggregation.assumedCorrupt !== undefined,
-		embeddings: schema !== undefined && embeddedColumnsOf(registeredSchemaOf(schema).features).length > 0,
+		embeddings: embedded.length > 0,
+		"revised-embeddings": hasRevisedRules(embedded),
 		"rich-columns":
 			(schema !== undefined && hasRichColumns(registeredSchemaOf(schema).features)) || usesWeekday(spec),
 		"disclosure-control": schema !== undefined && registeredSchemaOf(schema).identifying !== undefined,

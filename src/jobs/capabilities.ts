@@ -27,6 +27,7 @@ export const JOB_CAPABILITIES = {
 	"wide-sums": { what: "64-bit sums" },
 	"small-federations": { what: "sums that withstand one cheater in a small federation" },
 	embeddings: { what: "a schema with text or image columns" },
+	"revised-embeddings": { what: "a schema with text or image columns of version 2" },
 	"rich-columns": { what: "timestamps, weekdays, codes, hashed categories or logarithmic numbers" },
 	"full-metrics": { what: "AUC and R² in the final evaluation", avoid: "set training.finalMetrics to basic" },
 	"full-comparisons": {

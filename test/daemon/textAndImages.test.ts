@@ -3,6 +3,7 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { runCli } from "../node/cli/cli.ts";
+import { deepPng, dicomOf } from "../node/encoders/fixtures.ts";
 import {
 	COLORS,
 	IMAGE_MODEL,
@@ -99,6 +100,31 @@ it.concurrent("trains on a folder of images, and names no rare class", TEST, asy
 	// The node takes an image's contents, and never opens a path.
 	const byPath = fleet.node(1).call("model.predict", { job, rows: [[at("unseen/a.png")]] });
 	await expect(byPath).rejects.toMatchObject({ code: "model.bad_input" });
+});
+
+it.concurrent("trains on DICOM files in the parts of a split, by patient", TEST, async () => {
+	const scans = Array.from({ length: 1200 }, (_, i) => {
+		const isBright = i % 4 < 2;
+		const file = dicomOf(`${1000 + (i >> 1)}`, i);
+		file.fill(isBright ? Uint8Array.of(0, 9) : Uint8Array.of(0, 2), file.length - 70);
+		return [`${i < 1000 ? "train" : "test"}/${isBright ? "bright" : "dark"}/IM${i}`, file];
+	});
+	await writeFiles(at("dicom"), Object.fromEntries(scans));
+	const flags = ["--encoder", at("colors"), "--categories", "label=bright,dark", ...EPSILON];
+	const { job, unit } = await althing(2, "train", at("dicom"), ...flags, "--output", at("by-patient"));
+	expect(unit).toBe("person");
+
+	// Its upper bytes alone would be dark.
+	const deep = deepPng([0, 4000, 4000, 4000]);
+	await writeFiles(at("new-scans"), {
+		IM0: scans[0]![1]!,
+		IM2: scans[2]![1]!,
+		"deep.png": deep,
+		"deep.json": "",
+	});
+	const { classes, outputs } = await althing(2, "model", "predict", job, at("new-scans"));
+	expect(classes).toEqual(["bright", "dark", "bright"]);
+	await expectSameInPython(at("by-patient"), at("new-scans/deep.png"), outputs.slice(2));
 });
 
 it("trains at three organizations, whose dataset still serves other techniques", TEST, async () => {

@@ -105,7 +105,7 @@ export function registerData(program: Command, bind: Bind): void {
 			const stream = options.stream ?? false;
 			const isAddress = /^[a-z][a-z0-9]*:\/\//.test(path);
 			const where = {
-				path: isAddress ? path : resolve((await writeImageTable(path, out)) ?? path),
+				path: isAddress ? path : resolve((await writeImageTable(path, out))?.path ?? path),
 				...(options.table === undefined ? {} : { table: options.table }),
 				...(options.credentials === undefined ? {} : { credentials: resolve(options.credentials) }),
 				...(await statedByFlags(options)),
@@ -179,7 +179,7 @@ export function registerData(program: Command, bind: Bind): void {
 			const { allowsHostRole, describeFile } = await import("../data/describeFile.ts");
 			const table = options.image ? undefined : await writeImageTable(file, out);
 			const ofImages = table && { name: basename(resolve(file)), label: CLASS_COLUMN, image: [IMAGE_COLUMN] };
-			const flags = { ...ofImages, ...options };
+			const flags = { ...ofImages, ...(table?.person && { person: table.person }), ...options };
 			const embedded = await embeddedColumns(session, flags);
 			const allowHostRole = file.startsWith("s3://") && (await allowsHostRole(session.dataDirectory));
 			const { describeDictionary, isDictionary } = await import("../data/redcap.ts");
@@ -187,7 +187,7 @@ export function registerData(program: Command, bind: Bind): void {
 				? [describeDictionary, "EXPORT.csv"]
 				: [describeFile, file];
 			const { text, open, name, addFlags } = await describe(
-				table ?? file,
+				table?.path ?? file,
 				{ ...flags, embedded, allowHostRole },
 				out,
 			);

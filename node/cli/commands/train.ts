@@ -117,14 +117,21 @@ export function registerTrain(program: Command, bind: Bind): void {
 			const options = { ...flags, force, ...(await namedColumns(flags)) };
 			if (data !== undefined) return trainOnDataset(session, { ...options, data });
 			const { CLASS_COLUMN, IMAGE_COLUMN, writeImageTable } = await import("../data/imageFolder.ts");
-			const table = flags.image || flags.federation ? undefined : await writeImageTable(file!, session.out);
+			const table = flags.image ? undefined : await writeImageTable(file!, session.out);
+			if (table && flags.federation)
+				throw misuse(
+					"In a federation, images need a dataset that the members have registered with `althing data describe` and `althing data add`. Name it with --data.",
+				);
 			const { label = table && CLASS_COLUMN, image = table && !flags.description ? [IMAGE_COLUMN] : [] } =
 				flags;
 			if (label === undefined) throw misuse("required option '--label <column>' not specified");
 			const { passphraseFile, decimal, dateFormat, missingValues, encoding, layout, ...others } = options;
 			const formats = await statedByFlags({ decimal, dateFormat, missingValues, encoding, layout });
 			if (flags.federation) return trainOnFiles(session, file!, { ...others, label, ...formats });
-			return trainOnFile(session, table ?? file!, { ...others, label, image, ...formats }, passphraseFile);
+			// With a mapping, the schema has its own name for the person.
+			const person = others.person ?? (flags.mapping === undefined ? table?.person : undefined);
+			const ofFile = { ...others, label, image, ...(person !== undefined && { person }), ...formats };
+			return trainOnFile(session, table?.path ?? file!, ofFile, passphraseFile);
 		},
 	);
 }

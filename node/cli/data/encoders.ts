@@ -8,6 +8,7 @@ import {
 	type EmbeddedEntry,
 	encoderNameSchema,
 	HASHED_WORDS_WIDTH,
+	NEWEST_RULES,
 } from "../../../src/data/features/embeddedColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { CONFIG_FILE } from "../../api/paths.ts";
@@ -101,17 +102,24 @@ async function download<Made>(
 }
 
 /**
- * Finds an added encoder by its name, or by the first digits of its hash.
+ * Finds an added encoder by its name, or by the first digits of its hash. A name means the newest version.
  * @throws AlthingError `usage.invalid` if several match
  */
 export function findEncoder(added: readonly InstalledEncoder[], given: string): InstalledEncoder | undefined {
-	const found = added.filter(
-		({ name, sha256 }) => name === given || (given.length >= 8 && sha256.startsWith(given)),
-	);
+	const named = newestOf(added).filter(({ name }) => name === given);
+	const found =
+		named.length > 0 ? named : added.filter(({ sha256 }) => given.length >= 8 && sha256.startsWith(given));
 	if (found.length <= 1) return found[0];
 	throw new AlthingError(
 		"usage.invalid",
 		`Several encoders are named ${given}. Give the hash of one: ${found.map(({ sha256 }) => sha256.slice(0, 12)).join(", ")}.`,
+	);
+}
+
+/** Leaves out each encoder that was added again under newer rules. Earlier datasets and models still need it. */
+function newestOf(added: readonly InstalledEncoder[]): InstalledEncoder[] {
+	return added.filter(
+		(one) => !added.some(({ name, recipe }) => name === one.name && recipe.version > one.recipe.version),
 	);
 }
 
@@ -131,7 +139,7 @@ export async function embeddedColumns(
 	}
 
 	const added = session.isLocal ? await listEncoders(encodersFolder(session)) : [];
-	const hashed = { kind: "text", width: HASHED_WORDS_WIDTH } as const;
+	const hashed = { kind: "text", width: HASHED_WORDS_WIDTH, version: NEWEST_RULES } as const;
 	const chosen: EmbeddedEntry[] = [];
 	for (const one of given) {
 		const entry =
@@ -144,7 +152,8 @@ export async function embeddedColumns(
 	return (["text", "image"] as const).flatMap((kind) => {
 		if (columns[kind].length === 0) return [];
 		const ofKind = (entries: readonly EmbeddedEntry[]) => entries.filter((entry) => entry.kind === kind);
-		const [entry, second] = ofKind(chosen).length > 0 ? ofKind(chosen) : ofKind(added.map(columnWith));
+		const [entry, second] =
+			ofKind(chosen).length > 0 ? ofKind(chosen) : ofKind(newestOf(added).map(columnWith));
 		if (second !== undefined)
 			throw new AlthingError(
 				"usage.invalid",

@@ -49,7 +49,7 @@ export function registerExtending(data: Command, bind: Bind): void {
 			const { writeImageTable } = await import("./imageFolder.ts");
 			const path =
 				location && !/^[a-z][a-z0-9]*:\/\//.test(location)
-					? resolve((await writeImageTable(location, out)) ?? location)
+					? resolve((await writeImageTable(location, out))?.path ?? location)
 					: location;
 			const credentials = options.credentials && resolve(options.credentials);
 			const stated = await statedByFlags(options);

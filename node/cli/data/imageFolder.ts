@@ -2,128 +2,154 @@
  * Presents a folder with a subfolder of images for each class as a table. The table is a file among the records, so the
  * names of the classes are cells like any other, and get the same protection.
  */
-import type { Dirent } from "node:fs";
-import { readdir, readFile, stat, writeFile } from "node:fs/promises";
-import { join, relative, sep } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { shortList } from "../../../src/data/shortList.ts";
-import { IMAGE_NAME } from "../../encoders/images.ts";
+import { IMAGE_FAULTS } from "../../encoders/imageFaults.ts";
 import type { Output } from "../common/output.ts";
+import { badFolder, IMAGE_TABLE, imagesIn, type ListedImage } from "./imageListing.ts";
 
-export const IMAGE_TABLE = "althing-images.csv";
 export const IMAGE_COLUMN = "image";
 export const CLASS_COLUMN = "label";
+const PERSON_COLUMN = "PatientID";
 
 const PART_NAME =
-	/^(?:train(?:ing)?|test(?:ing)?|val(?:id(?:ation)?)?|dev|eval)(?:[ _-]?(?:set|data|images))?$/i;
+	/^(?:(?:seg|images?|data)[ _-])?(?:train(?:ing)?|test(?:ing)?|val(?:id(?:ation)?)?|dev|eval|holdout)(?:[ _-]?(?:set|data|images))?$/i;
+const OWN_TABLE = "give a table that has the images' names and labels";
 
-interface Listing {
-	/** Relative to the folder, with slashes, in ascending order. */
-	readonly images: readonly string[];
-	readonly otherFiles: number;
+export interface ImageTable {
+	readonly path: string;
+	/** The column that identifies persons, if the images state their patients. */
+	readonly person?: string;
 }
 
-export function isImageName(name: string): boolean {
-	return IMAGE_NAME.test(name);
-}
-
-/**
- * Lists a folder without its hidden files.
- * @returns undefined unless the path is a folder that holds mostly images
- * @throws AlthingError `data.bad_image_folder`
- */
-export async function imagesIn(folder: string): Promise<Listing | undefined> {
-	if (!(await isFolder(folder))) return undefined;
-	// The reader of tables explains a folder that cannot be listed.
-	const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch(() => []);
-	const namesOf = (some: readonly Dirent[]) =>
-		some
-			.map(({ parentPath, name }) => relative(folder, join(parentPath, name)).split(sep))
-			.filter((parts) => !parts.some((part) => part.startsWith(".")))
-			.map((parts) => parts.join("/"))
-			.filter((name) => name !== IMAGE_TABLE)
-			.sort();
-	const names = namesOf(entries.filter((entry) => !entry.isDirectory()));
-	const images = names.filter(isImageName);
-
-	const linkedFolders: string[] = [];
-	for (const name of namesOf(entries.filter((entry) => entry.isSymbolicLink())))
-		if (await isFolder(join(folder, name))) linkedFolders.push(name);
-	const otherFiles = names.length - images.length - linkedFolders.length;
-	if (images.length <= otherFiles) return undefined;
-
-	if (linkedFolders.length === 0) return { images, otherFiles };
-	throw new AlthingError(
-		"data.bad_image_folder",
-		`${folder} has symbolic links to folders, which are not followed: ${shortList(linkedFolders)}. Replace each by the folder itself.`,
-		{ folder },
-	);
-}
-
-async function isFolder(path: string): Promise<boolean> {
-	return (await stat(path).catch(() => undefined))?.isDirectory() === true;
-}
-
-/**
- * Refuses a layout in which the first subfolder is not the class.
- * @throws AlthingError `data.bad_image_folder`
- */
-function requireClassFolders(folder: string, images: readonly string[]): void {
-	const loose = images.filter((name) => !name.includes("/")).length;
-	if (loose > 0)
-		throw new AlthingError(
-			"data.bad_image_folder",
-			`${folder} has images outside its subfolders (${loose}). Move each into the subfolder of its class, or give a table that has their names and labels.`,
-			{ folder },
-		);
-
-	// A flat folder named "train" may well hold pictures of trains.
-	const paths = images.map((name) => name.split("/"));
-	const parts = paths.filter((path) => PART_NAME.test(path[0]!));
-	if (parts.length < paths.length && parts.every((path) => path.length === 2)) return;
-	const names = [...new Set(parts.map(([first]) => first!))];
-	throw new AlthingError(
-		"data.bad_image_folder",
-		`${folder} has subfolders that look like parts of a split, not like classes: ${shortList(names)}. The node draws its own test set. Give a folder with one subfolder for each class, or a table that has the images' names and labels.`,
-		{ folder },
-	);
+interface Labeled {
+	readonly rows: readonly (ListedImage & { readonly label: string })[];
+	readonly notices: readonly string[];
 }
 
 /**
  * Writes the table of a folder of images, unless it is up to date.
- * @returns its path, or undefined if the path is anything else
+ * @returns undefined if the path is anything else
  * @throws AlthingError `data.bad_image_folder`
  */
 export async function writeImageTable(
 	folder: string,
 	out: Pick<Output, "note">,
-): Promise<string | undefined> {
+): Promise<ImageTable | undefined> {
 	const listing = await imagesIn(folder);
 	if (listing === undefined) return undefined;
-	const { images, otherFiles } = listing;
-	requireClassFolders(folder, images);
+	const { rows, notices } = labeled(folder, listing.images);
+	const hasPersons = rows.some(({ dicom }) => dicom?.patient !== undefined);
 
 	const path = join(folder, IMAGE_TABLE);
 	const quoted = (cell: string) => `"${cell.replaceAll('"', '""')}"`;
-	const lines = images.map((name) => `${quoted(name)},${quoted(name.split("/")[0]!)}\n`);
-	const text = `${IMAGE_COLUMN},${CLASS_COLUMN}\n${lines.join("")}`;
+	const lineOf = (cells: string[]) => `${cells.slice(0, hasPersons ? 3 : 2).join()}\n`;
+	const lines = rows.map(({ name, label, dicom }) => lineOf([name, label, dicom?.patient ?? ""].map(quoted)));
+	const text = lineOf([IMAGE_COLUMN, CLASS_COLUMN, PERSON_COLUMN]) + lines.join("");
 	if ((await readFile(path, "utf8").catch(() => undefined)) !== text)
 		await writeFile(path, text).catch((cause: NodeJS.ErrnoException) => {
-			throw new AlthingError(
-				"data.bad_image_folder",
-				`Cannot write the list of images to ${path} (${cause.code}). Allow it, or put a table with their names and labels in a folder above.`,
-				{ folder },
-				{ cause },
-			);
+			const problem = `cannot take the list of its images, ${IMAGE_TABLE} (${cause.code}). Allow writing it, or put a table with their names and labels in a folder above.`;
+			throw badFolder(folder, problem, cause);
 		});
 
-	out.note(`Listed ${images.length} images in ${path}.`);
-	const nested = images.filter((name) => name.split("/").length > 2).length;
-	if (nested > 0)
-		out.note(
-			`warning: Images in deeper subfolders take the first subfolder as their class: ${nested}. If that is wrong, give a table that has their names and labels.`,
+	out.note(`Listed ${rows.length} images in ${path}.`);
+	for (const notice of [...listing.notices, ...notices]) out.note(notice);
+	requirePatients(folder, rows, hasPersons);
+	if (rows.some(({ dicom }) => dicom)) out.note(patientsNotice(rows));
+	return { path, ...(hasPersons && { person: PERSON_COLUMN }) };
+}
+
+/**
+ * Takes each image's class from its first subfolder, or from the one below the parts of a split.
+ * @throws AlthingError `data.bad_image_folder`
+ */
+function labeled(folder: string, images: readonly ListedImage[]): Labeled {
+	const paths = images.map(({ name }) => name.split("/"));
+	const loose = paths.filter((path) => path.length === 1).length;
+	if (loose > 0)
+		throw badFolder(
+			folder,
+			`has images outside its subfolders (${loose}). Move each into the subfolder of its class, or ${OWN_TABLE}.`,
 		);
-	if (otherFiles > 0)
-		out.note(`warning: Files left out, because they are not PNG, JPEG, TIFF or WebP: ${otherFiles}.`);
-	return path;
+
+	const isSplit = requireClassesOrParts(folder, paths);
+	const level = isSplit ? 1 : 0;
+	const rows = images.flatMap((image, i) =>
+		paths[i]!.length > level + 1 ? { ...image, label: paths[i]![level]! } : [],
+	);
+	const nested = paths.filter((path) => path.length > level + 2).length;
+	const notices = isSplit ? splitNotices(paths) : [];
+	if (nested > 0)
+		notices.push(
+			`warning: Images in deeper subfolders take the first subfolder ${isSplit ? "of their part " : ""}as their class: ${nested}. If that is wrong, ${OWN_TABLE}.`,
+		);
+	return { rows, notices };
+}
+
+/**
+ * @returns whether the first subfolders are the parts of a split
+ * @throws AlthingError `data.bad_image_folder` if they are neither all classes, nor parts that hold classes
+ */
+function requireClassesOrParts(folder: string, paths: readonly string[][]): boolean {
+	const parts = paths.filter(([first]) => PART_NAME.test(first!));
+	const holdClasses = parts.some((path) => path.length > 2);
+	const isAll = parts.length === paths.length;
+	// A flat folder named "train" may well hold pictures of trains.
+	if (isAll === holdClasses) return isAll;
+	throw badFolder(
+		folder,
+		`has subfolders that look like parts of a split, not like classes: ${shortList(distinctAt(parts, 0))}. ${isAll ? "Give each a subfolder for each class" : "Move the other subfolders away"}, or ${OWN_TABLE}.`,
+	);
+}
+
+function splitNotices(paths: readonly string[][]): string[] {
+	const inClasses = paths.filter((path) => path.length > 2);
+	const byPart = [...Map.groupBy(inClasses, ([part]) => part!)];
+	const classes = byPart.map(([, ofPart]) => new Set(distinctAt(ofPart, 1)));
+	const partial = distinctAt(inClasses, 1).filter((name) => !classes.every((some) => some.has(name)));
+	const unlabeled = paths.length - inClasses.length;
+	return [
+		`Joined the parts ${shortList(byPart.map(([part, { length }]) => `${part} (${length})`))}. The node draws its own test set from all of them.`,
+		unlabeled > 0 && `warning: Images left out, because they are in no subfolder of a class: ${unlabeled}.`,
+		partial.length > 0 &&
+			`warning: Classes that only some parts have: ${shortList(partial)}. If they are spelled differently, rename their folders.`,
+	].filter((notice) => notice !== false);
+}
+
+function distinctAt(paths: readonly string[][], level: number): string[] {
+	return [...new Set(paths.map((path) => path[level]!))];
+}
+
+/**
+ * An image of an unknown patient may be any other's, so it cannot count as a person of its own.
+ * @throws AlthingError `data.bad_image_folder`
+ */
+function requirePatients(folder: string, rows: readonly ListedImage[], hasPersons: boolean): void {
+	const placesOf = (isConcerned: (row: ListedImage) => boolean) => {
+		const lines = rows.flatMap((row, i) => (isConcerned(row) ? i + 2 : []));
+		return `${lines.length === 1 ? "line" : "lines"} ${shortList(lines, 3)} of ${IMAGE_TABLE}`;
+	};
+	const fault = rows.find(({ dicom }) => dicom?.fault)?.dicom?.fault;
+	if (fault !== undefined)
+		throw badFolder(
+			folder,
+			`has DICOM files that cannot be read (${placesOf(({ dicom }) => dicom?.fault === fault)}). Each ${IMAGE_FAULTS[fault]}. Replace or remove them.`,
+		);
+
+	const isUnknown = ({ dicom }: ListedImage) => dicom?.patient === undefined;
+	if (hasPersons && rows.some(isUnknown))
+		throw badFolder(
+			folder,
+			`has images with a PatientID and images without (${placesOf(isUnknown)}), so privacy cannot be per patient. Remove the latter, or fill in a copy of that table and give it with --image ${IMAGE_COLUMN} --person ${PERSON_COLUMN}.`,
+		);
+}
+
+function patientsNotice(rows: readonly ListedImage[]): string {
+	const patients = new Set(rows.flatMap(({ dicom }) => dicom?.patient ?? [])).size;
+	const remedy = "Give a table that names each image's patient, with --person.";
+	if (patients === 0) return `warning: No DICOM file has a PatientID, so epsilon covers one image. ${remedy}`;
+	if (patients === 1 && rows.length > 1)
+		return `warning: All DICOM files have the same PatientID, so they count as one person. Was it overwritten? ${remedy}`;
+	return `The column ${PERSON_COLUMN} names their patients: ${patients}.`;
 }

@@ -122,7 +122,7 @@ async function withModelRows(
 	warnAboutModel(out, shown);
 	const schema = datasetSchemaShape.parse(shown.records);
 	const warn = (warning: string) => out.note(`warning: ${warning}`);
-	const images = await rowsOfImages(file, schema);
+	const images = await rowsOfImages(file, schema, out);
 	if (images !== undefined) return use({ ...images, modelId: shown.id, schema });
 
 	const formats = await predictionFormats(node, { job: shown.job, schema }, file, flags, warn);

@@ -13,7 +13,7 @@ import { readInput } from "../common/inputFile.ts";
 import { isInteractive } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
 import { namedSchema } from "../data/addDataset.ts";
-import { IMAGE_TABLE } from "../data/imageFolder.ts";
+import { IMAGE_TABLE } from "../data/imageListing.ts";
 import { isDictionary } from "../data/redcap.ts";
 import { givenGrounds } from "../data/statement/completion.ts";
 import { qualityWarnings } from "./baseline.ts";

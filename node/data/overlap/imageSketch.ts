@@ -14,6 +14,13 @@ const DIGEST_BYTES = 6;
 /** A name that recurs among this many is read once. */
 const MAX_REMEMBERED = 2 ** 16;
 
+/** Learns more of the files while they are read. */
+export interface ImageObserver<Facts> {
+	factsOf(file: Buffer, sha256: Buffer): Promise<Facts>;
+	/** @param cell its place among all names, from 0 */
+	add(facts: Facts, cell: number): void;
+}
+
 export interface SketchedImages {
 	readonly sample: NonNullable<Sketch["images"]>;
 	/** The sum, over all cells, of a hash of the name and its file's bytes. It adds up like a table's other digests. */
@@ -26,31 +33,37 @@ export interface SketchedImages {
  * @param names the cells, in batches
  * @throws AlthingError `data.pass_ended`, or a read error
  */
-export async function sketchImages(
+export async function sketchImages<Facts>(
 	key: Uint8Array,
 	folder: string,
 	names: AsyncIterable<readonly string[]>,
 	signal: AbortSignal,
+	observer?: ImageObserver<Facts>,
 ): Promise<SketchedImages> {
 	const sample = new SmallestHashes(MAX_PERSONS, DIGEST_RANGE);
-	const termOf = async (name: string) => {
+	const read = async (name: string): Promise<{ term: number; facts?: Facts | undefined }> => {
 		const file = await readImage(folder, name).catch((error: unknown) => {
 			if (!(error instanceof ImageError)) throw error;
 		});
-		if (file === undefined) return 0;
+		if (file === undefined) return { term: 0 };
 		const bytes = hash("sha256", file, "buffer");
 		sample.add(numberOf(hashFields("althing/sketch-images/1", key, bytes)));
-		return numberOf(hashFields("althing/image-cell/1", name, bytes));
+		const term = numberOf(hashFields("althing/image-cell/1", name, bytes));
+		return { term, facts: await observer?.factsOf(file, bytes) };
 	};
 
-	const terms = new Map<string, number>();
-	let digest = 0;
+	const known = new Map<string, Awaited<ReturnType<typeof read>>>();
+	let [digest, cell] = [0, 0];
 	for await (const batch of names)
 		for (const name of batch) {
 			if (signal.aborted) throw passEnded(folder);
-			if (terms.size === MAX_REMEMBERED) terms.clear();
-			if (!terms.has(name)) terms.set(name, await termOf(name));
-			digest = addDigests(digest, terms.get(name)!);
+			if (known.size === MAX_REMEMBERED) known.clear();
+			if (!known.has(name)) known.set(name, await read(name));
+
+			const { term, facts } = known.get(name)!;
+			digest = addDigests(digest, term);
+			if (facts !== undefined) observer?.add(facts, cell);
+			cell++;
 		}
 
 	const digests = sample.sample();

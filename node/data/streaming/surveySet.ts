@@ -47,6 +47,7 @@ import type { MapExecutor } from "./mapExecutor.ts";
 import { withImages } from "./registration/imageSurvey.ts";
 import { examiningPasses, idSampler, validateShards } from "./registration/passes.ts";
 import { SurveyTotals } from "./registration/surveyTotals.ts";
+import { unspacedTextWarnings } from "./registration/textSurvey.ts";
 import { rowsIn } from "./shards.ts";
 import type { Mapper } from "./slots.ts";
 import type { Surveyed, SurveyedSet } from "./streamTasks.ts";
@@ -186,7 +187,10 @@ async function surveyAt(
 	// The file must not have changed while it was counted.
 	await requireUnchanged(location);
 	const nameOf = source.texts?.files?.nameOf;
-	const fileWarnings = nameOf ? manyCellsInFiles(summary, records.files, nameOf) : [];
+	const fileWarnings = [
+		...(nameOf ? manyCellsInFiles(summary, records.files, nameOf) : []),
+		...(await unspacedTextWarnings(local, source, signal)),
+	];
 	const surveyed: Surveyed = {
 		location: { ...location, ...(files && { files }), ...(digest && version && { digest, version }) },
 		columns: source.columns,

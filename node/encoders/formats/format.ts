@@ -1,4 +1,5 @@
 /** What each image format provides. Any error but an ImageError means that the file is damaged. */
+import type { RulesVersion } from "../../../src/data/features/embeddedColumns.ts";
 
 export interface Picture {
 	readonly width: number;
@@ -13,7 +14,9 @@ export interface Header {
 	readonly height: number;
 	/** Its Exif metadata. */
 	readonly exif?: Buffer | undefined;
-	decode(): Promise<Picture>;
+	/** Whether it has samples of 16 bits, which the versions reduce differently. */
+	readonly isDeep?: boolean;
+	decode(version: RulesVersion): Promise<Picture>;
 }
 
 export interface Format {

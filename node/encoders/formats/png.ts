@@ -2,6 +2,7 @@
 import { inflateSync } from "node:zlib";
 import { PNG } from "pngjs";
 import { ImageError } from "../imageFaults.ts";
+import { reducedToBytes } from "./deepSamples.ts";
 import type { Header } from "./format.ts";
 
 const CHANNELS_BY_COLOR_TYPE: Readonly<Record<number, number>> = { 0: 1, 2: 3, 3: 1, 4: 2, 6: 4 };
@@ -36,7 +37,7 @@ export function readHeader(file: Buffer): Header {
 			0,
 		);
 
-	const decode = async () => {
+	const decode: Header["decode"] = async (version) => {
 		// pngjs would inflate an interlaced image without a limit, and would not notice that rows are missing.
 		const { length } = inflateSync(Buffer.concat(chunks.get("IDAT") ?? []), {
 			maxOutputLength: inflatedBytes,
@@ -44,9 +45,9 @@ export function readHeader(file: Buffer): Header {
 		if (length !== inflatedBytes) throw new ImageError("damaged");
 
 		const { data } = PNG.sync.read(file.subarray(0, end), { skipRescale: depth === 16 });
-		return { width, height, data: depth === 16 ? new Uint8Array(data.map((sample) => sample >> 8)) : data };
+		return { width, height, data: depth === 16 ? reducedToBytes(data, version) : data };
 	};
-	return { width, height, exif: chunks.get("eXIf")?.[0], decode };
+	return { width, height, exif: chunks.get("eXIf")?.[0], isDeep: depth === 16, decode };
 }
 
 /** Returns the contents of the chunks by their type, and where the last one ends. */

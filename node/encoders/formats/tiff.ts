@@ -1,6 +1,8 @@
 /** TIFF 6.0, through the library tiff. The variants that it refuses or misreads are refused by their header. */
 import { decode, type TiffIfd } from "tiff";
+import type { RulesVersion } from "../../../src/data/features/embeddedColumns.ts";
 import { ImageError } from "../imageFaults.ts";
+import { reducedToBytes } from "./deepSamples.ts";
 import { firstDirectoryOf, ORIENTATION_TAG } from "./exif.ts";
 import type { Header, Picture } from "./format.ts";
 import { requireWholeSegments } from "./tiffSegments.ts";
@@ -21,15 +23,19 @@ export function readHeader(file: Buffer): Header {
 	if (page.sampleFormat !== UNSIGNED || page.bitsPerSample > 16) throw new ImageError("depth");
 	if (!isReadable(page)) throw new ImageError("variant");
 
-	const decodePage = async () => {
+	const decodePage = async (version: RulesVersion) => {
 		requireWholeSegments(page, copy);
-		return pictureOf(decode(copy)[0]!);
+		return pictureOf(decode(copy)[0]!, version);
 	};
-	return { width: page.width, height: page.height, exif: file, decode: decodePage };
+	return { width: page.width, height: page.height, exif: file, isDeep: isDeep(page), decode: decodePage };
 }
 
 function colorChannelsOf({ type }: TiffIfd): number {
 	return type === COLORS.rgb ? 3 : 1;
+}
+
+function isDeep({ type, bitsPerSample }: TiffIfd): boolean {
+	return bitsPerSample === 16 && type !== COLORS.palette;
 }
 
 function isReadable(page: TiffIfd): boolean {
@@ -55,19 +61,22 @@ function withoutHiddenTags(file: Buffer): Uint8Array {
 	return copy;
 }
 
-function pictureOf(page: TiffIfd): Picture {
+function pictureOf(page: TiffIfd, version: RulesVersion): Picture {
 	const { width, height, data: samples, samplesPerPixel: channels, bitsPerSample: depth, alpha } = page;
 	const palette = page.type === COLORS.palette ? page.palette! : undefined;
 	const isGray = colorChannelsOf(page) === 1;
-	const byteAt = (at: number) => (depth === 1 ? 255 * samples[at]! : samples[at]! >> (depth - 8));
+	const sampleAt = (at: number) => (depth === 1 ? 255 * samples[at]! : samples[at]!);
+	const opaque = isDeep(page) ? 0xffff : 0xff;
 
-	const data = new Uint8Array(4 * width * height);
+	const data = new (isDeep(page) ? Uint16Array : Uint8Array)(4 * width * height);
 	for (let pixel = 0; pixel < width * height; pixel++) {
 		const first = pixel * channels;
 		for (let color = 0; color < 3; color++)
 			data[4 * pixel + color] =
-				palette === undefined ? byteAt(first + (isGray ? 0 : color)) : palette[samples[first]!]![color]! >> 8;
-		data[4 * pixel + 3] = alpha ? byteAt(first + channels - 1) : 255;
+				palette === undefined
+					? sampleAt(first + (isGray ? 0 : color))
+					: palette[samples[first]!]![color]! >> 8;
+		data[4 * pixel + 3] = alpha ? sampleAt(first + channels - 1) : opaque;
 	}
-	return { width, height, data };
+	return { width, height, data: data instanceof Uint16Array ? reducedToBytes(data, version) : data };
 }

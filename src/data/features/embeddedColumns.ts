@@ -13,6 +13,10 @@ export const MAX_PIXELS = 448;
 /** The width of a text column that does not state one. */
 export const HASHED_WORDS_WIDTH = 512;
 
+/** Names the rules by which a cell becomes an embedding. Those of a version never change. */
+export type RulesVersion = 1 | 2;
+export const NEWEST_RULES = 2;
+
 /** A repository on Hugging Face, such as Xenova/all-MiniLM-L6-v2, or a name that an operator chose. */
 export const encoderNameSchema = z
 	.string()
@@ -37,6 +41,12 @@ export const textColumn = z.strictObject({
 		.optional()
 		.describe("The pretrained encoder. Without this key, the words of a text are hashed."),
 	width: width.default(HASHED_WORDS_WIDTH).describe("Number of model inputs that a text becomes."),
+	version: z
+		.literal(NEWEST_RULES)
+		.optional()
+		.describe(
+			"For hashed words: version 2 also splits Thai, Lao, Khmer and Burmese. Without this key, it is 1.",
+		),
 	missingValues: missingValuesSchema.optional(),
 });
 
@@ -50,6 +60,12 @@ export const imageColumn = z.strictObject({
 		.gte(MIN_PIXELS)
 		.lte(MAX_PIXELS)
 		.describe("Side of the square to which the encoder resizes an image."),
+	version: z
+		.literal(NEWEST_RULES)
+		.optional()
+		.describe(
+			"The encoder's version: 2 stretches 16-bit images to their own range. Without this key, it is 1.",
+		),
 	missingValues: missingValuesSchema.optional(),
 });
 
@@ -61,6 +77,15 @@ export function isEmbedded<Column extends { readonly kind: string }>(
 	column: Column,
 ): column is Extract<Column, { readonly kind: EmbeddedColumn["kind"] }> {
 	return column.kind === "text" || column.kind === "image";
+}
+
+export function rulesOf({ version }: Pick<EmbeddedEntry, "version">): RulesVersion {
+	return version ?? 1;
+}
+
+/** Whether only a build with the capability `revised-embeddings` knows the rules of one of these columns. */
+export function hasRevisedRules(columns: readonly EmbeddedEntry[]): boolean {
+	return columns.some((column) => rulesOf(column) > 1);
 }
 
 /** Describes a column for people, such as `text, as 384 numbers from Xenova/all-MiniLM-L6-v2`. */

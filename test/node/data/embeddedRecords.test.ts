@@ -58,7 +58,7 @@ describe("image files", { tags: "slow" }, () => {
 		for (let i = 0; i < count; i++)
 			files[`${i % 2 ? "yes" : "no"}/${prefix}${i}.png`] = plainPng([first + i, 0, 0]);
 		await writeFiles(site.path(folder), files);
-		return (await writeImageTable(site.path(folder), { note: () => {} }))!;
+		return (await writeImageTable(site.path(folder), { note: () => {} }))!.path;
 	}
 
 	beforeEach(async () => {

@@ -38,6 +38,28 @@ describe("hashed words", () => {
 		]);
 	});
 
+	it.each([
+		["Thai", "ผู้ป่วย", "เจ็บหน้าอก", "สบายดี"],
+		["Lao", "ຄົນເຈັບ", "ເຈັບໜ້າເອິກ", "ສະບາຍດີ"],
+		["Khmer", "អ្នកជំងឺ", "ឈឺទ្រូង", "សុខសប្បាយ"],
+		["Burmese", "လူနာ", "ရင်ဘတ်အောင့်", "နေကောင်း"],
+	])("find a word within a phrase of %s, but not in version 1", async (_, patient, pain, well) => {
+		const likeness = async (version?: 2) => {
+			const texts = [pain, patient + pain, patient + well];
+			const [word, ...phrases] = await embedded({ kind: "text", width: 4096, version }, texts);
+			return phrases.map((phrase) => phrase.reduce((sum, value, i) => sum + value * word![i]!, 0) > 0.6);
+		};
+		expect([await likeness(2), await likeness()]).toEqual([
+			[true, false],
+			[false, false],
+		]);
+	});
+
+	it("are the same in both versions for other scripts", () => {
+		const text = "Pain and ﬁèvre: 38.5° 胸痛 बुखार 통증";
+		expect(hashedWords(text, 512, 2)).toEqual(hashedWords(text, 512, 1));
+	});
+
 	it("never have a norm above 1, and are zeros without a word", async () => {
 		const texts = fc.sample(fc.lorem({ maxCount: 40 }), { numRuns: 200, seed: 1 });
 		const [none, ...others] = await embedded({ kind: "text", width: 512 }, ["?!", ...texts]);

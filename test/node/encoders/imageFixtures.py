@@ -1,12 +1,13 @@
 """Writes imageFixtures.json: small image files, and the squares that Pillow and Hugging Face's processor make of them.
 
-    pip install numpy onnxruntime pillow pypng tifffile transformers
+    pip install imagecodecs numpy onnxruntime pillow pypng tifffile transformers
     PYTHONPATH=. python test/node/encoders/imageFixtures.py
 """
 
 import base64
 import io
 import json
+import struct
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +24,7 @@ ROWS, COLUMNS = np.mgrid[:9, :13]
 NOISE = np.random.default_rng(0).integers(0, 40, (9, 13, 4))
 RGBA = (np.dstack([17 * COLUMNS, 26 * ROWS, 210 * (ROWS + COLUMNS < 8), 10 * (ROWS + COLUMNS)]) + NOISE).astype("u1")
 RGB, WIDE = RGBA[..., :3], RGBA.astype("u2") * 256 + 200
+TWELVE_BITS = RGBA.astype("u2") * 15 + 100
 
 
 def saved(mode: str, kind: str, orientation: int = 0, **options: Any) -> bytes:
@@ -47,6 +49,13 @@ def tiff_of(samples: Any, **options: Any) -> bytes:
     return file.getvalue()
 
 
+def bmp_of(compression: int = 0, masks: tuple[int, ...] = (0, 0, 0, 0), height: int = 9) -> bytes:
+    """Returns 32 bits a pixel, under the longest header."""
+    header = struct.pack("<IiiHHI20x4I68x", 124, 13, height, 1, 32, compression, *masks)
+    return struct.pack("<2sI4xI", b"BM", 138 + RGBA.size, 138) + header + RGBA.tobytes()
+
+
+GRAY_12, RGB_12 = TWELVE_BITS[..., 0], TWELVE_BITS[..., :3]
 READ = {
     **{f"PNG {mode}": saved(mode, "PNG") for mode in ["RGB", "RGBA", "L", "LA", "1", "I;16", "P"]},
     "PNG with a transparent palette entry": saved("P", "PNG", transparency=2),
@@ -66,6 +75,17 @@ READ = {
     "TIFF with a predictor": tiff_of(RGB, photometric="rgb", compression="zlib", predictor=True),
     "TIFF gray in tiles": tiff_of(RGB[..., 0], tile=(16, 16), compression="zlib"),
     "TIFF with white as zero": tiff_of(RGB[..., 0], photometric="miniswhite"),
+    "PNG of 12 bits in 16": png_of(GRAY_12, greyscale=True, bitdepth=16),
+    "PNG of 12 bits in 16, in color": png_of(RGB_12, greyscale=False, bitdepth=16),
+    "PNG of 16 bits with alpha": png_of(WIDE[..., 2:], greyscale=True, alpha=True, bitdepth=16),
+    "PNG of 16 bits with a transparent gray": png_of(GRAY_12, greyscale=True, bitdepth=16, transparent=GRAY_12.max()),
+    "PNG of one 16-bit value": png_of(0 * GRAY_12 + 60_000, greyscale=True, bitdepth=16),
+    "TIFF of 12 bits in 16": tiff_of(GRAY_12),
+    "TIFF of 12 bits in 16, with white as zero": tiff_of(GRAY_12, photometric="miniswhite"),
+    "TIFF of 12 bits in 16, in color, turned": tiff_of(RGB_12, photometric="rgb", extratags=[(274, "H", 1, 6)]),
+    **{f"BMP {mode}": saved(mode, "BMP") for mode in ["RGB", "RGBA", "L", "1", "P"]},
+    "BMP with a long header, from the top": bmp_of(height=-9),
+    "BMP with alpha": bmp_of(3, (0xFF0000, 0xFF00, 0xFF, 0xFF000000)),
 }
 FRAMES: dict[str, Any] = {"save_all": True, "append_images": [Image.new("RGB", (13, 9))]}
 REFUSED = {
@@ -77,7 +97,11 @@ REFUSED = {
     "BigTIFF": (tiff_of(RGB[:1, :1, 0], bigtiff=True), "variant"),
     "TIFF of signed samples": (tiff_of(np.ones((1, 1), "i2")), "depth"),
     "TIFF of floating-point samples": (tiff_of(np.ones((1, 1), "f4")), "depth"),
-    "GIF": (saved("1", "GIF"), "format"),
+    "GIF": (saved("1", "GIF"), "gif"),
+    "JPEG 2000": (saved("L", "JPEG2000"), "jpeg2000"),
+    "AVIF": (saved("L", "AVIF"), "heif"),
+    "BMP with other masks": (bmp_of(3, (0xFF, 0xFF00, 0xFF0000, 0)), "variant"),
+    "BMP that holds a JPEG": (bmp_of(4), "variant"),
 }
 
 
@@ -85,8 +109,9 @@ def text_of(content: bytes) -> str:
     return base64.b64encode(content).decode()
 
 
-def square_of(file: bytes) -> str:
-    return text_of(decode_image(io.BytesIO(file), PIXELS).tobytes())
+def squares_of(file: bytes) -> dict[str, str]:
+    earlier, square = (text_of(decode_image(io.BytesIO(file), PIXELS, version).tobytes()) for version in (1, 2))
+    return {"square": square} | ({} if earlier == square else {"earlier": earlier})
 
 
 def processed(pixels: int) -> str:
@@ -98,7 +123,7 @@ def processed(pixels: int) -> str:
 
 if __name__ == "__main__":
     fixtures = {
-        "read": {name: {"file": text_of(file), "square": square_of(file)} for name, file in READ.items()},
+        "read": {name: {"file": text_of(file), **squares_of(file)} for name, file in READ.items()},
         "refused": {name: {"file": text_of(file), "fault": fault} for name, (file, fault) in REFUSED.items()},
         "processed": {pixels: processed(pixels) for pixels in [2, 9, 11, 28]},
     }

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { mkdtemp, rm, symlink, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,18 +6,10 @@ import fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
 import { IMAGE_FAULTS, MAX_IMAGE_MIB } from "../../../node/encoders/imageFaults.ts";
 import { decodeImage, readImage, shrinkImage } from "../../../node/encoders/images.ts";
+import { bytesOf, deepPng, IMAGES, PIXELS } from "./fixtures.ts";
 import { writeFiles } from "./tinyEncoders.ts";
 
-/** Written by imageFixtures.py, in Base64. */
-const FIXTURES: {
-	read: Record<string, { file: string; square: string }>;
-	refused: Record<string, { file: string; fault: string }>;
-	processed: Record<string, string>;
-} = JSON.parse(readFileSync(new URL("./imageFixtures.json", import.meta.url), "utf8"));
-const PIXELS = 6;
-
-const bytesOf = (text: string) => Buffer.from(text, "base64");
-const fileOf = (name: string) => bytesOf(FIXTURES.read[name]!.file);
+const fileOf = (name: string) => bytesOf(IMAGES.read[name]!.file);
 const faultOf = (attempt: Promise<unknown>) =>
 	attempt.then(
 		() => "none",
@@ -26,27 +17,54 @@ const faultOf = (attempt: Promise<unknown>) =>
 	);
 const faultIn = (file: Buffer) => faultOf(decodeImage(file, PIXELS));
 
-it.each(Object.entries(FIXTURES.read))(
+it.each(Object.entries(IMAGES.read))(
 	"decodes as the exported script does: %s",
-	async (_, { file, square }) => {
+	async (_, { file, square, earlier = square }) => {
 		expect([...(await decodeImage(bytesOf(file), PIXELS))]).toEqual([...bytesOf(square)]);
+		expect([...(await decodeImage(bytesOf(file), PIXELS, 1))]).toEqual([...bytesOf(earlier)]);
 	},
 );
 
-it.each(Object.entries(FIXTURES.processed))(
+it.each([
+	[
+		[100, 1100, 2100, 4100],
+		[0, 64, 128, 255],
+		[0, 4, 8, 16],
+	],
+	[
+		[0, 1, 254, 255],
+		[0, 1, 254, 255],
+		[0, 0, 0, 0],
+	],
+	[
+		[65_535, 65_535, 65_535, 65_535],
+		[255, 255, 255, 255],
+		[255, 255, 255, 255],
+	],
+])(
+	"stretches the 16-bit values %j, of which version 1 keeps the upper byte",
+	async (values, stretched, upper) => {
+		const file = deepPng(values);
+		const graysOf = async (version: 1 | 2) =>
+			[...(await decodeImage(file, 2, version))].filter((_, at) => at % 3 === 0);
+		expect([await graysOf(2), await graysOf(1)]).toEqual([stretched, upper]);
+	},
+);
+
+it.each(Object.entries(IMAGES.processed))(
 	"resizes to %s pixels as Hugging Face's processor does",
 	async (pixels, square) => {
 		expect(await decodeImage(fileOf("PNG RGB"), Number(pixels))).toEqual(bytesOf(square));
 	},
 );
 
-it.each(Object.entries(FIXTURES.refused))("refuses %s", async (_, { file, fault }) => {
+it.each(Object.entries(IMAGES.refused))("refuses %s", async (_, { file, fault }) => {
 	expect(await faultIn(bytesOf(file))).toBe(fault);
 });
 
 it("shrinks an image without changing what the encoder sees", async () => {
 	const file = fileOf("JPEG of orientation 6");
-	expect(await decodeImage(await shrinkImage(file, 16), 16)).toEqual(await decodeImage(file, 16));
+	expect(await decodeImage(await shrinkImage(file, 16, 2), 16)).toEqual(await decodeImage(file, 16));
 });
 
 /** Each returns a small file whose header claims this size. */
@@ -65,6 +83,12 @@ const CLAIMING = {
 	WebP(width: number, height: number) {
 		const file = fileOf("WebP lossy");
 		file.writeUInt32LE(height * 2 ** 16 + width, 26);
+		return file;
+	},
+	BMP(width: number, height: number) {
+		const file = fileOf("BMP RGB");
+		file.writeInt32LE(width, 18);
+		file.writeInt32LE(height, 22);
 		return file;
 	},
 	TIFF(width: number, height: number) {
@@ -96,7 +120,7 @@ it("inflates no more of a PNG than its header announces", async () => {
 	expect(await faultIn(CLAIMING.PNG(2, 2, fileOf("PNG interlaced")))).toBe("damaged");
 });
 
-it.each(["PNG RGB", "JPEG gray", "WebP lossy", "TIFF with white as zero"])(
+it.each(["PNG RGB", "JPEG gray", "WebP lossy", "TIFF with white as zero", "BMP RGB"])(
 	"refuses a cut %s, while it reads a whole one",
 	async (name) => {
 		const files = [
@@ -116,7 +140,7 @@ it("refuses SVG and an empty file", async () => {
 });
 
 it("answers a corrupt file with a square or a fault, and leaves the process as it was", async () => {
-	const names = fc.constantFrom(...Object.keys(FIXTURES.read));
+	const names = fc.constantFrom(...Object.keys(IMAGES.read));
 	await fc.assert(
 		fc.asyncProperty(names, fc.nat(), fc.nat(255), async (name, place, byte) => {
 			const file = fileOf(name);

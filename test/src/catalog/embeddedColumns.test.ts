@@ -1,5 +1,6 @@
 /** What each technique makes of a dataset with a text column. */
 import { expect, it } from "vitest";
+import { readableWithout } from "../../../protocols/offers/offerList.ts";
 import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import { capabilitiesOf } from "../../../src/catalog/techniques.ts";
 import { datasetSchemaShape, prepare } from "../../../src/data/schema.ts";
@@ -23,6 +24,18 @@ it("needs the capability, even for a job that leaves the column out", () => {
 		privacy: { epsilon: 1 },
 	});
 	expect(capabilitiesOf(resolveSpecification(job, NOTES))).toContain("embeddings");
+	expect(capabilitiesOf(resolveSpecification(job, NOTES))).not.toContain("revised-embeddings");
+	const revised = schemaOf({ note: { kind: "text", version: 2 } });
+	expect(capabilitiesOf(resolveSpecification(job, revised))).toContain("revised-embeddings");
+	expect([
+		...readableWithout(
+			new Map([
+				["a", NOTES],
+				["b", revised],
+			]),
+			["revised-embeddings"],
+		).keys(),
+	]).toEqual(["a"]);
 	expect(capabilitiesOf(resolveSpecification(job, schemaOf({ age })))).not.toContain("embeddings");
 });
 
