@@ -37,7 +37,9 @@ Embed = Callable[[str], Any]
 MISSING_WORDS = {"", "na", "n/a", "#n/a", "#nv", "nan", "null", "none", "nil", "(null)", "\\n", "-", "--", ".", "?"}
 NUMBER_TYPES = {"tensor(float)": np.float32, "tensor(double)": np.float64}
 # Thai, Lao, Burmese, Khmer and the Tai scripts.
-UNSPACED = re.compile(r"([\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u1950-\u19df\u1a20-\u1aaf\ua9e0-\ua9ff\uaa60-\uaadf]+)")
+UNSPACED = re.compile(
+    r"([\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u1950-\u19df\u1a20-\u1aaf\ua9e0-\ua9ff\uaa60-\uaadf]+)"
+)
 BITS_PER_SAMPLE, PHOTOMETRIC, ORIENTATION, EXTRA_SAMPLES = 258, 262, 274, 338
 DICOM_PACKAGES = '"pydicom<4" "pylibjpeg[all]<3"'
 # With one sample for each pixel, and with three.
@@ -229,6 +231,10 @@ def dicom_picture(content: bytes) -> Any:
     if not is_known or scan.HighBit != scan.BitsStored - 1:
         raise UnreadImage("It is a variant of DICOM that is not read, such as 32-bit gray or 16-bit color.")
 
+    syntax = scan.file_meta.TransferSyntaxUID
+    # The decoders of the JPEG families make up the rest of a stream that is cut.
+    if "JPEG" in syntax.name and b"\xff\xd9" not in scan.PixelData[-8:]:
+        raise UnreadImage("It is damaged.")
     try:
         stored = scan.pixel_array.astype(np.int64)
     except RuntimeError:
@@ -238,13 +244,13 @@ def dicom_picture(content: bytes) -> Any:
     if is_color:
         return Image.fromarray(stored.astype(np.uint8))
 
-    order = "<" if scan.file_meta.TransferSyntaxUID.is_little_endian else ">"
+    order = "<" if syntax.is_little_endian else ">"
     if colors == "PALETTE COLOR":
         names = [f"{color}PaletteColorLookupTable" for color in ("Red", "Green", "Blue")]
         if any(f"{name}Data" not in scan for name in names):
             raise UnreadImage("It is DICOM with a segmented palette, which is not read.")
         tables = [(scan.get(f"{name}Descriptor"), scan.get(f"{name}Data")) for name in names]
-        planes = [looked_up(stored, descriptor, data, scan.PixelRepresentation == 1, order) for descriptor, data in tables]
+        planes = [looked_up(stored, ends, data, scan.PixelRepresentation == 1, order) for ends, data in tables]
         return Image.fromarray(np.dstack([bytes_within(entries, 0, top) for entries, top in planes]))
     grey = dicom_grey(scan, stored, order)
     is_inverted = colors == "MONOCHROME1" or scan.get("PresentationLUTShape") == "INVERSE"
@@ -262,6 +268,8 @@ def decode_image(path: str | BinaryIO, pixels: int, version: int = 2) -> Any:
         raise UnreadImage(f"{path}: {error}") from None
     except UnidentifiedImageError:
         raise UnreadImage(f"{path}: It is no PNG, JPEG, TIFF, WebP, BMP or DICOM file that Pillow reads.") from None
+    except (AttributeError, OSError, ValueError) as error:
+        raise UnreadImage(f"{path}: It is damaged.") from error
     flat = Image.alpha_composite(Image.new("RGBA", image.size, "white"), image.convert("RGBA")).convert("RGB")
     # The node resizes rows first. Left to itself, Pillow 13 may begin with the columns.
     narrow = flat.resize((pixels, flat.height), Image.Resampling.BICUBIC)

@@ -37,7 +37,9 @@ def table(first: int, bits: int, entries: Any) -> list[Any]:
     return [one]
 
 
-def scan(samples: Any = DEEP, colors: str = "MONOCHROME2", syntax: str = uid.ExplicitVRLittleEndian, **more: Any) -> bytes:
+def scan(
+    samples: Any = DEEP, colors: Any = "MONOCHROME2", syntax: Any = uid.ExplicitVRLittleEndian, **more: Any
+) -> bytes:
     one = Dataset()
     one.SOPClassUID, one.PatientID = uid.SecondaryCaptureImageStorage, "P-01"
     one.set_pixel_data(samples, colors, 12 if samples.itemsize == 2 else 8)

@@ -52,7 +52,7 @@ def tiff_of(samples: Any, **options: Any) -> bytes:
 def bmp_of(compression: int = 0, masks: tuple[int, ...] = (0, 0, 0, 0), height: int = 9) -> bytes:
     """Returns 32 bits a pixel, under the longest header."""
     header = struct.pack("<IiiHHI20x4I68x", 124, 13, height, 1, 32, compression, *masks)
-    return struct.pack("<2sI4xI", b"BM", 138 + RGBA.size, 138) + header + RGBA.tobytes()
+    return struct.pack("<2sI4xI", b"BM", 138 + RGBA.size, 138) + header + bytes(RGBA.data)
 
 
 GRAY_12, RGB_12 = TWELVE_BITS[..., 0], TWELVE_BITS[..., :3]
