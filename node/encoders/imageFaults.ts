@@ -21,8 +21,8 @@ export const IMAGE_FAULTS = {
 	jpeg2000: `is a JPEG 2000 file, which is read only within DICOM. ${TO_PNG}`,
 	variant: `is a rare variant of JPEG, TIFF or BMP. ${TO_PNG}`,
 	dicom:
-		"is a variant of DICOM that is not read, such as video, 32-bit gray or 16-bit color. Convert it with DCMTK: `dcm2img --write-png FILE FILE.png`",
-	headless: "lacks the header of a DICOM file. Add it with DCMTK: `dcmconv FILE FILE`",
+		"is a variant of DICOM that is not read, such as video, 32-bit gray or 16-bit color. Save it as PNG from a viewer, and name that file and its patient in a table",
+	headless: "lacks the header of a DICOM file. Add it with DCMTK: `dcmconv OLD NEW`",
 	report: "is a DICOM file without pixels, such as a report",
 	codecs: `is compressed DICOM, which needs an optional package. Install it beside Althing, and restart the node: \`npm install -g --ignore-scripts ${DICOM_CODECS.name}@${DICOM_CODECS.version}\``,
 	oversized: `has more than ${MAX_MEGAPIXELS} megapixels, ${MAX_SIDE_PIXELS} pixels a side or ${MAX_IMAGE_MIB} MiB`,
