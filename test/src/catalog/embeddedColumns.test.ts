@@ -25,7 +25,7 @@ it("needs the capability, even for a job that leaves the column out", () => {
 	});
 	expect(capabilitiesOf(resolveSpecification(job, NOTES))).toContain("embeddings");
 	expect(capabilitiesOf(resolveSpecification(job, NOTES))).not.toContain("revised-embeddings");
-	const revised = schemaOf({ note: { kind: "text", version: 2 } });
+	const revised = schemaOf({ note: { kind: "text", version: 2 }, age });
 	expect(capabilitiesOf(resolveSpecification(job, revised))).toContain("revised-embeddings");
 	expect([
 		...readableWithout(
