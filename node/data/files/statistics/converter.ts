@@ -72,7 +72,7 @@ function failure({ path, format, catalog }: Conversion, code: number | null): Al
 		case EXIT.notInstalled:
 			return refusal(
 				"data.wrong_format",
-				`is from ${PROGRAMS[format]}, and reading it takes Python 3.10 or later with pyreadstat. On this machine, as the user who installed Althing, run: ${installCommand()}`,
+				`is from ${PROGRAMS[format]}, and reading it takes Python 3.10 or later with pyreadstat. On this machine, as the user who installed Althing, run:\n  ${installCommand()}\nThe node needs no restart.`,
 			);
 		case EXIT.otherEncoding:
 			return refusal(

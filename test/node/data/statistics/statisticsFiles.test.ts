@@ -161,7 +161,7 @@ it("names the command that installs the reader", async () => {
 	await expect(recognized({ path: fixture("ward.dta") })).rejects.toMatchObject(
 		refusal(
 			"data.wrong_format",
-			/Stata.*run: '\/no such\/python' -m pip install '.*sdk\/python\[statistics\]'$/,
+			/Stata.*run:\n {2}'\/no such\/python' -m pip install '.*sdk\/python\[statistics\]'$/m,
 		),
 	);
 });
