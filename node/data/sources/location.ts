@@ -150,6 +150,8 @@ export interface UnreadFile {
 	readonly mapping?: Mapping | undefined;
 	/** The worksheet to read. Required if several may hold the table. */
 	readonly sheet?: string | undefined;
+	/** Chooses between the labels and the codes of an SPSS, Stata or SAS file that is opened without its schema. */
+	readonly labelsFor?: DatasetSchema | undefined;
 	/** Identifies the header of a file without a schema. */
 	readonly given?: TextExpectation["given"];
 	/** The format of the dataset's earlier text files. */
@@ -181,7 +183,7 @@ export interface StreamSettings {
  * @throws AlthingError `data.*`: see fileKind, findSheet, surveyTable, textFormat and countJsonRecords
  */
 export async function recognized(
-	{ path, decimal, sheet: name, mapping, given, stated, inherited }: Omit<UnreadFile, "kind">,
+	{ path, decimal, sheet: name, mapping, given, stated, inherited, labelsFor }: Omit<UnreadFile, "kind">,
 	shared?: DatasetSchema,
 ): Promise<FileLocation> {
 	const { kind, gzip, statistics } = await fileKind(path);
@@ -210,7 +212,7 @@ export async function recognized(
 			: statistics &&
 				(await (
 					await import("../files/statistics/statisticsText.ts")
-				).surveyTable(path, statistics, description, stated?.encoding));
+				).surveyTable(path, statistics, description ?? labelsFor, stated?.encoding));
 	const format = await textFormat(
 		{ path, gzip, sheet },
 		statistics
