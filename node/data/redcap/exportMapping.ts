@@ -79,7 +79,7 @@ export function exportMapping(
 			throw sameLabel(name);
 		read.add(key);
 		const entry = {
-			...(column !== undefined && caseless(column) !== caseless(name) && { column }),
+			...(column !== undefined && column !== name && { column }),
 			...(field && cellsOf(field, columnIn(schema, name), hasLabelledCells)),
 		};
 		return Object.keys(entry).length === 0 ? [] : [[name, entry]];

@@ -2,7 +2,7 @@
 import { z } from "zod";
 
 /** The formats, by the names of pyreadstat's readers. */
-export const STATISTICS_FORMATS = ["sav", "dta", "sas7bdat", "xport"] as const;
+const STATISTICS_FORMATS = ["sav", "dta", "sas7bdat", "xport"] as const;
 export type StatisticsFormat = (typeof STATISTICS_FORMATS)[number];
 
 export const PROGRAMS = { sav: "SPSS", dta: "Stata", sas7bdat: "SAS", xport: "SAS" } as const;
