@@ -287,7 +287,7 @@ describe("a file that cannot be used", () => {
 			"two encodings",
 			Buffer.concat([Buffer.from("x,y,kind\n1,2,ä\n".repeat(9)), windows("1,2,ä\n")]),
 			"data.malformed",
-			/another encoding/,
+			/not all in UTF-8/,
 		],
 		["no label column", "x,y,z\n1,2,a\n", "data.missing_label_column", /"kind"/],
 		["a column named twice", "x,x,kind\n1,2,a\n", "data.duplicate_column", /"x" twice/],

@@ -191,7 +191,9 @@ describe("the user's records", () => {
 		]);
 		expect(columnsOf(schema.features)[4]).not.toHaveProperty("codes");
 		expect(new Set(table.get("came")!.map((cell) => cell.slice(11))).size).toBe(24);
-		expect(notices.join()).not.toMatch(/came|procedure/);
+		expect(notices.filter((notice) => /came|procedure/.test(notice))).toEqual([
+			'In column "came", times within the same hour count as one value.',
+		]);
 	});
 
 	it("keep the bounds of a given schema", async () => {
