@@ -151,5 +151,5 @@ function patientsNotice(rows: readonly ListedImage[]): string {
 	if (patients === 0) return `warning: No DICOM file has a PatientID, so epsilon covers one image. ${remedy}`;
 	if (patients === 1 && rows.length > 1)
 		return `warning: All DICOM files have the same PatientID, so they count as one person. Was it overwritten? ${remedy}`;
-	return `The column ${PERSON_COLUMN} names their patients: ${patients}.`;
+	return `The column ${PERSON_COLUMN} names their patients: ${patients}. With \`person: ${PERSON_COLUMN}\` in the schema, privacy is per patient.`;
 }
