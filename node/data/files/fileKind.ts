@@ -7,7 +7,10 @@ import { encodingOf } from "../../../src/data/textEncoding.ts";
 import { bytesIfSmall } from "./fileCalls.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";
 import { GZIPPED_BINARY, OPEN_DOCUMENT, otherFormatOf, UNKNOWN_BINARY, wrongFormat } from "./otherFormats.ts";
-import type { StatisticsFormat } from "./statistics/statisticsTable.ts";
+
+/** The formats of SPSS, Stata and SAS, by the names of pyreadstat's readers. */
+export const STATISTICS_FORMATS = ["sav", "dta", "sas7bdat", "xport"] as const;
+export type StatisticsFormat = (typeof STATISTICS_FORMATS)[number];
 
 export interface FileKind {
 	/** `zip` may be an Excel workbook. Only the directory at the end of the archive shows that. */

@@ -6,9 +6,9 @@ import { json } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import type { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { unreadable } from "../fileKind.ts";
+import { type StatisticsFormat, unreadable } from "../fileKind.ts";
 import { shellWord } from "../otherFormats.ts";
-import { PROGRAMS, type StatisticsFormat } from "./statisticsTable.ts";
+import { PROGRAMS } from "./statisticsTable.ts";
 
 export interface Conversion {
 	readonly task: "variables" | "survey" | "text";

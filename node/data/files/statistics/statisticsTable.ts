@@ -1,9 +1,6 @@
 /** How the table of an SPSS, Stata or SAS file is converted, as stored with its registration. */
 import { z } from "zod";
-
-/** The formats, by the names of pyreadstat's readers. */
-const STATISTICS_FORMATS = ["sav", "dta", "sas7bdat", "xport"] as const;
-export type StatisticsFormat = (typeof STATISTICS_FORMATS)[number];
+import { STATISTICS_FORMATS } from "../fileKind.ts";
 
 export const PROGRAMS = { sav: "SPSS", dta: "Stata", sas7bdat: "SAS", xport: "SAS" } as const;
 

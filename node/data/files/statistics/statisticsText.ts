@@ -1,11 +1,11 @@
 /** Converts an SPSS, Stata or SAS file to CSV, so that it shares one parser with delimited text files. */
-import { readdir } from "node:fs/promises";
+import { createHash } from "node:crypto";
+import { readdir, readFile } from "node:fs/promises";
 import { dirname, join, parse } from "node:path";
 import { z } from "zod";
 import { asDescription } from "../../../../src/data/features/descriptions.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { changed } from "../../../../src/data/split/split.ts";
-import { digestOf } from "../../sources/fileDigest.ts";
 import { empty, type FileKind, unreadable } from "../fileKind.ts";
 import { answerTo, converted } from "./converter.ts";
 import { takesLabels } from "./labelChoice.ts";
@@ -82,7 +82,7 @@ export async function surveyTable(
  */
 export async function* statisticsText(path: string, table: StatisticsTable): AsyncGenerator<Buffer> {
 	const { statistics: format, labelled, catalog, encoding } = table;
-	if (catalog && (await digestOf({ kind: "file", path: catalog.path })) !== catalog.digest)
+	if (catalog && (await digestOf(catalog.path)) !== catalog.digest)
 		throw changed(`The catalog ${catalog.path}`);
 	yield* converted({ task: "text", path, format, labelled, catalog: catalog?.path, encoding });
 }
@@ -98,6 +98,14 @@ export async function variablesIn(path: string, { format, namesEncoding }: Stati
 	return variables.map(({ label, ...variable }) => ({ ...variable, description: asDescription(label) }));
 }
 
+/** Returns undefined if the catalog cannot be read. */
+function digestOf(catalog: string): Promise<string | undefined> {
+	return readFile(catalog).then(
+		(bytes) => createHash("sha256").update(bytes).digest("hex"),
+		() => undefined,
+	);
+}
+
 /** Finds the catalog that has the file's name, or else SAS's default one. */
 async function catalogBeside(path: string): Promise<StatisticsTable["catalog"]> {
 	const names = await readdir(dirname(path)).catch(() => []);
@@ -107,7 +115,7 @@ async function catalogBeside(path: string): Promise<StatisticsTable["catalog"]> 
 	if (name === undefined) return undefined;
 
 	const catalog = join(dirname(path), name);
-	const digest = await digestOf({ kind: "file", path: catalog });
+	const digest = await digestOf(catalog);
 	if (digest === undefined) throw unreadable(catalog, "the catalog with the labels");
 	return { path: catalog, digest };
 }
