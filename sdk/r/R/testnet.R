@@ -127,10 +127,21 @@ events_named <- function(lines, name) {
   Filter(function(one) identical(one$event, name), lapply(lines[is_event(lines)], jsonlite::fromJSON))
 }
 
+# Restates a message's advice in the arguments of the function, because a session cannot pass flags.
+with_arguments <- function(message) {
+  message <- sub("--person (.+)\\.$", "person = \"\\1\".", message)
+  message <- gsub("--nodes N", "nodes = N", gsub("--site-column", "`site_column`", message))
+  message <- gsub("--(nodes|label|person|ignore|schema)\\b", "`\\1`", message)
+  if (!grepl("--(decimal|date-format|missing-values)\\b", message)) {
+    return(message)
+  }
+  paste(message, "In a data frame, convert the column instead, with as.numeric or as.Date.")
+}
+
 # Shows the notices that the testnet has printed since the last call, such as the findings on a flagged study.
 show_notices <- function(process) {
   notices <- events_named(readLines(process$output, warn = FALSE, encoding = "UTF-8"), "notice")
-  for (one in notices[seq_along(notices) > process$shown]) message(encodeString(one$notice))
+  for (one in notices[seq_along(notices) > process$shown]) message(encodeString(with_arguments(one$notice)))
   process$shown <- length(notices)
 }
 
@@ -145,14 +156,14 @@ wait_for_nodes <- function(process) {
   }
 
   show_notices(process)
-  for (one in named("failed")) stop(refusal(one$message, one$code))
+  for (one in named("failed")) stop(refusal(with_arguments(one$message), one$code))
   for (one in named("testnet.kept")) return(stats::setNames(one$nodes$dataDirectory, one$nodes$organization))
   text <- paste(setdiff(lines[!is_event(lines)], ended), collapse = "\n")
   if (ended[[1]] == "ended 127") {
     stop(refusal(paste0(text, ". Install the npm package, or pass its path as `command`."), "testnet.not_installed"))
   }
   stop(refusal(
-    if (nzchar(text)) text else "The testnet ended before its nodes were ready.",
+    if (nzchar(text)) with_arguments(text) else "The testnet ended before its nodes were ready.",
     if (ended[[1]] == "ended 2") "usage.invalid" else "testnet.failed"
   ))
 }

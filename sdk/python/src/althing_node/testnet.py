@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import re
 import shlex
 import subprocess
 import sys
@@ -163,7 +164,7 @@ class _Process:
         events = _events_of(self._child)
         for event in events:
             if event.get("event") == "failed":
-                raise AlthingError(event["message"], code=event["code"])
+                raise AlthingError(_with_arguments(event["message"]), code=event["code"])
             if event.get("event") == "testnet.kept":
                 # Later notices are the findings on flagged studies.
                 threading.Thread(target=list, args=(events,), daemon=True).start()
@@ -171,7 +172,21 @@ class _Process:
 
         code = "usage.invalid" if self._child.wait() == 2 else "testnet.failed"
         errors.seek(0)
-        raise AlthingError(errors.read().strip() or "The testnet ended before its nodes were ready.", code=code)
+        said = errors.read().strip()
+        raise AlthingError(_with_arguments(said) or "The testnet ended before its nodes were ready.", code=code)
+
+
+def _with_arguments(message: str) -> str:
+    """Restates a message's advice in the arguments of `start_testnet`, because a notebook cannot pass flags."""
+    message = re.sub(r"--person (.+)\.$", r'person="\1".', message)
+    message = re.sub(r"--(site-column|nodes|label|person|ignore|schema)\b( N\b)?", _argument, message)
+    if re.search(r"--(decimal|date-format|missing-values)\b", message):
+        return f"{message} In a data frame, convert the column instead, with pandas' to_numeric or to_datetime."
+    return message
+
+
+def _argument(flag: re.Match[str]) -> str:
+    return f"{flag[1].replace('-', '_')}=N" if flag[2] else f"`{flag[1].replace('-', '_')}`"
 
 
 def _events_of(child: subprocess.Popen[bytes]) -> Iterator[dict[str, Any]]:
@@ -181,7 +196,7 @@ def _events_of(child: subprocess.Popen[bytes]) -> Iterator[dict[str, Any]]:
         for line in output:
             event = json.loads(line) if line.startswith(b"{") and line.endswith(b"\n") else {}
             if event.get("event") == "notice":
-                print(printable(event["notice"]), file=sys.stderr)
+                print(printable(_with_arguments(event["notice"])), file=sys.stderr)
             else:
                 yield event
 

@@ -16,3 +16,9 @@ test_that("texts that a file would take for missing are declared, and empty ones
   expect_identical(jsonlite::fromJSON(write_categories(frames, folder)), list(region = c("EU", "NA")))
   expect_message(write_frames(frames, folder), '"ward", empty texts count as missing')
 })
+
+test_that("advice names arguments instead of flags", {
+  expect_identical(with_arguments("If so, pass --person member."), "If so, pass person = \"member\".")
+  expect_identical(with_arguments("For the real split, pass --site-column."), "For the real split, pass `site_column`.")
+  expect_match(with_arguments("State it with --date-format."), "as.Date")
+})

@@ -1,0 +1,14 @@
+"""The testnet's messages in a notebook."""
+
+import unittest
+
+from althing_node.testnet import _with_arguments
+
+
+class Advice(unittest.TestCase):
+    def test_names_arguments_instead_of_flags(self):
+        self.assertEqual(_with_arguments("If so, pass --person member."), 'If so, pass person="member".')
+        self.assertEqual(_with_arguments("Then pass --site-column."), "Then pass `site_column`.")
+
+    def test_converts_a_column_instead_of_stating_its_format(self):
+        self.assertIn("to_datetime", _with_arguments("State it with --date-format."))
