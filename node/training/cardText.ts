@@ -39,5 +39,5 @@ export function cardText(
 
 /** Lists the facts about the file that are released without noise. */
 export function notProtected(unit: "record" | "person"): string {
-	return `whether any label is missing, the column names, the file's format (separator, encoding, decimal mark, order of day and month), its number of ${unit}s rounded to two digits, the kinds of column that the command suggested for declarations, and that the command accepted the file`;
+	return `whether any label is missing, the column names, the file's format (separator, encoding, decimal mark, order of day and month, labels or codes), its number of ${unit}s rounded to two digits, the kinds of column that the command suggested for declarations, and that the command accepted the file`;
 }

@@ -2,6 +2,7 @@
 import { parse } from "node:path";
 import { printable } from "../../node/cli/common/text.ts";
 import { statedByFlags } from "../../node/cli/data/formatOptions.ts";
+import { dictionaryMapping, isDictionary } from "../../node/cli/data/redcap.ts";
 import { durationLook } from "../../node/data/describing/columnLook.ts";
 import { durationNotice } from "../../node/data/sources/durationUnits.ts";
 import { readableColumns } from "../../src/data/derivation/compile.ts";
@@ -9,6 +10,7 @@ import { requirePlainColumns } from "../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { normalText } from "../../src/data/features/text.ts";
 import { formatsIn, overriding, sharedSchema } from "../../src/data/formats/statedFormats.ts";
+import type { Mapping } from "../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { organizationName } from "../names.ts";
@@ -129,10 +131,22 @@ async function readFiles(
 	const named = [options.label, person, key, siteColumn].filter((name) => name !== undefined);
 	const header = { columns: named, line: options.headerLine };
 	const found: FileTable[] = [];
+	const mappings = new Map<string, Mapping | undefined>();
 	let cellsLeft = MAX_CELLS;
 	for (const path of files) {
 		const unitOf = (column: string) => durationUnit(given, column, path);
-		const one = await readTable({ path, sheet, stated, given: header, unitOf }, cellsLeft, notify);
+		if (given !== undefined && (await isDictionary(options.schema)))
+			mappings.set(path, await dictionaryMapping(options.schema!, given, { path, sheet, warn: notify }));
+		const source = {
+			path,
+			sheet,
+			stated,
+			given: header,
+			labelsFor: given,
+			mapping: mappings.get(path),
+			unitOf,
+		};
+		const one = await readTable(source, cellsLeft, notify);
 		cellsLeft -= one.table.size * rowCount(one.table);
 		found.push(one);
 	}
@@ -186,7 +200,12 @@ async function readFiles(
 	for (const [at, path] of files.entries()) {
 		const cells = new Map([...read[at]!, ...settled.map(([name, ofFiles]) => [name, ofFiles[at]!] as const)]);
 		const unread = typed.filter(({ name }) => !found[at]!.durations.has(name));
-		const table = await inOneFormat(cells, { path, sheet, stated }, unread, notify);
+		const table = await inOneFormat(
+			cells,
+			{ path, sheet, stated, mapping: mappings.get(path) },
+			unread,
+			notify,
+		);
 		tables.push(withValuesIn(table, [label, siteColumn], path, notify));
 	}
 

@@ -18,6 +18,8 @@ import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT, secondsIn, type TimeUnit } from "../../src/data/features/durations.ts";
 import { type FeatureColumn, isDated } from "../../src/data/features/featureColumns.ts";
 import { normalText } from "../../src/data/features/text.ts";
+import { entriesOf, fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 
 /** The cells of each column, by its name. A missing cell is empty. */
 export type Table = ReadonlyMap<string, readonly string[]>;
@@ -34,6 +36,10 @@ export interface Source {
 	readonly sheet?: string | undefined;
 	readonly stated: StatedFormats;
 	readonly given?: GivenHeader;
+	/** The given schema, which chooses between value labels and codes. */
+	readonly labelsFor?: DatasetSchema | undefined;
+	/** That of a REDCap export, which has only names, codes and decimal marks. */
+	readonly mapping?: Mapping | undefined;
 	/** The unit in which a column of durations is read. The default is days. */
 	readonly unitOf?: (column: string) => TimeUnit;
 }
@@ -53,9 +59,9 @@ const SECONDS = /^-?PT\d+(?:\.\d+)?S$/;
  * @throws AlthingError `data.*`, or `usage.invalid` past the limit
  */
 export async function readTable(source: Source, maxCells: number, notify: Notify): Promise<FileTable> {
-	const { path, sheet, stated, given, unitOf = () => DEFAULT_TIME_UNIT } = source;
+	const { path, sheet, stated, given, labelsFor, mapping = {}, unitOf = () => DEFAULT_TIME_UNIT } = source;
 	const found = await undescribed(
-		{ path: resolve(path), sheet, stated, ...(given && { given }) },
+		{ path: resolve(path), sheet, stated, labelsFor, ...(given && { given }) },
 		UNDESCRIBED_READING,
 	);
 	for (const warning of found.warnings) notify(warning);
@@ -89,6 +95,12 @@ export async function readTable(source: Source, maxCells: number, notify: Notify
 	}
 
 	const table = new Map(read.map(([, { name }], at) => [normalText(name), cells[at]!]));
+	for (const [name, { column = name, values = {}, missingValues = [] }] of entriesOf(mapping)) {
+		const codes = new Map([...Object.entries(values), ...missingValues.map((code) => [code, ""] as const)]);
+		const own = table.get(column)?.map((cell) => codes.get(cell) ?? cell);
+		table.delete(column);
+		if (own !== undefined) table.set(name, own);
+	}
 	const durations = new Set(durationsIn(found.columns).map(normalText));
 	for (const [name, own] of table) {
 		if (!own.some(Boolean) || !own.every((cell) => cell === "" || SECONDS.test(cell))) continue;
@@ -109,7 +121,7 @@ export async function readTable(source: Source, maxCells: number, notify: Notify
  */
 export async function inOneFormat(
 	table: Table,
-	{ path, sheet, stated }: Source,
+	{ path, sheet, stated, mapping }: Source,
 	all: readonly FeatureColumn[],
 	notify: Notify,
 ): Promise<Table> {
@@ -118,7 +130,7 @@ export async function inOneFormat(
 	const isRead = (name: string) => columns.some((column) => column.name === name);
 	const formats = Object.fromEntries(Object.entries(stated.formats ?? {}).filter(([name]) => isRead(name)));
 	const { location, warnings } = await examined(
-		{ kind: "file", path: resolve(path), sheet, stated: { ...stated, formats } },
+		{ kind: "file", path: resolve(path), sheet, mapping, stated: { ...stated, formats } },
 		{
 			name: "testnet",
 			label: { kind: "none" },
@@ -130,7 +142,9 @@ export async function inOneFormat(
 	for (const warning of warnings) notify(warning);
 
 	const rewritten = columns.map((column) => {
-		const format = location.formats?.find((one) => normalText(one.column) === column.name);
+		const format = location.formats?.find(
+			(one) => normalText(one.column) === fileNamer(mapping)(column.name),
+		);
 		const read = codeOf(column, format);
 		const cells = table.get(column.name)!.map((text) => {
 			const code = read(text);

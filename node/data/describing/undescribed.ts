@@ -18,7 +18,7 @@ import { examiningOptions, openLocation } from "../sources/openLocation.ts";
 
 export type NamedFile = Pick<
 	UnreadFile,
-	"path" | "sheet" | "credentialsFile" | "given" | "stated" | "inherited"
+	"path" | "sheet" | "credentialsFile" | "given" | "stated" | "inherited" | "labelsFor"
 >;
 
 export interface Undescribed<Location = FileLocation | FolderLocation> {

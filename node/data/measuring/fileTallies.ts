@@ -133,7 +133,11 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 	for (let place = header.length; place < (format?.cells ?? 0); place++)
 		header.push(format!.header === "none" ? positionalName(place) : `column ${place + 1}`);
 
-	const isDetected = format !== undefined && format.header !== "none" && file.given?.line === undefined;
+	const isDetected =
+		format !== undefined &&
+		format.header !== "none" &&
+		!format.sheet?.statistics &&
+		file.given?.line === undefined;
 	const isHeaderDoubtful = isDetected && !(await hasClearHeader(texts, file.given?.columns ?? []));
 
 	const tally = async (plan: MeasuringPlan): Promise<FileTallies> => {

@@ -6,6 +6,8 @@ import { readMappingFile } from "../../../node/cli/data/mappingFile.ts";
 import { dictionaryDraft, isDictionary } from "../../../node/cli/data/redcap.ts";
 import { readSchemaFile } from "../../../node/cli/data/schemaFile.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { OwnDataOptions } from "../../../testnet/options.ts";
+import { readSites } from "../../../testnet/rehearsal/sites.ts";
 import { refusal, schemaOf, scratch } from "./files/tables.ts";
 import { recordsIn } from "./reading.ts";
 
@@ -133,6 +135,16 @@ describe("an export", () => {
 		["with a labelled header only", HEADINGS, CODES],
 	])("gives the same records: %s", async (_, header, cells) => {
 		expect(await read(dictionaryWith(), `${header}\n${cells}`)).toEqual({ codes: EXPECTED, warnings: [] });
+	});
+
+	it("gives the testnet the same records, raw or labelled", async () => {
+		const schema = dictionaryWith();
+		const files = [`${NAMES}\n${CODES}`, `${HEADINGS}\n${LABELS}`, `${NAMES}\n${LABELS}`].map(saved);
+		const options = { files, schema, ignore: [] } as unknown as OwnDataOptions;
+		const sites = await readSites(options, (await readSchemaFile(schema)).description, () => {});
+		expect(
+			sites.map(({ table }) => ["weight", "ward", "children"].flatMap((name) => table.get(name))),
+		).toEqual(files.map(() => ["70.5", "81", "surgery, general", "medicine", "0", "1"]));
 	});
 
 	it("fits a schema that lists codes, or omits fields and choices", async () => {
