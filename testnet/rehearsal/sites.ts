@@ -246,7 +246,7 @@ function withValuesIn(
 	return table;
 }
 
-export function usedColumns(schema: DatasetSchema): Set<string> {
+function usedColumns(schema: DatasetSchema): Set<string> {
 	const ids = [...keyColumnsOf(schema), ...(schema.person === undefined ? [] : [schema.person])];
 	return new Set([...ids.map(normalText), ...readableColumns(schema).map(({ name }) => name)]);
 }
