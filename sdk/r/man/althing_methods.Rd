@@ -142,7 +142,7 @@ error of the class that is named here.
     \code{dateFormat}: text.
     \code{missingValues}: several: any value or any value.
     \code{formats}: named list.
-    \code{encoding}: "windows-1252".
+    \code{encoding}: text.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
     \code{mapping}: named list.
     \code{statement}: named list.
@@ -164,7 +164,7 @@ error of the class that is named here.
     \code{dateFormat}: text.
     \code{missingValues}: several: any value or any value.
     \code{formats}: named list.
-    \code{encoding}: "windows-1252".
+    \code{encoding}: text.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
     Roles: admin.
     Errors: \code{data.not_found}, \code{data.cannot_extend}, \code{data.nothing_new}, \code{data.known_records}, \code{data.not_disjoint}, \code{data.no_delivery}, \code{data.bad_mapping}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.changed}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unlikely_values}, \code{data.over_capacity}, \code{data.needs_stream}, \code{data.several_budgets}, \code{budget.delegated}.}
@@ -278,7 +278,7 @@ error of the class that is named here.
     \code{dateFormat}: text.
     \code{missingValues}: several: any value or any value.
     \code{formats}: named list.
-    \code{encoding}: "windows-1252".
+    \code{encoding}: text.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
     \code{stream}: TRUE or FALSE.
     \code{statement}: named list.
@@ -563,7 +563,7 @@ error of the class that is named here.
     \code{dateFormat}: text.
     \code{missingValues}: several: any value or any value.
     \code{formats}: named list.
-    \code{encoding}: "windows-1252".
+    \code{encoding}: text.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
     \code{person}: text.
     \code{model}: "additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees".
@@ -584,7 +584,7 @@ error of the class that is named here.
     \code{dateFormat}: text.
     \code{missingValues}: several: any value or any value.
     \code{formats}: named list.
-    \code{encoding}: "windows-1252".
+    \code{encoding}: text.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
     \code{stream}: TRUE or FALSE.
     \code{statement}: named list.

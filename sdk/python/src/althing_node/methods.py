@@ -390,6 +390,7 @@ class DataAddStatement(TypedDict):
 class DatasetDetailColumns(TypedDict):
     name: str
     kind: str
+    description: NotRequired[str]
 
 
 class DatasetDetailBucketLabels(TypedDict):
@@ -407,7 +408,7 @@ class DatasetDetailDeliveriesFormats(TypedDict):
 
 
 class DatasetDetailDeliveriesFileFormats(TypedDict):
-    encoding: NotRequired[Literal["utf-8", "utf-16le", "utf-16be", "windows-1252"]]
+    encoding: NotRequired[Literal["utf-8", "utf-16le", "utf-16be", "windows-874", "windows-1250", "windows-1251", "windows-1252", "windows-1253", "windows-1254", "windows-1255", "windows-1256", "windows-1257", "windows-1258", "iso-8859-2", "iso-8859-3", "iso-8859-4", "iso-8859-5", "iso-8859-6", "iso-8859-7", "iso-8859-8", "iso-8859-8-i", "iso-8859-10", "iso-8859-13", "iso-8859-14", "iso-8859-15", "iso-8859-16", "ibm866", "koi8-r", "koi8-u", "macintosh", "x-mac-cyrillic", "shift_jis", "euc-jp", "iso-2022-jp", "gbk", "gb18030", "big5", "euc-kr"]]
     separator: NotRequired[str]
     headerLine: NotRequired[int]
     layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]]
@@ -439,7 +440,7 @@ class DatasetDetailStated(TypedDict):
     dateFormat: NotRequired[Literal["dmy", "mdy", "ymd"]]
     missingValues: NotRequired[List[str]]
     formats: NotRequired[dict[str, DatasetDetailStatedFormatsValue]]
-    encoding: NotRequired[Literal["windows-1252"]]
+    encoding: NotRequired[Literal["utf-8", "utf-16le", "utf-16be", "windows-874", "windows-1250", "windows-1251", "windows-1252", "windows-1253", "windows-1254", "windows-1255", "windows-1256", "windows-1257", "windows-1258", "iso-8859-2", "iso-8859-3", "iso-8859-4", "iso-8859-5", "iso-8859-6", "iso-8859-7", "iso-8859-8", "iso-8859-8-i", "iso-8859-10", "iso-8859-13", "iso-8859-14", "iso-8859-15", "iso-8859-16", "ibm866", "koi8-r", "koi8-u", "macintosh", "x-mac-cyrillic", "shift_jis", "euc-jp", "iso-2022-jp", "gbk", "gb18030", "big5", "euc-kr"]]
     layout: NotRequired[List[Literal["row-names", "trailing-separator", "literal-quotes"]]]
 
 
@@ -454,6 +455,9 @@ class DatasetDetailSummaryColumnsWhere(TypedDict):
     missing: NotRequired[str]
     unreadable: NotRequired[str]
     outside: NotRequired[str]
+    madeMissing: NotRequired[str]
+    merged: NotRequired[str]
+    converted: NotRequired[str]
 
 
 class DatasetDetailSummaryColumns(TypedDict):
@@ -464,6 +468,9 @@ class DatasetDetailSummaryColumns(TypedDict):
     firstUnreadable: NotRequired[int]
     outside: int
     below: NotRequired[int]
+    madeMissing: NotRequired[int]
+    merged: NotRequired[int]
+    converted: NotRequired[int]
     flattened: bool
     where: NotRequired[DatasetDetailSummaryColumnsWhere]
 
@@ -1962,17 +1969,21 @@ class TrainStartFileEmbedded1Encoder(TypedDict):
 
 class TrainStartFileEmbedded1(TypedDict):
     kind: Literal["text"]
+    description: NotRequired[str]
     encoder: NotRequired[TrainStartFileEmbedded1Encoder]
     width: NotRequired[int]
+    version: NotRequired[Literal[2]]
     missingValues: NotRequired[List[Any] | Any]
     name: str
 
 
 class TrainStartFileEmbedded2(TypedDict):
     kind: Literal["image"]
+    description: NotRequired[str]
     encoder: TrainStartFileEmbedded1Encoder
     width: int
     pixels: int
+    version: NotRequired[Literal[2]]
     missingValues: NotRequired[List[Any] | Any]
     name: str
 
@@ -1996,7 +2007,7 @@ class TrainStartFile(TypedDict):
     dateFormat: NotRequired[str]
     missingValues: NotRequired[List[Any] | Any]
     formats: NotRequired[dict[str, DataAddFormatsValue]]
-    encoding: NotRequired[Literal["windows-1252"]]
+    encoding: NotRequired[str]
     layout: NotRequired[List[Literal["row-names", "trailing-separator", "literal-quotes"]]]
     statement: NotRequired[DataAddStatement]
 
@@ -2071,7 +2082,7 @@ class TrainOpenFile(TypedDict):
     person: NotRequired[str]
     stream: NotRequired[bool]
     decimal: NotRequired[Literal["point", "comma"]]
-    encoding: NotRequired[Literal["windows-1252"]]
+    encoding: NotRequired[str]
     layout: NotRequired[List[Literal["row-names", "trailing-separator", "literal-quotes"]]]
     mapping: NotRequired[TrainOpenFileMapping]
     sheet: NotRequired[str]
@@ -3228,7 +3239,7 @@ class KeysMethods(Group):
 
 
 class DataMethods(Group):
-    def add(self, *, name: str, path: str, description: str | dict[str, Any], stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: Literal["windows-1252"] | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, statement: DataAddStatement | None = None) -> DatasetDetail:
+    def add(self, *, name: str, path: str, description: str | dict[str, Any], stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, statement: DataAddStatement | None = None) -> DatasetDetail:
         """Register a dataset, with a schema from the catalog or an inline schema.
 
         Roles: admin.
@@ -3236,7 +3247,7 @@ class DataMethods(Group):
         """
         return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "statement": statement})
 
-    def extend(self, *, name: str, path: str | None = None, capacity: int | None = None, disjoint: bool | None = None, replace: DataExtendReplace | None = None, reason: str | None = None, mapping: dict[str, Any] | None = None, stream: bool | None = None, accept: bool | None = None, credentials: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: Literal["windows-1252"] | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None) -> DataExtendResult:
+    def extend(self, *, name: str, path: str | None = None, capacity: int | None = None, disjoint: bool | None = None, replace: DataExtendReplace | None = None, reason: str | None = None, mapping: dict[str, Any] | None = None, stream: bool | None = None, accept: bool | None = None, credentials: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None) -> DataExtendResult:
         """Add a delivery to a dataset, or replace the files of deliveries.
 
         Roles: admin.
@@ -3426,7 +3437,7 @@ class JobMethods(Group):
         """
         return self._call("job.curve", {"job": job, "first": first})
 
-    def file(self, *, job: str, path: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: Literal["windows-1252"] | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, mapping: dict[str, Any] | None = None, review: bool | None = None) -> JobFileResult:
+    def file(self, *, job: str, path: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, mapping: dict[str, Any] | None = None, review: bool | None = None) -> JobFileResult:
         """Name this organization's file for a job that asks for one; job.approve then accepts the job.
 
         Roles: admin.
@@ -3789,7 +3800,7 @@ class TrainMethods(Group):
         """
         return self._call("train.charge", {"dataset": dataset, "measurement": measurement})
 
-    def outline(self, *, path: str, label: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: Literal["windows-1252"] | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, person: str | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, headerLine: int | None = None, bounds: List[str] | None = None, categories: List[str] | None = None, ignore: List[str] | None = None, features: List[str] | None = None) -> TrainOutlineResult:
+    def outline(self, *, path: str, label: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, person: str | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, headerLine: int | None = None, bounds: List[str] | None = None, categories: List[str] | None = None, ignore: List[str] | None = None, features: List[str] | None = None) -> TrainOutlineResult:
         """Show what proposing a file to the federation would publish: its columns, their kinds and the label's classes.
 
         Roles: admin.
@@ -3797,7 +3808,7 @@ class TrainMethods(Group):
         """
         return self._call("train.outline", {"path": path, "label": label, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "person": person, "model": model, "headerLine": headerLine, "bounds": bounds, "categories": categories, "ignore": ignore, "features": features})
 
-    def propose(self, *, path: str, label: str, epsilon: float, schema: dict[str, Any], sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: Literal["windows-1252"] | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: int | None = None, rounds: int | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, name: str | None = None, waitFor: str | List[str] | None = None) -> TrainProposeResult:
+    def propose(self, *, path: str, label: str, epsilon: float, schema: dict[str, Any], sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: int | None = None, rounds: int | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, name: str | None = None, waitFor: str | List[str] | None = None) -> TrainProposeResult:
         """Propose that the members measure their files together and then train on them, within one epsilon and one approval.
 
         Roles: admin.
