@@ -52,6 +52,8 @@ export async function compareFile(path: string, expected: readonly Expected[]): 
 	const columns = expected.map((counts): ColumnOutcome => {
 		const name = columnName(counts.name);
 		const column = columnsOf(schema.features).find((one) => one.name === name);
+		if (notices.some((notice) => notice.startsWith(`The file's column "${name}" is called`)))
+			return { name, outcome: "told", differences: ["name"] };
 		if (column === undefined) {
 			const isTold =
 				leftOut.some((list) => `, ${list}, `.includes(`, ${name}, `)) ||
@@ -80,7 +82,7 @@ function differencesOf(
 	const isCategory = column.kind === "category";
 	// A value outside the list keeps its own weight in a column with `codes`, although its bucket may be shared.
 	const values = rows.map((row) => (isCategory && column.codes ? cells[row] : codes[row]));
-	const total = rows.reduce((all, row) => all + (isCategory ? Number(cells[row]) : codes[row]!), 0);
+	const total = rows.reduce((all, row) => all + (isCategory ? Number(cells[row]) || 0 : codes[row]!), 0);
 	const agreements = {
 		records: codes.length === records,
 		missing: codes.length - rows.length === missing,

@@ -24,7 +24,7 @@ export const corpus: Bench<Options> = {
 	notes: [
 		"The tables are a random choice among those of Rdatasets (Vincent Arel-Bundock) that have at most 100,000 cells. A script writes R's style.",
 		"Each file is read as by `althing testnet --data`: with an inferred schema, and the node's readers. A column is equal if its numbers of records, missing cells and distinct values are those of pandas, and its sum is to twelve digits.",
-		"A difference is told if a notice names the column, and says what counts as missing or as one value. Columns of ids, free text or one value are left out by name. Any other difference is silent.",
+		"A difference is told if a notice names the column, and says what counts as missing or as one value, or what it is called. Columns of ids, free text or one value are left out by name. Any other difference is silent.",
 	],
 	async run({ tables: [count = 1], python, folder }) {
 		const names = await writeExports(python, resolve(folder), count);

@@ -68,6 +68,7 @@ export async function readTable(source: Source, maxCells: number, notify: Notify
 	const read = [...found.columns.entries()].filter(
 		([, { name, isRowNames }]) => !isRowNames && !found.partial.includes(name),
 	);
+	for (const [, { warning }] of read) if (warning !== undefined) notify(warning);
 	for (const name of found.partial) notify(`Column "${name}" is left out, because some files lack it.`);
 	if (found.records * read.length > maxCells)
 		throw new AlthingError(

@@ -59,7 +59,7 @@ const STRAY_SHARE = 0.1;
 const STRAY_SHARE_OF_CODES = 0.01;
 /** Its bounds span 100 years, so that a two-digit year is a value too. */
 const DATE_OF_ANY_CENTURY: FeatureColumn = { name: "", kind: "date", bounds: ["2000-01-01", "2099-12-31"] };
-const BEYOND_LIMIT = /^(?:[<>≤≥]=?\s*[-+]?[\d.,]+|[\d.,]+\+)$/;
+const BEYOND_LIMIT = /^(?:[<>≤≥]=?\s*[-+]?[\d.,]+|[\d.,]+\+|[-+]?inf)$/i;
 
 /** Durations are a quantity, however few different ones there are. */
 export function durationLook(name: string, hasGaps: boolean): ColumnLook {

@@ -81,16 +81,20 @@ function hasNamesAsValues(row: readonly string[], rows: Rows, names: ReadonlySet
 /**
  * Returns the row that looks like a header, or undefined if the first rows look like records.
  * @param given the column names that the user gave, normalized with `caseless`
+ * @param isFromR whether the first two lines are quoted as only R quotes a header and a record
  */
-export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | undefined {
-	if (headsRowNumbers(rows)) return 0;
+export function likelyHeader(rows: Rows, given: ReadonlySet<string>, isFromR = false): number | undefined {
+	const rowNames = rowNamesBelow(rows);
+	// The names may then be anything, such as years.
+	if (rowNames && (isFromR || countsRows(rowNames))) return 0;
 
 	const first = rows.slice(0, MAX_ROWS_ABOVE);
 	// A title fills few cells. The first full row is the header, or a record below a header with gaps.
 	const { width } = commonWidth(rows);
 	const filled = (row: readonly string[]) => row.filter((cell) => cell.trim() !== "").length;
 	const fullWidth = Math.min(width, reachOf(rows));
-	const full = first.findIndex((row) => filled(row) >= fullWidth);
+	const isFirstFull = rowNames !== undefined && !hasTextAboveNumbers(rows[1]!, rows.slice(2));
+	const full = isFirstFull ? 0 : first.findIndex((row) => filled(row) >= fullWidth);
 	if (full < 0) return undefined;
 	const isHeader = (place: number) => {
 		const [row, below] = [rows[place]!, rows.slice(place + 1)];
@@ -122,24 +126,18 @@ export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | u
 }
 
 /**
- * Whether the first row names all columns but one of row numbers, as pandas and R write it. A record would have a number
- * there. The other cells may then be anything, such as years.
+ * Returns the first cells of the other rows, if they differ and only the first row lacks one. That is how pandas and R
+ * write row names.
  */
-function headsRowNumbers([first = [], ...below]: Rows): boolean {
+function rowNamesBelow([first = [], ...below]: Rows): string[] | undefined {
 	const [corner, ...names] = first;
-	const records = below.filter((row) => !isBlank(row));
-	if (corner !== "" || names.length === 0 || records.length < 2 || names.some((name) => name.trim() === ""))
-		return false;
-	const start = Number(records[0]![0]);
-	const isCounted =
-		(start === 0 || start === 1) && records.every(([cell], row) => cell === String(start + row));
-	// A selection of rows keeps their numbers, and only text shows that the row is no record.
-	const areNumbers = records.every(([cell = ""]) => /^\d+$/.test(cell));
-	const areDistinct = new Set(records.map(([cell]) => cell)).size === records.length;
-	return (
-		isCounted ||
-		(areNumbers && areDistinct && hasTextAboveNumbers(first, records) && !looksLikeRecord(first, records))
-	);
+	if (corner !== "" || names.length === 0 || names.some((name) => name.trim() === "")) return undefined;
+	const cells = below.filter((row) => !isBlank(row)).map(([cell = ""]) => cell);
+	return cells.length > 1 && !cells.includes("") && new Set(cells).size === cells.length ? cells : undefined;
+}
+
+function countsRows(cells: readonly string[]): boolean {
+	return [0, 1].some((start) => cells.every((cell, row) => cell === String(start + row)));
 }
 
 /** Returns the last filled column, unless only a few records reach it: one with a surplus cell must not become the header. */

@@ -80,7 +80,7 @@ export function layoutOf(
 	const isOrdered = description?.columnOrder !== undefined;
 	const headerRow =
 		line === undefined
-			? (namedHeader(rows, names, isOrdered) ?? unnamedHeader(rows, description, columns))
+			? (namedHeader(rows, names, isOrdered) ?? unnamedHeader(rows, description, columns, text))
 			: givenHeader(path, rows, line);
 	const found = { separator, blankSeparated, literalQuotes };
 	if (headerRow === undefined) return { ...found, ...withoutHeader(path, rows, description) };
@@ -160,6 +160,7 @@ function unnamedHeader(
 	rows: SeparatedSample["rows"],
 	description: DatasetSchema | undefined,
 	givenColumns: readonly string[],
+	text: string,
 ): number | undefined {
 	const { width } = commonWidth(rows.filter((row) => !isComment(row)));
 	const mayBeHeader = (row: readonly string[]) =>
@@ -169,6 +170,7 @@ function unnamedHeader(
 	const row = likelyHeader(
 		rows.map((cells) => (mayBeHeader(cells) ? cells : [])),
 		given,
+		beginsAsR(text),
 	);
 	if (row === undefined || description === undefined || !statesOrder(description)) return row;
 	return !isComment(rows[row]!) && hasTextAboveNumbers(rows[row]!, rows.slice(row + 1)) ? row : undefined;
@@ -189,6 +191,13 @@ function headerlessMisfits(rows: SeparatedSample["rows"], description: DatasetSc
 		return column === undefined ? 0 : fitOf(column, cells).invalid;
 	});
 	return invalid.reduce((sum, count) => sum + count, 0) / (first.length * names.length);
+}
+
+/** R quotes the whole header, but no number in a record. A writer that quotes every cell may begin a record like this too. */
+function beginsAsR(text: string): boolean {
+	const [header = "", record = ""] = text.split(/\r?\n/, 2);
+	const unquoted = (line: string) => line.replace(/"[^"]*"/g, "");
+	return /^""[,;]/.test(header) && /^[,;]+$/.test(unquoted(header)) && /\d/.test(unquoted(record));
 }
 
 /** NumPy's savetxt writes the header as a comment, so its `#` is one cell too many. */

@@ -93,7 +93,7 @@ export async function layoutsOf(
 	engine: LockedEngine,
 	locations: readonly string[],
 ): Promise<(readonly TableColumn[])[]> {
-	const fields = `list(name) FILTER (type = 'INT96'), string_agg(${FIELD}::VARCHAR ORDER BY column_id)`;
+	const fields = `list(name) FILTER (type = 'INT96'), list(name), string_agg(${FIELD}::VARCHAR ORDER BY column_id)`;
 	const schemas = await rowsByFile(engine, locations, "schema", fields, "GROUP BY file_name");
 	const keys = "WHERE key IN ('ARROW:schema', 'pandas')";
 	const metadata = await rowsByFile(
@@ -107,7 +107,8 @@ export async function layoutsOf(
 	const distinct = new Map<string, readonly TableColumn[]>();
 	const layouts = [];
 	for (const [i, location] of locations.entries()) {
-		const [int96, schema] = schemas[i]![0] as [string[] | null, string];
+		const [int96, names, schema] = schemas[i]![0] as [string[] | null, string[], string];
+		const stored = new Set(names);
 		const mayHaveZones = int96 !== null || schema.includes("WITH TIME ZONE");
 		const notes = await notesIn(new Map(metadata[i] as [string, string][]));
 		const zones = new Map(mayHaveZones ? [...notes].map(([name, { zone }]) => [name, zone]) : []);
@@ -116,12 +117,20 @@ export async function layoutsOf(
 		if (!distinct.has(key)) {
 			const columns = (await columnsOf(engine, recordsSql(location)))
 				.map(markingRowNames)
+				.map((column) => (stored.has(column.name) ? column : markingRenamed(column)))
 				.map((column) => markingDuration(column, notes.get(column.name)));
 			distinct.set(key, await withLocalTimes(engine, columns, zones, new Set(int96)));
 		}
 		layouts.push(distinct.get(key)!);
 	}
 	return layouts;
+}
+
+/** The engine numbers the names that differ only in case. Registered schemas use its names, so they stay. */
+function markingRenamed(column: TableColumn): TableColumn {
+	const stored = column.name.replace(/_\d+$/, "");
+	const warning = `The file's column "${stored}" is called "${column.name}", because another has the same name apart from case.`;
+	return stored === column.name ? column : { ...column, warning };
 }
 
 /** Returns the column names and types as the engine sees them, without fetching any records. */
