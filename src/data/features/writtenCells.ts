@@ -6,7 +6,7 @@ import { categoryIndex } from "./categories.ts";
 import { type CellCode, isMissingMark, missingCodesOf, type ReadColumn, withoutBlanks } from "./cellCodes.ts";
 import type { ColumnFormat } from "./columnFormat.ts";
 import { isEmbedded } from "./embeddedColumns.ts";
-import { isLenient } from "./featureColumns.ts";
+import { isDated, isLenient } from "./featureColumns.ts";
 import { normalText } from "./text.ts";
 
 export const WRITTEN = {
@@ -23,8 +23,10 @@ export const WRITTEN = {
 export function writtenOf(column: ReadColumn): CellCode | undefined {
 	if (isEmbedded(column)) return undefined;
 	const ofValue = valueJudge(column);
+	// Dates seldom repeat, and normalizing each would slow registration.
+	const isDate = isDated(column);
 	return (cell) => {
-		const text = normalText(cell);
+		const text = isDate ? cell.trim() : normalText(cell);
 		const written = text === "" ? WRITTEN.absent : ofValue(text);
 		return written === WRITTEN.plain && isMissingMark(text) ? WRITTEN.absent : written;
 	};
@@ -56,18 +58,17 @@ function valueJudge(column: ReadColumn): (text: string) => number {
 	};
 }
 
-/** SAS puts a colon between the year and the time, which must not pass for minutes. */
-const TIME = /(?:[T ,]|[A-Za-z]\d{2,4}:)(\d\d?):(\d\d)(?::(\d\d))?(?:[.,]\d+)? ?(AM)?/i;
+/** SAS puts a colon between the year and the time, which must not pass for one between hours and minutes. */
+const MINUTES = /(?:\dT|\d[ ,]+|[A-Za-z]{3}\d{2,4}:)\d\d?:(?!00(?::00|(?!:)))\d\d/i;
+const AFTER_MIDNIGHT = /(?:\dT|\d[ ,]+|[A-Za-z]{3}\d{2,4}:)(?!0?0:|12:00(?::00)? ?AM)\d\d?:\d\d/i;
 
 function hasTime(text: string): boolean {
-	const [, hour = "0", , , morning] = TIME.exec(text) ?? [];
-	return hasMinutes(text) || Number(hour) !== (morning === undefined ? 0 : 12);
+	return text.includes(":") && (AFTER_MIDNIGHT.test(text) || MINUTES.test(text));
 }
 
 /** Whether a timestamp lies between two full hours. */
 export function hasMinutes(text: string): boolean {
-	const [, , minutes = "0", seconds = "0"] = TIME.exec(text) ?? [];
-	return Number(minutes) + Number(seconds) > 0;
+	return MINUTES.test(text);
 }
 
 /**
