@@ -28,6 +28,10 @@ export function encodingOf(start: Buffer): Encoding {
 const UTF8_LETTER =
 	/[\xc2-\xdf][\x80-\xbf]|(?:\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f])[\x80-\xbf]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf]{2}/;
 
+/** Lower bytes are no part of a letter in any code page. */
+const FIRST_LETTER = 0x40;
+const MAX_WORD_BYTES = 64;
+
 /** A whole word of a script other than Latin in UTF-8. Parts of such words in a code page often are UTF-8 by chance. */
 const UTF8_WORD =
 	/(?<![\x80-\xff])(?:(?:[\xe0-\xef][\x80-\xbf]{2}){2,}|(?:[\xcd-\xdb][\x80-\xbf]){3,})(?![\x80-\xff])/;
@@ -49,6 +53,9 @@ export class EncodingSigns {
 	hasWords = false;
 	/** The first chunk that is not UTF-8. */
 	others: Buffer | undefined;
+	/** For each byte outside ASCII in such chunks, the first word that has it, and a blank. */
+	readonly firstUses: Buffer[] = [];
+	readonly #isUsed = new Uint8Array(256).fill(1, 0, 0x80);
 	/** The byte before the next ones, as Latin-1. */
 	#before = "";
 	#cut: Buffer = Buffer.alloc(0);
@@ -66,12 +73,26 @@ export class EncodingSigns {
 		return this.others === undefined;
 	}
 
+	#noteFirstUses(bytes: Buffer): void {
+		for (let at = 0; at < bytes.length; at++) {
+			if (this.#isUsed[bytes[at]!]) continue;
+			this.#isUsed[bytes[at]!] = 1;
+			let [start, end] = [at, at];
+			while (at - start < MAX_WORD_BYTES && bytes[start - 1]! >= FIRST_LETTER) start--;
+			while (end - at < MAX_WORD_BYTES && bytes[end]! >= FIRST_LETTER) end++;
+			this.firstUses.push(Buffer.concat([bytes.subarray(start, end), Buffer.from(" ")]));
+		}
+	}
+
 	#check(bytes: Buffer): void {
 		const before = this.#before;
 		if (bytes.length > 0) this.#before = bytes.toString("latin1", bytes.length - 1).replace(/[^A-Za-z]/, "");
 		if (isAscii(bytes)) return;
 		const isWhole = isUtf8(bytes);
-		if (!isWhole) this.others ??= Buffer.from(bytes);
+		if (!isWhole) {
+			this.others ??= Buffer.from(bytes);
+			this.#noteFirstUses(bytes);
+		}
 		this.hasWords ||= isWhole || UTF8_WORD.test(bytes.toString("latin1"));
 		if (this.hasLetters) return;
 

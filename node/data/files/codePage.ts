@@ -35,6 +35,11 @@ const MAX_SAMPLE_BYTES = 2 ** 15;
 /** A page is implausible if more of the different words are odd in it. */
 const MAX_ODD_SHARE = 0.25;
 
+/** Other scripts take more bytes outside ASCII: at least this share of their words, and more than one letter. */
+const MIN_SCRIPT_SHARE = 0.5;
+const MIN_SCRIPT_BYTES = 3;
+const LATIN_PAGE = /^(?:windows-125[02478]|iso-8859-(?:[234]|1[03-6])|macintosh)$/;
+
 /** Blanks, digits and punctuation that are no part of a letter in any page. */
 const BETWEEN_WORDS = /[\0-/:-?]+/;
 /** Signs that stand before or within words of any language. */
@@ -47,6 +52,10 @@ const ODD = [
 	/[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Hebrew}\p{sc=Arabic}\p{sc=Thai}]\p{sc=Latin}/u,
 ];
 
+export function isLatinPage(encoding: Encoding): boolean {
+	return LATIN_PAGE.test(encoding);
+}
+
 /** @param bytes a part of the text, which may begin and end within a letter */
 export async function guessCodePage(bytes: Buffer, description?: DatasetSchema): Promise<CodePageGuess> {
 	const sample = foreignWordsIn(bytes);
@@ -55,11 +64,13 @@ export async function guessCodePage(bytes: Buffer, description?: DatasetSchema):
 			.split(BETWEEN_WORDS)
 			.map(caseless),
 	);
+	const isLatin = !mayBeOtherScript(sample);
 	const readings = PAGES.map(([encoding, ...names]) => {
 		const text = new TextDecoder(encoding).decode(sample);
 		const words = [...new Set(text.split(" "))];
 		const known = words.filter((word) => listed.has(caseless(word)) && word !== "").length;
-		const isPlausible = words.filter(isOdd).length <= MAX_ODD_SHARE * words.length;
+		const isPlausible =
+			(isLatinPage(encoding) || !isLatin) && words.filter(isOdd).length <= MAX_ODD_SHARE * words.length;
 		return {
 			encoding,
 			names: [encoding, ...names.map((name) => name.toLowerCase())],
@@ -94,6 +105,13 @@ function foreignWordsIn(bytes: Buffer): Buffer {
 	const joined = words.filter((word) => /[\x80-\xff]/.test(word)).join(" ");
 	const end = joined.length > MAX_SAMPLE_BYTES ? joined.lastIndexOf(" ", MAX_SAMPLE_BYTES) : joined.length;
 	return Buffer.from(joined.slice(0, end < 0 ? MAX_SAMPLE_BYTES : end), "latin1");
+}
+
+/** An odd word such as `STRAßE` also is well-formed in the pages of East Asia. */
+function mayBeOtherScript(sample: Buffer): boolean {
+	const letters = [...new Set(sample.toString("latin1").split(" "))].join("");
+	const foreign = letters.replace(/[^\x80-\xff]/g, "").length;
+	return foreign >= Math.max(MIN_SCRIPT_BYTES, MIN_SCRIPT_SHARE * letters.length);
 }
 
 function isOdd(word: string): boolean {

@@ -4,7 +4,7 @@ import { type Encoding, encodingTitle, hidesAscii, isCodePage } from "../../../s
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { type EncodingSigns, encodingOf } from "../../../src/data/textEncoding.ts";
 import { BlanksToTabs } from "./blankSeparated.ts";
-import { guessCodePage } from "./codePage.ts";
+import { guessCodePage, isLatinPage } from "./codePage.ts";
 import { type PackedText, unpacked } from "./textBytes.ts";
 
 export interface EncodingHints {
@@ -19,10 +19,11 @@ export interface Choice {
 	readonly encoding: Encoding;
 	/** Whether it is a code page that nothing has confirmed. */
 	readonly isAssumed: boolean;
+	/** The start of the text, if that suggested a code page. */
+	readonly start?: Buffer;
 }
 
 const UTF_8: Choice = { encoding: "utf-8", isAssumed: false };
-const LATIN_PAGE = /^(?:windows-125[02478]|iso-8859-(?:[234]|1[03-6])|macintosh)$/;
 const NAME_IT = "Name its encoding with --encoding, or save it in UTF-8";
 
 /** @param start the first bytes, which may end within a character */
@@ -32,7 +33,8 @@ export async function encodingOfStart(start: Buffer, hints: EncodingHints): Prom
 	// The bytes of these two can pass for UTF-8.
 	if (!found.startsWith("utf-16") && (stated === "iso-2022-jp" || stated?.startsWith("utf-16")))
 		return { encoding: stated, isAssumed: false };
-	return isCodePage(found) ? codePageOf(start, hints) : { encoding: found, isAssumed: false };
+	if (!isCodePage(found)) return { encoding: found, isAssumed: false };
+	return { ...(await codePageOf(start, hints)), start };
 }
 
 async function codePageOf(bytes: Buffer, { stated, earlier, description }: EncodingHints): Promise<Choice> {
@@ -96,8 +98,11 @@ export async function encodingOfWhole(
 	}
 
 	if (stated === "utf-8") throw refusal(text, `has bytes that are not UTF-8. ${NAME_IT}`);
-	const page = isCodePage(guessed.encoding) ? guessed : await codePageOf(signs.others!, text);
-	const isByChance = !signs.hasWords && !LATIN_PAGE.test(page.encoding);
+	// Pages that read the start alike can differ in a later letter.
+	const isOpen = !isCodePage(guessed.encoding) || (!guessed.isAssumed && isLatinPage(guessed.encoding));
+	const sample = Buffer.concat([...signs.firstUses, guessed.start ?? signs.others!]);
+	const page = isOpen ? await codePageOf(sample, text) : guessed;
+	const isByChance = !signs.hasWords && !isLatinPage(page.encoding);
 	if (!signs.hasLetters || stated !== undefined || isByChance) return page;
 	throw refusal(
 		text,

@@ -56,6 +56,23 @@ describe("a code page", () => {
 		});
 	});
 
+	it.each(["STRAßE", "GRößE", "MäNNLICH", "NãO", "AñO", "½Tbl", "kg/m²KOF", "Þú", "çà"])(
+		"stays Windows-1252 if its only such word is %s",
+		async (word) => {
+			const file = wardsIn(Buffer.from(word, "latin1").toString("hex"));
+			expect((await textFormat(file)).encoding).toBe("windows-1252");
+		},
+	);
+
+	it("is not settled by a start that several pages read alike", async () => {
+		const sorted = `age,sex\n${"20,f\xe9rfi\n".repeat(200_000)}20,n\xf5\n`;
+		const file = { path: saved(Buffer.from(sorted, "latin1")), gzip: false };
+		const formatFor = (...values: string[]) =>
+			textFormat(file, { description: schemaOf({ age: NUMBER, sex: { kind: "category", values } }) });
+		expect((await formatFor("férfi", "nő")).encoding).toBe("windows-1250");
+		expect(await formatFor("férfi", "?")).toMatchObject({ isEncodingAssumed: true });
+	});
+
 	it("is settled by the words of a schema", async () => {
 		const description = schemaOf({ age: NUMBER, ward: { kind: "category", values: ["dziecięcy"] } });
 		expect(await tableIn(wardsIn(POLISH).path, { description })).toMatchObject({
