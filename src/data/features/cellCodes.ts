@@ -138,7 +138,8 @@ export function missingCodesOf(column: FeatureColumn, format: ColumnFormat = {})
  * and as ISO dates. In a timestamp column, a code stands for its whole day.
  */
 export function missingCodeValues(column: FeatureColumn, format?: ColumnFormat): ReadonlySet<number> {
-	const read = valueReader(column, {});
+	// A code such as `<5` stands for itself, not for the number that a mapping gives it.
+	const read = valueReader({ ...column, mapped: undefined }, {});
 	const values = missingCodesOf(column, format).flatMap((code) => read(code) ?? []);
 	return new Set(column.kind === "timestamp" ? values.map(Math.floor) : values);
 }

@@ -36,9 +36,10 @@ function valueJudge(column: ReadColumn): (text: string) => number {
 	const { mapped } = column;
 	if (column.kind === "number") {
 		const replaced = new Set(mapped?.numbers?.map(([text]) => withoutBlanks(text)));
-		if (mapped?.changesUnit) return (text) => (isMissingMark(text) ? WRITTEN.absent : WRITTEN.converted);
-		if (replaced.size === 0) return () => WRITTEN.plain;
-		return (text) => (replaced.has(withoutBlanks(text)) ? WRITTEN.converted : WRITTEN.plain);
+		const ofOther = (text: string) =>
+			mapped?.changesUnit && !isMissingMark(text) ? WRITTEN.converted : WRITTEN.plain;
+		if (replaced.size === 0) return ofOther;
+		return (text) => (replaced.has(withoutBlanks(text)) ? WRITTEN.converted : ofOther(text));
 	}
 	if (column.kind === "date") return (text) => (hasTime(text) ? WRITTEN.converted : WRITTEN.plain);
 	if (column.kind === "timestamp") return (text) => (hasMinutes(text) ? WRITTEN.converted : WRITTEN.plain);
@@ -51,8 +52,7 @@ function valueJudge(column: ReadColumn): (text: string) => number {
 		const code = codes[placeOf(text)];
 		if (code !== undefined) return code[1];
 		const value = listed[indexOf(text)];
-		if (value === undefined)
-			return column.otherCode === undefined || isMissingMark(text) ? WRITTEN.plain : WRITTEN.merged;
+		if (value === undefined) return column.otherCode === undefined ? WRITTEN.plain : WRITTEN.merged;
 		// Programs write integers as 4.0 in a column with gaps.
 		return value === text || value === text.replace(/[.,]0+$/, "") ? WRITTEN.plain : WRITTEN.merged;
 	};

@@ -88,6 +88,14 @@ describe("cells made missing, merged and converted", { tags: "slow" }, () => {
 			[0, 2, 1],
 		],
 		["another unit", NUMBER, ["1", "2", "", "-9"], { x: { factor: 10, missingValues: [-9] } }, [1, 0, 2]],
+		["a mapped mark", NUMBER, ["1", "NA", "2"], { x: { factor: 10, values: { NA: 0 } } }, [0, 0, 3]],
+		[
+			"a mapped text that the schema makes missing",
+			{ ...NUMBER, missingValues: ["<5"] },
+			["2.5", "<5", "2.5", "7"],
+			{ x: { values: { "<5": 2.5 } } },
+			[1, 0, 0],
+		],
 		[
 			"times in a date",
 			DATE,
@@ -104,6 +112,13 @@ describe("cells made missing, merged and converted", { tags: "slow" }, () => {
 		],
 	])("are counted: %s", async (_, column, cells, mapping, expected) => {
 		expect(await changesIn(saved(csv(cells)), column, mapping)).toEqual(expected);
+	});
+
+	it("include every label that counts as `otherwise`", async () => {
+		const label = { kind: "class", column: "id", classes: ["a", "b"], otherwise: "b" };
+		const path = saved("id,x\na,1\nb,2\nc,3\nNA,4\n");
+		const { summary } = await register(path, NUMBER, undefined, { label, ignore: undefined });
+		expect(summary.columns[1]).toMatchObject({ missing: 0, merged: 2 });
 	});
 
 	it("are added up over a folder", async () => {
