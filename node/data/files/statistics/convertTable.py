@@ -137,6 +137,8 @@ class Table:
 
         require_whole(self.path, self.format)
         _, meta = self.read(metadataonly=True)
+        if self.format == "xport":
+            require_whole_records(self.path, sum(meta.variable_storage_width.values()))
         catalog = catalog_labels(request["catalog"]) if request.get("catalog") else {}
         self.variables = [variable_of(name, meta, PROGRAMS[self.format], catalog) for name in meta.column_names]
 
@@ -171,6 +173,15 @@ def require_whole(path: str, kind: str) -> None:
             sys.exit(SEVERAL_TABLES)
 
 
+def require_whole_records(path: str, record_bytes: int) -> None:
+    """Refuses a transport file that ends within a record. Only blanks may follow the last one."""
+    with open(path, "rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as content:
+        start = content.find(b"HEADER RECORD*******OBS") + XPORT_RECORD_BYTES
+        rest = (len(content) - start) % max(1, record_bytes)
+        if content[len(content) - rest :].strip(b" \0"):
+            sys.exit(DAMAGED)
+
+
 def format_name(display: str) -> str:
     """Returns a format of SPSS or SAS without its width."""
     return re.sub(r"[\d.]*$", "", display).upper()
@@ -192,6 +203,8 @@ def variable_of(name: str, meta: Any, program: str, catalog: dict[str, dict[Any,
     dates = [] if stored == "string" else [read for pattern, read in DATES[program] if re.fullmatch(pattern, display)]
     is_seconds = stored != "string" and program in TIMES and re.fullmatch(TIMES[program], display) is not None
     is_built_in = program != "SAS" or bool(dates) or is_seconds or re.fullmatch(SAS_PLAIN, display) is not None
+    # Before version 13, nothing marks the end of a Stata file, where its labels are.
+    is_undefined = program == "Stata" and meta.variable_to_label.get(name) not in {None, *meta.value_labels}
 
     variable = Variable(
         name=name,
@@ -199,7 +212,7 @@ def variable_of(name: str, meta: Any, program: str, catalog: dict[str, dict[Any,
         is_text=stored == "string",
         is_float32=stored == "float",
         is_seconds=is_seconds,
-        lacks_labels=not is_built_in and display not in catalog,
+        lacks_labels=is_undefined or (not is_built_in and display not in catalog),
         as_date=dates[0] if dates else None,
         missing_ranges=meta.missing_ranges.get(name, []),
         labels={},

@@ -1,5 +1,5 @@
 /** Decides whether a variable is read as its labels or as its codes. The choice is part of the file's format. */
-import { valueReader } from "../../../../src/data/features/cellCodes.ts";
+import { isMissingWord, valueReader } from "../../../../src/data/features/cellCodes.ts";
 import { columnsOf, type FeatureColumn } from "../../../../src/data/features/featureColumns.ts";
 import { idColumnsOf } from "../../../../src/data/features/keyColumns.ts";
 import { numberIn } from "../../../../src/data/features/numberTexts.ts";
@@ -31,8 +31,7 @@ export function takesLabels(variable: LabelledVariable, schema: DatasetSchema | 
 	// The codes of labelled ids differ from file to file, which would split a person in two.
 	if (schema && idColumnsOf(schema).some((id) => caseless(id) === caseless(name))) return true;
 
-	// Stata's `encode` turns numbers that were texts into labels, and numbers their codes from 1.
-	const areNumbers = labels.every(([, label]) => numberIn(label) !== undefined);
+	const areNumbers = holdNumbers(labels);
 	const isCategory = withLabel >= MIN_LABELLED_SHARE * filled && unlabelledValues < labels.length;
 	const column = schema && columnIn(schema, name);
 	if (column === undefined) return isCategory || areNumbers;
@@ -40,10 +39,31 @@ export function takesLabels(variable: LabelledVariable, schema: DatasetSchema | 
 	if (column.kind === "text" || column.kind === "image") return true;
 
 	const read = valueReader(column.kind === "category" ? { ...column, codes: undefined } : column, {});
+	const contradicts = (pair: readonly string[]) => {
+		const [ofCode, ofLabel] = pair.map((text) => read(normalText(text)));
+		return ofCode !== undefined && ofLabel !== undefined && ofCode !== ofLabel;
+	};
+	if (column.kind === "yes-no" && labels.some(contradicts)) return true;
+
 	const listed = (side: 0 | 1) => labels.filter((pair) => read(normalText(pair[side])) !== undefined).length;
 	const [ofCodes, ofLabels] = [listed(0), listed(1)];
 	if (ofCodes + ofLabels > 0) return ofLabels >= ofCodes;
 	return isCategory || areNumbers || "codes" in column;
+}
+
+/**
+ * Whether the labels are a variable's numbers, and its codes only count them, as after Stata's `encode`. A few labels may
+ * be words, and any number of them results such as `> 89`.
+ */
+export function holdNumbers(labels: LabelledVariable["labels"]): boolean {
+	const texts = labels.map(([, label]) => label).filter((label) => numberIn(label) === undefined);
+	const words = texts.filter((label) => !isMissingWord(label) && !/^[<>≤≥]/.test(label));
+	return texts.length === 0 || labels.filter(renumbers).length > words.length;
+}
+
+/** Whether a label is another number than its code. */
+export function renumbers([code, label]: readonly [string, string]): boolean {
+	return numberIn(label) !== undefined && numberIn(label) !== numberIn(code);
 }
 
 function columnIn(schema: DatasetSchema, name: string): FeatureColumn | undefined {

@@ -42,13 +42,18 @@ const CHANGES: Readonly<Record<keyof StatisticsTable["changes"], string>> = {
 	seconds: "Times of day and durations are read as seconds",
 };
 
+const STATA_CHANGES: typeof CHANGES = {
+	...CHANGES,
+	withoutCatalog: "Values whose labels the file lacks are read as they are. It may be cut short. Cells",
+};
+
 /**
  * Tells the operator what the conversion changed, as counts by column. It never quotes a label.
  * @param records the number of records in the converted text, which has no empty ones
  */
 export function conversionNotices(table: StatisticsTable, records: number): string[] {
 	const { statistics, changes, encoding } = table;
-	const ofCells = Object.entries(CHANGES).flatMap(([change, text]) => {
+	const ofCells = Object.entries(statistics === "dta" ? STATA_CHANGES : CHANGES).flatMap(([change, text]) => {
 		const counts = changes[change as keyof typeof CHANGES].map(([name, cells]) => `"${name}" ${cells}`);
 		return counts.length === 0 ? [] : `${text}: ${counts.join(", ")}.`;
 	});

@@ -142,6 +142,22 @@ pyreadstat.write_sav(table, sys.argv[1], row_compress=True, variable_value_label
 			await expect(recognized({ path: saved(content) })).rejects.toMatchObject(refusal(code, message));
 	});
 
+	it("notices a cut within a transport file's record, or within the labels of an old Stata file", async () => {
+		const [transport, stata] = [join(folder, "whole.xpt"), join(folder, "whole.dta")];
+		const write = `import sys, pandas, pyreadstat
+table = pandas.DataFrame({name: [1, 2] * 10 for name in "abc"})
+pyreadstat.write_xport(table, sys.argv[1])
+pyreadstat.write_dta(table, sys.argv[2], version=12, variable_value_labels={"a": {1: "female", 2: "male"}})`;
+		execFileSync("python3", ["-c", write, transport, stata]);
+
+		await expect(recognized({ path: saved(readFileSync(transport).subarray(0, -80)) })).rejects.toThrow(
+			"damaged or cut short",
+		);
+		expect((await tableIn(saved(readFileSync(stata).subarray(0, -10)))).warnings).toContainEqual(
+			expect.stringMatching(/cut short.*"a" 20\.$/),
+		);
+	});
+
 	it("drafts descriptions and units from the variable labels", async () => {
 		const columns = ["weight", "pain", "stay"].map((name) => ({
 			name,
@@ -188,6 +204,11 @@ describe("labels or codes", () => {
 		[false, SEX, { kind: "category", values: [1, 2] }],
 		[false, SEX, { kind: "number", bounds: [0, 9] }],
 		[true, { 1: "50", 2: "12.5" }, { kind: "number", bounds: [0, 9] }],
+		[true, { 1: "54", 2: "> 89", 3: "NA" }, { kind: "number", bounds: [0, 99] }],
+		[true, { 1: "54", 2: "61", 3: "unknown" }, { kind: "number", bounds: [0, 99] }],
+		[false, { 1: "none", 2: "2", 3: "3", 4: "4", 5: "worst" }, { kind: "number", bounds: [0, 9] }],
+		[false, { 0: "0", 1: "1-5", 2: "> 5" }, { kind: "number", bounds: [0, 9] }],
+		[true, { 0: "Yes", 1: "No, never" }, { kind: "yes-no" }],
 		[true, { 0: "Yes", 1: "No" }, { kind: "yes-no" }],
 		[true, { 1: "Yes", 2: "No" }, { kind: "yes-no" }],
 		[false, { 0: "alive", 1: "dead" }, { kind: "yes-no" }],
