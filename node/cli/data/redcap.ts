@@ -4,11 +4,12 @@ import { readFile, stat } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
+import { isCodePage } from "../../../src/data/encodingNames.ts";
 import { MIDDLE } from "../../../src/data/features/middles.ts";
 import { CYCLES } from "../../../src/data/features/timestamps.ts";
 import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { decodedText } from "../../../src/data/textEncoding.ts";
+import { decodedText, encodingOf } from "../../../src/data/textEncoding.ts";
 import {
 	type ColumnChoice,
 	labelChoice,
@@ -52,7 +53,15 @@ async function readDictionary(path: string): Promise<DictionaryColumn[]> {
 	const fail = (cause: unknown) => Promise.reject(unreadableFile(path, cause));
 	if ((await stat(path).catch(fail)).size > MAX_DICTIONARY_BYTES)
 		throw new AlthingError("usage.file_too_large", `${path} is larger than 16 MiB.`, { path });
-	return dictionaryColumns(decodedText(await readFile(path).catch(fail)), path);
+	const bytes = await readFile(path).catch(fail);
+	// A guessed code page would garble the schema, which all sites must share.
+	if (isCodePage(encodingOf(bytes)))
+		throw new AlthingError(
+			"data.bad_description",
+			`The REDCap dictionary ${path} is not in UTF-8. Download it again, or save it as "CSV UTF-8".`,
+			{ path },
+		);
+	return dictionaryColumns(decodedText(bytes), path);
 }
 
 /**

@@ -7,12 +7,14 @@ import { columnsNamed } from "../../../src/data/columnOrder.ts";
 import type { SourceTexts } from "../../../src/data/columns.ts";
 import { valueReader } from "../../../src/data/features/cellCodes.ts";
 import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
+import { numberIn } from "../../../src/data/features/numberTexts.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import type { ColumnMapping, Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import { columnName } from "../files/header.ts";
 import { typedColumn } from "../files/schemaFit.ts";
+import { holdNumbers, renumbers } from "../files/statistics/labelChoice.ts";
 import type { Choice, DictionaryColumn } from "./dictionary.ts";
 
 export interface ExportForm {
@@ -58,7 +60,7 @@ export async function formOf(texts: SourceTexts, columns: readonly DictionaryCol
 /**
  * @param schema any schema whose columns have the names of the dictionary's fields
  * @returns no mapping if the export needs none, and warnings for the operator
- * @throws AlthingError `data.bad_mapping` if the header does not tell two fields apart
+ * @throws AlthingError `data.bad_mapping` if the export does not tell two fields or two numbers apart
  */
 export function exportMapping(
 	columns: readonly DictionaryColumn[],
@@ -107,11 +109,13 @@ function columnIn(schema: DatasetSchema, name: string): FeatureColumn | undefine
 
 /** The schema may list a field's labels or its codes. */
 function cellsOf(
-	{ choices = [], hasDecimalComma }: DictionaryColumn,
+	field: DictionaryColumn,
 	column: FeatureColumn | undefined,
 	hasLabelledCells: boolean,
 ): ColumnMapping {
-	if (column?.kind === "number") return hasDecimalComma ? { decimal: "comma" } : {};
+	const { choices = [], hasDecimalComma } = field;
+	if (column?.kind === "number")
+		return hasDecimalComma ? { decimal: "comma" } : numbersOf(field, hasLabelledCells);
 	if (column?.kind !== "category" && column?.kind !== "yes-no") return {};
 
 	const read = valueReader(column.kind === "category" ? { ...column, codes: undefined } : column, {});
@@ -129,6 +133,34 @@ function cellsOf(
 		...(pairs.some(isKept) && { values: Object.fromEntries(pairs.filter(isKept)) }),
 		...(missingValues.length > 0 && { missingValues }),
 	};
+}
+
+/**
+ * A number column takes a field's codes, or its labels if those are the numbers, as it does from Stata or SPSS.
+ * @throws AlthingError `data.bad_mapping` if a number would have to be read as another, which no mapping does
+ */
+function numbersOf({ name, choices = [] }: DictionaryColumn, hasLabelledCells: boolean): ColumnMapping {
+	const pairs = choices.map(({ code, shown }) => [code, shown] as const);
+	if (holdNumbers(pairs) === hasLabelledCells) return {};
+	if (pairs.some(renumbers))
+		throw new AlthingError(
+			"data.bad_mapping",
+			`Field "${name}" has labels that are other numbers than their codes. Export the records ${hasLabelledCells ? "as raw data" : "with labels"}, or make it a category in the schema.`,
+			{ column: name },
+		);
+	if (!hasLabelledCells) return {};
+
+	const words = pairs.filter(
+		([code, shown]) => numberIn(shown) === undefined && numberIn(code) !== undefined,
+	);
+	const values = Object.fromEntries(words.map(([code, shown]) => [shown, code]));
+	if (Object.keys(values).length < words.length)
+		throw new AlthingError(
+			"data.bad_mapping",
+			`Field "${name}" has choices with the same label. Export the records as raw data.`,
+			{ column: name },
+		);
+	return { values };
 }
 
 function sameLabel(name: string): AlthingError {

@@ -112,6 +112,16 @@ describe("a dictionary", () => {
 		expect(await isDictionary(saved(`${NAMES}\n${CODES}`))).toBe(false);
 	});
 
+	it("is refused in a code page, which sites would read differently", async () => {
+		const polish = Buffer.from(
+			`${HEADER.slice(1)}\n${FIELDS}\nx,visit,,radio,X,"1, \xa3\xf3d\x9f",,,,,`,
+			"latin1",
+		);
+		await expect(readSchemaFile(saved(polish))).rejects.toMatchObject(
+			refusal("data.bad_description", /UTF-8/),
+		);
+	});
+
 	it.each([
 		["x,visit,,radio,X,surgery | medicine,,,,,", /malformed choices in field "x"/],
 		["x,visit,,wheel,X,,,,,,", /unknown type/],
@@ -155,6 +165,18 @@ describe("an export", () => {
 		expect((await read(dictionaryWith(), `${HEADINGS}\n${LABELS}`, schema)).codes).toEqual([1, 0, 0, 1]);
 		const raw = "record_id,ward,children\n1,1,1\n2,2,2\n3,2,3";
 		expect((await read(dictionaryWith(), raw, schema)).codes).toEqual([1, 0, 0, 1, 0, -1]);
+	});
+
+	it("never gives a number column other values raw than labelled", async () => {
+		const number = { kind: "number", bounds: [0, 9] };
+		for (const text of [`${NAMES}\n${CODES}`, `${NAMES}\n${LABELS}`])
+			expect((await read(dictionaryWith(), text, schemaOf({ ward: number }))).codes).toEqual([1, 2]);
+
+		const schema = schemaOf({ children: number });
+		expect((await read(dictionaryWith(), `${NAMES}\n${LABELS}`, schema)).codes).toEqual([0, 1]);
+		await expect(read(dictionaryWith(), `${NAMES}\n${CODES}`, schema)).rejects.toMatchObject(
+			refusal("data.bad_mapping", /"children".*with labels/),
+		);
 	});
 
 	it("warns of events, and of columns that the dictionary lacks", async () => {
