@@ -52,18 +52,20 @@ export async function readEncoder(
 	pinned: PinnedEncoder,
 ): Promise<{ readonly recipe: Recipe; readonly files: EncoderFiles }> {
 	const { name, sha256 } = pinned;
-	if (!(await readdir(folder).catch(orIfAbsent<string[]>([]))).includes(sha256))
+	const isAdded = (await readdir(folder).catch(orIfAbsent<string[]>([]))).includes(sha256);
+	const successor = isAdded ? undefined : await successorOf(folder, sha256);
+	if (!isAdded && successor === undefined)
 		throw new AlthingError(
 			"encoder.not_found",
 			`The schema needs the encoder ${name} with the hash ${sha256.slice(0, 12)}, which this node lacks. Run \`althing encoder add ${name}\`. If that gives another hash, add a copy of the folder encoders/${sha256} from the node that wrote the schema.`,
 			{ name, sha256 },
 		);
 
-	const bytes = await verifiedFile(folder, pinned, RECIPE_FILE, sha256);
+	const bytes = successor ? inVersion1(successor) : await verifiedFile(folder, pinned, RECIPE_FILE, sha256);
 	const recipe = recipeSchema.parse(JSON.parse(String(bytes)));
 	const files = new Map([[RECIPE_FILE, bytes]]);
 	for (const [file, digest] of Object.entries(recipe.files))
-		files.set(file, await verifiedFile(folder, pinned, file, digest));
+		files.set(file, await verifiedFile(folder, successor ?? pinned, file, digest));
 
 	const { weightFilesOf } = await import("./externalWeights.ts");
 	if (weightFilesOf(files.get(MODEL_FILE) as Buffer).length > 0)
@@ -73,6 +75,15 @@ export async function readEncoder(
 			{ name, path: join(folder, sha256, MODEL_FILE) },
 		);
 	return { recipe, files };
+}
+
+/** Adding a model gives the newest rules. Its files also serve the schemas that pin it in version 1. */
+async function successorOf(folder: string, sha256: string): Promise<InstalledEncoder | undefined> {
+	return (await listEncoders(folder)).find((one) => sha256Hex(inVersion1(one)) === sha256);
+}
+
+function inVersion1({ recipe }: InstalledEncoder): Buffer {
+	return recipeBytes({ ...recipe, version: 1 });
 }
 
 /** Stores an encoder whole or not at all. It replaces one with the same hash. */

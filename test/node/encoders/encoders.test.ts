@@ -124,6 +124,13 @@ describe("the pinned hash", () => {
 		expect(await storeEncoder(join(folder, "other"), "copy", recipe, files)).toMatchObject({ sha256 });
 	});
 
+	it("of an image encoder in version 1 is still found after the same model is added", async () => {
+		const { recipe, files } = await makeEncoder("tiny", async (path) => IMAGE_MODEL[path]);
+		const earlier = await storeEncoder(join(folder, "other"), "tiny", { ...recipe, version: 1 }, files);
+		await addTiny(folder, IMAGE_MODEL);
+		expect(await readEncoder(folder, earlier)).toEqual(await readEncoder(join(folder, "other"), earlier));
+	});
+
 	it("refuses a changed file, a missing encoder and another width", async () => {
 		const entry = await addTiny(folder, TEXT_MODEL);
 		const other = { ...entry, encoder: { name: "tiny/text", sha256: "0".repeat(64) } };
