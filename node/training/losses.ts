@@ -40,6 +40,19 @@ export function lossWarnings(estimate: Estimate, registered: Pick<DatasetDetail,
 	];
 }
 
+/** Reports what a given schema loses of a file, because a training shows no table of its cells. */
+export function describedLosses({ name, summary }: Pick<DatasetDetail, "name" | "summary">): string[] {
+	const { rows, columns = [] } = summary ?? {};
+	const items = columns.flatMap(({ name: column, kind, outside, madeMissing = 0 }) => [
+		...(outside > 0 ? [`${outside} ${kind === "category" ? "not listed" : "clamped"} in "${column}"`] : []),
+		...(madeMissing > 0 ? [`${madeMissing} made missing in "${column}"`] : []),
+	]);
+	if (items.length === 0) return [];
+	return [
+		`In ${rows} records, some cells are not read as written: ${shortList(items)}. \`althing data show ${name}\` names their lines. If they are a code such as -99, pass it to --missing-values.`,
+	];
+}
+
 /** Reports how a label of a few integers was read, because counts and class codes can look alike. */
 function guessedLabel({ plan, tallies, schema: { label } }: Estimate): string[] {
 	const tally = tallies.columns.get(plan.label ?? "");
@@ -88,7 +101,11 @@ function outside(
 		merged.flatMap((one) => (one.isListable === isListable ? one.text : []));
 	const toOther = 'are merged into the category "other"';
 	const findings = [
-		[clamped, "lie outside their bounds and are clamped", "To keep them, declare wider bounds with --bounds"],
+		[
+			clamped,
+			"lie outside their bounds and are clamped",
+			"To keep them, declare wider bounds with --bounds. If they are a code such as -99, pass it to --missing-values",
+		],
 		[mergedIf(true), toOther, "To keep them, list a column's categories with --categories"],
 		[mergedIf(false), toOther, "Most are too rare for a private model. To use them, group them in the file"],
 	] as const;
@@ -135,7 +152,7 @@ function misread({ plan, tallies, schema }: Estimate): string[] {
 		const hasLimits = kind === "number" && tallies.columns.get(name)!.spellings.some(isBeyondLimit);
 		if (unreadable > 0)
 			warnings.push(
-				`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing. ${hasLimits ? MAP_LIMITS : advice}`,
+				`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing. ${hasLimits ? MAP_LIMITS : `If they are a code for that, pass it to --missing-values. ${advice}`}`,
 			);
 	}
 	return warnings;

@@ -32,10 +32,12 @@ export type Stated = Pick<
 import { countQuery } from "./countQuery.ts";
 import { showFormat } from "./fileFormat.ts";
 import { requireImages } from "./imageCheck.ts";
+import { describedLosses } from "./losses.ts";
 import { addMeasured } from "./measuredDataset.ts";
 import {
 	fitsFlags,
 	formatOptionsOf,
+	hasFormats,
 	measuredClassWarnings,
 	personColumnFor,
 	registrationsOf,
@@ -76,11 +78,12 @@ export async function prepare(asked: Run, stated: Stated): Promise<Prepared> {
 			given === undefined
 				? fitsFlags(ofFile, options)
 				: isDeepStrictEqual(schema, wanted && sharedSchema(wanted));
-		if (!fits) continue;
+		if (!fits || !hasFormats(detail, options)) continue;
 		run.warnings.push(
 			...reuseWarnings(detail, schema, options),
 			...measuredClassWarnings(ofFile, options),
 			...rowWarnings(detail),
+			...(given === undefined ? [] : describedLosses(detail)),
 		);
 		await showFormat(run, detail.fileFormats);
 		await confirmRows(run, detail);
@@ -153,7 +156,7 @@ async function addDescribed(
 			...formatOptionsOf(options),
 			...(options.sheet === undefined ? {} : { sheet: options.sheet }),
 		});
-		run.warnings.push(...(added.warnings ?? []));
+		run.warnings.push(...(added.warnings ?? []), ...describedLosses(added));
 		await showFormat(run, added.fileFormats);
 		await confirmRows(run, added);
 		return opened(run, added, datasetSchemaShape.parse(added.records));

@@ -3,12 +3,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../crypto/error.ts";
 import { labelName } from "../../src/data/derivation/effectiveSchema.ts";
-import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
+import { isCodePage } from "../../src/data/encodingNames.ts";
+import type { ColumnFormat, StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT } from "../../src/data/features/durations.ts";
 import { isEmbedded } from "../../src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn, isLenient } from "../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
-import { normalText } from "../../src/data/features/text.ts";
+import { caseless, normalText } from "../../src/data/features/text.ts";
 import { overriding } from "../../src/data/formats/statedFormats.ts";
 import { isIdentifierName } from "../../src/data/identifierNames.ts";
 import { fileNamer, mappingShape } from "../../src/data/mapping/keys.ts";
@@ -167,6 +168,33 @@ function offersLabel(schema: DatasetSchema, options: TrainOptions): boolean {
 	return feature !== undefined && !(feature.kind === "number" && isLenient(feature));
 }
 
+/** Whether a registration reads the file as the command's format flags say. If not, the file is registered again. */
+export function hasFormats(
+	{ formats = [], fileFormats = [], stated }: DatasetDetail,
+	options: TrainOptions,
+): boolean {
+	const { formats: byColumn = {}, encoding, layout = [], ...common } = formatOptionsOf(options);
+	const agrees = ({ decimal, dateFormat, missingValues = [] }: ColumnFormat, read: readonly ColumnFormat[]) =>
+		read.every((one) => areCompatible(decimal, one.decimal) && areCompatible(dateFormat, one.dateFormat)) &&
+		missingValues.every((code) => read.some((one) => one.missingValues?.includes(code)));
+	const isOwn = (name: string) => (one: { column: string }) => caseless(one.column) === caseless(name);
+	const others = formats.filter((one) => !Object.keys(byColumn).some((name) => isOwn(name)(one)));
+	const codes = formats.map(({ missingValues }) => ({ missingValues }));
+	return (
+		agrees(common, [...others, ...codes, { missingValues: stated?.missingValues }]) &&
+		Object.entries(byColumn).every(([name, format]) => agrees(format, formats.filter(isOwn(name)))) &&
+		fileFormats.every(
+			(file) =>
+				(!isCodePage(file.encoding) || areCompatible(encoding, file.encoding)) &&
+				layout.every((trait) => file.layout.includes(trait) || stated?.layout?.includes(trait)),
+		)
+	);
+}
+
+function areCompatible<T>(one: T | undefined, other: T | undefined): boolean {
+	return one === undefined || other === undefined || one === other;
+}
+
 /** Returns warnings for settings of an earlier registration that override this command's flags. */
 export function reuseWarnings(
 	{ name: dataset, streamed, mapped }: DatasetDetail,
@@ -179,9 +207,6 @@ export function reuseWarnings(
 	const left = ignore.filter((name) => !isAsked(name) && !isIdentifierName(name));
 	const effects = [
 		...(left.length === 0 ? [] : [`its schema leaves out ${left.join(", ")}`]),
-		...(Object.keys(formatOptionsOf(options)).length === 0
-			? []
-			: ["it keeps the formats that it was registered with"]),
 		...(options.headerLine === undefined ? [] : ["its header is the line with the registered names"]),
 		...(mapped && options.mapping === undefined ? ["it is read through its mapping"] : []),
 		...(options.stream && !streamed ? ["it is not streamed"] : []),

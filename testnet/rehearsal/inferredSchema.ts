@@ -2,6 +2,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import {
 	type ColumnLook,
+	codeNotice,
 	lookAcross,
 	lookNotices,
 	lookOf,
@@ -67,6 +68,7 @@ export function declaredLook(name: string, cells: readonly string[], declared: r
 export function lookAt(name: string, files: readonly (readonly string[])[], notify: Notify): ColumnLook {
 	const look = lookAcross(name, files.map(countsOf));
 	if (look.hasStrays) notify(strayNotice(look, files));
+	if (look.likelyCode !== undefined) notify(codeNotice(name, look.likelyCode));
 	if (look.hasShortYears)
 		notify(
 			`Column "${name}" has two-digit years. Their century is chosen so that they lie from ${lastCentury().join(" to ")}. For another, pass a --schema with the column's bounds.`,

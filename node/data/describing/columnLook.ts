@@ -37,6 +37,8 @@ export interface ColumnLook {
 	readonly hasStrays?: true;
 	/** Set if some of those texts are results beyond a limit, such as `> 89`. */
 	readonly hasLimits?: true;
+	/** A number such as -99 that lies far from all others, and so may stand for a missing value. */
+	readonly likelyCode?: string | undefined;
 	/** Set for dates of which some lack their century. */
 	readonly hasShortYears?: true;
 	/** Set for a column that the source stores as durations. */
@@ -59,6 +61,7 @@ const STRAY_SHARE = 0.1;
 const STRAY_SHARE_OF_CODES = 0.01;
 /** Its bounds span 100 years, so that a two-digit year is a value too. */
 const DATE_OF_ANY_CENTURY: FeatureColumn = { name: "", kind: "date", bounds: ["2000-01-01", "2099-12-31"] };
+const NINES = /^(?:-9+|99+)(?:[.,]0+)?$/;
 const BEYOND_LIMIT = /^(?:[<>≤≥]=?\s*[-+]?[\d.,]+|[\d.,]+\+|[-+]?inf)$/i;
 
 /** Durations are a quantity, however few different ones there are. */
@@ -82,7 +85,7 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 	const isKey =
 		texts.length === records &&
 		records >= FEWEST_NAMED &&
-		(isIdentifierName(name) || /(?:^|[^a-z])(?:id|key|nr|no|number)$/i.test(name));
+		(isIdentifierName(name) || /(?:^|[^a-z])(?:id|key|nr|no|number)$|^(?:id|nr)[^a-z]/i.test(name));
 	if (isKey) return { ...look, kind: "names" };
 	const plain = distinctTexts(texts);
 	// A word such as `none` is a third answer, or the second value beside one number.
@@ -132,7 +135,10 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 			const hasShortYears = readable.some(([text]) => !dateParts(text, reader.order)!.hasCentury);
 			return { ...found, ...(cycles.length > 0 && { cycles }), ...(hasShortYears && { hasShortYears }) };
 		}
-		if (!areCodes(name, plain, read)) return withCodes(found, numberCodesIn(name, readable, read));
+		if (!areCodes(name, plain, read)) {
+			const likelyCode = likelyCodeIn(readable, read);
+			return withCodes({ ...found, ...(likelyCode && { likelyCode }) }, numberCodesIn(name, readable, read));
+		}
 	}
 	const isNames = records >= FEWEST_NAMED && texts.length > records / 2;
 	return isNames
@@ -143,6 +149,19 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 /** Whether a normalized text is a result beyond a limit, such as `> 89`, `<0.01` or `90+`. */
 export function isBeyondLimit(text: string): boolean {
 	return BEYOND_LIMIT.test(text);
+}
+
+/** Returns a number of nines that several records have, if it is the only negative one or five times any other. */
+function likelyCodeIn(cells: Counts, read: CellCode): string | undefined {
+	const values = cells.map(([text]) => read(text));
+	const isApart = (code: number) =>
+		values.every((value) => value === code || (code < 0 ? value >= 0 : 5 * Math.abs(value) < code));
+	const code = cells.find(([text, count]) => count > 1 && NINES.test(text) && isApart(read(text)));
+	return code && cells.length > 2 ? String(read(code[0])) : undefined;
+}
+
+export function codeNotice(name: string, code: string): string {
+	return `Column "${name}" has ${code} far from its other values. If that stands for a missing value, pass --missing-values ${JSON.stringify(`${name}=${code}`)}.`;
 }
 
 function rowsIn(cells: Counts): number {

@@ -12,7 +12,7 @@ import { type StreamSettings, textFormatsOf, type UnreadFile } from "../sources/
 import { examiningOptions } from "../sources/openLocation.ts";
 import type { FileAccess } from "../sources/remoteSettings.ts";
 import { type Partition, partitionOf } from "../sources/tables/partitions.ts";
-import { type ColumnLook, durationLook, lookOf } from "./columnLook.ts";
+import { type ColumnLook, codeNotice, durationLook, lookOf } from "./columnLook.ts";
 import { statedCodeTest } from "./distinctValues.ts";
 import { withServedCodes } from "./richLooks.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed, withTexts } from "./undescribed.ts";
@@ -85,12 +85,15 @@ export async function lookInto(
 	const lacked = partial.map((name) => `Column "${name}" is ignored, because some files lack it.`);
 	const strays = looks.filter(({ hasStrays }) => hasStrays).map(strayWarning);
 	const shortYears = looks.filter(({ hasShortYears }) => hasShortYears).map(centuryWarning);
+	const codes = looks.flatMap(({ name, likelyCode }) =>
+		likelyCode === undefined ? [] : codeNotice(name, likelyCode),
+	);
 	const hasHeader = textFormatsOf(location)[0]?.header !== "none";
 	return {
 		columns: withServedCodes(looks, found.records, file.given?.columns),
 		cells: byName,
 		hasHeader,
-		warnings: [...found.warnings, ...lacked, ...ofColumns, ...strays, ...shortYears],
+		warnings: [...found.warnings, ...lacked, ...ofColumns, ...strays, ...shortYears, ...codes],
 	};
 }
 
@@ -113,7 +116,7 @@ function centuryWarning({ name }: ColumnLook): string {
 
 function strayWarning({ name, kind, hasLimits }: ColumnLook): string {
 	if (hasLimits)
-		return `Column "${name}" holds numbers, and results beyond a limit, written like "> 89". Give each a number in a --mapping for \`althing data add\`, under \`values\`. To count them as missing, add \`unreadable: missing\` to the column.`;
+		return `Column "${name}" holds numbers, and results beyond a limit, written with < or >. Give each a number in a --mapping for \`althing data add\`, under \`values\`. To count them as missing, add \`unreadable: missing\` to the column.`;
 	return `Column "${name}" holds ${kind}s, but also a few texts, such as notes or the titles of totals. \`althing data add\` names their lines. Remove those that are no records, and add \`unreadable: missing\` to the column for the others.`;
 }
 

@@ -85,8 +85,8 @@ function hasNamesAsValues(row: readonly string[], rows: Rows, names: ReadonlySet
  */
 export function likelyHeader(rows: Rows, given: ReadonlySet<string>, isFromR = false): number | undefined {
 	const rowNames = rowNamesBelow(rows);
-	// The names may then be anything, such as years.
-	if (rowNames && (isFromR || countsRows(rowNames))) return 0;
+	// Only pandas counts from 0. The names may then be anything, such as years.
+	if (rowNames && (isFromR || rowNames.every((cell, row) => cell === String(row)))) return 0;
 
 	const first = rows.slice(0, MAX_ROWS_ABOVE);
 	// A title fills few cells. The first full row is the header, or a record below a header with gaps.
@@ -134,10 +134,6 @@ function rowNamesBelow([first = [], ...below]: Rows): string[] | undefined {
 	if (corner !== "" || names.length === 0 || names.some((name) => name.trim() === "")) return undefined;
 	const cells = below.filter((row) => !isBlank(row)).map(([cell = ""]) => cell);
 	return cells.length > 1 && !cells.includes("") && new Set(cells).size === cells.length ? cells : undefined;
-}
-
-function countsRows(cells: readonly string[]): boolean {
-	return [0, 1].some((start) => cells.every((cell, row) => cell === String(start + row)));
 }
 
 /** Returns the last filled column, unless only a few records reach it: one with a surplus cell must not become the header. */

@@ -193,11 +193,12 @@ function headerlessMisfits(rows: SeparatedSample["rows"], description: DatasetSc
 	return invalid.reduce((sum, count) => sum + count, 0) / (first.length * names.length);
 }
 
-/** R quotes the whole header, but no number in a record. A writer that quotes every cell may begin a record like this too. */
+/** R quotes the whole header, and a record's row number, but no other number. A writer that quotes every cell may begin a record like this too. */
 function beginsAsR(text: string): boolean {
 	const [header = "", record = ""] = text.split(/\r?\n/, 2);
 	const unquoted = (line: string) => line.replace(/"[^"]*"/g, "");
-	return /^""[,;]/.test(header) && /^[,;]+$/.test(unquoted(header)) && /\d/.test(unquoted(record));
+	const isRecord = /\d/.test(unquoted(record)) || /^"1"[,;]/.test(record);
+	return /^""[,;]/.test(header) && /^[,;]+$/.test(unquoted(header)) && isRecord;
 }
 
 /** NumPy's savetxt writes the header as a comment, so its `#` is one cell too many. */

@@ -17,6 +17,8 @@ export const WRITTEN = {
 	merged: 2,
 	/** It is read in another unit or as another value, or loses a part of its time. */
 	converted: 3,
+	/** Converted too: its year has two digits, and the column's bounds choose the century. */
+	shortYear: 4,
 } as const;
 
 /** Builds the function from a cell to its {@link WRITTEN}, or returns undefined for free text and images. */
@@ -41,8 +43,13 @@ function valueJudge(column: ReadColumn): (text: string) => number {
 		if (replaced.size === 0) return ofOther;
 		return (text) => (replaced.has(withoutBlanks(text)) ? WRITTEN.converted : ofOther(text));
 	}
-	if (column.kind === "date") return (text) => (hasTime(text) ? WRITTEN.converted : WRITTEN.plain);
-	if (column.kind === "timestamp") return (text) => (hasMinutes(text) ? WRITTEN.converted : WRITTEN.plain);
+	if (isDated(column)) {
+		const losesTime = column.kind === "date" ? hasTime : hasMinutes;
+		return (text) => {
+			if (SHORT_YEAR.test(text)) return WRITTEN.shortYear;
+			return losesTime(text) ? WRITTEN.converted : WRITTEN.plain;
+		};
+	}
 
 	const codes = mapped?.codes ?? [];
 	const placeOf = categoryIndex(codes.map(([text]) => text));
@@ -58,6 +65,7 @@ function valueJudge(column: ReadColumn): (text: string) => number {
 	};
 }
 
+const SHORT_YEAR = /^(?:\d\d?[./-]\d\d?[./-]|\d\d?\W*[a-z]{3,9}\W*|[a-z]{3,9}\W+\d\d?\W+)\d\d(?!\d)/i;
 /** SAS puts a colon between the year and the time, which must not pass for one between hours and minutes. */
 const MINUTES = /(?:\dT|\d[ ,]+|[A-Za-z]{3}\d{2,4}:)\d\d?:(?!00(?::00|(?!:)))\d\d/i;
 const AFTER_MIDNIGHT = /(?:\dT|\d[ ,]+|[A-Za-z]{3}\d{2,4}:)(?!0?0:|12:00(?::00)? ?AM)\d\d?:\d\d/i;

@@ -1,5 +1,11 @@
 import type { ColumnChunk } from "../columns.ts";
-import { columnsOf, dayBounds, type FeatureColumn, isDated } from "../features/featureColumns.ts";
+import {
+	columnsOf,
+	type DatedColumn,
+	dayBounds,
+	type FeatureColumn,
+	isDated,
+} from "../features/featureColumns.ts";
 import { WRITTEN } from "../features/writtenCells.ts";
 import type { PersonSummary } from "../persons/personSurvey.ts";
 import { type LineFinder, placeNamer, RecordTally, type Tallied } from "../recordTally.ts";
@@ -60,7 +66,8 @@ export function withWarnings(summary: DataSummary, more: readonly string[]): Dat
 	return more.length === 0 ? summary : { ...summary, warnings: [...(summary.warnings ?? []), ...more] };
 }
 
-type TallyPart = Record<(typeof FINDINGS)[number], Tallied> & Record<"below" | "least" | "largest", number>;
+type TallyPart = Record<(typeof FINDINGS)[number], Tallied> &
+	Record<"below" | "least" | "largest" | "shortYears", number>;
 
 const COUNTED_BY_FILE = ["missing", "unreadable", "outside"] as const;
 type Counts = Record<(typeof COUNTED_BY_FILE)[number], number>;
@@ -91,6 +98,8 @@ class Tally {
 	readonly madeMissing = new RecordTally();
 	readonly merged = new RecordTally();
 	readonly converted = new RecordTally();
+	/** The number of dates whose century the bounds have chosen. */
+	shortYears = 0;
 	#below = 0;
 	#least = Number.POSITIVE_INFINITY;
 	#largest = Number.NEGATIVE_INFINITY;
@@ -127,6 +136,7 @@ class Tally {
 			const how = written[row]!;
 			const code = codes[row]!;
 			if (how === WRITTEN.absent || (how === WRITTEN.plain && !Number.isNaN(code))) continue;
+			if (how === WRITTEN.shortYear && Number.isFinite(code)) this.shortYears++;
 			if (Number.isNaN(code)) this.madeMissing.add(before + row + 1);
 			else if (Number.isFinite(code))
 				(how === WRITTEN.merged ? this.merged : this.converted).add(before + row + 1);
@@ -146,11 +156,21 @@ class Tally {
 	part(): TallyPart {
 		const { missing, unreadable, outside, madeMissing, merged, converted } = this;
 		const range = { below: this.#below, least: this.#least, largest: this.#largest };
-		return { missing, unreadable, outside, madeMissing, merged, converted, ...range };
+		return {
+			missing,
+			unreadable,
+			outside,
+			madeMissing,
+			merged,
+			converted,
+			shortYears: this.shortYears,
+			...range,
+		};
 	}
 
 	merge(part: TallyPart, before: number): void {
 		for (const finding of FINDINGS) this[finding].merge(part[finding], before);
+		this.shortYears += part.shortYears;
 		this.#below += part.below;
 		this.#least = Math.min(this.#least, part.least);
 		this.#largest = Math.max(this.#largest, part.largest);
@@ -282,8 +302,22 @@ export class RecordSurvey {
 			columns.push(summaryOf(label.column, "label", this.#label, placesOf));
 		const unseenClasses = this.#seen.filter(({ count }) => count === 0).map(({ name }) => name);
 		const found = this.#nonRecords.findings(placesOf);
-		return { rows: this.#rows, columns, unseenClasses, ...(found.length > 0 && { nonRecords: found }) };
+		const summary = {
+			rows: this.#rows,
+			columns,
+			unseenClasses,
+			...(found.length > 0 && { nonRecords: found }),
+		};
+		const guessed = this.#features.filter(({ tally }) => tally.shortYears > 0);
+		return withWarnings(
+			summary,
+			guessed.flatMap(({ column }) => (isDated(column) ? centuryWarning(column) : [])),
+		);
 	}
+}
+
+function centuryWarning({ name, bounds: [first, last] }: DatedColumn): string {
+	return `Column "${name}" has two-digit years, which its bounds put between ${first} and ${last}. A date outside them is read a century off. If there are such dates, export the years with four digits.`;
 }
 
 function boundsOf(column: FeatureColumn): readonly [number, number] | undefined {

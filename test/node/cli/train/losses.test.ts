@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { ColumnTally } from "../../../../node/data/measuring/columnTally.ts";
-import { lossWarnings } from "../../../../node/training/losses.ts";
+import { describedLosses, lossWarnings } from "../../../../node/training/losses.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
 
@@ -45,6 +45,19 @@ it.each([
 	const estimate = { plan: { declared: new Map() }, tallies, schema };
 	const registered = { summary: await survey.summary([], undefined) };
 	expect(lossWarnings(estimate as never, registered as never)).toEqual([expect.stringContaining(text)]);
+});
+
+it("says what a given schema loses", () => {
+	const columns = [
+		{ name: "crp", kind: "number", outside: 153, madeMissing: 9 },
+		{ name: "age", kind: "number", outside: 0 },
+	];
+	expect(describedLosses({ name: "lab", summary: { rows: 900, columns } } as never)).toEqual([
+		expect.stringContaining('153 clamped in "crp", 9 made missing in "crp".'),
+	]);
+	expect(describedLosses({ name: "lab", summary: { rows: 900, columns: [columns[1]] } } as never)).toEqual(
+		[],
+	);
 });
 
 it("passes on the warnings about single files", () => {

@@ -152,6 +152,13 @@ describe("every inference", () => {
 			expect((await infer(["0", "1", "2", "3+"])).column.kind).toBe("category");
 	});
 
+	it("points out a code of nines, but no 99 among ages", async () => {
+		for (const infer of [rehearsed, described]) {
+			expect((await infer([...ages, "-99"])).said).toContain('--missing-values "finding=-99"');
+			expect((await infer([...ages, "99"])).said).not.toContain("--missing-values");
+		}
+	});
+
 	it("names two-digit years", async () => {
 		for (const infer of [rehearsed, described, measured])
 			expect((await infer(births)).said).toContain("two-digit years");

@@ -31,8 +31,8 @@ it("skips a line of group titles above the header", async () => {
 	expect(format).toMatchObject({ headerRow: 1, columns: ["id", "age", "lactate"] });
 });
 
-it("takes no record with an empty first cell for a header", async () => {
-	const format = await formatOf(",34,1.5", (i) => `${1000 + 7 * i},${20 + (i % 67)},${i % 9}.5`);
+it.each([1, 1000])("takes no record without an id for a header, above ids from %i", async (start) => {
+	const format = await formatOf(",34,1.5", (i) => `${start + i},${20 + (i % 67)},${i % 9}.5`);
 	expect(format).toMatchObject({ header: "none", records: 301 });
 });
 

@@ -121,6 +121,17 @@ describe("cells made missing, merged and converted", { tags: "slow" }, () => {
 		expect(summary.columns[1]).toMatchObject({ missing: 0, merged: 2 });
 	});
 
+	it("include two-digit years, with the years that the bounds give them", async () => {
+		const description = schemaOf(
+			{ x: { kind: "date", bounds: ["1930-01-01", "2029-12-31"] } },
+			{ ignore: ["id"] },
+		);
+		const path = saved(csv(["17.03.16", "17-MAR-31", "18.03.1931"]));
+		const { summary, warnings } = await datasets.add({ name: "births", path, description });
+		expect(summary!.columns[0]!.converted).toBe(2);
+		expect(warnings).toContainEqual(expect.stringMatching(/two-digit years.* 1930-01-01 and 2029-12-31/));
+	});
+
 	it("are added up over a folder", async () => {
 		const path = mkdtempSync(join(folder, "months-"));
 		writeFileSync(join(path, "1.csv"), csv(["F", "f", "-"]));
