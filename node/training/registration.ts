@@ -78,7 +78,7 @@ export async function prepare(asked: Run, stated: Stated): Promise<Prepared> {
 			given === undefined
 				? fitsFlags(ofFile, options)
 				: isDeepStrictEqual(schema, wanted && sharedSchema(wanted));
-		if (!fits || !hasFormats(detail, options)) continue;
+		if (!fits || !hasFormats(detail, ofFile, options)) continue;
 		run.warnings.push(
 			...reuseWarnings(detail, schema, options),
 			...measuredClassWarnings(ofFile, options),

@@ -171,18 +171,21 @@ function offersLabel(schema: DatasetSchema, options: TrainOptions): boolean {
 /** Whether a registration reads the file as the command's format flags say. If not, the file is registered again. */
 export function hasFormats(
 	{ formats = [], fileFormats = [], stated }: DatasetDetail,
+	{ ignore = [] }: DatasetSchema,
 	options: TrainOptions,
 ): boolean {
-	const { formats: byColumn = {}, encoding, layout = [], ...common } = formatOptionsOf(options);
+	const { formats: named = {}, encoding, layout = [], ...common } = formatOptionsOf(options);
+	const ignored = new Set(ignore.map(caseless));
+	const byColumn = Object.entries(named).filter(([name]) => !ignored.has(caseless(name)));
 	const agrees = ({ decimal, dateFormat, missingValues = [] }: ColumnFormat, read: readonly ColumnFormat[]) =>
 		read.every((one) => areCompatible(decimal, one.decimal) && areCompatible(dateFormat, one.dateFormat)) &&
 		missingValues.every((code) => read.some((one) => one.missingValues?.includes(code)));
 	const isOwn = (name: string) => (one: { column: string }) => caseless(one.column) === caseless(name);
-	const others = formats.filter((one) => !Object.keys(byColumn).some((name) => isOwn(name)(one)));
+	const others = formats.filter((one) => !byColumn.some(([name]) => isOwn(name)(one)));
 	const codes = formats.map(({ missingValues }) => ({ missingValues }));
 	return (
 		agrees(common, [...others, ...codes, { missingValues: stated?.missingValues }]) &&
-		Object.entries(byColumn).every(([name, format]) => agrees(format, formats.filter(isOwn(name)))) &&
+		byColumn.every(([name, format]) => agrees(format, formats.filter(isOwn(name)))) &&
 		fileFormats.every(
 			(file) =>
 				(!isCodePage(file.encoding) || areCompatible(encoding, file.encoding)) &&

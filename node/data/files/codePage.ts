@@ -43,7 +43,8 @@ const LATIN_PAGE = /^(?:windows-125[02478]|iso-8859-(?:[234]|1[03-6])|macintosh)
 /** Blanks, digits and punctuation that are no part of a letter in any page. */
 const BETWEEN_WORDS = /[\0-/:-?]+/;
 /** Signs that stand before or within words of any language. */
-const SIGNS = /[\u00a0\u00ad‘’‚“”„«»‹›–—…•°ºªµ·´×±§€£¥®™、。・（）「」，：ー]|^[¿¡]|[²³]\d*$/gu;
+const SIGNS =
+	/[\u00a0\u00ad‘’‚“”„«»‹›–—…•°ºªµ·´×±§€£¥®™、。・（）「」，：ー]|^[¿¡]|^[¼½¾](?=[a-z]{1,2}$)|[²³]\d*$/gu;
 const ODD = [
 	/[^\p{L}\p{M}\p{ASCII}]\p{L}|[\ufffd\p{Co}\p{Cc}]/u,
 	/[^\P{Ll}a-z]\p{Lu}|\p{Ll}[^\P{Lu}A-Z]/u,

@@ -73,6 +73,12 @@ describe("a code page", () => {
 		expect(await formatFor("férfi", "?")).toMatchObject({ isEncodingAssumed: true });
 	});
 
+	it("stays Windows-1252 for a fraction with a unit", async () => {
+		expect((await textFormat(wardsIn(Buffer.from("¼h", "latin1").toString("hex")))).encoding).toBe(
+			"windows-1252",
+		);
+	});
+
 	it("is settled by the words of a schema", async () => {
 		const description = schemaOf({ age: NUMBER, ward: { kind: "category", values: ["dziecięcy"] } });
 		expect(await tableIn(wardsIn(POLISH).path, { description })).toMatchObject({
