@@ -55,9 +55,8 @@ it.skipIf(!HAS_RUNTIMES)(
 		const script = [join(import.meta.dirname, "predictCases.py"), fileURLToPath(PREDICT_SCRIPT)];
 		const { words, squares } = JSON.parse(await withPackages([...script, join(folder, "cases.json")]));
 		expect(words).toEqual(texts.map(([text, version]) => [...hashedWords(text, 64, version)]));
-		expect(squares.pop()).toMatch(/several pages or frames|DICOM needs another package/);
+		expect(squares.pop()).toMatch(/several pages or frames/);
 		for (const [i, [file, version]] of images.entries()) {
-			if (/^\S+ .*(?:DICOM|compression|color or alpha) needs.*: pip install /.test(squares[i])) continue;
 			const square = await decodeImage(bytesOf(file), PIXELS, version);
 			expect(gapBetween(bytesOf(squares[i]), square), named[i >> 1]![0]).toBeLessThanOrEqual(1);
 		}
