@@ -77,7 +77,9 @@ describe("dates", () => {
 			noted: "date",
 		});
 		expect(draws.every(looksMeasured)).toBe(true);
-		expect(warnings().join()).not.toMatch(/"came"|"left"/);
+		expect(warnings().filter((warning) => /"came"|"left"/.test(warning))).toEqual(
+			["came", "left"].map((name) => `In column "${name}", times within the same hour count as one value.`),
+		);
 	});
 
 	it("stay dates if a condition compares them or a flag declares them, and are named", async () => {
