@@ -33,6 +33,8 @@ export interface OwnDataOptions extends FormatFlags {
 	readonly schema?: string | undefined;
 	/** A JSON file with the categories of some columns, in order. */
 	readonly categoriesFile?: string | undefined;
+	/** The path of each file's mapping, by the file's path. */
+	readonly mappings?: ReadonlyMap<string, string> | undefined;
 	readonly sheet?: string | undefined;
 	readonly headerLine?: number | undefined;
 	readonly siteColumn?: string | undefined;
@@ -132,6 +134,7 @@ unless you pass both --keep and --directory:
   --categories-file FILE
                      columns to infer as categories, the reference first: { "stage": ["2", "1"] }
   --schema FILE      a public schema (default: the job's, or one inferred for rehearsal only)
+  --mapping FILE     with a schema: the files' own names, codes and units; once, or once for each file
   --sheet, --decimal, --date-format, --missing-values, --encoding, --layout, --header-line
                      as for althing train
 
@@ -196,6 +199,7 @@ const OWN_DATA_FLAGS = {
 	key: { type: "string" },
 	schema: { type: "string" },
 	"categories-file": { type: "string" },
+	mapping: { type: "string", multiple: true },
 	sheet: { type: "string" },
 	decimal: { type: "string", multiple: true },
 	"date-format": { type: "string", multiple: true },
@@ -215,7 +219,7 @@ function requireShipped({ job, data, label }: Flags, [command]: readonly string[
 
 /** @param more the files that follow `--data`, as a shell's wildcard lists them */
 function ownData(flags: Flags, more: readonly string[], nodes: number | undefined): OwnDataOptions {
-	const { job, out, name = DEFAULT_NAME, schema, sheet, decimal, encoding } = flags;
+	const { job, out, name = DEFAULT_NAME, schema, sheet, decimal, encoding, mapping } = flags;
 	const files = [...flags.data!, ...more];
 	const absent = files.find((file) => !existsSync(file));
 	if (absent !== undefined)
@@ -224,6 +228,8 @@ function ownData(flags: Flags, more: readonly string[], nodes: number | undefine
 	if (new Set(files).size < files.length) throw invalid("--data names a file twice");
 	if (files.length > 1 && (flags["site-column"] !== undefined || (nodes ?? files.length) !== files.length))
 		throw invalid("With several files, each is one site. Omit --site-column and --nodes");
+	if (mapping !== undefined && mapping.length !== 1 && mapping.length !== files.length)
+		throw invalid("Pass --mapping once for all files, or once for each in their order");
 	if ((flags.drop ?? flags.attack) !== undefined) throw invalid("--drop and --attack need a bundled dataset");
 	if (flags["no-job"] && (!flags.keep || (job ?? out ?? flags.rounds ?? flags.epsilon) !== undefined))
 		throw invalid("--no-job needs --keep, and cannot be combined with --job, --out, --rounds or --epsilon");
@@ -251,6 +257,7 @@ function ownData(flags: Flags, more: readonly string[], nodes: number | undefine
 		...{ files, name, nodes, job, runsJob: !flags["no-job"], schema, siteColumn, label, person, key, ignore },
 		...{ sheet, decimal, encoding, dateFormat: flags["date-format"], missingValues: flags["missing-values"] },
 		...{ out, headerLine, layout: flags.layout },
+		mappings: mapping && new Map(files.map((file, at) => [file, mapping[at] ?? mapping[0]!])),
 		categoriesFile: flags["categories-file"],
 	};
 }

@@ -5,10 +5,11 @@
 
 import { codeOf } from "../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
+import { isBeyondLimit } from "../../src/data/features/numberTexts.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { shortList } from "../../src/data/shortList.ts";
 import type { DatasetDetail } from "../api/data/datasets.ts";
-import { isBeyondLimit, readerOf } from "../data/describing/columnLook.ts";
+import { LIMIT_ADVICE, readerOf } from "../data/describing/columnLook.ts";
 import { missingCodesBeside, readingNotices } from "../data/describing/distinctValues.ts";
 import type { FileTallies } from "../data/measuring/fileTallies.ts";
 import { FORMS } from "../data/measuring/forms.ts";
@@ -127,9 +128,6 @@ function sidesText(
 	return below === count ? `below ${least}` : `${below} below ${least} and ${count - below} above ${largest}`;
 }
 
-const MAP_LIMITS =
-	'To keep results beyond a limit, such as "> 89", replace them with numbers in the file, or pass --schema with a --mapping that lists them under `values`.';
-
 /** Reports cells that are not of their column's kind. */
 function misread({ plan, tallies, schema }: Estimate): string[] {
 	const atLeast = atLeastIn(plan);
@@ -152,7 +150,7 @@ function misread({ plan, tallies, schema }: Estimate): string[] {
 		const hasLimits = kind === "number" && tallies.columns.get(name)!.spellings.some(isBeyondLimit);
 		if (unreadable > 0)
 			warnings.push(
-				`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing. ${hasLimits ? MAP_LIMITS : `If they are a code for that, pass it to --missing-values. ${advice}`}`,
+				`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing. ${hasLimits ? LIMIT_ADVICE : `If they are a code for that, pass it to --missing-values. ${advice}`}`,
 			);
 	}
 	return warnings;

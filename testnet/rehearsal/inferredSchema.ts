@@ -3,6 +3,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import {
 	type ColumnLook,
 	codeNotice,
+	LIMIT_ADVICE,
 	lookAcross,
 	lookNotices,
 	lookOf,
@@ -94,7 +95,7 @@ function strayNotice(look: ColumnLook, files: readonly (readonly string[])[]): s
 		return cells.filter((cell) => read(cell) === Number.POSITIVE_INFINITY);
 	});
 	const texts = shortList(commonestFirst(strays).map((text) => JSON.stringify(text)));
-	return `Column "${look.name}" has ${strays.length} cells that are not a ${look.kind}. They count as missing: ${texts}.${look.hasLimits ? " To keep results beyond a limit, replace them with numbers in the file." : ""}`;
+	return `Column "${look.name}" has ${strays.length} cells that are not a ${look.kind}. They count as missing: ${texts}.${look.hasLimits ? ` ${LIMIT_ADVICE}` : ""}`;
 }
 
 /**

@@ -2,7 +2,8 @@
 import { parse } from "node:path";
 import { printable } from "../../node/cli/common/text.ts";
 import { statedByFlags } from "../../node/cli/data/formatOptions.ts";
-import { dictionaryMapping, isDictionary } from "../../node/cli/data/redcap.ts";
+import { readMappingFile } from "../../node/cli/data/mappingFile.ts";
+import { isDictionary } from "../../node/cli/data/redcap.ts";
 import { durationLook } from "../../node/data/describing/columnLook.ts";
 import { durationNotice } from "../../node/data/sources/durationUnits.ts";
 import { readableColumns } from "../../src/data/derivation/compile.ts";
@@ -126,17 +127,23 @@ async function readFiles(
 ): Promise<{ readonly tables: readonly Table[]; readonly schema: DatasetSchema }> {
 	const { files, sheet, siteColumn, person, key, ignore } = options;
 	if (given !== undefined) requireNamedColumns(given);
+	else if (options.mappings !== undefined)
+		throw unusable(
+			"--mapping relates a file to a schema, so pass --schema too. `althing data describe` drafts one.",
+		);
 	const stated = overriding(given ? formatsIn(given) : {}, await statedByFlags(options));
 	const categories = await readCategories(options.categoriesFile);
 	const named = [options.label, person, key, siteColumn].filter((name) => name !== undefined);
 	const header = { columns: named, line: options.headerLine };
 	const found: FileTable[] = [];
 	const mappings = new Map<string, Mapping | undefined>();
+	const dictionary = (await isDictionary(options.schema)) ? options.schema : undefined;
 	let cellsLeft = MAX_CELLS;
 	for (const path of files) {
 		const unitOf = (column: string) => durationUnit(given, column, path);
-		if (given !== undefined && (await isDictionary(options.schema)))
-			mappings.set(path, await dictionaryMapping(options.schema!, given, { path, sheet, warn: notify }));
+		const mappingFile = options.mappings?.get(path) ?? dictionary;
+		if (given !== undefined && mappingFile !== undefined)
+			mappings.set(path, await readMappingFile(mappingFile, given, { path, sheet, warn: notify }));
 		const source = {
 			path,
 			sheet,

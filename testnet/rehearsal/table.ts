@@ -16,9 +16,10 @@ import type { SourceTexts } from "../../src/data/columns.ts";
 import { codeOf } from "../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT, secondsIn, type TimeUnit } from "../../src/data/features/durations.ts";
-import { type FeatureColumn, isDated } from "../../src/data/features/featureColumns.ts";
+import { columnsOf, type FeatureColumn, isDated, wordsOf } from "../../src/data/features/featureColumns.ts";
 import { normalText } from "../../src/data/features/text.ts";
-import { entriesOf, fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
+import { fileSchema, restated } from "../../src/data/mapping/fileSchema.ts";
+import { entriesOf, type Mapping } from "../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 
 /** The cells of each column, by its name. A missing cell is empty. */
@@ -38,7 +39,7 @@ export interface Source {
 	readonly given?: GivenHeader;
 	/** The given schema, which chooses between value labels and codes. */
 	readonly labelsFor?: DatasetSchema | undefined;
-	/** That of a REDCap export, which has only names, codes and decimal marks. */
+	/** Valid for the given schema. */
 	readonly mapping?: Mapping | undefined;
 	/** The unit in which a column of durations is read. The default is days. */
 	readonly unitOf?: (column: string) => TimeUnit;
@@ -54,14 +55,23 @@ const MAX_COMPARED_CELLS = 1000;
 const SECONDS = /^-?PT\d+(?:\.\d+)?S$/;
 
 /**
- * Reads all columns but row names.
+ * Reads all columns but row names, under the names that the mapping gives them.
  * @param maxCells the most cells that may be read
  * @throws AlthingError `data.*`, or `usage.invalid` past the limit
  */
 export async function readTable(source: Source, maxCells: number, notify: Notify): Promise<FileTable> {
 	const { path, sheet, stated, given, labelsFor, mapping = {}, unitOf = () => DEFAULT_TIME_UNIT } = source;
+	const entries = entriesOf(mapping);
+	const renamed = new Map([...entries].map(([name, { column = name }]) => [column, name]));
+	const inSchema = (name: string) => renamed.get(normalText(name)) ?? normalText(name);
 	const found = await undescribed(
-		{ path: resolve(path), sheet, stated, labelsFor, ...(given && { given }) },
+		{
+			path: resolve(path),
+			sheet,
+			stated,
+			labelsFor: labelsFor && fileSchema(labelsFor, source.mapping),
+			...(given && { given }),
+		},
 		UNDESCRIBED_READING,
 	);
 	for (const warning of found.warnings) notify(warning);
@@ -88,21 +98,21 @@ export async function readTable(source: Source, maxCells: number, notify: Notify
 					if (spellings[at]!.size < MAX_COMPARED_CELLS && text !== "") spellings[at]!.add(cell);
 				}
 	};
-	await withTexts(found, UNDESCRIBED_READING, readCells, (name) => unitOf(normalText(name)));
+	await withTexts(found, UNDESCRIBED_READING, readCells, (name) => unitOf(inSchema(name)));
 
 	for (const [at, [, { name }]] of read.entries()) {
 		const merged = spellings[at]!.size < MAX_COMPARED_CELLS ? groupsOf([...spellings[at]!], normalText) : [];
 		for (const notice of mergeNotices(name, merged)) notify(notice);
 	}
 
-	const table = new Map(read.map(([, { name }], at) => [normalText(name), cells[at]!]));
-	for (const [name, { column = name, values = {}, missingValues = [] }] of entriesOf(mapping)) {
-		const codes = new Map([...Object.entries(values), ...missingValues.map((code) => [code, ""] as const)]);
-		const own = table.get(column)?.map((cell) => codes.get(cell) ?? cell);
-		table.delete(column);
-		if (own !== undefined) table.set(name, own);
-	}
-	const durations = new Set(durationsIn(found.columns).map(normalText));
+	// A column whose name the mapping gives to another one is not read.
+	const isShadowed = (name: string) => !renamed.has(name) && entries.has(name);
+	const table = new Map(
+		read.flatMap(([, { name }], at) =>
+			isShadowed(normalText(name)) ? [] : [[inSchema(name), cells[at]!] as const],
+		),
+	);
+	const durations = new Set(durationsIn(found.columns).map(inSchema));
 	for (const [name, own] of table) {
 		if (!own.some(Boolean) || !own.every((cell) => cell === "" || SECONDS.test(cell))) continue;
 		const unit = unitOf(name);
@@ -117,7 +127,7 @@ export async function readTable(source: Source, maxCells: number, notify: Notify
 
 /**
  * Rewrites a file's numbers with a decimal point and its dates as in ISO 8601. The formats are decided on the whole
- * file, because a small site's share could leave them in doubt. Unreadable cells stay as they are.
+ * file, because a small site's share could leave them in doubt. It also applies the mapping's codes and units.
  * @throws AlthingError `data.*`, for example if a format is ambiguous
  */
 export async function inOneFormat(
@@ -126,30 +136,40 @@ export async function inOneFormat(
 	all: readonly FeatureColumn[],
 	notify: Notify,
 ): Promise<Table> {
-	const columns = all.filter((column) => column.kind === "number" || isDated(column));
+	const entries = entriesOf(mapping ?? {});
+	const columns = all.filter(
+		(column) => column.kind === "number" || isDated(column) || entries.has(column.name),
+	);
 	if (columns.length === 0) return table;
 	const isRead = (name: string) => columns.some((column) => column.name === name);
 	const formats = Object.fromEntries(Object.entries(stated.formats ?? {}).filter(([name]) => isRead(name)));
+	const schema: DatasetSchema = {
+		name: "testnet",
+		label: { kind: "none" },
+		features: { scale: "none", columns },
+		ignore: [...table.keys()].filter((name) => !isRead(name)),
+	};
 	const { location, warnings } = await examined(
 		{ kind: "file", path: resolve(path), sheet, mapping, stated: { ...stated, formats } },
-		{
-			name: "testnet",
-			label: { kind: "none" },
-			features: { scale: "none", columns },
-			ignore: [...table.keys()].filter((name) => !isRead(name)),
-		},
+		schema,
 		UNDESCRIBED_READING,
 	);
 	for (const warning of warnings) notify(warning);
 
-	const rewritten = columns.map((column) => {
-		const format = location.formats?.find(
-			(one) => normalText(one.column) === fileNamer(mapping)(column.name),
-		);
-		const read = codeOf(column, format);
+	const { local, features: conversions } = restated(schema, mapping ?? {});
+	const rewritten = columnsOf(local.features).map((inFile, at) => {
+		const column = columns[at]!;
+		const format = location.formats?.find((one) => normalText(one.column) === inFile.name);
+		const read = codeOf(inFile, format);
+		const convert = conversions[at] ?? ((code: number) => code);
 		const cells = table.get(column.name)!.map((text) => {
-			const code = read(text);
-			return code === Number.POSITIVE_INFINITY ? text : String(cellOf(column, code) ?? "");
+			const code = convert(read(text));
+			// A node has no mapping, and could take such a cell for a value.
+			if (code === Number.POSITIVE_INFINITY) return entries.has(column.name) ? `(${text})?` : text;
+			const cell = cellOf(column, code, text);
+			return column.kind === "yes-no" && cell !== null
+				? wordsOf(column)[cell ? "yes" : "no"][0]!
+				: String(cell ?? "");
 		});
 		return [column.name, cells] as const;
 	});

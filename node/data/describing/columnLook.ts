@@ -1,14 +1,15 @@
 /**
- * Infers a column's kind from its exact cells, for `data describe`, `train --federation`, the testnet and the notebooks.
- * What `althing train` publishes must be noised, so it decides from histograms instead (../measuring).
+ * Infers a column's kind and traits from its exact cells. What `althing train` publishes must be noised (../measuring),
+ * so it uses these only to warn.
  */
 import { ANY_NUMBER, type CellCode, codeOf, isMissingWord } from "../../../src/data/features/cellCodes.ts";
 import { DATE_ORDERS, dateParts } from "../../../src/data/features/dateTexts.ts";
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { DECIMAL_MARKS, type DecimalMark } from "../../../src/data/features/numberTexts.ts";
+import { DECIMAL_MARKS, type DecimalMark, isBeyondLimit } from "../../../src/data/features/numberTexts.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { CycleName } from "../../../src/data/features/timestamps.ts";
 import { isIdentifierName, namesCodes } from "../../../src/data/identifierNames.ts";
+import { type CellForms, inferKind, STRAY_SHARES } from "./columnKind.ts";
 import {
 	answerReader,
 	areAnswers,
@@ -55,14 +56,11 @@ type Counts = readonly (readonly [text: string, count: number])[];
 const MAX_CLASSES = 20;
 /** The minimum number of records needed to distinguish names from categories. */
 const FEWEST_NAMED = 20;
-/** A column with at most this share of other texts, such as totals or `unknown`, still holds numbers or dates. */
-const STRAY_SHARE = 0.1;
-/** Among numbers that may be codes, such as diagnoses, more texts are codes too. */
-const STRAY_SHARE_OF_CODES = 0.01;
 /** Its bounds span 100 years, so that a two-digit year is a value too. */
 const DATE_OF_ANY_CENTURY: FeatureColumn = { name: "", kind: "date", bounds: ["2000-01-01", "2099-12-31"] };
 const NINES = /^(?:-9+|99+)(?:[.,]0+)?$/;
-const BEYOND_LIMIT = /^(?:[<>≤≥]=?\s*[-+]?[\d.,]+|[\d.,]+\+|[-+]?inf)$/i;
+export const LIMIT_ADVICE =
+	'To keep results beyond a limit, such as "> 89", replace them with numbers, or pass --schema with a --mapping that lists them under `values`.';
 
 /** Durations are a quantity, however few different ones there are. */
 export function durationLook(name: string, hasGaps: boolean): ColumnLook {
@@ -121,10 +119,18 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 	const isMeasured =
 		kind === "number" &&
 		(readable.length > MAX_CLASSES || readable.some(([text]) => !Number.isInteger(read(text))));
-	// Among few distinct integers, a text such as "5+" is a category.
-	const isQuantity = isMeasured || (kind === "date" && readable.length > 0);
-	if (strays.length === 0 || (isQuantity && areStrays(name, strays, records, kind))) {
-		const hasLimits = kind === "number" && strays.some(([text]) => isBeyondLimit(text));
+	const { limits = [], others = [] } = Object.groupBy(strays, ([text]) =>
+		isBeyondLimit(text) ? "limits" : "others",
+	);
+	const forms = {
+		numbers: kind === "number" ? rowsIn(readable) : 0,
+		dates: kind === "date" ? rowsIn(readable) : 0,
+		limits: rowsIn(limits),
+		texts: rowsIn(others),
+		isMeasured,
+	};
+	if (inferKind(forms, allowedStrayShare(name, forms, others)) !== "text") {
+		const hasLimits = kind === "number" && limits.length > 0;
 		const found: ColumnLook = {
 			...{ ...look, kind, isMeasured },
 			...(strays.length > 0 && { hasStrays: true }),
@@ -146,11 +152,6 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 		: withCodes({ ...look, kind: "category" }, textCodesIn(name, normal));
 }
 
-/** Whether a normalized text is a result beyond a limit, such as `> 89`, `<0.01` or `90+`. */
-export function isBeyondLimit(text: string): boolean {
-	return BEYOND_LIMIT.test(text);
-}
-
 /** Returns a number of nines that several records have, if it is the only negative one or five times any other. */
 function likelyCodeIn(cells: Counts, read: CellCode): string | undefined {
 	const values = cells.map(([text]) => read(text));
@@ -168,12 +169,24 @@ function rowsIn(cells: Counts): number {
 	return cells.reduce((sum, [, count]) => sum + count, 0);
 }
 
-/** Whether the texts among a column's numbers or dates are too few to be its values. Limits count at any share. */
-function areStrays(name: string, strays: Counts, records: number, kind: "number" | "date"): boolean {
-	const others = strays.filter(([text]) => kind === "date" || !isBeyondLimit(text));
-	const mayBeCodes =
-		kind === "number" && (namesCodes(name) || others.some(([text]) => /\p{L}\d/u.test(text)));
-	return rowsIn(others) <= (mayBeCodes ? STRAY_SHARE_OF_CODES : STRAY_SHARE) * records;
+function allowedStrayShare(name: string, { dates, isMeasured }: CellForms, strays: Counts): number {
+	if (dates > 0) return STRAY_SHARES.ofQuantities;
+	if (!isMeasured) return STRAY_SHARES.ofFewIntegers;
+	const mayBeCodes = namesCodes(name) || strays.some(([text]) => /\p{L}\d/u.test(text));
+	return mayBeCodes ? STRAY_SHARES.ofCodes : STRAY_SHARES.ofQuantities;
+}
+
+/** Adds up the counts of the cells that `respell` makes equal. */
+export function addCounts(
+	cells: Iterable<Counts[number]>,
+	respell: (cell: string) => string = (cell) => cell,
+): Map<string, number> {
+	const counts = new Map<string, number>();
+	for (const [cell, count] of cells) {
+		const text = respell(cell);
+		counts.set(text, count + (counts.get(text) ?? 0));
+	}
+	return counts;
 }
 
 /**
@@ -181,8 +194,7 @@ function areStrays(name: string, strays: Counts, records: number, kind: "number"
  * @param files the count of each distinct cell in each file
  */
 export function lookAcross(name: string, files: readonly ReadonlyMap<string, number>[]): ColumnLook {
-	const all = new Map<string, number>();
-	for (const cells of files) for (const [text, count] of cells) all.set(text, count + (all.get(text) ?? 0));
+	const all = addCounts(files.flatMap((cells) => [...cells]));
 	const look = lookOf(name, all);
 	const filled = files.filter((cells) => ![...cells.keys()].every(isMissingWord));
 	const isSettled = look.kind !== "category" && look.kind !== "names" && !look.hasStrays;
@@ -256,10 +268,7 @@ export function lookNotices(
 
 /** Returns the values in at least `minRows` cells, in an order that does not tell their counts. */
 export function valuesIn(cells: ReadonlyMap<string, number>, minRows: number): string[] {
-	const counts = new Map<string, number>();
-	for (const [text, count] of cells)
-		counts.set(normalText(text), count + (counts.get(normalText(text)) ?? 0));
-
+	const counts = addCounts(cells, normalText);
 	const { compare } = new Intl.Collator("en", { numeric: true });
 	// The collator takes `01` and `1` for equal, which would leave them in the order of the records.
 	return valuesAmong([...counts.keys()].sort())

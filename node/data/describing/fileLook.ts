@@ -12,7 +12,7 @@ import { type StreamSettings, textFormatsOf, type UnreadFile } from "../sources/
 import { examiningOptions } from "../sources/openLocation.ts";
 import type { FileAccess } from "../sources/remoteSettings.ts";
 import { type Partition, partitionOf } from "../sources/tables/partitions.ts";
-import { type ColumnLook, codeNotice, durationLook, lookOf } from "./columnLook.ts";
+import { addCounts, type ColumnLook, codeNotice, durationLook, lookOf } from "./columnLook.ts";
 import { statedCodeTest } from "./distinctValues.ts";
 import { withServedCodes } from "./richLooks.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed, withTexts } from "./undescribed.ts";
@@ -102,12 +102,7 @@ function withoutCodes(
 	cells: ReadonlyMap<string, number>,
 	isCode: (text: string) => boolean,
 ): Map<string, number> {
-	const counts = new Map<string, number>();
-	for (const [cell, count] of cells) {
-		const text = isCode(normalText(cell)) ? "" : cell;
-		counts.set(text, count + (counts.get(text) ?? 0));
-	}
-	return counts;
+	return addCounts(cells, (cell) => (isCode(normalText(cell)) ? "" : cell));
 }
 
 function centuryWarning({ name }: ColumnLook): string {

@@ -1,7 +1,9 @@
 /** Derives a feature's kind, bounds, categories, cycles and codes from what was released about it, by post-processing. */
 
 import { isDoubtfulWord, isNone } from "../../../src/data/features/cellCodes.ts";
+import { isBeyondLimit } from "../../../src/data/features/numberTexts.ts";
 import type { CycleName } from "../../../src/data/features/timestamps.ts";
+import { inferKind, STRAY_SHARES } from "../describing/columnKind.ts";
 import { suggestsPerson } from "../describing/repeatedIds.ts";
 import { codeColumnsAmong, cyclesFor, mayBeNumericCodes, REPEATED_SHARE } from "../describing/richColumns.ts";
 import {
@@ -74,11 +76,15 @@ export function featureFinding(plan: MeasuringPlan, place: number, measured: Mea
 	const dateCount = Math.max(dates?.count ?? 0, recordsIn(forms, DATE_FORMS));
 	const named = total(values.filter(([value]) => !isNone(value) && !isDoubtfulWord(value)));
 	const texts = asText.codeRecords === undefined ? named : Math.max(named, recordsIn(forms, TEXT_FORMS));
-	const most = Math.max(numberCount, dateCount);
-	if (most === 0 || most < texts) return asText;
+	const limits = total(values.filter(([value]) => isBeyondLimit(value)));
+	const isMeasured = recordsIn(forms, ["fraction"]) > 0;
+	const cells = { numbers: numberCount, dates: dateCount, limits, texts: texts - limits, isMeasured };
+	const kind = inferKind(cells, STRAY_SHARES.ofUnlisted);
+	if (kind === "text") return asText;
 
+	const most = Math.max(numberCount, dateCount);
 	const seen = (bulk: Bulk | undefined) => (bulk && bulk.count >= MIN_SEEN_SHARE * most ? bulk : undefined);
-	if (numberCount < dateCount) return dateFinding(plan, name, forms, seen(dates));
+	if (kind === "date") return dateFinding(plan, name, forms, seen(dates));
 	const { pairs } = measured;
 	const isRowNumber =
 		pairs !== undefined && pairs.count > Math.max(CLEAR_SIGMAS.pairs * pairs.sigma, ROW_NUMBER_PAIRS * most);

@@ -17,6 +17,7 @@ MISSING_WORDS <- c("na", "n/a", "#n/a", "#nv", "nan", "null", "none", "nil", "(n
 #' @param ignore Columns to leave out.
 #' @param schema The file of a public schema. Without it, one is inferred for rehearsal only.
 #' @param command The shell command that starts the command line.
+#' @param mapping The file that relates the frames' names, codes and units to the schema.
 #' @return The first site's node, as from [althing_connect()]. Its attribute `directories` has each site's data directory.
 #' @examples
 #' \dontrun{
@@ -25,7 +26,8 @@ MISSING_WORDS <- c("na", "n/a", "#n/a", "#nv", "nan", "null", "none", "nil", "(n
 #' }
 #' @export
 althing_testnet <- function(data, site_column = NULL, label = NULL, nodes = NULL, name = NULL, person = NULL,
-                            ignore = NULL, schema = NULL, command = Sys.getenv("ALTHING_COMMAND", "althing")) {
+                            ignore = NULL, schema = NULL, command = Sys.getenv("ALTHING_COMMAND", "althing"),
+                            mapping = NULL) {
   # The nodes have their own copies by the time that this folder is removed.
   folder <- tempfile("althing-frames-")
   dir.create(folder, mode = "0700")
@@ -34,6 +36,7 @@ althing_testnet <- function(data, site_column = NULL, label = NULL, nodes = NULL
   given <- list(
     `site-column` = site_column, label = label, nodes = nodes, name = name, person = person, ignore = ignore,
     schema = if (!is.null(schema)) path.expand(schema), data = write_frames(frames, folder),
+    mapping = if (!is.null(mapping)) path.expand(mapping),
     `categories-file` = if (is.null(schema)) write_categories(frames, folder)
   )
   flags <- unlist(Map(function(flag, values) sprintf("--%s=%s", flag, as.character(values)), names(given), given))
@@ -131,7 +134,7 @@ events_named <- function(lines, name) {
 with_arguments <- function(message) {
   message <- sub("--person (.+)\\.$", "person = \"\\1\".", message)
   message <- gsub("--nodes N", "nodes = N", gsub("--site-column", "`site_column`", message))
-  message <- gsub("--(nodes|label|person|ignore|schema)\\b", "`\\1`", message)
+  message <- gsub("--(nodes|label|person|ignore|schema|mapping)\\b", "`\\1`", message)
   if (!grepl("--(decimal|date-format|missing-values)\\b", message)) {
     return(message)
   }

@@ -13,7 +13,8 @@ althing_testnet(
   person = NULL,
   ignore = NULL,
   schema = NULL,
-  command = Sys.getenv("ALTHING_COMMAND", "althing")
+  command = Sys.getenv("ALTHING_COMMAND", "althing"),
+  mapping = NULL
 )
 }
 \arguments{
@@ -35,6 +36,8 @@ become numbers in the schema's unit, or else in days.}
 \item{schema}{The file of a public schema. Without it, one is inferred for rehearsal only.}
 
 \item{command}{The shell command that starts the command line.}
+
+\item{mapping}{The file that relates the frames' names, codes and units to the schema.}
 }
 \value{
 The first site's node, as from \code{\link[=althing_connect]{althing_connect()}}. Its attribute \code{directories} has each site's data directory.

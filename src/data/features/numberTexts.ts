@@ -32,3 +32,10 @@ export function numberIn(text: string, decimal?: DecimalMark): number | undefine
 	if (!Number.isFinite(Math.fround(size))) return undefined;
 	return sign === "" || sign === "+" ? size : -size;
 }
+
+const BEYOND_LIMIT = /^(?:[<>≤≥]=?\s*[-+]?[\d.,]+|[\d.,]+\+|[-+]?inf)$/i;
+
+/** Whether a normalized text is a result beyond a limit, such as `> 89`, `<0.01` or `90+`. */
+export function isBeyondLimit(text: string): boolean {
+	return BEYOND_LIMIT.test(text);
+}

@@ -235,3 +235,57 @@ describe("the user's records", () => {
 		expect((await stat(path)).mode & 0o777).toBe(0o600);
 	});
 });
+
+describe("a mapping", () => {
+	const schema = registeredSchemaShape.parse({
+		name: "shared",
+		label: { kind: "class", column: "outcome", classes: ["alive", "died"] },
+		features: {
+			scale: "symmetric",
+			columns: [
+				{ name: "age", kind: "number", bounds: [0, 100] },
+				{ name: "height", kind: "number", bounds: [0, 250], missing: 170 },
+				{ name: "smokes", kind: "yes-no" },
+			],
+		},
+	});
+	const mapping = [
+		'age: { values: { "> 89": "90" } }',
+		'height: { column: metres, factor: 100, missingValues: ["9"] }',
+		'smokes: { values: { "1": "no", "2": "yes" } }',
+		"outcome: { column: status, values: { A: alive, D: died } }",
+		"ignore: [height]",
+	];
+
+	async function flags(): Promise<string[]> {
+		const north = await file("mapped-north.csv", [
+			"age;metres;smokes;status;height",
+			"> 89;1,15;1;D;tall",
+			"40;9;2;A;short",
+		]);
+		const south = await file("mapped-south.csv", [
+			"years,height,smokes,outcome",
+			"50,180,yes,alive",
+			"51,181,no,died",
+		]);
+		const mappings = [await file("north.yaml", mapping), await file("south.yaml", ["age: years"])];
+		return ["--data", north, south, ...mappings.flatMap((path) => ["--mapping", path])];
+	}
+
+	it("gives each file the schema's names, codes and units", async () => {
+		const [north, south] = await readSites(parseOptions(await flags()).own!, schema, () => {});
+		expect(Object.fromEntries(north!.table)).toEqual({
+			age: ["90", "40"],
+			height: ["115", ""],
+			smokes: ["no", "yes"],
+			outcome: ["died", "alive"],
+		});
+		expect(south!.table.get("age")).toEqual(["50", "51"]);
+	});
+
+	it("is refused without a schema, or beside too few files", async () => {
+		const given = await flags();
+		await expect(read(...given)).rejects.toThrow("pass --schema too");
+		expect(() => parseOptions([...given, "--mapping", "third.yaml"])).toThrow("once for each");
+	});
+});

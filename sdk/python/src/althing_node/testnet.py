@@ -66,6 +66,7 @@ def start_testnet(
     person: str | None = None,
     ignore: Sequence[str] = (),
     schema: str | os.PathLike[str] | None = None,
+    mapping: str | os.PathLike[str] | None = None,
     command: str | Sequence[str] | None = None,
 ) -> LocalFederation:
     """Starts one node for each site, with its share of the records. Every node approves every job.
@@ -81,6 +82,7 @@ def start_testnet(
         person: the column that identifies persons with several rows.
         ignore: columns to leave out.
         schema: the file of a public schema. Without it, one is inferred for rehearsal only.
+        mapping: the file that relates the frames' names, codes and units to the schema.
         command: starts the command line. Defaults to `ALTHING_COMMAND`, or `althing`.
 
     Raises:
@@ -93,6 +95,7 @@ def start_testnet(
         "name": name,
         "person": person,
         "schema": schema,
+        "mapping": mapping,
     }
     flags = [f"--{flag}={value}" for flag, value in given.items() if value is not None]
     flags += [f"--ignore={column}" for column in ([ignore] if isinstance(ignore, str) else ignore)]
@@ -178,7 +181,7 @@ class _Process:
 def _with_arguments(message: str) -> str:
     """Restates a message's advice in the arguments of `start_testnet`, because a notebook cannot pass flags."""
     message = re.sub(r"--person (.+)\.$", r'person="\1".', message)
-    message = re.sub(r"--(site-column|nodes|label|person|ignore|schema)\b( N\b)?", _argument, message)
+    message = re.sub(r"--(site-column|nodes|label|person|ignore|schema|mapping)\b( N\b)?", _argument, message)
     if re.search(r"--(decimal|date-format|missing-values)\b", message):
         return f"{message} In a data frame, convert the column instead, with pandas' to_numeric or to_datetime."
     return message
