@@ -6,10 +6,8 @@ import { caseless } from "../../src/data/features/text.ts";
 import { isIdentifierName } from "../../src/data/identifierNames.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { networkFormats } from "../api/jobs/modelFormats.ts";
-import { areCodes, readerOf } from "../data/describing/columnLook.ts";
-import { groupsOf } from "../data/describing/distinctValues.ts";
 import type { FileTallies, UndescribedFile } from "../data/measuring/fileTallies.ts";
-import { type Findings, rehearseColumns } from "../data/measuring/findings.ts";
+import { rehearseColumns } from "../data/measuring/findings.ts";
 import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../data/measuring/measuredSchema.ts";
 import {
 	type Declaration,
@@ -21,6 +19,7 @@ import {
 import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchema } from "./cohort.ts";
 import { badDeclaration, declarationsOf, noColumn } from "./declarations.ts";
 import { derivedColumnOf } from "./derivationArguments.ts";
+import { kindWarnings, requireNoCodes } from "./kindCheck.ts";
 import { labelKindFor, statedModel } from "./models.ts";
 import type { TrainOptions } from "./options.ts";
 import { shortConditionOf } from "./shortConditions.ts";
@@ -44,6 +43,8 @@ interface Planned {
 	readonly isLabelOptional: boolean;
 	/** The rare JSON keys that no flag names. The plan lacks them, because every name in a schema is public. */
 	readonly hidden: readonly string[];
+	/** Warnings to show before the charge, while a flag can still settle them for free. */
+	readonly doubts: readonly string[];
 }
 
 /**
@@ -105,7 +106,7 @@ export async function planFile(options: TrainOptions, name: string, file: Undesc
 	requireNoCodes(tallies, lucky);
 	const expected = schemaOf(name, plan, findings);
 	requireCohort(expected && isLabelOptional ? withLabelAsFeature(expected) : expected, options);
-	return { plan, tallies, isLabelOptional, hidden };
+	return { plan, tallies, isLabelOptional, hidden, doubts: kindWarnings(tallies, lucky, label) };
 }
 
 /** Whether the flags leave the default model, which is the only one that learns codes. */
@@ -152,25 +153,6 @@ function requireCohort(expected: DatasetSchema | undefined, options: TrainOption
 		const advice =
 			"If a column or category is too rare to be found privately, or is read as the wrong kind, declare it with --bounds or --categories.";
 		throw new AlthingError(error.code, `${error.message}\n${advice}`, error.facts);
-	}
-}
-
-/**
- * Rejects a column of codes that would be measured as numbers, which merges `250.1` and `250.10`. The exact spellings
- * must not choose its kind, because the schema is public.
- * @throws AlthingError `train.bad_declaration`
- */
-function requireNoCodes({ columns }: FileTallies, expected: Findings): void {
-	for (const [name, { spellings }] of columns) {
-		if (expected.get(name)?.kind !== "number") continue;
-		const read = readerOf({ name, kind: "number" }, spellings);
-		const numbers = spellings.filter((text) => Number.isFinite(read(text)));
-		if (groupsOf(numbers, read).length === 0 || !areCodes(name, numbers, read)) continue;
-		throw new AlthingError(
-			"train.bad_declaration",
-			`Column "${name}" seems to hold codes, which numbers cannot tell apart, as with 250.1 and 250.10. If it does, list them with --categories, or leave the column out with --ignore. If it holds quantities, give their range with --bounds.`,
-			{ column: name },
-		);
 	}
 }
 

@@ -33,7 +33,16 @@ import {
 } from "./fileFormat.ts";
 import { LUCKY_SIGMAS, planFile } from "./filePlan.ts";
 import { lossWarnings } from "./losses.ts";
-import { check, confirmRows, isBySize, type Prepared, paying, type Run, rowWarnings } from "./run.ts";
+import {
+	check,
+	confirmRows,
+	confirmWarnings,
+	isBySize,
+	type Prepared,
+	paying,
+	type Run,
+	rowWarnings,
+} from "./run.ts";
 import { sharesOf } from "./shares.ts";
 import { tooFewRecords, undeclaredColumns } from "./smallTable.ts";
 import { checkRequest } from "./trainingJob.ts";
@@ -54,7 +63,7 @@ export async function addMeasured(
 	const { client, path, options } = run;
 	const { person, decimal, sheet, headerLine } = options;
 	const columns = [fileLabel(options), person].filter((column) => column !== undefined);
-	const { plan, tallies, isLabelOptional, hidden, fileFormats } = await withUndescribedFile(
+	const { plan, tallies, isLabelOptional, hidden, doubts, fileFormats } = await withUndescribedFile(
 		{ path, sheet, person, given: { columns, line: headerLine }, ...inheritanceFrom(registration) },
 		options,
 		async (file) => {
@@ -128,6 +137,7 @@ export async function addMeasured(
 	let findings: Findings = new Map();
 	if (isMeasured) {
 		await fitted(rehearseColumns(plan, tallies, LUCKY_SIGMAS), { measurement });
+		await confirmWarnings(run, doubts, true);
 		await beforeUse();
 		const step = { part: "description", epsilon: plan.epsilon, columns: plan.columns.length } as const;
 		const charge = () => paying(run, step, () => client.call("train.charge", { dataset: name, measurement }));

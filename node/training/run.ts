@@ -106,17 +106,25 @@ export function rowWarnings({ summary }: DatasetDetail): string[] {
  * who is asked must agree to go on. Odd files of a folder are named too.
  * @throws AlthingError `train.cancelled`
  */
-export async function confirmRows({ show }: Pick<Run, "show">, { summary }: DatasetDetail): Promise<void> {
+export async function confirmRows(run: Pick<Run, "show">, { summary }: DatasetDetail): Promise<void> {
 	const doubts = (summary?.rowWarnings ?? []).filter(
 		({ kind }) => kind === "totals" || kind === "repeatedRecords",
 	);
 	const warnings = [...(summary?.fileWarnings ?? []), ...doubts.map((one) => one.message)];
+	await confirmWarnings(run, warnings, doubts.length > 0);
+}
+
+/** Shows warnings, if there are any. @throws AlthingError `train.cancelled` if they are a question, and the answer is no */
+export async function confirmWarnings(
+	{ show }: Pick<Run, "show">,
+	warnings: readonly string[],
+	isQuestion: boolean,
+): Promise<void> {
 	if (warnings.length === 0) return;
 
-	const isQuestion = doubts.length > 0;
-	if (!(await show({ kind: "rows", warnings, isQuestion })) && isQuestion)
+	if (!(await show({ kind: "rows", warnings: [...warnings], isQuestion })) && isQuestion)
 		throw new AlthingError(
 			"train.cancelled",
-			"Nothing was trained. Correct the files, and run the command again.",
+			"Nothing was trained. Correct the files or the flags, and run the command again.",
 		);
 }

@@ -104,7 +104,7 @@ const trainingStep = z.discriminatedUnion("kind", [
 	z.object({ kind: z.literal("reading"), dataset: z.string() }),
 	/** A new dataset's records are about to be used, so its record of processing should be complete. */
 	z.object({ kind: z.literal("grounds"), dataset: z.string() }),
-	/** Warnings about rows. With `isQuestion`, they weaken the guarantee, and it asks whether to train anyway. */
+	/** Warnings about rows. With `isQuestion`, they weaken the guarantee or the model, and it asks whether to train anyway. */
 	z.object({ kind: z.literal("rows"), warnings: texts, isQuestion: z.boolean() }),
 	/** The budget is about to be charged for a part of `spent`. */
 	z.object({

@@ -89,7 +89,7 @@ export class ColumnTally {
 	readonly #forms = new Array<number>(FORMS.length).fill(0);
 	readonly #words = new Map(PUBLIC_WORDS.map((word) => [word, 0]));
 	readonly #keys = new FrequentValues();
-	readonly #meanings = new Map<string, Meaning>();
+	readonly #meanings = new Map<string, { readonly meaning: Meaning; count: number }>();
 	readonly #missingWords = new Set<string>();
 	readonly #number: CellCode;
 	readonly #day: CellCode;
@@ -110,7 +110,7 @@ export class ColumnTally {
 	}
 
 	add(cell: string): void {
-		const meaning = this.#meaningOf(cell);
+		const meaning = this.#meaningOf(cell, 1);
 		this.kinds[meaning.kind]++;
 		if (meaning.isDoubtful) this.doubtfulCells++;
 		if (meaning.kind === "number" && Number.isInteger(meaning.value)) this.#addWhole(meaning);
@@ -126,7 +126,7 @@ export class ColumnTally {
 		this.#keys.recount();
 		return (cell) => {
 			this.#byKey = undefined;
-			const meaning = this.#meaningOf(cell);
+			const meaning = this.#meaningOf(cell, 0);
 			if (this.#isValue(meaning) && !this.#words.has(meaning.text)) this.#keys.add(meaning.text);
 		};
 	}
@@ -176,6 +176,12 @@ export class ColumnTally {
 		return [...new Set([...Array.from(this.#meanings.keys(), normalText), ...this.#missingWords])];
 	}
 
+	/** The count of each cell that is not missing, in the records up to the last of the {@link spellings}. */
+	get firstCells(): ReadonlyMap<string, number> {
+		const present = [...this.#meanings].filter(([, { meaning }]) => meaning.kind !== "missing");
+		return new Map(present.map(([cell, { count }]) => [cell, count]));
+	}
+
 	#isValue({ kind, text, isDoubtful }: Meaning): boolean {
 		if (isDoubtful) return true;
 		return (
@@ -208,12 +214,16 @@ export class ColumnTally {
 		this.consecutivePairs += (before >> (bit ^ 1)) & 1;
 	}
 
-	#meaningOf(cell: string): Meaning {
+	/** @param count what the cell adds to {@link firstCells} */
+	#meaningOf(cell: string, count: number): Meaning {
 		const known = this.#meanings.get(cell);
-		if (known !== undefined) return known;
+		const hasRoom = this.#meanings.size < MAX_REMEMBERED;
+		if (known !== undefined && hasRoom) known.count += count;
+		if (known !== undefined) return known.meaning;
+
 		const meaning = this.#withBucket(this.#read(normalText(cell)));
 		if (isMissingWord(meaning.text)) this.#missingWords.add(meaning.text);
-		if (this.#meanings.size < MAX_REMEMBERED) this.#meanings.set(cell, meaning);
+		if (hasRoom) this.#meanings.set(cell, { meaning, count });
 		return meaning;
 	}
 

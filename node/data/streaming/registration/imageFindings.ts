@@ -83,7 +83,8 @@ export class ImageFindings {
 		}
 		if (this.#patients.later.count > 0) {
 			const message = `Records whose DICOM file has the PatientID of an earlier one: ${textOf(this.#patients)}. ${personAdvice("PatientID")} The table of a folder has that column.`;
-			warnings.push({ kind: "repeatedId", message });
+			// Unlike a column that looks like an id, this is certain, so a training asks before it goes on.
+			warnings.push({ kind: "repeatedRecords", message });
 		}
 		return warnings;
 	}

@@ -9,6 +9,7 @@ import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies
 import { rehearseColumns } from "../../../../node/data/measuring/findings.ts";
 import { schemaOf } from "../../../../node/data/measuring/measuredSchema.ts";
 import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
+import { kindWarnings } from "../../../../node/training/kindCheck.ts";
 import { lossWarnings } from "../../../../node/training/losses.ts";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";
 import { columnsOf, type FeatureColumn } from "../../../../src/data/features/featureColumns.ts";
@@ -55,7 +56,8 @@ async function measured(cells: readonly string[], label = "age") {
 		const tallies = await tally(plan);
 		const schema = schemaOf("table", plan, rehearseColumns(plan, tallies, 0))!;
 		const said = lossWarnings({ plan, tallies, schema, isLabelOptional: true }, {}).join("\n");
-		return { schema, column: columnsOf(schema.features)[0]!, said };
+		const doubts = kindWarnings(tallies, rehearseColumns(plan, tallies, 0), label);
+		return { schema, column: columnsOf(schema.features)[0]!, said, doubts };
 	});
 }
 
@@ -145,6 +147,24 @@ describe("every inference", () => {
 			expect(column.kind).toBe("number");
 			expect(said).toMatch(/"finding".*beyond a limit/);
 		}
+	});
+
+	it("keeps measurements of which most are below a limit", async () => {
+		const cells = Array.from({ length: 100 }, (_, i) => (i < 60 ? "<0.01" : `0.${i}`));
+		for (const infer of [rehearsed, described, measured])
+			expect((await infer(cells)).column.kind).toBe("number");
+	});
+
+	it.each([
+		["categories", ["0", "1", "2", "3+"], "--categories"],
+		["a limit", [...ages, "> 89"], "--mapping"],
+		["a code", [...ages, "-99"], '--missing-values "finding=-99"'],
+	])("warns of %s among numbers before a training pays", async (_, cells, advice) => {
+		expect((await measured(cells)).doubts).toEqual([expect.stringContaining(advice)]);
+	});
+
+	it("has no doubt about plain numbers with gaps", async () => {
+		expect((await measured([...ages, "", "NA"])).doubts).toEqual([]);
 	});
 
 	it("keeps a few counts with an open end as categories", async () => {

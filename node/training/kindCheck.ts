@@ -1,0 +1,49 @@
+/**
+ * Compares the kinds that a private measurement is expected to find with those of the exact cells, before it is paid for.
+ * The exact kinds reach only the operator, and never the schema.
+ */
+import { AlthingError } from "../../crypto/error.ts";
+import { areCodes, codeNotice, LIMIT_ADVICE, lookOf, readerOf } from "../data/describing/columnLook.ts";
+import { groupsOf } from "../data/describing/distinctValues.ts";
+import type { FileTallies } from "../data/measuring/fileTallies.ts";
+import type { Findings } from "../data/measuring/findings.ts";
+
+/** Names the features that would be read otherwise than `althing data describe` reads them, or with a false value. */
+export function kindWarnings(
+	{ columns, formats }: FileTallies,
+	expected: Findings,
+	label: string | undefined,
+): string[] {
+	const decimals = new Map(formats.map(({ column, decimal }) => [column, decimal]));
+	return [...columns].flatMap(([name, { firstCells }]) => {
+		const kind = expected.get(name)?.kind;
+		if (name === label || (kind !== "number" && kind !== "date")) return [];
+
+		const look = lookOf(name, firstCells, decimals.get(name));
+		if (look.kind === "category")
+			return `Column "${name}" seems to hold categories, but will be read as ${kind}s, and its texts as missing. To keep them, list all its values with --categories.`;
+		return [
+			...(look.hasLimits ? [`Column "${name}" has texts that will count as missing. ${LIMIT_ADVICE}`] : []),
+			...(look.likelyCode === undefined ? [] : [codeNotice(name, look.likelyCode)]),
+		];
+	});
+}
+
+/**
+ * Rejects a column of codes that would be measured as numbers, which merges `250.1` and `250.10`. The exact spellings
+ * must not choose its kind, because the schema is public.
+ * @throws AlthingError `train.bad_declaration`
+ */
+export function requireNoCodes({ columns }: FileTallies, expected: Findings): void {
+	for (const [name, { spellings }] of columns) {
+		if (expected.get(name)?.kind !== "number") continue;
+		const read = readerOf({ name, kind: "number" }, spellings);
+		const numbers = spellings.filter((text) => Number.isFinite(read(text)));
+		if (groupsOf(numbers, read).length === 0 || !areCodes(name, numbers, read)) continue;
+		throw new AlthingError(
+			"train.bad_declaration",
+			`Column "${name}" seems to hold codes, which numbers cannot tell apart, as with 250.1 and 250.10. If it does, list them with --categories, or leave the column out with --ignore. If it holds quantities, give their range with --bounds.`,
+			{ column: name },
+		);
+	}
+}
