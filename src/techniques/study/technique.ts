@@ -18,6 +18,7 @@ import { analysisTitle } from "./job/analysisText.ts";
 import { isReleased } from "./job/released.ts";
 import {
 	boundsOf,
+	CENTRES_REVISION,
 	hasFixedSweeps,
 	IMPUTING_REVISION,
 	imputingAnalyses,
@@ -55,6 +56,7 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 			"large-studies": (sumBits ?? contributionTimeoutMs) !== undefined,
 			"revised-studies": revision !== undefined,
 			"settled-imputation": revision === IMPUTING_REVISION,
+			"true-centres": revision === CENTRES_REVISION,
 		}),
 	disclosure: studyDisclosure,
 	present: presentStudy,
@@ -76,13 +78,23 @@ function proposed(
 ): StudyJob {
 	const takesCell = smallestCell !== undefined && written.privacy.mechanism === "none";
 	const spec = takesCell ? { ...written, smallestCell: written.smallestCell ?? smallestCell } : written;
-	const isRevised = allSupport("revised-studies") || !isReleased(spec);
+	const revision = chooseRevision(spec, allSupport);
 	return {
 		...spec,
-		...(isRevised && { revision: imputingAnalyses(spec) > 0 ? IMPUTING_REVISION : REVISION }),
+		...(revision && { revision }),
 		// An exact study declares no sizes to plan by, and in 32 bits its precise sums reveal a second total.
 		...(spec.privacy.mechanism === "none" && { aggregation: { ...spec.aggregation, sumBits: WIDE_BITS } }),
 	};
+}
+
+/** Returns the newest revision that all members run, or else the oldest that has what the study uses. */
+function chooseRevision(
+	spec: StudyJob,
+	allSupport: (capability: JobCapability) => boolean,
+): StudyJob["revision"] {
+	if (spec.privacy.mechanism === "none" && allSupport("true-centres")) return CENTRES_REVISION;
+	if (imputingAnalyses(spec) > 0) return IMPUTING_REVISION;
+	return allSupport("revised-studies") || !isReleased(spec) ? REVISION : undefined;
 }
 
 function studyHash(spec: ResolvedStudyJob): Uint8Array {

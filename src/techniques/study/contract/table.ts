@@ -57,6 +57,8 @@ export interface StudySetting {
 	readonly smallestCell: number;
 	/** False if the job has no `revision`. It must then take the sums of release 0.3, which may be running it too. */
 	readonly isRevised: boolean;
+	/** True from revision 4. Without it, the sums and the answer must be those of earlier builds, bit for bit. */
+	readonly hasCentresRevision?: boolean;
 	/** True if the job imputes and was signed before revision 3. It keeps its plan and statement, but cannot run. */
 	readonly hasFixedSweeps?: boolean;
 	/** The number of the study's analyses that impute. They share the room in its state. The default is 1. */

@@ -18,6 +18,7 @@ import { KINDS } from "./kinds.ts";
 import { labelsOf } from "./labels.ts";
 import {
 	boundsOf,
+	CENTRES_REVISION,
 	hasFixedSweeps,
 	imputingAnalyses,
 	type ResolvedStudyJob,
@@ -150,6 +151,7 @@ export function settingOf(
 		organizations,
 		smallestCell: job.smallestCell ?? DEFAULT_SMALLEST_CELL,
 		isRevised: job.revision !== undefined,
+		hasCentresRevision: job.revision === CENTRES_REVISION,
 		hasFixedSweeps: hasFixedSweeps(job),
 		imputingAnalyses: imputingAnalyses(job),
 	};

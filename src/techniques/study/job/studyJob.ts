@@ -27,6 +27,8 @@ const MAX_ANALYSES = 32;
 export const REVISION = 2;
 /** It changed only how values are imputed, so no other study gets it. */
 export const IMPUTING_REVISION = 3;
+/** It takes fewer rounds, keeps more small sites and hides more small cells. Only exact studies get it. */
+export const CENTRES_REVISION = 4;
 
 const exact = z.strictObject({
 	mechanism: z
@@ -80,10 +82,10 @@ export const studyJobSchema = z.strictObject({
 			"The fewest records or persons that a group, level or cell of an exact study may have. The default, and the least that members accept, is the charter's, or 10 if it has none.",
 		),
 	revision: z
-		.literal([REVISION, IMPUTING_REVISION])
+		.literal([REVISION, IMPUTING_REVISION, CENTRES_REVISION])
 		.optional()
 		.describe(
-			"The revision of the study's sums. The node fills it in, unless a member runs a build without the capability `revised-studies`. A study that imputes gets 3, which needs the capability `settled-imputation`.",
+			"The revision of the study's sums. The node fills it in, unless a member runs a build without the capability `revised-studies`. A study that imputes gets 3, which needs the capability `settled-imputation`. An exact study gets 4 if all members have `true-centres`.",
 		),
 	aggregation: z
 		.strictObject({
@@ -112,7 +114,7 @@ export function imputingAnalyses({ analyses }: Pick<StudyJob, "analyses">): numb
 
 /** Whether an earlier build signed the job, and would impute in five sweeps by copying donors' values. */
 export function hasFixedSweeps(job: Pick<StudyJob, "analyses" | "revision">): boolean {
-	return imputingAnalyses(job) > 0 && job.revision !== IMPUTING_REVISION;
+	return imputingAnalyses(job) > 0 && (job.revision ?? 0) < IMPUTING_REVISION;
 }
 
 /** Returns undefined unless the unit of privacy is the person. */

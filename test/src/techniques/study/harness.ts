@@ -28,7 +28,8 @@ import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 /** A column with one code per row: a number, 0 or 1, or the index of a level. NaN is a missing value. */
 export type FilledColumn = StudyColumn & { readonly values: ArrayLike<number> };
 
-export interface Split extends Partial<Pick<StudySetting, "smallestCell" | "isRevised">> {
+export interface Split
+	extends Partial<Pick<StudySetting, "smallestCell" | "isRevised" | "hasCentresRevision">> {
 	/** The number of participants. The default is 3. */
 	readonly sites?: number;
 	/** Returns a row's participant. By default, rows or persons are dealt out in turn. */
@@ -44,6 +45,7 @@ export function splitStudy(
 		sites = 3,
 		smallestCell = 10,
 		isRevised = true,
+		hasCentresRevision = isRevised,
 		persons,
 		siteOf = (row) => (persons?.[row] ?? row) % sites,
 	}: Split = {},
@@ -62,7 +64,14 @@ export function splitStudy(
 	});
 	const organizations = tables.map((_, site) => `site-${site}`);
 	return {
-		setting: { columns, hasPersons: persons !== undefined, organizations, smallestCell, isRevised },
+		setting: {
+			columns,
+			hasPersons: persons !== undefined,
+			organizations,
+			smallestCell,
+			isRevised,
+			hasCentresRevision,
+		},
 		tables,
 	};
 }

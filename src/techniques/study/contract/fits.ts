@@ -1,0 +1,104 @@
+/** The results of regression models. */
+import type { Counted } from "./counts.ts";
+import type { Estimate, HypothesisTest } from "./estimates.ts";
+import type { ModelTerms, ProportionalHazards } from "./modelTerms.ts";
+
+export interface Coefficient extends Estimate {
+	/** As R names it, such as `(Intercept)`, `stageII` or `age:armB`. */
+	readonly term: string;
+	readonly standardError: number | null;
+	/** The estimate divided by its standard error. */
+	readonly statistic: number | null;
+	readonly pValue: number | null;
+	/** The exponential of the estimate and its interval, if the fit has a `ratio`. */
+	readonly ratio?: Estimate;
+	/** Why the coefficient has no interval. */
+	readonly withheld?: string;
+	/** Why the coefficient may estimate something else than in an exact study. */
+	readonly caution?: string;
+	/** After imputation: those of its interval, and the share of its variance that is due to missing values. */
+	readonly degreesOfFreedom?: number;
+	readonly missingInformation?: number;
+}
+
+export interface Imputation {
+	readonly copies: number;
+	readonly sweeps: number;
+	/** Whether the sweeps settled before their limit. Absent before revision 3, which made five and did not check. */
+	readonly hasSettled?: boolean;
+	/** Whether each organization has its own intercept in the imputation models, as it has in the analysis. */
+	readonly adjustsForSites?: boolean;
+	/** The imputed columns, each with its number of missing values. */
+	readonly columns: readonly { readonly column: string; readonly missing: number }[];
+}
+
+export interface Fit extends Counted, ModelTerms {
+	readonly formula: string;
+	/** The intercept first, then in the formula's order, with interactions after main effects. */
+	readonly coefficients: readonly Coefficient[];
+	/** In the order of the coefficients. It includes the privacy noise. */
+	readonly covariance: readonly (readonly (number | null)[])[];
+	readonly errors: "model" | "robust" | "clustered";
+	/** Present if intervals and p-values use Student's t instead of the normal distribution. */
+	readonly degreesOfFreedom?: number;
+	readonly ratio?: "odds" | "rate" | "hazard";
+	/** The reference level of each factor. */
+	readonly references: readonly { readonly column: string; readonly level: string }[];
+	readonly logLikelihood?: number;
+	/** Present if the fit pools several imputed copies. */
+	readonly imputation?: Imputation;
+}
+
+export interface GlmFit extends Fit {
+	readonly kind: "glm";
+	readonly family: "gaussian" | "binomial" | "poisson";
+	/** The level of a two-level outcome that counts as 1. */
+	readonly eventLevel?: string;
+	readonly dispersion?: number;
+	readonly deviance?: number;
+	readonly nullDeviance?: number;
+	readonly aic?: number;
+	readonly randomIntercepts?: RandomIntercepts;
+	/** With `strata(site())`, the number of organizations that have an intercept of their own. None is among the coefficients. */
+	readonly siteStrata?: number;
+}
+
+export interface RandomIntercepts {
+	readonly cluster: "site" | "person";
+	/** The number of those that have a complete record. */
+	readonly clusters: number;
+	/** Restricted or plain maximum likelihood. It also defines the fit's `logLikelihood` and `aic`. */
+	readonly method: "reml" | "ml";
+	/** On the scale of the linear predictor, like the correlation. */
+	readonly standardDeviation: number;
+	readonly intraclassCorrelation: number;
+}
+
+export interface CoxFit extends Fit {
+	readonly kind: "cox";
+	/** A differentially private study fits a piecewise exponential model instead of Cox's partial likelihood. */
+	readonly method: "stratified" | "common_baseline" | "piecewise_exponential";
+	readonly events: number;
+	/** The level of the event column that counts as an event. */
+	readonly eventLevel?: string;
+	/** The number of intervals that the study chose for a common baseline. The fit is then approximate. */
+	readonly intervals?: number;
+	/** Harrell's C, over pairs within a stratum. A common baseline has none. */
+	readonly concordance?: number;
+	readonly tests?: readonly HypothesisTest[];
+	readonly proportionalHazards?: ProportionalHazards;
+}
+
+export interface Propensity extends Fit {
+	readonly kind: "propensity";
+	readonly estimand: "ate" | "att" | "overlap";
+	/** The control group, then the treated one. */
+	readonly groups: readonly {
+		readonly group: string;
+		readonly records: number;
+		/** Kish's effective sample size under the weights. */
+		readonly effectiveRecords: number;
+	}[];
+	/** Standardized mean differences, treated minus control, before and after weighting. */
+	readonly balance: readonly { readonly term: string; readonly before: number; readonly after: number }[];
+}

@@ -1,0 +1,107 @@
+/** The results that describe a cohort: curves and Table 1. */
+import type { Counted } from "./counts.ts";
+import type { Estimate, HypothesisTest } from "./estimates.ts";
+
+export interface TimedEstimate extends Estimate {
+	readonly time: number;
+}
+
+export interface SurvivalPoint extends TimedEstimate {
+	/** The number at risk just before `time`. Like the other counts, it is not weighted. */
+	readonly atRisk: number;
+	readonly events: number;
+	readonly censored: number;
+}
+
+export interface Curve {
+	/** A level of `by`, or `all`. */
+	readonly group: string;
+	readonly records: number;
+	readonly events: number;
+	readonly points: readonly SurvivalPoint[];
+	/** One for each of the key `times`. It is null after the group's follow-up has ended. */
+	readonly atTimes?: readonly TimedEstimate[];
+}
+
+export interface SurvivalCurve extends Curve {
+	readonly median: Estimate;
+}
+
+export interface CurveAnalysis extends Counted {
+	readonly time: string;
+	readonly event: string;
+	readonly by?: string;
+	/** The width of the grid's intervals, in the unit of `time`. */
+	readonly step: number;
+}
+
+export interface KaplanMeier extends CurveAnalysis {
+	readonly kind: "kaplan_meier";
+	/** The level of the event column that counts as an event. */
+	readonly eventLevel?: string;
+	readonly curves: readonly SurvivalCurve[];
+	readonly logRank?: HypothesisTest;
+}
+
+export interface CumulativeIncidence extends CurveAnalysis {
+	readonly kind: "cumulative_incidence";
+	readonly censoredLevel: string;
+	/** One for each other level of the event column. Its curves count only its own events, and `test` is Gray's. */
+	readonly causes: readonly {
+		readonly cause: string;
+		readonly curves: readonly Curve[];
+		readonly test?: HypothesisTest;
+	}[];
+}
+
+/** A numeric column within one group. All values are null if the group is hidden. */
+export interface NumberSummary {
+	readonly count: number | null;
+	readonly missing: number | null;
+	readonly mean: number | null;
+	readonly standardDeviation: number | null;
+	readonly lowerQuartile: number | null;
+	readonly median: number | null;
+	readonly upperQuartile: number | null;
+	/** In a differentially private study, the mean's interval, which includes the noise. */
+	readonly meanInterval?: readonly [number, number];
+}
+
+/** A categorical or yes-no column within one group. Proportions are of the values that are not missing. A null count is hidden. */
+export interface LevelSummary {
+	readonly count: number | null;
+	readonly missing: number | null;
+	readonly levels: readonly {
+		readonly level: string;
+		readonly count: number | null;
+		readonly proportion: number | null;
+		/** In a differentially private study, the proportion's interval, which includes the noise. */
+		readonly interval?: readonly [number, number];
+	}[];
+}
+
+interface Summarized<Kind, Summary> {
+	readonly column: string;
+	readonly kind: Kind;
+	readonly overall: Summary;
+	/** In the order of the table's groups. */
+	readonly groups: readonly Summary[];
+	/** Present if values are hidden to protect a small cell. The row then has no comparison. */
+	readonly hasHidden?: true;
+	/** The absolute standardized mean difference, averaged over all pairs of groups. */
+	readonly standardizedDifference?: number;
+	readonly test?: HypothesisTest;
+}
+
+export type TableOneRow =
+	| Summarized<"number" | "date", NumberSummary>
+	| Summarized<"category", LevelSummary>
+	| { readonly column: string; readonly kind: "withheld"; readonly reason: string };
+
+export interface TableOne extends Counted {
+	readonly kind: "table_one";
+	readonly by?: string;
+	/** Empty without `by`. */
+	readonly groups: readonly { readonly group: string; readonly records: number }[];
+	readonly rows: readonly TableOneRow[];
+}
