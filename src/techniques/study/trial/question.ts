@@ -16,6 +16,8 @@ export type OtherJob = {
 	readonly title: string;
 	/** Whether this organization has accepted it. Otherwise it still waits for a decision. */
 	readonly isAccepted: boolean;
+	/** Whether a person accepted it with its findings and their `acceptanceNote`, on today's edition of the dataset. */
+	readonly isReviewed?: boolean;
 } & (
 	| { readonly study: ResolvedStudyJob }
 	/** Any other technique counts as a summary of each column that it reads; by default, of all. */
@@ -24,6 +26,7 @@ export type OtherJob = {
 
 export interface TrialQuestion {
 	readonly study: ResolvedStudyJob;
+	/** The accepted ones are in the order of their acceptance. */
 	readonly others: readonly OtherJob[];
 	readonly timeoutMs: number;
 }
@@ -32,6 +35,10 @@ export interface TrialQuestion {
 export interface TrialOutcome {
 	/** Sentences with counts and the names of analyses, terms and columns, but no value of a record. */
 	readonly findings: readonly string[];
+	/** The indices of the analyses that must wait, ascending. The others, tried alone, have no finding. */
+	readonly flaggedAnalyses: readonly number[];
+	/** What a person accepts for later studies by approving this one. It must be shown with the findings. */
+	readonly acceptanceNote?: string;
 	/** Whether missing values in registered columns make some sums differ by a few units. That is not a finding. */
 	readonly hasOrdinaryDifferences: boolean;
 	/** The titles of the other jobs that no longer fit the dataset's schema. */

@@ -5,6 +5,7 @@ import { registeredSchemaOf } from "../../../data/derivation/effectiveSchema.ts"
 import type { StudyTable } from "../contract/table.ts";
 import { settingOf } from "../job/analyses.ts";
 import { blocksOf, type Reading } from "../passes/blocks.ts";
+import { findWaiting } from "./attribution.ts";
 import { Census, unfinished } from "./census.ts";
 import { ListedDates, MarkedColumns } from "./identifying.ts";
 import { Leverages } from "./leverage.ts";
@@ -28,6 +29,25 @@ export async function tryStudy(
 	open: (signal: AbortSignal) => Promise<RecordSource>,
 	reading: Reading,
 ): Promise<TrialOutcome> {
+	const { study } = question;
+	const outcome = await tryWhole(question, open, reading);
+	const isClear = async (indices: readonly number[]) => {
+		const analyses = indices.map((index) => study.analyses[index]!);
+		return (
+			(await tryWhole({ ...question, study: { ...study, analyses } }, open, reading)).findings.length === 0
+		);
+	};
+	return {
+		...outcome,
+		flaggedAnalyses: outcome.findings.length > 0 ? await findWaiting(study, isClear) : [],
+	};
+}
+
+async function tryWhole(
+	question: TrialQuestion,
+	open: (signal: AbortSignal) => Promise<RecordSource>,
+	reading: Reading,
+): Promise<Omit<TrialOutcome, "flaggedAnalyses">> {
 	const deadlineMs = performance.now() + question.timeoutMs;
 	const late = unfinished(`it took more than ${question.timeoutMs / 1000} seconds (jobs.taskSeconds)`);
 	const requireTime = () => {
