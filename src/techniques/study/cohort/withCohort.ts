@@ -5,7 +5,7 @@ import { isSameValue } from "../../../data/schemaDifferences.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactAnalysis, ExactSum, NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
-import { overView } from "../contract/composition.ts";
+import { alongside, overView } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
@@ -82,7 +82,7 @@ function flowReveals({ where, onePerPerson }: AnalysisSpec): string[] {
 	];
 }
 
-/** The flow is counted last, so that an analysis which a guard refuses reveals none of it. */
+/** The flow is counted after the guards, so that an analysis which one of them refuses reveals none of it. */
 function exactOver<Result extends AnalysisResult>(
 	analysis: ExactAnalysis<Result>,
 	spec: AnalysisSpec,
@@ -92,17 +92,41 @@ function exactOver<Result extends AnalysisResult>(
 		...cohort,
 		needs: [...cohort.needs, weightIn(spec.weights ?? "weights", weights)],
 	});
+	// The flow of an analysis that excludes sites depends on its result.
+	const sharesRound =
+		cohort.setting.hasCentresRevision && !["meta_analysis", "validation"].includes(spec.kind);
+	const length = flowLength(weightedBy(() => new Float64Array()));
 	return {
 		maxSums: analysis.maxSums + 1,
-		maxLength: Math.max(analysis.maxLength, flowLength(weightedBy(() => new Float64Array()))),
+		maxLength: sharesRound ? analysis.maxLength + 2 * length : Math.max(analysis.maxLength, length),
 		*steps(weights) {
-			const result = yield* advisingLevels(overView(analysis.steps(weights), cohort.selection.view), cohort);
-			const { warnings, ...counted } = yield* countFlow(weights ? weightedBy(weights) : cohort, result);
+			const steps = advisingLevels(overView(analysis.steps(weights), cohort.selection.view), cohort);
+			const count = sharesRound ? countFlowDuring : countFlowAfter;
+			const [result, { warnings, ...counted }] = yield* count(steps, weights ? weightedBy(weights) : cohort);
 			// An analysis that excludes sites counts its own contributors.
 			const contributors = result.contributors ?? counted.contributors;
 			return { ...result, ...counted, contributors, warnings: [...warnings, ...result.warnings] };
 		},
 	};
+}
+
+function* countFlowAfter<Result extends AnalysisResult>(steps: Steps<ExactSum, Result>, cohort: Cohort) {
+	const result = yield* steps;
+	return [result, yield* countFlow(cohort, result)] as const;
+}
+
+/** Unless sites are excluded, the flow's sum is known beforehand, and only its reading needs the result. */
+function* countFlowDuring<Result extends AnalysisResult>(steps: Steps<ExactSum, Result>, cohort: Cohort) {
+	function* sumFlow(): Steps<ExactSum, Float64Array> {
+		return yield countFlow(cohort, { records: 0 }).next().value as ExactSum;
+	}
+	const [result, totals] = yield* alongside(steps, sumFlow(), cohort.setting.organizations.length);
+
+	const reading = countFlow(cohort, result);
+	reading.next();
+	const read = reading.next(totals);
+	if (!read.done) throw new RangeError("The cohort flow must take one sum.");
+	return [result, read.value] as const;
 }
 
 /** A factor whose values are not integers looks empty, and a refused analysis has no flow that would say why. */

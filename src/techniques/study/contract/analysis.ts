@@ -23,6 +23,8 @@ export interface ExactSum extends LocalValues {
 	 * takes twice its `length` of the analysis's `maxLength`. It does not apply to counts.
 	 */
 	readonly precise?: boolean;
+	/** Whether every disclosure guard of the analysis has passed, so that the cohort flow may share the round. */
+	readonly isPastGuards?: boolean;
 	/** Is called before the total is returned, if a wider span or the 64-bit ring multiplied its resolution by `factor`. */
 	widened?(factor: number): void;
 }

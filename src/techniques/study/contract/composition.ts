@@ -86,16 +86,80 @@ export function* together<Result>(
 	}
 }
 
+/** Marks every sum of `steps` as one that no disclosure guard follows. */
+export function* pastGuards<Result>(steps: Steps<ExactSum, Result>): Steps<ExactSum, Result> {
+	let step = steps.next();
+	while (!step.done) step = steps.next(yield { ...step.value, isPastGuards: true });
+	return step.value;
+}
+
+/**
+ * Lets the sums of `side` travel with those of `main` that are past its guards. Any that are left follow it. The sums are
+ * as long as both together, and `side` must have no lasting scans.
+ */
+export function* alongside<Main, Side>(
+	main: Steps<ExactSum, Main>,
+	side: Steps<ExactSum, Side>,
+	organizations: number,
+): Steps<ExactSum, [Main, Side]> {
+	let step = main.next();
+	let other = side.next();
+	while (!step.done) {
+		const sum = step.value;
+		if (other.done || !sum.isPastGuards || (sum.span === "counts" && other.value.span !== "counts")) {
+			step = main.next(yield sum);
+			continue;
+		}
+
+		const [own, carried] = yield* carry(sum, other.value, organizations);
+		step = main.next(own);
+		if (carried !== undefined) other = side.next(carried);
+	}
+
+	while (!other.done) other = side.next(yield other.value);
+	return [step.value, other.value];
+}
+
+/** The span of counts among other values. As a power of two, it puts integers on the grid of the 64-bit ring. */
+const COUNT_SPAN = 2 ** 32;
+
+/** Returns the totals of both sums, but none for counts that a wider span has blurred. */
+function* carry(
+	sum: ExactSum,
+	other: ExactSum,
+	organizations: number,
+): Steps<ExactSum, [Float64Array, Float64Array | undefined]> {
+	let widening = 1;
+	const widened = (factor: number) => {
+		widening = factor;
+	};
+	const isMixed = other.span === "counts" && sum.span !== "counts";
+	const carried = isMixed ? { ...other, span: COUNT_SPAN, precise: true, widened } : other;
+	const joined = joinedSum([sum, carried].map((one, index) => ({ index, sum: one })));
+	const totals = yield { ...joined, name: `${sum.name} + ${other.name}`, isPastGuards: true };
+
+	const [own, rest] = [totals.slice(0, sum.length), totals.slice(sum.length)];
+	if (!isMixed) return [own, rest];
+	const isExact = COUNT_SPAN * preciseRounding(widening, organizations) < 0.5;
+	return [own, isExact ? rest.map(Math.round) : undefined];
+}
+
+/** Bounds a precise total's error, as a share of its span. Each participant rounds to span × participants / 2^46. */
+export function preciseRounding(widening: number, organizations: number): number {
+	return (widening * organizations ** 2) / 2 ** 47;
+}
+
 function joinedSum(
 	parts: readonly { readonly index: number; readonly sum: ExactSum }[],
-	scope: string,
+	scope?: string,
 ): ExactSum {
 	const sums = parts.map(({ sum }) => sum);
 	const spanOf = ({ span, length }: ExactSum) =>
 		span instanceof Float64Array ? span : new Float64Array(length).fill(span as number);
 	function* scans(): Scans<Float64Array> {
 		const values: Float64Array[] = [];
-		for (const { index, sum } of parts) values.push(yield* scopedScans(scansOf(sum), `${scope}${index}`));
+		for (const { index, sum } of parts)
+			values.push(yield* scope === undefined ? scansOf(sum) : scopedScans(scansOf(sum), `${scope}${index}`));
 		return concatenated(values);
 	}
 	return {

@@ -1,17 +1,19 @@
 /** An exact GLM with its measures of fit, and what the keys of `glm` mean under the public schema. */
+
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { log } from "../../../statistics/elementary.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { GlmFit } from "../contract/answer.ts";
+import { alongside, pastGuards } from "../contract/composition.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import { parseFormula } from "../formula/parse.ts";
 import type { Design } from "../formula/types.ts";
-import { type FittedGlm, fitGlm, fitLength, MAX_FIT_SUMS } from "./glmFit.ts";
+import { type FittedGlm, fitLength, fitModel, guardGlm, MAX_FIT_SUMS } from "./glmFit.ts";
 import { type GlmModel, lossSize, meanOnly, nullModel, rowReader, solve } from "./glmModel.ts";
 import type { GlmSpec, StatedGlm } from "./keys.ts";
-import { MAX_NEWTON_SUMS, MAX_START_SUMS } from "./newton.ts";
+import { MAX_NEWTON_SUMS, MAX_START_SUMS, newtonLength } from "./newton.ts";
 import { notConverged } from "./noEstimate.ts";
 import { preciseSum } from "./preciseSum.ts";
 
@@ -20,12 +22,15 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 	const spec = withFamily(stated, setting);
 	const design = glmDesign(spec, setting);
 	return {
-		maxSums: MAX_FIT_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + 1,
-		maxLength: fitLength(design),
+		maxSums: MAX_FIT_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + (setting.hasCentresRevision ? 2 : 1),
+		maxLength: fitLength(design) + (setting.hasCentresRevision ? newtonLength(1) : 0),
 		*steps(weights) {
-			const fitted = yield* advisingStrata(fitGlm(spec, design, setting, weights), setting);
+			const model = yield* guardGlm(spec, design, setting, weights);
+			const fitting = pastGuards(advisingStrata(fitModel(model, spec, setting, weights), setting));
+			const [fitted, nullSums] = yield* fitWithNull(fitting, model, weights !== undefined);
+
 			const hasCriterion = fitted.hasLikelihood && weights === undefined && !spec.ridge;
-			const { logLikelihood, aic, ...measures } = yield* measuresOf(fitted, weights !== undefined);
+			const { logLikelihood, aic, ...measures } = measuresOf(fitted, nullSums);
 			const criterion = hasCriterion && { logLikelihood, aic };
 			const event = design.response.levels && { eventLevel: design.response.levels[1] };
 			return { kind: "glm", family: spec.family, ...event, ...fitted.fit, ...measures, ...criterion };
@@ -71,13 +76,38 @@ export function withFamily(spec: StatedGlm, setting: StudySetting): GlmSpec {
 	return { ...spec, family: levels !== undefined || isUnitColumn ? "binomial" : "gaussian" };
 }
 
+/** The null model's loss, and the part of the log likelihood that no coefficient changes. */
+type NullSums = readonly [nullLoss: number, constant: number];
+
+/** Fits the null model too: since revision 4 in the same rounds, and before it afterward. */
+function* fitWithNull(
+	fitting: Steps<ExactSum, FittedGlm>,
+	model: GlmModel,
+	hasRowWeights: boolean,
+): Steps<ExactSum, [FittedGlm, NullSums]> {
+	const { design, organizations, hasCentresRevision } = model.data;
+	const isMeanEnough = !design.hasIntercept || !(design.weights || design.offset || hasRowWeights);
+	function* fitNull(beta?: Float64Array): Steps<ExactSum, NullSums> {
+		const nullBeta = isMeanEnough ? meanOnly(nullModel(model)) : (yield* solve(nullModel(model))).beta;
+		return yield* closingSum(model, beta, nullBeta);
+	}
+	if (!hasCentresRevision) {
+		const fitted = yield* fitting;
+		return [fitted, yield* fitNull(fitted.solution.beta)];
+	}
+
+	const [fitted, nullSums] = yield* alongside(fitting, fitNull(), organizations);
+	// A record whose mean is half of its limit would alone have a greater loss than this.
+	const mayBeLimited =
+		model.family?.ratio === "rate" && -fitted.solution.logLikelihood > model.maxExpected / 4;
+	if (mayBeLimited) yield* closingSum(model, fitted.solution.beta, meanOnly(nullModel(model)));
+	return [fitted, nullSums];
+}
+
 /** Returns the measures of fit, as R's `glm` defines them. */
-function* measuresOf({ model, solution, dispersion }: FittedGlm, hasRowWeights: boolean) {
+function measuresOf({ model, solution, dispersion }: FittedGlm, [nullLoss, constant]: NullSums) {
 	const { data, family, weightUnit } = model;
 	const { design, records } = data;
-	const isMeanEnough = !design.hasIntercept || !(design.weights || design.offset || hasRowWeights);
-	const nullBeta = isMeanEnough ? meanOnly(nullModel(model)) : (yield* solve(nullModel(model))).beta;
-	const [nullLoss, constant] = yield* closingSum(model, solution.beta, nullBeta);
 	const deviance = 2 * weightUnit * Math.abs(solution.logLikelihood);
 	const logLikelihood = family
 		? constant - deviance / 2
@@ -91,22 +121,22 @@ function* measuresOf({ model, solution, dispersion }: FittedGlm, hasRowWeights: 
 	};
 }
 
-/** Returns the null model's loss, and the part of the log likelihood that no coefficient changes. */
+/** @throws AlthingError `study.not_converged` if `beta` is given, and puts a record's mean near its limit */
 function* closingSum(
 	model: GlmModel,
-	beta: Float64Array,
+	beta: Float64Array | undefined,
 	nullBeta: Float64Array,
-): Steps<ExactSum, [number, number]> {
+): Steps<ExactSum, NullSums> {
 	const { data, family } = model;
 	const unlimited = { ...nullModel(model), maxExpected: Number.POSITIVE_INFINITY };
 	const local = (table: StudyTable) => {
 		const frame = data.frameOf(table);
-		const [readNull, read] = [rowReader(unlimited, frame, nullBeta), rowReader(model, frame, beta)];
+		const [readNull, read] = [rowReader(unlimited, frame, nullBeta), beta && rowReader(model, frame, beta)];
 		const sums = new Float64Array(3);
 		for (let row = 0; row < frame.rows; row++) {
 			sums[0]! += readNull(row).loss;
 			sums[1]! += family ? family.saturated(frame.y[row]!, frame.weight[row]!) : log(frame.weight[row]!);
-			if (family && read(row).variance > model.maxExpected / 2) sums[2]!++;
+			if (family && read && read(row).variance > model.maxExpected / 2) sums[2]!++;
 		}
 		return sums;
 	};

@@ -51,6 +51,7 @@ export interface Guarded extends Pool {
 	/** Persons, or records if the schema names no person. */
 	readonly units: number;
 	readonly dropped: number;
+	readonly hasCentresRevision?: boolean | undefined;
 	readonly extra: Float64Array;
 	/** One for each of the design's terms. */
 	readonly terms: readonly Moments[];
@@ -105,6 +106,7 @@ function* applyRules(
 		...counts,
 		units,
 		...pool,
+		hasCentresRevision: options.setting.hasCentresRevision,
 		design,
 		terms: measured.slice(0, design.terms.length),
 		response: of(variables.response) ?? ZERO,

@@ -27,6 +27,8 @@ export const MAX_NEWTON_SUMS = MAX_START_SUMS + MAX_STEPS;
 const TOLERANCE = 1e-6;
 /** How far the likelihood and the information may grow in one step before a sum must be repeated. */
 const HEADROOM = 16;
+/** The greatest relative error of the information and the sum of squares that needs no second sum. */
+const MAX_DRIFT = 1e-8;
 const MIN_PIVOT = 1e-8;
 /** A level with a smaller share of the records is rare. */
 const RARE_SHARE = 1e-5;
@@ -57,6 +59,8 @@ export interface NewtonProblem {
 	readonly penalty?: Float64Array | undefined;
 	/** Whether the log likelihood is minus half a sum of squares, so that every full step is safe. */
 	readonly isQuadratic?: boolean;
+	/** Whether a quadratic problem may be solved from its first sum, if rounding allows it. `mass` then counts records. */
+	readonly mayEndAtOnce?: boolean;
 	/** Returns the size of a standard error in the whitened coordinates, which is 1 by default. */
 	standardError?(logLikelihood: number): number;
 	/** It may request sums of its own first, as a generator. */
@@ -81,6 +85,8 @@ interface Evaluation {
 	readonly decrement: number;
 	/** A bound on the rounding error of the decrement. */
 	readonly rounding: number;
+	/** About the greatest relative rounding error of the information, in any direction. */
+	readonly drift: number;
 	/** Whether the old basis was close enough for the sum to measure the information in every direction. */
 	readonly isResolved: boolean;
 	/** The expected magnitude of the log likelihood in this sum, and in the next. */
@@ -118,6 +124,9 @@ export function whiten(row: Float64Array, basis: Float64Array, z: Float64Array):
 export function* newton(problem: NewtonProblem): Steps<ExactSum, Solution> {
 	let { beta } = problem.start;
 	let here = yield* evaluateStart(problem);
+	const solved = problem.mayEndAtOnce && solveAtOnce(problem, here);
+	if (solved) return solved;
+
 	let size = problem.size;
 	let sums = 0;
 	function* evaluateAt(share: number): Steps<ExactSum, Evaluation> {
@@ -153,6 +162,20 @@ export function* newton(problem: NewtonProblem): Steps<ExactSum, Solution> {
 		}
 		[beta, previous, here] = [moved(beta, here.step, share), here.decrement, next];
 	}
+}
+
+/** Returns the least-squares solution from the sum at the start, unless the columns or the fit magnify its rounding. */
+function solveAtOnce(problem: NewtonProblem, here: Evaluation): Solution | undefined {
+	const { decrement, drift, basis } = here;
+	const beta = moved(problem.start.beta, here.step, 1);
+	const penalty = problem.penalty?.reduce((sum, value, j) => sum + value * beta[j]! * beta[j]!, 0) ?? 0;
+	const logLikelihood = here.objective + (decrement * decrement + penalty) / 2;
+
+	const error = here.rounding + drift * decrement;
+	const isPrecise =
+		drift * Math.max(here.size, here.nextSize) <= -MAX_DRIFT * logLikelihood &&
+		error <= TOLERANCE * (problem.standardError?.(logLikelihood) ?? 1);
+	return isPrecise ? { beta, basis, logLikelihood, error } : undefined;
 }
 
 /** A step's length is a mean over all records, which a rare level hardly affects. Its coefficient gets a limit of its own. */
@@ -224,6 +247,11 @@ function* evaluate(
 		step: multiplyVector(basis, whitened),
 		decrement: norm(whitened),
 		rounding: rounding * scoreSpan * norm(whitener),
+		// Adding up the records in floating point rounds too.
+		drift:
+			(HEADROOM * rounding + (Number.EPSILON * problem.mass) / 8) *
+			Math.sqrt(count) *
+			dot(whitener, whitener),
 		isResolved: leastPivot > Math.max(1e-5, (HEADROOM * rounding) / TOLERANCE),
 		size,
 		nextSize: Math.abs(total[0]!) + rounding * span[0] + (problem.isQuadratic ? 1e-30 * problem.size : 1),

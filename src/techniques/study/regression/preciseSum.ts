@@ -1,4 +1,5 @@
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import { preciseRounding } from "../contract/composition.ts";
 
 export interface PreciseTotal {
 	readonly total: Float64Array;
@@ -16,6 +17,5 @@ export function* preciseSum(
 		widening = factor;
 	};
 	const total = yield { ...sum, precise: true, widened };
-	// Each participant rounds to a step of span × participants / 2^46.
-	return { total, rounding: (widening * organizations ** 2) / 2 ** 47 };
+	return { total, rounding: preciseRounding(widening, organizations) };
 }

@@ -5,6 +5,7 @@ import { log } from "../../../statistics/elementary.ts";
 import { packedLength, unpackUpper } from "../../../statistics/matrices.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { CoxFit } from "../contract/answer.ts";
+import { pastGuards } from "../contract/composition.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
@@ -78,7 +79,7 @@ function* stepsOf(model: CoxModel, weights: RowWeights | undefined): Steps<Exact
 		spec.errors === undefined ? setting.hasPersons || !hasCaseWeights : spec.errors === "robust";
 	const fit: Fitting = { model, pool, baselines, events };
 	const { solution, initial } = yield* maximize(fit);
-	const summary = yield* summarize(fit, solution, initial, isRobust);
+	const summary = yield* pastGuards(summarize(fit, solution, initial, isRobust));
 	const result = coxResult({ ...fit, solution, summary, hasCaseWeights });
 	if (!spec.proportionalHazardsTest) return result;
 

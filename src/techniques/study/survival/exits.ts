@@ -96,6 +96,7 @@ function* exitsOf(plan: Plan): Steps<ExactSum, Exits> {
 		name: "events and censorings",
 		length: slots + tailLength(records),
 		span: "counts",
+		isPastGuards: true,
 		local: (table) => localCounts(plan, table),
 	};
 	const [weights, squares] = scales ? yield* weightSums(plan, counts, scales) : [counts, counts];
