@@ -19,6 +19,7 @@ import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
 import type { Federation } from "../federation/federation.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import type { JobPolicy } from "../jobs/admission/judgement.ts";
+import { type Claim, statedShare } from "../jobs/admission/standing.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import type { StandingApprovals } from "./standingApprovals.ts";
 import { type Columns, columnsNeeded, leftOf, namedColumnsOf, type Terms } from "./terms.ts";
@@ -36,7 +37,7 @@ interface ApprovalServiceParts {
 	readonly policy: Pick<JobPolicy, "techniques" | "autoApproveJobs">;
 	readonly datasets: Pick<Datasets, "require" | "list">;
 	readonly federation: Pick<Federation, "chain" | "organizations">;
-	readonly jobs: Pick<AllJobs, "list" | "abort" | "reconsider" | "claimOf">;
+	readonly jobs: Pick<AllJobs, "list" | "show" | "abort" | "reconsider" | "claimOf">;
 }
 
 export class Approvals implements ApprovalService {
@@ -123,7 +124,7 @@ export class Approvals implements ApprovalService {
 		return this.show(params);
 	}
 
-	/** @throws AlthingError `federation.not_member`, `job.not_found`, `approval.invalid` */
+	/** @throws AlthingError `federation.not_member`, `job.not_found`, `data.not_found`, `approval.invalid` */
 	async choices({ job }: { job?: string | undefined }): Promise<ApprovalChoices> {
 		const { datasets } = this.#parts;
 		const members = this.#chain().head.members.map(({ peer, organization }) => ({ peer, organization }));
@@ -132,27 +133,39 @@ export class Approvals implements ApprovalService {
 			members,
 			datasets: registered.map(({ name }) => ({ name, columns: namedColumnsOf(datasets.require(name)) })),
 			techniques: this.#techniques(),
-			...(job !== undefined && { draft: this.#draftFor(job) }),
+			...(job !== undefined && { draft: await this.#draftFor(job) }),
 		};
 	}
 
-	#draftFor(job: string): NonNullable<ApprovalChoices["draft"]> {
-		const { jobs, datasets, self } = this.#parts;
-		const claim = jobs.claimOf({ job });
-		if (claim === undefined)
-			throw invalid(`Job ${job} is not waiting for approval. \`althing inbox\` lists the jobs that are.`);
+	async #draftFor(job: string): Promise<NonNullable<ApprovalChoices["draft"]>> {
+		const { datasets, self } = this.#parts;
+		const claim = await this.#claimOf(job);
 
 		const { spec, submitter, share } = claim;
 		const dataset = datasets.require(spec.data.set);
 		const needed = columnsNeeded(claim, dataset, self);
 		return {
 			purpose: (spec.description ?? "").split(":")[0]!.replace(/\s+/g, " ").trim(),
-			members: [submitter],
+			members: this.#chain().head.members.flatMap(({ peer }) => (peer === submitter ? peer : [])),
 			dataset: dataset.name,
 			columns: needed,
 			techniques: [spec.technique],
 			share,
 		};
+	}
+
+	/** For a job that does not wait, the share is what the job states. */
+	async #claimOf(job: string): Promise<Pick<Claim, "spec" | "submitter" | "share">> {
+		const { jobs, self } = this.#parts;
+		const detail = await jobs.show({ job });
+		if (detail.singleOrganization)
+			throw invalid(
+				`Job ${job} is of this organization alone, and needs no approval. Name a job of the federation.`,
+			);
+
+		const waiting = detail.decision === "pending" ? jobs.claimOf({ job }) : undefined;
+		const spec = detail.spec as unknown as Claim["spec"];
+		return waiting ?? { spec, submitter: detail.proposer, share: statedShare(spec, self) };
 	}
 
 	#chain(): NonNullable<Federation["chain"]> {

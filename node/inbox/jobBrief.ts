@@ -82,7 +82,7 @@ export function jobBrief(spec: ResolvedSpecification, setting: BriefSetting): Br
 }
 
 /** Blank and invisible characters could start a line that seems to be the node's. */
-function singleSpaced(text: string): string {
+export function singleSpaced(text: string): string {
 	return text.replace(/[\s\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}\u2800]+/gu, " ").trim();
 }
 

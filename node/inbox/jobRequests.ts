@@ -23,8 +23,10 @@ import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
 import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
+import type { RegisteredDataset } from "../data/registered.ts";
+import { columnMeanings } from "./columnMeanings.ts";
 import { factsOf, namesText, settingsText, words } from "./facts.ts";
-import { jobBrief } from "./jobBrief.ts";
+import { jobBrief, singleSpaced } from "./jobBrief.ts";
 
 const MAX_BRIEF_COLUMNS = 12;
 
@@ -39,7 +41,7 @@ export interface WaitingJob {
 	readonly awaitsAgreement: boolean;
 }
 
-type OwnColumns = Pick<OwnRecords, "description" | "columns">;
+type OwnColumns = Pick<OwnRecords, "description" | "columns"> & Pick<RegisteredDataset, "columnDescriptions">;
 
 export interface JobCircumstances {
 	readonly detail: Pick<
@@ -95,6 +97,7 @@ export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDeta
 			budget: detail.here?.budget,
 			disclosure,
 		}),
+		...explainedColumns(job, around),
 		disclosure,
 		facts: [
 			...jobFacts(job, disclosure, around),
@@ -110,6 +113,27 @@ export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDeta
 		warnings: warningsOf(job, disclosure, around),
 		decisions: detail.participants.map((member) => ({ ...member, self: member.peer === self })),
 		spec: detail.spec,
+	};
+}
+
+function explainedColumns(
+	job: WaitingJob,
+	around: JobCircumstances,
+): Pick<InboxDetail, "columns" | "derivedColumns"> {
+	const { spec } = job;
+	const { own, self } = around;
+	// A file that is named for a training is registered with the submitter's schema, which the brief quotes.
+	if (own === undefined || isMeasuring(spec) || traitsOf(spec).bringsRecords?.(self) === false) return {};
+	// The node cannot tell which columns a trainer reads.
+	if ("heldBy" in own.description.features) return {};
+
+	const schema = schemaHere(job, around);
+	return {
+		columns: columnMeanings(columnsRead(spec, own, schema), own),
+		derivedColumns: (schema?.derivation?.columns ?? []).map(({ name, expression }) => ({
+			name: singleSpaced(name),
+			expression: singleSpaced(expression),
+		})),
 	};
 }
 

@@ -28,6 +28,12 @@ export const inboxItem = z.object({
 	summary: z.string(),
 });
 
+const columnMeaning = z.object({
+	name: z.string(),
+	description: z.string().optional(),
+	holds: z.string().describe("The kind of its values in words, with their unit or categories"),
+});
+
 const facts = z.array(z.object({ name: z.string(), text: z.string() }));
 
 const localTrial = z.object({
@@ -46,6 +52,14 @@ export const inboxDetail = inboxItem.extend({
 		)
 		.optional()
 		.describe("A job's summary in plain words. Show it with `trial`, `warnings`, `refusal` and `code`"),
+	columns: z
+		.array(columnMeaning)
+		.optional()
+		.describe("The columns that a job reads here, as the schema that this organization registered has them"),
+	derivedColumns: z
+		.array(z.object({ name: z.string(), expression: z.string() }))
+		.optional()
+		.describe("The columns that a job computes from those. Both texts are the requester's own"),
 	facts,
 	/** The dataset's processing statement, to compare with the job's purpose. */
 	stated: facts,
@@ -75,6 +89,7 @@ export const inboxDetail = inboxItem.extend({
 
 export const inboxForecast = jobPlan.pick({ forecast: true, noForecast: true });
 
+export type ColumnMeaning = z.infer<typeof columnMeaning>;
 export type InboxItem = z.infer<typeof inboxItem>;
 export type InboxDetail = z.infer<typeof inboxDetail>;
 export type LocalTrial = z.infer<typeof localTrial>;

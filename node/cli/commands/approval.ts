@@ -46,7 +46,7 @@ export function registerApproval(program: Command, bind: Bind): void {
 			.requiredOption("--until <date>", "the last day in UTC, e.g. 2027-12-31")
 			.option(
 				"--like <job>",
-				"take the purpose, member, dataset, columns and technique from a waiting job, by name or ID",
+				"take the purpose, member, dataset, columns and technique from a waiting or earlier job, by name or ID",
 			),
 		async ({ client, out }, _, options) => {
 			const rpc = await client();

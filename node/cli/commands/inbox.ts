@@ -17,6 +17,7 @@ import { codeText } from "../jobs/codeText.ts";
 import { costText, disclosureBlocks } from "../jobs/disclosureText.ts";
 import { forecastText } from "../jobs/forecastText.ts";
 import { jobText } from "../jobs/jobText.ts";
+import { columnBlocks } from "../jobs/requestColumns.ts";
 import { differencesText } from "../operations/reviewText.ts";
 
 /** The commands that approve and reject each kind of request. */
@@ -214,6 +215,7 @@ function requestText(
 	return [
 		out.colors.bold(printable(request.title)),
 		brief && factsText(brief),
+		...columnBlocks(request, out, isFull),
 		request.differences && differencesText(request.differences, out),
 		...(isFull ? statementBlocks(request, out, isBeingApproved) : []),
 		stated.length > 0 && `Dataset declarations:\n${factsText(stated)}`,

@@ -54,13 +54,21 @@ export function shareOf(
 	planned: PlannedJob | undefined,
 	ledger: { readonly plans: Pick<Plans, "epsilonAlone"> },
 ): Share {
+	if (traitsOf(spec).bringsRecords?.(self) === false) return NO_SHARE;
+
+	const stated = statedShare(spec, self);
+	const charged =
+		planned && isUnderstated(planned.costs) ? ledger.plans.epsilonAlone(planned.dataset, planned.costs) : 0;
+	return { ...stated, epsilon: Math.max(stated.epsilon, charged) };
+}
+
+/** As {@link shareOf}, by the job's own epsilon. The budget may charge more. */
+export function statedShare(spec: ResolvedSpecification, self: PeerId): Share {
 	const { promise, bringsRecords, analyses = 1 } = traitsOf(spec);
 	if (bringsRecords?.(self) === false) return NO_SHARE;
 
-	const charged =
-		planned && isUnderstated(planned.costs) ? ledger.plans.epsilonAlone(planned.dataset, planned.costs) : 0;
 	return {
-		epsilon: Math.max(promise?.epsilon ?? 0, charged),
+		epsilon: promise?.epsilon ?? 0,
 		delta: promise?.delta ?? 0,
 		exactAnalyses: promise === undefined || exactDisclosureOf(spec) !== undefined ? analyses : 0,
 	};

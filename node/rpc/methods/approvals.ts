@@ -43,11 +43,11 @@ export const approvalMethods = [
 	}),
 	defineMethod({
 		name: "approval.choices",
-		summary: "List what a standing approval can name, and draft one that covers a waiting job",
+		summary: "List what a standing approval can name, and draft one that covers jobs like a given one",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ job: z.string().min(4).max(128).optional() }),
 		result: approvalChoices,
-		errors: ["approval.invalid", "job.not_found", "federation.not_member"],
+		errors: ["approval.invalid", "job.not_found", "data.not_found", "federation.not_member"],
 		handler: (context, params) => context.services.approvals.choices(params),
 	}),
 ] as const;

@@ -160,7 +160,7 @@ export const jobMethods = [
 	}),
 	defineMethod({
 		name: "job.report",
-		summary: "Make a completed job's report, with its tables, figures and methods, as HTML, PDF or CSV",
+		summary: "Make a completed job's report, with its tables, figures and methods, as HTML, PDF, Word or CSV",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({ job, format: z.enum(JOB_REPORT_FORMATS).default("html") }),
 		result: jobReportFile,

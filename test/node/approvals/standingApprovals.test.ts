@@ -33,7 +33,7 @@ let world: { wallMs: number; trustedMs: number; addedAt: string; aborted: string
 
 async function start(): Promise<void> {
 	const get = () => ({ name: "t", path: "t.csv", description, addedAt: world.addedAt });
-	const datasets = { get, require: get } as never;
+	const datasets = { get, require: get, list: () => [] } as never;
 	const budgets = { time: world } as never;
 	approvals = await StandingApprovals.open({ self, audit: store.audit, datasets, budgets });
 	service = new Approvals({
@@ -44,6 +44,12 @@ async function start(): Promise<void> {
 		federation: { chain: { federationId: "f", head: { members } }, organizations: () => new Map() } as never,
 		jobs: {
 			list: async () => [],
+			show: async ({ job }: { job: string }) => ({
+				spec: study("died ~ age"),
+				decision: "accepted",
+				proposer: job === "of a former member" ? "gone" : them,
+				singleOrganization: job === "local",
+			}),
 			reconsider: async () => {},
 			abort: async ({ job }: { job: string }) => world.aborted.push(job),
 		} as never,
@@ -107,6 +113,24 @@ async function admit(job: Claim): Promise<boolean> {
 }
 
 const used = () => service.list()[0]!.used;
+
+describe("a draft from a finished job", () => {
+	it("has the terms that cover one more such job", async () => {
+		const { share, ...terms } = (await service.choices({ job: "done" })).draft!;
+		expect(terms).toMatchObject({ purpose: "Statins", members: [them], columns: ["died", "age"] });
+
+		await grant({ ...terms, exactAnalyses: share.exactAnalyses });
+		expect([await admit(claim("a")), await admit(claim("b"))]).toEqual([true, false]);
+	});
+
+	it("leaves out a submitter that has left", async () => {
+		expect((await service.choices({ job: "of a former member" })).draft?.members).toEqual([]);
+	});
+
+	it("is refused for a job of one organization", async () => {
+		await expect(service.choices({ job: "local" })).rejects.toMatchObject({ code: "approval.invalid" });
+	});
+});
 
 describe("a grant", () => {
 	it("binds peer IDs and the schema's column names", async () => {

@@ -1,10 +1,12 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { columnBlocks } from "../../../node/cli/jobs/requestColumns.ts";
 import { namesText, settingsText } from "../../../node/inbox/facts.ts";
 import { columnsRead, type JobCircumstances, jobRequest } from "../../../node/inbox/jobRequests.ts";
 import { parseAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import { catalog } from "../../../src/data/catalog.ts";
+import { withDescriptions } from "../../../src/data/features/descriptions.ts";
 
 const EXAMPLES = join(import.meta.dirname, "../../../configs/jobs");
 const description = { ...catalog.get("breast-cancer")!.description, key: "patient" };
@@ -54,6 +56,50 @@ describe("the columns that a job reads here", () => {
 		["psi", ["patient"]],
 	])("of %s", (name, expected) => {
 		expect(columnsRead(example(`${name}.yaml`), own)).toEqual(expected);
+	});
+});
+
+describe("the meanings of a request's columns", () => {
+	const spec = example("trial-cohort.yaml");
+	const trial = {
+		description: catalog.get("simulated-trial")!.description,
+		columns: ["arm", "age", "months"],
+		columnDescriptions: [
+			{ column: "age", text: "Age at entry" },
+			{ column: "outcome", text: "Vital status" },
+		],
+	};
+	const printed = (request: Parameters<typeof columnBlocks>[0], isFull = false) =>
+		columnBlocks(request, { colors: { bold: String } } as never, isFull).join("\n");
+
+	it("are this node's own, whatever the job's schema says", () => {
+		const forged = ["age", "arm"].map((column) => ({ column, text: "Shoe size" }));
+		const data = { ...spec.data, description: withDescriptions(spec.data.description!, forged) };
+		const text = printed(requestFor({ ...spec, data } as typeof spec, { own: trial }));
+		expect(text).toMatch(/^outcome +one of .*died.* Vital status$/m);
+		expect(text).toMatch(/^age +a number +Age at entry$/m);
+		expect(text).toMatch(/^arm .* not described$/m);
+		expect(text).toContain(`"died_within_year" = "outcome = 'died' and months < 12"`);
+		expect(text).not.toContain("Shoe");
+	});
+
+	it("are absent if the dataset is not registered", () => {
+		expect(requestFor(spec, { own: undefined }).columns).toBeUndefined();
+	});
+
+	it("keep a derived column inside its quotes", () => {
+		expect(printed({ derivedColumns: [{ name: 'a" = "b', expression: "1\n\u009b" }] }).trim()).toBe(
+			String.raw`Derived by the requester: "a\" = \"b" = "1\n?"`,
+		);
+	});
+
+	it("are cut after twelve, unless the request is shown in full", () => {
+		const wide = (length: number) => ({
+			columns: Array.from({ length }, (_, at) => ({ name: `c${at + 1}`, holds: "a date", description: "x" })),
+		});
+		expect(printed(wide(12))).not.toContain("--full");
+		expect(printed(wide(13))).toMatch(/c12 .*\n--full lists all 13 columns/);
+		expect(printed(wide(13), true)).toContain("c13");
 	});
 });
 
