@@ -1,5 +1,4 @@
 /** Tells the differences that a study would reveal from those that accepted jobs already reveal among themselves. */
-import type { Tally } from "./census.ts";
 import type { Part } from "./parts.ts";
 
 /** A few units that remain when some sums are subtracted from others. */
@@ -7,29 +6,28 @@ export interface Difference {
 	/** For each of those sums, all parts that have it. */
 	readonly sides: readonly (readonly Part[])[];
 	readonly units: number;
-	/** The units for which no missing value accounts. */
-	readonly chosen: Tally;
+	/** The tags of the units for which no missing value accounts. */
+	readonly chosen: readonly number[];
 	/** The keys of the values that differ. Absent if rows differ. */
 	readonly subject?: string;
 }
 
-/**
- * Keeps the differences that involve the study on trial, unless accepted jobs single out the same units, at least as
- * narrowly, and for all the same columns.
- */
-export function newDifferences<One extends Difference>(all: readonly One[]): One[] {
-	const keyOf = ({ subject, chosen }: Difference) => [subject, chosen.print].join();
-	const isAccepted = ({ sides }: Difference) => sides.every((parts) => parts.some((part) => part.isAccepted));
-	const accepted = Map.groupBy(all.filter(isAccepted), keyOf);
+/** Whether accepted jobs single out the same units, at least as narrowly, and for all the same columns. */
+export function isAlreadyRevealed(one: Difference, all: readonly Difference[]): boolean {
+	const same = all
+		.filter(
+			({ subject, units, chosen }) =>
+				subject === one.subject && units <= one.units && chosen.length === one.chosen.length,
+		)
+		.filter(({ chosen }) => sumOf(chosen) === sumOf(one.chosen))
+		.map(({ sides }) => sides.map((parts) => parts.filter(({ isAccepted }) => isAccepted)))
+		.filter((sides) => sides.every((parts) => parts.length > 0));
+	const revealed = new Set(same.flatMap((sides) => [...sharedColumns(sides)]));
+	return same.length > 0 && sharedColumns(one.sides).isSubsetOf(revealed);
+}
 
-	return all.filter((one) => {
-		if (!one.sides.flat().some(({ isNew }) => isNew)) return false;
-		const same = accepted.get(keyOf(one))?.filter(({ units }) => units <= one.units) ?? [];
-		const revealed = same.flatMap(({ sides }) => [
-			...sharedColumns(sides.map((parts) => parts.filter((part) => part.isAccepted))),
-		]);
-		return same.length === 0 || !sharedColumns(one.sides).isSubsetOf(new Set(revealed));
-	});
+function sumOf(tags: readonly number[]): number {
+	return tags.reduce((sum, tag) => sum + tag, 0);
 }
 
 /** A subtraction reveals only the registered columns that every side reads. */

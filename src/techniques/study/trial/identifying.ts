@@ -1,10 +1,14 @@
 /** Finds out how a study uses identifying columns, by changing their values and evaluating it again. */
 import { dayOf } from "../../../data/features/featureColumns.ts";
 import type { Bins } from "../../../data/features/identifyingColumns.ts";
+import type { RegisteredSchema } from "../../../data/schema.ts";
 import { listText } from "../../../jobs/results/methods.ts";
 import type { StudyColumn } from "../contract/table.ts";
-import { type Census, type Check, countUnits, isDifferent, isSame, valuesOf, valueText } from "./census.ts";
-import type { Readings, Slice, TriedJob, Value } from "./parts.ts";
+import type { Census } from "./census.ts";
+import { type Readings, type Rows, settingFor, type TriedJob, type Value } from "./parts.ts";
+import type { Passes } from "./records.ts";
+import type { Slice } from "./slice.ts";
+import { isDifferent, isSame, valueText } from "./values.ts";
 
 const DAY_MS = 86_400_000;
 /** Moves nearly every date to another day of the month, and to another month. */
@@ -16,8 +20,23 @@ const MOST_UNITS = 0.9;
 /** A curve whose other times have no more values than this holds no durations, as when its bounds cut off most dates. */
 const MAX_CONSTANTS = 3;
 
+export function* findIdentifying(
+	study: TriedJob,
+	schema: RegisteredSchema,
+	census: Census,
+): Passes<string[]> {
+	const checks = [
+		new MarkedColumns(study, schema.identifying),
+		new ListedDates(study, settingFor(schema).columns, census),
+	];
+	yield (slice) => {
+		for (const check of checks) check.add(slice);
+	};
+	return checks.flatMap((check) => check.findings());
+}
+
 /** A use is fine if moving every value to the start of its bin changes nothing. */
-export class MarkedColumns implements Check {
+class MarkedColumns {
 	readonly #study: TriedJob;
 	readonly #marked: readonly { name: string; bins: Bins; users: Map<string, string> }[];
 
@@ -31,17 +50,18 @@ export class MarkedColumns implements Check {
 		});
 	}
 
-	add(slice: Slice, readings: Readings): void {
+	add(slice: Slice): void {
 		for (const { name, bins, users } of this.#marked) {
 			if (bins === "never") continue;
 			const coarse = slice.codes.get(name)!.map((code) => binStart(code, bins));
-			for (const [part, changed] of this.#study.read(withCodes(slice, [[name, coarse]]))) {
-				const { isIn, values } = readings.get(part)!;
+			const readings = this.#study.read(withCodes(slice, [[name, coarse]]));
+			for (const part of this.#study.parts) {
+				const [{ isIn }, changed] = [slice.read(part), readings.get(part)!];
 				if (isIn.some((own, row) => own !== changed.isIn[row]))
 					users.set(part.label, `the rows of ${part.label}`);
 				for (const value of part.values) {
 					const others = changed.values[value.index]!;
-					if (values[value.index]!.some((own, row) => isDifferent(own, others[row]!)))
+					if (slice.valuesOf(value).some((own, row) => isDifferent(own, others[row]!)))
 						users.set(value.key, valueText(value));
 				}
 			}
@@ -81,7 +101,7 @@ interface Curve {
 }
 
 /** A duration stays the same if all of a record's dates move together. A listed time that changes tells a date. */
-export class ListedDates implements Check {
+class ListedDates {
 	readonly #study: TriedJob;
 	readonly #census: Census;
 	readonly #dates: ReadonlySet<string>;
@@ -98,24 +118,21 @@ export class ListedDates implements Check {
 			.map((value) => ({ value, moved: 0, events: 0, movedEvents: 0, hasDate: false, steady: new Set() }));
 	}
 
-	add(slice: Slice, readings: Readings): void {
+	add(slice: Slice): void {
 		if (this.#curves.length === 0) return;
 		const [later, earlier] = [this.#shifted(slice, SHIFT_DAYS), this.#shifted(slice, -SHIFT_DAYS)];
 
 		for (const curve of this.#curves) {
 			const { value, steady } = curve;
-			const [times, after, before] = [
-				valuesOf(value, readings),
-				valuesOf(value, later),
-				valuesOf(value, earlier),
-			];
-			const events = readings.get(value.part)!.values[1]!;
+			const valuesIn = (readings: Readings) => readings.get(value.part)!.values[value.index]!;
+			const [times, after, before] = [slice.valuesOf(value), valuesIn(later), valuesIn(earlier)];
+			const events = slice.valuesOf(value.part.values[1]!);
 			const { step } = value.listed!;
 			const cellOf = (time: number) => (step === undefined ? time : Math.ceil(time / step));
 			const hasMoved = (row: number) => isDifferent(cellOf(times[row]!), cellOf(after[row]!));
-			curve.moved += countUnits(slice, hasMoved);
-			curve.events += countUnits(slice, (row) => events[row]! > 0);
-			curve.movedEvents += countUnits(slice, (row) => events[row]! > 0 && hasMoved(row));
+			curve.moved += slice.countUnits(hasMoved);
+			curve.events += slice.countUnits((row) => events[row]! > 0);
+			curve.movedEvents += slice.countUnits((row) => events[row]! > 0 && hasMoved(row));
 
 			for (const [row, time] of times.entries()) {
 				if (Number.isNaN(time)) continue;
@@ -145,6 +162,9 @@ export class ListedDates implements Check {
 	}
 }
 
-function withCodes(slice: Slice, changed: readonly (readonly [string, Float64Array])[]): Slice {
-	return { ...slice, codes: new Map([...slice.codes, ...changed]) };
+function withCodes(
+	{ rows, unitStarts, codes }: Rows,
+	changed: readonly (readonly [string, Float64Array])[],
+): Rows {
+	return { rows, unitStarts, codes: new Map([...codes, ...changed]) };
 }

@@ -1,20 +1,12 @@
 /** Finds an expression that equals a constant, or another value, in all but a few units. */
 import { isBeyond } from "../survival/timeGrid.ts";
-import {
-	addUnits,
-	type Census,
-	type Check,
-	distinctBy,
-	isDifferent,
-	isSame,
-	noUnits,
-	pairsOf,
-	type Tally,
-	valuesOf,
-	valueText,
-} from "./census.ts";
-import { type Difference, newDifferences } from "./differences.ts";
-import type { Readings, Slice, Value } from "./parts.ts";
+import type { Census } from "./census.ts";
+import { type Difference, isAlreadyRevealed } from "./differences.ts";
+import type { Finding } from "./findings.ts";
+import type { Value } from "./parts.ts";
+import type { Passes } from "./records.ts";
+import type { Slice } from "./slice.ts";
+import { isDifferent, isSame, valueText } from "./values.ts";
 
 /** Two rare indicators differ in few rows by chance, so near copies must agree this many times as often on 0 and on 1. */
 const AGREEMENT = 4;
@@ -24,7 +16,7 @@ interface Pair {
 	/** Undefined stands for the first one's usual value. */
 	readonly other: Value | undefined;
 	/** The units that have both values, and in which they differ. */
-	readonly differing: Tally;
+	readonly differing: number[];
 	/** The rows in which they agree on another value than 0, and than 1. */
 	notZero: number;
 	notOne: number;
@@ -38,100 +30,119 @@ interface Horizon {
 	/** Whether the other value is the same event, over the whole follow-up. */
 	isWhole: boolean;
 	/** The units that have both values, and are followed beyond the horizon. */
-	readonly beyond: Tally;
+	readonly beyond: number[];
 }
 
-export class NearCopies implements Check {
-	readonly #census: Census;
-	readonly #pairs: readonly Pair[];
+type ValueDifference = Required<Difference> & { readonly values: readonly [Value] | readonly [Value, Value] };
 
-	constructor(census: Census) {
-		const all = census.parts.flatMap((part) => (census.sizeOf(part).units > census.few ? part.values : []));
-		const keys = new Set(all.flatMap(({ part, key }) => (part.isNew ? key : [])));
-		// The same values in accepted jobs show which differences are not new.
-		const isOwn = ({ part, key }: Value) => part.isNew || (part.isAccepted && keys.has(key));
-		const values = distinctBy(
-			[...all.filter(isOwn), ...all],
-			({ key, part }) => key + census.sizeOf(part).rowsPrint,
-		);
-		const othersOf = (one: Value, index: number) => [
-			...(one.part.isNew && census.isChosen(one) ? [undefined] : []),
-			...values
-				.slice(index + 1)
-				.filter(({ key, registered }) => key !== one.key && !(registered && one.registered)),
-		];
+export function* findNearCopies(census: Census): Passes<(Finding & { readonly values: readonly Value[] })[]> {
+	const own = yield* differencesOf(census, () => newPairs(census));
+	const suspects = own.filter((one) => !isAlreadyRevealed(one, own));
+	// The same values in accepted jobs show which differences are not new.
+	const known = [...own, ...(yield* differencesOf(census, () => acceptedPairs(census, suspects)))];
 
-		this.#census = census;
-		this.#pairs = pairsOf(values.filter(isOwn), othersOf).map(([one, other]) => ({
-			one,
-			other,
-			differing: noUnits(),
-			notZero: 0,
-			notOne: 0,
-			horizon: other && horizonOf(one, other),
-		}));
-	}
-
-	add(slice: Slice, readings: Readings): void {
-		const { few } = this.#census;
-		for (const pair of this.#pairs) {
-			if (pair.differing.units > few) continue;
-			const ones = valuesOf(pair.one, readings);
-			const others = pair.other && valuesOf(pair.other, readings);
-			const usual = others ? Number.NaN : this.#census.usualOf(pair.one);
-			const differs = (row: number) => {
-				const [one, other] = [ones[row]!, others?.[row] ?? usual];
-				if (!isSame(one, other)) return !Number.isNaN(one + other);
-				pair.notZero += Number(one !== 0);
-				pair.notOne += Number(one !== 1);
-				return false;
+	return suspects
+		.filter((one) => !isAlreadyRevealed(one, known))
+		.map((difference) => {
+			const { values, units, subject } = difference;
+			const [one, other] = values;
+			const text = other
+				? `The values of ${valueText(one)} and of ${valueText(other)} differ for only ${census.unitsText(units)}.`
+				: `The value of ${valueText(one)} is the same for all but ${census.unitsText(units)}.`;
+			return {
+				...difference,
+				text,
+				topic: subject,
+				origin: subject + census.originOf(values.map(({ part }) => part)),
 			};
-			addUnits(pair.differing, slice, differs, few);
-			if (pair.horizon) addFollowUp(pair.horizon, slice, readings, few);
-		}
-	}
-
-	/** The keys of the values in {@link findings}. */
-	get named(): Set<string> {
-		const values = this.#near().flatMap(({ one, other }) => (other ? [one, other] : [one]));
-		return new Set(values.flatMap(({ key, registered }) => (registered ? [] : key)));
-	}
-
-	findings(): string[] {
-		return this.#near().map(({ one, other, units }) => {
-			const few = this.#census.unitsText(units);
-			if (other === undefined) return `The value of ${valueText(one)} is the same for all but ${few}.`;
-			return `The values of ${valueText(one)} and of ${valueText(other)} differ for only ${few}.`;
 		});
-	}
+}
 
-	#near(): (Difference & Pick<Pair, "one" | "other">)[] {
-		const census = this.#census;
-		const near = this.#pairs.flatMap(({ one, other, differing, notZero, notOne, horizon }) => {
-			const { units } = differing;
-			if (!census.isFew(units) || (other && Math.min(notZero, notOne) <= AGREEMENT * units)) return [];
-			// A curve lists the late events anyway. A model has them only relative to all units that are still at risk.
-			if (horizon?.isWhole && (horizon.other.part.isCurve || horizon.beyond.units > census.few)) return [];
+function comparedValues(census: Census, isWanted: (value: Value) => boolean): Value[] {
+	return census.distinctValues(isWanted).filter(({ part }) => census.sizeOf(part).units > census.few);
+}
 
-			const sides = (other ? [one, other] : [one]).map((value) => census.partsWith(value));
-			return { one, other, sides, units, chosen: differing, subject: [one.key, other?.key].sort().join() };
-		});
-		return distinctBy(newDifferences(near), ({ subject }) => subject);
+/** Two registered columns are never compared. */
+function* newPairs(census: Census): Generator<Pair> {
+	const own = comparedValues(census, ({ part }) => part.isNew);
+	const hasExpression = own.some(({ registered }) => !registered);
+	const others = comparedValues(census, ({ registered }) => hasExpression || !registered).filter(
+		({ part }) => !part.isNew,
+	);
+	const expressions = others.filter(({ registered }) => !registered);
+
+	for (const [index, one] of own.entries()) {
+		if (census.isChosen(one)) yield pairOf(one, undefined);
+		for (const other of [...own.slice(index + 1), ...(one.registered ? expressions : others)])
+			if (other.key !== one.key && !(other.registered && one.registered)) yield pairOf(one, other);
 	}
+}
+
+function* acceptedPairs(census: Census, suspects: readonly ValueDifference[]): Generator<Pair> {
+	const like = ({ key }: Value) =>
+		comparedValues(census, (value) => value.key === key && value.part.isAccepted);
+	for (const [first, second] of new Map(suspects.map(({ subject, values }) => [subject, values])).values()) {
+		const others = second ? like(second) : [];
+		for (const one of like(first)) for (const other of others) yield pairOf(one, other);
+	}
+}
+
+function pairOf(one: Value, other: Value | undefined): Pair {
+	return { one, other, differing: [], notZero: 0, notOne: 0, horizon: other && horizonOf(one, other) };
+}
+
+function* differencesOf(census: Census, candidates: () => Generator<Pair>): Passes<ValueDifference[]> {
+	const near = yield* census.nearPairs(candidates, (pair, slice) => compare(pair, slice, census));
+	return near.flatMap(({ one, other, differing, notZero, notOne, horizon }) => {
+		const units = differing.length;
+		if (other && Math.min(notZero, notOne) <= AGREEMENT * units) return [];
+		// A curve lists the late events anyway. A model has them only relative to all units that are still at risk.
+		if (horizon?.isWhole && (horizon.other.part.isCurve || horizon.beyond.length > census.few)) return [];
+
+		const values: ValueDifference["values"] = other ? [one, other] : [one];
+		const sides = values.map((value) => census.partsWith(value));
+		return { values, sides, units, chosen: differing, subject: [one.key, other?.key].sort().join() };
+	});
+}
+
+function compare(pair: Pair, slice: Slice, census: Census): void {
+	const { one, other, differing, horizon } = pair;
+	const own = slice.read(one.part);
+	const its = other ? slice.read(other.part) : own;
+	if (!meet(own.isIn, its.isIn)) return;
+
+	const ones = own.values[one.index]!;
+	const others = other
+		? its.values[other.index]!
+		: new Float64Array(slice.rows).fill(census.sizeOf(one.part).values[one.index]!.usual);
+	const differs = (row: number) => {
+		if ((own.isIn[row]! & its.isIn[row]!) === 0) return false;
+		if (!isSame(ones[row]!, others[row]!)) return true;
+		pair.notZero += Number(ones[row] !== 0);
+		pair.notOne += Number(ones[row] !== 1);
+		return false;
+	};
+	slice.addUnits(differing, differs, census.few);
+	if (horizon && differing.length <= census.few) addFollowUp(horizon, slice, census.few);
+}
+
+function meet(one: Uint8Array, other: Uint8Array): boolean {
+	for (let row = 0; row < one.length; row++) if (one[row]! & other[row]!) return true;
+	return false;
 }
 
 function horizonOf(first: Value, second: Value): Horizon | undefined {
 	const [cut, other] = first.cut ? [first, second] : [second, first];
-	return cut.cut && !other.cut ? { cut, other, isWhole: true, beyond: noUnits() } : undefined;
+	return cut.cut && !other.cut ? { cut, other, isWhole: true, beyond: [] } : undefined;
 }
 
-function addFollowUp(horizon: Horizon, slice: Slice, readings: Readings, few: number): void {
+function addFollowUp(horizon: Horizon, slice: Slice, few: number): void {
 	const { cut, other, beyond } = horizon;
-	const { values, uncut } = readings.get(cut.part)!;
-	const others = valuesOf(other, readings);
-	horizon.isWhole &&= !uncut!.some((event, row) => isDifferent(event, others[row]!));
+	const { isIn, values, uncut } = slice.read(cut.part);
+	const others = slice.valuesOf(other);
+	horizon.isWhole &&= !uncut!.some((event, row) => isIn[row] === 1 && isDifferent(event, others[row]!));
 
 	const isFollowed = (row: number) =>
-		!Number.isNaN(others[row]) && isBeyond(values[0]![row]!, cut.cut!.horizon);
-	addUnits(beyond, slice, isFollowed, few);
+		isIn[row] === 1 && !Number.isNaN(others[row]) && isBeyond(values[0]![row]!, cut.cut!.horizon);
+	slice.addUnits(beyond, isFollowed, few);
 }

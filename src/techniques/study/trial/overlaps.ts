@@ -1,15 +1,16 @@
 /** Finds a few units that sums and differences of three or more sets isolate, such as all but the younger and the older. */
-import { type Census, unfinished } from "./census.ts";
-import { type Difference, sharedColumns } from "./differences.ts";
-import type { Part, Readings, Slice } from "./parts.ts";
-import { requireRoom } from "./span.ts";
+import { listText } from "../../../jobs/results/methods.ts";
+import { type Census, distinctBy } from "./census.ts";
+import { type Difference, isAlreadyRevealed, sharedColumns } from "./differences.ts";
+import { Elimination, randomWeights, ZERO } from "./elimination.ts";
+import type { Finding } from "./findings.ts";
+import { requireRoom, unfinished } from "./limits.ts";
+import type { Part } from "./parts.ts";
+import type { Passes } from "./records.ts";
+import type { Slice } from "./slice.ts";
 
 /** The most combinations of sets that rows may have. */
 const MAX_PATTERNS = 100_000;
-/** Weights are ratios of small integers, so anything less is rounding. */
-const ZERO = 1e-7;
-/** A pivot may be this much smaller than the largest, if that keeps a set of the study on trial in the combination. */
-const PIVOT_SHARE = 0.1;
 
 /** How a row relates to a set. `dropped` means that it is selected, but lacks a value. */
 const PLACES = { out: 0, in: 1, dropped: 2 } as const;
@@ -20,116 +21,175 @@ interface Pattern {
 	/** Whether its rows have all values by which analyses select. */
 	readonly isDecided: boolean;
 	units: number;
-	/** The tags of its units, up to one more than a few. */
-	readonly tags: number[];
+	/** The units whose first row it has. No other pattern counts those. */
+	ownUnits: number;
+	/** Its units, up to one more than a few, and the last one that it has counted. */
+	readonly members: Unit[];
+	last: Unit | undefined;
 }
 
-export class Overlaps {
-	readonly #census: Census;
-	readonly #parts: readonly Part[];
-	readonly #requireTime: () => void;
-	readonly #patterns = new Map<string, Pattern>();
+/** An object, because identical records have one tag. */
+interface Unit {
+	readonly tag: number;
+}
 
-	/** @param parts one for each set of rows, those of the study on trial first */
-	constructor(census: Census, parts: readonly Part[], requireTime: () => void) {
-		this.#census = census;
-		this.#parts = parts;
-		this.#requireTime = requireTime;
-	}
+/** @throws AlthingError `study.trial_unfinished` */
+export function* findOverlaps(census: Census): Passes<Finding[]> {
+	const { sets } = census;
+	if (sets.length < 3 || (yield* isRuledOut(census))) return [];
 
-	/** @throws AlthingError `study.trial_unfinished` */
-	add(slice: Slice, readings: Readings): void {
-		const [census, parts] = [this.#census, this.#parts];
-		if (parts.length < 3) return;
-		const places = parts.map((part) => {
-			const { isIn, isSelected } = readings.get(part)!;
-			const lacks = census.lacking(slice, census.sizeOf(part).complete.intersection(part.sources));
-			return isIn.map((own, row) => (isSelected[row]! & lacks[row]! ? PLACES.dropped : own));
+	const patterns = yield* patternsOf(census, (slice) =>
+		sets.map((part) => {
+			const { isIn } = slice.read(part);
+			const places = slice.eligible(part, census.sizeOf(part).required);
+			for (let row = 0; row < places.length; row++)
+				if (places[row] !== isIn[row]) places[row] = PLACES.dropped;
+			return places;
+		}),
+	);
+
+	const all = differencesAmong(census, patterns);
+	return all
+		.filter((one) => one.parts.some(({ isNew }) => isNew) && !isAlreadyRevealed(one, all))
+		.map(({ parts, ...difference }) => {
+			const labels = listText(parts.map(({ label }) => label));
+			const text = `Adding and subtracting the rows of ${labels} leaves ${census.unitsText(difference.units)}.`;
+			return { ...difference, text, topic: labels, origin: census.originOf(parts) };
 		});
-		const undecided = census.lacking(slice, new Set(parts.flatMap(({ conditions }) => [...conditions])));
-
-		const { unitStarts, unitTags } = slice;
-		for (const [unit, tag] of unitTags.entries()) {
-			const own = new Set<Pattern>();
-			for (let row = unitStarts[unit]!; row < unitStarts[unit + 1]!; row++) {
-				const key = places.reduce((text, place) => text + place[row], String(undecided[row]));
-				const pattern = this.#patterns.get(key) ?? {
-					places: Uint8Array.from(places, (place) => place[row]!),
-					isDecided: undecided[row] === 0,
-					units: 0,
-					tags: [],
-				};
-				this.#patterns.set(key, pattern);
-				own.add(pattern);
-			}
-			for (const pattern of own) if (pattern.units++ <= census.few) pattern.tags.push(tag);
-		}
-		if (this.#patterns.size > MAX_PATTERNS) throw unfinished("the analyses' rows overlap in too many ways");
-		requireRoom(parts.length * Math.max(parts.length, this.#patterns.size));
-	}
-
-	/** Each comes with the parts whose rows are added and subtracted. */
-	differences(): (Difference & { readonly parts: readonly Part[] })[] {
-		const census = this.#census;
-		const patterns = [...this.#patterns.values()].sort((one, other) => other.units - one.units);
-
-		return this.#combinations(patterns).flatMap((weights) => {
-			this.#requireTime();
-			const parts = this.#parts.filter((_, at) => Math.abs(weights[at]!) > ZERO);
-			const left = patterns.filter((pattern) => Math.abs(weightOf(pattern, weights)) > ZERO);
-			const units = new Set(left.flatMap(({ tags }) => tags)).size;
-			// These would be left even if no set had dropped a row.
-			const isChosen = (pattern: Pattern) =>
-				pattern.isDecided && Math.abs(weightOf(pattern, weights, PLACES.dropped)) > ZERO;
-			const tags = [...new Set(left.filter(isChosen).flatMap(({ tags }) => tags))];
-			if (parts.length < 3 || !census.isFew(units) || tags.length === 0) return [];
-
-			// Sets that differ by missing values alone cancel the rest only if they sum the same column.
-			const sides = parts.map((part) => census.partsLike(part));
-			const selections = new Set(parts.map((part) => census.sizeOf(part).selectionPrint));
-			if (selections.size < parts.length && sharedColumns(sides, "summarized").size === 0) return [];
-
-			const chosen = { units: tags.length, print: tags.reduce((sum, tag) => sum + tag) };
-			return { parts, sides, units, chosen };
-		});
-	}
-
-	/**
-	 * Returns weights of the sets, by Gauss and Jordan's elimination. Each cancels all patterns before a small one.
-	 * Every pattern that can be isolated alone is, but a few units that are spread over several may be missed.
-	 * @param patterns the largest first
-	 */
-	#combinations(patterns: readonly Pattern[]): Float64Array[] {
-		const width = this.#parts.length;
-		const free = Array.from({ length: width }, (_, at) => new Float64Array(width).with(at, 1));
-		const found: Float64Array[] = [];
-		for (const pattern of patterns) {
-			this.#requireTime();
-			const sizes = free.map((weights) => Math.abs(weightOf(pattern, weights)));
-			const least = Math.max(ZERO, PIVOT_SHARE * Math.max(...sizes));
-			const at = sizes.findIndex((size) => size > least);
-			if (at < 0) continue;
-
-			const [taken] = free.splice(at, 1) as [Float64Array];
-			const scale = weightOf(pattern, taken);
-			const pivot = taken.map((weight) => weight / scale);
-			for (const weights of [...free, ...found]) {
-				const share = weightOf(pattern, weights);
-				for (let j = 0; j < width; j++) weights[j]! -= share * pivot[j]!;
-			}
-			if (this.#census.isFew(pattern.units)) found.push(pivot);
-		}
-		return found;
-	}
 }
 
 /**
- * Returns how often a combination of the sets counts a row.
- * @param also a place that counts as in the set
+ * Tries to prove that there is no finding from the selections alone, which are far fewer than the sets that missing
+ * values make of them. It looks for one more than a few disjoint groups of complete rows, each of which spans the
+ * selections of all rows. A combination that leaves a few units cancels one whole group, and so would cancel every row
+ * if none were dropped.
  */
-function weightOf({ places }: Pattern, weights: Float64Array, also: number = PLACES.in): number {
-	let sum = 0;
-	for (let at = 0; at < places.length; at++)
-		if (places[at] === PLACES.in || places[at] === also) sum += weights[at]!;
-	return sum;
+function* isRuledOut(census: Census): Passes<boolean> {
+	const selections = distinctBy(census.sets, (part) => census.sizeOf(part).eligiblePrint);
+	if (2 * selections.length > census.sets.length) return false;
+
+	const required = new Set(census.sets.flatMap((part) => [...census.sizeOf(part).required]));
+	const patterns = yield* patternsOf(census, (slice) => [
+		...selections.map((part) => slice.eligible(part, census.sizeOf(part).required)),
+		slice.lacking(required),
+	]);
+
+	const complete = patterns.filter(({ places }) => places[selections.length] === 0);
+	for (let groups = 0; groups <= census.few; ) {
+		const elimination = new Elimination(selections.length);
+		const group: Pattern[] = [];
+		for (const pattern of complete) {
+			census.requireTime();
+			if (pattern.ownUnits > 0 && elimination.add(pattern.places) !== undefined) group.push(pattern);
+		}
+		if (patterns.some(({ isDecided, places }) => isDecided && !elimination.spans(places))) return false;
+
+		const copies = Math.min(...group.map(({ ownUnits }) => ownUnits));
+		for (const pattern of group) pattern.ownUnits -= copies;
+		groups += copies;
+	}
+	return true;
+}
+
+/**
+ * Returns the largest first.
+ * @param placesIn returns the place of every row in each set
+ */
+function* patternsOf(census: Census, placesIn: (slice: Slice) => Uint8Array[]): Passes<Pattern[]> {
+	const conditions = new Set(census.sets.flatMap(({ conditions }) => [...conditions]));
+	const weights = randomWeights(census.sets.length + 1);
+	const patterns = new Map<number, Pattern>();
+
+	yield (slice) => {
+		const [sets, undecided] = [placesIn(slice), slice.lacking(conditions)];
+		const keys = Float64Array.from(undecided);
+		for (const [at, places] of sets.entries())
+			for (let row = 0; row < keys.length; row++) keys[row]! += places[row]! * weights[at]!;
+		const addPattern = (row: number): Pattern => {
+			const places = new Uint8Array(sets.length);
+			for (let at = 0; at < sets.length; at++) places[at] = sets[at]![row]!;
+			const pattern = {
+				places,
+				isDecided: undecided[row] === 0,
+				units: 0,
+				ownUnits: 0,
+				members: [],
+				last: undefined,
+			};
+			patterns.set(keys[row]!, pattern);
+			return pattern;
+		};
+
+		const { unitStarts, unitTags } = slice;
+		for (let at = 0; at < unitTags.length; at++) {
+			const unit = { tag: unitTags[at]! };
+			for (let row = unitStarts[at]!; row < unitStarts[at + 1]!; row++) {
+				const pattern = patterns.get(keys[row]!) ?? addPattern(row);
+				if (row === unitStarts[at]) pattern.ownUnits++;
+				if (pattern.last !== unit && pattern.units++ <= census.few) pattern.members.push(unit);
+				pattern.last = unit;
+			}
+		}
+		if (patterns.size > MAX_PATTERNS) throw unfinished("the analyses' rows overlap in too many ways");
+		requireRoom(sets.length * patterns.size);
+	};
+	return [...patterns.values()].sort((one, other) => other.units - one.units);
+}
+
+/**
+ * Each comes with the parts whose rows are added and subtracted, and cancels all patterns before a small one. Every
+ * pattern that can be isolated alone is, but a few units that are spread over several may be missed.
+ * @param patterns the largest first
+ */
+function differencesAmong(
+	census: Census,
+	patterns: readonly Pattern[],
+): (Difference & { readonly parts: readonly Part[] })[] {
+	if (!patterns.some(({ units }) => census.isFew(units))) return [];
+
+	const elimination = new Elimination(census.sets.length);
+	const isolated = new Map<Pattern, number>();
+	/** The small patterns that took no combination. Only they can be left beside one that did. */
+	const spanned: Pattern[] = [];
+	for (const pattern of patterns) {
+		census.requireTime();
+		const combination = elimination.add(pattern.places);
+		if (!census.isFew(pattern.units)) continue;
+		if (combination === undefined) spanned.push(pattern);
+		else isolated.set(pattern, combination);
+	}
+
+	return [...isolated].flatMap(([pattern, combination]) => {
+		census.requireTime();
+		const terms = elimination.termsOf(combination);
+		const counts = ({ places }: Pattern, also: number = PLACES.in) => {
+			let sum = 0;
+			for (const { set, weight } of terms)
+				if (places[set] === PLACES.in || places[set] === also) sum += weight;
+			return Math.abs(sum) > ZERO;
+		};
+
+		const left = [pattern];
+		const units = new Set(pattern.members);
+		for (let at = spanned.length - 1; at >= 0 && units.size <= census.few; at--) {
+			if (!counts(spanned[at]!)) continue;
+			left.push(spanned[at]!);
+			for (const unit of spanned[at]!.members) units.add(unit);
+		}
+		if (terms.length < 3 || !census.isFew(units.size)) return [];
+
+		// These would be left even if no set had dropped a row.
+		const chosen = new Set(
+			left.flatMap((one) => (one.isDecided && counts(one, PLACES.dropped) ? one.members : [])),
+		);
+		if (chosen.size === 0) return [];
+
+		// Sets that differ by missing values alone cancel the rest only if they sum the same column.
+		const parts = terms.sort((one, other) => one.set - other.set).map(({ set }) => census.sets[set]!);
+		const sides = parts.map((part) => census.partsLike(part));
+		const selections = new Set(parts.map((part) => census.sizeOf(part).selectionPrint));
+		if (selections.size < parts.length && sharedColumns(sides, "summarized").size === 0) return [];
+
+		return { parts, sides, units: units.size, chosen: [...chosen].map(({ tag }) => tag) };
+	});
 }

@@ -1,6 +1,4 @@
 /** Evaluates a study and other jobs side by side, on the rows of the registered dataset. */
-import { hash } from "node:crypto";
-import { AlthingError } from "../../../../crypto/error.ts";
 import { compileDerivation, readableColumns, withSources } from "../../../data/derivation/compile.ts";
 import { ChunkDeriver } from "../../../data/derivation/deriveChunk.ts";
 import {
@@ -17,20 +15,24 @@ import { kindOf, settingOf } from "../job/analyses.ts";
 import { analysisTitle } from "../job/analysisText.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { placeInRecord, studyTable } from "../rounds/studyTable.ts";
-import type { OtherJob, TrialQuestion } from "./question.ts";
+import { weightSourceOf } from "./attribution.ts";
+import { digestOf } from "./digest.ts";
+import type { OtherJob } from "./question.ts";
 import { type Quantity, type Summed, summedBy, summedColumn } from "./summed.ts";
 
 /** Some units of the registered dataset, with the codes of the columns that any job needs. */
-export interface Slice {
+export interface Rows {
 	readonly rows: number;
 	readonly unitStarts: Uint32Array;
-	/** A random number for each unit. Their sums are equal for equal sets of units. */
-	readonly unitTags: Uint32Array;
 	readonly codes: ReadonlyMap<string, Float64Array>;
 }
 
 /** One set of rows of one analysis. */
 export interface Part {
+	/** Parts with one key have the same rows and values, in any job. */
+	readonly key: string;
+	/** The index of its analysis in the job. */
+	readonly place: number;
 	/** How findings name its analysis, and the part itself. */
 	readonly analysis: string;
 	readonly label: string;
@@ -48,6 +50,7 @@ export interface Part {
 	readonly summarized: ReadonlySet<string>;
 	/** The registered columns by which its analysis selects rows. */
 	readonly conditions: ReadonlySet<string>;
+	readonly readJob: TriedJob["read"];
 }
 
 export interface Value extends Pick<Quantity, "name" | "groups" | "listed" | "cut"> {
@@ -65,7 +68,6 @@ export interface Reading {
 	/** 1 if the cohort and the analysis's own conditions select the row, which may still lack a value. */
 	readonly isSelected: Uint8Array;
 	readonly isIn: Uint8Array;
-	/** NaN outside the part. */
 	readonly values: readonly Float64Array[];
 	/** If one of its values is an event up to a horizon, that event over the whole follow-up. */
 	readonly uncut: Float64Array | undefined;
@@ -77,62 +79,63 @@ export interface TriedJob {
 	readonly parts: readonly Part[];
 	/** The registered columns that {@link read} needs. */
 	readonly needed: ReadonlySet<string>;
-	read(slice: Slice): Readings;
+	readonly setting: StudySetting;
+	/** Values are NaN outside their part. */
+	read(slice: Rows): Readings;
 }
 
 interface Analysis {
+	/** All that decides its rows and values, other than the schema. */
+	readonly definition: unknown;
 	readonly label: string;
 	readonly sets: readonly Summed[];
 	readonly selection?: Selection;
 	/** The index of the analysis whose rows alone have weights. */
-	readonly weightsFrom?: number;
-}
-
-/** Returns the study first. Other jobs are read under today's schema, and listed if they no longer fit it. */
-export function triedJobs({ study, others }: TrialQuestion): { jobs: TriedJob[]; uncompared: string[] } {
-	const registered = registeredSchemaOf(study.data.description);
-	const jobs = [triedStudy(study, undefined)];
-	const uncompared: string[] = [];
-	for (const other of others) {
-		try {
-			jobs.push(triedOther(other, registered));
-		} catch (error) {
-			if (!(error instanceof AlthingError)) throw error;
-			uncompared.push(other.title);
-		}
-	}
-	return { jobs, uncompared };
+	readonly weightsFrom?: number | undefined;
 }
 
 export function settingFor(description: DatasetSchema): StudySetting {
 	return settingOf({ data: { description }, analyses: [] });
 }
 
-function triedOther(other: OtherJob, registered: RegisteredSchema): TriedJob {
-	const stated = "study" in other ? other.study.data.description : other.description;
-	const description = effectiveSchema(registered, derivationKeysOf(stated), "statistics");
-	if ("study" in other)
-		return triedStudy({ ...other.study, data: { ...other.study.data, description } }, other);
+/** @throws AlthingError if the study does not fit the schema */
+export function underSchema(study: ResolvedStudyJob, registered: RegisteredSchema): ResolvedStudyJob {
+	return { ...study, data: { ...study.data, description: rederived(study.data.description, registered) } };
+}
 
+function rederived(stated: DatasetSchema, registered: RegisteredSchema): DatasetSchema {
+	return effectiveSchema(registered, derivationKeysOf(stated), "statistics");
+}
+
+/** @throws AlthingError if the job does not fit the schema */
+export function triedOther(other: OtherJob, registered: RegisteredSchema): TriedJob {
+	if ("study" in other) return triedStudy(underSchema(other.study, registered), other);
+
+	const description = rederived(other.description, registered);
 	const setting = settingFor(description);
 	const read = other.columns?.flatMap((name) => findColumn(setting, name) ?? []) ?? setting.columns;
 	const sets = read.map((column) => summedColumn(column));
-	return triedJob(description, setting, [{ label: other.title, sets }], other);
+	return triedJob(
+		description,
+		setting,
+		[{ definition: read.map(({ name }) => name), label: other.title, sets }],
+		other,
+	);
 }
 
 /** @param other undefined for the study on trial */
-function triedStudy(job: ResolvedStudyJob, other: OtherJob | undefined): TriedJob {
+export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 	const setting = settingOf(job);
 	const analyses = job.analyses.map((spec, index): Analysis => {
 		const { columns, selection } = kindOf(spec).cohort(spec, setting);
-		const weightsFrom = job.analyses.findIndex(
-			({ kind, name }) => kind === "propensity" && name === spec.weights,
-		);
+		const weightsFrom = weightSourceOf(job, index);
+		const sources = weightsFrom === undefined ? [] : job.analyses.slice(0, weightsFrom + 1);
 		return {
+			definition: [spec, sources, job.levels, job.revision, job.smallestCell],
 			label: analysisTitle(spec, index) + (other ? ` of ${other.title}` : ""),
 			sets: summedBy(spec, setting, columns),
 			selection,
-			...(spec.weights !== undefined && weightsFrom >= 0 && { weightsFrom }),
+			weightsFrom,
 		};
 	});
 	return triedJob(job.data.description, setting, analyses, other);
@@ -146,9 +149,12 @@ function triedJob(
 ): TriedJob {
 	const standing = { isNew: other === undefined, isAccepted: other?.isAccepted === true };
 	const origins = originsIn(schema);
-	const parts = analyses.map(({ label, sets, selection }) => {
+	const derivation = digestOf(derivationKeysOf(schema));
+	const parts = analyses.map(({ definition, label, sets, selection }, place) => {
 		const conditions = origins.sourcesOf([...origins.cohortColumns, ...(selection?.columns ?? [])]);
-		return sets.map((set) => partOf(set, { analysis: label, ...standing, conditions }, origins, setting));
+		const key = digestOf([derivation, definition]);
+		const shared = { ...standing, place, analysis: label, conditions, readJob: read };
+		return sets.map((set, at) => partOf(set, { ...shared, key: key + at }, origins, setting));
 	});
 	const names = analyses.flatMap(({ sets, selection }) => [
 		...sets.flatMap(({ columns }) => columns),
@@ -157,23 +163,34 @@ function triedJob(
 	const columns = setting.columns.filter(({ name }) => names.includes(name));
 	const cohortIn = cohortReader(schema, setting, columns);
 
+	function read(slice: Rows): Readings {
+		const cohort = cohortIn(slice);
+		const readings = new Map<Part, Reading>();
+		for (const [index, { sets, selection, weightsFrom }] of analyses.entries()) {
+			const table = selection?.view(cohort.table) ?? cohort.table;
+			const rows = selection?.stepCount
+				? selectedRows(cohort.rows, selection.placesOf(cohort.table))
+				: cohort.rows;
+			const weighted = weightsFrom === undefined ? undefined : readings.get(parts[weightsFrom]![0]!)!.isIn;
+			for (const [at, set] of sets.entries())
+				readings.set(parts[index]![at]!, readingOf(set, table, rows, slice.rows, weighted));
+		}
+		return readings;
+	}
 	return {
 		parts: parts.flat(),
 		needed: origins.sourcesOf([...origins.cohortColumns, ...names]),
-		read(slice) {
-			const cohort = cohortIn(slice);
-			const readings = new Map<Part, Reading>();
-			for (const [index, { sets, selection, weightsFrom }] of analyses.entries()) {
-				const table = selection?.view(cohort.table) ?? cohort.table;
-				const places = selection?.placesOf(cohort.table);
-				const rows = places ? cohort.rows.filter((_, row) => places[row]! < places[row + 1]!) : cohort.rows;
-				const weighted = weightsFrom === undefined ? undefined : readings.get(parts[weightsFrom]![0]!)!.isIn;
-				for (const [at, set] of sets.entries())
-					readings.set(parts[index]![at]!, readingOf(set, table, rows, slice.rows, weighted));
-			}
-			return readings;
-		},
+		setting,
+		read,
 	};
+}
+
+/** @param places as {@link Selection.placesOf} returns them */
+function selectedRows(rows: Uint32Array, places: Uint32Array): Uint32Array {
+	const selected = new Uint32Array(places[rows.length]!);
+	for (let at = 0; at < rows.length; at++)
+		if (places[at]! < places[at + 1]!) selected[places[at]!] = rows[at]!;
+	return selected;
 }
 
 /** Traces a job's columns to the registered ones. */
@@ -199,13 +216,9 @@ function originsIn(schema: DatasetSchema) {
 	};
 }
 
-function digestOf(value: unknown): string {
-	return hash("sha256", JSON.stringify(value), "base64");
-}
-
 function partOf(
 	{ subject, columns, by = [], quantities, isCurve = false, isFallback = false }: Summed,
-	shared: Pick<Part, "analysis" | "isNew" | "isAccepted" | "conditions">,
+	shared: Pick<Part, "key" | "place" | "readJob" | "analysis" | "isNew" | "isAccepted" | "conditions">,
 	{ isDerived, sourcesOf, definitionsOf }: ReturnType<typeof originsIn>,
 	setting: StudySetting,
 ): Part {
@@ -226,7 +239,7 @@ function cohortReader(schema: DatasetSchema, setting: StudySetting, columns: rea
 	const deriver = isEffective(schema) ? new ChunkDeriver(schema) : undefined;
 	const registered = readableColumns(registeredSchemaOf(schema));
 
-	return ({ rows: size, unitStarts, codes }: Slice): { table: StudyTable; rows: Uint32Array } => {
+	return ({ rows: size, unitStarts, codes }: Rows): { table: StudyTable; rows: Uint32Array } => {
 		const unread = new Float64Array(size);
 		const own = {
 			rows: size,
@@ -235,7 +248,7 @@ function cohortReader(schema: DatasetSchema, setting: StudySetting, columns: rea
 		};
 		const { codes: all, cohort: rows } = deriver?.evaluate(own) ?? {
 			codes: own,
-			cohort: Uint32Array.from(unread.keys()),
+			cohort: new Uint32Array(size).map((_, row) => row),
 		};
 
 		let before = 0;
@@ -262,13 +275,17 @@ function readingOf(
 	const cut = quantities.find((quantity) => quantity.cut)?.cut;
 	const own = [...quantities, ...(cut ? [cut.whole] : [])].map((quantity) => quantity.values(table));
 	const [isSelected, isIn] = [new Uint8Array(size), new Uint8Array(size)];
-	const values = own.map(() => new Float64Array(size).fill(Number.NaN));
-	for (let at = 0; at < rows.length; at++) {
-		const row = rows[at]!;
+	for (const row of rows) {
 		isSelected[row] = 1;
-		if (weighted?.[row] === 0 || own.some((one) => Number.isNaN(one[at]))) continue;
-		isIn[row] = 1;
-		for (let j = 0; j < own.length; j++) values[j]![row] = own[j]![at]!;
+		isIn[row] = weighted?.[row] ?? 1;
 	}
+	for (const one of own)
+		for (let at = 0; at < rows.length; at++) if (Number.isNaN(one[at])) isIn[rows[at]!] = 0;
+
+	const values = own.map((one) => {
+		const spread = new Float64Array(size).fill(Number.NaN);
+		for (let at = 0; at < rows.length; at++) if (isIn[rows[at]!] === 1) spread[rows[at]!] = one[at]!;
+		return spread;
+	});
 	return { isSelected, isIn, values: values.slice(0, quantities.length), uncut: values[quantities.length] };
 }

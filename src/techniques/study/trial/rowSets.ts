@@ -1,175 +1,185 @@
 /** Finds sets of rows that are small, or that differ by a few units for another reason than missing values. */
-import { listText } from "../../../jobs/results/methods.ts";
-import {
-	addUnits,
-	type Census,
-	type Check,
-	distinctBy,
-	noUnits,
-	pairsOf,
-	type Tally,
-	valuesOf,
-	valueText,
-} from "./census.ts";
-import { type Difference, newDifferences } from "./differences.ts";
-import { Overlaps } from "./overlaps.ts";
-import type { Part, Readings, Slice, Value } from "./parts.ts";
+import type { Census } from "./census.ts";
+import { type Difference, isAlreadyRevealed } from "./differences.ts";
+import type { Finding } from "./findings.ts";
+import type { Part, Value } from "./parts.ts";
+import type { Passes } from "./records.ts";
+import type { Slice } from "./slice.ts";
+import { valueText } from "./values.ts";
 
 /** A part's rows, or those in which one of its indicators has a level. */
 interface RowSet {
 	readonly part: Part;
+	readonly units: number;
 	readonly group?: { readonly value: Value; readonly level: number };
 }
 
 interface Pair {
 	readonly one: Part;
 	readonly other: RowSet;
-	/** The units in only one of the two sets: all, and those for which no missing value accounts. */
-	readonly all: Tally;
-	readonly chosen: Tally;
-	/** For a group: the units of its part that the first set excludes, and not for a missing value. */
-	readonly excluded: Tally;
+	/** The units in only one of the two sets. */
+	readonly differing: number[];
 }
 
-export class RowSets implements Check {
-	readonly #census: Census;
-	readonly #requireTime: () => void;
-	readonly #parts: readonly Part[];
-	readonly #pairs: readonly Pair[];
-	readonly #overlaps: Overlaps;
-	/** By part, the columns whose missing values it reads, and then keeps some of their rows but not others. */
-	readonly #picked: ReadonlyMap<Part, Set<string>>;
+type RowDifference = Difference & Pick<Pair, "one" | "other">;
 
-	constructor(census: Census, requireTime: () => void) {
-		const printOf = (part: Part) => census.sizeOf(part).rowsPrint;
-		const unitsOf = (part: Part) => census.sizeOf(part).units;
-		const occupied = census.parts.filter((part) => unitsOf(part) > 0);
-		const parts = distinctBy(occupied, printOf);
-		const values = occupied.flatMap((part) => part.values);
-		const groups = distinctBy(values, ({ key, part }) => key + printOf(part)).flatMap((value) =>
-			value.groups.map((level): RowSet => ({ part: value.part, group: { value, level } })),
-		);
-		const accepted = new Set(parts.filter((part) => census.partsLike(part).some((one) => one.isAccepted)));
-		// Pairs of accepted sets show which differences are not new.
-		const isCompared = (one: Part, other: Part) => one.isNew || (accepted.has(one) && accepted.has(other));
-		const othersOf = (one: Part, index: number): RowSet[] => [
-			...parts.slice(index + 1).flatMap((part) => (isCompared(one, part) ? { part } : [])),
-			...groups.filter(({ part }) => (one.isNew || part.isNew) && unitsOf(part) > unitsOf(one)),
-		];
+export function* findSmallSets(census: Census): Passes<Finding[]> {
+	const small = census.sets
+		.filter((part) => part.isNew && census.isFew(census.sizeOf(part).units))
+		.map((part) => ({
+			part,
+			sides: [census.partsLike(part)],
+			units: census.sizeOf(part).units,
+			chosen: [] as number[],
+		}))
+		.filter((one) => !isAlreadyRevealed(one, [one]));
+	if (small.length === 0) return [];
 
-		this.#census = census;
-		this.#requireTime = requireTime;
-		this.#parts = parts;
-		this.#overlaps = new Overlaps(census, parts, requireTime);
-		this.#picked = new Map(parts.map((part) => [part, new Set()]));
-		this.#pairs = pairsOf(parts, othersOf).map(([one, other]) => ({
-			one,
-			other,
-			all: noUnits(),
-			chosen: noUnits(),
-			excluded: noUnits(),
-		}));
-	}
-
-	add(slice: Slice, readings: Readings): void {
-		const { few } = this.#census;
-		const known = new Map<Part, Uint8Array>();
-		const lacking = (part: Part) => {
-			if (!known.has(part)) known.set(part, this.#census.lacking(slice, this.#census.sizeOf(part).complete));
-			return known.get(part)!;
-		};
-
-		for (const pair of this.#pairs) {
-			const { one, other } = pair;
-			if (pair.all.units > few) continue;
-			this.#requireTime();
-
-			const { isIn } = readings.get(one)!;
-			const inOther = other.group ? valuesOf(other.group.value, readings) : readings.get(other.part)!.isIn;
-			const [level, lacksOwn, lacksOther] = [other.group?.level ?? 1, lacking(one), lacking(other.part)];
-			const differs = (row: number) => (isIn[row] === 1) !== (inOther[row] === level);
-			const isChosen = (row: number) => differs(row) && (isIn[row] === 1 ? lacksOther : lacksOwn)[row] === 0;
-			addUnits(pair.all, slice, differs, few);
-			addUnits(pair.chosen, slice, isChosen, few);
-
-			if (other.group === undefined) continue;
-			const isExcluded = (row: number) =>
-				isIn[row] === 0 && !Number.isNaN(inOther[row]) && lacksOwn[row] === 0;
-			addUnits(pair.excluded, slice, isExcluded, few);
+	yield (slice) => {
+		for (const { part, chosen } of small) {
+			const { isIn } = slice.read(part);
+			slice.addUnits(chosen, (row) => isIn[row] === 1, census.few);
 		}
-
-		for (const part of this.#parts) this.#addPicks(part, slice, readings, lacking(part));
-		this.#overlaps.add(slice, readings);
-	}
-
-	/** @param isExcused 1 for each row that the part may have dropped for a missing value */
-	#addPicks(part: Part, slice: Slice, readings: Readings, isExcused: Uint8Array): void {
-		const { isIn, isSelected } = readings.get(part)!;
-		for (const name of part.conditions.union(part.sources).difference(this.#census.sizeOf(part).complete)) {
-			const isLeftOut = (row: number) =>
-				isIn[row] === 0 && isExcused[row] === 0 && (isSelected[row] === 1 || part.conditions.has(name));
-			if (this.#census.lacking(slice, [name]).some((lacks, row) => lacks === 1 && isLeftOut(row)))
-				this.#picked.get(part)!.add(name);
-		}
-	}
-
-	/** Missing values do not account for a difference if one set has picked some of the rows that lack them. */
-	#chosenIn({ one, other, all, chosen }: Pair): Tally {
-		const adds = (part: Part, to: Part) =>
-			!this.#picked.get(part)!.isDisjointFrom(this.#census.sizeOf(to).complete);
-		return !other.group && (adds(one, other.part) || adds(other.part, one)) ? all : chosen;
-	}
-
-	get #near(): Pair[] {
-		return this.#pairs.filter(({ all }) => this.#census.isFew(all.units));
-	}
-
-	get hasOrdinaryDifferences(): boolean {
-		return this.#near.some((pair) => pair.one.isNew && !pair.other.group && this.#chosenIn(pair).units === 0);
-	}
-
-	findings(): string[] {
-		const census = this.#census;
-		const [small, near] = [newDifferences(this.#smallSets()), newDifferences(this.#differences())];
+	};
+	return small.map(({ part, ...difference }) => ({
+		...difference,
+		text: `The sums of ${part.label} cover only ${census.unitsText(difference.units)}.`,
 		// Each column of a Table 1 would repeat the finding.
-		const found = [
-			...distinctBy(small, ({ part }) => part.analysis).map(
-				({ part, units }) => `The sums of ${part.label} cover only ${census.unitsText(units)}.`,
-			),
-			...distinctBy(near, ({ one, other }) => one.analysis + other.part.analysis).map(
-				({ one, other, units, chosen }) =>
-					`The rows of ${one.label} and of ${setText(other)} differ by ${census.unitsText(units)}, ${chosen.units === units ? "and" : `${chosen.units} of them`} not because of missing values.`,
-			),
-		];
-		if (found.length > 0) return found;
+		topic: part.analysis,
+		origin: census.originOf([part]),
+	}));
+}
 
-		return newDifferences(this.#overlaps.differences()).map(({ parts, units }) => {
-			const labels = listText(parts.map(({ label }) => label));
-			return `Adding and subtracting the rows of ${labels} leaves ${census.unitsText(units)}.`;
+export function* findNearSets(
+	census: Census,
+): Passes<{ findings: Finding[]; hasOrdinaryDifferences: boolean }> {
+	const own = yield* differencesOf(census, () => newPairs(census));
+	const suspects = own.filter((one) => one.chosen.length > 0 && !isAlreadyRevealed(one, own));
+	// Pairs of accepted sets show which differences are not new. A study without a suspect never pays for them.
+	const known = [
+		...own,
+		...(suspects.length > 0 ? yield* differencesOf(census, () => acceptedPairs(census)) : []),
+	];
+
+	const findings = suspects
+		.filter((one) => !isAlreadyRevealed(one, known))
+		.map(({ one, other, sides, units, chosen }) => ({
+			sides,
+			units,
+			chosen,
+			text: `The rows of ${one.label} and of ${setText(other)} differ by ${census.unitsText(units)}, ${chosen.length === units ? "and" : `${chosen.length} of them`} not because of missing values.`,
+			topic: one.analysis + other.part.analysis,
+			origin: [census.originOf([one, other.part]), other.group?.value.key, other.group?.level].join(),
+		}));
+	return {
+		findings,
+		hasOrdinaryDifferences: own.some(({ other, chosen }) => !other.group && chosen.length === 0),
+	};
+}
+
+/** Yields the pairs with a set or a group of the study on trial, if their sizes differ by at most a few. */
+function* newPairs(census: Census): Generator<Pair> {
+	const sets = census.sets.map((part): RowSet => ({ part, units: census.sizeOf(part).units }));
+	const groups = census
+		.distinctValues(({ groups }) => groups.length > 0)
+		.flatMap((value) => {
+			const { groupUnits } = census.sizeOf(value.part).values[value.index]!;
+			return value.groups.map(
+				(level, at): RowSet => ({ part: value.part, units: groupUnits[at]!, group: { value, level } }),
+			);
 		});
-	}
+	const newGroups = groups.filter(({ part }) => part.isNew);
 
-	#smallSets(): (Difference & { readonly part: Part })[] {
-		return this.#parts.flatMap((part) => {
-			const { units, rowsPrint: print } = this.#census.sizeOf(part);
-			if (!this.#census.isFew(units)) return [];
-			return { part, sides: [this.#census.partsLike(part)], units, chosen: { units, print } };
-		});
+	for (const [index, { part: one, units }] of sets.entries()) {
+		// Two small groups are alike by chance.
+		const matches = ({ part }: RowSet) => units > 4 * census.few && census.sizeOf(part).units > units;
+		for (const other of one.isNew ? [...sets.slice(index + 1), ...groups] : newGroups)
+			if (Math.abs(other.units - units) <= census.few && (!other.group || matches(other)))
+				yield { one, other, differing: [] };
 	}
+}
 
-	#differences(): (Difference & Pick<Pair, "one" | "other">)[] {
-		const census = this.#census;
-		return this.#near.flatMap((pair) => {
-			const { one, other, all, excluded } = pair;
-			const chosen = this.#chosenIn(pair);
-			// A part differs from a group of its own rows by a rare level, and two small groups are alike by chance.
-			const isMatch = excluded.units > census.few && census.sizeOf(one).units > 4 * census.few;
-			if (chosen.units === 0 || (other.group && !isMatch)) return [];
+function* acceptedPairs(census: Census): Generator<Pair> {
+	const sets = census.sets
+		.filter((part) => !part.isNew && census.partsLike(part).some(({ isAccepted }) => isAccepted))
+		.map((part) => ({ part, units: census.sizeOf(part).units }))
+		.sort((one, other) => one.units - other.units);
 
-			const others = other.group ? census.partsWith(other.group.value) : census.partsLike(other.part);
-			return { one, other, sides: [census.partsLike(one), others], units: all.units, chosen };
-		});
-	}
+	for (const [index, { part: one, units }] of sets.entries())
+		for (let at = index + 1; at < sets.length && sets[at]!.units - units <= census.few; at++)
+			yield { one, other: sets[at]!, differing: [] };
+}
+
+/** One pass finds the near pairs, and a second one why they differ. */
+function* differencesOf(census: Census, candidates: () => Generator<Pair>): Passes<RowDifference[]> {
+	const { few } = census;
+	const near = yield* census.nearPairs(candidates, (pair, slice) =>
+		slice.addUnits(pair.differing, differsIn(pair, slice), few),
+	);
+	if (near.length === 0) return [];
+
+	// For a group, `excluded` has the units of its part that the first set excludes, and not for a missing value.
+	const pairs = near.map((pair) => ({ ...pair, chosen: [] as number[], excluded: [] as number[] }));
+	const parts = [...new Set(near.flatMap(({ one, other }) => [one, other.part]))];
+	const picked = new Map(parts.map((part) => [part, new Set<string>()]));
+	yield (slice) => {
+		const excused = new Map(parts.map((part) => [part, slice.lacking(census.completeIn(part))]));
+		for (const [part, names] of picked)
+			for (const name of pickedColumns(census, part, slice, excused.get(part)!)) names.add(name);
+
+		for (const pair of pairs) {
+			census.requireTime();
+			const { one, other } = pair;
+			const [inOwn, inOther] = [slice.read(one).isIn, slice.read(other.part).isIn];
+			const [lacksOwn, lacksOther] = [excused.get(one)!, excused.get(other.part)!];
+			const differs = differsIn(pair, slice);
+			slice.addUnits(
+				pair.chosen,
+				(row) => differs(row) && (inOwn[row] === 1 ? lacksOther : lacksOwn)[row] === 0,
+				few,
+			);
+			if (other.group)
+				slice.addUnits(
+					pair.excluded,
+					(row) => inOwn[row] === 0 && inOther[row] === 1 && lacksOwn[row] === 0,
+					few,
+				);
+		}
+	};
+
+	// Missing values do not account for a difference if one set has picked some of the rows that lack them.
+	const adds = (part: Part, to: Part) => !picked.get(part)!.isSubsetOf(census.sizeOf(to).lacked);
+	return pairs.flatMap(({ one, other, differing, chosen, excluded }) => {
+		// A part differs from a group of its own rows by a rare level.
+		if (other.group && excluded.length <= few) return [];
+
+		const isPicked = !other.group && (adds(one, other.part) || adds(other.part, one));
+		const others = other.group ? census.partsWith(other.group.value) : census.partsLike(other.part);
+		const sides = [census.partsLike(one), others];
+		return { one, other, sides, units: differing.length, chosen: isPicked ? differing : chosen };
+	});
+}
+
+function differsIn({ one, other: { part, group } }: Pair, slice: Slice): (row: number) => boolean {
+	const inOwn = slice.read(one).isIn;
+	const { isIn, values } = slice.read(part);
+	if (group === undefined) return (row) => inOwn[row] !== isIn[row];
+
+	const levels = values[group.value.index]!;
+	return (row) => (inOwn[row] === 1) !== (isIn[row] === 1 && levels[row] === group.level);
+}
+
+/**
+ * Returns the columns whose missing values the part reads, and then keeps some of their rows but not others.
+ * @param isExcused 1 for each row that the part may have dropped for a missing value
+ */
+function pickedColumns(census: Census, part: Part, slice: Slice, isExcused: Uint8Array): string[] {
+	const { isIn, isSelected } = slice.read(part);
+	return [...part.conditions.union(part.sources).intersection(census.sizeOf(part).lacked)].filter((name) => {
+		const isLeftOut = (row: number) =>
+			isIn[row] === 0 && isExcused[row] === 0 && (isSelected[row] === 1 || part.conditions.has(name));
+		return slice.gaps.get(name)?.some(isLeftOut);
+	});
 }
 
 function setText({ part, group }: RowSet): string {

@@ -3,10 +3,6 @@
  * products would lose a difference of less than 1e-8 between two columns.
  */
 
-import { unfinished } from "./census.ts";
-
-/** The most cells of the spans that one check keeps. They take 64 MiB, and their bases twice as much. */
-const MAX_CELLS = 2 ** 23;
 /** A column adds nothing if this share of its length lies outside the earlier columns' span. */
 const RANK_TOLERANCE = 1e-12;
 /** A column is involved in a leverage if it has this share of the largest part in it. */
@@ -21,11 +17,6 @@ export interface Leverage {
 	involved(): number[];
 }
 
-/** @throws AlthingError `study.trial_unfinished` if spans with so many cells do not fit */
-export function requireRoom(cells: number): void {
-	if (cells > MAX_CELLS) throw unfinished("it would combine too many sums");
-}
-
 export class Span {
 	/** The rows of an upper triangular matrix. */
 	readonly #upper: Float64Array[];
@@ -37,18 +28,19 @@ export class Span {
 		this.#upper = Array.from({ length: width }, () => new Float64Array(width));
 	}
 
-	/** Rotates a row into R (Givens). */
-	add(vector: Float64Array): void {
+	/** Rotates a row into R (Givens), and overwrites it. */
+	add(rest: Float64Array): void {
 		this.#requireTime();
-		const rest = vector.slice();
 		for (let i = 0; i < rest.length; i++) {
 			if (rest[i] === 0) continue;
 			const row = this.#upper[i]!;
 			// Rounding leaves remainders whose squares would underflow.
 			const scale = Math.abs(row[i]!) + Math.abs(rest[i]!);
-			const [kept, added] = [row[i]! / scale, rest[i]! / scale];
+			const kept = row[i]! / scale;
+			const added = rest[i]! / scale;
 			const radius = Math.sqrt(kept * kept + added * added);
-			const [cosine, sine] = [kept / radius, added / radius];
+			const cosine = kept / radius;
+			const sine = added / radius;
 			for (let j = i; j < rest.length; j++) {
 				const above = row[j]!;
 				row[j] = cosine * above + sine * rest[j]!;
@@ -58,29 +50,36 @@ export class Span {
 	}
 
 	/**
-	 * Returns the function from a row that was added to its leverage.
+	 * Returns the function from a row that was added to its leverage, which is valid until the next call. The first
+	 * column must be an intercept, and is never involved.
 	 * @param leadingColumns the number of columns for {@link Leverage.leading}
-	 * @param isCentered whether the first column is an intercept, which is then never involved
 	 */
-	leverages(leadingColumns: number, isCentered = false): (vector: Float64Array) => Leverage {
+	leverages(leadingColumns: number): (vector: Float64Array) => Leverage {
 		const columns = this.#upper.map((_, j) => Float64Array.from(this.#upper, (row) => row[j]!));
 		const basis = orthonormalBasis(columns, this.#requireTime);
-		const lengths = columns.map((column) => lengthOf(column.subarray(Number(isCentered))));
+		const lengths = columns.map((column) => lengthOf(column.subarray(1)));
+
+		const coordinates = new Float64Array(basis.length);
+		const involved = () => {
+			const parts = lengths.map(
+				(length, j) =>
+					length * Math.abs(coordinates.reduce((sum, one, k) => sum + one * basis[k]!.weights[j]!, 0)),
+			);
+			const least = INVOLVED_SHARE * Math.max(...parts);
+			return [...parts.keys()].filter((j) => parts[j]! > least);
+		};
 
 		return (vector) => {
 			this.#requireTime();
-			const coordinates = basis.map(({ weights }) => dot(weights, vector));
-			const sumUpTo = (end: number) =>
-				coordinates.reduce((sum, one, k) => (basis[k]!.column < end ? sum + one * one : sum), 0);
-			const involved = () => {
-				const parts = lengths.map(
-					(length, j) =>
-						length * Math.abs(coordinates.reduce((sum, one, k) => sum + one * basis[k]!.weights[j]!, 0)),
-				);
-				const least = INVOLVED_SHARE * Math.max(...parts);
-				return [...parts.keys()].filter((j) => parts[j]! > least);
-			};
-			return { leverage: sumUpTo(columns.length), leading: sumUpTo(leadingColumns), involved };
+			let leverage = 0;
+			let leading = 0;
+			for (let k = 0; k < basis.length; k++) {
+				const { weights, column } = basis[k]!;
+				coordinates[k] = dot(weights, vector, column + 1);
+				leverage += coordinates[k]! * coordinates[k]!;
+				if (column < leadingColumns) leading = leverage;
+			}
+			return { leverage, leading, involved };
 		};
 	}
 }
@@ -90,12 +89,14 @@ function orthonormalBasis(columns: readonly Float64Array[], requireTime: () => v
 	const basis: { column: number; vector: Float64Array; weights: Float64Array }[] = [];
 	for (const [column, own] of columns.entries()) {
 		requireTime();
-		let vector = own;
-		let weights: Float64Array = own.map((_, j) => Number(j === column));
+		const vector = own.slice();
+		const weights = own.map((_, j) => Number(j === column));
 		for (const earlier of [...basis, ...basis]) {
-			const share = dot(earlier.vector, vector);
-			vector = vector.map((value, i) => value - share * earlier.vector[i]!);
-			weights = weights.map((value, j) => value - share * earlier.weights[j]!);
+			const share = dot(earlier.vector, vector, earlier.column + 1);
+			for (let i = 0; i <= earlier.column; i++) {
+				vector[i]! -= share * earlier.vector[i]!;
+				weights[i]! -= share * earlier.weights[i]!;
+			}
 		}
 
 		const length = lengthOf(vector);
@@ -112,8 +113,9 @@ function lengthOf(vector: Float64Array): number {
 	return Number.isFinite(length) ? length : Number.NaN;
 }
 
-function dot(one: Float64Array, other: Float64Array): number {
+/** @param length the rest of `one` is zero */
+function dot(one: Float64Array, other: Float64Array, length = one.length): number {
 	let sum = 0;
-	for (let i = 0; i < one.length; i++) sum += one[i]! * other[i]!;
+	for (let i = 0; i < length; i++) sum += one[i]! * other[i]!;
 	return sum;
 }

@@ -1,12 +1,14 @@
 /** Tries studies on tables in memory. */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
+import { oneAtATime } from "../../../../../node/api/oneAtATime.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
 import { asProposed } from "../../../../../src/catalog/techniques.ts";
 import type { RecordSource } from "../../../../../src/data/columns.ts";
 import { columnsOf, dayOf } from "../../../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../../../src/data/schema.ts";
 import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
+import { TrialMemory } from "../../../../../src/techniques/study/trial/memory.ts";
 import type { OtherJob } from "../../../../../src/techniques/study/trial/question.ts";
 import { tryStudy } from "../../../../../src/techniques/study/trial/trial.ts";
 
@@ -74,7 +76,7 @@ export function siteOf(table: Table, isKept: (unit: number) => boolean): Table {
 	return Object.fromEntries(Object.entries(table).map(([name, cells]) => [name, kept(cells)]));
 }
 
-function sourceOf(table: Table, { features }: DatasetSchema): RecordSource {
+export function sourceOf(table: Table, { features }: DatasetSchema): RecordSource {
 	const columns = columnsOf(features).map((column) =>
 		Float64Array.from(table[column.name]!, (cell) => {
 			if (typeof cell !== "string") return cell ?? Number.NaN;
@@ -94,6 +96,10 @@ function sourceOf(table: Table, { features }: DatasetSchema): RecordSource {
 	};
 }
 
+/** A node keeps a memory between its trials too. */
+const memory = new TrialMemory();
+const inTurn = oneAtATime();
+
 export function tryOn(
 	table: Table,
 	study: ResolvedStudyJob,
@@ -102,5 +108,5 @@ export function tryOn(
 ) {
 	const { description } = study.data;
 	const open = async () => sourceOf(table, description.derivation?.from ?? description);
-	return tryStudy({ study, others, timeoutMs }, open, { memoryMiB: 64 });
+	return inTurn(() => tryStudy({ study, others, timeoutMs }, open, { memoryMiB: 64, memory }));
 }

@@ -1,0 +1,10 @@
+/** Names jobs and their parts by their contents. */
+import { hash } from "node:crypto";
+
+const known = new WeakMap<object, string>();
+
+/** The value must be plain data that never changes, because its digest is computed once. */
+export function digestOf(value: object): string {
+	if (!known.has(value)) known.set(value, hash("sha256", JSON.stringify(value), "base64"));
+	return known.get(value)!;
+}

@@ -1,0 +1,88 @@
+/** What a person accepts with a finding, and how findings about the same units read as one. */
+import { listText } from "../../../jobs/results/methods.ts";
+import type { Census } from "./census.ts";
+import type { Difference } from "./differences.ts";
+
+const MAX_NAMED = 4;
+
+/** The units that a finding singles out. */
+export interface Exposure extends Pick<Difference, "units" | "chosen"> {
+	/** Equal for findings that would have the same units if no registered value were missing. */
+	readonly origin: string;
+	/** Whether the finding says that any unit of its origin can be singled out. */
+	readonly isOfAnyUnit?: boolean;
+}
+
+export interface Finding extends Exposure, Pick<Difference, "sides"> {
+	readonly text: string;
+	/** Findings on one topic read as one, even if their units differ. */
+	readonly topic: string;
+}
+
+/** Tells an approver what {@link isAccepted} will let pass. Change the two together. */
+export function acceptanceNote(hasPersons: boolean): string {
+	const units = hasPersons ? "persons" : "records";
+	return `If you approve, you accept that this study and later ones may reveal any value of each of the ${units} that are singled out here, also in other columns. You will not be asked about the same ${units} again, unless the dataset changes or a study uses an identifying column too finely.`;
+}
+
+/**
+ * Whether a finding has the units of one or several accepted ones, no more narrowly, or lacks some of one's units only
+ * because of missing values.
+ */
+export function isAccepted(finding: Exposure, accepted: readonly Exposure[]): boolean {
+	const hasAll = ({ chosen }: Exposure) => finding.chosen.every((tag) => chosen.includes(tag));
+	if (accepted.some((one) => one.origin === finding.origin && (one.isOfAnyUnit || hasAll(one)))) return true;
+
+	// Only disjoint sets may be joined, or else subtracting them would leave a narrower one.
+	const own = new Set(finding.chosen);
+	const within = accepted.filter(({ chosen }) => chosen.every((tag) => own.has(tag)));
+	let rest = own;
+	let spare = finding.units - finding.chosen.length;
+	for (const { chosen, units } of within.sort((one, other) => other.chosen.length - one.chosen.length)) {
+		if (units - chosen.length > spare || !chosen.every((tag) => rest.has(tag))) continue;
+		rest = rest.difference(new Set(chosen));
+		spare -= units - chosen.length;
+	}
+	return rest.size === 0;
+}
+
+/** Returns one text for each group of findings with the same units or topic. It counts every unit of the group. */
+export function describeFindings(findings: readonly Finding[], census: Census): string[] {
+	const groups: [Finding, ...Finding[]][] = [];
+	for (const finding of findings) {
+		census.requireTime();
+		const group = groups.find(([first]) => {
+			// Such a finding says more than another, so its text must be shown.
+			if (finding.isOfAnyUnit) return first.origin === finding.origin;
+			return first.topic === finding.topic || isAccepted(finding, [first]);
+		});
+		if (group === undefined) groups.push([finding]);
+		else group.push(finding);
+	}
+
+	return groups.map((group) => {
+		const [{ text, chosen }] = group;
+		const analyses = group.flatMap(({ sides }) => sides.flat().filter(({ isNew }) => isNew));
+		const others = [
+			...new Set(analyses.sort((one, other) => one.place - other.place).map(({ analysis }) => analysis)),
+		].filter((analysis) => !text.replaceAll(`${analysis} of `, "").includes(analysis));
+		const units = unitsIn(group);
+		return [
+			text,
+			...(others.length > 0 ? [`This also concerns ${shortList(others)}.`] : []),
+			...(units > chosen.length ? [`With similar sums, ${census.unitsText(units)} are singled out.`] : []),
+		].join(" ");
+	});
+}
+
+/** Identical records have one tag, and are always singled out together. */
+function unitsIn(findings: readonly Finding[]): number {
+	const byTag = new Map(findings.flatMap(({ chosen }) => [...Map.groupBy(chosen, (tag) => tag)]));
+	return [...byTag.values()].flat().length;
+}
+
+function shortList(names: readonly string[]): string {
+	return listText(
+		names.length > MAX_NAMED ? [...names.slice(0, MAX_NAMED), `${names.length - MAX_NAMED} more`] : names,
+	);
+}

@@ -1,0 +1,52 @@
+/** Finds the units that persons have accepted, by repeating the trials that they read. So no record is ever stored. */
+import { CENTRES_REVISION, type ResolvedStudyJob } from "../job/studyJob.ts";
+import { checkStudy, type TriedDataset } from "./checks.ts";
+import { digestOf } from "./digest.ts";
+import type { Exposure } from "./findings.ts";
+import type { ComparedJob } from "./memory.ts";
+import { type TriedJob, triedStudy, underSchema } from "./parts.ts";
+
+/** The approvers of an earlier revision were told that one more column would be flagged again. */
+export function hasLastingAcceptance({ revision }: ResolvedStudyJob): boolean {
+	return (revision ?? 0) >= CENTRES_REVISION;
+}
+
+/**
+ * Tries each reviewed study against the jobs that were accepted before it.
+ * @throws AlthingError `study.trial_unfinished`, `data.*`
+ */
+export async function replayReviews(
+	jobs: readonly ComparedJob[],
+	dataset: TriedDataset,
+): Promise<Exposure[]> {
+	const { reviews, schema } = dataset;
+	const unused = new Set(reviews.keys());
+	const accepted: Exposure[] = [];
+	const earlier: TriedJob[] = [];
+	let history = "";
+
+	for (const { key, other, tried } of jobs) {
+		if (!other.isAccepted || tried === undefined) continue;
+		history = digestOf([history, key]);
+		if (other.isReviewed && "study" in other && hasLastingAcceptance(other.study)) {
+			if (!unused.delete(history)) {
+				const study = triedStudy(underSchema(other.study, schema));
+				const { findings } = await checkStudy(study, earlier, dataset, async () => accepted);
+				reviews.set(
+					history,
+					findings.map(({ units, chosen, origin, isOfAnyUnit = false }) => ({
+						units,
+						chosen,
+						origin,
+						isOfAnyUnit,
+					})),
+				);
+			}
+			for (const exposure of reviews.get(history)!) accepted.push(exposure);
+		}
+		earlier.push(tried);
+	}
+
+	for (const key of unused) reviews.delete(key);
+	return accepted;
+}
