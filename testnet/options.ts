@@ -292,10 +292,16 @@ function respell(args: readonly string[]): string[] {
 	return args.map((word, index) => (index < end ? word.replace(/^--[a-z-]+/, declared) : word));
 }
 
+/** The parser would take the -99 of `--missing-values -99` for a flag. */
+function attachNegativeCodes(args: readonly string[]): string[] {
+	const isCode = (at: number) => args[at - 1] === "--missing-values" && /^-\d/.test(args[at] ?? "");
+	return args.flatMap((word, at) => (isCode(at) ? [] : isCode(at + 1) ? `${word}=${args[at + 1]}` : word));
+}
+
 function readArguments(args: readonly string[]) {
 	try {
 		return parseArgs({
-			args: respell(args),
+			args: attachNegativeCodes(respell(args)),
 			options: FLAGS,
 			allowPositionals: true,
 		});

@@ -21,7 +21,7 @@ export function kindWarnings(
 
 		const look = lookOf(name, firstCells, decimals.get(name));
 		if (look.kind === "category")
-			return `Column "${name}" seems to hold categories, but will be read as ${kind}s, and its texts as missing. To keep them, list all its values with --categories.`;
+			return `Column "${name}" will be read as ${kind}s, and its texts as missing. If they are categories, list all its values, with either --categories or a --schema. If they stand for a missing value, pass them to --missing-values.`;
 		return [
 			...(look.hasLimits ? [`Column "${name}" has texts that will count as missing. ${LIMIT_ADVICE}`] : []),
 			...(look.likelyCode === undefined ? [] : [codeNotice(name, look.likelyCode)]),

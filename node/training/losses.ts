@@ -5,11 +5,10 @@
 
 import { codeOf } from "../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
-import { isBeyondLimit } from "../../src/data/features/numberTexts.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { shortList } from "../../src/data/shortList.ts";
 import type { DatasetDetail } from "../api/data/datasets.ts";
-import { LIMIT_ADVICE, readerOf } from "../data/describing/columnLook.ts";
+import { LIMIT_ADVICE, lookOf, readerOf } from "../data/describing/columnLook.ts";
 import { missingCodesBeside, readingNotices } from "../data/describing/distinctValues.ts";
 import type { FileTallies } from "../data/measuring/fileTallies.ts";
 import { FORMS } from "../data/measuring/forms.ts";
@@ -49,9 +48,11 @@ export function describedLosses({ name, summary }: Pick<DatasetDetail, "name" | 
 		...(madeMissing > 0 ? [`${madeMissing} made missing in "${column}"`] : []),
 	]);
 	if (items.length === 0) return [];
-	return [
-		`In ${rows} records, some cells are not read as written: ${shortList(items)}. \`althing data show ${name}\` names their lines. If they are a code such as -99, pass it to --missing-values.`,
-	];
+
+	const advice = columns.some(({ outside }) => outside > 0)
+		? ` \`althing data show ${name}\` lists those outside the schema. If they are a code such as -99, pass it to --missing-values.`
+		: "";
+	return [`In ${rows} records, some cells are not read as written: ${shortList(items)}.${advice}`];
 }
 
 /** Reports how a label of a few integers was read, because counts and class codes can look alike. */
@@ -147,7 +148,8 @@ function misread({ plan, tallies, schema }: Estimate): string[] {
 			);
 		if (kind !== "number" && kind !== "date" && kind !== "timestamp") continue;
 		const unreadable = tallies.rows - kinds.missing - kinds[kind === "number" ? kind : "date"];
-		const hasLimits = kind === "number" && tallies.columns.get(name)!.spellings.some(isBeyondLimit);
+		const hasLimits =
+			kind === "number" && unreadable > 0 && lookOf(name, tallies.columns.get(name)!.firstCells).hasLimits;
 		if (unreadable > 0)
 			warnings.push(
 				`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing. ${hasLimits ? LIMIT_ADVICE : `If they are a code for that, pass it to --missing-values. ${advice}`}`,

@@ -282,7 +282,7 @@ export function inOrder(texts: readonly string[]): string[] {
 	return texts.toSorted(new Intl.Collator("en", { numeric: true }).compare);
 }
 
-function countsOf(cells: readonly string[]): Map<string, number> {
+export function countsOf(cells: readonly string[]): Map<string, number> {
 	const counts = new Map<string, number>();
 	for (const cell of cells) counts.set(cell, (counts.get(cell) ?? 0) + 1);
 	return counts;

@@ -7,11 +7,12 @@ import { isDictionary } from "../../node/cli/data/redcap.ts";
 import { durationLook } from "../../node/data/describing/columnLook.ts";
 import { durationNotice } from "../../node/data/sources/durationUnits.ts";
 import { readableColumns } from "../../src/data/derivation/compile.ts";
+import { inputColumns } from "../../src/data/derivation/modelInputs.ts";
 import { requirePlainColumns } from "../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { normalText } from "../../src/data/features/text.ts";
-import { formatsIn, overriding, sharedSchema } from "../../src/data/formats/statedFormats.ts";
-import type { Mapping } from "../../src/data/mapping/keys.ts";
+import { sameName, sharedSchema } from "../../src/data/formats/statedFormats.ts";
+import { fileNamer } from "../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { organizationName } from "../names.ts";
@@ -29,14 +30,15 @@ import {
 	unusable,
 	withoutDoubtfulId,
 } from "./inferredSchema.ts";
+import { inOneFormat, statedForFile } from "./oneFormat.ts";
 import {
 	type FileTable,
-	inOneFormat,
 	MAX_CELLS,
 	type Notify,
 	readTable,
 	rowCount,
 	rowsAt,
+	type Source,
 	stacked,
 	type Table,
 } from "./table.ts";
@@ -131,31 +133,25 @@ async function readFiles(
 		throw unusable(
 			"--mapping relates a file to a schema, so pass --schema too. `althing data describe` drafts one.",
 		);
-	const stated = overriding(given ? formatsIn(given) : {}, await statedByFlags(options));
+	const flags = await statedByFlags(options);
 	const categories = await readCategories(options.categoriesFile);
 	const named = [options.label, person, key, siteColumn].filter((name) => name !== undefined);
 	const header = { columns: named, line: options.headerLine };
-	const found: FileTable[] = [];
-	const mappings = new Map<string, Mapping | undefined>();
 	const dictionary = (await isDictionary(options.schema)) ? options.schema : undefined;
+	const found: (FileTable & { readonly source: Source })[] = [];
 	let cellsLeft = MAX_CELLS;
 	for (const path of files) {
 		const unitOf = (column: string) => durationUnit(given, column, path);
 		const mappingFile = options.mappings?.get(path) ?? dictionary;
-		if (given !== undefined && mappingFile !== undefined)
-			mappings.set(path, await readMappingFile(mappingFile, given, { path, sheet, warn: notify }));
-		const source = {
-			path,
-			sheet,
-			stated,
-			given: header,
-			labelsFor: given,
-			mapping: mappings.get(path),
-			unitOf,
-		};
+		const mapping =
+			given && mappingFile
+				? await readMappingFile(mappingFile, given, { path, sheet, warn: notify })
+				: undefined;
+		const stated = statedForFile(flags, given, mapping);
+		const source = { path, sheet, stated, given: header, labelsFor: given, mapping, unitOf };
 		const one = await readTable(source, cellsLeft, notify);
 		cellsLeft -= one.table.size * rowCount(one.table);
-		found.push(one);
+		found.push({ ...one, source });
 	}
 	const read = found.map(({ table }) => table);
 
@@ -164,13 +160,15 @@ async function readFiles(
 	for (const [at, table] of read.entries())
 		requireColumns(files[at]!, table, [...roles, ...(given ? usedColumns(given) : [])]);
 	const all = new Set(read.flatMap((table) => [...table.keys()]));
-	const unknown = [...ignore, ...categories.keys(), ...Object.keys(stated.formats ?? {})].find(
-		(name) => !all.has(name),
-	);
+	const inFiles = found.flatMap(({ table, source }) => [...table.keys()].map(fileNamer(source.mapping)));
+	const formatted = Object.keys(flags.formats ?? {}).filter((name) => !(given && sameName(inFiles, name)));
+	const unknown = [...ignore, ...categories.keys(), ...formatted].find((name) => !all.has(name));
 	if (unknown !== undefined && !mayLackLabel) requireColumns(files[0]!, read[0]!, [unknown]);
 	const common = [...all].filter((name) => read.every((table) => table.has(name)));
 	if (given === undefined && common.length < all.size)
-		notify(`Left out, because some files lack them: ${[...all.difference(new Set(common))].join(", ")}.`);
+		notify(
+			`Left out, because some files lack them: ${[...all.difference(new Set(common))].join(", ")}. If only their names differ, pass --schema with a --mapping.`,
+		);
 
 	const candidates = common.filter((name) => name === label || ![...roles, ...ignore].includes(name));
 	const durations = [...(given ? usedColumns(given) : candidates)].filter((name) =>
@@ -192,7 +190,7 @@ async function readFiles(
 	for (const { name, isRepeatedId } of looks)
 		if (isRepeatedId && person === undefined)
 			notify(`Column "${name}" seems to identify persons with several rows. If so, pass --person ${name}.`);
-	const typed = given ? readableColumns(given) : looks.flatMap((look) => anyValueOf(look) ?? []);
+	const typed = given ? inputColumns(given) : looks.flatMap((look) => anyValueOf(look) ?? []);
 	const sites: Look[] = [siteColumn].flatMap((name) =>
 		name === undefined
 			? []
@@ -207,12 +205,7 @@ async function readFiles(
 	for (const [at, path] of files.entries()) {
 		const cells = new Map([...read[at]!, ...settled.map(([name, ofFiles]) => [name, ofFiles[at]!] as const)]);
 		const unread = typed.filter(({ name }) => !found[at]!.durations.has(name));
-		const table = await inOneFormat(
-			cells,
-			{ path, sheet, stated, mapping: mappings.get(path) },
-			unread,
-			notify,
-		);
+		const table = await inOneFormat(cells, found[at]!.source, unread, notify);
 		tables.push(withValuesIn(table, [label, siteColumn], path, notify));
 	}
 

@@ -10,16 +10,15 @@ import {
 	withTexts,
 } from "../../node/data/describing/undescribed.ts";
 import type { GivenHeader } from "../../node/data/files/textLayout.ts";
-import { examined } from "../../node/data/sources/openLocation.ts";
-import { cellOf } from "../../node/models/cells.ts";
+import { columnsNamed } from "../../src/data/columnOrder.ts";
 import type { SourceTexts } from "../../src/data/columns.ts";
-import { codeOf } from "../../src/data/features/cellCodes.ts";
+import { readableColumns } from "../../src/data/derivation/compile.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT, secondsIn, type TimeUnit } from "../../src/data/features/durations.ts";
-import { columnsOf, type FeatureColumn, isDated, wordsOf } from "../../src/data/features/featureColumns.ts";
 import { normalText } from "../../src/data/features/text.ts";
-import { fileSchema, restated } from "../../src/data/mapping/fileSchema.ts";
-import { entriesOf, type Mapping } from "../../src/data/mapping/keys.ts";
+import { sameName } from "../../src/data/formats/statedFormats.ts";
+import { fileSchema } from "../../src/data/mapping/fileSchema.ts";
+import { entriesOf, fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 
 /** The cells of each column, by its name. A missing cell is empty. */
@@ -62,8 +61,6 @@ const SECONDS = /^-?PT\d+(?:\.\d+)?S$/;
 export async function readTable(source: Source, maxCells: number, notify: Notify): Promise<FileTable> {
 	const { path, sheet, stated, given, labelsFor, mapping = {}, unitOf = () => DEFAULT_TIME_UNIT } = source;
 	const entries = entriesOf(mapping);
-	const renamed = new Map([...entries].map(([name, { column = name }]) => [column, name]));
-	const inSchema = (name: string) => renamed.get(normalText(name)) ?? normalText(name);
 	const found = await undescribed(
 		{
 			path: resolve(path),
@@ -74,6 +71,12 @@ export async function readTable(source: Source, maxCells: number, notify: Notify
 		},
 		UNDESCRIBED_READING,
 	);
+	const header = found.columns.map(({ name }) => normalText(name));
+	const inFile = fileNamer(mapping);
+	const named = [...(labelsFor ? columnsNamed(labelsFor) : []), ...entries.keys()].map(normalText);
+	const renamed = new Map(named.map((name) => [sameName(header, inFile(name)), name]));
+	const inSchema = (name: string) => renamed.get(normalText(name)) ?? normalText(name);
+
 	for (const warning of found.warnings) notify(warning);
 	const read = [...found.columns.entries()].filter(
 		([, { name, isRowNames }]) => !isRowNames && !found.partial.includes(name),
@@ -87,7 +90,9 @@ export async function readTable(source: Source, maxCells: number, notify: Notify
 		);
 
 	const cells = read.map((): string[] => []);
-	const isCode = read.map(([, { name }]) => statedCodeTest(name, stated));
+	// In these, the schema and the file's format decide what a code matches (oneFormat.ts).
+	const decoded = new Set(labelsFor && readableColumns(labelsFor).map(({ name }) => name));
+	const isCode = read.map(([, { name }]) => statedCodeTest(name, decoded.has(inSchema(name)) ? {} : stated));
 	const spellings = read.map(() => new Set<string>());
 	const readCells = async (texts: SourceTexts) => {
 		for await (const chunk of texts.chunks(read.map(([place]) => place)))
@@ -123,57 +128,6 @@ export async function readTable(source: Source, maxCells: number, notify: Notify
 		durations.add(name);
 	}
 	return { table, durations };
-}
-
-/**
- * Rewrites a file's numbers with a decimal point and its dates as in ISO 8601. The formats are decided on the whole
- * file, because a small site's share could leave them in doubt. It also applies the mapping's codes and units.
- * @throws AlthingError `data.*`, for example if a format is ambiguous
- */
-export async function inOneFormat(
-	table: Table,
-	{ path, sheet, stated, mapping }: Source,
-	all: readonly FeatureColumn[],
-	notify: Notify,
-): Promise<Table> {
-	const entries = entriesOf(mapping ?? {});
-	const columns = all.filter(
-		(column) => column.kind === "number" || isDated(column) || entries.has(column.name),
-	);
-	if (columns.length === 0) return table;
-	const isRead = (name: string) => columns.some((column) => column.name === name);
-	const formats = Object.fromEntries(Object.entries(stated.formats ?? {}).filter(([name]) => isRead(name)));
-	const schema: DatasetSchema = {
-		name: "testnet",
-		label: { kind: "none" },
-		features: { scale: "none", columns },
-		ignore: [...table.keys()].filter((name) => !isRead(name)),
-	};
-	const { location, warnings } = await examined(
-		{ kind: "file", path: resolve(path), sheet, mapping, stated: { ...stated, formats } },
-		schema,
-		UNDESCRIBED_READING,
-	);
-	for (const warning of warnings) notify(warning);
-
-	const { local, features: conversions } = restated(schema, mapping ?? {});
-	const rewritten = columnsOf(local.features).map((inFile, at) => {
-		const column = columns[at]!;
-		const format = location.formats?.find((one) => normalText(one.column) === inFile.name);
-		const read = codeOf(inFile, format);
-		const convert = conversions[at] ?? ((code: number) => code);
-		const cells = table.get(column.name)!.map((text) => {
-			const code = convert(read(text));
-			// A node has no mapping, and could take such a cell for a value.
-			if (code === Number.POSITIVE_INFINITY) return entries.has(column.name) ? `(${text})?` : text;
-			const cell = cellOf(column, code, text);
-			return column.kind === "yes-no" && cell !== null
-				? wordsOf(column)[cell ? "yes" : "no"][0]!
-				: String(cell ?? "");
-		});
-		return [column.name, cells] as const;
-	});
-	return new Map([...table, ...rewritten]);
 }
 
 export function rowCount(table: Table): number {

@@ -87,7 +87,7 @@ function computationOf(
 }
 
 /** The registered label can be an input too, and keeps the rules by which training read it. */
-function inputColumns(schema: RegisteredSchema): readonly ReadColumn[] {
+export function inputColumns(schema: RegisteredSchema): readonly ReadColumn[] {
 	const { label } = schema;
 	const columns = readableColumns(schema);
 	if (label.kind !== "class" || label.otherwise === undefined) return columns;

@@ -90,7 +90,7 @@ function merged(earlier: ColumnFormat, later: ColumnFormat = {}): ColumnFormat {
 	};
 }
 
-function sameName(names: readonly string[], name: string): string | undefined {
+export function sameName(names: readonly string[], name: string): string | undefined {
 	return names.includes(name) ? name : names.find((other) => caseless(other) === caseless(name));
 }
 

@@ -147,7 +147,7 @@ describe("the user's records", () => {
 			["north", [["dose", ["1.5", "2.25"]]]],
 			["south", [["dose", ["7.5"]]]],
 		]);
-		expect(notices).toContain("Left out, because some files lack them: only.");
+		expect(notices).toContainEqual(expect.stringContaining("Left out, because some files lack them: only."));
 	});
 
 	it.each([
@@ -287,5 +287,63 @@ describe("a mapping", () => {
 		const given = await flags();
 		await expect(read(...given)).rejects.toThrow("pass --schema too");
 		expect(() => parseOptions([...given, "--mapping", "third.yaml"])).toThrow("once for each");
+	});
+});
+
+describe("a given schema", () => {
+	const schema = registeredSchemaShape.parse({
+		name: "shared",
+		label: { kind: "class", column: "grade", classes: ["0", "1"], otherwise: "0" },
+		features: {
+			scale: "symmetric",
+			columns: [{ name: "dose", kind: "number", bounds: [-100, 10_000], missing: 1, decimal: "point" }],
+		},
+	});
+
+	async function readRows(rows: string, mapping: string, flags = "") {
+		const paths = await Promise.all(
+			["a", "b"].map((name) => file(`given-${name}.csv`, ["MG;grade", ...rows.split(" ")])),
+		);
+		const path = await file("given.yaml", [`dose: { column: mg, ${mapping} }`]);
+		const { own } = parseOptions([
+			"--data",
+			...paths,
+			"--mapping",
+			path,
+			...flags.split(" ").filter(Boolean),
+		]);
+		const notices: string[] = [];
+		const [site] = await readSites(own!, schema, (notice) => notices.push(notice));
+		const cells = site!.table.get("dose")!.map((dose, row) => `${dose};${site!.table.get("grade")![row]}`);
+		return { rows: cells.join(" "), notices };
+	}
+
+	it.each([
+		["the mapping's decimal mark", "1,500;0 3,250;1", "decimal: comma", "", "1.5;0 3.25;1"],
+		["a flag with the file's name", "1,500;0 3,250;1", "", "--decimal mg=comma", "1.5;0 3.25;1"],
+		["a flag with the schema's name", "-99;0 3;1", "factor: 2", "--missing-values dose=-99", ";0 6;1"],
+		["a negative code", "-99;0 3;1", "", "--missing-values -99", ";0 3;1"],
+		["a listed value that is a code elsewhere", "0;0 3;1", "", "--missing-values 0", ";0 3;1"],
+		[
+			"thousands that look like a code",
+			"9.000;0 3,5;1",
+			"decimal: comma",
+			"--missing-values 9",
+			"9000;0 3.5;1",
+		],
+		["other classes", "1;none 3;1", "", "", "1;0 3;1"],
+	])("reads %s", async (_, rows, mapping, flags, expected) => {
+		expect((await readRows(rows, mapping, flags)).rows).toBe(expected);
+	});
+
+	it("names the user's own record that is unreadable", async () => {
+		await expect(readRows("3,5;0 1.5;1", "decimal: comma")).rejects.toThrow(
+			/given-a.csv.*these records: 2\./,
+		);
+	});
+
+	it("points out a code within the bounds", async () => {
+		const { notices } = await readRows("-99;0 -99;1 3;0 4;1", "");
+		expect(notices.join()).toContain('--missing-values "mg=-99"');
 	});
 });
