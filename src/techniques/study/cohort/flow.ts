@@ -74,6 +74,9 @@ export function* countFlow(
 		(group) => ({
 			reasons: group.map(({ index }) => reasons[index]!),
 			records: recordsIn(group),
+			...(setting.hasCentresRevision &&
+				setting.hasPersons &&
+				isFew(group, setting) && { hasFewPersons: true as const }),
 		}),
 	);
 	const isHidden = exclusions.some(({ records }) => records === null);

@@ -4,7 +4,7 @@ import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 export interface Counted {
 	/** The number of rows used. Like every count, it is noisy in a differentially private study. */
 	readonly records: number;
-	/** The number of rows dropped for missing values. */
+	/** The number of rows dropped for missing values. Tables hide it if it is small. */
 	readonly dropped: number;
 	readonly persons?: number;
 	/** The number of organizations with a complete record. Like `flow`, it is only in a revised exact study. */
@@ -25,7 +25,12 @@ export interface CohortFlow {
 	/** The number of records after the exclusions. */
 	readonly selected: number;
 	/** The selected records that were not used, each under its first reason, in the order of the reasons. */
-	readonly dropped: readonly { readonly reasons: readonly DropReason[]; readonly records: number }[];
+	readonly dropped: readonly {
+		readonly reasons: readonly DropReason[];
+		readonly records: number;
+		/** Present if the records may be those of fewer persons than the smallest cell. Tables then hide their number. */
+		readonly hasFewPersons?: true;
+	}[];
 }
 
 export interface DropReason {

@@ -14,7 +14,7 @@ export interface SiteCounts {
 	readonly events?: number;
 }
 
-/** A site whose own numbers stay unrevealed. */
+/** A site that is in no fit. */
 export interface ExcludedSite {
 	/** The organization's peer id. */
 	readonly site: string;
@@ -31,9 +31,15 @@ interface OverSites extends Counted, Pick<SiteCounts, "events">, Pick<ModelTerms
 export interface MetaAnalysis extends OverSites, Pick<Fit, "errors" | "ratio" | "references"> {
 	readonly kind: "meta_analysis";
 	/** In the order of the participants. */
-	readonly sites: readonly ((SiteCounts & { readonly site: string }) | ExcludedSite)[];
+	readonly sites: readonly (FittedSite | ExcludedSite)[];
 	/** The terms that any site estimates. */
 	readonly pooled: readonly PooledTerm[];
+}
+
+export interface FittedSite extends SiteCounts {
+	readonly site: string;
+	/** The terms of the formula that its fit omits, because they are rare or constant there. */
+	readonly notAdjustedFor?: readonly string[];
 }
 
 export interface PooledTerm {
@@ -43,9 +49,12 @@ export interface PooledTerm {
 		readonly site: string;
 		readonly fixedWeight: number;
 		readonly randomWeight: number;
+		readonly notAdjustedFor?: readonly string[];
 	})[];
 	readonly fixed: Coefficient;
 	readonly random: Coefficient;
+	/** The same without the sites that omit terms. Present if some of `sites` do, and others do not. */
+	readonly fullyAdjusted?: Pick<PooledTerm, "fixed" | "random" | "heterogeneity">;
 	/** Absent if one site alone estimates the term. */
 	readonly heterogeneity?: {
 		/** Cochran's Q, and its test. */
@@ -72,7 +81,12 @@ export interface Validation extends OverSites {
 	/** Of all records together, each predicted by the model without its site. */
 	readonly crossValidated?: Performance;
 	/** In the order of the participants. */
-	readonly sites: readonly (ValidatedSite | ExcludedSite)[];
+	readonly sites: readonly (ValidatedSite | ExternalSite)[];
+}
+
+interface ExternalSite extends ExcludedSite {
+	/** Of `fit` on this site's records, rounded as it is printed. `crossValidated` does not include it. */
+	readonly performance?: Performance;
 }
 
 export interface ValidatedSite {

@@ -63,6 +63,10 @@ export interface NumberSummary {
 	readonly lowerQuartile: number | null;
 	readonly median: number | null;
 	readonly upperQuartile: number | null;
+	/** Present if `count` and `missing` are null because few values are missing, here or in one of the groups. */
+	readonly hasFewMissing?: true;
+	/** The mean and the standard deviation are then rounded to this many decimals, and the row's comparison is rounded too. */
+	readonly decimals?: number;
 	/** In a differentially private study, the mean's interval, which includes the noise. */
 	readonly meanInterval?: readonly [number, number];
 }
@@ -71,10 +75,14 @@ export interface NumberSummary {
 export interface LevelSummary {
 	readonly count: number | null;
 	readonly missing: number | null;
+	/** As for a number. Those few values are counted with a level, and are in the proportions' denominator. */
+	readonly hasFewMissing?: true;
 	readonly levels: readonly {
 		readonly level: string;
 		readonly count: number | null;
 		readonly proportion: number | null;
+		/** This level and the few missing values together. Its own count and proportion are then null. */
+		readonly withMissing?: { readonly count: number; readonly proportion: number };
 		/** In a differentially private study, the proportion's interval, which includes the noise. */
 		readonly interval?: readonly [number, number];
 	}[];
@@ -101,7 +109,7 @@ export type TableOneRow =
 export interface TableOne extends Counted {
 	readonly kind: "table_one";
 	readonly by?: string;
-	/** Empty without `by`. */
+	/** Empty without `by`. Organizations that are joined have their peer ids in one name, with ` + ` between them. */
 	readonly groups: readonly { readonly group: string; readonly records: number }[];
 	readonly rows: readonly TableOneRow[];
 }

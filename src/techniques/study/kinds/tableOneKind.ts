@@ -3,6 +3,7 @@ import { z } from "zod";
 import { levelIn } from "../cohort/needs.ts";
 import type { TableOne } from "../contract/answer.ts";
 import { type AnalysisKind, analysisName } from "../contract/kind.ts";
+import type { StudySetting } from "../contract/table.ts";
 import { groupsBy, SITE } from "../formula/columns.ts";
 import { exactTable } from "../tableOne/exact/exactTable.ts";
 import { layoutOf } from "../tableOne/layout.ts";
@@ -44,7 +45,7 @@ export const tableOneKind: AnalysisKind<TableOneSpec, TableOne> = {
 	reveals,
 };
 
-function reveals({ by, columns }: TableOneSpec): string[] {
+function reveals({ by, columns }: TableOneSpec, setting: StudySetting): string[] {
 	const where =
 		by === undefined
 			? ""
@@ -54,5 +55,13 @@ function reveals({ by, columns }: TableOneSpec): string[] {
 		"for each numeric column, how many organizations have more than two distinct values; if none has, its overall mean and the counts on each side of it, even if the column is then withheld",
 		`for each numeric column that is not withheld${where}: the mean, the variance, the one or two values that define each quartile, and the numbers of values up to or below at most 550 thresholds that close in on those values`,
 		"from those thresholds, which lie within two standard deviations of the mean, the approximate or exact values near each quartile; no sum asks for a minimum or a maximum, but one that lies in this range can be bounded or found",
+		...(setting.hasCentresRevision && setting.hasPersons
+			? [`the number of persons who lack a value in each column${where}, however small`]
+			: []),
+		...(setting.hasCentresRevision && by === SITE
+			? [
+					`of an organization with fewer than ${setting.smallestCell} records or persons, only their number; its other values are added to those of the next larger organizations, which can find them if they all collude`,
+				]
+			: []),
 	];
 }

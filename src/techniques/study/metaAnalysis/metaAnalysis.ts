@@ -1,7 +1,9 @@
 /** A two-stage meta-analysis: the sites agree on reference levels, each fits the model alone, and all pool the estimates. */
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "../../../../crypto/error.ts";
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import { listText } from "../../../jobs/results/methods.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
-import type { MetaAnalysis, SiteCounts } from "../contract/answer.ts";
+import type { FittedSite, MetaAnalysis, SiteCounts } from "../contract/answer.ts";
 import { sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
@@ -9,6 +11,7 @@ import { NO_FAULTS } from "../formula/followUp.ts";
 import type { Design } from "../formula/types.ts";
 import { outsideWarnings } from "../regression/guards.ts";
 import { factorPartitions, unitsByPart } from "../regression/smallCounts.ts";
+import { pooledFitText } from "../siteFits/alternatives.ts";
 import {
 	exclusionOf,
 	exclusionWarnings,
@@ -19,11 +22,14 @@ import {
 import { ownResults, ownResultsLength } from "../siteFits/ownResults.ts";
 import { isSurvival, type SiteModel, siteModelOf } from "../siteFits/siteModel.ts";
 import type { MetaAnalysisSpec } from "./keys.ts";
+import { fitOwnRecords, type OwnModel } from "./ownFit.ts";
 import { poolTerm } from "./pooling.ts";
 
 /** A site's values are its verdict, these counts, and each term's estimate and standard error. */
 const COUNTS = ["records", "dropped", "persons", "events"] as const;
 const FIRST_ESTIMATE = VERDICT_VALUES + COUNTS.length;
+/** In place of the standard error of a term that the site has omitted. */
+const OMITTED = -1;
 /** Keeps the pooling finite if a site's values are false. */
 const MAX_SIZE = 1e50;
 const RATIOS = { gaussian: undefined, binomial: "odds", poisson: "rate", cox: "hazard" } as const;
@@ -57,7 +63,7 @@ function* stepsOf(
 ): Steps<ExactSum, MetaAnalysis> {
 	const { design, type } = model;
 	const { references, warnings } = yield* surveySites(design, setting, weights);
-	const steps = () => fitOwnRecords(model, references, weights);
+	const steps = () => ownValues({ ...model, keys: spec, setting, references, weights });
 	const results = yield* ownResults({ name: "site fits", length: valuesPerSite(design), steps }, setting);
 
 	const counted = COUNTS.filter(
@@ -69,22 +75,26 @@ function* stepsOf(
 			counted.map((key) => [key, totalOf(COUNTS.indexOf(key))]),
 		) as object as SiteCounts;
 	};
-	const sites = results.map((values, at) => {
+	const sites = results.map((values, at): MetaAnalysis["sites"][number] => {
 		if (!values.every((value) => Math.abs(value) < MAX_SIZE)) throw new RangeError("false totals");
 		const excluded = exclusionOf(values, design, setting.smallestCell);
-		return { site: setting.organizations[at]!, ...(excluded ? { excluded } : countsOf([values])) };
+		const site = setting.organizations[at]!;
+		return excluded
+			? { site, excluded }
+			: { site, ...countsOf([values]), ...omissionsIn(values, design, setting) };
 	});
 	const included = sites.flatMap((one, at) => ("excluded" in one ? [] : [{ ...one, values: results[at]! }]));
 
 	const ratio = RATIOS[type];
 	const options = { hasRatio: ratio !== undefined, knappHartung: spec.knappHartung ?? false };
 	const pooled = design.terms.flatMap(({ name }, j) => {
-		const effects = included.flatMap(({ site, values }) => {
+		const effects = included.flatMap(({ site, values, notAdjustedFor }) => {
 			const [estimate = 0, error = 0] = values.subarray(FIRST_ESTIMATE + 2 * j);
-			return error > 1 / MAX_SIZE ? [{ site, estimate, variance: error * error }] : [];
+			return error > 1 / MAX_SIZE ? [{ site, estimate, variance: error * error, notAdjustedFor }] : [];
 		});
 		return effects.length === 0 ? [] : [poolTerm(name, effects, options)];
 	});
+	const advice = setting.hasCentresRevision ? pooledAdvice(spec, model) : undefined;
 	const isIndependent = !setting.hasPersons && weights === undefined;
 	return {
 		kind: "meta_analysis",
@@ -100,7 +110,8 @@ function* stepsOf(
 		pooled,
 		warnings: [
 			...warnings,
-			...exclusionWarnings(sites),
+			...exclusionWarnings(sites, advice),
+			...omissionWarnings(included, included.length < sites.length ? undefined : advice),
 			...(spec.errors === "model" && !isIndependent ? [MODEL_ERRORS] : []),
 		],
 	};
@@ -110,7 +121,11 @@ function* stepsOf(
  * Counts the sites that have enough units of each level, those with values outside the schema, and faulty times. A factor's reference
  * is its first level that any site can use.
  */
-function* surveySites(design: Design, { smallestCell }: StudySetting, weights: RowWeights | undefined) {
+function* surveySites(
+	design: Design,
+	{ smallestCell, hasCentresRevision }: StudySetting,
+	weights: RowWeights | undefined,
+) {
 	const { columns, factors } = design;
 	const partitions = factorPartitions(design).slice(0, factors.length);
 	const faults = design.time?.faults ?? NO_FAULTS;
@@ -143,36 +158,65 @@ function* surveySites(design: Design, { smallestCell }: StudySetting, weights: R
 		...faults.warnings(totals.subarray(firstFault)),
 		...outsideWarnings(columns.filter((column, c) => totals[c]! > 0 && isClamped(column))),
 	];
+	// A factor that every site omits must not keep the others from finding their references.
+	const all = usable.map((sites) => sites.map(() => 1));
+	const counts = usable.map((sites, f) =>
+		!hasCentresRevision || referencesUnder(design, all.with(f, sites)) ? sites : all[f]!,
+	);
+	return { references: referencesUnder(design, counts) ?? design.references, warnings };
+}
+
+/** Returns undefined if no site can use one of the factors. Each will then say so. */
+function referencesUnder(
+	design: Design,
+	sitesByLevel: readonly Float64Array[],
+): Design["references"] | undefined {
 	try {
-		return { references: design.withoutEmptyLevels(usable).references, warnings };
+		return design.withoutEmptyLevels(sitesByLevel).references;
 	} catch (error) {
-		if (!hasCode(error, "study.empty_level")) throw error;
-		// Every site will fail on this factor, and say why.
-		return { references: design.references, warnings };
+		if (hasCode(error, "study.empty_level")) return undefined;
+		throw error;
 	}
 }
 
 /** A term that the site cannot estimate gets the standard error 0. */
-function* fitOwnRecords(
-	{ design, analysis }: SiteModel,
-	references: Design["references"],
-	weights: RowWeights | undefined,
-): Steps<ExactSum, number[]> {
+function* ownValues(model: OwnModel): Steps<ExactSum, number[]> {
+	const { design } = model;
 	try {
-		const fit = yield* analysis.steps(weights);
-		const other = references.find(({ level }, f) => fit.references[f]?.level !== level);
-		if (other)
-			throw new AlthingError("study.empty_level", "The reference differs.", { subject: other.column });
+		const { fit, omitted, comparable } = yield* fitOwnRecords(model);
 
-		const estimates = design.terms.flatMap(({ name }) => {
-			const own = fit.coefficients.find(({ term }) => term === name);
-			return own?.standardError ? [own.estimate!, own.standardError] : [0, 0];
+		const estimates = design.terms.flatMap((one) => {
+			if (omitted.includes(one)) return [0, OMITTED];
+			const own = fit.coefficients.find(({ term }) => term === one.name);
+			return own?.standardError && comparable.includes(one) ? [own.estimate!, own.standardError] : [0, 0];
 		});
 		const counts: Partial<SiteCounts> = fit;
 		return [...INCLUDED, ...COUNTS.map((key) => counts[key] ?? 0), ...estimates];
 	} catch (error) {
 		return verdictOf(error, design);
 	}
+}
+
+function omissionsIn(values: Float64Array, { terms }: Design, { hasCentresRevision }: StudySetting) {
+	const labels = terms.flatMap(({ label }, j) =>
+		values[FIRST_ESTIMATE + 2 * j + 1] === OMITTED ? label : [],
+	);
+	return hasCentresRevision && labels.length > 0 ? { notAdjustedFor: [...new Set(labels)] } : {};
+}
+
+function omissionWarnings(sites: readonly FittedSite[], advice = ""): AnswerWarning[] {
+	const omitting = sites.flatMap(({ notAdjustedFor }) => (notAdjustedFor ? [notAdjustedFor] : []));
+	if (omitting.length === 0) return [];
+	const terms = listText([...new Set(omitting.flat())].map((term) => `"${term}"`));
+	const message = `${omitting.length} of ${sites.length} fitted sites omitted terms that are rare or constant there: ${terms}. A site has no estimate of a term that it omits, and its other estimates are not adjusted for it. ${advice}`;
+	return [{ code: "study.terms_omitted", message: message.trim() }];
+}
+
+/** A Cox model is stratified by organization anyway. */
+function pooledAdvice(spec: MetaAnalysisSpec, { design, type }: SiteModel): string {
+	const hasSlopes = design.hasIntercept && design.terms.length > 1;
+	const formula = hasSlopes ? `${spec.formula} + strata(site())` : spec.formula;
+	return `This analysis keeps every site and term, because its guards count all records together: ${pooledFitText({ ...spec, formula }, type)}`;
 }
 
 function valuesPerSite({ terms }: Design): number {

@@ -14,6 +14,7 @@ export interface Effect {
 	readonly estimate: number;
 	/** Positive. */
 	readonly variance: number;
+	readonly notAdjustedFor?: readonly string[] | undefined;
 }
 
 export interface PoolingOptions {
@@ -23,6 +24,15 @@ export interface PoolingOptions {
 
 /** @param effects at least one */
 export function poolTerm(term: string, effects: readonly Effect[], options: PoolingOptions): PooledTerm {
+	const all = poolEffects(term, effects, options);
+	const adjusted = effects.filter(({ notAdjustedFor }) => notAdjustedFor === undefined);
+	if (adjusted.length === 0 || adjusted.length === effects.length) return all;
+
+	const { fixed, random, heterogeneity } = poolEffects(term, adjusted, options);
+	return { ...all, fullyAdjusted: { fixed, random, ...(heterogeneity && { heterogeneity }) } };
+}
+
+function poolEffects(term: string, effects: readonly Effect[], options: PoolingOptions): PooledTerm {
 	const { hasRatio, knappHartung } = options;
 	const wald = (estimate: number, variance: number, degreesOfFreedom?: number): Coefficient =>
 		waldTable([term], [estimate], [variance], { hasRatio, degreesOfFreedom }).coefficients[0]!;
@@ -38,6 +48,7 @@ export function poolTerm(term: string, effects: readonly Effect[], options: Pool
 			...wald(effect.estimate, effect.variance),
 			fixedWeight: fixed.shares[i]!,
 			randomWeight: random.shares[i]!,
+			...(effect.notAdjustedFor && { notAdjustedFor: effect.notAdjustedFor }),
 		})),
 		fixed: wald(fixed.mean, 1 / fixed.total),
 		random: wald(random.mean, variance, studentDegrees),

@@ -9,7 +9,9 @@ import type { DesignOptions } from "../formula/types.ts";
 import { settingOf } from "../job/analyses.ts";
 import { type ColumnLabels, labelsOf } from "../job/labels.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { SITE_SEPARATOR } from "../tableOne/exact/smallSites.ts";
 import { countText } from "./numbers.ts";
+import { hasFewDropped, isFewDropped, shownEvents } from "./smallCells.ts";
 
 export interface Context {
 	readonly spec: AnalysisSpec & {
@@ -54,7 +56,12 @@ export function labelOf(column: string, { labels }: Context): string {
 
 /** Returns a level's label, or else its name. The levels of `site()` are the participants' peer ids. */
 export function levelLabel(column: string, level: string, { labels, nameOf }: Context): string {
-	return column === SITE ? nameOf(level) : (labels.get(normalText(column))?.ofLevel(level) ?? level);
+	if (column !== SITE) return labels.get(normalText(column))?.ofLevel(level) ?? level;
+	return level
+		.split(SITE_SEPARATOR)
+		.map((peer) => nameOf(peer))
+		.sort()
+		.join(SITE_SEPARATOR);
 }
 
 /** Such as `Sex: Female`, or an organization's name. */
@@ -77,19 +84,27 @@ export function withUnit(name: string, context: Context): string {
 	return unit === undefined || label.includes(unit) ? label : `${label} (${unit})`;
 }
 
-/** Such as `686 records with 299 events from 3 organizations; 3 incomplete records dropped`. */
-export function countsText(result: AnalysisResult, { isPrivate }: Context): string {
+/** Such as `686 records with 299 events from 3 organizations; 13 incomplete records dropped`. */
+export function countsText(result: AnalysisResult, context: Context): string {
+	const { isPrivate, setting } = context;
+	const few = (noun: string) =>
+		setting.hasPersons
+			? `the ${noun}s of fewer than ${setting.smallestCell} persons`
+			: `fewer than ${setting.smallestCell} ${noun}s`;
 	const count = (value: number, noun: string) =>
 		`${isPrivate ? "about " : ""}${countText(value)} ${noun}${value === 1 ? "" : "s"}`;
 	const persons = result.persons === undefined ? "" : ` of ${count(result.persons, "person")}`;
-	const events = result.kind === "cox" ? ` with ${count(result.events, "event")}` : "";
-	const dropped =
-		result.dropped === 0 && !isPrivate ? "no record" : count(result.dropped, "incomplete record");
+	const hasEvents = result.kind === "cox" && shownEvents(result, context) !== null;
+	const events = hasEvents ? ` with ${count(result.events, "event")}` : "";
+	const incomplete = hasFewDropped(result, context)
+		? few("incomplete record")
+		: count(result.dropped, "incomplete record");
+	const dropped = result.dropped === 0 && !isPrivate ? "no record" : incomplete;
 	const from = result.contributors === undefined ? "" : ` from ${count(result.contributors, "organization")}`;
 	const lost = result.flow?.dropped.find(({ reasons }) => reasons[0]!.cause === "excluded_site");
 	const sites = "sites" in result ? result.sites.filter((site) => "excluded" in site).length : 0;
 	const excluded = lost
-		? ` there, and ${count(lost.records, "record")} left out at ${count(sites, "excluded site")}`
+		? ` there, and ${isFewDropped(lost, context) ? few("record") : count(lost.records, "record")} left out at ${count(sites, "excluded site")}`
 		: "";
 	return `${count(result.records, "record")}${persons}${events}${from}; ${dropped} dropped${excluded}`;
 }

@@ -7,6 +7,7 @@ import type { AnalysisAnswer, AnalysisResult, CohortFlow, DropReason } from "../
 import type { AnalysisSpec } from "../contract/kind.ts";
 import { type Context, labelOf } from "./context.ts";
 import { countText } from "./numbers.ts";
+import { fewText, isFewDropped } from "./smallCells.ts";
 
 const CAUSES: Record<DropReason["cause"], (subject: string) => string> = {
 	excluded_site: () => "at excluded sites",
@@ -57,29 +58,33 @@ export function flowTables(result: AnalysisResult, context: Context): PrintedTab
 export function flowFigures(answer: AnalysisAnswer, context: Context): Figure[] {
 	const stages = "refused" in answer ? [] : stagesOf(answer, context);
 	if (stages.length < 2) return [];
-	const caption = `A record is counted at the first step that leaves it out. A condition on a missing value does not hold. A step that leaves out fewer than ${context.setting.smallestCell} records or persons is joined with a neighbor. All dropped records together, and those at excluded sites, are shown however few they are.`;
+	const caption = `A record is counted at the first step that leaves it out. A condition on a missing value does not hold. A step that leaves out fewer than ${context.setting.smallestCell} records or persons is joined with a neighbor. If it has none, its count is hidden, and the totals above it are lower bounds.`;
 	return [{ title: "Cohort flow", caption, svg: flowChart(stages) }];
 }
 
 function stagesOf({ flow, records }: AnalysisResult, context: Context): FlowStage[] {
 	if (flow === undefined) return [];
-	const { smallestCell, hasPersons } = context.setting;
-	const few = hasPersons ? `of <${smallestCell} persons` : `<${smallestCell}`;
+	const few = fewText(context);
 	const excluded = exclusionsOf(flow, context.spec).map((one) => ({
 		label: `Excluded: ${one.text}`,
 		count: one.records === null ? few : countText(one.records),
 	}));
-	const incomplete = flow.dropped.map(({ reasons, records }) => ({
-		label: `${reasons[0]!.cause === "excluded_site" ? "Excluded" : "Dropped"}: ${reasons.map(({ cause, subject = "" }) => CAUSES[cause](labelOf(subject, context))).join(", or ")}`,
-		count: countText(records),
+	const dropped = droppedOf(flow, context, (subject) => labelOf(subject, context));
+	const incomplete = dropped.map((one) => ({
+		label: `${one.isAtSites ? "Excluded" : "Dropped"}: ${one.text}`,
+		count: one.records === null ? few : countText(one.records),
 	}));
 
-	const cohort = flow.records === null ? `>${countText(flow.selected)}` : countText(flow.records);
+	// A total counts only the steps that are shown, so it says nothing more.
+	const totalText = (steps: readonly { readonly records: number | null }[]) =>
+		(steps.some((one) => one.records === null) ? ">" : "") +
+		countText(steps.reduce((sum, one) => sum + (one.records ?? 0), records));
+	const cohort = totalText([...flow.exclusions, ...dropped]);
 	const stages = [
 		{ label: "In the cohort", count: cohort, leaving: excluded },
 		{
 			label: excluded.length > 0 ? "Selected" : "In the cohort",
-			count: countText(flow.selected),
+			count: totalText(dropped),
 			leaving: incomplete,
 		},
 	];
@@ -87,6 +92,16 @@ function stagesOf({ flow, records }: AnalysisResult, context: Context): FlowStag
 		...stages.filter(({ leaving }) => leaving.length > 0),
 		{ label: "Analyzed", count: countText(records), leaving: [] },
 	];
+}
+
+/** A hidden step names only its first reason, because it has a record for each. */
+function droppedOf({ dropped }: CohortFlow, context: Context, nameOf: (subject: string) => string) {
+	return dropped.map((step) => {
+		const texts = step.reasons.map(({ cause, subject = "" }) => CAUSES[cause](nameOf(subject)));
+		const isAtSites = step.reasons[0]!.cause === "excluded_site";
+		if (!isFewDropped(step, context)) return { isAtSites, text: texts.join(", or "), records: step.records };
+		return { isAtSites, text: `${texts[0]}${isAtSites ? "" : ", or another reason"}`, records: null };
+	});
 }
 
 function exclusionsOf({ exclusions }: CohortFlow, { where = [], onePerPerson }: AnalysisSpec) {
@@ -124,20 +139,18 @@ export function selectionSentences({ spec }: Context): string[] {
 	return text === undefined ? [] : [`${capitalized(text)}.`];
 }
 
-export function flowRows(answer: AnalysisAnswer, spec: AnalysisSpec) {
+export function flowRows(answer: AnalysisAnswer, context: Context) {
 	const flow = "refused" in answer ? undefined : answer.flow;
 	if (flow === undefined) return [];
-	const excluded = exclusionsOf(flow, spec).map(({ text, records }) => ({
+	const excluded = exclusionsOf(flow, context.spec).map(({ text, records }) => ({
 		quantity: "excluded",
 		estimate: records,
 		note: text,
 	}));
+	const dropped = droppedOf(flow, context, String);
+	const cohort = dropped.some(({ records }) => records === null) ? null : flow.records;
 	return [
-		...(excluded.length > 0 ? [{ quantity: "cohort", estimate: flow.records }, ...excluded] : []),
-		...flow.dropped.map(({ reasons, records }) => ({
-			quantity: "droppedByCause",
-			estimate: records,
-			note: reasons.map(({ cause, subject = "" }) => CAUSES[cause](subject)).join(", or "),
-		})),
+		...(excluded.length > 0 ? [{ quantity: "cohort", estimate: cohort }, ...excluded] : []),
+		...dropped.map(({ text, records }) => ({ quantity: "droppedByCause", estimate: records, note: text })),
 	];
 }

@@ -3,6 +3,7 @@ import type { Figure } from "../../../charts/figure.ts";
 import type { CumulativeIncidence } from "../contract/answer.ts";
 import { type Context, groupText, type SectionBody, withUnit } from "./context.ts";
 import { countText, NO_VALUE, pStatement, testText } from "./numbers.ts";
+import { cellText, hiddenNotes, shownCauses } from "./smallCells.ts";
 import {
 	type Curves,
 	curveFigures,
@@ -28,7 +29,7 @@ export function incidenceSection(result: CumulativeIncidence, context: Context):
 		rows: all.curves.map((curve, at) => [
 			groupLabel(all, curve, context),
 			countText(curve.records),
-			...causes.map(({ curves }) => countText(curves[at]!.events)),
+			...shownCauses(causes, at, context).map(cellText),
 		]),
 	};
 	const incidences = observed(result, context).map((one) =>
@@ -44,6 +45,7 @@ export function incidenceSection(result: CumulativeIncidence, context: Context):
 		tables: [events, timeTables(all, context).atRisk, ...incidences].filter(({ rows }) => rows.length > 0),
 		notes: [
 			`${NO_VALUE}: follow-up has ended.`,
+			...hiddenNotes(events.rows, context),
 			...weightNotes(context),
 			...(context.spec.weights && result.by ? ["Gray's test does not allow for weights."] : []),
 		],

@@ -1,16 +1,49 @@
 /** A meta-analysis as tables, forest plots, a methods sentence and tidy rows. */
 import { type Figure, pagedFigures } from "../../../charts/figure.ts";
 import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
+import { listText } from "../../../jobs/results/methods.ts";
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
-import type { Coefficient, Estimate, MetaAnalysis, PooledTerm } from "../contract/answer.ts";
-import { type Context, groupText, type SectionBody } from "./context.ts";
+import type { Coefficient, Estimate, FittedSite, MetaAnalysis, PooledTerm } from "../contract/answer.ts";
+import { type Context, groupText, labelOf, type SectionBody } from "./context.ts";
 import { ERRORS, effectName, effectText, INTERCEPT } from "./fitSection.ts";
 import { decimalsOf, estimateText, fixed, NO_VALUE, percentText, pStatement, pText } from "./numbers.ts";
 import { countCells, countTitles, forestPlace, modelSentence, modelText, siteRows } from "./siteTables.ts";
+import { hiddenNotes, isFew, shownEvents } from "./smallCells.ts";
 import { isOfSpline } from "./splineFigures.ts";
 import { termLabeler } from "./termRows.ts";
 
 type Heterogeneity = NonNullable<PooledTerm["heterogeneity"]>;
+type Site = Pick<FittedSite, "site" | "notAdjustedFor">;
+
+const UNADJUSTED = "‡";
+
+function siteLabel({ site, notAdjustedFor }: Site, { nameOf }: Context): string {
+	return notAdjustedFor ? `${nameOf(site)} ${UNADJUSTED}` : nameOf(site);
+}
+
+function omittedText({ notAdjustedFor = [] }: Site, context: Context): string {
+	return listText(notAdjustedFor.map((term) => labelOf(term, context)));
+}
+
+/** Explains the mark of {@link siteLabel}. */
+function omissionNotes(sites: readonly Site[], context: Context): string[] {
+	const texts = sites.flatMap((one) =>
+		one.notAdjustedFor ? `${context.nameOf(one.site)} is not adjusted for ${omittedText(one, context)}` : [],
+	);
+	return texts.length === 0 ? [] : [`${UNADJUSTED} ${texts.join("; ")}.`];
+}
+
+/** Hides small counts. If a site has dropped few records, the others' would give them away. Any number may be a few persons'. */
+function shownCounts(site: FittedSite, { sites, dropped }: MetaAnalysis, context: Context) {
+	const hidesDropped = context.setting.hasPersons
+		? dropped > 0
+		: sites.some((one) => "dropped" in one && isFew(one.dropped, context));
+	return {
+		...site,
+		...(site.events !== undefined && { events: shownEvents(site, context) }),
+		...(hidesDropped && { dropped: null }),
+	};
+}
 
 /** Returns the result with each term's label in place of its name. */
 function labeled(result: MetaAnalysis, context: Context): MetaAnalysis {
@@ -37,12 +70,15 @@ export function metaAnalysisSection(answer: MetaAnalysis, context: Context): Sec
 	const result = labeled(answer, context);
 	const { pooled, references } = result;
 	const referenceTexts = references.map(({ column, level }) => groupText(column, level, context));
+	const sites = sitesTable(result, context);
 	const tables = [pooledTable(result), heterogeneityTable(result), estimatesTable(result, context)];
 	return {
 		summary: [modelSentence(result), "Each site fitted it to its own records."],
-		tables: [...tables.filter(({ rows }) => rows.length > 0), sitesTable(result, context)],
+		tables: [...tables.filter(({ rows }) => rows.length > 0), sites],
 		notes: [
 			...(references.length === 0 ? [] : [`Reference levels at every site: ${referenceTexts.join("; ")}.`]),
+			...omissionNotes(result.sites, context),
+			...hiddenNotes(sites.rows, context),
 			...poolingNotes(result),
 			...(result.ratio && pooled[0]?.term === INTERCEPT
 				? [`The intercept gives the baseline ${result.ratio}, not a ratio.`]
@@ -52,16 +88,22 @@ export function metaAnalysisSection(answer: MetaAnalysis, context: Context): Sec
 }
 
 function pooledTable(result: MetaAnalysis): PrintedTable {
+	const cellsOf = (sites: readonly Site[], pooled: Pick<PooledTerm, "fixed" | "random">) => [
+		String(sites.length),
+		...[pooled.fixed, pooled.random].flatMap((one) => [effectText(one), pText(one.pValue)]),
+	];
+	const rows = result.pooled.filter(isPooled).flatMap((one) => {
+		const { term, sites, fullyAdjusted } = one;
+		const adjusted = sites.filter(({ notAdjustedFor }) => notAdjustedFor === undefined);
+		return [
+			[adjusted.length < sites.length ? `${term} ${UNADJUSTED}` : term, ...cellsOf(sites, one)],
+			...(fullyAdjusted ? [[`${term}, fully adjusted`, ...cellsOf(adjusted, fullyAdjusted)]] : []),
+		];
+	});
 	return {
 		title: `Pooled ${effectName(result).toLowerCase()}s (95% CI)`,
 		columns: ["Term", "Sites", "Fixed effect", "p", "Random effects", "p"],
-		rows: result.pooled
-			.filter(isPooled)
-			.map(({ term, sites, fixed: common, random }) => [
-				term,
-				String(sites.length),
-				...[common, random].flatMap((one) => [effectText(one), pText(one.pValue)]),
-			]),
+		rows,
 	};
 }
 
@@ -82,11 +124,11 @@ function heterogeneityTable({ pooled }: MetaAnalysis): PrintedTable {
 	};
 }
 
-function estimatesTable(result: MetaAnalysis, { nameOf }: Context): PrintedTable {
+function estimatesTable(result: MetaAnalysis, context: Context): PrintedTable {
 	const rows = result.pooled.flatMap(({ term, sites }) => [
 		[term, "", "", ""],
 		...sites.map((one) => [
-			nameOf(one.site),
+			siteLabel(one, context),
 			effectText(one),
 			percentText(one.fixedWeight),
 			percentText(one.randomWeight),
@@ -102,11 +144,16 @@ function estimatesTable(result: MetaAnalysis, { nameOf }: Context): PrintedTable
 	};
 }
 
-function sitesTable(result: MetaAnalysis, { nameOf }: Context): PrintedTable {
+function sitesTable(result: MetaAnalysis, context: Context): PrintedTable {
+	const { nameOf } = context;
 	const titles = countTitles(result);
-	const statusOf = (site: string) => {
-		const lacking = result.pooled.filter(({ sites }) => !sites.some((one) => one.site === site));
-		return lacking.length === 0 ? "Included" : `No estimate of ${lacking.map(({ term }) => term).join(", ")}`;
+	const statusOf = (own: Site) => {
+		const lacking = result.pooled.filter(({ sites }) => !sites.some((one) => one.site === own.site));
+		const remarks = [
+			...(own.notAdjustedFor ? [`Not adjusted for ${omittedText(own, context)}`] : []),
+			...(lacking.length > 0 ? [`No estimate of ${lacking.map(({ term }) => term).join(", ")}`] : []),
+		];
+		return remarks.join(". ") || "Included";
 	};
 	return {
 		title: "Sites",
@@ -114,7 +161,7 @@ function sitesTable(result: MetaAnalysis, { nameOf }: Context): PrintedTable {
 		rows: result.sites.map((one) =>
 			"excluded" in one
 				? [nameOf(one.site), ...titles.map(() => NO_VALUE), `Excluded. ${one.excluded.reason}`]
-				: [nameOf(one.site), ...countCells(one), statusOf(one.site)],
+				: [nameOf(one.site), ...countCells(shownCounts(one, result, context)), statusOf(one)],
 		),
 	};
 }
@@ -139,10 +186,10 @@ export function metaAnalysisFigures(answer: MetaAnalysis, context: Context): Fig
 		effectText: effectText(one),
 	});
 	const shown = result.pooled.filter(({ term }) => term !== INTERCEPT || answer.pooled.length === 1);
-	return shown.flatMap(({ term, sites, fixed: common, random, heterogeneity: spread }) => {
+	return shown.flatMap(({ term, sites, fixed: common, random, heterogeneity: spread, fullyAdjusted }) => {
 		const rows: ForestRow[] = [
 			...sites.map((one) => ({
-				...rowOf(context.nameOf(one.site), "single", one),
+				...rowOf(siteLabel(one, context), "single", one),
 				weight: one.randomWeight,
 				pText: `${percentText(one.randomWeight)}%`,
 			})),
@@ -156,13 +203,18 @@ export function metaAnalysisFigures(answer: MetaAnalysis, context: Context): Fig
 				...forestPlace(spread.prediction),
 				effectText: predictionText(spread),
 			});
+		if (fullyAdjusted)
+			rows.push(
+				rowOf(`Fixed, without ${UNADJUSTED}`, "pooled", fullyAdjusted.fixed),
+				rowOf(`Random, without ${UNADJUSTED}`, "pooled", fullyAdjusted.random),
+			);
 		const heterogeneity = spread
 			? ` Heterogeneity: I² = ${percentText(spread.iSquared)}%, tau² = ${tauText(spread)}, Q = ${fixed(spread.q, 2)} with ${spread.degreesOfFreedom} df, ${pStatement(spread.pValue)}.`
 			: "";
 		const caption = `Squares are the sites' estimates, with areas by their random-effects weights. Lines and diamonds are 95% intervals; an arrow marks one that runs off the axis. The dashed line is no effect.${heterogeneity}`;
 		return pagedFigures(
 			`${effect}s of ${term} by site`,
-			caption,
+			[caption, ...omissionNotes(sites, context)].join(" "),
 			forestPlots({ effect, isRatio, rows, titles: ["Site", "Weight"] }),
 		);
 	});
@@ -172,14 +224,17 @@ export function metaAnalysisFigures(answer: MetaAnalysis, context: Context): Fig
 export function metaAnalysisText(result: MetaAnalysis, { spec }: Context, fitDetails: string): string {
 	const included = result.sites.filter((one) => !("excluded" in one)).length;
 	const adjusted = "knappHartung" in spec && spec.knappHartung ? " and the Knapp-Hartung adjustment" : "";
-	const fitted = `fitted ${modelText(result)} separately at ${included} of ${result.sites.length} organizations${fitDetails}`;
+	const omitting = result.sites.filter((one) => "notAdjustedFor" in one).length;
+	const omissions =
+		omitting === 0 ? "" : ` (at ${omitting} of them without the terms that were rare or constant there)`;
+	const fitted = `fitted ${modelText(result)} separately at ${included} of ${result.sites.length} organizations${omissions}${fitDetails}`;
 	if (!result.pooled.some(isPooled))
 		return `${fitted}, and pooled nothing, because fewer than two organizations had estimates`;
 	return `${fitted}, pooled each coefficient by inverse-variance weighting with a fixed effect and with random effects (REML${adjusted}), and described heterogeneity by Cochran's Q, I², tau² and a prediction interval`;
 }
 
-/** A row's `group` is a site, `fixed`, `random` or `prediction`. */
-export function metaAnalysisRows(result: MetaAnalysis) {
+/** A row's `group` is a site, `fixed`, `random`, `prediction`, `fixedFullyAdjusted` or `randomFullyAdjusted`. */
+export function metaAnalysisRows(result: MetaAnalysis, context: Context) {
 	const effectRows = (term: string, group: string, { ratio, ...values }: Estimate & { ratio?: Estimate }) => [
 		{ quantity: "coefficient", ...values, term, group },
 		...(ratio ? [{ quantity: `${result.ratio}Ratio`, ...ratio, term, group }] : []),
@@ -191,9 +246,12 @@ export function metaAnalysisRows(result: MetaAnalysis) {
 		{ quantity: "iSquared", term, estimate: rest.iSquared },
 	];
 	return [
-		...result.pooled.flatMap(({ term, sites, fixed: common, random, heterogeneity }) => [
-			...sites.flatMap(({ site, fixedWeight, randomWeight, ...own }) => [
-				...effectRows(term, site, own),
+		...result.pooled.flatMap(({ term, sites, fixed: common, random, heterogeneity, fullyAdjusted }) => [
+			...sites.flatMap(({ site, fixedWeight, randomWeight, notAdjustedFor, ...own }) => [
+				...effectRows(term, site, own).map((row) => ({
+					...row,
+					note: notAdjustedFor && `Not adjusted for ${listText(notAdjustedFor)}.`,
+				})),
 				{ quantity: "fixedWeight", term, group: site, estimate: fixedWeight },
 				{ quantity: "randomWeight", term, group: site, estimate: randomWeight },
 			]),
@@ -204,8 +262,16 @@ export function metaAnalysisRows(result: MetaAnalysis) {
 						...heterogeneityRows(term, heterogeneity),
 					]
 				: []),
+			...(fullyAdjusted
+				? [
+						...effectRows(term, "fixedFullyAdjusted", fullyAdjusted.fixed),
+						...effectRows(term, "randomFullyAdjusted", fullyAdjusted.random),
+					]
+				: []),
 		]),
 		...result.references.map(({ column, level }) => ({ quantity: "reference", term: column, level })),
-		...result.sites.flatMap((one) => siteRows(one, one.site)),
+		...result.sites.flatMap((one) =>
+			siteRows("excluded" in one ? one : shownCounts(one, result, context), one.site),
+		),
 	];
 }

@@ -3,7 +3,10 @@ import type { ForestRow } from "../../../charts/forestPlot.ts";
 import { capitalized } from "../../../jobs/results/presentation.ts";
 import type { Estimate, ExcludedSite, MetaAnalysis, SiteCounts, Validation } from "../contract/answer.ts";
 import { levelClause } from "./context.ts";
-import { countText } from "./numbers.ts";
+import { cellText } from "./smallCells.ts";
+
+/** A null count is hidden. */
+type Counts = { readonly [Key in keyof SiteCounts]?: number | null };
 
 const COUNTS = ["records", "persons", "events"] as const;
 const MODELS = {
@@ -25,15 +28,15 @@ export function countTitles(counts: Partial<SiteCounts>): string[] {
 	return COUNTS.filter((key) => counts[key] !== undefined).map(capitalized);
 }
 
-export function countCells(counts: Partial<SiteCounts>): string[] {
-	return COUNTS.flatMap((key) => counts[key] ?? []).map(countText);
+export function countCells(counts: Counts): string[] {
+	return COUNTS.flatMap((key) => (counts[key] === undefined ? [] : cellText(counts[key])));
 }
 
 /** Returns the tidy rows of a site's counts, or of its exclusion. */
 export function siteRows(
-	site: Partial<SiteCounts> | ExcludedSite,
+	site: Counts | ExcludedSite,
 	group: string,
-): { quantity: string; group: string; estimate?: number; note?: string }[] {
+): { quantity: string; group: string; estimate?: number | null; note?: string }[] {
 	if ("excluded" in site) return [{ quantity: "excluded", group, note: site.excluded.reason }];
 	return [...COUNTS, "dropped" as const].flatMap((quantity) =>
 		site[quantity] === undefined ? [] : [{ quantity, group, estimate: site[quantity] }],

@@ -16,6 +16,7 @@ import {
 	testText,
 	timeText,
 } from "./numbers.ts";
+import { cellText, hiddenNotes, isFew, shownEvents } from "./smallCells.ts";
 
 const MAX_RISK_STEPS = 8;
 const NOT_REACHED = "NR";
@@ -50,12 +51,14 @@ function gridTicks(last: number, step: number): number[] {
  * Returns the number at risk at each time. A noisy point counts those who entered the interval that it ends, and a noisy
  * curve stops before all have left.
  */
-function atRiskTexts({ points }: Curve, times: readonly number[], { isPrivate }: Context): string[] {
+function atRiskTexts({ points }: Curve, times: readonly number[], context: Context): string[] {
+	const { isPrivate, setting } = context;
 	return times.map((time) => {
 		const next = points.find((point) =>
 			isPrivate && time > 0 ? point.time > time : point.time >= time * (1 - 1e-12),
 		);
-		if (next !== undefined) return countText(next.atRisk);
+		if (next !== undefined)
+			return isFew(next.atRisk, context) ? `<${setting.smallestCell}` : countText(next.atRisk);
 		return isPrivate ? NO_VALUE : "0";
 	});
 }
@@ -105,7 +108,7 @@ export function survivalSection(result: KaplanMeier, context: Context): SectionB
 		rows: curves.map((curve) => [
 			groupLabel(result, curve, context),
 			countText(curve.records),
-			countText(curve.events),
+			cellText(shownEvents(curve, context)),
 			curve.points.length === 0 ? NO_VALUE : medianText(curve.median, context.isPrivate),
 		]),
 	};
@@ -121,6 +124,7 @@ export function survivalSection(result: KaplanMeier, context: Context): SectionB
 		),
 		notes: [
 			`${NOT_REACHED}: not reached. ${NO_VALUE}: ${context.isPrivate ? "the noise hides the number at risk, or the grid has ended" : "follow-up has ended"}.`,
+			...hiddenNotes(medians.rows, context),
 			...weightNotes(context),
 		],
 	};

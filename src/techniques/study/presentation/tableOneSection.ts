@@ -2,16 +2,38 @@
 import { dateText } from "../../../charts/scales.ts";
 import { listText } from "../../../jobs/results/methods.ts";
 import type { LevelSummary, NumberSummary, TableOne, TableOneRow } from "../contract/answer.ts";
+import { compareCounts } from "../tableOne/exact/categoryRow.ts";
+import { withoutStoredMissing } from "../tableOne/exact/fewMissing.ts";
 import { type Context, groupTitle, labelOf, levelLabel, type SectionBody, withUnit } from "./context.ts";
 import { countText, decimalsOf, fixed, NO_VALUE, percentText, pText } from "./numbers.ts";
+import { cellText, fewText, HIDDEN, hiddenNotes } from "./smallCells.ts";
 
 type Shown = Exclude<TableOneRow, { kind: "withheld" }>;
 /** A label, and a cell for all records and for each group. */
 type Line = readonly string[];
 
-const HIDDEN = "*";
+const JOINED = "†";
 
-export function tableOneSection(table: TableOne, context: Context): SectionBody {
+/** A stored answer cannot change, so one from before revision 4 loses its small counts when it is shown. */
+export function shownTable(table: TableOne, { isPrivate, setting }: Context): TableOne {
+	return isPrivate || setting.hasCentresRevision ? table : withoutStoredMissing(table, setting);
+}
+
+/** Compares the printed counts of a row whose missing values are joined with a level. That reveals nothing more. */
+function comparisonOf(
+	row: Shown,
+): Pick<Shown, "standardizedDifference" | "test"> & { readonly mark?: string } {
+	if (row.kind !== "category" || !row.overall.hasFewMissing) return row;
+	const counts = row.groups.map(({ levels }) =>
+		levels.map(({ count, withMissing }) => withMissing?.count ?? count ?? Number.NaN),
+	);
+	if (counts.flat().some(Number.isNaN)) return row;
+	const { isSparse, ...compared } = compareCounts(counts);
+	return isSparse ? row : { ...compared, mark: JOINED };
+}
+
+export function tableOneSection(answer: TableOne, context: Context): SectionBody {
+	const table = shownTable(answer, context);
 	const hasComparison = table.groups.length > 1;
 	const size = (records: number) => `(n ${context.isPrivate ? "≈" : "="} ${countText(records)})`;
 	const columns = [
@@ -34,14 +56,21 @@ export function tableOneSection(table: TableOne, context: Context): SectionBody 
 		);
 		rows.push(head);
 		if (row.kind === "withheld") continue;
-		if (hasComparison) head.splice(-2, 2, fixed(row.standardizedDifference, 3), pText(row.test?.pValue));
+		const { standardizedDifference, test, mark = "" } = comparisonOf(row);
+		if (hasComparison)
+			head.splice(
+				-2,
+				2,
+				fixed(standardizedDifference, row.overall.hasFewMissing ? 2 : 3) + mark,
+				pText(test?.pValue) + mark,
+			);
 		for (const line of linesOf(row, context)) indented.push(rows.push(padded(line)) - 1);
 	}
 	const title =
 		table.by === undefined
 			? "Characteristics of the cohort"
 			: `Characteristics by ${labelOf(table.by, context)}`;
-	return { summary: [], tables: [{ title, columns, rows, indented }], notes: notesOf(table, context) };
+	return { summary: [], tables: [{ title, columns, rows, indented }], notes: notesOf(table, rows, context) };
 }
 
 function linesOf(row: Shown, context: Context): Line[] {
@@ -50,10 +79,22 @@ function linesOf(row: Shown, context: Context): Line[] {
 		...(row.kind === "category"
 			? levelLines([row.overall, ...row.groups], (level) => levelLabel(row.column, level, context))
 			: numberLines([row.overall, ...row.groups], row.kind === "date")),
-		...(missing.some((count) => count !== 0)
-			? [["Missing", ...missing.map((count) => (count === null ? HIDDEN : countText(count)))]]
-			: []),
+		...(missing.some((count) => count !== 0) ? [["Missing", ...missingCells(row, context)]] : []),
 	];
+}
+
+/** The range of all groups together follows from the groups' cells. */
+function missingCells({ overall, groups }: Shown, context: Context): string[] {
+	const { smallestCell, hasPersons } = context.setting;
+	const cells = [overall, ...groups].map((one) =>
+		one.hasFewMissing ? fewText(context) : cellText(one.missing),
+	);
+	const few = groups.filter(({ hasFewMissing }) => hasFewMissing).length;
+	const known = groups.reduce((sum, { missing }) => sum + (missing ?? 0), 0);
+	if (!overall.hasFewMissing || known + few <= 1) return cells;
+
+	const [least, most] = [known + few, known + few * (smallestCell - 1)].map(countText);
+	return cells.with(0, hasPersons ? `≥${least}` : `${least} to ${most}`);
 }
 
 function levelLines(summaries: readonly LevelSummary[], labelFor: (level: string) => string): Line[] {
@@ -62,6 +103,8 @@ function levelLines(summaries: readonly LevelSummary[], labelFor: (level: string
 		...summaries.map(({ levels }) => {
 			const own = levels.find((one) => one.level === level);
 			if (own === undefined) return NO_VALUE;
+			if (own.withMissing)
+				return `${countText(own.withMissing.count)} (${percentText(own.withMissing.proportion)})${JOINED}`;
 			if (own.count === null) return HIDDEN;
 			const interval = own.interval === undefined ? "" : `; ${own.interval.map(percentText).join(" to ")}`;
 			return `${countText(own.count)} (${percentText(own.proportion)}${interval})`;
@@ -70,21 +113,31 @@ function levelLines(summaries: readonly LevelSummary[], labelFor: (level: string
 }
 
 function numberLines(summaries: readonly NumberSummary[], isDate: boolean): Line[] {
-	const { standardDeviation, mean } = summaries.find(({ count }) => count) ?? summaries[0]!;
+	const { standardDeviation, mean } =
+		summaries.find(({ count, hasFewMissing }) => count || hasFewMissing) ?? summaries[0]!;
 	const decimals = isDate ? 0 : decimalsOf(standardDeviation || mean, 3);
-	const text = (value: number | null) =>
-		isDate && value !== null ? dateText(Math.round(value)) : fixed(value, decimals);
+	const text = (value: number | null, places = decimals) =>
+		isDate && value !== null ? dateText(Math.round(value)) : fixed(value, places);
+	const meanText = (one: NumberSummary) => {
+		const places = Math.max(0, Math.min(decimals, one.decimals ?? decimals));
+		return one.mean === null
+			? NO_VALUE
+			: `${text(one.mean, places)} (${fixed(one.standardDeviation, places)})`;
+	};
 	const line = (label: string, cell: (summary: NumberSummary) => string) => [
 		label,
-		...summaries.map((one) => (one.count === null ? HIDDEN : cell(one))),
+		...summaries.map((one) => (one.count === null && !one.hasFewMissing ? HIDDEN : cell(one))),
 	];
 	const hasInterval = summaries.some(({ meanInterval }) => meanInterval !== undefined);
 	return [
-		line(isDate ? "Mean (SD in days)" : "Mean (SD)", (one) =>
-			one.mean === null ? NO_VALUE : `${text(one.mean)} (${fixed(one.standardDeviation, decimals)})`,
-		),
+		line(isDate ? "Mean (SD in days)" : "Mean (SD)", meanText),
 		...(hasInterval
-			? [line("95% CI of the mean", (one) => one.meanInterval?.map(text).join(" to ") ?? NO_VALUE)]
+			? [
+					line(
+						"95% CI of the mean",
+						(one) => one.meanInterval?.map((end) => text(end)).join(" to ") ?? NO_VALUE,
+					),
+				]
 			: []),
 		line("Median [IQR]", (one) =>
 			one.median === null
@@ -95,26 +148,38 @@ function numberLines(summaries: readonly NumberSummary[], isDate: boolean): Line
 }
 
 /** Such as `Welch's t-test (age and size)`, for each test that the table uses. */
-export function testsUsed({ rows }: TableOne, context: Context): string[] {
-	const tested = rows.flatMap((row) =>
-		row.kind === "withheld" || !row.test ? [] : [[row.test.name, labelOf(row.column, context)]],
-	);
+export function testsUsed(table: TableOne, context: Context): string[] {
+	const tested = shownTable(table, context).rows.flatMap((row) => {
+		const test = row.kind === "withheld" ? undefined : comparisonOf(row).test;
+		return test ? [[test.name, labelOf(row.column, context)]] : [];
+	});
 	return [...Map.groupBy(tested, ([name]) => name)].map(
 		([name, uses]) => `${name} (${listText(uses.map(([, column]) => column!))})`,
 	);
 }
 
-function notesOf(table: TableOne, context: Context): string[] {
+function notesOf(table: TableOne, printed: readonly Line[], context: Context): string[] {
 	const { isPrivate, setting } = context;
+	const withFewMissing = table.rows.filter(
+		(row) => row.kind !== "withheld" && [row.overall, ...row.groups].some((one) => one.hasFewMissing),
+	);
 	const tests = testsUsed(table, context);
 	const averaged = table.groups.length > 2 ? ", averaged over all pairs of groups" : "";
 	const difference = table.groups.length > 1 ? ` SMD: absolute standardized mean difference${averaged}.` : "";
 	return [
 		`Percentages are of the values that are not missing${isPrivate ? ", and are followed by their 95% intervals" : ""}. IQR: lower and upper quartile.${difference}`,
 		...(isPrivate ? [`${NO_VALUE}: the noise dominates the value.`] : []),
-		...(table.rows.some((row) => "hasHidden" in row)
+		...hiddenNotes(printed, context).map((note) =>
+			table.groups.length > 1 ? `${note} Its row has no SMD or test, which would too.` : note,
+		),
+		...(withFewMissing.some(({ kind }) => kind === "category")
 			? [
-					`${HIDDEN}: hidden, because it describes fewer than ${setting.smallestCell} records or persons, or would reveal such a value by subtraction.${table.groups.length > 1 ? " Its row has no SMD or test, which would too." : ""}`,
+					`${JOINED}: where fewer than ${setting.smallestCell} records or persons of a group lack a value, they are counted with its first level, also in the percentages, the SMD and the test.`,
+				]
+			: []),
+		...(withFewMissing.some(({ kind }) => kind !== "category")
+			? [
+					"A number with few missing values is summarized without them, and rounded to hide how many they are.",
 				]
 			: []),
 		...(tests.length === 0 ? [] : [`Tests: ${tests.join("; ")}.`]),

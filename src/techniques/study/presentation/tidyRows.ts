@@ -2,8 +2,10 @@
 
 import type { CsvValue } from "../../../csv.ts";
 import type { Answered } from "../../../jobs/results/reporting.ts";
+import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
 import type {
 	AnalysisAnswer,
+	AnalysisResult,
 	CumulativeIncidence,
 	Curve,
 	HypothesisTest,
@@ -15,8 +17,11 @@ import type {
 } from "../contract/answer.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { clusterRows } from "./clusterSection.ts";
+import { type Context, contextsOf } from "./context.ts";
 import { flowRows } from "./flowSection.ts";
 import { metaAnalysisRows } from "./metaAnalysisSection.ts";
+import { hasFewDropped, shownCauses, shownEvents } from "./smallCells.ts";
+import { shownTable } from "./tableOneSection.ts";
 import { type AnyFit, namedTerm } from "./termRows.ts";
 import { termTidyRows } from "./termSection.ts";
 import { validationRows } from "./validationSection.ts";
@@ -52,19 +57,17 @@ type Row = { readonly quantity: string } & {
 const COUNTS = ["records", "dropped", "persons", "events", "contributors"];
 const MEASURES = ["concordance", "logLikelihood", "deviance", "nullDeviance", "dispersion", "aic"];
 
-export function tidyRows(
-	{ privacy, analyses }: ResolvedStudyJob,
-	{ answer, nameOf }: Answered,
-): CsvValue[][] {
+export function tidyRows(job: ResolvedStudyJob, { answer, nameOf }: Answered): CsvValue[][] {
+	const contexts = contextsOf(job, nameOf);
 	const named = (cell: Row["term"]) => (typeof cell === "string" ? namedTerm(cell, { nameOf }) : cell);
 	const rows = (answer as StudyAnswer).analyses.flatMap((one, at) =>
-		[...rowsOf(one), ...termTidyRows(one), ...flowRows(one, analyses[at]!)].map((row) => {
+		[...rowsOf(one, contexts[at]!), ...termTidyRows(one), ...flowRows(one, contexts[at]!)].map((row) => {
 			const full: Row = {
 				...row,
 				analysis: at + 1,
 				name: one.name,
 				kind: one.kind,
-				privacy: privacy.mechanism === "none" ? "exact" : "noisy",
+				privacy: job.privacy.mechanism === "none" ? "exact" : "noisy",
 			};
 			return COLUMNS.map((column) => named(full[column]) ?? undefined);
 		}),
@@ -72,18 +75,33 @@ export function tidyRows(
 	return [[...COLUMNS], ...rows];
 }
 
-function rowsOf(answer: AnalysisAnswer): Row[] {
+function rowsOf(answer: AnalysisAnswer, context: Context): Row[] {
 	if ("refused" in answer) return [{ quantity: "refused", note: answer.refused.reason }];
-	const warnings = answer.warnings.map(({ message }) => ({ quantity: "warning", note: message }));
-	const counts = fieldRows(answer, COUNTS);
-	if (answer.kind === "cumulative_incidence") return [...incidenceRows(answer), ...counts, ...warnings];
-	if (answer.kind === "table_one") return [...counts, ...tableRows(answer), ...warnings];
-	if (answer.kind === "meta_analysis") return [...metaAnalysisRows(answer), ...counts, ...warnings];
+	const warnings = withoutSmallCounts(answer, context.setting).map(({ message }) => ({
+		quantity: "warning",
+		note: message,
+	}));
+	const counts = countRows(answer, context);
+	if (answer.kind === "cumulative_incidence")
+		return [...incidenceRows(answer, context), ...counts, ...warnings];
+	if (answer.kind === "table_one") return [...counts, ...tableRows(shownTable(answer, context)), ...warnings];
+	if (answer.kind === "meta_analysis") return [...metaAnalysisRows(answer, context), ...counts, ...warnings];
 	if (answer.kind === "validation")
 		return [...fitRows(answer.fit), ...validationRows(answer), ...counts, ...warnings];
-	const results = answer.kind === "kaplan_meier" ? curveRows(answer) : fitRows(answer);
+	const results = answer.kind === "kaplan_meier" ? curveRows(answer, context) : fitRows(answer);
 	const level = answer.kind === "propensity" ? answer.groups[1]?.group : answer.eventLevel;
 	return [...results, ...(level === undefined ? [] : [{ quantity: "event", level }]), ...counts, ...warnings];
+}
+
+/** A hidden count is empty. The total of events would give a site's hidden ones away. */
+function countRows(result: AnalysisResult, context: Context): Row[] {
+	const parts = [result, ...(result.kind === "meta_analysis" ? result.sites : [])];
+	const hidesEvents = parts.some((one) => "events" in one && shownEvents(one, context) === null);
+	const hidden = {
+		...(hasFewDropped(result, context) && { dropped: null }),
+		...(hidesEvents && { events: null }),
+	};
+	return fieldRows({ ...result, ...hidden }, COUNTS);
 }
 
 /** Returns a row for each of these numeric fields that the object has. */
@@ -132,23 +150,25 @@ function fitRows(fit: AnyFit): Row[] {
 	];
 }
 
-function curveRows({ curves, logRank }: KaplanMeier): Row[] {
+function curveRows({ curves, logRank }: KaplanMeier, context: Context): Row[] {
 	return [
 		...curves.flatMap((curve) => [
 			...pointRows(curve, "survival"),
 			{ quantity: "median", group: curve.group, ...curve.median },
-			...fieldRows(curve, COUNTS, { group: curve.group }),
+			...fieldRows({ ...curve, events: shownEvents(curve, context) }, COUNTS, { group: curve.group }),
 		]),
 		...testRows(logRank),
 	];
 }
 
-function incidenceRows({ causes }: CumulativeIncidence): Row[] {
-	return causes.flatMap(({ cause, curves, test }) =>
+function incidenceRows({ causes }: CumulativeIncidence, context: Context): Row[] {
+	return causes.flatMap(({ cause, curves, test }, at) =>
 		[
-			...curves.flatMap((curve) => [
+			...curves.flatMap((curve, group) => [
 				...pointRows(curve, "incidence"),
-				...fieldRows(curve, COUNTS, { group: curve.group }),
+				...fieldRows({ ...curve, events: shownCauses(causes, group, context)[at] }, COUNTS, {
+					group: curve.group,
+				}),
 			]),
 			...testRows(test),
 		].map((row) => ({ ...row, level: cause })),
@@ -183,13 +203,20 @@ function tableRows({ groups, rows }: TableOne): Row[] {
 
 function summaryRows(summary: NumberSummary | LevelSummary, place: Partial<Row>): Row[] {
 	const bounds = (interval?: readonly [number, number]) => ({ lower: interval?.[0], upper: interval?.[1] });
-	const counts = fieldRows(summary, ["count", "missing"], place);
+	const note = `Few values are missing. ${"levels" in summary ? "They count in the proportions' denominator" : "The mean, the standard deviation and the comparison are rounded"}.`;
+	const counts = fieldRows(summary, ["count", "missing"], summary.hasFewMissing ? { ...place, note } : place);
 	if ("levels" in summary)
 		return [
 			...counts,
-			...summary.levels.flatMap(({ level, count, proportion, interval }) => [
+			...summary.levels.flatMap(({ level, count, proportion, interval, withMissing }) => [
 				{ ...place, quantity: "count", level, estimate: count },
 				{ ...place, quantity: "proportion", level, estimate: proportion, ...bounds(interval) },
+				...Object.entries(withMissing ?? {}).map(([key, estimate]) => ({
+					...place,
+					quantity: `${key}WithMissing`,
+					level,
+					estimate,
+				})),
 			]),
 		];
 	return [

@@ -5,7 +5,7 @@ import { qualityCurves } from "../../../charts/qualityCurves.ts";
 import { listText } from "../../../jobs/results/methods.ts";
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Estimate, Performance, Validation } from "../contract/answer.ts";
-import { MEASURES } from "../validation/sitePerformance.ts";
+import { MEASURES } from "../validation/performance.ts";
 import type { Context, SectionBody } from "./context.ts";
 import { fitSection } from "./fitSection.ts";
 import { countText, decimalsOf, fixed, NO_VALUE, timeText } from "./numbers.ts";
@@ -36,13 +36,14 @@ interface Labeled {
 function performancesOf(
 	{ apparent, crossValidated, sites }: Validation,
 	nameOf: Context["nameOf"],
+	mark = " (external)",
 ): Labeled[] {
 	return [
 		{ label: APPARENT, performance: apparent },
 		...(crossValidated ? [{ label: POOLED, performance: crossValidated }] : []),
 		...sites.flatMap((one) =>
 			"performance" in one && one.performance
-				? [{ label: nameOf(one.site), performance: one.performance }]
+				? [{ label: nameOf(one.site) + ("excluded" in one ? mark : ""), performance: one.performance }]
 				: [],
 		),
 	];
@@ -59,7 +60,7 @@ export function validationSection(result: Validation, context: Context): Section
 			...(hasCounts ? countCells(performance) : []),
 			...shown.map((measure) => measureText(performance[measure])),
 		]),
-		indented: [...all.keys()].slice(2),
+		indented: [...all.keys()].slice(result.crossValidated ? 2 : all.length),
 	});
 	return {
 		summary: [
@@ -100,10 +101,20 @@ function groupsTable({ label, performance }: Labeled): PrintedTable {
 
 function unvalidatedTables({ sites }: Validation, { nameOf }: Context): PrintedTable[] {
 	const rows = sites.flatMap((one) => {
-		if ("excluded" in one) return [[nameOf(one.site), `Excluded. ${one.excluded.reason}`]];
+		if ("excluded" in one)
+			return [
+				[
+					nameOf(one.site),
+					`${one.performance ? "In no fit, but tests the others' model" : "Excluded"}. ${one.excluded.reason}`,
+				],
+			];
 		return one.withheld === undefined ? [] : [[nameOf(one.site), `Not left out. ${one.withheld}`]];
 	});
 	return rows.length === 0 ? [] : [{ title: "Sites", columns: ["Site", "Status"], rows }];
+}
+
+function isExternal(site: Validation["sites"][number]): boolean {
+	return "excluded" in site && site.performance !== undefined;
 }
 
 function notesOf({
@@ -111,6 +122,7 @@ function notesOf({
 	apparent,
 	crossValidated,
 	logBaselineHazard,
+	sites,
 	records,
 	persons = records,
 }: Validation): string[] {
@@ -118,6 +130,8 @@ function notesOf({
 		"The apparent performance is that on the records that the model was fitted to, so it is optimistic.",
 		crossValidated &&
 			"Each site's row measures the model of the other sites on its records. The cross-validated row pools those predictions. Intervals treat the models as fixed.",
+		sites.some(isExternal) &&
+			"An external site is in no fit and in no pooled row. Its row measures the model of all fitted sites on its records.",
 		model === "binomial" &&
 			"An AUC over several sites is approximate, because it comes from a histogram of the predictions.",
 		model === "cox" &&
@@ -143,7 +157,8 @@ function decimalsFor({ estimate, lower, upper }: Estimate): number {
 
 export function validationFigures(result: Validation, context: Context): Figure[] {
 	const all = performancesOf(result, context.nameOf);
-	const [pooled, sites] = [all.slice(0, 2), all.slice(2)];
+	const pooled = all.slice(0, result.crossValidated ? 2 : 1);
+	const sites = all.slice(pooled.length);
 	return [
 		...pooled.map(({ label, performance }) =>
 			curvesFigure(`${label} performance`, performance, result, context),
@@ -197,7 +212,7 @@ function siteForest(measure: Measure, sites: readonly Labeled[], pooled: Perform
 	});
 	const rows = [
 		...sites.map((one) => rowOf(one, "single")),
-		rowOf({ label: POOLED, performance: pooled! }, "pooled"),
+		...(pooled ? [rowOf({ label: POOLED, performance: pooled }, "pooled")] : []),
 	];
 	const effect = measure === "slope" ? "Calibration slope" : TITLES[measure];
 	const caption = `Each site's records were predicted by the model of the other sites. Lines and the diamond are 95% intervals. The dashed line is a model that ${measure === "slope" ? "is calibrated" : "guesses"}.`;
@@ -222,7 +237,10 @@ const ASSESSED = {
 export function validationText(result: Validation, { spec }: Context): string {
 	const { model, sites } = result;
 	const included = sites.filter((one) => !("excluded" in one)).length;
-	const leftOut = sites.filter((one) => "performance" in one).length;
+	const external = sites.filter(isExternal).length;
+	const leftOut = sites.filter((one) => "performance" in one).length - external;
+	const externally =
+		external === 0 ? "" : `, and externally at ${external} of the organizations that were in no fit`;
 	const details = [
 		...(model === "cox" ? [`stratified by organization with follow-up censored at ${spec.horizon}`] : []),
 		...(spec.offset === undefined ? [] : [`with the offset ${spec.offset}`]),
@@ -233,7 +251,7 @@ export function validationText(result: Validation, { spec }: Context): string {
 		leftOut === 0
 			? ""
 			: ` and by internal-external cross-validation, leaving out each of ${leftOut} organizations in turn`;
-	return `fitted ${modelText(result)} to the records of ${included} of ${sites.length} organizations${details.map((one) => `, ${one}`).join("")}, and assessed ${listText([...measures, "calibration in up to ten groups of predictions"])}, on the same records${crossValidation}`;
+	return `fitted ${modelText(result)} to the records of ${included} of ${sites.length} organizations${details.map((one) => `, ${one}`).join("")}, and assessed ${listText([...measures, "calibration in up to ten groups of predictions"])}, on the same records${crossValidation}${externally}`;
 }
 
 /** A row's `group` is `Apparent`, `Cross-validated` or a site. Its `level` numbers a calibration group or a point of the ROC curve. */
@@ -243,7 +261,7 @@ export function validationRows(result: Validation) {
 		...(logBaselineHazard === undefined
 			? []
 			: [{ quantity: "logBaselineHazard", estimate: logBaselineHazard }]),
-		...performancesOf(result, String).flatMap(({ label: group, performance }) => [
+		...performancesOf(result, String, "").flatMap(({ label: group, performance }) => [
 			...siteRows(performance, group),
 			...MEASURES.flatMap((quantity) =>
 				performance[quantity] ? [{ quantity, group, ...performance[quantity] }] : [],

@@ -57,10 +57,15 @@ export function exclusionOf(
 	};
 }
 
-export function exclusionWarnings(sites: readonly object[]): AnswerWarning[] {
+/** @param advice is absent before revision 4 */
+export function exclusionWarnings(
+	sites: readonly object[],
+	advice = "Merge rare levels or remove terms to include more.",
+): AnswerWarning[] {
 	const count = sites.filter((site) => "excluded" in site).length;
 	if (count === 0) return [];
-	const message = `${count} of ${sites.length} sites ${count === 1 ? "is" : "are"} excluded, so the results describe only the others. The table of sites says why. Merge rare levels or remove terms to include more.`;
+	const results = sites.some((site) => "excluded" in site && "performance" in site) ? "fits" : "results";
+	const message = `${count} of ${sites.length} sites ${count === 1 ? "is" : "are"} excluded, so the ${results} describe only the others. The table of sites says why. ${advice}`;
 	return [{ code: "study.sites_excluded", message }];
 }
 

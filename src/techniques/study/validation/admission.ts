@@ -19,6 +19,8 @@ export const ADMISSION_VALUES = VERDICT_VALUES + 1;
 export interface Admission {
 	/** The sites in the sums. */
 	readonly sites: readonly number[];
+	/** The sites that are in no sum, but have enough of each outcome to test the others' model. */
+	readonly external: readonly number[];
 	/** Whether at least two sites pass the guards alone, and cross-validation is asked for. */
 	readonly canCrossValidate: boolean;
 	/** By site: why it fails, if it does. Without cross-validation, it may still be among `sites`. */
@@ -26,7 +28,11 @@ export interface Admission {
 }
 
 /** @throws AlthingError `study.disclosive` if no site can take part */
-export function* admitSites(scoring: Scoring, wantsCrossValidation: boolean): Steps<ExactSum, Admission> {
+export function* admitSites(
+	scoring: Scoring,
+	wantsCrossValidation: boolean,
+	advice: string | undefined,
+): Steps<ExactSum, Admission> {
 	const { design, setting } = scoring;
 	function* steps(site: number): Steps<ExactSum, number[]> {
 		let hasOutcomes = 0;
@@ -46,12 +52,16 @@ export function* admitSites(scoring: Scoring, wantsCrossValidation: boolean): St
 
 	const failures = results.map((values) => exclusionOf(values, design, setting.smallestCell));
 	const passing = [...results.keys()].filter((site) => failures[site] === undefined);
-	if (wantsCrossValidation && passing.length >= 2)
-		return { sites: passing, canCrossValidate: true, failures };
 	const sites = [...results.keys()].filter((site) => results[site]![VERDICT_VALUES] === 1);
-	if (sites.length > 0) return { sites, canCrossValidate: false, failures };
+	if (wantsCrossValidation && passing.length >= 2) {
+		const external = setting.hasCentresRevision ? sites.filter((site) => !passing.includes(site)) : [];
+		return { sites: passing, external, canCrossValidate: true, failures };
+	}
+	if (sites.length > 0) return { sites, external: [], canCrossValidate: false, failures };
 	if (failures.some((failure) => failure?.code === "study.outcome")) throw notBinary();
-	throw disclosive(`No site has ${setting.smallestCell} ${NEEDS[scoring.type]}.`);
+	throw disclosive(
+		`No site has ${setting.smallestCell} ${NEEDS[scoring.type]}.${advice ? ` ${advice}` : ""}`,
+	);
 }
 
 const NEEDS = {

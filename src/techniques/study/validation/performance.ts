@@ -12,6 +12,15 @@ import { CONCORDANCE_VALUES, concordanceOf, ownAuc, pooledAuc, rocOf } from "./d
 import { BINS, scoreHistogram, sumOf } from "./histogram.ts";
 import { classesOf, type Scoring } from "./scores.ts";
 
+export const MEASURES = [
+	"auc",
+	"concordance",
+	"rSquared",
+	"rmse",
+	"slope",
+	"intercept",
+	"observedOverExpected",
+] as const;
 const MAX_MOMENT_SUMS = 8;
 const UNIT: Moments = { mean: 0, spread: 1 };
 

@@ -1,35 +1,26 @@
 /** Each site measures the predictions for its own records, and reveals only the measures. */
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Estimate, Performance } from "../contract/answer.ts";
-import { overView, type View } from "../contract/composition.ts";
 import { isRefusal } from "../siteFits/exclusions.ts";
 import { ownResults } from "../siteFits/ownResults.ts";
 import { MAX_GROUPS } from "./calibration.ts";
-import { performanceOf } from "./performance.ts";
+import { MEASURES } from "./performance.ts";
 import type { Scoring } from "./scores.ts";
 
-export const MEASURES = [
-	"auc",
-	"concordance",
-	"rSquared",
-	"rmse",
-	"slope",
-	"intercept",
-	"observedOverExpected",
-] as const;
 /** A site's values are three counts, three for each measure, and five for each group. NaN stands for null. */
 const FIRST_GROUP = 3 + 3 * MEASURES.length;
 export const PERFORMANCE_VALUES = FIRST_GROUP + 5 * MAX_GROUPS;
 
-/** Returns each site's performance, or undefined if it is not among `sites` or cannot measure it. */
+/** Returns each site's performance, or undefined if it has no steps or cannot measure it. */
 export function* sitePerformances(
 	scoring: Scoring,
-	scored: View,
-	sites: readonly number[],
+	measureAt: (site: number) => Steps<ExactSum, Performance | undefined> | undefined,
 ): Steps<ExactSum, (Performance | undefined)[]> {
 	function* steps(site: number): Steps<ExactSum, number[]> {
 		try {
-			return sites.includes(site) ? encode(yield* overView(performanceOf(scoring, false), scored)) : [];
+			const own = measureAt(site);
+			const performance = own && (yield* own);
+			return performance ? encode(performance) : [];
 		} catch (error) {
 			if (isRefusal(error)) return [];
 			throw error;

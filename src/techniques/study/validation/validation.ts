@@ -5,10 +5,12 @@ import type { CoxFit, GlmFit, Performance, Validation } from "../contract/answer
 import { overView, together } from "../contract/composition.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { MAX_GUARD_SUMS } from "../regression/guards.ts";
+import { pooledFitText } from "../siteFits/alternatives.ts";
 import { exclusionWarnings, isRefusal } from "../siteFits/exclusions.ts";
 import { ownResultsLength } from "../siteFits/ownResults.ts";
 import { invalid, type SiteModel, siteModelOf } from "../siteFits/siteModel.ts";
 import { type Admission, admitSites } from "./admission.ts";
+import { testExternally } from "./externalTest.ts";
 import { meanLogHazard } from "./followUp.ts";
 import type { ValidationSpec } from "./keys.ts";
 import { performanceLimits, performanceOf } from "./performance.ts";
@@ -31,6 +33,9 @@ export function exactValidation(spec: ValidationSpec, setting: StudySetting): Ex
 	// Only their coefficients are used, so these fits save the sums of robust errors.
 	const foldFitter = siteModelOf({ ...spec, errors: "model" }, setting).analysis;
 	const folds = spec.crossValidation === false ? 0 : setting.organizations.length;
+	const advice = setting.hasCentresRevision
+		? `This analysis fits the model to every site, without measuring its performance: ${pooledFitText(spec, model.type)}`
+		: undefined;
 	const limits = performanceLimits(scoring);
 	return {
 		// Computations in shared sums wait while others count.
@@ -39,7 +44,7 @@ export function exactValidation(spec: ValidationSpec, setting: StudySetting): Ex
 			(1 + folds) * model.analysis.maxLength,
 			2 * limits.maxLength + ownResultsLength(PERFORMANCE_VALUES, setting),
 		),
-		steps: () => stepsOf(scoring, model.analysis, folds > 0 ? foldFitter : undefined),
+		steps: () => stepsOf(scoring, model.analysis, folds > 0 ? foldFitter : undefined, advice),
 	};
 }
 
@@ -61,8 +66,9 @@ function* stepsOf(
 	scoring: Scoring,
 	fitter: Fitter,
 	foldFitter: Fitter | undefined,
+	advice: string | undefined,
 ): Steps<ExactSum, Validation> {
-	const admission = yield* admitSites(scoring, foldFitter !== undefined);
+	const admission = yield* admitSites(scoring, foldFitter !== undefined, advice);
 	const { sites, canCrossValidate } = admission;
 
 	const leftOut = canCrossValidate ? sites : [];
@@ -76,7 +82,7 @@ function* stepsOf(
 	const whole = first as Trained;
 	const folds = new Map(leftOut.map((site, at) => [site, comparable(others[at]!, whole)]));
 
-	const measured = yield* measureAll(scoring, sites, whole, folds);
+	const measured = yield* measureAll(scoring, admission, whole, folds);
 	const { fit, shift } = whole;
 	const { records, persons, events } = measured.apparent;
 	const reported = scoring.setting.organizations.map((site, at) => ({
@@ -100,7 +106,7 @@ function* stepsOf(
 		sites: reported,
 		warnings: [
 			...fit.warnings,
-			...exclusionWarnings(reported),
+			...exclusionWarnings(reported, advice && exclusionAdvice(admission, advice)),
 			...(foldFitter && !measured.crossValidated ? [NOT_CROSS_VALIDATED] : []),
 			...(measured.crossValidated && measured.crossValidated.records < records
 				? [PARTLY_CROSS_VALIDATED]
@@ -144,7 +150,7 @@ function comparable(fold: Fold, whole: Trained): Fold {
 
 function* measureAll(
 	scoring: Scoring,
-	sites: readonly number[],
+	{ sites, external }: Admission,
 	whole: Trained,
 	folds: ReadonlyMap<number, Fold>,
 ) {
@@ -155,30 +161,50 @@ function* measureAll(
 		scoredView(scoring, new Map(sites.map((site) => [site, whole]))),
 		scoredView(scoring, predictors),
 	];
-	const crossValidation = () => [
-		overView(performanceOf(scoring, true), foreign),
-		sitePerformances(scoring, foreign, [...predictors.keys()]),
-	];
-	const [apparent, crossValidated, bySite = []] = (yield* together<unknown>(
-		[overView(performanceOf(scoring, true), own), ...(predictors.size > 0 ? crossValidation() : [])],
-		"performance ",
-	)) as [Performance, Performance?, (Performance | undefined)[]?];
-	return { apparent, crossValidated, bySite };
+	const measureAt = (site: number) => {
+		if (external.includes(site))
+			return testExternally(scoring, whole.fit, scoredView(scoring, new Map([[site, whole]])));
+		return predictors.has(site) ? overView(performanceOf(scoring, false), foreign) : undefined;
+	};
+
+	const pooled = (predictors.size > 0 ? [own, foreign] : [own]).map((view) =>
+		overView(performanceOf(scoring, true), view),
+	);
+	const atSites = predictors.size + external.length > 0 ? [sitePerformances(scoring, measureAt)] : [];
+	const results = yield* together<unknown>([...pooled, ...atSites], "performance ");
+
+	const [apparent, crossValidated] = results.slice(0, pooled.length) as [Performance, Performance?];
+	return { apparent, crossValidated, bySite: (results[pooled.length] ?? []) as (Performance | undefined)[] };
+}
+
+function exclusionAdvice({ sites, external, failures }: Admission, pooledFit: string): string {
+	const nearest =
+		sites.length + external.length === failures.length
+			? "With `crossValidation: false`, every site is in the fit and in its apparent performance."
+			: pooledFit;
+	return `A second fit that includes them reveals their totals by subtraction, so ask them first. ${nearest}`;
 }
 
 function siteOutcome(
 	site: number,
-	{ sites, failures }: Admission,
+	{ sites, external, failures }: Admission,
 	fold: Fold | undefined,
 	performance: Performance | undefined,
 ) {
 	const failure = failures[site];
+	if (failure && external.includes(site))
+		return performance
+			? { excluded: failure, performance }
+			: { excluded: { ...failure, reason: `${failure.reason} ${NOT_TESTED}` } };
 	if (!sites.includes(site)) return { excluded: failure! };
 	if (failure) return { withheld: failure.reason };
 	if (fold === undefined) return {};
 	if (typeof fold === "string") return { withheld: fold };
 	return performance ? { performance } : { withheld: "Its predictions are too extreme to measure." };
 }
+
+const NOT_TESTED =
+	"It cannot test the others' model either: it has a level that they lack, or the measures would describe a few of its records.";
 
 const NOT_CROSS_VALIDATED: AnswerWarning = {
 	code: "study.not_cross_validated",

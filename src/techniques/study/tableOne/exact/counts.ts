@@ -8,6 +8,7 @@ import { sumOf } from "../../noisyCounts/estimates.ts";
 import { preciseSum } from "../../regression/preciseSum.ts";
 import { disclosive, isSmall, unitsByPart } from "../../regression/smallCounts.ts";
 import type { Layout, LevelColumn, NumberColumn } from "../layout.ts";
+import { leavesOneMissing } from "./fewMissing.ts";
 
 export const MAX_COUNT_SUMS = 3;
 
@@ -27,6 +28,8 @@ export interface ColumnCounts {
 	readonly hasFew: readonly boolean[];
 	/** The number of values in each group. */
 	readonly values: readonly number[];
+	/** By group: the number of units that lack a value if that must be hidden, and otherwise 0. */
+	readonly fewMissing: readonly number[];
 	/** By group and level. */
 	readonly cells?: readonly number[][];
 	readonly cellUnits?: readonly number[][];
@@ -113,6 +116,17 @@ function divisionOf(
 	};
 }
 
+/** Its only part holds the rows without a value. */
+function gapsOf(layout: Layout, column: Column): Division {
+	return {
+		parts: 1,
+		partsOf(table) {
+			const own = layout.valuesOf(table, column.name);
+			return (row) => (Number.isNaN(own[row]) ? 0 : Number.NaN);
+		},
+	};
+}
+
 /** Returns this participant's values in some groups, without missing ones. */
 export function valuesIn(
 	layout: Layout,
@@ -153,8 +167,10 @@ function openValues({ values, hasFew }: ColumnCounts): number {
 }
 
 /** Counts each group's records and values, and refuses a small group before anything else is known of it. */
-function* countValues(layout: Layout, isRevised: boolean) {
-	const { columns, by, names } = layout;
+function* countValues(layout: Layout, { isRevised, hasCentresRevision, hasPersons }: StudySetting) {
+	const { columns, by, names, smallestCell } = layout;
+	// A person can both have a value and lack one, so subtraction does not count those who lack one.
+	const gaps = hasCentresRevision && hasPersons ? columns.map((column) => gapsOf(layout, column)) : [];
 	const everyone: Division = { parts: 1, partsOf: () => () => 0 };
 	const unitsOf = (table: StudyTable) => {
 		const groups = layout.groupsOf(table);
@@ -163,7 +179,7 @@ function* countValues(layout: Layout, isRevised: boolean) {
 	const { tallies, extra } = yield* tally(
 		layout,
 		"values",
-		[everyone, ...columns.map((column) => divisionOf(layout, column, 1, () => 0))],
+		[everyone, ...columns.map((column) => divisionOf(layout, column, 1, () => 0)), ...gaps],
 		[
 			unitsOf,
 			(table) => layout.groupsOf(table).filter(Number.isNaN).length,
@@ -186,13 +202,24 @@ function* countValues(layout: Layout, isRevised: boolean) {
 			`A group of "${by}" has ${fewText(layout)}. Merge groups in a derived column, or exclude the small ones with \`where\`.`,
 			by,
 		);
-	const reason = `In a group, only ${fewText(layout)} have a value. Use fewer groups, or widen the cohort.`;
-	const counted = tallies
-		.slice(1)
-		.map(({ rows, hasSmall }) => withFew({ values: rows.flat(), hasFew: hasSmall }, reason, isRevised));
+	const reason = `In a group, only ${fewText(layout)} have a value${hasCentresRevision ? ", or lack one" : ""}. Use fewer groups, or widen the cohort.`;
+	const sizes = tallies[0]!.rows.flat();
+	const counted = columns.map((_, c) => {
+		const { rows, hasSmall } = tallies[1 + c]!;
+		const values = rows.flat();
+		const missing =
+			tallies[1 + columns.length + c]?.units.flat() ?? values.map((count, g) => sizes[g]! - count);
+		const fewMissing = missing.map((count) =>
+			hasCentresRevision && isSmall(count, smallestCell) ? count : 0,
+		);
+		const hasFew = hasSmall.map(
+			(isFew, g) => isFew || (fewMissing[g]! > 0 && leavesOneMissing(sizes[g]!, smallestCell)),
+		);
+		return withFew({ values, hasFew, fewMissing }, reason, isRevised);
+	});
 	const varied = layout.numbers.filter((_, n) => flags[names.length + n]! > 0);
 	const outside = names.filter((_, c) => flags[c]! > 0);
-	return { groups: tallies[0]!.rows.flat(), dropped, units, columns: counted, outside, varied };
+	return { groups: sizes, dropped, units, columns: counted, outside, varied };
 }
 
 /** Returns each column's mean over its open groups, which lies between the values of a column that has two. */
@@ -219,11 +246,9 @@ function* meansOf(
 }
 
 /** @throws AlthingError `study.disclosive` if a group is small */
-export function* guardedCounts(
-	layout: Layout,
-	{ organizations, isRevised }: StudySetting,
-): Steps<ExactSum, Counts> {
-	const { varied, ...counts } = yield* countValues(layout, isRevised);
+export function* guardedCounts(layout: Layout, setting: StudySetting): Steps<ExactSum, Counts> {
+	const { organizations, isRevised } = setting;
+	const { varied, ...counts } = yield* countValues(layout, setting);
 	const countsOf = (column: Column) => counts.columns[layout.columns.indexOf(column)]!;
 	const isOpen = (column: Column) =>
 		countsOf(column).withheld === undefined && sumOf(countsOf(column).values) > 0;
@@ -253,11 +278,14 @@ export function* guardedCounts(
 				...(isWithheld && { withheld: smallLevelReason(layout) }),
 			};
 		}
-		const reason = `The column has very few distinct values, and ${fewText(layout)} in a group differ from the rest. Use fewer groups, or widen the cohort.`;
 		const hasFew = before.hasFew.map((isFew, group) => isFew || own.hasSmall[group]!);
-		return withFew({ ...before, hasFew }, reason, isRevised);
+		return withFew({ ...before, hasFew }, rareValueReason(layout), isRevised);
 	});
 	return { ...counts, columns };
+}
+
+export function rareValueReason(layout: Layout): string {
+	return `The column has very few distinct values, and ${fewText(layout)} in a group differ from the rest. Use fewer groups, or widen the cohort.`;
 }
 
 export function smallLevelReason(layout: Layout): string {

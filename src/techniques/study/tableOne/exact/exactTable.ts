@@ -1,34 +1,29 @@
 /** Table 1 without noise: guarded counts, then moments, then the search for quartiles. */
 import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../../contract/analysis.ts";
-import type {
-	HypothesisTest,
-	LevelSummary,
-	NumberSummary,
-	TableOne,
-	TableOneRow,
-} from "../../contract/answer.ts";
+import type { NumberSummary, TableOne, TableOneRow } from "../../contract/answer.ts";
 import type { StudySetting } from "../../contract/table.ts";
+import { SITE } from "../../formula/columns.ts";
 import { sumOf } from "../../noisyCounts/estimates.ts";
 import { outsideWarnings } from "../../regression/guards.ts";
 import type { Sample } from "../../regression/moments.ts";
-import { differenceOfMeans, differenceOfProportions } from "../differences.ts";
+import { differenceOfMeans } from "../differences.ts";
 import type { Layout, LevelColumn, NumberColumn } from "../layout.ts";
+import { categoryRow, type GroupCells, MIN_EXPECTED } from "./categoryRow.ts";
 import {
 	type ColumnCounts,
 	type Counts,
 	guardedCounts,
 	MAX_COUNT_SUMS,
+	rareValueReason,
 	smallLevelReason,
 	valuesIn,
 } from "./counts.ts";
+import { HIDDEN_NUMBER, hideFewMissing } from "./fewMissing.ts";
 import { MAX_MOMENT_SUMS, type Moments, pooledMoments, sampleMoments } from "./moments.ts";
 import { MAX_SEARCH_SLOTS, MAX_SEARCH_SUMS, quartilesOf } from "./quartiles.ts";
-import { hiddenCells } from "./suppression.ts";
-import { testOfCounts, testOfMeans } from "./tests.ts";
-
-/** Cochran's rule for the chi-squared approximation. */
-const MIN_EXPECTED = 5;
+import { joinSmallSites } from "./smallSites.ts";
+import { comparison, testOfMeans } from "./tests.ts";
 
 /** A numeric column in one group, or without `group` in all. */
 interface Measured {
@@ -76,10 +71,6 @@ function* measure(layout: Layout, counts: Counts, participants: number): Steps<E
 	return all.map((one, index) => ({ ...one, quartiles: quartiles[index]! }));
 }
 
-function comparison(standardizedDifference: number | undefined, test: HypothesisTest | undefined) {
-	return { ...(standardizedDifference !== undefined && { standardizedDifference }), ...(test && { test }) };
-}
-
 function numberSummary(records: number, measured: Measured | undefined): NumberSummary {
 	const count = measured?.moments.count ?? 0;
 	const [lowerQuartile = null, median = null, upperQuartile = null] = measured?.quartiles ?? [];
@@ -98,64 +89,55 @@ function numberSummary(records: number, measured: Measured | undefined): NumberS
 function numberRow(
 	{ name, kind }: NumberColumn,
 	measured: readonly Measured[],
-	{ hasFew }: ColumnCounts,
+	{ hasFew, fewMissing }: ColumnCounts,
 	{ shown, sizes }: Groups,
+	setting: StudySetting,
 ): TableOneRow {
 	const groups = shown.map((group) => measured.find((one) => one.group === group));
 	const moments = groups.flatMap((one) => one?.moments ?? []);
-	const hidden = { ...numberSummary(0, undefined), count: null, missing: null };
 	const hasHidden = hasFew.includes(true);
-	return {
+	const row = {
 		column: name,
 		kind,
-		overall: hasHidden ? hidden : numberSummary(sumOf(sizes), measured[0]),
+		overall: hasHidden ? HIDDEN_NUMBER : numberSummary(sumOf(sizes), measured[0]),
 		groups: shown.map((group, index) =>
-			hasFew[group] ? hidden : numberSummary(sizes[group]!, groups[index]),
+			hasFew[group] ? HIDDEN_NUMBER : numberSummary(sizes[group]!, groups[index]),
 		),
 		...(hasHidden ? { hasHidden } : comparison(differenceOfMeans(moments), testOfMeans(moments))),
 	};
+
+	const listed = (shown.length > 0 ? shown : [0]).map((group) => ({
+		records: sizes[group]!,
+		hasFewMissing: fewMissing[group]! > 0 && !hasFew[group],
+	}));
+	return hideFewMissing(row, listed, setting);
 }
 
-/** A row with a hidden cell has no comparison, whose digits would give the cell away. */
-function categoryRow(
-	{ name, levels }: LevelColumn,
-	{ cells, cellUnits, hasFew }: ColumnCounts,
-	{ shown, sizes }: Groups,
-	setting: StudySetting,
-) {
-	const hasFewGroup = hasFew.includes(true);
-	const hidden = cellUnits && hiddenCells(cellUnits, hasFewGroup, setting);
-	const hasHidden = hidden?.flat().includes(true) ?? false;
-	const countsIn = (groups: readonly number[]) =>
-		levels.map((_, level) => sumOf(groups.map((group) => cells?.[group]?.[level] ?? 0)));
-	/** @param line a group, or the number of groups for all of them */
-	const summary = (records: number, counts: readonly number[], line: number): LevelSummary => {
-		const isWhole = hasFew[line] ?? hasFewGroup;
-		const total = sumOf(counts);
-		const own = counts.map((count, at) =>
-			isWhole || hidden?.[line]?.[at]
-				? { level: levels[at]!, count: null, proportion: null }
-				: { level: levels[at]!, count, proportion: total > 0 ? count / total : null },
-		);
-		return isWhole
-			? { count: null, missing: null, levels: own }
-			: { count: total, missing: records - total, levels: own };
-	};
-	const filled = shown.map((group) => countsIn([group])).filter((counts) => sumOf(counts) > 0);
-	const { test, leastExpected = Infinity } = testOfCounts(filled) ?? {};
-	const proportions = filled.map((counts) => counts.map((count) => count / sumOf(counts)));
-	const row = {
-		column: name,
-		kind: "category" as const,
-		overall: summary(sumOf(sizes), countsIn([...sizes.keys()]), sizes.length),
-		groups: shown.map((group) => summary(sizes[group]!, countsIn([group]), group)),
-		...(hasHidden ? { hasHidden } : comparison(differenceOfProportions(proportions), test)),
-	};
-	return { row, isSparse: !hasHidden && leastExpected < MIN_EXPECTED };
+function cellsOf({ levels }: LevelColumn, counts: ColumnCounts, sizes: readonly number[]): GroupCells[] {
+	const zeros = levels.map(() => 0);
+	return sizes.map((records, group) => ({
+		records,
+		rows: counts.cells?.[group] ?? zeros,
+		units: counts.cellUnits?.[group] ?? zeros,
+		isHidden: counts.hasFew[group]!,
+		fewMissing: counts.fewMissing[group]!,
+	}));
 }
 
-function* steps(layout: Layout, setting: StudySetting): Steps<ExactSum, TableOne> {
+function withheldIfBlank(row: TableOneRow, reason: string): TableOneRow {
+	if (row.kind !== "category") return row;
+	const cells = [row.overall, ...row.groups].flatMap(({ levels }) => levels);
+	const isBlank = cells.every(({ count, withMissing }) => count === null && withMissing === undefined);
+	return isBlank ? { column: row.column, kind: "withheld", reason } : row;
+}
+
+function joinsSites({ by }: Layout, { hasCentresRevision = false }: StudySetting): boolean {
+	return hasCentresRevision && by === SITE;
+}
+
+function* steps(stated: Layout, setting: StudySetting): Steps<ExactSum, TableOne> {
 	const { organizations, hasPersons } = setting;
+	const layout = joinsSites(stated, setting) ? yield* joinSmallSites(stated) : stated;
 	const counts = yield* guardedCounts(layout, setting);
 	const measured = yield* measure(layout, counts, organizations.length);
 	const [sizes, records] = [counts.groups, sumOf(counts.groups)];
@@ -164,19 +146,18 @@ function* steps(layout: Layout, setting: StudySetting): Steps<ExactSum, TableOne
 	const rows = layout.columns.map((column, c): TableOneRow => {
 		const own = counts.columns[c]!;
 		if (own.withheld !== undefined) return { column: column.name, kind: "withheld", reason: own.withheld };
-		if (column.kind !== "category")
-			return numberRow(
-				column,
-				measured.filter((one) => one.column === column),
-				own,
-				{ shown, sizes },
+		if (column.kind !== "category") {
+			const summaries = measured.filter((one) => one.column === column);
+			return withheldIfBlank(
+				numberRow(column, summaries, own, { shown, sizes }, setting),
+				rareValueReason(layout),
 			);
-		const { row, isSparse } = categoryRow(column, own, { shown, sizes }, setting);
-		if ([row.overall, ...row.groups].every(({ levels }) => levels.every(({ count }) => count === null)))
-			return { column: column.name, kind: "withheld", reason: smallLevelReason(layout) };
+		}
+		const { row, isSparse } = categoryRow(column, cellsOf(column, own, sizes), shown, setting);
 		if (isSparse) warnings.push(smallExpected(column.name));
-		return row;
+		return withheldIfBlank(row, smallLevelReason(layout));
 	});
+	if (layout !== stated) warnings.push(joinedSites(setting));
 	if (counts.units < records) warnings.push(repeatedPersons(setting));
 	return {
 		kind: "table_one",
@@ -197,6 +178,13 @@ function smallExpected(column: string): AnswerWarning {
 	};
 }
 
+function joinedSites({ smallestCell }: StudySetting): AnswerWarning {
+	return {
+		code: "study.sites_joined",
+		message: `Organizations with fewer than ${smallestCell} records or persons have no column of their own. They share one with the next larger ones, because its members can subtract their own records.`,
+	};
+}
+
 function repeatedPersons({ isRevised }: StudySetting): AnswerWarning {
 	return {
 		code: "study.repeated_persons",
@@ -206,9 +194,13 @@ function repeatedPersons({ isRevised }: StudySetting): AnswerWarning {
 
 export function exactTable(layout: Layout, setting: StudySetting): ExactAnalysis<TableOne> {
 	const { groups, columns, numbers, categories } = layout;
-	const parts = 1 + 2 * numbers.length + sumOf(categories.map(({ levels }) => levels.length));
+	const gaps = setting.hasCentresRevision && setting.hasPersons ? columns.length : 0;
+	const parts = 1 + gaps + 2 * numbers.length + sumOf(categories.map(({ levels }) => levels.length));
 	return {
-		maxSums: MAX_COUNT_SUMS + (numbers.length > 0 ? MAX_MOMENT_SUMS + MAX_SEARCH_SUMS : 0),
+		maxSums:
+			Number(joinsSites(layout, setting)) +
+			MAX_COUNT_SUMS +
+			(numbers.length > 0 ? MAX_MOMENT_SUMS + MAX_SEARCH_SUMS : 0),
 		maxLength: Math.max(
 			2 * (groups.length * parts + columns.length + 2),
 			numbers.length * (groups.length + 1) * MAX_SEARCH_SLOTS,

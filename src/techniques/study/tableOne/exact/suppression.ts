@@ -8,6 +8,8 @@ import { isSmall, unitsTogether } from "../../regression/smallCounts.ts";
 
 interface Cell {
 	readonly units: number;
+	/** The units that a reader knows it to have, if it is hidden. */
+	readonly least: number;
 	readonly group: number;
 	readonly level: number;
 	isHidden: boolean;
@@ -18,18 +20,26 @@ interface Cell {
  * all if a small cell has no rectangle.
  * @param units by group and level. A group has no units, or at least the smallest cell.
  * @param hidesOverall whether all groups together are hidden anyway
+ * @param joined by group, the levels that hold missing values besides their own
  * @returns whether each cell is hidden, by group and level. The last group is all groups together.
  */
 export function hiddenCells(
 	units: readonly (readonly number[])[],
 	hidesOverall: boolean,
 	{ smallestCell, hasPersons }: Pick<StudySetting, "smallestCell" | "hasPersons">,
+	joined: readonly (readonly number[])[] = [],
 ): boolean[][] {
 	const together = (counts: readonly number[]) => unitsTogether(counts, hasPersons);
 	const overall = units[0]!.map((_, level) => together(units.map((group) => group[level]!)));
 	const groups = [...units, overall].map((counts, group) =>
 		counts.map(
-			(count, level): Cell => ({ units: count, group, level, isHidden: hidesOverall && counts === overall }),
+			(count, level): Cell => ({
+				units: count,
+				least: joined[group]?.includes(level) ? 2 : 1,
+				group,
+				level,
+				isHidden: hidesOverall && counts === overall,
+			}),
 		),
 	);
 	const levels = overall.map((_, level) => groups.map((cells) => cells[level]!));
@@ -62,9 +72,9 @@ function hideWithRectangle(cell: Cell, groups: readonly (readonly Cell[])[]): bo
 		// A level's total moves with its cell, and another group's cell against it.
 		const hasTotals = Math.max(cell.group, other.group) === groups.length - 1;
 		const corners = hasTotals ? [cell, across, beside, other] : [cell, other, beside, across];
-		const leastOf = (two: readonly Cell[]) => Math.min(...two.map(({ units }) => units));
-		const [gaining, losing] = [leastOf(corners.slice(0, 2)), leastOf(corners.slice(2))];
-		if (gaining === 0 || losing === 0 || (gaining === 1 && losing === 1)) continue;
+		const canLose = (two: readonly Cell[]) => two.every(({ units, least }) => units > least);
+		if (corners.some(({ units }) => units === 0)) continue;
+		if (!canLose(corners.slice(0, 2)) && !canLose(corners.slice(2))) continue;
 		const shown = corners.filter(({ isHidden }) => !isHidden);
 		const units = shown.reduce((sum, corner) => sum + corner.units, 0);
 		if (best === undefined || (shown.length - best.shown.length || units - best.units) < 0)

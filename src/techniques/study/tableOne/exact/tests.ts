@@ -56,3 +56,8 @@ export function testOfCounts(
 	const name = `chi-squared test ${correction > 0 ? "with" : "without"} continuity correction`;
 	return { test: chiSquaredTest(name, statistic, degrees), leastExpected };
 }
+
+/** Returns the fields of a row that compare its groups. */
+export function comparison(standardizedDifference: number | undefined, test: HypothesisTest | undefined) {
+	return { ...(standardizedDifference !== undefined && { standardizedDifference }), ...(test && { test }) };
+}
