@@ -18,7 +18,7 @@ const SCRIPTS = [
 	"node/budget/tightAccountingWorker.ts",
 	"node/compliance/reporting/reportWorker.ts",
 	"node/data/streaming/streamWorker.ts",
-	"node/jobs/reporting/pdfWorker.ts",
+	"node/jobs/reporting/typesettingWorker.ts",
 	"node/jobs/runs/mpc/partyWorker.ts",
 	"node/jobs/tasks/trainingWorker.ts",
 	"node/trainers/jobWorker.ts",

@@ -39,7 +39,11 @@ const emscripten = () => stored("github/emscripten-core", "emscripten", "MIT");
 
 /** An npm package that another one's build has inlined. */
 function inlined(name: string, license: string, host: string): Library {
-	const texts = licenseTexts(name, license, join(host, "../..", name));
+	const texts = licenseTexts(
+		name,
+		license,
+		join(host.slice(0, host.lastIndexOf("node_modules")), "node_modules", name),
+	);
 	return { origin: "npm", name, license, texts };
 }
 
@@ -142,6 +146,14 @@ const HOSTS: Readonly<Record<string, Host>> = {
 				license: "BSD-3-Clause",
 				texts: [readText(join(folder, "deps/snappy/snappy/COPYING"))],
 			},
+		],
+	},
+	docx: {
+		reviewed: ["9.16.2"],
+		libraries: (folder) => [
+			...["fflate", "nanoid"].map((name) => inlined(name, "MIT", folder)),
+			copied("events", "MIT"),
+			copied("stream-browserify", "MIT", "3.0.0"),
 		],
 	},
 	"libsodium-sumo": {

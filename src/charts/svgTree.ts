@@ -44,3 +44,14 @@ function known(name: string, allowed: RegExp): string {
 function unescaped(content: string): string {
 	return content.replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code)));
 }
+
+/** Returns the numbers in an attribute, such as a list of points. */
+export function numbersIn(text: string): number[] {
+	return (text.match(/-?[\d.]+/g) ?? []).map(Number);
+}
+
+/** Returns the share of a text's width that lies left of its position. */
+export function anchorShare({ "text-anchor": anchor }: SvgNode["attributes"]): number {
+	if (anchor === "middle") return 0.5;
+	return anchor === "end" ? 1 : 0;
+}

@@ -1,6 +1,6 @@
 /**
- * A format-independent document model. HTML and PDF are rendered from the same blocks, so their content is
- * identical.
+ * A format-independent document model. HTML, PDF and Word are rendered from the same blocks, so their
+ * content is identical.
  */
 
 /**

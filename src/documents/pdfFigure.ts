@@ -1,8 +1,6 @@
 /** Draws a chart's SVG on a PDF page, as vectors and real text. */
-import type { SvgNode } from "../charts/svgTree.ts";
+import { anchorShare, numbersIn, type SvgNode } from "../charts/svgTree.ts";
 import { ASCENT, type Style, type Typesetter } from "./typesetter.ts";
-
-const ANCHORS: Readonly<Record<string, number>> = { middle: 0.5, end: 1 };
 
 /** Draws a node in the current coordinates, where one unit is a pixel of the chart. */
 export function drawSvg(pdf: PDFKit.PDFDocument, setter: Typesetter, node: SvgNode | string): void {
@@ -25,7 +23,7 @@ function drawText(setter: Typesetter, { attributes, children }: SvgNode): void {
 	// A chart has no room for code points.
 	const text = setter.drawable(children.join(""), () => "\uFFFD");
 	const [line = ""] = setter.lines({ text, widthPt: Number.POSITIVE_INFINITY, style });
-	const shift = (ANCHORS[attributes["text-anchor"] ?? ""] ?? 0) * setter.widthPt(line, style);
+	const shift = anchorShare(attributes) * setter.widthPt(line, style);
 	setter.write(
 		line,
 		Number(attributes.x) - shift,
@@ -52,8 +50,4 @@ function drawShape(pdf: PDFKit.PDFDocument, { name, attributes }: SvgNode): void
 
 function colorOf(color: string): string | [number, number, number] {
 	return color.startsWith("rgb") ? (numbersIn(color) as [number, number, number]) : color;
-}
-
-function numbersIn(text: string): number[] {
-	return (text.match(/-?[\d.]+/g) ?? []).map(Number);
 }

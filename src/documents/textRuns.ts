@@ -48,9 +48,18 @@ export class Glyphs {
 		});
 	}
 
+	fontFor({ fallback }: Run, isBold: boolean): Font {
+		return fallback === undefined ? this.#own[isBold ? 1 : 0]! : this.fallbacks[fallback]!;
+	}
+
+	/** Returns the distinct characters of the text that cannot be drawn. */
+	lackedIn(text: string): string[] {
+		return [...new Set(text.match(/[^\p{ASCII}\p{C}]/gu))].filter((letter) => !this.has(letter));
+	}
+
 	/** Returns a warning if some character of the text cannot be drawn. */
 	warningAbout(text: string): string | undefined {
-		const lacked = [...new Set(text.match(/[^\p{ASCII}\p{C}]/gu))].filter((letter) => !this.has(letter));
+		const lacked = this.lackedIn(text);
 		if (lacked.length === 0) return undefined;
 		const examples = lacked.slice(0, MAX_EXAMPLES).map(codePointText).join("");
 		return `The PDF's fonts lack ${lacked.length} of its characters. Its text shows their code points, as in ${examples}, and its figures show \uFFFD. Write the report as HTML, or give \`althing job report\` a font that has them with --font.`;

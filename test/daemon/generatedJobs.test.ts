@@ -34,5 +34,6 @@ describe("sweep of generated jobs on daemons", { tags: "generated" }, () => {
 		"html",
 		"csv",
 		"pdf",
+		"docx",
 	]);
 });

@@ -18,7 +18,10 @@ export const jobReportFile = z.object({
 	name: z.string().describe("A suggested file name."),
 	mediaType: z.string(),
 	base64: z.string(),
-	warning: z.string().optional().describe("Present if a PDF cannot show some characters."),
+	warning: z
+		.string()
+		.optional()
+		.describe("Present if a PDF, or a figure for Word, cannot show some characters."),
 });
 
 /** Both methods take the job as the caller's role sees it. */

@@ -3,23 +3,9 @@ import type { Document } from "../../../src/documents/blocks.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { jobDocument } from "../../jobs/reporting/jobDocument.ts";
 import { learningFigures } from "../../jobs/reporting/learning.ts";
-import type { ReportContent } from "../../jobs/reporting/pdfWorker.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 
 export async function fetchDocument(client: RpcClient, job: JobDetail): Promise<Document> {
 	const { figures } = await client.call("job.figures", { job: job.id });
 	return jobDocument(job, [...learningFigures(job), ...figures]);
-}
-
-/** @throws AlthingError `usage.bad_font` */
-export async function typeset(
-	document: Document,
-	fallbacks: readonly Uint8Array[] = [],
-): Promise<ReportContent> {
-	const [{ fontWarning, pdfOf }, { readFonts }] = await Promise.all([
-		import("../../../src/documents/pdf.ts"),
-		import("../../workers/pdfFonts.ts"),
-	]);
-	const fonts = { ...(await readFonts()), fallbacks };
-	return { bytes: await pdfOf(document, fonts), warning: fontWarning(document, fonts) };
 }

@@ -4,8 +4,9 @@ import type { Block, Document } from "../../../src/documents/blocks.ts";
 import { htmlOf } from "../../../src/documents/html.ts";
 import type { JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
+import { typeset } from "../../jobs/reporting/typeset.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { fetchDocument, typeset } from "./localReport.ts";
+import { fetchDocument } from "./localReport.ts";
 
 export const MOCK_NOTICE =
 	"MOCK RESULT: computed from random rows that fit the schema. It says nothing about any real record.";
@@ -21,7 +22,7 @@ export async function mockReport(
 	}
 
 	const document = markedDocument(await fetchDocument(client, job));
-	return Buffer.from(format === "html" ? htmlOf(document) : (await typeset(document)).bytes);
+	return Buffer.from(format === "html" ? htmlOf(document) : (await typeset({ document, format })).bytes);
 }
 
 /** Adds a last column `mock`. A quoted cell may hold a line break. */

@@ -4,6 +4,7 @@ import { basename, extname } from "node:path";
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { JOB_REPORT_FORMATS, type JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
+import type { Typesetting } from "../../jobs/reporting/typeset.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { repeated } from "../common/arguments.ts";
 import { unreadableFile } from "../common/inputFile.ts";
@@ -29,19 +30,25 @@ export function registerJobReport(job: Command, bind: Bind): void {
 				),
 			)
 			.option("--out <file>", "output file (default: named after the job, in the current directory)")
-			.option("--font <file>", "a font for the characters that a PDF's own lacks; repeatable", repeated)
+			.option(
+				"--font <file>",
+				"a font for the characters that a PDF or a Word figure lacks; repeatable",
+				repeated,
+			)
 			.option("--force", "overwrite an existing file"),
 		async ({ client, out }, [id = ""], options) => {
 			const path = options.out;
 			const format = options.format ?? formatOf(path);
-			if (options.font !== undefined && format !== "pdf")
+			const isTypeset = format === "pdf" || format === "docx";
+			if (options.font !== undefined && !isTypeset)
 				throw new AlthingError(
 					"usage.bad_font",
-					"--font applies to PDF only. Remove it, or name the file .pdf.",
+					"--font applies to PDF and Word only. Remove it, or name the file .pdf or .docx.",
 				);
 
 			const made = await (await client()).call("job.report", { job: id, format });
-			const { base64, warning } = options.font ? await withFonts(await client(), id, options.font) : made;
+			const { base64, warning } =
+				options.font && isTypeset ? await withFonts(await client(), id, format, options.font) : made;
 
 			const file = path ?? basename(made.name);
 			await writeOutput(file, base64, options.force);
@@ -51,11 +58,21 @@ export function registerJobReport(job: Command, bind: Bind): void {
 	);
 }
 
-async function withFonts(client: RpcClient, job: string, paths: readonly string[]) {
+async function withFonts(
+	client: RpcClient,
+	job: string,
+	format: Typesetting["format"],
+	paths: readonly string[],
+) {
 	const read = (path: string) => readFile(path).catch((cause) => Promise.reject(unreadableFile(path, cause)));
-	const { fetchDocument, typeset } = await import("./localReport.ts");
+	const { typeset } = await import("../../jobs/reporting/typeset.ts");
+	const { fetchDocument } = await import("./localReport.ts");
 	const document = await fetchDocument(client, await client.call("job.show", { job }));
-	const { bytes, warning } = await typeset(document, await Promise.all(paths.map(read)));
+	const { bytes, warning } = await typeset({
+		document,
+		format,
+		fallbacks: await Promise.all(paths.map(read)),
+	});
 	return { base64: Buffer.from(bytes).toString("base64"), warning };
 }
 
@@ -66,6 +83,6 @@ export function formatOf(path = ""): JobReportFormat {
 	if (format !== undefined) return format;
 	throw new AlthingError(
 		"usage.unknown_format",
-		`A report cannot be a .${extension} file. Name it .html, .pdf or .csv, or pass --format.`,
+		`A report cannot be a .${extension} file. Name it .html, .pdf, .docx or .csv, or pass --format.`,
 	);
 }

@@ -4,7 +4,6 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import type { Figure } from "../../../src/charts/figure.ts";
 import { csvLine } from "../../../src/csv.ts";
-import type { Document } from "../../../src/documents/blocks.ts";
 import { htmlOf } from "../../../src/documents/html.ts";
 import type { JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
 import { labelOfJob } from "../../../src/techniques/training/evaluation/qualityText.ts";
@@ -17,9 +16,14 @@ import { createWorkerPool } from "../../workers/workerPool.ts";
 import { fieldRows, withCoverageRows } from "./fieldRows.ts";
 import { jobDocument, namesIn, specOf } from "./jobDocument.ts";
 import { learningFigures } from "./learning.ts";
-import type { ReportContent } from "./pdfWorker.ts";
+import type { ReportContent, Typesetting } from "./typeset.ts";
 
-const MEDIA_TYPES = { html: "text/html", pdf: "application/pdf", csv: "text/csv" };
+const MEDIA_TYPES = {
+	html: "text/html",
+	pdf: "application/pdf",
+	docx: "application/vnd.openxmlformats-officedocument.wordprocessingml.document",
+	csv: "text/csv",
+};
 const THREAD_MEMORY_MIB = 1024;
 /** A model's curves are the model, so they are for the roles that may export it. */
 const MODEL_ROLES = ["admin", "data_scientist"];
@@ -64,7 +68,7 @@ export class JobReports implements JobReportService {
 		}
 		const document = jobDocument(job, [...learningFigures(job), ...(await this.figures(job, context))]);
 		if (format === "html") return { bytes: Buffer.from(htmlOf(document)) };
-		return this.#inTurn(() => pdfInThread(document, context.signal));
+		return this.#inTurn(() => typesetInThread({ document, format }, context.signal));
 	}
 }
 
@@ -81,15 +85,15 @@ async function reportingOf(job: JobDetail) {
 	};
 }
 
-async function pdfInThread(document: Document, signal: AbortSignal): Promise<ReportContent> {
-	const script = new URL("./pdfWorker.ts", import.meta.url);
-	const pool = createWorkerPool<Document, ReportContent>({
+async function typesetInThread(task: Typesetting, signal: AbortSignal): Promise<ReportContent> {
+	const script = new URL("./typesettingWorker.ts", import.meta.url);
+	const pool = createWorkerPool<Typesetting, ReportContent>({
 		script,
 		threads: 1,
 		maximumMemoryMiB: THREAD_MEMORY_MIB,
 	});
 	try {
-		return await pool.run(document, { signal });
+		return await pool.run(task, { signal });
 	} finally {
 		await pool.stop();
 	}

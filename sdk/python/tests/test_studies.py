@@ -95,7 +95,9 @@ class TestSummaries(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             self.assertEqual(node.results("3f").report(Path(folder, "a.PDF")).read_bytes(), b"%PDF")
             self.assertEqual(node.calls["report"], {"job": "3f2a", "format": "pdf"})
-            self.assertRaises(ValueError, node.results("3f").report, Path(folder, "a.docx"))
+            node.results("3f").report(Path(folder, "a.docx"))
+            self.assertEqual(node.calls["report"], {"job": "3f2a", "format": "docx"})
+            self.assertRaises(ValueError, node.results("3f").report, Path(folder, "a.doc"))
 
 
 class TestCalls(unittest.TestCase):

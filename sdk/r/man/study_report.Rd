@@ -11,7 +11,7 @@ study_report(node, job, path)
 
 \item{job}{A finished job's id, a \link[=althing_study]{study}, or one of its results. The report covers the whole job.}
 
-\item{path}{The file, whose extension sets the format: \code{.html}, \code{.pdf} or \code{.csv}. An existing file is never overwritten.}
+\item{path}{The file, whose extension sets the format: \code{.html}, \code{.pdf}, \code{.docx} or \code{.csv}. An existing file is never overwritten.}
 }
 \value{
 The path, invisibly.

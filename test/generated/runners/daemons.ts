@@ -137,6 +137,7 @@ export class Daemons {
 		for (const format of this.#formats) {
 			const text = atob((await this.#fleet.node(0).call("job.report", { job, format })).base64);
 			if (format === "pdf") assert.match(text, /^%PDF/);
+			else if (format === "docx") assert.match(text, /^PK/);
 			else requireReadable(`The ${format} report`, text);
 		}
 	}

@@ -33,7 +33,7 @@ function modulesIn(text: string): string[] {
 }
 
 const ON_DEMAND =
-	/onnxruntime|tensorflow|node-seal|protobufjs|pdfkit|fontkit|nodemailer|@clack|node_modules\/pg\//;
+	/onnxruntime|tensorflow|node-seal|protobufjs|pdfkit|fontkit|nodemailer|@clack|node_modules\/(pg|docx)\//;
 
 /** The chunk with the daemon, which the command line loads on demand. */
 const daemonChunk = () =>

@@ -124,5 +124,7 @@ test_that("a report is saved, and replaces no file", {
     expect_identical(readLines(path, warn = FALSE), "job.report 3f2a pdf")
   }
   expect_error(study_report(node, study, path), "exists")
+  path <- study_report(node, study, tempfile(fileext = ".docx"))
+  expect_identical(readLines(path, warn = FALSE), "job.report 3f2a docx")
   expect_error(study_report(node, study, "pdf"), "must end in")
 })

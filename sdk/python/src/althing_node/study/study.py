@@ -16,7 +16,7 @@ from .summary import Summary
 if TYPE_CHECKING:
     import pandas
 
-REPORT_SUFFIXES = (".html", ".pdf", ".csv")
+REPORT_SUFFIXES = (".html", ".pdf", ".docx", ".csv")
 KINDS = {
     "table_one": TableOne,
     "glm": GlmFit,
@@ -87,7 +87,7 @@ class Study:
         """Writes the report that `althing job report` writes, and returns its path. It replaces an existing file.
 
         Raises:
-            ValueError: the path does not end in `.html`, `.pdf` or `.csv`.
+            ValueError: the path does not end in `.html`, `.pdf`, `.docx` or `.csv`.
         """
         file = Path(path)
         if file.suffix.lower() not in REPORT_SUFFIXES:
