@@ -138,7 +138,7 @@ it.skipIf(CHROMIUM === undefined)(
 			expect(await page.locator("main .card").first().textContent()).toMatch(
 				/Shared exactly.*are exact.*Refuse.*Approve/s,
 			);
-			await page.getByText("Full statement and details").click();
+			await page.getByText("What this job reveals").click();
 			expect(await page.locator("main h3").first().textContent()).toBe("Exact, no differential privacy");
 			expect(await page.locator("main").textContent()).toMatch(
 				/How your keys are read.*Readable.*Written like/,

@@ -27,20 +27,20 @@ const GBSG2 = {
 };
 
 const ROTTERDAM = {
-	year: number(1975, 1995),
-	age: number(18, 100),
-	meno: { kind: "yes-no" },
-	size: category("<=20", "20-50", ">50"),
+	year: { ...number(1975, 1995), description: "Year of surgery" },
+	age: { ...number(18, 100), description: "Age at surgery", unit: "years" },
+	meno: { kind: "yes-no", description: "After menopause" },
+	size: { ...category("<=20", "20-50", ">50"), description: "Tumor size in mm" },
 	grade: number(1, 3),
-	nodes: number(0, 50),
-	pgr: number(0, 6000),
-	er: number(0, 4000),
-	hormon: { kind: "yes-no" },
-	chemo: { kind: "yes-no" },
-	rtime: number(0, 8000),
-	recur: { kind: "yes-no" },
-	dtime: number(0, 8000),
-	death: { kind: "yes-no" },
+	nodes: { ...number(0, 50), description: "Positive lymph nodes" },
+	pgr: { ...number(0, 6000), description: "Progesterone receptors", unit: "fmol/l" },
+	er: { ...number(0, 4000), description: "Estrogen receptors", unit: "fmol/l" },
+	hormon: { kind: "yes-no", description: "Had hormone therapy" },
+	chemo: { kind: "yes-no", description: "Had chemotherapy" },
+	rtime: { ...number(0, 8000), description: "Time to relapse or last follow-up", unit: "days" },
+	recur: { kind: "yes-no", description: "Relapsed" },
+	dtime: { ...number(0, 8000), description: "Time to death or last follow-up", unit: "days" },
+	death: { kind: "yes-no", description: "Died" },
 };
 
 /** Node 2 asks a person about every job. Node 3 has no data. */

@@ -1,12 +1,14 @@
 /** A data scientist's way from the New job form to a result, in Chromium, on public tables. */
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import type { Role } from "../../../node/api/common.ts";
 import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
 import { references } from "../../src/techniques/study/survival/tables.ts";
 import type { Fleet } from "../fleet.ts";
 import { CHROMIUM, launchChromium, setLook, settled, violations, visit, watchedContext } from "./browser.ts";
 import { foundClinics } from "./clinics.ts";
 import { ORGANIZATIONS } from "./federation.ts";
+import { studyCases } from "./studyCases.ts";
 
 type Part = Page | Locator;
 
@@ -53,10 +55,15 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 	});
 	afterEach(() => expect(faults.splice(0)).toEqual([]));
 
-	async function openForm(node: number): Promise<Page> {
+	async function signIn(node: number, role: Role): Promise<Page> {
 		const page = await (await watchedContext(browser, faults)).newPage();
-		await page.goto((await fleet.node(node).call("dashboard.link", { role: "data_scientist" })).url);
+		await page.goto((await fleet.node(node).call("dashboard.link", { role })).url);
 		await settled(page);
+		return page;
+	}
+
+	async function openForm(node: number): Promise<Page> {
+		const page = await signIn(node, "data_scientist");
 		await visit(page, "#/new-job");
 		return page;
 	}
@@ -99,6 +106,7 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 			coefficients: estimates.map((estimate) => ({ estimate: expect.closeTo(estimate, 7) })),
 		});
 
+		await button(page, "Open all").click();
 		await section(page, "Analysis 1").getByText("53.0 [46.0, 61.0]").waitFor();
 		await section(page, "Analysis 2").getByRole("img").waitFor();
 		const rows = section(page, "Analysis 3").getByRole("table").first().getByRole("row");
@@ -109,6 +117,11 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 		expect(report.suggestedFilename()).toMatch(/\.pdf$/);
 		expect(await violations(page)).toEqual([]);
 	});
+
+	studyCases(
+		() => fleet,
+		() => signIn(2, "privacy_officer"),
+	);
 
 	it("trains a model on the chosen label and features", { tags: "slow" }, async () => {
 		await using page = await openForm(0);

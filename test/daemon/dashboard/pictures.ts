@@ -1,4 +1,5 @@
 /** Pictures of the dashboard's pages, and what axe finds on them. */
+import { execFileSync } from "node:child_process";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import axe from "axe-core";
@@ -46,6 +47,15 @@ export async function takePictures(client: RpcClient, wanted: Wanted): Promise<s
 	];
 }
 
+/** Writes a job's Word report, and `word-PAGE.png` as LibreOffice shows it. Needs `soffice` and `pdftoppm`. */
+export async function pictureWordReport(client: RpcClient, job: string, out: string): Promise<void> {
+	const { base64 } = await client.call("job.report", { job, format: "docx" });
+	await writeFile(join(out, "word.docx"), base64, "base64");
+
+	execFileSync("soffice", ["--headless", "--convert-to", "pdf", "word.docx"], { cwd: out });
+	execFileSync("pdftoppm", ["-r", "80", "-png", "word.pdf", "word"], { cwd: out });
+}
+
 /** The node has the files as they were when it was built. */
 async function serveFromSources(page: Page): Promise<void> {
 	const assets = await loadAssets();
@@ -63,13 +73,15 @@ async function everyPage(page: Page, client: RpcClient): Promise<string[]> {
 	const { jobs } = await client.call("job.list", {});
 	const completed = jobs.filter(({ state }) => state === "completed").map(({ id }) => id);
 	const proposed = jobs.filter(({ state }) => state === "proposed").slice(0, 1);
+	const dataset = jobs[0]?.dataset;
+	const trained = jobs.some(({ technique }) => technique !== "study") ? completed.slice(-1) : [];
 	const below = [
 		...proposed.map(({ id }) => `requests/${id}`),
-		"budgets/digits-8x8",
-		"datasets/digits-8x8",
+		`budgets/${dataset}`,
+		`datasets/${dataset}`,
 		"compliance/hipaa/HIPAA-S09",
 		`jobs/${completed.at(-1)}`,
-		`models/${completed.at(-1)}`,
+		...trained.map((id) => `models/${id}`),
 		`compare?jobs=${completed.slice(-2).join()}`,
 	];
 	return [...listed, ...below.filter((address) => listed.includes(address.split(/[/?]/)[0]!))];

@@ -2,10 +2,13 @@
  * For work on the dashboard's pages: `npm run dashboard -- COMMAND`.
  *
  * - `serve` keeps a federation with a few jobs running until it is interrupted. SIGHUP builds the node anew and
- *   restarts node 0 on its data.
+ *   restarts the dashboard's node on its data.
  * - `pictures [ADDRESS...] [--role ROLE] [--looks light,dark,phone] [--no-axe] [--out DIRECTORY]` takes pictures of
  *   `web/` as it is now and writes axe's report. An address is such as `jobs/ID`; default: every page. It uses the
  *   federation of `serve`, or else founds one.
+ *
+ * With `--study`, the federation has clinical tables, a completed study and a waiting one, instead of trainings.
+ * `pictures` then also shows the study's Word report in LibreOffice.
  */
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -19,7 +22,7 @@ import { createRpcClient } from "../../../node/rpc/client.ts";
 import buildPackage from "../../../scripts/builtPackage.ts";
 
 const REPORTS = join(import.meta.dirname, "../../../reports/dashboard");
-/** Points to the data directory of node 0 while `serve` runs. */
+/** Points to the data directory of the dashboard's node while `serve` runs. */
 const SERVED = join(REPORTS, "node");
 
 const { values, positionals } = parseArgs({
@@ -29,6 +32,7 @@ const { values, positionals } = parseArgs({
 		role: { type: "string", default: "admin" },
 		looks: { type: "string", default: "light,dark,phone" },
 		axe: { type: "boolean", default: true },
+		study: { type: "boolean", default: false },
 		out: { type: "string", default: REPORTS },
 	},
 });
@@ -36,9 +40,11 @@ const [command, ...addresses] = positionals;
 
 async function withFederation(work: (directory: string) => Promise<void>): Promise<void> {
 	const { completeJob, foundFederation, proposeJob } = await import("./federation.ts");
+	const { foundClinics } = await import("./clinics.ts");
+	const { completeStudy, proposeStudy } = await import("./study.ts");
 	await buildPackage();
-	const fleet = await foundFederation();
-	const node = fleet.node(0);
+	const fleet = await (values.study ? foundClinics() : foundFederation());
+	const node = fleet.node(values.study ? 2 : 0);
 	process.on("SIGHUP", async () => {
 		await node.stop();
 		await buildPackage();
@@ -46,9 +52,16 @@ async function withFederation(work: (directory: string) => Promise<void>): Promi
 		console.log("restarted");
 	});
 	try {
-		console.log("completed", await completeJob(fleet, { name: "digits-baseline", rounds: 10, epsilon: 6 }));
-		console.log("completed", await completeJob(fleet, { name: "digits-strict", rounds: 8, epsilon: 2 }));
-		console.log("proposed", await proposeJob(fleet, { name: "digits-longer", rounds: 30, epsilon: 8 }));
+		if (values.study) {
+			const job = await proposeStudy(fleet, "hormone-therapy");
+			await completeStudy(fleet, job);
+			console.log("completed", job);
+			console.log("proposed", await proposeStudy(fleet, "hormone-therapy-revised"));
+		} else {
+			console.log("completed", await completeJob(fleet, { name: "digits-baseline", rounds: 10, epsilon: 6 }));
+			console.log("completed", await completeJob(fleet, { name: "digits-strict", rounds: 8, epsilon: 2 }));
+			console.log("proposed", await proposeJob(fleet, { name: "digits-longer", rounds: 30, epsilon: 8 }));
+		}
 		await work(node.directory);
 	} finally {
 		await fleet.end();
@@ -64,12 +77,15 @@ async function serve(directory: string): Promise<void> {
 }
 
 async function pictures(directory: string): Promise<void> {
-	const { takePictures } = await import("./pictures.ts");
+	const { pictureWordReport, takePictures } = await import("./pictures.ts");
 	const token = (await readFile(join(directory, ADMIN_TOKEN_FILE), "utf8")).trim();
 	const client = createRpcClient({ endpoint: { socketPath: join(directory, SOCKET_NAME) }, token });
 	const role = z.enum(roles).parse(values.role);
 	const looks = z.array(z.enum(["light", "dark", "phone"])).parse(values.looks.split(","));
 	const faults = await takePictures(client, { ...values, role, looks, addresses });
+	const completed = (await client.call("job.list", {})).jobs.findLast(({ state }) => state === "completed");
+	if (values.study && completed) await pictureWordReport(client, completed.id, values.out);
+
 	console.log([...faults, `${faults.length} faults`].join("\n"));
 	if (faults.length > 0) process.exitCode = 1;
 }

@@ -84,7 +84,38 @@ function ApprovalList() {
 					)}
 				</Loaded>
 			</Section>
+			{may("approval.grant") && <JobsToStartFrom />}
 		</Page>
+	);
+}
+
+function JobsToStartFrom() {
+	const jobs = useQuery("job.list", {}, WHEN_USED).data?.jobs.filter(
+		({ state, singleOrganization }) => !singleOrganization && state !== "rejected",
+	);
+	if (!jobs?.length) return null;
+	return (
+		<Section
+			title="Start from a job"
+			description="Fills in its purpose, submitter, dataset, columns and technique."
+		>
+			<Table
+				label="Jobs to start from"
+				rows={jobs}
+				rowKey={({ id }) => id}
+				pageSize={10}
+				columns={[
+					{ title: "Job", value: (one) => one.name },
+					{ title: "Dataset", value: (one) => one.dataset, secondary: true },
+					{ title: "State", value: ({ state }) => formatState(state), secondary: true },
+					{ title: "Proposed", value: (one) => one.createdAt, cell: (one) => <Time at={one.createdAt} /> },
+					{
+						title: "Action",
+						cell: ({ id }) => <a href={href(["approvals", "new"], { job: id })}>Approve jobs like this</a>,
+					},
+				]}
+			/>
+		</Section>
 	);
 }
 

@@ -1,4 +1,4 @@
-/** The form that grants a standing approval. With a waiting job, it starts from the terms that cover that job. */
+/** The form that grants a standing approval. With a job, it starts from the terms that cover that job. */
 import { useState } from "preact/hooks";
 import { shareText } from "../../../src/audit/approvalBook.ts";
 import { distinctName } from "../../../src/audit/memberNames.ts";
@@ -53,8 +53,8 @@ function GrantForm({ members, datasets, techniques, draft }: ResultOf<"approval.
 		<form class="stack" onSubmit={submit}>
 			{draft?.purpose === "" && (
 				<Notice tone="warning">
-					The waiting job states no purpose, so no standing approval can cover it. Decide on it under
-					Requests.
+					This job states no purpose, so no standing approval can cover it. Later jobs must state the one that
+					you enter.
 				</Notice>
 			)}
 			<Section title="Project">
@@ -114,7 +114,7 @@ function GrantForm({ members, datasets, techniques, draft }: ResultOf<"approval.
 			</Section>
 			<Section
 				title="Limits"
-				description={`Give an epsilon, a number of exact analyses, or both.${draft ? ` The waiting job needs ${shareText(draft.share)}.` : ""}`}
+				description={`Give an epsilon, a number of exact analyses, or both.${draft ? ` One such job needs ${shareText(draft.share)}.` : ""}`}
 			>
 				<div class="fields">
 					<Field label="Total epsilon" hint="For jobs with differential privacy. Their epsilons add up.">

@@ -21,21 +21,26 @@ export function Disclosure({
 			actions={<Status tone={status === "stable" ? "neutral" : "warning"}>{sentence(status)}</Status>}
 		>
 			<DisclosedItems disclosure={disclosure} />
-			{correction && (
-				<div class="disclosed exact">
-					<h3>Correction</h3>
-					<p>{correction.message}</p>
-					<ul>
-						{correction.changes.map((change) => (
-							<li key={change}>{change}</li>
-						))}
-					</ul>
-				</div>
-			)}
+			{correction && <Correction {...correction} />}
 		</Section>
 	);
 }
 
+export function Correction({ message, changes }: DisclosureCorrection) {
+	return (
+		<div class="disclosed exact">
+			<h3>Correction</h3>
+			<p>{message}</p>
+			<ul>
+				{changes.map((change) => (
+					<li key={change}>{change}</li>
+				))}
+			</ul>
+		</div>
+	);
+}
+
+/** Every item says what is revealed and to whom. The details of one item are open at a time. */
 export function DisclosedItems({ disclosure }: Props) {
 	const { items, statusReason, keysQueriedText: keys } = disclosure;
 	return (
@@ -47,19 +52,21 @@ export function DisclosedItems({ disclosure }: Props) {
 					<div key={protection} class={`disclosed ${group[0]?.protection === "exact" ? "exact" : ""}`}>
 						<h3>{sentence(protection)}</h3>
 						<ul>
-							{group.map(({ id, what, details, to, assumes }) => (
+							{group.map(({ id, what, details = [], to, assumes }) => (
 								<li key={id}>
 									{sentence(what)}
-									{details && (
-										<ol>
-											{details.map((detail) => (
-												<li key={detail}>{sentence(detail)}</li>
-											))}
-										</ol>
+									<small class="muted">To {to}.</small>
+									{(details.length > 0 || assumes.length > 0) && (
+										<details name="disclosed">
+											<summary>{details.length > 0 ? `Details (${details.length})` : "Assumptions"}</summary>
+											<ol>
+												{details.map((detail) => (
+													<li key={detail}>{sentence(detail)}</li>
+												))}
+											</ol>
+											{assumes.length > 0 && <small class="muted">Assumes {assumes.join("; ")}.</small>}
+										</details>
 									)}
-									<small class="muted">
-										To {to}.{assumes.length > 0 && ` Assumes ${assumes.join("; ")}.`}
-									</small>
 								</li>
 							))}
 						</ul>

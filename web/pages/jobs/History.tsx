@@ -88,7 +88,8 @@ export function RoundTable({ job }: { readonly job: Job }) {
 		figure("Duration", (round) => round.seconds || undefined, formatDuration, false),
 	];
 	return (
-		<Section title="Rounds" description="Epsilon, traffic and duration are measured at this node.">
+		<>
+			<p class="muted">Epsilon, traffic and duration are measured at this node.</p>
 			<Table
 				label="Rounds"
 				rows={history}
@@ -97,7 +98,7 @@ export function RoundTable({ job }: { readonly job: Job }) {
 				sort={{ by: "Round", descending: true }}
 				pageSize={10}
 			/>
-		</Section>
+		</>
 	);
 }
 

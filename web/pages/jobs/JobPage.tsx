@@ -24,7 +24,7 @@ import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import { Estimate } from "../models/Estimate.tsx";
 import { Quality } from "../models/Quality.tsx";
-import { Disclosure, privacyText } from "./Disclosure.tsx";
+import { Correction, DisclosedItems, Disclosure, privacyText } from "./Disclosure.tsx";
 import { Answer, Charts, NoiseNotice, namesIn, RoundTable } from "./History.tsx";
 import { isUnderWay, JobState, roundsText, techniqueName } from "./JobState.tsx";
 import { Now } from "./Now.tsx";
@@ -62,8 +62,40 @@ export function JobPage({ id }: { readonly id: string }) {
 
 function Course({ job: given }: Props) {
 	const job = useMemo(() => ({ ...given, history: smoothed(given.history) }), [given]);
-	const { history } = job;
+	const { history, disclosure, disclosureCorrection: correction } = job;
 	const rounds = evaluatedRounds(job);
+	const hasParts = Boolean(job.presentation?.result?.sections?.length);
+	const stats = history.length > 0 && (
+		<div class="stats">
+			<Stat label="Rounds" value={roundsText(job)} />
+			{measuresIn(rounds).map((measure) => (
+				<Stat
+					key={measure.title}
+					label={measure.title}
+					value={<Estimate text={headline(measure, rounds)} />}
+					detail={caveat(measure, job)}
+				/>
+			))}
+		</div>
+	);
+	const charts = history.length > 1 && <Charts jobs={[{ history }]} />;
+	const appendices = [
+		disclosure && {
+			title: "What this job reveals",
+			lead: correction && <Correction {...correction} />,
+			body: <DisclosedItems disclosure={disclosure} />,
+		},
+		history[0] && {
+			title: "Rounds",
+			body: (
+				<>
+					{stats}
+					{charts}
+					<RoundTable job={job} />
+				</>
+			),
+		},
+	].filter((part) => part !== undefined);
 	return (
 		<>
 			{job.reason && !isUnderWay(job) && (
@@ -81,23 +113,11 @@ function Course({ job: given }: Props) {
 					Note: {notice}
 				</Notice>
 			))}
-			{history.length > 0 && (
-				<div class="stats">
-					<Stat label="Rounds" value={roundsText(job)} />
-					{measuresIn(rounds).map((measure) => (
-						<Stat
-							key={measure.title}
-							label={measure.title}
-							value={<Estimate text={headline(measure, rounds)} />}
-							detail={caveat(measure, job)}
-						/>
-					))}
-				</div>
-			)}
+			{!hasParts && stats}
 			{isUnderWay(job) && <Now job={job.id} />}
 			{job.presentation?.result && <Answer job={job} result={job.presentation.result} />}
 			<Quality metrics={job.finalEvaluation} label={labelOfJob(job)} guarantee={job.promise} />
-			{job.state === "completed" && <Report job={job} />}
+			{(job.state === "completed" || hasParts) && <Report job={job} appendices={appendices} />}
 			{job.neighbours && (
 				<p class="muted">
 					Gossip training has no global model. Loss and accuracy are computed on this organization's own
@@ -105,9 +125,17 @@ function Course({ job: given }: Props) {
 				</p>
 			)}
 			<NoiseNotice job={job} />
-			{history.length > 1 && <Charts jobs={[{ history }]} />}
-			{history.length > 0 && <RoundTable job={job} />}
-			{job.disclosure && <Disclosure disclosure={job.disclosure} correction={job.disclosureCorrection} />}
+			{!hasParts && (
+				<>
+					{charts}
+					{history.length > 0 && (
+						<Section title="Rounds">
+							<RoundTable job={job} />
+						</Section>
+					)}
+					{disclosure && <Disclosure disclosure={disclosure} correction={correction} />}
+				</>
+			)}
 			<About job={job} />
 		</>
 	);
@@ -170,6 +198,11 @@ function Actions({ job }: Props) {
 			{may("job.approve") && state === "proposed" && job.here && (
 				<a class="button primary" href={href(["requests", id])}>
 					Decide
+				</a>
+			)}
+			{may("approval.grant") && state === "completed" && !job.singleOrganization && (
+				<a class="button" href={href(["approvals", "new"], { job: id })}>
+					Approve jobs like this
 				</a>
 			)}
 			{job.model && (

@@ -1,17 +1,20 @@
 /** A completed job's report: its sections with their figures, its methods, and the downloads. */
 
-import type { PrintedTable } from "../../../src/jobs/results/presentation.ts";
+import type { ComponentChildren } from "preact";
+import type { PrintedTable, ResultSection } from "../../../src/jobs/results/presentation.ts";
 import { JOB_REPORT_FORMATS, type JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
 import { Figure, Folded } from "../../components/Figure.tsx";
-import { Download, Failure, Notice, Section } from "../../components/index.ts";
+import { Download, Failure, Notice, Section, Status } from "../../components/index.ts";
 import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
+import { type Part, Parts } from "./Parts.tsx";
 import type { Job } from "./rounds.ts";
 
 /** A wide model has ten pages of curves, which would bury the rest of the page. A classifier shows only its ROC and calibration. */
 const OPEN_FIGURES = 2;
 
-export function Report({ job }: { readonly job: Job }) {
+/** @param appendices follow the methods, if the result has sections */
+export function Report({ job, appendices }: { readonly job: Job; readonly appendices: readonly Part[] }) {
 	const query = useQuery("job.figures", { job: job.id }, { once: true });
 	const { sections = [], methods } = job.presentation?.result ?? {};
 	const figuresOf = (section: number | undefined) =>
@@ -21,9 +24,15 @@ export function Report({ job }: { readonly job: Job }) {
 				: [],
 		);
 	const general = figuresOf(undefined);
+	const parts = sections.map((section, at) => analysisPart(section, figuresOf(at)));
+	const paragraphs = methods?.map((paragraph) => (
+		<p key={paragraph} class="job-methods">
+			{paragraph}
+		</p>
+	));
 	const downloads = JOB_REPORT_FORMATS.map((format) => (
 		<Download key={format} file={() => reportFile(job.id, format)}>
-			{format.toUpperCase()}
+			{format === "docx" ? "Word" : format.toUpperCase()}
 		</Download>
 	));
 	return (
@@ -32,31 +41,56 @@ export function Report({ job }: { readonly job: Job }) {
 				<Failure error={query.error} />
 				<Folded figures={general} open={job.finalEvaluation?.calibration ? 1 : OPEN_FIGURES} />
 			</Section>
-			{sections.map(({ title, summary, warnings, tables, notes }, at) => (
-				<Section key={title} title={title} description={summary.join(" ")}>
-					{warnings.map(({ message }) => (
-						<Notice key={message} tone="warning">
-							{message}
-						</Notice>
-					))}
-					{figuresOf(at)}
-					{tables.map((table) => (
-						<Printed key={table.title} table={table} label={`${title}: ${table.title}`} />
-					))}
-					{notes.length > 0 && <p class="muted">{notes.join(" ")}</p>}
-				</Section>
-			))}
-			{methods && (
-				<Section title="Methods">
-					{methods.map((paragraph) => (
-						<p key={paragraph} class="job-methods">
-							{paragraph}
-						</p>
-					))}
-				</Section>
+			{parts.length > 0 ? (
+				<Parts
+					job={job.id}
+					parts={[...parts, ...(paragraphs ? [{ title: "Methods", body: paragraphs }] : []), ...appendices]}
+					isFirstOpen={parts.length === 1}
+				/>
+			) : (
+				paragraphs && <Section title="Methods">{paragraphs}</Section>
 			)}
 		</>
 	);
+}
+
+function analysisPart(section: ResultSection, figures: ComponentChildren): Part {
+	const {
+		title,
+		summary: [first, ...others],
+		warnings,
+		tables,
+		notes,
+	} = section;
+	const hasResult = tables.length > 0;
+	const tone = hasResult ? "warning" : "bad";
+	const counted = warnings.length === 1 ? "1 warning" : `${warnings.length} warnings`;
+	const requested = <p class="muted">{first}</p>;
+	return {
+		title,
+		status: warnings.length > 0 && <Status tone={tone}>{hasResult ? counted : "No result"}</Status>,
+		lead: (
+			<>
+				{hasResult && requested}
+				{warnings.map(({ message }) => (
+					<Notice key={message} tone={tone}>
+						{message}
+					</Notice>
+				))}
+			</>
+		),
+		body: (
+			<>
+				{!hasResult && requested}
+				{others.length > 0 && <p class="job-methods">{others.join(" ")}</p>}
+				{figures}
+				{tables.map((table) => (
+					<Printed key={table.title} table={table} label={`${title}: ${table.title}`} />
+				))}
+				{notes.length > 0 && <p class="job-methods muted">{notes.join(" ")}</p>}
+			</>
+		),
+	};
 }
 
 async function reportFile(job: string, format: JobReportFormat) {

@@ -1,10 +1,12 @@
 /** The page of one request, with everything needed to decide on it. */
 
+import { useLayoutEffect, useState } from "preact/hooks";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import {
 	Code,
 	Empty,
 	Facts,
+	Fold,
 	Loaded,
 	Meter,
 	Notice,
@@ -19,9 +21,10 @@ import { formatNumber, formatPercent, formatState } from "../../format.ts";
 import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
-import { Disclosure } from "../jobs/Disclosure.tsx";
+import { DisclosedItems } from "../jobs/Disclosure.tsx";
 import { RuleChanges } from "../rules/RuleChanges.tsx";
 import { CodeReview } from "./CodeReview.tsx";
+import { Columns } from "./Columns.tsx";
 import { Decision, KINDS, type Request } from "./Decision.tsx";
 import { KeyReport } from "./KeyReport.tsx";
 import { NameFile } from "./NameFile.tsx";
@@ -106,19 +109,30 @@ function Brief({ request }: { readonly request: Request }) {
 	);
 }
 
+/** Opens one part at a time. What an approver must not miss is in the brief. */
 function Statement({ request: { disclosure, facts, spec } }: { readonly request: Request }) {
+	const [open, setOpen] = useState<string>();
+	const parts = {
+		"What this job reveals": disclosure && <DisclosedItems disclosure={disclosure} />,
+		"Request details": <NamedFacts facts={facts} />,
+		"Signed job specification": <Code>{JSON.stringify(spec, null, "\t")}</Code>,
+	};
+	// Closing a long part above can move the opened one off the screen.
+	useLayoutEffect(() => {
+		if (open) document.querySelector(".fold :focus")?.scrollIntoView({ block: "nearest" });
+	}, [open]);
 	return (
-		<div class="stack">
-			{disclosure && <Disclosure disclosure={disclosure} />}
-			<Section title="Request details">
-				<NamedFacts facts={facts} />
-				{spec && (
-					<details>
-						<summary>Signed job specification</summary>
-						<Code>{JSON.stringify(spec, null, "\t")}</Code>
-					</details>
-				)}
-			</Section>
+		<div class="folds">
+			{Object.entries(parts).map(([title, body]) => (
+				<Fold
+					key={title}
+					title={title}
+					isOpen={open === title}
+					onToggle={() => setOpen(open === title ? undefined : title)}
+				>
+					{body}
+				</Fold>
+			))}
 		</div>
 	);
 }
@@ -131,12 +145,8 @@ function Grounds({ request }: { readonly request: Request }) {
 			{kind === "job" && spec?.followedBy !== undefined && (
 				<NameFile job={id} needsFile={request.needsFile === true} />
 			)}
-			{brief && (
-				<details>
-					<summary>Full statement and details</summary>
-					<Statement request={request} />
-				</details>
-			)}
+			<Columns {...request} />
+			{brief && <Statement request={request} />}
 			{request.differences && (
 				<Section title="Changed rules">
 					<RuleChanges differences={request.differences} label="Differences" />
@@ -145,7 +155,11 @@ function Grounds({ request }: { readonly request: Request }) {
 			{request.code && <CodeReview {...request.code} />}
 			<div class="columns">
 				<div class="stack">
-					{!brief && <Statement request={request} />}
+					{!brief && (
+						<Section title="Request details">
+							<NamedFacts facts={request.facts} />
+						</Section>
+					)}
 					{kind === "job" && may("job.approve") && <KeyReport job={id} />}
 					{spec && (
 						<Section title="Purpose of the dataset">
