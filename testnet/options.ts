@@ -40,6 +40,7 @@ export interface OwnDataOptions extends FormatFlags {
 	readonly siteColumn?: string | undefined;
 	readonly label?: string | undefined;
 	readonly person?: string | undefined;
+	readonly clusters?: readonly string[] | undefined;
 	readonly key?: string | undefined;
 	readonly ignore: readonly string[];
 }
@@ -130,6 +131,7 @@ unless you pass both --keep and --directory:
   --name NAME        the dataset's name (default: the job's, or ${DEFAULT_NAME})
   --ignore A,B       columns to leave out
   --person COLUMN    the column that identifies persons with several rows
+  --cluster COLUMN   a column of groups within sites, such as hospitals; a random split keeps each whole
   --key COLUMN       the column by which sites match records; each file then has its own columns
   --categories-file FILE
                      columns to infer as categories, the reference first: { "stage": ["2", "1"] }
@@ -196,6 +198,7 @@ const OWN_DATA_FLAGS = {
 	name: { type: "string" },
 	ignore: { type: "string", multiple: true },
 	person: { type: "string" },
+	cluster: { type: "string", multiple: true },
 	key: { type: "string" },
 	schema: { type: "string" },
 	"categories-file": { type: "string" },
@@ -253,10 +256,13 @@ function ownData(flags: Flags, more: readonly string[], nodes: number | undefine
 	);
 	if (new Set(named).size < named.length)
 		throw invalid("--site-column, --label, --person and --ignore must name different columns");
+	const clusters = flags.cluster && [...new Set(flags.cluster.map(normalText))];
+	if (clusters?.some((column) => [label, person, ...ignore].includes(column)))
+		throw invalid("--cluster cannot name the label, the person or an ignored column");
 	return {
 		...{ files, name, nodes, job, runsJob: !flags["no-job"], schema, siteColumn, label, person, key, ignore },
 		...{ sheet, decimal, encoding, dateFormat: flags["date-format"], missingValues: flags["missing-values"] },
-		...{ out, headerLine, layout: flags.layout },
+		...{ out, clusters, headerLine, layout: flags.layout },
 		mappings: mapping && new Map(files.map((file, at) => [file, mapping[at] ?? mapping[0]!])),
 		categoriesFile: flags["categories-file"],
 	};

@@ -1,10 +1,12 @@
 /** Compares a job with the terms of a standing approval. Only public facts are used, never the records. */
+
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { shareText, totalOf } from "../../src/audit/approvalBook.ts";
 import type { FactsOf } from "../../src/audit/entry.ts";
 import type { Share } from "../../src/audit/entryTypes/approvals.ts";
 import { shownSchema } from "../../src/catalog/ownSchema.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import { unlistedClusters } from "../../src/data/features/clusterColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import { type RegisteredDataset, trainerOf } from "../data/registered.ts";
@@ -30,7 +32,10 @@ export function namedColumnsOf(dataset: Dataset): string[] {
 	const { label, key } = dataset.description;
 	const features = featureNamesOf(dataset);
 	if (features === undefined) return [];
-	return [...keyColumnsOf({ key }), ...(label.kind === "none" ? [] : [label.column]), ...features];
+	const labels = label.kind === "none" ? [] : [label.column];
+	return [
+		...new Set([...keyColumnsOf({ key }), ...labels, ...features, ...unlistedClusters(dataset.description)]),
+	];
 }
 
 function featureNamesOf(dataset: Dataset): string[] | undefined {

@@ -5,6 +5,7 @@
 
 import type { FactsOf, NewEntry } from "../../src/audit/entry.ts";
 import { derivationFacts, sourceColumnsOf } from "../../src/data/derivation/derivationText.ts";
+import { unlistedClusters } from "../../src/data/features/clusterColumns.ts";
 import { idColumnsOf } from "../../src/data/features/keyColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { publicSizeOf } from "../../src/jobs/keys/recordCap.ts";
@@ -82,7 +83,7 @@ function extentOf(
 	const { trainingRows, heldOutRows } = publicSizes(dataset);
 	// Names come only from the schema, because the first line of a headerless file is a record.
 	const named = [
-		...idColumnsOf({ key, person }),
+		...new Set([...idColumnsOf({ key, person }), ...unlistedClusters(dataset.description)]),
 		...(sourceColumnsOf(description) ?? [
 			...(label.kind === "none" ? [] : [label.column]),
 			...("columns" in features ? features.columns.map(({ name }) => name) : []),

@@ -11,6 +11,7 @@ import { shownSchema } from "../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { derivationFacts, sourceColumnsOf } from "../../src/data/derivation/derivationText.ts";
+import { unlistedClusters } from "../../src/data/features/clusterColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
@@ -200,7 +201,11 @@ export function columnsRead(
 ): string[] {
 	const { label, key } = description;
 	const traits = traitsOf(spec);
-	const all = [...(label.kind === "none" ? [] : [label.column]), ...columns];
+	const all = [
+		...(label.kind === "none" ? [] : [label.column]),
+		...columns,
+		...(traits.readsClusters ? unlistedClusters(description) : []),
+	];
 	const used = traits.columns?.();
 	const named = (schema && sourceColumnsOf(schema, used)) ?? used;
 	const asked = new Set((named ?? all).map(caseless));

@@ -69,9 +69,10 @@ export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
 		"rich-columns":
 			(schema !== undefined && hasRichColumns(registeredSchemaOf(schema).features)) || usesWeekday(spec),
 		"disclosure-control": schema !== undefined && registeredSchemaOf(schema).identifying !== undefined,
+		"true-centres": schema !== undefined && registeredSchemaOf(schema).clusters !== undefined,
 		waiting: spec.waitFor !== undefined || spec.expires !== undefined,
 	});
-	return [...(techniqueOf(spec).capabilities?.(spec) ?? []), ...common];
+	return [...new Set([...(techniqueOf(spec).capabilities?.(spec) ?? []), ...common])];
 }
 
 /** The disclosure statement of a resolved job: the one source for approvals, reports and the replay audit. */

@@ -2,6 +2,7 @@
  * Derives column names and their order from a schema, for files without a header and for prediction inputs.
  */
 
+import { unlistedClusters } from "./features/clusterColumns.ts";
 import { idColumnsOf } from "./features/keyColumns.ts";
 import { normalText } from "./features/text.ts";
 import type { DatasetSchema } from "./schema.ts";
@@ -14,13 +15,14 @@ export function positionalName(place: number): string {
 	return `V${place + 1}`;
 }
 
-/** The columns that a schema reads by name: its features, its label, its key and its person. */
-export function columnsNamed({ features, label, key, person }: DatasetSchema): string[] {
-	return [
+/** The columns that a schema reads by name: its features, its label, its key, its person and its clusters. */
+export function columnsNamed({ features, label, key, person, clusters = [] }: DatasetSchema): string[] {
+	const names = [
 		...("columns" in features ? features.columns.map(({ name }) => name) : []),
 		...(label.kind === "none" ? [] : [label.column]),
 		...idColumnsOf({ key, person }),
 	].map(normalText);
+	return [...names, ...clusters.filter((name) => !names.includes(name))];
 }
 
 export function isPositionalName(name: string): boolean {
@@ -46,7 +48,10 @@ function columnOrderOf(description: DatasetSchema): readonly string[] | undefine
 	const { columnOrder, features } = description;
 	if (columnOrder !== undefined) return columnOrder;
 	const isImplied =
-		"columns" in features && idColumnsOf(description).length === 0 && !isPositional(description);
+		"columns" in features &&
+		idColumnsOf(description).length === 0 &&
+		unlistedClusters(description).length === 0 &&
+		!isPositional(description);
 	return isImplied ? columnsNamed(description) : undefined;
 }
 
@@ -60,15 +65,15 @@ export function headerlessNames(description: DatasetSchema, count: number): read
 	return Array.from({ length: count }, (_, place) => positionalName(place));
 }
 
-/** Returns the schema for prediction inputs, in which the label, key and person columns are optional and ignored. */
+/** Returns the schema for prediction inputs, in which the label, key, person and cluster columns are optional and ignored. */
 export function unlabelled(description: DatasetSchema): DatasetSchema {
-	const { label, key, person, ignore = [], derivation: _, ...described } = description;
+	const { label, key, person, ignore = [], derivation: _, clusters: _clusters, ...described } = description;
 	const others = [...(label.kind === "none" ? [] : [label.column]), ...idColumnsOf({ key, person })];
 	const columnOrder = columnOrderOf(description)?.slice();
 	return {
 		...described,
 		...(columnOrder && { columnOrder }),
 		label: { kind: "none" },
-		ignore: [...new Set([...ignore, ...others])],
+		ignore: [...new Set([...ignore, ...others, ...unlistedClusters(description)])],
 	};
 }

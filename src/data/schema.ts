@@ -7,6 +7,7 @@ import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import type { Dataset, Floats } from "./dataset.ts";
 import { categoryIndex } from "./features/categories.ts";
+import { clustersKey } from "./features/clusterColumns.ts";
 import { decimalSchema, missingValuesSchema } from "./features/columnFormat.ts";
 import { derivedColumns, expressionKey } from "./features/derivationKeys.ts";
 import { descriptionKey } from "./features/descriptions.ts";
@@ -91,6 +92,7 @@ export const registeredSchemaShape = z
 			.describe(
 				"Column that identifies the person a row belongs to. Differential privacy then protects all rows of a person together. It is never a feature, and it may also be the key.",
 			),
+		clusters: clustersKey.optional(),
 		ignore: z
 			.array(normalizedText)
 			.min(1)
@@ -106,41 +108,56 @@ export const registeredSchemaShape = z
 			),
 		features: featuresSchema.describe("The columns that models use as inputs."),
 	})
-	.superRefine(({ label, key, person, ignore = [], identifying = {}, features }, { addIssue }) => {
-		if (label.kind === "class" && label.otherwise !== undefined && !label.classes.includes(label.otherwise))
-			addIssue({ code: "custom", path: ["label", "otherwise"], message: "must be one of the classes" });
-		// Refinements also run after other checks fail, so `columns` may not have been transformed yet.
-		const columns = "columns" in features && Array.isArray(features.columns) ? features.columns : [];
-		const uses = [
-			...(label.kind === "none" ? [] : [{ name: label.column, path: ["label", "column"] }]),
-			...keyColumnsOf({ key }).map((name) => ({ name, path: ["key"] })),
-			...columns.map(({ name }) => ({ name, path: ["features", "columns", name] })),
-			...ignore.map((name) => ({ name, path: ["ignore"] })),
-		].map(({ name, path }) => ({ name: normalText(name), path }));
-		const seen = new Set<string>();
-		for (const { name, path } of uses) {
-			if (seen.has(name))
+	.superRefine(
+		({ label, key, person, clusters = [], ignore = [], identifying = {}, features }, { addIssue }) => {
+			if (label.kind === "class" && label.otherwise !== undefined && !label.classes.includes(label.otherwise))
+				addIssue({ code: "custom", path: ["label", "otherwise"], message: "must be one of the classes" });
+			// Refinements also run after other checks fail, so `columns` may not have been transformed yet.
+			const columns = "columns" in features && Array.isArray(features.columns) ? features.columns : [];
+			const uses = [
+				...(label.kind === "none" ? [] : [{ name: label.column, path: ["label", "column"] }]),
+				...keyColumnsOf({ key }).map((name) => ({ name, path: ["key"] })),
+				...columns.map(({ name }) => ({ name, path: ["features", "columns", name] })),
+				...ignore.map((name) => ({ name, path: ["ignore"] })),
+			].map(({ name, path }) => ({ name: normalText(name), path }));
+			const seen = new Set<string>();
+			for (const { name, path } of uses) {
+				if (seen.has(name))
+					addIssue({
+						code: "custom",
+						path,
+						message: `column "${name}" is already used elsewhere in the schema`,
+					});
+				seen.add(name);
+			}
+			const personUse = uses.find(({ name }) => person !== undefined && name === normalText(person))?.path[0];
+			if (personUse === "label" || personUse === "features")
 				addIssue({
 					code: "custom",
-					path,
-					message: `column "${name}" is already used elsewhere in the schema`,
+					path: ["person"],
+					message: `column "${person}" identifies persons, so it cannot be a feature or the label`,
 				});
-			seen.add(name);
-		}
-		const personUse = uses.find(({ name }) => person !== undefined && name === normalText(person))?.path[0];
-		if (personUse === "label" || personUse === "features")
-			addIssue({
-				code: "custom",
-				path: ["person"],
-				message: `column "${person}" identifies persons, so it cannot be a feature or the label`,
-			});
 
-		const readable = label.kind === "none" ? columns : [...columns, { ...label, name: label.column }];
-		for (const [name, bins] of Object.entries(identifying)) {
-			const message = unfitBins(readable.find((one) => normalText(one.name) === name)?.kind, bins);
-			if (message !== undefined) addIssue({ code: "custom", path: ["identifying", name], message });
-		}
-	});
+			for (const name of clusters) {
+				const refuse = (message: string) => addIssue({ code: "custom", path: ["clusters"], message });
+				const use =
+					name === normalText(person ?? "") ? "person" : uses.find((one) => one.name === name)?.path[0];
+				const feature = columns.find((column) => column.name === name);
+				if (!("columns" in features))
+					refuse("needs a schema that names its columns under `features.columns`");
+				else if (use === "person" || use === "label" || use === "ignore")
+					refuse(`column "${name}" is also under \`${use}\`. Keep one of the two`);
+				else if (feature && (feature.kind !== "category" || feature.hashed || feature.codes))
+					refuse(`column "${name}" is a feature, but not a plain category. Remove it from \`features\``);
+			}
+
+			const readable = label.kind === "none" ? columns : [...columns, { ...label, name: label.column }];
+			for (const [name, bins] of Object.entries(identifying)) {
+				const message = unfitBins(readable.find((one) => normalText(one.name) === name)?.kind, bins);
+				if (message !== undefined) addIssue({ code: "custom", path: ["identifying", name], message });
+			}
+		},
+	);
 
 const derivationSchema = z.strictObject({
 	from: registeredSchemaShape.describe("The schema that the participants registered."),

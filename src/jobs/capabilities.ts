@@ -64,7 +64,7 @@ export const JOB_CAPABILITIES = {
 	"settled-imputation": { what: "imputation that sweeps until it settles", avoid: "leave out `impute`" },
 	"measured-columns": { what: "columns that the members measure together" },
 	"pipelined-sums": { what: "aggregation.pipelined", avoid: "set aggregation.pipelined to false" },
-	"true-centres": { what: "revision 4 of studies" },
+	"true-centres": { what: "revision 4 of studies, or a schema with clusters" },
 } as const satisfies Record<string, JobFeature>;
 
 export type JobCapability = keyof typeof JOB_CAPABILITIES;

@@ -21,6 +21,8 @@ export interface JobTraits {
 	 * waits for a missing participant. It cannot be `joinable`, or have a selection, a buffer or cohorts.
 	 */
 	readonly fixedSet?: boolean;
+	/** Its records also have the schema's `clusters`, as src/data/features/clusterColumns.ts adds them. */
+	readonly readsClusters?: boolean;
 	/** The differential privacy guarantee, or undefined for a job without one. */
 	readonly promise: PrivacyGuarantee | undefined;
 	/** The name of the run in node/jobs/runs that executes the job. */

@@ -26,6 +26,7 @@ import { type Notify, rowCount, type Table } from "./table.ts";
 export interface Roles {
 	readonly label?: string | undefined;
 	readonly person?: string | undefined;
+	readonly clusters?: readonly string[] | undefined;
 	readonly key?: string | undefined;
 }
 
@@ -165,7 +166,7 @@ export function settleCells(
 export function inferredSchema(
 	table: Table,
 	looks: readonly Look[],
-	{ label, person, key }: Roles,
+	{ label, person, clusters, key }: Roles,
 	notify: Notify,
 ): DatasetSchema {
 	const others = withServedCodes(
@@ -191,6 +192,7 @@ export function inferredSchema(
 		name: REHEARSAL_SCHEMA,
 		...(labelLook && { label: labelOf(labelLook, table.get(labelLook.name)!) }),
 		...(person !== undefined && { person }),
+		...(clusters !== undefined && { clusters }),
 		...(key !== undefined && { key }),
 		features: { scale: "symmetric", columns },
 	});

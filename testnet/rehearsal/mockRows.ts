@@ -2,6 +2,7 @@
  * Draws mock rows from a public schema. All columns share one hidden factor, so that a model finds something to learn
  * and no column determines another. Most rows are steered into the job's cohort.
  */
+
 import { cellOf } from "../../node/models/cells.ts";
 import { compileDerivation, readableColumns, withSources } from "../../src/data/derivation/compile.ts";
 import { labelName, registeredSchemaOf } from "../../src/data/derivation/effectiveSchema.ts";
@@ -9,6 +10,7 @@ import { cohortTest } from "../../src/data/derivation/modelInputs.ts";
 import { tokensOf } from "../../src/data/expressions/tokens.ts";
 import { unlistedCode } from "../../src/data/features/buckets.ts";
 import { missingCodeValues } from "../../src/data/features/cellCodes.ts";
+import { unlistedClusters } from "../../src/data/features/clusterColumns.ts";
 import {
 	type Bounds,
 	dayBounds,
@@ -37,6 +39,7 @@ const COHORT_SHARE = 0.8;
  */
 const REDRAWS = 200;
 const ROWS_PER_PERSON = 2;
+const CLUSTERS_PER_SITE = 10;
 /** The number of codes in a category that lists none. */
 const MOCK_CODES = 50;
 
@@ -92,6 +95,10 @@ export function mockRows(schema: DatasetSchema, rows: number, site: number): Tab
 			: [[person, ids((row) => `mock-${site}-${Math.floor(row / ROWS_PER_PERSON)}`)] as const]),
 		...keyColumnsOf(registered).map(
 			(key) => [key, ids((row) => `mock${row % 4 === 0 ? `${site}x` : ""}${row}`)] as const,
+		),
+		...unlistedClusters(registered).map(
+			(name) =>
+				[name, ids((row) => `mock-${Math.floor(row / ROWS_PER_PERSON) % CLUSTERS_PER_SITE}`)] as const,
 		),
 		...columns.map(
 			(column) => [column.name, Array.from(codes.get(column.name)!, textWriter(column))] as const,

@@ -1,10 +1,12 @@
 /** Rewrites a file's cells so that a node needs neither the file's formats nor its mapping. */
+
 import { resolve } from "node:path";
 import { codeNotice, lookOf } from "../../node/data/describing/columnLook.ts";
 import { UNDESCRIBED_READING } from "../../node/data/describing/undescribed.ts";
 import { examined } from "../../node/data/sources/openLocation.ts";
 import { cellOf } from "../../node/models/cells.ts";
 import { codeOf } from "../../src/data/features/cellCodes.ts";
+import { isClusterColumn } from "../../src/data/features/clusterColumns.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { columnsOf, type FeatureColumn, wordsOf } from "../../src/data/features/featureColumns.ts";
 import { normalText } from "../../src/data/features/text.ts";
@@ -89,6 +91,7 @@ export async function inOneFormat(
 }
 
 function spellCell(column: FeatureColumn, code: number, unlisted: string): string {
+	if (isClusterColumn(column)) return Number.isNaN(code) ? "" : unlisted;
 	const cell = cellOf(column, code, unlisted);
 	if (cell === null) return "";
 	return column.kind === "yes-no" ? wordsOf(column)[cell ? "yes" : "no"][0]! : String(cell);

@@ -47,10 +47,10 @@ export async function ownDataRehearsal(
 	const given = own.schema === undefined ? description : (await readSchemaFile(own.schema)).description;
 	if (
 		given !== undefined &&
-		(own.label ?? own.person ?? own.key ?? own.categoriesFile ?? own.ignore[0]) !== undefined
+		(own.label ?? own.person ?? own.clusters ?? own.key ?? own.categoriesFile ?? own.ignore[0]) !== undefined
 	)
 		throw unusable(
-			"--label, --person, --key, --categories-file and --ignore shape an inferred schema. Omit them, because a schema is given.",
+			"--label, --person, --cluster, --key, --categories-file and --ignore shape an inferred schema. Omit them, because a schema is given.",
 		);
 
 	const all = await readSites(own, given && registeredSchemaOf(given), notify);

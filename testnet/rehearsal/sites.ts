@@ -1,4 +1,5 @@
 /** Turns the user's files into one table for each site, with its schema. */
+
 import { parse } from "node:path";
 import { printable } from "../../node/cli/common/text.ts";
 import { statedByFlags } from "../../node/cli/data/formatOptions.ts";
@@ -8,6 +9,9 @@ import { durationLook } from "../../node/data/describing/columnLook.ts";
 import { durationNotice } from "../../node/data/sources/durationUnits.ts";
 import { readableColumns } from "../../src/data/derivation/compile.ts";
 import { inputColumns } from "../../src/data/derivation/modelInputs.ts";
+import { isMissingWord } from "../../src/data/features/cellCodes.ts";
+import { clusterLabel } from "../../src/data/features/clusterCodes.ts";
+import { withClusterColumns } from "../../src/data/features/clusterColumns.ts";
 import { requirePlainColumns } from "../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { normalText } from "../../src/data/features/text.ts";
@@ -87,9 +91,11 @@ export async function readSites(
 			table: rowsAt(used, rows),
 		}));
 
-	notify(`The records are dealt to ${nodes} sites at random. For the real split, pass --site-column.`);
-	const units = shuffledUnits(table, schema);
-	if (units.length < nodes) throw unusable(`${files[0]} has too few records for ${nodes} sites.`);
+	const clusters = coarsestClusters(table, schema);
+	const dealt = clusters ? "clusters" : "records";
+	notify(`The ${dealt} are dealt to ${nodes} sites at random. For the real split, pass --site-column.`);
+	const units = shuffledUnits(table, clusters ?? personsOf(table, schema));
+	if (units.length < nodes) throw unusable(`${files[0]} has too few ${dealt} for ${nodes} sites.`);
 	return Array.from({ length: nodes }, (_, site) => ({
 		...{ name: organizationName(site).name, schema },
 		table: rowsAt(used, units.filter((_, at) => at % nodes === site).flat()),
@@ -104,7 +110,7 @@ export function withTestSet(sites: readonly Site[]): { readonly sites: Site[]; r
 	const isTested = new Map<string, boolean>();
 	const parts = sites.map((site) => {
 		const persons = personsOf(site.table, site.schema);
-		const units = shuffledUnits(site.table, site.schema);
+		const units = shuffledUnits(site.table, persons);
 		const [train, test]: [number[][], number[][]] = [[], []];
 		for (const [at, rows] of units.entries()) {
 			const person = persons?.[rows[0]!];
@@ -127,7 +133,7 @@ async function readFiles(
 	notify: Notify,
 	mayLackLabel = false,
 ): Promise<{ readonly tables: readonly Table[]; readonly schema: DatasetSchema }> {
-	const { files, sheet, siteColumn, person, key, ignore } = options;
+	const { files, sheet, siteColumn, person, key, clusters, ignore } = options;
 	if (given !== undefined) requireNamedColumns(given);
 	else if (options.mappings !== undefined)
 		throw unusable(
@@ -156,7 +162,7 @@ async function readFiles(
 	const read = found.map(({ table }) => table);
 
 	const label = mayLackLabel && !read[0]!.has(options.label ?? "") ? undefined : options.label;
-	const roles = [label, person, key, siteColumn].filter((name) => name !== undefined);
+	const roles = [label, person, key, siteColumn, ...(clusters ?? [])].filter((name) => name !== undefined);
 	for (const [at, table] of read.entries())
 		requireColumns(files[at]!, table, [...roles, ...(given ? usedColumns(given) : [])]);
 	const all = new Set(read.flatMap((table) => [...table.keys()]));
@@ -190,7 +196,9 @@ async function readFiles(
 	for (const { name, isRepeatedId } of looks)
 		if (isRepeatedId && person === undefined)
 			notify(`Column "${name}" seems to identify persons with several rows. If so, pass --person ${name}.`);
-	const typed = given ? inputColumns(given) : looks.flatMap((look) => anyValueOf(look) ?? []);
+	const typed = given
+		? inputColumns(withClusterColumns(given))
+		: looks.flatMap((look) => anyValueOf(look) ?? []);
 	const sites: Look[] = [siteColumn].flatMap((name) =>
 		name === undefined
 			? []
@@ -211,7 +219,7 @@ async function readFiles(
 
 	const schema = given
 		? sharedSchema(given)
-		: inferredSchema(stacked(tables, common), looks, { label, person, key }, notify);
+		: inferredSchema(stacked(tables, common), looks, { label, person, clusters, key }, notify);
 	const kept = new Set([...usedColumns(schema), ...(siteColumn === undefined ? [] : [siteColumn])]);
 	return { schema, tables: tables.map((table) => stacked([table], kept)) };
 }
@@ -248,7 +256,10 @@ function withValuesIn(
 
 function usedColumns(schema: DatasetSchema): Set<string> {
 	const ids = [...keyColumnsOf(schema), ...(schema.person === undefined ? [] : [schema.person])];
-	return new Set([...ids.map(normalText), ...readableColumns(schema).map(({ name }) => name)]);
+	return new Set([
+		...ids.map(normalText),
+		...readableColumns(withClusterColumns(schema)).map(({ name }) => name),
+	]);
 }
 
 /** Groups rows by site. With `nodes`, the smallest sites become one. */
@@ -284,11 +295,17 @@ function personsOf(table: Table, { person }: DatasetSchema): readonly string[] |
 	return person === undefined ? undefined : table.get(normalText(person));
 }
 
-/** Returns the rows of each person, or else each row alone, in a random order that is the same in every run. */
-function shuffledUnits(table: Table, schema: DatasetSchema): number[][] {
-	const persons = personsOf(table, schema);
+/** Returns each row's label in the cluster column that has the fewest. The rows without one stay together too. */
+function coarsestClusters(table: Table, { clusters = [] }: DatasetSchema): readonly string[] | undefined {
+	return clusters
+		.map((name) => table.get(name)!.map((cell) => (isMissingWord(cell) ? "NA" : clusterLabel(cell))))
+		.sort((one, other) => new Set(one).size - new Set(other).size)[0];
+}
+
+/** Returns the rows of each id, or else each row alone, in a random order that is the same in every run. */
+function shuffledUnits(table: Table, ids: readonly string[] | undefined): number[][] {
 	const random = seededRandomForTests(SEED);
-	return [...Map.groupBy(new Array(rowCount(table)).keys(), (row) => persons?.[row] || row).values()]
+	return [...Map.groupBy(new Array(rowCount(table)).keys(), (row) => ids?.[row] || row).values()]
 		.map((rows) => ({ rows, lot: random() }))
 		.sort((a, b) => a.lot - b.lot)
 		.map(({ rows }) => rows);

@@ -149,6 +149,11 @@ export function registerData(program: Command, bind: Bind): void {
 				text.split(",").map((name) => name.trim()),
 			)
 			.option("--person <column>", "column that identifies persons")
+			.option(
+				"--cluster <column>",
+				"column of groups within an organization, such as hospitals; repeatable",
+				repeated,
+			)
 			.option("--bounds <column=min,max>", "public bounds of a numeric or date column; repeatable", repeated)
 			.option(
 				"--default-bounds <min,max>",

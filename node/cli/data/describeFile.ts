@@ -44,6 +44,7 @@ export interface DescribeOptions extends DeclaringFlags, FormatFlags {
 	readonly name?: string;
 	/** The columns to describe, besides the label and the person. */
 	readonly columns?: readonly string[];
+	readonly cluster?: readonly string[];
 	readonly output?: string;
 	readonly sheet?: string;
 	readonly headerLine?: number;
@@ -81,7 +82,7 @@ export async function describeFile(
 	readonly name: string;
 	readonly addFlags: string;
 }> {
-	const { label, person, output, embedded = [], columns } = options;
+	const { label, person, output, embedded = [], columns, cluster: clusters = [] } = options;
 	const { columns: all, cells, hasHeader, warnings } = await lookAt(path, options);
 	for (const warning of warnings) out.note(`warning: ${warning}`);
 	// Nothing then tells a header from a record, whose cells would be published as column names.
@@ -91,8 +92,13 @@ export async function describeFile(
 			"warning: Every column holds text, so the first row was taken for the header. If it is a record, add a header to the file: a schema's column names are public.",
 		);
 	const names = embedded.map(({ name }) => name);
-	const looks = all.filter(({ name }) => !names.includes(name));
-	const absent = [label, person, ...names, ...(columns ?? [])].find(
+	const isListed = (column: string) =>
+		copiedColumns(options).includes(column) ||
+		options.categories?.some((one) => one.startsWith(`${column}=`));
+	const looks = all.filter(
+		({ name }) => !names.includes(name) && (!clusters.includes(name) || isListed(name)),
+	);
+	const absent = [label, person, ...names, ...clusters, ...(columns ?? [])].find(
 		(column) => column !== undefined && !all.some(({ name }) => name === column),
 	);
 	if (absent !== undefined)
@@ -105,11 +111,16 @@ export async function describeFile(
 		throw new AlthingError("usage.invalid", "--person and --label must name different columns.");
 	if (names.some((name) => name === label || name === person))
 		throw new AlthingError("usage.invalid", "A text or image column cannot be the label or the person.");
+	if (clusters.some((one) => [label, person, ...names, ...(options.ignore ?? [])].includes(one)))
+		throw new AlthingError(
+			"usage.invalid",
+			"A cluster column cannot be the label, the person, a text or an image, or be ignored.",
+		);
 	const name = options.name ?? nameFrom(path);
 	const isTerminal = isInteractive(out);
 	const unlisted = looks
 		.map((look) => look.name)
-		.filter((one) => columns && ![label, person, ...columns].includes(one));
+		.filter((one) => columns && ![label, person, ...clusters, ...columns].includes(one));
 	const ignore = [...new Set([...(options.ignore ?? []), ...unlisted])];
 	const declaredFor = (column: string | undefined) =>
 		declaredColumns({ ...options, ignore }, looks, cells, column);
@@ -136,6 +147,7 @@ export async function describeFile(
 
 	const text = proposalText({
 		...(await withVariableLabels(choice, path, options.encoding)),
+		clusters,
 		embedded,
 		copied,
 		columnOrder: hasHeader ? undefined : all.map((look) => look.name),

@@ -93,7 +93,15 @@ export async function dictionaryDraft(path: string, options: DescribeOptions = {
 		throw badDeclaration(predicted.name, "the label must be a number or a field with choices");
 	const descriptions = new Map(fields.map((field) => [field.name, field.description]));
 	const { embedded = [] } = options;
-	return proposalText({ name, label: labelChoice(predicted), person, columns, embedded, descriptions });
+	return proposalText({
+		name,
+		label: labelChoice(predicted),
+		person,
+		clusters: options.cluster,
+		columns,
+		embedded,
+		descriptions,
+	});
 }
 
 /** `describeFile` for a dictionary. @throws AlthingError as {@link dictionaryDraft}, and `usage.file_exists` */

@@ -40,6 +40,8 @@ export interface SchemaChoice {
 		| { readonly kind: "class"; readonly column: string; readonly classes?: readonly string[] | undefined }
 		| { readonly kind: "none"; readonly column?: undefined };
 	readonly person?: string | undefined;
+	/** Unless it is a category with values, such a column is neither a feature nor ignored. */
+	readonly clusters?: readonly string[] | undefined;
 	readonly columns: readonly ColumnChoice[];
 	readonly embedded?: readonly EmbeddedColumn[];
 	/** Set for a file without a header. */
@@ -66,6 +68,7 @@ export function proposalText({
 	name,
 	label,
 	person,
+	clusters = [],
 	columns,
 	embedded = [],
 	columnOrder,
@@ -73,7 +76,9 @@ export function proposalText({
 	descriptions,
 }: SchemaChoice): string {
 	const about = (column: string) => ({ description: descriptions?.get(column) });
-	const others = columns.filter(({ name: column }) => column !== label.column && column !== person);
+	const others = columns
+		.filter(({ name: column }) => column !== label.column && column !== person)
+		.filter(({ name: column, values }) => values !== undefined || !clusters.includes(column));
 	const features = others.filter(({ kind }) => kind !== "names");
 	const ignored = others.filter(({ kind }) => kind === "names");
 	const schema = {
@@ -90,6 +95,7 @@ export function proposalText({
 			label: { kind: "class", column: label.column, ...about(label.column), classes: label.classes ?? FILL },
 		}),
 		...(person === undefined ? {} : { person }),
+		...(clusters.length > 0 && { clusters: [...new Set(clusters)] }),
 		features: {
 			scale: "symmetric",
 			columns: Object.fromEntries([
@@ -115,6 +121,7 @@ export function proposalText({
 	comment(document, ["label", "column"], " the column to predict");
 	if (label.kind === "class") comment(document, ["label", "classes"], " as spelled in the files: [no, yes]");
 	comment(document, ["person"], " epsilon covers all rows with the same value");
+	comment(document, ["clusters"], " each group lies within one organization");
 	comment(document, ["ignore"], " never used as model inputs; for free text, pass --text COLUMN");
 	comment(document, ["columnOrder"], " the file has no header: to rename a column, change it here and above");
 	visit(document, {
@@ -124,7 +131,8 @@ export function proposalText({
 				(node) => isPair(node) && isScalar(node.key) && node.key.value === "columns",
 			);
 			const isShort =
-				isScalar(key) && ["bounds", "classes", "ignore", "columnOrder"].includes(String(key.value));
+				isScalar(key) &&
+				["bounds", "classes", "clusters", "ignore", "columnOrder"].includes(String(key.value));
 			if ((isColumn && isMap(value)) || (isShort && isSeq(value))) value.flow = true;
 		},
 	});

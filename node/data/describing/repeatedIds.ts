@@ -147,13 +147,17 @@ export async function idSamplesIn(
 }
 
 /**
- * Returns the columns that may hold ids. A feature is a candidate only by its name, and the label and a key of one column
+ * Returns the columns that may hold ids. A feature is a candidate only by its name, and the label, clusters and a key of one column
  * never are.
  */
 function idColumnsIn(source: RecordSource, description: DatasetSchema) {
-	const { label } = description;
+	const { label, clusters = [] } = description;
 	const key = keyColumnsOf(description);
-	const others = [...(key.length === 1 ? key : []), ...(label.kind === "none" ? [] : [label.column])];
+	const others = [
+		...(key.length === 1 ? key : []),
+		...clusters,
+		...(label.kind === "none" ? [] : [label.column]),
+	];
 	const [skipped, features] = [new Set(others.map(caseless)), new Set(source.columns.map(caseless))];
 	return (source.texts?.columns ?? []).flatMap(({ name, holds, isRowNames }, place) => {
 		const hint = hintOf(name);

@@ -2,9 +2,11 @@
  * Detects the number and date formats of a source's columns. They are stored with the location and used by
  * every later pass.
  */
+
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { chunksUntil } from "../../../src/data/cancellation.ts";
 import type { RecordSource, SourceTexts } from "../../../src/data/columns.ts";
+import { withClusterColumns } from "../../../src/data/features/clusterColumns.ts";
 import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { decideFormats, type FormatRequest } from "../../../src/data/formats/decideFormats.ts";
@@ -54,7 +56,11 @@ export async function withFormats(
 	const { name, texts } = source;
 	if (texts === undefined) return { location: given, warnings: [] };
 	const header = texts.columns.map((column) => column.name);
-	const { features, label, ignoredRowNames } = describedColumns(description, texts.columns, name);
+	const { features, label, ignoredRowNames } = describedColumns(
+		withClusterColumns(description),
+		texts.columns,
+		name,
+	);
 	const described = [
 		...features,
 		...(label === undefined ? [] : [{ ...label, as: labelColumn(description) }]),

@@ -2,6 +2,7 @@
 
 import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
 import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
+import { withClusterColumns } from "../../../src/data/features/clusterColumns.ts";
 import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
 import { openLocation } from "../sources/openLocation.ts";
 import {
@@ -37,7 +38,8 @@ export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<St
 			const { tallySources } = await import("../../../src/techniques/study/passes/studyPass.ts");
 			const { set, question } = task;
 			const sources = partsOf(set).map(
-				(location) => () => openLocation(location, set.description, set.settings, { raw: false, signal }),
+				(location) => () =>
+					openLocation(location, withClusterColumns(set.description), set.settings, { raw: false, signal }),
 			);
 			return {
 				kind: "studyTallies",

@@ -44,6 +44,7 @@ import { reading } from "./cohortSet.ts";
 import { digestOfNames } from "./earlierSplit.ts";
 import { splitIn } from "./jobRecords.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
+import { surveyClusters } from "./registration/clusterSurvey.ts";
 import { withImages } from "./registration/imageSurvey.ts";
 import { examiningPasses, idSampler, validateShards } from "./registration/passes.ts";
 import { SurveyTotals } from "./registration/surveyTotals.ts";
@@ -190,6 +191,7 @@ async function surveyAt(
 	const fileWarnings = [
 		...(nameOf ? manyCellsInFiles(summary, records.files, nameOf) : []),
 		...(await unspacedTextWarnings(local, source, signal)),
+		...(await surveyClusters(description, location, source, signal)),
 	];
 	const surveyed: Surveyed = {
 		location: { ...location, ...(files && { files }), ...(digest && version && { digest, version }) },

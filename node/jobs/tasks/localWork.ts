@@ -10,6 +10,7 @@ import type { Circumstances, OpenJob, ProtocolEstimate } from "../../../src/cata
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { gather } from "../../../src/data/dataset.ts";
+import { withClusterColumns } from "../../../src/data/features/clusterColumns.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { recordBuffers } from "../../../src/jobs/kernel/records.ts";
@@ -231,7 +232,11 @@ export class LocalWork {
 	async #whole(job: ChargedJob): Promise<Extract<LocalRecords, { kind: "whole" }>> {
 		const { jobId, spec } = job;
 		const { datasets, siteStates } = this.#options;
-		const dataset = await datasets.records(this.#dataset(job), this.#schemaOf(job));
+		const schema = this.#schemaOf(job);
+		const dataset = await datasets.records(
+			this.#dataset(job),
+			traitsOf(spec).readsClusters ? withClusterColumns(schema) : schema,
+		);
 		if (traitsOf(spec).alignment === undefined) return { kind: "whole", dataset };
 		const order = await siteStates.order(jobId);
 		if (order === undefined)

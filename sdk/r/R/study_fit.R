@@ -95,7 +95,8 @@ logLik.althing_fit <- function(object, ...) {
     ))
   }
   parameters <- length(object$coefficients) + identical(object$family, "gaussian") +
-    (object$answer[["siteStrata"]] %||% !is.null(object$answer[["randomIntercepts"]]))
+    (object$answer[["siteStrata"]] %||% object$answer[["clusterStrata"]][["clusters"]] %||%
+      !is.null(object$answer[["randomIntercepts"]]))
   structure(object$logLikelihood, df = parameters, nobs = nobs(object), class = "logLik")
 }
 

@@ -18,6 +18,7 @@ MISSING_WORDS <- c("na", "n/a", "#n/a", "#nv", "nan", "null", "none", "nil", "(n
 #' @param schema The file of a public schema. Without it, one is inferred for rehearsal only.
 #' @param command The shell command that starts the command line.
 #' @param mapping The file that relates the frames' names, codes and units to the schema.
+#' @param clusters Columns of groups within sites, such as hospitals. A random split keeps each group whole.
 #' @return The first site's node, as from [althing_connect()]. Its attribute `directories` has each site's data directory.
 #' @examples
 #' \dontrun{
@@ -27,7 +28,7 @@ MISSING_WORDS <- c("na", "n/a", "#n/a", "#nv", "nan", "null", "none", "nil", "(n
 #' @export
 althing_testnet <- function(data, site_column = NULL, label = NULL, nodes = NULL, name = NULL, person = NULL,
                             ignore = NULL, schema = NULL, command = Sys.getenv("ALTHING_COMMAND", "althing"),
-                            mapping = NULL) {
+                            mapping = NULL, clusters = NULL) {
   # The nodes have their own copies by the time that this folder is removed.
   folder <- tempfile("althing-frames-")
   dir.create(folder, mode = "0700")
@@ -36,7 +37,7 @@ althing_testnet <- function(data, site_column = NULL, label = NULL, nodes = NULL
   given <- list(
     `site-column` = site_column, label = label, nodes = nodes, name = name, person = person, ignore = ignore,
     schema = if (!is.null(schema)) path.expand(schema), data = write_frames(frames, folder),
-    mapping = if (!is.null(mapping)) path.expand(mapping),
+    mapping = if (!is.null(mapping)) path.expand(mapping), cluster = clusters,
     `categories-file` = if (is.null(schema)) write_categories(frames, folder)
   )
   flags <- unlist(Map(function(flag, values) sprintf("--%s=%s", flag, as.character(values)), names(given), given))

@@ -14,7 +14,8 @@ althing_testnet(
   ignore = NULL,
   schema = NULL,
   command = Sys.getenv("ALTHING_COMMAND", "althing"),
-  mapping = NULL
+  mapping = NULL,
+  clusters = NULL
 )
 }
 \arguments{
@@ -38,6 +39,8 @@ become numbers in the schema's unit, or else in days.}
 \item{command}{The shell command that starts the command line.}
 
 \item{mapping}{The file that relates the frames' names, codes and units to the schema.}
+
+\item{clusters}{Columns of groups within sites, such as hospitals. A random split keeps each group whole.}
 }
 \value{
 The first site's node, as from \code{\link[=althing_connect]{althing_connect()}}. Its attribute \code{directories} has each site's data directory.

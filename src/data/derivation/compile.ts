@@ -54,7 +54,7 @@ export function compileDerivation({ from, where, columns }: Derivation): Compile
 	const embedded = columnsOf(from.features)
 		.filter(isEmbedded)
 		.map(({ name }) => name);
-	const hidden = [...idColumnsOf(from), ...(from.ignore ?? []), ...embedded];
+	const hidden = [...idColumnsOf(from), ...(from.clusters ?? []), ...(from.ignore ?? []), ...embedded];
 	const taken = new Set([...types.keys(), ...hidden].map(caseless));
 	const derived = new Map<string, Expression>();
 	const listed = new ListedValues();

@@ -1,5 +1,6 @@
 /** States a derivation in plain form, for approvers, the audit log and model cards. */
 
+import { unlistedClusters } from "../features/clusterColumns.ts";
 import type { DerivedColumn } from "../features/derivationKeys.ts";
 import { columnsOf } from "../features/featureColumns.ts";
 import { caseless } from "../features/text.ts";
@@ -57,5 +58,8 @@ export function sourceColumnsOf(schema: DatasetSchema, names?: readonly string[]
 		...features.filter(isUsed),
 		...(compiled.where?.columns ?? []),
 	]);
-	return readableColumns(from).flatMap(({ name }) => (read.has(name) ? [name] : []));
+	return [
+		...readableColumns(from).flatMap(({ name }) => (read.has(name) ? [name] : [])),
+		...unlistedClusters(from).filter((name) => wanted?.has(caseless(name))),
+	];
 }

@@ -5,6 +5,8 @@
 
 import { bucketOfText, unlistedCode } from "./buckets.ts";
 import { listLookup } from "./categories.ts";
+import { clusterCode } from "./clusterCodes.ts";
+import { isClusterColumn } from "./clusterColumns.ts";
 import type { ColumnFormat } from "./columnFormat.ts";
 import { dateParts, dayWithin } from "./dateTexts.ts";
 import { isEmbedded } from "./embeddedColumns.ts";
@@ -117,6 +119,7 @@ export function codeOf(
 	const unreadable = isLenient(column) ? Number.NaN : Number.POSITIVE_INFINITY;
 	const outside = (text: string) => {
 		if (column.kind !== "category") return unreadable;
+		if (isClusterColumn(column)) return clusterCode(text);
 		return column.codes ? unlistedCode(bucketOfText(text)) : -1;
 	};
 	return (cell) => {

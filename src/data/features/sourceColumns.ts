@@ -2,6 +2,7 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { shortList } from "../shortList.ts";
+import { unlistedClusters } from "./clusterColumns.ts";
 import { columnsOf, type FeatureColumn, type Features } from "./featureColumns.ts";
 import { idColumnsOf, keyColumnsOf } from "./keyColumns.ts";
 import { caseless, normalText } from "./text.ts";
@@ -16,6 +17,7 @@ interface SchemaColumns {
 	readonly label: { readonly kind: "none" } | { readonly kind: "class" | "number"; readonly column: string };
 	readonly key?: string | readonly string[] | undefined;
 	readonly person?: string | undefined;
+	readonly clusters?: readonly string[] | undefined;
 	readonly ignore?: readonly string[] | undefined;
 }
 
@@ -51,12 +53,14 @@ export function sourceColumns(
 	const { features, label, person, ignore = [] } = description;
 	const keys = keyColumnsOf(description);
 	const labels = label.kind === "none" ? [] : [label.column];
-	const others = [...labels, ...idColumnsOf(description)].map(normalText);
+	const others = [
+		...new Set([...labels, ...idColumnsOf(description), ...unlistedClusters(description)].map(normalText)),
+	];
 	// The person column may also be listed under `ignore`, and is read all the same.
 	const ignored = new Set(ignore.map(normalText).filter((name) => name !== normalText(person ?? "")));
 	const names = inTheirCase(header.map(normalText), [
-		...("columns" in features ? features.columns.map(({ name }) => name) : []),
-		...others,
+		// A study reads a key column as a feature too, if it names clusters.
+		...new Set([...("columns" in features ? features.columns.map(({ name }) => name) : []), ...others]),
 		...ignored,
 	]);
 	requireDistinct(header, ignored, source);

@@ -1,8 +1,10 @@
 /** Validates a mapping against the schema that it maps to. */
+
 import type { z } from "zod";
 import { columnsNamed } from "../columnOrder.ts";
 import { categoryIndex } from "../features/categories.ts";
 import { ANY_NUMBER, valueReader, withoutBlanks } from "../features/cellCodes.ts";
+import { isClusterColumn, withClusterColumns } from "../features/clusterColumns.ts";
 import type { FeatureColumn } from "../features/featureColumns.ts";
 import { idColumnsOf } from "../features/keyColumns.ts";
 import { DECIMAL_MARKS, numberIn } from "../features/numberTexts.ts";
@@ -19,6 +21,7 @@ interface Problem {
 
 /** The keys that apply to each kind of column, besides `column`. Ids and ignored columns can only be renamed. */
 const KEYS = {
+	cluster: ["missingValues"],
 	text: ["missingValues"],
 	image: ["missingValues"],
 	number: ["values", "factor", "offset", "missingValues", "decimal"],
@@ -69,7 +72,7 @@ function problemsOf(mapping: Mapping, schema: DatasetSchema): Problem[] {
 
 /** The schema's columns by name, with the definition of those whose cells are decoded. */
 function mappableColumns(schema: DatasetSchema): Map<string, FeatureColumn | undefined> {
-	const { features, label, ignore = [] } = schema;
+	const { features, label, ignore = [] } = withClusterColumns(schema);
 	const columns = new Map<string, FeatureColumn | undefined>();
 	for (const column of "columns" in features ? features.columns : []) columns.set(column.name, column);
 	if (label.kind === "number") columns.set(normalText(label.column), ANY_NUMBER);
@@ -80,8 +83,9 @@ function mappableColumns(schema: DatasetSchema): Map<string, FeatureColumn | und
 }
 
 function entryProblems(entry: ColumnMapping, column: FeatureColumn | undefined): Problem[] {
-	const allowed: readonly string[] = ["column", ...(column === undefined ? [] : KEYS[column.kind])];
-	const kind = column === undefined ? "a key, person or ignored" : `a ${column.kind}`;
+	const own = column && (isClusterColumn(column) ? "cluster" : column.kind);
+	const allowed: readonly string[] = ["column", ...(own === undefined ? [] : KEYS[own])];
+	const kind = own === undefined ? "a key, person or ignored" : `a ${own}`;
 	const misplaced = Object.keys(entry).filter((key) => !allowed.includes(key));
 	if (misplaced.length > 0)
 		return misplaced.map((key) => ({

@@ -76,7 +76,7 @@ export function restated(schema: DatasetSchema, mapping: Mapping) {
 	const entries = entriesOf(mapping);
 	const inFile = fileNamer(mapping);
 	const entryOf = (name: string) => entries.get(normalText(name)) ?? {};
-	const { features, key, person, ignore = [], columnOrder } = schema;
+	const { features, key, person, clusters, ignore = [], columnOrder } = schema;
 	const columns = ("columns" in features ? features.columns : []).map((column) =>
 		restatedColumn({ ...column, name: inFile(column.name) }, entryOf(column.name)),
 	);
@@ -90,6 +90,7 @@ export function restated(schema: DatasetSchema, mapping: Mapping) {
 		features: "columns" in features ? { ...features, columns: columns.map(({ local }) => local) } : features,
 		...(key !== undefined && { key: keyColumnsOf(schema).map(inFile) }),
 		...(person !== undefined && { person: inFile(person) }),
+		...(clusters !== undefined && { clusters: clusters.map(inFile) }),
 	};
 	const unread = new Set([...[...ignore, ...entries.keys()].map(inFile), ...ignoredBy(mapping)]);
 	// Names such as V3 give the file's own order, which the schema's must not override.

@@ -15,7 +15,7 @@ import { studyDisclosure } from "./disclosure.ts";
 import { OUTDATED } from "./imputation/outdated.ts";
 import { kindOf, studyContradiction, studyOf } from "./job/analyses.ts";
 import { analysisTitle } from "./job/analysisText.ts";
-import { isReleased } from "./job/released.ts";
+import { clustersErrors, isReleased } from "./job/released.ts";
 import {
 	boundsOf,
 	CENTRES_REVISION,
@@ -92,7 +92,8 @@ function chooseRevision(
 	spec: StudyJob,
 	allSupport: (capability: JobCapability) => boolean,
 ): StudyJob["revision"] {
-	if (spec.privacy.mechanism === "none" && allSupport("true-centres")) return CENTRES_REVISION;
+	if (spec.privacy.mechanism === "none" && (allSupport("true-centres") || clustersErrors(spec)))
+		return CENTRES_REVISION;
 	if (imputingAnalyses(spec) > 0) return IMPUTING_REVISION;
 	return allSupport("revised-studies") || !isReleased(spec) ? REVISION : undefined;
 }
@@ -119,6 +120,7 @@ function deriveTraits(spec: ResolvedStudyJob): JobTraits {
 		rounds: maxRounds(study),
 		finishesEarly: true,
 		fixedSet: true,
+		readsClusters: true,
 		analyses: analyses.length,
 		...(privacy.mechanism === "none"
 			? { isExact: true, promise: undefined, smallestCell: study.setting.smallestCell }

@@ -1,5 +1,7 @@
 /** Decides whether a variable is read as its labels or as its codes. The choice is part of the file's format. */
+
 import { isMissingWord, valueReader } from "../../../../src/data/features/cellCodes.ts";
+import { unlistedClusters } from "../../../../src/data/features/clusterColumns.ts";
 import { columnsOf, type FeatureColumn } from "../../../../src/data/features/featureColumns.ts";
 import { idColumnsOf } from "../../../../src/data/features/keyColumns.ts";
 import { numberIn } from "../../../../src/data/features/numberTexts.ts";
@@ -28,8 +30,12 @@ const MIN_LABELLED_SHARE = 0.9;
 export function takesLabels(variable: LabelledVariable, schema: DatasetSchema | undefined): boolean {
 	const { name, labels, filled, withLabel, unlabelledValues } = variable;
 	if (labels.length === 0) return false;
-	// The codes of labelled ids differ from file to file, which would split a person in two.
-	if (schema && idColumnsOf(schema).some((id) => caseless(id) === caseless(name))) return true;
+	// The codes of labelled ids differ from file to file, which would split a person or a cluster in two.
+	if (
+		schema &&
+		[...idColumnsOf(schema), ...unlistedClusters(schema)].some((id) => caseless(id) === caseless(name))
+	)
+		return true;
 
 	const areNumbers = holdNumbers(labels);
 	const isCategory = withLabel >= MIN_LABELLED_SHARE * filled && unlabelledValues < labels.length;

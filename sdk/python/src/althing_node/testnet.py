@@ -64,6 +64,7 @@ def start_testnet(
     nodes: int | None = None,
     name: str | None = None,
     person: str | None = None,
+    clusters: Sequence[str] = (),
     ignore: Sequence[str] = (),
     schema: str | os.PathLike[str] | None = None,
     mapping: str | os.PathLike[str] | None = None,
@@ -80,6 +81,7 @@ def start_testnet(
         nodes: the number of sites, 5 by default. With `site_column`, the smallest sites are merged.
         name: the dataset's name in jobs, `records` by default.
         person: the column that identifies persons with several rows.
+        clusters: columns of groups within sites, such as hospitals. A random split keeps each group whole.
         ignore: columns to leave out.
         schema: the file of a public schema. Without it, one is inferred for rehearsal only.
         mapping: the file that relates the frames' names, codes and units to the schema.
@@ -99,6 +101,7 @@ def start_testnet(
     }
     flags = [f"--{flag}={value}" for flag, value in given.items() if value is not None]
     flags += [f"--ignore={column}" for column in ([ignore] if isinstance(ignore, str) else ignore)]
+    flags += [f"--cluster={column}" for column in ([clusters] if isinstance(clusters, str) else clusters)]
     program = command or os.environ.get("ALTHING_COMMAND") or "althing"
     words = shlex.split(program) if isinstance(program, str) else list(program)
 

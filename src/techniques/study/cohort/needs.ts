@@ -1,7 +1,7 @@
 /** What an analysis needs of a row, from which the cohort flow tells why a row was dropped. */
 import type { Need } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
-import type { Grouping } from "../formula/columns.ts";
+import { type Grouping, SITE } from "../formula/columns.ts";
 import { modelOf } from "../formula/model.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { startsTooLate } from "../formula/response.ts";
@@ -60,6 +60,9 @@ export function needsOf(design: Design, setting: StudySetting, statedOffset?: st
 		),
 		...(offset ? [finite(offset)] : []),
 		...(weights ? [weightIn(weights.name, weights.values)] : []),
+		...[design.grouping, design.errorClusters].flatMap((name) =>
+			name === undefined || name === SITE ? [] : valueIn(name),
+		),
 		...removed.map(({ values }) => finite({ name: "a removed term", values })),
 	];
 }

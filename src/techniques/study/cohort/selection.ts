@@ -97,7 +97,9 @@ function typeOf(column: StudyColumn): ColumnType {
 
 /** @throws AlthingError `job.invalid` */
 export function conditionsOf({ where = [] }: AnalysisSpec, { columns }: StudySetting): Expression[] {
-	const types = new Map(columns.map((column) => [column.name, typeOf(column)]));
+	const types = new Map(
+		columns.filter((column) => !("isCluster" in column)).map((column) => [column.name, typeOf(column)]),
+	);
 	const listed = new ListedValues();
 	return [where].flat().map((text, index) => {
 		const key = typeof where === "string" ? "where" : `where[${index}]`;

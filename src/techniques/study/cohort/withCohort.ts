@@ -1,4 +1,5 @@
 /** Gives any kind of analysis the keys `where` and `onePerPerson`, and a cohort flow. */
+
 import type { z } from "zod";
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { isSameValue } from "../../../data/schemaDifferences.ts";
@@ -9,6 +10,7 @@ import { alongside, overView } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
+import { withoutSmallCounts } from "./countedWarnings.ts";
 import { type Cohort, countFlow, flowLength, levelsAdvice } from "./flow.ts";
 import { valueIn, weightIn } from "./needs.ts";
 import { conditionsOf, type Selection, selectionKeys, selectionOf } from "./selection.ts";
@@ -105,9 +107,16 @@ function exactOver<Result extends AnalysisResult>(
 			const [result, { warnings, ...counted }] = yield* count(steps, weights ? weightedBy(weights) : cohort);
 			// An analysis that excludes sites counts its own contributors.
 			const contributors = result.contributors ?? counted.contributors;
-			return { ...result, ...counted, contributors, warnings: [...warnings, ...result.warnings] };
+			const whole = { ...result, ...counted, contributors, warnings: [...warnings, ...result.warnings] };
+			return cohort.setting.hasCentresRevision ? hideSmallCounts(whole, cohort.setting) : whole;
 		},
 	};
+}
+
+function hideSmallCounts<Result extends AnalysisResult>(result: Result, setting: StudySetting): Result {
+	const hidden = ({ warnings }: AnalysisResult) => withoutSmallCounts({ ...result, warnings }, setting);
+	const inner = result.kind === "validation" && { fit: { ...result.fit, warnings: hidden(result.fit) } };
+	return { ...result, ...inner, warnings: hidden(result) };
 }
 
 function* countFlowAfter<Result extends AnalysisResult>(steps: Steps<ExactSum, Result>, cohort: Cohort) {

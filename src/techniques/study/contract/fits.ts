@@ -32,6 +32,12 @@ export interface Imputation {
 	readonly columns: readonly { readonly column: string; readonly missing: number }[];
 }
 
+export interface ClusterCount {
+	readonly column: string;
+	/** The number of those that have a complete record, at all organizations. */
+	readonly clusters: number;
+}
+
 export interface Fit extends Counted, ModelTerms {
 	readonly formula: string;
 	/** The intercept first, then in the formula's order, with interactions after main effects. */
@@ -39,6 +45,10 @@ export interface Fit extends Counted, ModelTerms {
 	/** In the order of the coefficients. It includes the privacy noise. */
 	readonly covariance: readonly (readonly (number | null)[])[];
 	readonly errors: "model" | "robust" | "clustered";
+	/** With `cluster()`, by what the errors are clustered instead of by person. The column may be `site()`. */
+	readonly errorClusters?: ClusterCount;
+	/** With `strata()` of a cluster column, the clusters that have an intercept or a baseline hazard of their own. */
+	readonly clusterStrata?: ClusterCount;
 	/** Present if intervals and p-values use Student's t instead of the normal distribution. */
 	readonly degreesOfFreedom?: number;
 	readonly ratio?: "odds" | "rate" | "hazard";
@@ -64,7 +74,9 @@ export interface GlmFit extends Fit {
 }
 
 export interface RandomIntercepts {
-	readonly cluster: "site" | "person";
+	readonly cluster: "site" | "person" | "column";
+	/** Present if the clusters are those of a column. */
+	readonly column?: string;
 	/** The number of those that have a complete record. */
 	readonly clusters: number;
 	/** Restricted or plain maximum likelihood. It also defines the fit's `logLikelihood` and `aic`. */

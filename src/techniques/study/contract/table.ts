@@ -18,6 +18,8 @@ export type StudyColumn = { readonly name: string } & (
 			readonly levels: readonly string[];
 			readonly hashed?: true;
 			readonly codes?: true;
+			/** It has no levels, and its values only tell which rows of an organization belong together. */
+			readonly isCluster?: true;
 	  }
 );
 
@@ -51,6 +53,8 @@ export interface StudySetting {
 	readonly hasPersons: boolean;
 	/** The name of the column that identifies a person. It is not among the `columns`. */
 	readonly personColumn?: string | undefined;
+	/** The columns whose groups each lie within one organization, as the schema declares. */
+	readonly clusterColumns?: readonly string[] | undefined;
 	/** The participants' peer ids, in the same order at every node. */
 	readonly organizations: readonly string[];
 	/** The fewest records or persons that a revealed sum may single out. */

@@ -12,11 +12,10 @@ const ADVICE: readonly (readonly [readonly string[], string])[] = [
 	[["as.numeric", "as.integer"], "Write arithmetic inside I(), as in I(1 * (age > 50))."],
 	[["interaction"], "Write a:b."],
 	[["ordered", "as.ordered"], "Write factor(), which has treatment contrasts."],
-	[["cluster"], "Remove it. Errors are clustered by person whenever the schema names one."],
-	[["frailty"], "Write strata() or a fixed effect."],
+	[["frailty"], "Write strata(), cluster() or a fixed effect."],
 	[["Q"], "Put the column's name in `backticks`."],
 	[["Surv"], "It is the response of a cox analysis."],
-	[["offset", "strata"], "Add it to the right side as a term of its own."],
+	[["offset", "strata", "cluster"], "Add it to the right side as a term of its own."],
 	[
 		["factor", "as.factor", "C", "relevel", "site"],
 		"It makes a factor, so use it as a term, outside any calculation.",

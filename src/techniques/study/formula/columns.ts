@@ -1,9 +1,11 @@
 /** Finds a study's columns by name, and views them as outcomes or groups. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { wordsOf } from "../../../data/features/featureColumns.ts";
 import { caseless, normalText } from "../../../data/features/text.ts";
 import { nearest } from "../../../yaml/nearest.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
+import { quotedName } from "./syntax.ts";
 
 /** The most levels of a factor or a grouping, as in DataSHIELD. */
 export const MAX_LEVELS = 40;
@@ -44,9 +46,22 @@ export function findColumn(
 	);
 }
 
-/** @throws AlthingError `job.invalid` if the schema has no such column */
+/** Returns a column that the schema lists under `clusters`. */
+export function findClusterColumn(setting: StudySetting, name: string): StudyColumn | undefined {
+	const column = findColumn(setting, name);
+	return column && setting.clusterColumns?.includes(column.name) ? column : undefined;
+}
+
+/** @throws AlthingError `job.invalid` if the schema has no such column, or if its values have no public meaning */
 export function columnOf(setting: Pick<StudySetting, "columns">, name: string): StudyColumn {
 	const column = findColumn(setting, name);
+	if (column !== undefined && "isCluster" in column) {
+		const written = quotedName(column.name);
+		throw new AlthingError(
+			"job.invalid",
+			`The labels of "${column.name}" stay at each organization. Write cluster(${written}) or strata(${written}) in a glm or cox analysis, or (1 | ${written}) in a glm. For other uses, also list it as a category under the schema's \`features\`.`,
+		);
+	}
 	if (column?.kind === "category" && column.levels.length === 0)
 		throw new AlthingError(
 			"job.invalid",

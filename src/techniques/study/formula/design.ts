@@ -39,6 +39,8 @@ function designFrom(model: Model): Design {
 			.map(({ name, column, levels }) => ({ column: column?.name ?? name, level: levels[0]! })),
 		strata: strata.length === 0 ? [] : combinations(strata).map((names) => names.join(", ")),
 		strataColumns: model.strataColumns,
+		grouping: model.grouping,
+		errorClusters: model.errorClusters,
 		usesSite: [...factors, ...model.strata].some(({ isSite }) => isSite),
 		columns,
 		frame: cached((table, rowWeights) => frameOf(model, products, table, rowWeights)),

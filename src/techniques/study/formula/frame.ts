@@ -1,6 +1,8 @@
 /** Computes one participant's rows of a design. No value of a record causes an error or affects another row. */
+
 import type { RowWeights } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { SITE } from "./columns.ts";
 import type { Part } from "./contrasts.ts";
 import type { Model } from "./model.ts";
 import type { Frame } from "./types.ts";
@@ -20,6 +22,9 @@ export function frameOf(
 	const weight = weightOf(model, table, rowWeights);
 	const stratum = stratumOf(model, table);
 	const removed = model.removed.map(({ values }) => values(table));
+	const [grouping, errorClusters] = [model.grouping, model.errorClusters].map((name) =>
+		name === undefined ? undefined : name === SITE ? zeros : table.values(name),
+	);
 	const complete = finiteRows(table.rows, [
 		...variables,
 		...removed,
@@ -29,6 +34,7 @@ export function frameOf(
 		offset,
 		weight,
 		stratum,
+		...[grouping, errorClusters].filter((codes) => codes !== undefined),
 	]);
 	const { x, sourceRows } = matrixOf(products, variables, complete);
 	const kept = (values: Float64Array) => gathered(values, sourceRows);
@@ -43,6 +49,8 @@ export function frameOf(
 		offset: kept(offset),
 		weight: kept(weight),
 		stratum: new Uint32Array(kept(stratum)),
+		...(grouping && { grouping: kept(grouping) }),
+		...(errorClusters && { errorClusters: kept(errorClusters) }),
 		levels: variables
 			.filter((_, index) => "levels" in model.variables[index]!)
 			.map((one) => new Uint8Array(kept(one))),

@@ -1,7 +1,9 @@
 /** Resolves a formula and its options against the public schema. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { columnOf, findColumn } from "./columns.ts";
+import { findErrorClusters, findLocalStrata } from "./clusterCalls.ts";
+import { columnOf, findClusterColumn, findColumn, SITE } from "./columns.ts";
 import { expressionOf } from "./expressions.ts";
 import { columnAt, combined, type Numeric, numericColumn, numericOf } from "./numbers.ts";
 import { parseExpression, parseFormula } from "./parse.ts";
@@ -14,7 +16,7 @@ import { columnsIn, type Factor, factorOf, type Variable, variableOf, withRefere
 /** Combinations of the levels in `strata()`. */
 export const MAX_STRATA = 1000;
 
-export interface Model extends Outcome {
+export interface Model extends Outcome, Pick<Design, "grouping" | "errorClusters"> {
 	readonly formula: string;
 	/** The variables of the terms. */
 	readonly variables: readonly Variable[];
@@ -37,11 +39,13 @@ export function modelOf(formula: string, setting: StudySetting, options: DesignO
 	const outcome = outcomeOf(response, setting, options);
 	const outcomeColumns = columnsIn(response, setting);
 	if (outcomeColumns.length === 0) throw invalid(response, "The response must name a column.");
-	const others = setting.columns.map(({ name }) => name).filter((name) => !outcomeColumns.includes(name));
+	const others = setting.columns
+		.flatMap((column) => ("isCluster" in column ? [] : column.name))
+		.filter((name) => !outcomeColumns.includes(name));
 	const expansion = expand(predictors, others);
 	const written = expansion.terms.map((term) => term.map((index) => expansion.variables[index]!));
 	for (const term of written) checkTerm(term, response, options);
-	const terms = written.filter(([first]) => !isCall(first!, "offset", "strata"));
+	const terms = written.filter(([first]) => !isCall(first!, "offset", "strata", "cluster"));
 	const [present, inTerms] = [new Set(written.flat()), new Set(terms.flat())];
 	const used = expansion.variables.filter((node) => inTerms.has(node));
 	const offsets = offsetsOf([...present], setting, options);
@@ -50,9 +54,16 @@ export function modelOf(formula: string, setting: StudySetting, options: DesignO
 	const removed = expansion.variables
 		.filter((node) => !present.has(node))
 		.map((node) => removedOf(node, setting));
-	const strata = strataOf([...present], setting);
+	const { strata, local } = strataOf([...present], setting);
+	const grouping = local ?? findClusterColumn(setting, options.grouping ?? "")?.name;
+	const errorClusters = findErrorClusters([...present], setting);
 	const offset = offsets.length === 0 ? undefined : totalOf(offsets, setting);
-	const columns = [response, ...expansion.variables, ...offsets].flatMap((node) => columnsIn(node, setting));
+	const columns = [response, ...expansion.variables, ...offsets].flatMap((node) =>
+		publicColumnsIn(node, setting),
+	);
+	columns.push(
+		...[grouping, errorClusters].flatMap((name) => (name === undefined || name === SITE ? [] : name)),
+	);
 	return {
 		formula,
 		...outcome,
@@ -62,10 +73,25 @@ export function modelOf(formula: string, setting: StudySetting, options: DesignO
 		...(offset && { offset }),
 		...(weights && { weights }),
 		strata,
-		strataColumns: [...present].flatMap((node) => (isCall(node, "strata") ? columnsIn(node, setting) : [])),
+		strataColumns: [...present].flatMap((node) =>
+			isCall(node, "strata") ? publicColumnsIn(node, setting) : [],
+		),
+		grouping,
+		errorClusters,
 		removed,
 		columns: [...new Set(weights ? [...columns, weights.name] : columns)],
 	};
+}
+
+/** Leaves out the columns that only name clusters. */
+function publicColumnsIn(node: Syntax, setting: StudySetting): string[] {
+	if (isCall(node, "cluster")) return [];
+	if (!isCall(node, "strata")) return columnsIn(node, setting);
+	return [
+		...new Set(
+			node.args.flatMap(({ value }) => (findLocalStrata(value, setting) ? [] : columnsIn(value, setting))),
+		),
+	];
 }
 
 function checkTerm(term: readonly Syntax[], response: Syntax, { survival }: DesignOptions): void {
@@ -75,7 +101,7 @@ function checkTerm(term: readonly Syntax[], response: Syntax, { survival }: Desi
 				node,
 				"strata() belongs in a cox analysis, or in a glm analysis as the term strata(site()). Write the column as a term instead.",
 			);
-		if (isCall(node, "offset", "strata") && term.length > 1)
+		if (isCall(node, "offset", "strata", "cluster") && term.length > 1)
 			throw invalid(node, `${node.name}() cannot be part of an interaction. Add it as a term of its own.`);
 		if (textOf(node) === textOf(response))
 			throw invalid(node, "The response cannot be a term too. Remove it.");
@@ -126,13 +152,22 @@ export function weightsOf(name: string, setting: StudySetting): Computed<Quantit
 	return { name: column.name, bounds: numeric.bounds, values: numeric.values };
 }
 
-function strataOf(variables: readonly Syntax[], setting: StudySetting): Factor[] {
+function strataOf(variables: readonly Syntax[], setting: StudySetting) {
 	const strata: Factor[] = [];
+	let local: string | undefined;
 	let combinations = 1;
 	for (const call of variables.filter((node) => isCall(node, "strata"))) {
 		if (call.args.length === 0 || call.args.some(({ name }) => name !== undefined))
 			throw invalid(call, "strata() takes columns only, as in strata(stage, sex).");
 		for (const { value } of call.args) {
+			const column = findLocalStrata(value, setting);
+			if (column !== undefined) {
+				if (local !== undefined)
+					throw invalid(value, "Strata take one column of clusters. Keep the smaller clusters.");
+				local = column;
+				continue;
+			}
+
 			const factor = factorOf(value, setting);
 			combinations *= factor.levels.length;
 			if (combinations > MAX_STRATA)
@@ -140,5 +175,5 @@ function strataOf(variables: readonly Syntax[], setting: StudySetting): Factor[]
 			strata.push(factor);
 		}
 	}
-	return strata;
+	return { strata, local };
 }

@@ -18,6 +18,8 @@ export interface DesignOptions {
 	readonly survival?: boolean | undefined;
 	/** Requires a response with two values. A row with another value is dropped. */
 	readonly binary?: boolean | undefined;
+	/** The name in the term that was split off a GLM. If it is a cluster column, a row needs a value in it. */
+	readonly grouping?: string | undefined;
 	/** The end of follow-up. A row that starts there or later is dropped. */
 	readonly horizon?: number | undefined;
 }
@@ -73,6 +75,10 @@ export interface Design {
 	readonly strata: readonly string[];
 	/** The columns of the schema that `strata()` reads. */
 	readonly strataColumns: readonly string[];
+	/** The cluster column whose groups each have an intercept or a baseline hazard. It is not among the `strata`. */
+	readonly grouping?: string | undefined;
+	/** The column in `cluster()`, or `site()`. */
+	readonly errorClusters?: string | undefined;
 	/** Whether the formula has `site()`, as a term or a stratum. */
 	readonly usesSite: boolean;
 	/** Every column of the schema that {@link frame} reads. */
@@ -110,6 +116,9 @@ export interface Frame {
 	readonly weight: Float64Array;
 	/** Indices into {@link Design.strata}, or zeros. */
 	readonly stratum: Uint32Array;
+	/** Each row's code in {@link Design.grouping} and in {@link Design.errorClusters}, if the design has them. */
+	readonly grouping?: Float64Array | undefined;
+	readonly errorClusters?: Float64Array | undefined;
 	/** For each of {@link Design.factors}, each row's level. */
 	readonly levels: readonly Uint8Array[];
 	/** Each row's index in the table. */

@@ -2,6 +2,8 @@
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import { readableColumns } from "../../../data/derivation/compile.ts";
+import { registeredSchemaOf } from "../../../data/derivation/effectiveSchema.ts";
+import { isClusterColumn, withClusterColumns } from "../../../data/features/clusterColumns.ts";
 import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
 import { dayBounds, type PlainColumn } from "../../../data/features/featureColumns.ts";
 import { cyclesOf } from "../../../data/features/timestamps.ts";
@@ -12,7 +14,7 @@ import type { ExactAnalysis, PrivateAnalysis } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec, WithWeights } from "../contract/kind.ts";
 import type { StudyColumn, StudySetting } from "../contract/table.ts";
-import { choicesFor, columnOf, findColumn, withListedLevels } from "../formula/columns.ts";
+import { choicesFor, columnOf, findClusterColumn, findColumn, withListedLevels } from "../formula/columns.ts";
 import { analysisLabel } from "./analysisText.ts";
 import { KINDS } from "./kinds.ts";
 import { labelsOf } from "./labels.ts";
@@ -105,7 +107,9 @@ function built(job: ResolvedStudyJob, index: number, setting: StudySetting): Bui
 		job.privacy.mechanism === "none"
 			? ({ mode: "exact", analysis: kind.exact(spec, setting) } as const)
 			: ({ mode: "private", analysis: kind.private!(spec, setting, boundsOf(job)) } as const);
-	const columns = kind.columns(spec, setting).map((name) => columnOf(setting, name));
+	const columns = kind
+		.columns(spec, setting)
+		.map((name) => findClusterColumn(setting, name) ?? columnOf(setting, name));
 	return { spec, columns, weightsFrom, ...mode };
 }
 
@@ -125,7 +129,7 @@ function weightSource(
 	);
 }
 
-/** Lists the features in the order of the records' codes, and then the label, if there is one. */
+/** Lists the features in the order of the records' codes, then the unlisted clusters, and the label if there is one. */
 export function settingOf(
 	job: Pick<ResolvedStudyJob, "analyses"> &
 		Partial<Pick<ResolvedStudyJob, "levels" | "smallestCell" | "revision">> & {
@@ -140,7 +144,7 @@ export function settingOf(
 			`A trainer holds the records of "${schema.name}", so a study cannot read them. Register the table with the node.`,
 			{ key: "data.set" },
 		);
-	const all = readableColumns(schema);
+	const all = readableColumns(withClusterColumns(schema));
 	const plain = all.flatMap((column) => (isEmbedded(column) ? [] : studyColumn(column)));
 	const columns = withListedLevels(plain, job.levels);
 	return {
@@ -148,6 +152,7 @@ export function settingOf(
 		...(columns.length < all.length && { recordColumns: all.map(({ name }) => name) }),
 		hasPersons: schema.person !== undefined,
 		personColumn: schema.person?.normalize("NFC"),
+		clusterColumns: registeredSchemaOf(schema).clusters,
 		organizations,
 		smallestCell: job.smallestCell ?? DEFAULT_SMALLEST_CELL,
 		isRevised: job.revision !== undefined,
@@ -169,6 +174,7 @@ function studyColumn(column: PlainColumn): StudyColumn {
 		case "yes-no":
 			return { name, kind: "yes-no" };
 		case "category": {
+			if (isClusterColumn(column)) return { name, kind: "category", levels: [], isCluster: true };
 			const { values, hashed, codes } = column;
 			return { name, kind: "category", levels: values, ...(hashed && { hashed }), ...(codes && { codes }) };
 		}

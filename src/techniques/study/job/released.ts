@@ -1,10 +1,12 @@
 /** The studies that release 0.3 reads. One of these need not shut out a member that runs it. */
 
 import { hasCode } from "../../../../crypto/error.ts";
+import { callsIn } from "../formula/clusterCalls.ts";
 import { SITE } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { hasStart } from "../formula/response.ts";
 import { splineCalls } from "../formula/splines.ts";
+import { isCall } from "../formula/syntax.ts";
 import { hasClusterTerm } from "../mixed/clusterTerm.ts";
 import type { StudyJob } from "./studyJob.ts";
 
@@ -41,6 +43,21 @@ function hasReleasedFormula(spec: object): boolean {
 		if (hasCode(error, "job.invalid")) return true;
 		throw error;
 	}
+}
+
+/** Whether a formula has `cluster()`, which no build before revision 4 reads. */
+export function clustersErrors({ analyses }: StudyJob): boolean {
+	return analyses.some((spec) => {
+		try {
+			return (
+				"formula" in spec &&
+				callsIn(parseFormula(spec.formula as string).predictors).some((call) => isCall(call, "cluster"))
+			);
+		} catch (error) {
+			if (hasCode(error, "job.invalid")) return false;
+			throw error;
+		}
+	});
 }
 
 function choosesIntervals({

@@ -19,7 +19,8 @@ export function guardsReveal({ weights }: Keys, { smallestCell }: StudySetting):
 
 export function usesSite(formula: string): boolean {
 	const tokens = tokensOf(formula, "formula");
-	return tokens.some(({ value }, i) => value === "site" && tokens[i + 1]?.value === "(");
+	const isInCluster = (i: number) => tokens[i - 2]?.value === "cluster" && tokens[i - 1]?.value === "(";
+	return tokens.some(({ value }, i) => value === "site" && tokens[i + 1]?.value === "(" && !isInCluster(i));
 }
 
 /** The sums of regression/glmFit.ts. */

@@ -16,7 +16,7 @@ import { glmReveals } from "./fitDisclosures.ts";
 export const glmKind: AnalysisKind<StatedGlm, GlmFit> = {
 	keys: glmKeys,
 	budgetWeight: 4,
-	resolved: (spec, setting) => ({ ...withFamily(sharedPart(spec), setting), formula: spec.formula }),
+	resolved: (spec, setting) => ({ ...spec, family: withFamily(sharedPart(spec), setting).family }),
 	columns: (spec, setting) => glmDesign(sharedPart(spec), setting).columns,
 	needs: (spec, setting) => needsOf(glmDesign(sharedPart(spec), setting), setting, spec.offset),
 	reveals(spec, setting) {
@@ -30,7 +30,7 @@ export const glmKind: AnalysisKind<StatedGlm, GlmFit> = {
 		if (checkedTerm(spec, setting) !== undefined)
 			throw new AlthingError(
 				"job.invalid",
-				"Random intercepts and strata(site()) have no differentially private form. Remove the term, or set privacy.mechanism to none.",
+				"Random intercepts and strata() have no differentially private form. Remove the term, or set privacy.mechanism to none.",
 			);
 		return privateGlm(withFamily(spec, setting), glmDesign(spec, setting), setting, bounds);
 	},

@@ -1,4 +1,5 @@
 /** Counts a model's clusters, refuses those that are too small or too few, and warns of what the count implies. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
@@ -9,23 +10,38 @@ import type { GlmModel } from "../regression/glmModel.ts";
 import type { Guarded } from "../regression/guards.ts";
 import { disclosive, isSmall, refuseManyParameters } from "../regression/smallCounts.ts";
 import type { Cluster } from "./clusterTerm.ts";
+import { guardClusterStrata, guardRandomClusters } from "./localGuards.ts";
+import { refuseTerm } from "./nearest.ts";
 
 const FEW_CLUSTERS = 10;
+const SMALL_STRATUM = 20;
 
 /**
- * Returns the number of organizations that have a complete record.
+ * Returns the number of organizations, or clusters of the design's `grouping`, that have a complete record.
  * @throws AlthingError `study.disclosive`
  */
-export function* countStrata(data: Guarded): Steps<ExactSum, number> {
-	const [sites = 0] = yield* countSites(data, [(units) => units > 0]);
-	refuseManyParameters(data.terms.length - 1 + sites, data.units);
-	return sites;
+export function* countStrata({ data, family }: GlmModel): Steps<ExactSum, number> {
+	const strata =
+		data.design.grouping === undefined
+			? (yield* countSites(data, [(units) => units > 0]))[0]!
+			: (yield* guardClusterStrata(data, family ? [0, family.largest] : [-Infinity, Infinity])).clusters;
+	refuseManyParameters(data.terms.length - 1 + strata, data.units);
+	return strata;
+}
+
+/** An intercept for each small cluster biases odds ratios (Neyman and Scott, 1948). */
+export function strataWarnings({ data, family }: GlmModel, strata: number): AnswerWarning[] {
+	const { grouping } = data.design;
+	if (grouping === undefined || family?.ratio !== "odds" || data.records >= SMALL_STRATUM * strata) return [];
+	const message = `The clusters have fewer than ${SMALL_STRATUM} records on average, so an intercept for each biases the odds ratios away from 1. Compare with (1 | ${grouping}).`;
+	return [{ code: "study.small_clusters", message }];
 }
 
 /** @throws AlthingError `study.disclosive`, `study.too_few_records` */
 export function* countRandomClusters(model: GlmModel, cluster: Cluster): Steps<ExactSum, number> {
 	const { data } = model;
 	const { smallestCell } = data;
+	if (cluster === "column") return yield* guardRandomClusters(data);
 	if (cluster === "person") {
 		yield* refuseSingleRows(model);
 		return data.units;
@@ -35,10 +51,11 @@ export function* countRandomClusters(model: GlmModel, cluster: Cluster): Steps<E
 		(units) => units > 0,
 		(units) => isSmall(units, smallestCell),
 	]);
+	const reason = `(1 | site) can reveal each organization's own totals, and an organization has fewer than ${smallestCell} complete records or persons.`;
 	if (small > 0)
-		throw disclosive(
-			`(1 | site) can reveal each organization's own totals, and an organization has fewer than ${smallestCell} complete records or persons. Write strata(site()) instead.`,
-		);
+		throw data.hasCentresRevision
+			? refuseTerm("random", reason)
+			: disclosive(`${reason} Write strata(site()) instead.`);
 	if (sites >= 2) return sites;
 	throw new AlthingError(
 		"study.too_few_records",
@@ -83,7 +100,7 @@ function* refuseSingleRows({ data, family }: GlmModel): Steps<ExactSum, void> {
 }
 
 export function randomWarnings(
-	{ cluster, clusters, standardDeviation }: RandomIntercepts,
+	{ cluster, column, clusters, standardDeviation }: RandomIntercepts,
 	data: Guarded,
 ): AnswerWarning[] {
 	return [
@@ -101,6 +118,11 @@ export function randomWarnings(
 				code: "study.model_errors",
 				message:
 					"(1 | site) treats a person's repeated records as independent, so the intervals may be too narrow. Write site() + (1 | person), or strata(site()), whose errors are clustered by person.",
+			},
+		cluster === "column" &&
+			data.units < data.records && {
+				code: "study.model_errors",
+				message: `(1 | ${column}) treats a person's repeated records as independent, so the intervals may be too narrow. Write cluster(${column}), or strata(${column}), whose errors are clustered by person.`,
 			},
 	].filter((warning) => warning !== false);
 }

@@ -1,16 +1,20 @@
-/** Splits the term that gives each cluster an intercept, `(1 | site)`, `(1 | person)` or `strata(site())`, off a formula. */
+/** Splits the term that gives each cluster an intercept, such as `(1 | person)` or `strata(site())`, off a formula. */
+
 import type { StudySetting } from "../contract/table.ts";
+import { requireClusterColumn } from "../formula/clusterCalls.ts";
 import { findColumn } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { invalid, isCall, type Syntax, textOf } from "../formula/syntax.ts";
 import { type Token, tokensOf } from "../formula/tokens.ts";
 
 /** All rows of a cluster are at one organization. */
-export type Cluster = "site" | "person";
+export type Cluster = "site" | "person" | "column";
 
 export interface ClusterTerm {
 	readonly cluster: Cluster;
-	/** False for `strata(site())`, whose intercepts are fixed effects. */
+	/** Present if the clusters are those of a column. */
+	readonly column?: string;
+	/** False for `strata()`, whose intercepts are fixed effects. */
 	readonly isRandom: boolean;
 }
 
@@ -27,10 +31,28 @@ export function clusterTermOf(formula: string, setting: StudySetting): ClusterTe
 	if (term.kind === "group" && term.operand.kind === "binary") {
 		const { left, right } = term.operand;
 		if (textOf(left) !== "1") throw invalid(left, NO_SLOPES);
-		return { cluster: clusterOf(right, setting), isRandom: true };
+		return { ...clusterOf(right, setting), isRandom: true };
 	}
 	if (textOf(term) === "strata(site())") return { cluster: "site", isRandom: false };
-	throw invalid(term, "A glm takes only strata(site()). Write a column as a term instead.");
+	const advice =
+		"A glm takes only strata(site()) or a column of clusters, so write another column as a term.";
+	return {
+		cluster: "column",
+		column: requireClusterColumn(groupsIn(term), setting, advice),
+		isRandom: false,
+	};
+}
+
+/** Returns the name that such a term groups by, which may be a column's. */
+export function groupingName(formula: string): string | undefined {
+	const term = onlyCandidate(formula);
+	const groups = term && groupsIn(term);
+	return groups?.kind === "name" ? groups.name : undefined;
+}
+
+function groupsIn(term: Syntax): Syntax {
+	if (term.kind === "group" && term.operand.kind === "binary") return term.operand.right;
+	return term.kind === "call" && term.args.length === 1 ? term.args[0]!.value : term;
 }
 
 /** Returns the formula of a `glm` with blanks for that term, so that errors still point to the right character. */
@@ -78,28 +100,26 @@ function candidatesIn(node: Syntax): Syntax[] {
 	return isBar || isCall(node, "strata") ? [node] : [];
 }
 
-function clusterOf(node: Syntax, setting: StudySetting): Cluster {
+function clusterOf(node: Syntax, setting: StudySetting): Omit<ClusterTerm, "isRandom"> {
 	if (node.kind === "binary") throw invalid(node, ONE_GROUPING);
-	if (textOf(node) === "site()") return "site";
+	if (textOf(node) === "site()") return { cluster: "site" };
 	const name = node.kind === "name" ? node.name : undefined;
-	if (name !== undefined && name === setting.personColumn) return "person";
+	if (name !== undefined && name === setting.personColumn) return { cluster: "person" };
 
 	// A column that is called `site` need not hold the organization.
 	const isKeyword = name !== undefined && findColumn(setting, name) === undefined;
-	if (isKeyword && name === "site") return "site";
+	if (isKeyword && name === "site") return { cluster: "site" };
 	if (isKeyword && name === "person") {
 		// With `onePerPerson`, the schema names a person although the rows are independent.
-		if (setting.hasPersons || setting.personColumn !== undefined) return "person";
+		if (setting.hasPersons || setting.personColumn !== undefined) return { cluster: "person" };
 		throw invalid(
 			node,
 			"The schema names no person. Set its key `person` to the column that identifies one.",
 		);
 	}
 	const person = textOf({ ...node, kind: "name", name: setting.personColumn ?? "person" });
-	throw invalid(
-		node,
-		`${textOf(node)} cannot have random intercepts, because its groups may span organizations. Write (1 | site()) or (1 | ${person}), or add the column as a factor.`,
-	);
+	const advice = `Write (1 | site()) or (1 | ${person}), or add the column as a factor.`;
+	return { cluster: "column", column: requireClusterColumn(node, setting, advice) };
 }
 
 /** Returns the parenthesis that closes the first one. */

@@ -1,4 +1,5 @@
-/** A GLM in which each cluster has an intercept: a random one, or for organizations also a fixed one. */
+/** A GLM in which each cluster has an intercept: a random one, or except for persons a fixed one. */
+
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { log, log1p } from "../../../statistics/elementary.ts";
 import { multiplyVector, sandwich } from "../../../statistics/matrices.ts";
@@ -6,23 +7,24 @@ import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/ana
 import type { GlmFit } from "../contract/answer.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
-import type { Design } from "../formula/types.ts";
+import type { Design, DesignOptions } from "../formula/types.ts";
 import { glmDesign, withFamily } from "../regression/glm.ts";
 import { fitLength, fitModel, guardGlm, MAX_FIT_SUMS, uncentering } from "../regression/glmFit.ts";
 import { type GlmModel, lossSize, solve } from "../regression/glmModel.ts";
 import type { GlmSpec, StatedGlm } from "../regression/keys.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
 import { waldTable } from "../regression/wald.ts";
-import { countRandomClusters, countStrata, randomWarnings } from "./clusterGuards.ts";
-import { type Cluster, type ClusterTerm, sharedFormula } from "./clusterTerm.ts";
+import { countRandomClusters, countStrata, randomWarnings, strataWarnings } from "./clusterGuards.ts";
+import { type Cluster, type ClusterTerm, groupingName, sharedFormula } from "./clusterTerm.ts";
 import { fitCounts } from "./countIntercepts.ts";
 import { MAX_SEARCH_SUMS } from "./deviationSearch.ts";
 import { fitLinear, linearLength } from "./linearIntercepts.ts";
+import { clusterGuardSums } from "./localGuards.ts";
 import { stratifiedModel } from "./siteStrata.ts";
 
 /** Returns the keys of the same model without its cluster term. */
-export function sharedPart(spec: StatedGlm): StatedGlm {
-	return { ...spec, formula: sharedFormula(spec.formula) };
+export function sharedPart(spec: StatedGlm): StatedGlm & Pick<DesignOptions, "grouping"> {
+	return { ...spec, formula: sharedFormula(spec.formula), grouping: groupingName(spec.formula) };
 }
 
 /** @throws AlthingError `job.invalid` */
@@ -40,7 +42,7 @@ export function clusteredGlm(
 	const isLinear = term.isRandom && spec.family === "gaussian";
 	const terms = design.terms.length;
 	return {
-		maxSums: MAX_FIT_SUMS + MAX_SEARCH_SUMS + 2,
+		maxSums: MAX_FIT_SUMS + MAX_SEARCH_SUMS + 2 + clusterGuardSums(design),
 		// A precise sum may take two words for each value.
 		maxLength: Math.max(fitLength(design) + 2 * (terms + 3), isLinear ? 2 * linearLength(terms) : 0),
 		*steps(weights) {
@@ -54,21 +56,24 @@ export function clusteredGlm(
 
 function contradictionOf(
 	spec: GlmSpec,
-	{ cluster, isRandom }: ClusterTerm,
+	{ cluster, column, isRandom }: ClusterTerm,
 	design: Design,
 	setting: StudySetting,
 ) {
+	const strata = `strata(${column ?? "site()"})`;
 	if ("impute" in spec && spec.impute)
-		return "A model with random intercepts or strata(site()) cannot impute. Remove `impute`, or use site() as a term.";
+		return `A model with random intercepts or ${strata} cannot impute. Remove \`impute\`, or use site() as a term.`;
 	if (cluster === "site" && design.usesSite)
 		return "The formula adjusts for organizations twice. Keep one of site(), strata(site()) and (1 | site).";
+	if (!isRandom && design.usesSite) return `${strata} adjusts for organizations too. Remove site().`;
 	if (!isRandom && !design.hasIntercept)
-		return "strata(site()) takes the place of the intercept. Remove the 0 or -1 from the formula.";
-	if (!isRandom)
-		return design.terms.length > 1 ? undefined : "strata(site()) has no coefficient. Add a term.";
+		return `${strata} takes the place of the intercept. Remove the 0 or -1 from the formula.`;
+	if (!isRandom) return design.terms.length > 1 ? undefined : `${strata} has no coefficient. Add a term.`;
 
 	const instead =
-		cluster === "site" ? "write strata(site())" : "remove the term: errors are clustered by person";
+		cluster !== "person" ? `write ${strata}` : "remove the term: errors are clustered by person";
+	if (design.errorClusters !== undefined)
+		return "Random intercepts have model errors only. Keep either them or cluster().";
 	if (spec.errors === "robust")
 		return `Random intercepts have model errors only. Remove \`errors\`, or ${instead}.`;
 	if (spec.ridge) return `Random intercepts do not take a penalty. Remove \`ridge\`, or ${instead}.`;
@@ -87,29 +92,41 @@ function* fitStrata(
 ): Steps<ExactSum, Fitted> {
 	const pooled = yield* guardGlm(spec, design, setting, weights);
 	const { family, weightUnit, data } = pooled;
-	const siteStrata = yield* countStrata(data);
-	const { fit, solution, dispersion, hasLikelihood } = yield* withinSites(
-		fitModel(stratifiedModel(pooled, siteStrata), spec, setting, weights),
+	const clusters = yield* countStrata(pooled);
+	const column = design.grouping;
+	const { fit, solution, dispersion, hasLikelihood } = yield* withinStrata(
+		fitModel(stratifiedModel(pooled, clusters), spec, setting, weights),
+		column,
 	);
 
 	const deviance = 2 * weightUnit * Math.abs(solution.logLikelihood);
-	const measured = { ...fit, siteStrata, dispersion: family ? 1 : dispersion, deviance };
+	const measured = {
+		...fit,
+		warnings: [...fit.warnings, ...strataWarnings(pooled, clusters)],
+		...(column === undefined ? { siteStrata: clusters } : { clusterStrata: { column, clusters } }),
+		dispersion: family ? 1 : dispersion,
+		deviance,
+	};
 	if (!hasLikelihood || weights !== undefined || spec.ridge) return measured;
 
 	const variable = family
 		? -deviance / 2
 		: (-data.records * (log((2 * Math.PI * deviance) / data.records) + 1)) / 2;
 	const logLikelihood = variable + (yield* sumConstant(pooled));
-	const parameters = fit.coefficients.length + siteStrata + (family ? 0 : 1);
+	const parameters = fit.coefficients.length + clusters + (family ? 0 : 1);
 	return { ...measured, logLikelihood, aic: 2 * (parameters - logLikelihood) };
 }
 
-function* withinSites<Result>(steps: Steps<ExactSum, Result>): Steps<ExactSum, Result> {
+function* withinStrata<Result>(
+	steps: Steps<ExactSum, Result>,
+	column: string | undefined,
+): Steps<ExactSum, Result> {
 	try {
 		return yield* steps;
 	} catch (error) {
 		if (!hasCode(error, "study.collinear")) throw error;
-		const message = `${error.message} With strata(site()), only variation within organizations counts. For a term that describes organizations, write (1 | site).`;
+		const groups = column === undefined ? "organizations" : "clusters";
+		const message = `${error.message} With strata(${column ?? "site()"}), only variation within ${groups} counts. For a term that describes ${groups}, write (1 | ${column ?? "site"}).`;
 		throw new AlthingError("study.collinear", message, error.facts);
 	}
 }
@@ -144,6 +161,7 @@ function* fitRandom(
 	const logLikelihood = fit.logLikelihood + constant;
 	const randomIntercepts = {
 		cluster,
+		...(design.grouping !== undefined && { column: design.grouping }),
 		clusters,
 		method: isRestricted ? "reml" : "ml",
 		standardDeviation,

@@ -1,13 +1,15 @@
 /**
  * Computations on one cluster. Each is written once, as passes over the cluster's rows. A person's rows are in one
- * block, whereas a pass over an organization's rows is a scan.
+ * block, whereas a pass over an organization's rows is a scan. The clusters of a column share their scans.
  */
+
 import { type LocalValues, type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import type { Contribution } from "../regression/families.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
 import type { Cluster } from "./clusterTerm.ts";
+import { type ClusterIndex, indexClusters } from "./localClusters.ts";
 
 /** The rows of a frame from `start` up to `end`. */
 export interface Rows {
@@ -34,12 +36,16 @@ export function overClusters(
 ): LocalValues {
 	function* scans(): Scans<Float64Array> {
 		const totals = new Float64Array(length);
-		yield* scanSite(model, beta, addCluster(totals));
+		if (cluster === "site") yield* scanSite(model, beta, addCluster(totals));
+		else
+			yield* scanClusters(model, beta, yield* indexClusters(model.data, "grouping"), () =>
+				addCluster(totals),
+			);
 		return totals;
 	}
 	const local = (table: StudyTable) => {
 		const totals = new Float64Array(length);
-		const { frame, eta } = rowsOf(model, beta, table);
+		const { frame, eta } = rowsOf(model, beta, model.data.frameOf(table));
 		for (let unit = 0; unit + 1 < frame.unitStarts.length; unit++) {
 			const rows = { frame, eta, start: frame.unitStarts[unit]!, end: frame.unitStarts[unit + 1]! };
 			const passes = addCluster(totals);
@@ -47,7 +53,7 @@ export function overClusters(
 		}
 		return totals;
 	};
-	return cluster === "site" ? valuesFrom(scans) : { local };
+	return cluster === "person" ? { local } : valuesFrom(scans);
 }
 
 /** Makes the passes over all of an organization's rows. */
@@ -60,10 +66,46 @@ export function* scanSite<Result>(
 	while (!step.done) {
 		const pass = step.value;
 		step = passes.next(
-			yield* sumOverBlocks(pass.length, (block) => sumsOf(pass, rowsOf(model, beta, block))),
+			yield* sumOverBlocks(pass.length, (block) =>
+				sumsOf(pass, rowsOf(model, beta, model.data.frameOf(block))),
+			),
 		);
 	}
 	return step.value;
+}
+
+/** Makes the passes over each cluster of the design's `grouping`, side by side. Returns their results by index. */
+export function* scanClusters<Result>(
+	model: GlmModel,
+	beta: Float64Array,
+	index: ClusterIndex,
+	start: () => Passes<Result>,
+): Scans<Result[]> {
+	const all = Array.from({ length: index.size }, start);
+	let steps = all.map((passes) => passes.next());
+	while (steps.some(({ done }) => !done)) {
+		const pending = steps.map((step) => (step.done ? undefined : step.value));
+		const starts = [0];
+		for (const pass of pending) starts.push(starts.at(-1)! + (pass?.length ?? 0));
+
+		const totals = yield* sumOverBlocks(starts.at(-1)!, (block) => {
+			const { frame, eta } = rowsOf(model, beta, model.data.frameOf(block));
+			const codes = frame.grouping!;
+			const sums = new Float64Array(starts.at(-1)!);
+			const parts = pending.map((_, at) => sums.subarray(starts[at], starts[at + 1]));
+			for (let first = 0, end = 1; end <= frame.rows; end++) {
+				if (codes[end] === codes[first]) continue;
+				const at = index.get(codes[first]!)!;
+				pending[at]?.add({ frame, eta, start: first, end }, parts[at]!);
+				first = end;
+			}
+			return sums;
+		});
+		steps = steps.map((step, at) =>
+			step.done ? step : all[at]!.next(totals.slice(starts[at], starts[at + 1])),
+		);
+	}
+	return steps.map(({ value }) => value as Result);
 }
 
 function sumsOf(pass: Pass, rows: Rows): Float64Array {
@@ -72,8 +114,7 @@ function sumsOf(pass: Pass, rows: Rows): Float64Array {
 	return sums;
 }
 
-function rowsOf({ data, centers }: GlmModel, beta: Float64Array, table: StudyTable): Rows {
-	const frame = data.frameOf(table);
+function rowsOf({ centers }: GlmModel, beta: Float64Array, frame: Frame): Rows {
 	const eta = frame.offset.slice();
 	for (let row = 0; row < frame.rows; row++)
 		for (let j = 0; j < beta.length; j++)

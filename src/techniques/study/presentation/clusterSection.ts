@@ -1,9 +1,10 @@
 /** What a GLM's section, methods and tidy rows say of its random intercepts or its strata. */
+
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { GlmFit, RandomIntercepts } from "../contract/answer.ts";
+import type { ClusterCount } from "../contract/fits.ts";
+import { SITE } from "../formula/columns.ts";
 import { countText, decimalsOf, fixed } from "./numbers.ts";
-
-const CLUSTERS = { site: "organizations", person: "persons" };
 
 const CORRELATION_SCALES = {
 	gaussian: "",
@@ -29,7 +30,14 @@ export function clusterTables({ randomIntercepts: random, family, dispersion }: 
 	];
 }
 
-export function clusterNotes({ randomIntercepts: random, siteStrata, family }: GlmFit): string[] {
+export function clusterNotes({
+	randomIntercepts: random,
+	siteStrata,
+	clusterStrata,
+	family,
+}: GlmFit): string[] {
+	if (clusterStrata)
+		return [`Each of the ${countedText(clusterStrata)} has its own intercept, which is not reported.`];
 	if (siteStrata !== undefined)
 		return [
 			`Each of the ${countText(siteStrata)} organizations has its own intercept, which is not reported.`,
@@ -47,7 +55,14 @@ export function clusterNotes({ randomIntercepts: random, siteStrata, family }: G
 }
 
 /** Continues "fitted the linear regression y ~ x", with a leading comma. It is empty for other models. */
-export function clusterMethod({ randomIntercepts: random, siteStrata, family }: GlmFit): string {
+export function clusterMethod({
+	randomIntercepts: random,
+	siteStrata,
+	clusterStrata,
+	family,
+}: GlmFit): string {
+	if (clusterStrata)
+		return `, in which each of ${countedText(clusterStrata)} has a fixed intercept that its organization profiled out`;
 	if (siteStrata !== undefined)
 		return `, in which each of ${countText(siteStrata)} organizations has a fixed intercept that it profiled out`;
 	if (random === undefined) return "";
@@ -55,17 +70,26 @@ export function clusterMethod({ randomIntercepts: random, siteStrata, family }: 
 	return `, in which ${clustersText(random)} have normal random intercepts, by ${random.method === "reml" ? "restricted " : ""}maximum likelihood${quadrature}`;
 }
 
-export function clusterRows({ randomIntercepts: random, siteStrata }: GlmFit) {
+export function clusterRows({ randomIntercepts: random, siteStrata, clusterStrata }: GlmFit) {
+	if (clusterStrata)
+		return [
+			{ quantity: "clusters", term: `strata(${clusterStrata.column})`, estimate: clusterStrata.clusters },
+		];
 	if (siteStrata !== undefined) return [{ quantity: "siteStrata", estimate: siteStrata }];
 	if (random === undefined) return [];
 	return (["clusters", "standardDeviation", "intraclassCorrelation"] as const).map((quantity) => ({
 		quantity,
-		term: `(1 | ${random.cluster})`,
+		term: `(1 | ${random.column ?? random.cluster})`,
 		estimate: random[quantity],
 		note: random.method,
 	}));
 }
 
-function clustersText({ clusters, cluster }: RandomIntercepts): string {
-	return `${countText(clusters)} ${CLUSTERS[cluster]}`;
+function clustersText({ clusters, cluster, column = SITE }: RandomIntercepts): string {
+	return cluster === "person" ? `${countText(clusters)} persons` : countedText({ column, clusters });
+}
+
+/** Such as `54 clusters (hospital)`. */
+export function countedText({ column, clusters }: ClusterCount): string {
+	return `${countText(clusters)} ${column === SITE ? "organizations" : `clusters (${column})`}`;
 }

@@ -2,7 +2,7 @@
 import { listText } from "../../../jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Coefficient, CoxFit, Propensity } from "../contract/answer.ts";
-import { clusterNotes, clusterTables } from "./clusterSection.ts";
+import { clusterNotes, clusterTables, countedText } from "./clusterSection.ts";
 import { type Context, levelClause, levelLabel, type SectionBody } from "./context.ts";
 import { imputationNotes } from "./imputationText.ts";
 import { countText, decimalsOf, estimateText, fixed, pText, testText } from "./numbers.ts";
@@ -21,6 +21,15 @@ const BASELINES: Record<CoxFit["method"], string> = {
 	common_baseline: "All organizations share one baseline hazard.",
 	piecewise_exponential: "All organizations share one parametric baseline hazard.",
 };
+
+export function errorsText({ errors, errorClusters }: Pick<AnyFit, "errors" | "errorClusters">): string {
+	if (errorClusters === undefined) return ERRORS[errors];
+	return `cluster-robust standard errors over G = ${countedText(errorClusters)}, with the variance factor G/(G − 1)`;
+}
+
+function baselineText({ method, clusterStrata }: CoxFit): string {
+	return clusterStrata ? `It is stratified by ${countedText(clusterStrata)}.` : BASELINES[method];
+}
 
 /** Such as `Odds ratio`. */
 export function effectName({ ratio }: Pick<AnyFit, "ratio">): string {
@@ -46,7 +55,7 @@ export function fitSection(fit: AnyFit, context: Context): SectionBody {
 	const event = fit.kind === "propensity" ? fit.groups[1]?.group : fit.eventLevel;
 	const eventText = levelClause(event, fit.kind === "propensity" ? "treatment" : "event");
 	return {
-		summary: [`Model: ${fit.formula}${eventText}.`, ...(fit.kind === "cox" ? [BASELINES[fit.method]] : [])],
+		summary: [`Model: ${fit.formula}${eventText}.`, ...(fit.kind === "cox" ? [baselineText(fit)] : [])],
 		tables: [
 			coefficientTable(fit, context),
 			...(fit.kind === "glm" ? clusterTables(fit) : []),
@@ -148,14 +157,14 @@ function measuresOf(fit: AnyFit): string[] {
 }
 
 function inferenceNote(fit: AnyFit): string {
-	const { errors, degreesOfFreedom } = fit;
+	const { errorClusters, degreesOfFreedom } = fit;
 	const student =
 		degreesOfFreedom === undefined ? "" : ` and Student's t with ${countText(degreesOfFreedom)} df`;
 	const intercept =
 		fit.ratio !== undefined && hasIntercept(fit)
 			? ` The intercept gives the baseline ${fit.ratio}, not a ratio.`
 			: noInterceptNote(fit);
-	return `Wald intervals and two-sided tests, with ${ERRORS[errors]} (SE)${student}.${intercept}`;
+	return `Wald intervals and two-sided tests, with ${errorsText(fit)}${errorClusters ? "" : " (SE)"}${student}.${intercept}`;
 }
 
 function hasIntercept({ coefficients }: AnyFit): boolean {
@@ -164,7 +173,14 @@ function hasIntercept({ coefficients }: AnyFit): boolean {
 
 /** Returns a sentence with a leading space, or nothing. */
 export function noInterceptNote(fit: AnyFit): string {
-	if (fit.kind === "cox" || "siteStrata" in fit || fit.ratio === undefined || hasIntercept(fit)) return "";
+	if (
+		fit.kind === "cox" ||
+		"siteStrata" in fit ||
+		fit.clusterStrata ||
+		fit.ratio === undefined ||
+		hasIntercept(fit)
+	)
+		return "";
 	return ` The model has no intercept, so each level of a factor without a reference gives its baseline ${fit.ratio}, not a ratio.`;
 }
 

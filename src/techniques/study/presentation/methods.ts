@@ -7,9 +7,9 @@ import { PAIR } from "../../../jobs/smallSums.ts";
 import type { AnalysisAnswer, AnalysisResult, CoxFit, StudyAnswer, TableOne } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
-import { clusterMethod } from "./clusterSection.ts";
+import { clusterMethod, countedText } from "./clusterSection.ts";
 import { type Context, countsText } from "./context.ts";
-import { ERRORS } from "./fitSection.ts";
+import { errorsText } from "./fitSection.ts";
 import { selectionText } from "./flowSection.ts";
 import { imputationMethod } from "./imputationText.ts";
 import { incidenceMethod } from "./incidenceSection.ts";
@@ -96,14 +96,14 @@ function tableText(table: TableOne, context: Context): string {
 	return `${summarized}, and compared ${table.by === SITE ? "the organizations" : `the groups of ${table.by}`} by ${listText(["standardized mean differences", ...testsUsed(table, context).map((test) => (test.startsWith("Welch") ? test : `the ${test}`))])}`;
 }
 
-function coxText({ method, formula, intervals }: CoxFit, context: Context): string {
+function coxText({ method, formula, intervals, clusterStrata }: CoxFit, context: Context): string {
 	if (method === "piecewise_exponential")
 		return `the proportional hazards model ${formula} with one piecewise Weibull baseline for all organizations in place of Cox's partial likelihood, by noisy Newton steps that bound each record's influence${horizonText(context)}`;
 	if (intervals !== undefined)
 		return `the Cox model ${formula}, with a baseline hazard common to all organizations${horizonText(context)}, by an approximation to the partial likelihood in which the events of each of ${intervals} adaptively chosen intervals share one risk set, weighted by each record's follow-up in the interval`;
 	const baseline =
 		method === "stratified"
-			? "stratified by organization"
+			? `stratified by ${clusterStrata ? countedText(clusterStrata) : "organization"}`
 			: `with a baseline hazard common to all organizations, on times rounded up to multiples of ${context.spec.step}`;
 	return `the Cox model ${formula}, ${baseline}${horizonText(context)}, using Efron's method for ties`;
 }
@@ -113,7 +113,7 @@ function horizonText({ spec: { horizon } }: Context): string {
 }
 
 function fitText(
-	fit: Pick<AnyFit, "errors" | "imputation">,
+	fit: Pick<AnyFit, "errors" | "errorClusters" | "imputation">,
 	{ spec, hasPropensityWeights }: Context,
 ): string {
 	const { weights, offset, ridge } = spec;
@@ -124,6 +124,6 @@ function fitText(
 		...(weights === undefined ? [] : [weighted]),
 		...(offset === undefined ? [] : [`the offset ${offset}`]),
 		...(ridge ? [`a ridge penalty of ${ridge}`] : []),
-		`Wald intervals from ${ERRORS[fit.errors]}`,
+		`Wald intervals from ${errorsText(fit)}${fit.errorClusters ? " and Student's t with G − 1 degrees of freedom" : ""}`,
 	])}${imputationMethod(fit, spec)}`;
 }

@@ -9,7 +9,8 @@ import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import { parseFormula } from "../formula/parse.ts";
-import type { Design } from "../formula/types.ts";
+import type { Design, DesignOptions } from "../formula/types.ts";
+import { clusterGuardSums } from "../mixed/localGuards.ts";
 import { type FittedGlm, fitLength, fitModel, guardGlm, MAX_FIT_SUMS } from "./glmFit.ts";
 import { type GlmModel, lossSize, meanOnly, nullModel, rowReader, solve } from "./glmModel.ts";
 import type { GlmSpec, StatedGlm } from "./keys.ts";
@@ -22,7 +23,12 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 	const spec = withFamily(stated, setting);
 	const design = glmDesign(spec, setting);
 	return {
-		maxSums: MAX_FIT_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + (setting.hasCentresRevision ? 2 : 1),
+		maxSums:
+			MAX_FIT_SUMS +
+			MAX_START_SUMS +
+			MAX_NEWTON_SUMS +
+			(setting.hasCentresRevision ? 2 : 1) +
+			clusterGuardSums(design),
 		maxLength: fitLength(design) + (setting.hasCentresRevision ? newtonLength(1) : 0),
 		*steps(weights) {
 			const model = yield* guardGlm(spec, design, setting, weights);
@@ -41,23 +47,28 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 /** An organization without events has no finite intercept, which only `strata(site())` can do without. */
 function* advisingStrata(
 	steps: Steps<ExactSum, FittedGlm>,
-	{ isRevised }: StudySetting,
+	{ isRevised, hasCentresRevision }: StudySetting,
 ): Steps<ExactSum, FittedGlm> {
 	try {
 		return yield* steps;
 	} catch (error) {
 		if (!isRevised || !hasCode(error, "study.separation")) throw error;
 		if (!(error.facts.terms as string[]).some((term) => term.startsWith("site()"))) throw error;
+		if (hasCentresRevision)
+			throw new AlthingError(error.code, `${error.message} An organization may have no events.`, {
+				...error.facts,
+				refusedTerm: "site",
+			});
 		const message = `${error.message} If an organization has no events, write strata(site()) instead of site().`;
 		throw new AlthingError("study.separation", message, error.facts);
 	}
 }
 
 /** @throws AlthingError `job.invalid` for a bad formula or column */
-export function glmDesign(spec: StatedGlm, setting: StudySetting): Design {
-	const { formula, reference, offset, weights } = spec;
+export function glmDesign(spec: StatedGlm & Pick<DesignOptions, "grouping">, setting: StudySetting): Design {
+	const { formula, reference, offset, weights, grouping } = spec;
 	const column = weights === undefined ? undefined : findColumn(setting, weights);
-	const options = { reference, offset, weights: column?.name };
+	const options = { reference, offset, grouping, weights: column?.name };
 	const design = designOf(formula, setting, options);
 	const [low, high] = design.response.bounds;
 	const isOneOrTwo = spec.family === "binomial" && low === 1 && high === 2;

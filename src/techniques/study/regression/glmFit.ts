@@ -1,4 +1,5 @@
 /** An exact GLM from its guards to its table of coefficients. */
+
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { identity, multiply, multiplyVector, transpose } from "../../../statistics/matrices.ts";
@@ -6,6 +7,7 @@ import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { Fit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
 import type { Design, Frame } from "../formula/types.ts";
+import { guardErrorClusters } from "../mixed/localGuards.ts";
 import { COUNT_FAMILIES, type CountFamily } from "./families.ts";
 import { type GlmModel, glmModel, lossSize, solve } from "./glmModel.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "./guards.ts";
@@ -58,8 +60,8 @@ export function* guardGlm(
 	const extra = { length: 2, local: (frame: Frame) => unfitOutcomes(frame, family, weights !== undefined) };
 	try {
 		const data = yield* guard({ design, setting, weights, extra });
-		refuseOutcome(data, spec, family, errorsOf(spec, setting, weights).isRobust);
-		return glmModel(data, family, spec.ridge);
+		refuseOutcome(data, spec, family, errorsOf(spec, design, setting, weights).isRobust);
+		return glmModel(yield* guardErrorClusters(data, { design, setting, weights }), family, spec.ridge);
 	} catch (error) {
 		const { name } = design.response;
 		if (!setting.isRevised || !hasCode(error, "study.disclosive") || error.facts.subject !== name)
@@ -80,7 +82,7 @@ export function* fitModel(
 	weights?: RowWeights,
 ): Steps<ExactSum, FittedGlm> {
 	const { data, family, strata } = model;
-	const { needsRobust, isRobust } = errorsOf(spec, setting, weights);
+	const { needsRobust, isRobust } = errorsOf(spec, data.design, setting, weights);
 	const solution = yield* solve(model);
 	const toOwnScale = strata ? identity(solution.beta.length) : uncentering(model);
 	const estimates = multiplyVector(toOwnScale, solution.beta);
@@ -95,8 +97,10 @@ export function* fitModel(
 			? yield* robustCovariance(model, solution, bread)
 			: { covariance: inverse.map((entry) => entry * scatter), error: 0 };
 
-	const errors = !isRobust ? "model" : setting.hasPersons ? "clustered" : "robust";
-	const degreesOfFreedom = family ? undefined : errors === "clustered" ? data.units - 1 : residualDegrees;
+	const { errorClusters } = data;
+	const errors = !isRobust ? "model" : setting.hasPersons || errorClusters ? "clustered" : "robust";
+	const usualDegrees = family ? undefined : errors === "clustered" ? data.units - 1 : residualDegrees;
+	const degreesOfFreedom = errorClusters ? errorClusters.clusters - 1 : usualDegrees;
 	const terms = data.design.terms.map(({ name }) => name);
 	const withheld = isPerfect ? terms.map(() => "The model fits the outcome perfectly.") : undefined;
 	const diagonal = terms.map((_, j) => j * terms.length + j);
@@ -115,6 +119,7 @@ export function* fitModel(
 		...(setting.hasPersons && { persons: data.units }),
 		...waldTable(terms, estimates, covariance, { degreesOfFreedom, hasRatio: !!family, withheld }),
 		errors,
+		...(errorClusters && { errorClusters }),
 		...(degreesOfFreedom !== undefined && { degreesOfFreedom }),
 		...(family && { ratio: family.ratio }),
 		references: data.design.references,
@@ -124,8 +129,13 @@ export function* fitModel(
 	return { fit, model, solution, dispersion: scatter * model.weightUnit, hasLikelihood };
 }
 
-function errorsOf({ errors }: FitSpec, { hasPersons }: StudySetting, weights: RowWeights | undefined) {
-	const needsRobust = hasPersons || weights !== undefined;
+function errorsOf(
+	{ errors }: FitSpec,
+	design: Design,
+	{ hasPersons }: StudySetting,
+	weights: RowWeights | undefined,
+) {
+	const needsRobust = hasPersons || weights !== undefined || design.errorClusters !== undefined;
 	return { needsRobust, isRobust: errors === undefined ? needsRobust : errors === "robust" };
 }
 

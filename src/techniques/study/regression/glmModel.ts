@@ -34,7 +34,7 @@ export interface GlmModel {
 	/** No record's weighted mean comes near this at a Poisson model's estimate. */
 	readonly maxExpected: number;
 	readonly penalty: Float64Array;
-	/** Present if each organization has an intercept of its own, which is not among the terms. */
+	/** Present if each organization or cluster has an intercept of its own, which is not among the terms. */
 	readonly strata?: {
 		readonly count: number;
 		/** Returns the model of this organization's records, or undefined if they say nothing about the terms. */

@@ -2,13 +2,16 @@
  * The first sums of an exact fit. They count records and measure each column alone, and refuse the fit before any sum
  * that relates one column's values to another's. The guards stop accidents, not a member that attacks.
  */
+
 import { hasCode } from "../../../../crypto/error.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
+import type { ClusterCount } from "../contract/fits.ts";
 import { type Scans, scansOf, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { NO_FAULTS } from "../formula/followUp.ts";
 import type { Design, Frame } from "../formula/types.ts";
+import { refuseTerm } from "../mixed/nearest.ts";
 import type { Moments } from "./moments.ts";
 import {
 	disclosive,
@@ -52,6 +55,8 @@ export interface Guarded extends Pool {
 	readonly units: number;
 	readonly dropped: number;
 	readonly hasCentresRevision?: boolean | undefined;
+	/** Present once the guards of `cluster()` have passed. */
+	readonly errorClusters?: ClusterCount;
 	readonly extra: Float64Array;
 	/** One for each of the design's terms. */
 	readonly terms: readonly Moments[];
@@ -163,7 +168,10 @@ function* count(options: GuardOptions) {
 		extra: own!,
 		warnings: [
 			...faults.warnings(faulty),
-			...outsideWarnings(design.columns.filter((column, c) => outside![c]! > 0 && isClamped(column))),
+			...outsideWarnings(
+				design.columns.filter((column, c) => outside![c]! > 0 && isClamped(column)),
+				options.setting,
+			),
 		],
 		levels: parts.slice(0, design.factors.length),
 		nonzero: new Set(nonzero.map(({ subject }) => subject)),
@@ -186,7 +194,7 @@ function refuseSmallParts(
 }
 
 /** Each organization applies the rules to its own records. The sum reveals only how many failed, and on which column. */
-function* guardEachOrganization(options: GuardOptions): Steps<ExactSum, void> {
+export function* guardEachOrganization(options: GuardOptions): Steps<ExactSum, void> {
 	const subjects = [
 		...factorPartitions(options.design).map(({ subject }) => subject),
 		...listOf(variablesOf(options)).map(({ name }) => name),
@@ -216,13 +224,14 @@ function* guardEachOrganization(options: GuardOptions): Steps<ExactSum, void> {
 		first === 0
 			? "has too few records or persons for this model"
 			: `has a level or value of "${subjects[first - 1]}" that singles out fewer than ${options.setting.smallestCell} records or persons`;
+	const reason = `With site(), each organization's own totals are revealed, and an organization ${fault}.`;
+	if (options.setting.hasCentresRevision) throw refuseTerm("site", reason);
+
 	const advice =
 		options.setting.isRevised && options.design.time === undefined
 			? "In a glm, write strata(site()) instead, which adjusts for organizations without reporting their intercepts. Otherwise, remove"
 			: "Remove";
-	throw disclosive(
-		`With site(), each organization's own totals are revealed, and an organization ${fault}. ${advice} site(), or simplify the model.`,
-	);
+	throw disclosive(`${reason} ${advice} site(), or simplify the model.`);
 }
 
 function variablesOf({ design, weights, guardsResponse = design.time === undefined }: GuardOptions) {
@@ -248,9 +257,12 @@ function listOf({ terms, response, offset, weight }: ReturnType<typeof variables
 }
 
 /** Returns a warning for each column that has values outside the schema. */
-export function outsideWarnings(columns: readonly string[]): AnswerWarning[] {
+export function outsideWarnings(columns: readonly string[], setting?: StudySetting): AnswerWarning[] {
+	const advice = setting?.hasCentresRevision
+		? "If they are codes for a missing value, such as -99, list them under `missingValues`. If they are real values, widen the schema."
+		: "Widen the schema to use them as they are.";
 	return columns.map((column) => ({
 		code: "study.outside_bounds",
-		message: `Some values of "${column}" are outside the schema. Numbers were clamped to their bounds, and unlisted categories count as missing. Widen the schema to use them as they are.`,
+		message: `Some values of "${column}" are outside the schema. Numbers were clamped to their bounds, and unlisted categories count as missing. ${advice}`,
 	}));
 }

@@ -36,7 +36,7 @@ export const glmKeys = z.strictObject({
 		)
 		.optional(),
 	formula: text.describe(
-		"The model in R's notation, such as `died ~ age + sex * stage`. Add `strata(site())` to adjust for organizations, or `(1 | site)` or `(1 | person)` for random intercepts.",
+		"The model in R's notation, such as `died ~ age + sex * stage`. Add `strata(site())` to adjust for organizations, or `(1 | site)` or `(1 | person)` for random intercepts. A column under the schema's `clusters` can have `(1 | hospital)`, `strata(hospital)` and `cluster(hospital)`.",
 	),
 	reml: z
 		.boolean()

@@ -1,4 +1,5 @@
-/** The sandwich covariance of a GLM (White, 1980; Liang and Zeger, 1986), without a small-sample factor. */
+/** The sandwich covariance of a GLM (White, 1980; Liang and Zeger, 1986). Only `cluster()` has a small-sample factor. */
+
 import {
 	addOuterProduct,
 	identity,
@@ -10,7 +11,9 @@ import {
 	unpackUpper,
 } from "../../../statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import { type Scans, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { indexClusters, sumByCluster, sumSquares } from "../mixed/localClusters.ts";
 import { type GlmModel, rowReader, valuesAt } from "./glmModel.ts";
 import { flooredCholesky, type Point, type Solution, whiten } from "./newton.ts";
 import { preciseSum } from "./preciseSum.ts";
@@ -35,9 +38,9 @@ export function* robustCovariance(
 	for (let pass = 1; ; pass++) {
 		const whitener = invertLower(root);
 		const length = packedLength(size);
-		const values = valuesAt(model, solution.beta, length, (own, table) =>
-			scoreProducts(own, solution, whitener, table),
-		);
+		const values = model.data.errorClusters
+			? valuesFrom(() => clusterProducts(model, solution, whitener))
+			: valuesAt(model, solution.beta, length, (own, table) => scoreProducts(own, solution, whitener, table));
 		const sum = { name: `robust errors ${pass}`, length, span: SPAN, ...values };
 		const { total, rounding } = yield* preciseSum(sum, model.data.organizations);
 		const outer = multiply(bread, root);
@@ -69,4 +72,29 @@ function scoreProducts(model: GlmModel, { beta, basis }: Point, whitener: Float6
 		addOuterProduct(products, multiplyVector(whitener, z), 1);
 	}
 	return products;
+}
+
+/** Includes the factor G / (G − 1) for G clusters. */
+function* clusterProducts(
+	model: GlmModel,
+	{ beta, basis }: Point,
+	whitener: Float64Array,
+): Scans<Float64Array> {
+	const own = model.strata ? yield* model.strata.ownModel(model, beta) : model;
+	if (own === undefined) return sumSquares([], beta.length);
+
+	const index = yield* indexClusters(model.data, "errorClusters");
+	const scores = yield* sumByCluster(index, beta.length, (block, sumsOf) => {
+		const frame = own.data.frameOf(block);
+		const read = rowReader(own, frame, beta);
+		for (let row = 0; row < frame.rows; row++) {
+			const { x, residual } = read(row);
+			const score = sumsOf(frame.errorClusters![row]!);
+			for (let j = 0; j < x.length; j++) score[j]! += residual * x[j]!;
+		}
+	});
+
+	const { clusters } = model.data.errorClusters!;
+	const whitened = scores.map((score) => multiplyVector(whitener, multiply(score, basis)));
+	return sumSquares(whitened, beta.length).map((sum) => (sum * clusters) / (clusters - 1));
 }

@@ -83,6 +83,7 @@ function readColumn(
 
 /** Returns a function that clamps a number to its bounds, and turns an unlisted category into NaN. */
 function domainOf(column: StudyColumn): (code: number) => number {
+	if ("isCluster" in column) return (code) => code;
 	if ("bounds" in column) {
 		const [least, largest] = column.bounds;
 		return (code) => Math.max(least, Math.min(largest, code));

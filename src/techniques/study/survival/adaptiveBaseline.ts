@@ -109,6 +109,7 @@ function piecesOf(frame: Frame, { strataStarts, placesOf }: Intervals, p: number
 		y: Float64Array.from(y),
 		offset: Float64Array.from(rows, (row) => frame.offset[row]!),
 		weight: Float64Array.from(rows, (row, piece) => frame.weight[row]! * shares[piece]!),
+		errorClusters: frame.errorClusters && Float64Array.from(rows, (row) => frame.errorClusters![row]!),
 		unitStarts: frame.unitStarts.map((row) => firstPiece[row]!),
 	};
 	return { pieces, cellOfRow: Uint32Array.from(cells) };

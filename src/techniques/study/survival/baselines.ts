@@ -1,13 +1,13 @@
 /** What a Cox model needs from its baseline hazards, and each organization's own. commonBaseline.ts has the other kind. */
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
-import type { Scans } from "../contract/scan.ts";
+import { type Scans, scanTable } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Point } from "../regression/newton.ts";
 import type { CellTotals } from "./efron.ts";
 import { ownRisks, type Risks, type StreamedRisks } from "./partialLikelihood.ts";
-import { ownRiskSets, type RiskSets } from "./riskSets.ts";
+import { ownRiskSets, type RiskSets, withOwnStrata } from "./riskSets.ts";
 import { streamedOwnRisks } from "./streamedBaseline.ts";
 
 /** A participant's risks at one point, and the totals of the risk sets that it belongs to. */
@@ -36,7 +36,9 @@ export function cached<Value extends object>(
 
 /** Each organization computes its own risk sets, so they need no sums. */
 export function ownBaselines(pool: Guarded): Baselines {
-	const setsOf = cached((table) => ownRiskSets(pool.frameOf(table), pool.terms.length));
+	const setsOf = cached((table) =>
+		ownRiskSets(scanTable(withOwnStrata(pool), table).frameOf(table), pool.terms.length),
+	);
 	const at = (point: Point): LocalRisks => ({
 		inMemory: (table) => ownRisks(setsOf(table), point.beta, point.basis),
 		streamed: () => streamedOwnRisks(pool, point),

@@ -8,6 +8,7 @@ import type { CoxFit } from "../contract/answer.ts";
 import { pastGuards } from "../contract/composition.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
+import { clusterGuardSums, guardClusterStrata, guardErrorClusters } from "../mixed/localGuards.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
 import {
 	diagonalBasis,
@@ -40,7 +41,12 @@ export function exactCox(spec: CoxSpec, setting: StudySetting): ExactAnalysis<Co
 	const p = design.terms.length;
 	const testSums = spec.proportionalHazardsTest ? MAX_HAZARDS_TEST_SUMS : 0;
 	return {
-		maxSums: MAX_GUARD_SUMS + (MAX_NEWTON_SUMS + 1) * (common ? 2 : 1) + (common?.maxSums ?? 0) + testSums,
+		maxSums:
+			MAX_GUARD_SUMS +
+			(MAX_NEWTON_SUMS + 1) * (common ? 2 : 1) +
+			(common?.maxSums ?? 0) +
+			testSums +
+			clusterGuardSums(design),
 		maxLength: Math.max(
 			guardLength(design, EXTRA_COUNTS),
 			newtonLength(p),
@@ -72,15 +78,23 @@ function* stepsOf(model: CoxModel, weights: RowWeights | undefined): Steps<Exact
 		const frame = censored(guarded.frameOf(table), spec.horizon);
 		return { ...frame, weight: frame.weight.map((weight) => weight / guarded.weight.mean) };
 	};
-	const pool: Guarded = { ...guarded, frameOf };
+	const pool = yield* guardErrorClusters({ ...guarded, frameOf }, { design, setting, weights });
+	const clusterStrata =
+		design.grouping === undefined ? undefined : yield* guardClusterStrata(pool, [0, Infinity]);
+
 	const baselines = common ? yield* common.prepare(pool, events) : ownBaselines(pool);
 	const hasCaseWeights = weights === undefined && fractions === 0;
 	const isRobust =
-		spec.errors === undefined ? setting.hasPersons || !hasCaseWeights : spec.errors === "robust";
+		spec.errors === undefined
+			? setting.hasPersons || !hasCaseWeights || pool.errorClusters !== undefined
+			: spec.errors === "robust";
 	const fit: Fitting = { model, pool, baselines, events };
 	const { solution, initial } = yield* maximize(fit);
 	const summary = yield* pastGuards(summarize(fit, solution, initial, isRobust));
-	const result = coxResult({ ...fit, solution, summary, hasCaseWeights });
+	const result = {
+		...coxResult({ ...fit, solution, summary, hasCaseWeights }),
+		...(clusterStrata && { clusterStrata }),
+	};
 	if (!spec.proportionalHazardsTest) return result;
 
 	const transform = spec.proportionalHazardsTest === "log" ? "log" : "identity";
@@ -148,14 +162,17 @@ function inCoxTerms(error: unknown, { common, design }: CoxModel): unknown {
 	if (!hasCode(error, "study.collinear") && !hasCode(error, "study.separation")) return error;
 	const terms = error.facts.terms as readonly string[];
 	const names = terms.map((term) => `"${term}"`).join(", ");
-	const strata = [...(common ? [] : ["organization"]), ...(design.strata.length > 0 ? ["stratum"] : [])];
+	const strata = [
+		...(common ? [] : ["organization"]),
+		...(design.strata.length > 0 || design.grouping ? ["stratum"] : []),
+	];
 	const where = `among the records at risk${strata.length > 0 ? ` within each ${strata.join(" and ")}` : ""}`;
 	const message =
 		error.code === "study.separation"
 			? `There is no finite estimate for ${names}: the partial likelihood keeps rising, as when a level has no events. Merge levels, remove the term, or set a larger \`ridge\`.`
 			: terms.length > 1
 				? `The terms ${names} are collinear ${where}. Remove one of them from the formula, or set \`ridge\`.`
-				: `The term ${names} is constant ${where}, so the baseline hazard absorbs it. Remove it${common ? "" : ", or use `baseline: common` to compare organizations"}.`;
+				: `The term ${names} is constant ${where}, so the baseline hazard absorbs it. Remove it${common || design.grouping ? "" : ", or use `baseline: common` to compare organizations"}.`;
 	return new AlthingError(error.code, message, error.facts);
 }
 

@@ -61,6 +61,10 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 		throw invalid(
 			"strata(site()) gives each organization its own baseline hazard. Remove it, or `baseline: common`.",
 		);
+	if (spec.baseline === "common" && design.grouping !== undefined)
+		throw invalid(
+			`strata(${design.grouping}) gives each cluster its own baseline hazard. Remove it, or \`baseline: common\`.`,
+		);
 	if (design.start !== undefined && spec.baseline === "common" && spec.step !== undefined)
 		throw invalid(
 			"Surv(start, stop, event) cannot use `step`. Remove it, and the study chooses the intervals.",

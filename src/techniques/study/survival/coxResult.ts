@@ -13,6 +13,7 @@ import type { CoxFit, HypothesisTest } from "../contract/answer.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Solution } from "../regression/newton.ts";
 import { waldTable } from "../regression/wald.ts";
+import { contrastTest } from "../terms/jointTests.ts";
 import type { Baselines } from "./baselines.ts";
 import type { CoxModel } from "./coxModel.ts";
 import { chiSquaredTest } from "./curves.ts";
@@ -45,7 +46,7 @@ const MODEL_ERRORS: AnswerWarning = {
 
 export function coxResult(fitted: Fitted): CoxFit {
 	const { model, pool, solution, summary } = fitted;
-	const { design, records, units } = pool;
+	const { design, records, units, errorClusters } = pool;
 	const { intervals, warnings } = fitted.baselines;
 	const { hasPersons } = model.setting;
 	const { scatter, concordance } = summary;
@@ -53,6 +54,14 @@ export function coxResult(fitted: Fitted): CoxFit {
 	const terms = design.terms.map(({ name }) => name);
 	const covariance = sandwich(solution.basis, scatter ?? identity(terms.length).map((one) => one / scale));
 	const isIndependent = fitted.hasCaseWeights && units === records;
+	const clustered = errorClusters && { errorClusters, degreesOfFreedom: errorClusters.clusters - 1 };
+	const table = {
+		...waldTable(terms, solution.beta, covariance, { hasRatio: true, ...clustered }),
+		...clustered,
+	};
+	const tests = clustered
+		? [contrastTest(table, [...terms.keys()], identity(terms.length)) ?? []].flat()
+		: testsOf(fitted, covariance, isIndependent || scatter === undefined);
 	return {
 		kind: "cox",
 		method: model.common ? "common_baseline" : "stratified",
@@ -63,14 +72,14 @@ export function coxResult(fitted: Fitted): CoxFit {
 		...(hasPersons ? { persons: units } : {}),
 		events: fitted.events,
 		eventLevel: design.response.levels![1],
-		...waldTable(terms, solution.beta, covariance, { hasRatio: true }),
-		errors: scatter === undefined ? "model" : hasPersons ? "clustered" : "robust",
+		...table,
+		errors: scatter === undefined ? "model" : hasPersons || clustered ? "clustered" : "robust",
 		ratio: "hazard",
 		references: design.references,
 		logLikelihood: scale * (solution.logLikelihood - summary.eventWeight * log(scale)),
 		...(concordance === undefined ? {} : { concordance }),
 		// A penalty changes the distribution of both statistics.
-		tests: model.spec.ridge ? [] : testsOf(fitted, covariance, isIndependent || scatter === undefined),
+		tests: model.spec.ridge ? [] : tests,
 		warnings: [...pool.warnings, ...warnings, ...(isIndependent || scatter ? [] : [MODEL_ERRORS])],
 	};
 }

@@ -1,11 +1,22 @@
 /** One participant's values in the sums of a Cox model, from records in memory or streamed. */
+
 import { packedLength } from "../../../statistics/matrices.ts";
-import { type LocalValues, sumOverBlocks } from "../contract/scan.ts";
+import { type LocalValues, type Scans, scanTable, sumOverBlocks } from "../contract/scan.ts";
+import type { StudyTable } from "../contract/table.ts";
+import { indexClusters, sumByCluster, sumSquares } from "../mixed/localClusters.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { LocalRisks } from "./baselines.ts";
 import { concordantPairs } from "./concordance.ts";
-import { efronBaseline } from "./efron.ts";
-import { eventsLogRisk, predictorsOf, riskSetTerms, rowTerms, scoreScatterOf } from "./partialLikelihood.ts";
+import { type Baseline, efronBaseline } from "./efron.ts";
+import {
+	addResidual,
+	eventsLogRisk,
+	predictorsOf,
+	type Risks,
+	riskSetTerms,
+	rowTerms,
+	scoreScatterOf,
+} from "./partialLikelihood.ts";
 
 /** The log partial likelihood, the score and the packed information. */
 export function localDerivatives({ inMemory, streamed }: LocalRisks): LocalValues {
@@ -40,7 +51,8 @@ interface Summarized {
  * and for robust errors the scores' packed scatter.
  */
 export function localSummary(fit: Summarized): LocalValues {
-	const { beta, initial, final, isRobust, hasConcordance } = fit;
+	const { pool, beta, initial, final, isRobust, hasConcordance } = fit;
+	const isByUnit = isRobust && !pool.errorClusters;
 	const p = beta.length;
 	return {
 		local(table) {
@@ -50,16 +62,22 @@ export function localSummary(fit: Summarized): LocalValues {
 				eventsLogRisk(nullRisks) - efronBaseline(nullTotals, sets.eventWeight, p).logRisk,
 				sets.eventWeight.reduce((sum, weight) => sum + weight, 0),
 				...(hasConcordance ? concordantPairs(sets, predictorsOf(sets, beta)) : [0, 0]),
-				...(isRobust ? scoreScatterOf(risks, efronBaseline(totals, sets.eventWeight, p)) : []),
+				...(isByUnit ? scoreScatterOf(risks, efronBaseline(totals, sets.eventWeight, p)) : []),
+				...(pool.errorClusters
+					? scanTable(
+							clusterScatter(pool, () => risks, efronBaseline(totals, sets.eventWeight, p)),
+							table,
+						)
+					: []),
 			]);
 		},
 		*scans() {
 			const { totals, ownWeight, risksIn } = yield* initial.streamed();
 			const fitted = isRobust ? yield* final.streamed() : undefined;
 			const baseline = fitted && efronBaseline(fitted.totals, ownWeight, p);
-			const sums = yield* sumOverBlocks(1 + (isRobust ? packedLength(p) : 0), (block) => [
+			const sums = yield* sumOverBlocks(1 + (isByUnit ? packedLength(p) : 0), (block) => [
 				eventsLogRisk(risksIn(block)),
-				...(fitted ? scoreScatterOf(fitted.risksIn(block), baseline!) : []),
+				...(fitted && isByUnit ? scoreScatterOf(fitted.risksIn(block), baseline!) : []),
 			]);
 			return Float64Array.from([
 				sums[0]! - efronBaseline(totals, ownWeight, p).logRisk,
@@ -67,10 +85,29 @@ export function localSummary(fit: Summarized): LocalValues {
 				// Ranking pairs needs all records at once. A negative total withholds the concordance at every node.
 				0,
 				hasConcordance ? -2 * maxComparable(fit) : 0,
-				...sums.subarray(1),
+				...(fitted && pool.errorClusters
+					? yield* clusterScatter(pool, fitted.risksIn, baseline!)
+					: sums.subarray(1)),
 			]);
 		},
 	};
+}
+
+/** Returns the packed sum of the squares of the clusters' score residuals, times G / (G − 1) for G clusters. */
+function* clusterScatter(
+	pool: Guarded,
+	risksIn: (block: StudyTable) => Risks,
+	baseline: Baseline,
+): Scans<Float64Array> {
+	const p = pool.terms.length;
+	const scores = yield* sumByCluster(yield* indexClusters(pool, "errorClusters"), p, (block, sumsOf) => {
+		const risks = risksIn(block);
+		for (const [row, code] of risks.sets.errorClusters!.entries())
+			addResidual(risks, baseline, row, sumsOf(code), 0);
+	});
+
+	const { clusters } = pool.errorClusters!;
+	return sumSquares(scores, p).map((sum) => (sum * clusters) / (clusters - 1));
 }
 
 /** Bounds the weight of all participants' comparable pairs, by Cauchy and Schwarz. The weights have a mean of 1. */

@@ -1,9 +1,11 @@
 /** The sums of exact survival curves: the groups' sizes, and then who leaves when and why, on a time grid. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { CurveAnalysis } from "../contract/answer.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { SITE } from "../formula/columns.ts";
 import { outsideWarnings } from "../regression/guards.ts";
 import { momentsOf } from "../regression/moments.ts";
 import { disclosive, isSmall, unitsByPart } from "../regression/smallCounts.ts";
@@ -134,7 +136,10 @@ function summaryOf({ spec, records, grid, setting }: Plan, rows: number, tail: F
 		warnings: [
 			...roundedTimes(rounded, grid),
 			...faults.warnings(outside.slice(columns.length)),
-			...outsideWarnings(columns.filter((name, at) => outside[at]! > 0 && !faults.columns.includes(name))),
+			...outsideWarnings(
+				columns.filter((name, at) => outside[at]! > 0 && !faults.columns.includes(name)),
+				setting,
+			),
 			...(units < rows ? [repeatedPersons(setting)] : []),
 		],
 	};
@@ -156,10 +161,14 @@ function unitsByGroup({ records, read }: Plan, table: StudyTable): Float64Array 
 }
 
 function guardGroups(
-	{ spec, records, setting: { hasPersons, smallestCell } }: Plan,
+	{ spec, records, setting: { hasPersons, smallestCell, hasCentresRevision } }: Plan,
 	sizes: Float64Array,
 ): void {
 	const few = `fewer than ${smallestCell} ${hasPersons ? "persons" : "records"} with a time and an event status`;
+	if (hasCentresRevision && spec.by === SITE && sizes.some((size) => isSmall(size, smallestCell)))
+		throw disclosive(
+			`With \`by: site()\`, each organization's own records are listed, and an organization has ${few}. The nearest analysis that is allowed is the pooled curve: remove \`by\`, or name a column there.`,
+		);
 	if (sizes.every((size) => size < smallestCell))
 		throw disclosive(
 			`${spec.by === undefined ? "The cohort" : `Every group of "${spec.by}"`} has ${few}. Widen the cohort.`,

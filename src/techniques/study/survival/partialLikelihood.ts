@@ -131,7 +131,7 @@ export function rowTerms(risks: Risks, baseline: Baseline): Float64Array {
 }
 
 /** Adds a row's weighted score residual to the p values of `scores` from `start`. */
-function addResidual(
+export function addResidual(
 	risks: Risks,
 	baseline: Baseline,
 	row: number,

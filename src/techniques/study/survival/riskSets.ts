@@ -1,5 +1,9 @@
 /** One participant's rows in the order of their risk sets. Cells and groups are as in efron.ts. */
+import type { Scans } from "../contract/scan.ts";
+import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
+import { indexClusters } from "../mixed/localClusters.ts";
+import type { Guarded } from "../regression/guards.ts";
 
 /** The cells of one or more strata, each in the order of time. */
 export interface Cells {
@@ -9,7 +13,7 @@ export interface Cells {
 	readonly cellOfRow: Uint32Array;
 }
 
-export interface RiskRows {
+export interface RiskRows extends Pick<Frame, "errorClusters"> {
 	/** The number of terms. */
 	readonly p: number;
 	/** Shape [rows, p]. Like `offset`, it is centered, which changes no result and avoids cancellation. */
@@ -35,7 +39,10 @@ export interface RiskSets extends RiskRows {
 	readonly times?: Float64Array;
 }
 
-type TimedRows = Pick<Frame, "rows" | "x" | "y" | "time" | "offset" | "weight" | "stratum" | "unitStarts">;
+type TimedRows = Pick<
+	Frame,
+	"rows" | "x" | "y" | "time" | "offset" | "weight" | "stratum" | "unitStarts" | "errorClusters"
+>;
 
 /**
  * Follows each row that has a start with a copy that is censored then and has the opposite weight. The two cancel in
@@ -62,8 +69,25 @@ export function withEntries(frame: Frame): TimedRows {
 			weight.map((own) => -own),
 		),
 		stratum: new Uint32Array(paired(stratum)),
+		errorClusters: frame.errorClusters && paired(frame.errorClusters),
 		unitStarts: unitStarts.map((row) => 2 * row),
 	};
+}
+
+/** Crosses the formula's strata with this participant's clusters, if it has a `grouping`, and counts them. */
+export function* withOwnStrata(pool: Guarded): Scans<Guarded & { readonly strata: number }> {
+	const stated = Math.max(1, pool.design.strata.length);
+	if (pool.design.grouping === undefined) return { ...pool, strata: stated };
+
+	const index = yield* indexClusters(pool, "grouping");
+	const frameOf = (table: StudyTable) => {
+		const frame = pool.frameOf(table);
+		return {
+			...frame,
+			stratum: frame.stratum.map((own, row) => own + stated * index.get(frame.grouping![row]!)!),
+		};
+	};
+	return { ...pool, frameOf, strata: stated * Math.max(1, index.size) };
 }
 
 /** Returns one cell for each distinct time in each stratum. */
@@ -117,7 +141,21 @@ export function riskSetsOf(
 	}
 	const [group, unit] = [order.map((row) => groupOf[row]!), order.map((row) => unitOf[row]!)];
 	const units = frame.unitStarts.length - 1;
-	return { p, x, offset, weight, group, unit, units, groupStarts, strataStarts, events, eventWeight };
+	const errorClusters = frame.errorClusters?.map((_, at, codes) => codes[order[at]!]!);
+	return {
+		p,
+		x,
+		offset,
+		weight,
+		group,
+		unit,
+		units,
+		errorClusters,
+		groupStarts,
+		strataStarts,
+		events,
+		eventWeight,
+	};
 }
 
 /**

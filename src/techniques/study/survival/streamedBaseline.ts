@@ -10,7 +10,7 @@ import type { StudyTable } from "../contract/table.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Point } from "../regression/newton.ts";
 import { predictorsOf, risksOf, type StreamedRisks } from "./partialLikelihood.ts";
-import { type RiskRows, unitsOfRows, withEntries } from "./riskSets.ts";
+import { type RiskRows, unitsOfRows, withEntries, withOwnStrata } from "./riskSets.ts";
 
 /** The limit on event times × strata × (terms + 2), which bounds a reader's memory. */
 export const MAX_STREAMED_CELL_VALUES = 2 ** 19;
@@ -21,6 +21,8 @@ interface Layout {
 	/** The distinct times of events. Each stratum has one cell from each of them on, and one before the first. */
 	readonly times: Float64Array;
 	readonly cells: number;
+	/** If strata have cells only at their own events: each cell's index among all those above, ascending. */
+	readonly kept?: Float64Array;
 	/** Shape [strata, terms]. A term that is constant in a stratum's risk sets becomes exactly 0 there. */
 	readonly centers: Float64Array;
 	/** Bounds the size of each centered term, and last that of the centered offset. */
@@ -28,8 +30,9 @@ interface Layout {
 }
 
 /** @throws AlthingError `study.too_many_times` */
-export function* streamedOwnRisks(pool: Guarded, { beta, basis }: Point): Scans<StreamedRisks> {
-	const layout = yield* layoutOf(pool);
+export function* streamedOwnRisks(shared: Guarded, { beta, basis }: Point): Scans<StreamedRisks> {
+	const pool = yield* withOwnStrata(shared);
+	const layout = yield* layoutOf(pool, pool.strata);
 	const { cells } = layout;
 	const { scales, carry } = yield* scalesOf(pool, layout, beta);
 	const risksIn = (block: StudyTable) => {
@@ -52,7 +55,7 @@ export function* streamedOwnRisks(pool: Guarded, { beta, basis }: Point): Scans<
 	};
 	const { sums } = yield { sums: 2 * cells * (p + 2), add };
 	const [events, eventWeight] = [sums.subarray(0, cells), sums.subarray(cells, 2 * cells)];
-	const times = events.map((_, cell) => layout.times[(cell % (layout.times.length + 1)) - 1] ?? 0);
+	const times = events.map((_, cell) => layout.times[timesUpTo(layout, cell) - 1] ?? 0);
 	return {
 		p,
 		risksIn,
@@ -61,9 +64,18 @@ export function* streamedOwnRisks(pool: Guarded, { beta, basis }: Point): Scans<
 	};
 }
 
-function* layoutOf({ design, frameOf, terms, offset }: Guarded): Scans<Layout> {
-	const [p, strata] = [terms.length, Math.max(1, design.strata.length)];
-	const maxTimes = Math.floor(MAX_STREAMED_CELL_VALUES / (strata * (p + 2)));
+/** Returns the number of event times up to a cell's own, which is 0 for the first cell of a stratum. */
+function timesUpTo({ times, kept }: Layout, cell: number): number {
+	return (kept?.[cell] ?? cell) % (times.length + 1);
+}
+
+function* layoutOf(pool: Guarded, strata: number): Scans<Layout> {
+	const { design, frameOf, terms, offset } = pool;
+	const p = terms.length;
+	const isSparse = design.grouping !== undefined;
+	const maxTimes = Math.floor(MAX_STREAMED_CELL_VALUES / ((isSparse ? 1 : strata) * (p + 2)));
+	if (isSparse && strata > maxTimes) throw tooManyCells(maxTimes);
+
 	// The distances from the means come first, and then each term's range among each stratum's events.
 	const rangeAt = (center: number) => p + 1 + 2 * center;
 	const add = (block: StudyTable, tally: Tally) => {
@@ -91,6 +103,7 @@ function* layoutOf({ design, frameOf, terms, offset }: Guarded): Scans<Layout> {
 		add,
 	};
 	const times = sets[0]!;
+	if (isSparse && times.length > maxTimes) throw tooManyCells(maxTimes);
 	if (times.length > maxTimes)
 		throw new AlthingError(
 			"study.too_many_times",
@@ -102,7 +115,41 @@ function* layoutOf({ design, frameOf, terms, offset }: Guarded): Scans<Layout> {
 		return least > largest ? mean : Math.max(least, Math.min(largest, mean));
 	});
 	const reach = maxima.slice(0, p + 1).map((distance) => 2 * Math.max(0, distance));
-	return { times, cells: strata * (times.length + 1), centers, reach };
+	if (!isSparse) return { times, cells: strata * (times.length + 1), centers, reach };
+
+	const kept = yield* findOwnCells(pool, times, strata, maxTimes);
+	return { times, cells: kept.length, kept, centers, reach };
+}
+
+/** Clusters are many, and each has events at few of the times. Returns {@link Layout.kept}. */
+function* findOwnCells(
+	{ frameOf }: Guarded,
+	times: Float64Array,
+	strata: number,
+	limit: number,
+): Scans<Float64Array> {
+	const add = (block: StudyTable, tally: Tally) => {
+		const { time, stratum, y } = frameOf(block);
+		const cells = time.map((own, row) => stratum[row]! * (times.length + 1) + countUpTo(times, own));
+		addToSet(
+			tally,
+			0,
+			cells.filter((_, row) => y[row] === 1),
+		);
+	};
+	const { sets } = yield { lasting: "event cells", sets: [limit + 1], add };
+	if (sets[0]!.length > limit) throw tooManyCells(limit);
+
+	const firsts = Array.from({ length: strata }, (_, stratum) => stratum * (times.length + 1));
+	return Float64Array.from([...firsts, ...sets[0]!]).sort();
+}
+
+function tooManyCells(limit: number): AlthingError {
+	return new AlthingError(
+		"study.too_many_times",
+		`The streamed dataset has more than ${limit} strata, or pairs of a stratum and an event time, the limit for a Cox model with these terms. Round the time in a derived column, or use fewer terms or strata.`,
+		{ limit },
+	);
 }
 
 /** Returns the log risk against which each cell measures its risks. Only extreme coefficients take a scan. */
@@ -111,7 +158,7 @@ function* scalesOf(
 	layout: Layout,
 	beta: Float64Array,
 ): Scans<{ scales: Float64Array; carry: Float64Array }> {
-	const { cells, times, reach } = layout;
+	const { cells, reach } = layout;
 	const add = (block: StudyTable, tally: Tally) => {
 		const rows = rowsOf(pool, layout, block);
 		for (const [row, value] of predictorsOf(rows, beta).entries())
@@ -125,7 +172,7 @@ function* scalesOf(
 	const carry = new Float64Array(cells);
 	for (let cell = cells - 2; cell >= 0; cell--) {
 		const later = scales[cell + 1]!;
-		if ((cell + 1) % (times.length + 1) === 0 || later === Number.NEGATIVE_INFINITY) continue;
+		if (timesUpTo(layout, cell + 1) === 0 || later === Number.NEGATIVE_INFINITY) continue;
 		scales[cell] = Math.max(scales[cell]!, later);
 		carry[cell] = exp(later - scales[cell]!);
 	}
@@ -134,7 +181,7 @@ function* scalesOf(
 
 function rowsOf(
 	{ frameOf, terms, offset }: Guarded,
-	{ times, centers }: Layout,
+	{ times, kept, centers }: Layout,
 	block: StudyTable,
 ): RiskRows {
 	const frame = withEntries(frameOf(block));
@@ -148,9 +195,11 @@ function rowsOf(
 		x,
 		offset: frame.offset.map((value) => value - offset.mean),
 		weight: frame.weight,
-		group: stratum.map(
-			(own, row) => 2 * (own * (times.length + 1) + countUpTo(times, time[row]!)) + 1 - y[row]!,
-		),
+		group: stratum.map((own, row) => {
+			const cell = own * (times.length + 1) + countUpTo(times, time[row]!);
+			return 2 * (kept ? countUpTo(kept, cell) - 1 : cell) + 1 - y[row]!;
+		}),
+		errorClusters: frame.errorClusters,
 		unit: unitsOfRows(frame),
 		units: frame.unitStarts.length - 1,
 	};

@@ -11,7 +11,7 @@ import type { Fit, HypothesisTest } from "../contract/answer.ts";
 import type { TermTest } from "../contract/modelTerms.ts";
 import type { Design } from "../formula/types.ts";
 
-export type Estimates = Pick<Fit, "coefficients" | "covariance" | "degreesOfFreedom">;
+export type Estimates = Pick<Fit, "coefficients" | "covariance" | "degreesOfFreedom" | "errorClusters">;
 
 /** A smaller pivot, as a share of its variance, is rounding error. */
 const MIN_PIVOT = 1e-9;
@@ -62,6 +62,9 @@ export function contrastTest(
 	contrasts: Float64Array,
 ): HypothesisTest | undefined {
 	const { estimates, covariance } = combine(fit, places, contrasts);
+	// The clusters' scores add up to 0, so their covariance has a lower rank than their number.
+	if (fit.errorClusters && estimates.length >= fit.errorClusters.clusters) return undefined;
+
 	const test = quadraticTest("Wald", estimates, covariance);
 	const residual = residualDegrees(fit, places);
 	if (test === undefined || residual === Number.POSITIVE_INFINITY) return test;

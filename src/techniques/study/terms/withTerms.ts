@@ -5,23 +5,30 @@ import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { findClusterCall } from "../formula/clusterCalls.ts";
+import { SITE } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { hasStart } from "../formula/response.ts";
 import { type Spline, splineCalls, splineOf } from "../formula/splines.ts";
-import { isCall, textOf } from "../formula/syntax.ts";
+import { invalid, isCall, textOf } from "../formula/syntax.ts";
 import type { DesignOptions } from "../formula/types.ts";
+import { clusterCallsReveal } from "../mixed/clusterDisclosures.ts";
 import { formulaOfTerms } from "../mixed/clusterTerm.ts";
+import { advisingNearest } from "../mixed/nearest.ts";
 import { describeTerms, knotsOf, splineEffect } from "./describeTerms.ts";
 import { MAX_KNOT_LENGTH, MAX_KNOT_SUMS, placeKnots, SPLIT_CELLS } from "./knots.ts";
 
 interface Keys extends AnalysisSpec, Pick<DesignOptions, "reference" | "offset"> {
 	readonly formula?: string;
 	readonly ridge?: number;
+	readonly errors?: string;
+	readonly impute?: unknown;
 }
 
 export function withTerms(kind: AnalysisKind): AnalysisKind {
 	const noised: AnalysisKind["private"] = (spec, setting, bounds) => {
+		checkClusterCalls(spec, setting, true);
 		const analysis = kind.private!(spec, setting, bounds);
 		refuseOpenRanges(unplacedSplines(spec, setting));
 		return {
@@ -35,7 +42,11 @@ export function withTerms(kind: AnalysisKind): AnalysisKind {
 		...kind,
 		exact: (spec, setting) => exactWithTerms(kind, spec, setting),
 		...(kind.private && { private: noised }),
-		reveals: (spec, setting) => [...knotsReveal(spec, setting), ...kind.reveals(spec, setting)],
+		reveals: (spec, setting) => [
+			...knotsReveal(spec, setting),
+			...kind.reveals(spec, setting),
+			...callsReveal(spec, setting),
+		],
 	};
 }
 
@@ -45,6 +56,7 @@ function exactWithTerms(
 	setting: StudySetting,
 ): ReturnType<AnalysisKind["exact"]> {
 	refuseStart(spec);
+	checkClusterCalls(spec, setting, false);
 	const analysis = kind.exact(spec, setting);
 	const unplaced = unplacedSplines(spec, setting);
 	return {
@@ -52,11 +64,16 @@ function exactWithTerms(
 		maxSums: analysis.maxSums + (unplaced.length > 0 ? MAX_KNOT_SUMS : 0),
 		maxLength: Math.max(analysis.maxLength, unplaced.length * MAX_KNOT_LENGTH),
 		*steps(weights) {
-			if (unplaced.length === 0) return described(yield* analysis.steps(weights), spec, setting);
+			if (unplaced.length === 0)
+				return described(yield* advisingNearest(analysis.steps(weights), spec, setting), spec, setting);
 
 			const knots = yield* together(unplaced.map((spline) => placeKnots(spline, setting)));
 			const placed = { ...setting, knots: new Map(unplaced.map(({ name }, at) => [name, knots[at]!])) };
-			return described(yield* kind.exact(spec, placed).steps(weights), spec, placed);
+			return described(
+				yield* advisingNearest(kind.exact(spec, placed).steps(weights), spec, setting),
+				spec,
+				placed,
+			);
 		},
 	};
 }
@@ -95,6 +112,52 @@ function knotsReveal(spec: Keys, setting: StudySetting): string[] {
 		(variable) =>
 			`to place a spline's knots, the numbers of records and persons with a value of ${variable}, and a histogram of it between round numbers (a bin at a knot is split in ten if it has about ${SPLIT_CELLS * setting.smallestCell} records or persons or more, and a part may hold a single record)`,
 	);
+}
+
+function callsReveal({ kind, formula }: Keys, setting: StudySetting): string[] {
+	return formula === undefined
+		? []
+		: clusterCallsReveal({ kind, formula }, setting).map(({ detail }) => detail);
+}
+
+/** Every design accepts these terms, so a method that would ignore them must refuse them here. */
+function checkClusterCalls(
+	{ kind, formula, errors, impute }: Keys,
+	setting: StudySetting,
+	isPrivate: boolean,
+): void {
+	const call = formula === undefined ? undefined : findClusterCall(parseFormula(formula).predictors, setting);
+	if (formula === undefined || call === undefined) return;
+
+	const term = textOf(call);
+	if (kind !== "glm" && kind !== "cox")
+		throw invalid(call, `${term} belongs in a glm or cox analysis. Remove it.`);
+	if (isPrivate)
+		throw invalid(
+			call,
+			`${term} has no differentially private form. Remove it, or set privacy.mechanism to none.`,
+		);
+	if (impute)
+		throw invalid(
+			call,
+			`A model with ${term} cannot impute, because the imputation would ignore the clusters. Remove one of the two.`,
+		);
+
+	const { errorClusters, factors, terms } = designOf(formulaOfTerms({ kind, formula }), setting, {
+		survival: kind === "cox",
+	});
+	if (errorClusters === undefined) return;
+	if (errors === "model")
+		throw invalid(call, "cluster() makes the errors robust. Remove it, or `errors: model`.");
+	const isTerm =
+		errorClusters === SITE
+			? factors.some(({ name }) => name.includes(SITE))
+			: terms.some(({ label }) => label === errorClusters);
+	if (isTerm)
+		throw invalid(
+			call,
+			`A cluster's own coefficient has no clustered error. Write strata(${errorClusters}) instead of the term ${errorClusters}.`,
+		);
 }
 
 /** Any other kind would put each row at risk from time 0. */

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { FilledColumn } from "../harness.ts";
+import { fitOn, model } from "../mixed/hospitals.ts";
 import { number } from "./cases.ts";
 import { fitted, refusalOf } from "./fitting.ts";
 
@@ -46,11 +47,16 @@ describe("a refusal's advice", () => {
 	])("offers strata(site()) for a site with %s events", (_, events, code) => {
 		const died = column((row) => Number(row < 200 ? row % 3 === 0 : row < 200 + events));
 		const columns = [number("x", noise), number("died", died)];
-		const split = { siteOf: (row: number) => Math.floor(row / 100) };
+		const split = { siteOf: (row: number) => Math.floor(row / 100), hasCentresRevision: false };
 		const error = refusalOf(() =>
 			fitted({ family: "binomial", formula: "died ~ x + site()" }, columns, split),
 		);
 		expect(error).toMatchObject({ code, message: expect.stringContaining("strata(site())") });
+
+		const node = column(split.siteOf);
+		expect(() => fitOn({ x: noise, died, node, h: node }, model("died ~ x + site()"))).toThrow(
+			"is: died ~ x + strata(site())",
+		);
 	});
 });
 

@@ -1,0 +1,191 @@
+/** The guards of `cluster()`, and of intercepts and strata for a column of clusters. README.md gives their reasons. */
+import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { MAX_CLUSTERS } from "../../../data/features/clusterColumns.ts";
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import { packedLength } from "../../../statistics/matrices.ts";
+import type { ExactSum, Steps } from "../contract/analysis.ts";
+import type { ClusterCount } from "../contract/fits.ts";
+import { type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
+import type { Design } from "../formula/types.ts";
+import { type Guarded, type GuardOptions, guardEachOrganization } from "../regression/guards.ts";
+import { isSmall, refuseManyParameters, unitsByPart } from "../regression/smallCounts.ts";
+import { type ClusterRole, indexClusters, sumByCluster } from "./localClusters.ts";
+import { refuseTerm } from "./nearest.ts";
+
+/** Among fewer clusters, none may be small. */
+const MANY_CLUSTERS = 10;
+/** With fewer, clustered errors are known to be too small (Cameron and Miller, 2015). */
+const RELIABLE_CLUSTERS = 30;
+/** Bounds the sums that an organization holds for all its random intercepts at once, at a usual number of nodes. */
+const MAX_HELD_SUMS = 2 ** 22;
+const USUAL_NODES = 32;
+
+/** Returns the most sums that these guards take. */
+export function clusterGuardSums({ grouping, errorClusters }: Design): number {
+	return (grouping === undefined ? 0 : 1) + (errorClusters === undefined ? 0 : 2);
+}
+
+/**
+ * Counts the clusters of `cluster()`, if the formula has it. The scores of a few clusters can be told apart, so those get
+ * the guards of `site()`.
+ * @throws AlthingError `study.disclosive`, `study.too_few_records`, `study.too_many_clusters`
+ */
+export function* guardErrorClusters(data: Guarded, options: GuardOptions): Steps<ExactSum, Guarded> {
+	const column = data.design.errorClusters;
+	if (column === undefined) return data;
+
+	const { smallestCell } = data;
+	const { clusters, selected } = yield* countClusters(data, "errorClusters", {
+		selects: ({ units }) => units < smallestCell,
+	});
+	if (clusters < 2)
+		throw refuseTerm(
+			"errors",
+			`cluster(${column}) needs two clusters with complete records.`,
+			"study.too_few_records",
+		);
+
+	const many = Math.max(MANY_CLUSTERS, data.terms.length + 2);
+	if (clusters < many) {
+		const reason = `With fewer than ${many} clusters, cluster(${column}) can reveal each one's own totals, and`;
+		if (selected > 0)
+			throw refuseTerm("errors", `${reason} one has fewer than ${smallestCell} complete records or persons.`);
+		try {
+			yield* guardEachOrganization(options);
+		} catch (error) {
+			if (!hasCode(error, "study.disclosive")) throw error;
+			throw refuseTerm(
+				"errors",
+				`${reason} an organization has too few records or persons, in all or with some level or value.`,
+			);
+		}
+	}
+
+	const warnings = clusters < RELIABLE_CLUSTERS ? [fewClusters(clusters)] : [];
+	return { ...data, errorClusters: { column, clusters }, warnings: [...data.warnings, ...warnings] };
+}
+
+function fewClusters(clusters: number): AnswerWarning {
+	return {
+		code: "study.few_clusters",
+		message: `With ${clusters} clusters, fewer than ${RELIABLE_CLUSTERS}, clustered errors tend to be too small, especially if the clusters differ in size.`,
+	};
+}
+
+/**
+ * Returns the number of clusters that get a random intercept.
+ * @throws AlthingError as {@link guardErrorClusters}
+ */
+export function* guardRandomClusters(data: Guarded): Steps<ExactSum, number> {
+	const { smallestCell, design, terms } = data;
+	const sumsOfEach = packedLength(terms.length + 1) + USUAL_NODES * (terms.length + 1);
+	const { clusters, selected, smallSites } = yield* countClusters(data, "grouping", {
+		selects: ({ units }) => units < smallestCell,
+		limit: Math.min(MAX_CLUSTERS, Math.floor(MAX_HELD_SUMS / sumsOfEach)),
+		countsSites: true,
+	});
+
+	const term = `(1 | ${design.grouping})`;
+	const few = `fewer than ${smallestCell} complete records or persons`;
+	const refuse = (fault: string) =>
+		refuseTerm("random", `${term} can reveal a cluster's own totals, and ${fault}.`);
+	if (smallSites > 0) throw refuse(`an organization has ${few}`);
+	if (selected > 0 && clusters < MANY_CLUSTERS) throw refuse(`one of only ${clusters} clusters has ${few}`);
+	if (isSmall(selected, smallestCell)) throw refuse(`the small clusters together have ${few}`);
+	// The sums within clusters cover only the records beyond each one's first.
+	if (clusters >= 2 && data.records - clusters >= smallestCell) return clusters;
+	throw refuseTerm(
+		"grouping",
+		`${term} needs two clusters, and at least ${smallestCell} more complete records than clusters.`,
+		"study.too_few_records",
+	);
+}
+
+/**
+ * Counts the clusters of `strata()`. Only those within which outcomes can be compared enter the sums.
+ * @param range a cluster whose outcomes are all at one of these ends says nothing about the terms
+ * @throws AlthingError `study.disclosive`, `study.too_many_clusters`
+ */
+export function* guardClusterStrata(data: Guarded, range: Range): Steps<ExactSum, ClusterCount> {
+	const column = data.design.grouping!;
+	const selects = ({ rows, isExtreme }: OwnCluster) => rows > 1 && !isExtreme;
+	const { clusters, selected } = yield* countClusters(data, "grouping", { selects, range });
+	if (selected < data.smallestCell)
+		throw refuseTerm(
+			"grouping",
+			`strata(${column}) compares outcomes within clusters, and fewer than ${data.smallestCell} records or persons are in a cluster that allows it.`,
+		);
+
+	refuseManyParameters(data.terms.length, selected);
+	return { column, clusters };
+}
+
+type Range = readonly [least: number, largest: number];
+
+interface OwnCluster {
+	readonly rows: number;
+	readonly units: number;
+	readonly isExtreme: boolean;
+}
+
+interface Counting {
+	/** Whether a cluster's units count as `selected`. A person in several such clusters counts once. */
+	selects(cluster: OwnCluster): boolean;
+	readonly range?: Range;
+	/** The most clusters at one organization. */
+	readonly limit?: number;
+	/** Whether to count the organizations that have only a few units. */
+	readonly countsSites?: boolean;
+}
+
+function* countClusters(data: Guarded, role: ClusterRole, counting: Counting) {
+	const { limit = MAX_CLUSTERS } = counting;
+	const values = valuesFrom(() => countOwnClusters(data, role, limit, counting));
+	const totals: Float64Array = yield {
+		name: "clusters",
+		length: 4,
+		span: "counts",
+		...values,
+	} satisfies ExactSum;
+
+	const [overfull = 0, clusters = 0, selected = 0, smallSites = 0] = totals;
+	if (overfull === 0) return { clusters, selected, smallSites };
+	throw new AlthingError(
+		"study.too_many_clusters",
+		`An organization has more than ${limit} clusters in "${data.design[role]}", the limit for this model. Use larger clusters${limit < MAX_CLUSTERS ? " or fewer terms" : ""}. For persons, set the schema's key \`person\`.`,
+		{ limit },
+	);
+}
+
+function* countOwnClusters(
+	data: Guarded,
+	role: ClusterRole,
+	limit: number,
+	{ selects, countsSites = false, range: [least, largest] = [-Infinity, Infinity] }: Counting,
+): Scans<Float64Array> {
+	const index = yield* indexClusters(data, role);
+	if (index.size > limit) return Float64Array.of(1, 0, 0, 0);
+
+	const counts = yield* sumByCluster(index, 4, (block, sumsOf) => {
+		const frame = data.frameOf(block);
+		const codes = frame[role]!;
+		const units = unitsByPart(frame, { parts: index.size, partOf: (_, row) => index.get(codes[row]!)! });
+		for (const [code, at] of index) sumsOf(code)[0] = units[at]!;
+		for (let row = 0; row < frame.rows; row++) {
+			const sums = sumsOf(codes[row]!);
+			sums[1]!++;
+			if (frame.y[row]! > least) sums[2]!++;
+			if (frame.y[row]! < largest) sums[3]!++;
+		}
+	});
+	const isSelected = counts.map(([units = 0, rows = 0, above, below]) =>
+		selects({ units, rows, isExtreme: above === 0 || below === 0 }),
+	);
+
+	const [selected = 0, units = 0] = yield* sumOverBlocks(2, (block) => {
+		const frame = data.frameOf(block);
+		const partOf = (_: unknown, row: number) => (isSelected[index.get(frame[role]![row]!)!] ? 0 : -1);
+		return [...unitsByPart(frame, { parts: 1, partOf }), frame.unitStarts.length - 1];
+	});
+	return Float64Array.of(0, index.size, selected, Number(countsSites && isSmall(units, data.smallestCell)));
+}

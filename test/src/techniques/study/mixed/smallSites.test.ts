@@ -1,0 +1,67 @@
+import { describe, expect, it } from "vitest";
+import type { Table } from "../trial/trying.ts";
+import { fitOn, makeHospitals, model } from "./hospitals.ts";
+
+const TINY = makeHospitals([60, 60, 3]);
+const withLast = (column: string, cell: number | null): Table => ({
+	...TINY,
+	[column]: TINY[column]!.map((own, row) => (row < 120 ? own : cell)),
+});
+const SURVIVAL = "Surv(days, died) ~ x";
+const CURVES = { kind: "kaplan_meier", time: "days", event: "died" };
+
+describe.each([
+	["one row", makeHospitals([60, 60, 1]), 121],
+	["no event", withLast("died", 0), 123],
+	["no complete row", withLast("died", null), 120],
+])("a site with %s stays in", (_, table, records) => {
+	it.each([
+		model("died ~ ns(x, 2)", { errors: "robust" }),
+		model("y ~ died + strata(site())"),
+		model("died ~ x + strata(site())"),
+		model("died ~ x + strata(h)", { family: "poisson" }),
+		model(SURVIVAL, { proportionalHazardsTest: true }),
+		model(`${SURVIVAL} + strata(h)`),
+		model(SURVIVAL, { baseline: "common" }),
+		model("died ~ x", { kind: "propensity", name: "p" }),
+		CURVES,
+	])("%j", (spec) => {
+		for (const blockUnits of [undefined, 50])
+			expect(fitOn(table, spec, { blockUnits }).records).toBe(records);
+	});
+
+	it("an imputed Cox model, even without a known value", () => {
+		const x = table.x!.map((own, row) => (row % 5 === 0 || row >= 120 ? null : own));
+		expect(fitOn({ ...table, x }, model(SURVIVAL, { impute: { copies: 5 } })).records).toBe(records);
+	});
+});
+
+describe("a refusal because of a small site names a model that works", () => {
+	it.each([
+		["died ~ site() + x", {}, "died ~ x + strata(site())"],
+		["y ~ 0 + x * factor(site())", {}, "y ~ x + strata(site())"],
+		["y ~ (x + site())^2", {}, "y ~ (x) + strata(site())"],
+		["y ~ site()", {}, "y ~ 1"],
+		["y ~ x + (1 | site)", {}, "y ~ x + strata(site())"],
+		["y ~ x + (1 | h)", {}, "y ~ x + strata(h)"],
+		["y ~ x + cluster(site())", {}, "y ~ x + strata(site())"],
+		["y ~ x + strata(h) + cluster(h)", {}, "y ~ x + strata(h)"],
+		[`${SURVIVAL} + cluster(h)`, {}, `${SURVIVAL} + strata(h)`],
+		["died ~ x + site()", { kind: "propensity", name: "p" }, "died ~ x"],
+		["y ~ x + site()", { impute: true }, "y ~ x"],
+	])("%s %j", (formula, keys, nearest) => {
+		const message = expect.toSatisfy((text: string) => text.endsWith(`is allowed is: ${nearest}`));
+		expect(() => fitOn(TINY, model(formula, keys))).toThrow(
+			expect.objectContaining({ code: "study.disclosive", message }),
+		);
+		expect(fitOn(TINY, model(nearest, keys)).records).toBe(123);
+	});
+
+	it("with the keys to change", () => {
+		expect(() => fitOn(TINY, model(`${SURVIVAL} + site()`, { baseline: "common" }))).toThrow(
+			`with \`baseline: per_site\`, is: ${SURVIVAL}`,
+		);
+		expect(() => fitOn(TINY, model("y ~ x + (1 | site)", { reml: false }))).toThrow("without `reml`");
+		expect(() => fitOn(TINY, { ...CURVES, by: "site()" })).toThrow("remove `by`");
+	});
+});

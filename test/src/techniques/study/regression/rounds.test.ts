@@ -1,0 +1,51 @@
+import { describe, expect, it } from "vitest";
+import type { ExactSum, Steps } from "../../../../../src/techniques/study/contract/analysis.ts";
+import { alongside, pastGuards } from "../../../../../src/techniques/study/contract/composition.ts";
+import { runExact, splitStudy } from "../harness.ts";
+import { fitOn, makeHospitals, model } from "../mixed/hospitals.ts";
+
+const TABLE = makeHospitals([100, 100, 100]);
+
+function listSums(spec: object, table = TABLE): string[] {
+	const names: string[] = [];
+	fitOn(table, spec, { onSum: (name) => names.push(name) });
+	return names;
+}
+
+describe("the rounds of an analysis", () => {
+	it("are the four guards and one more for a linear model", () => {
+		expect(listSums(model("y ~ x + died"))).toEqual([
+			"units",
+			"counts",
+			"moments 1",
+			"sides",
+			"fit start 1 + null deviance + cohort flow",
+		]);
+	});
+
+	it.each([
+		[model("died ~ x + y"), 8],
+		[model("days ~ x", { family: "poisson" }), 8],
+		[model("Surv(days, died) ~ x + y"), 9],
+		[{ kind: "kaplan_meier", time: "days", event: "died" }, 2],
+	])("of %j are at most %i", (spec, rounds) => {
+		expect(listSums(spec).length).toBeLessThanOrEqual(rounds);
+	});
+
+	it.each(["near ~ x", "died ~ x + near"])("repeat a linear fit whose rounding matters: %s", (formula) => {
+		const near = TABLE.x!.map((x, row) => Number(x) + 0.003 * Number(TABLE.y![row]));
+		expect(listSums(model(formula, { family: "gaussian" }), { ...TABLE, near })).toContain("fit step 1");
+	});
+
+	it.each([
+		[1, 1],
+		[1e9, 2],
+	])("keep counts exact beside a value of %d spans", (value, rounds) => {
+		function* add(span: ExactSum["span"], own: number): Steps<ExactSum, number> {
+			return (yield { name: "sum", length: 1, span, local: () => Float64Array.of(own) })[0]!;
+		}
+		const steps = () => alongside(pastGuards(add(1, value)), add("counts", 7), 3);
+		for (const bits of [32, 64] as const)
+			expect(runExact({ maxSums: rounds, maxLength: 4, steps }, splitStudy([]).tables, { bits })[1]).toBe(21);
+	});
+});
