@@ -1,0 +1,68 @@
+/** The six multi-centre tables with their analyses, and the comparison of an answer with R's pooled result. */
+import { readFileSync } from "node:fs";
+import { parse } from "yaml";
+import type { AnalysisAnswer, TableOneRow } from "../../../src/techniques/study/contract/answer.ts";
+import { columnOf, readTable, selectRows } from "../tables.ts";
+import references from "./references.json" with { type: "json" };
+
+interface Paper {
+	readonly centre: string;
+	readonly columns: readonly string[];
+	readonly analyses: readonly { readonly name: string; readonly formula?: string }[];
+}
+
+type Quantity = readonly [name: string, value: number | null];
+type References = Record<string, Record<string, [name: string, value: number, unit: number][]>>;
+
+export const PAPERS: Record<string, Paper> = parse(
+	readFileSync(new URL("papers.yaml", import.meta.url), "utf8"),
+);
+
+/** In standard errors. A common baseline is approximate. */
+const TOLERANCE = { equal: 1e-4, close: 0.2 };
+
+/** Returns each centre's CSV file. A record without a centre is at none. */
+export function centreFiles(name: string): string[] {
+	const csv = readTable(name);
+	const centres = columnOf(csv, PAPERS[name]!.centre);
+	return [...new Set(centres)].filter(Boolean).map((own) => selectRows(csv, (row) => centres[row] === own));
+}
+
+export function compareWithR(table: string, answer: AnalysisAnswer): string {
+	if ("refused" in answer) return "refused";
+
+	const found = new Map(quantitiesIn(answer));
+	const deviations = (references as unknown as References)[table]![answer.name!]!.map(
+		([name, value, unit]) => [name, Math.abs((found.get(name) ?? Infinity) - value) / unit] as const,
+	);
+	const [name, largest] = deviations.sort(([, a], [, b]) => b - a)[0]!;
+	if (largest < TOLERANCE.equal) return "equal";
+	return largest < TOLERANCE.close ? "close" : `${name} is off by ${largest}`;
+}
+
+function quantitiesIn(answer: AnalysisAnswer): Quantity[] {
+	if ("coefficients" in answer)
+		return answer.coefficients.flatMap(({ term, estimate, standardError }): Quantity[] => [
+			[term, estimate],
+			[`${term} SE`, standardError],
+		]);
+	if ("curves" in answer)
+		return answer.curves.flatMap(({ atTimes = [] }, at) =>
+			atTimes.map(({ time, estimate }): Quantity => [`group ${at + 1} at ${time}`, estimate]),
+		);
+	return "rows" in answer ? answer.rows.flatMap(summariesIn) : [];
+}
+
+function summariesIn(row: TableOneRow): Quantity[] {
+	if (row.kind === "withheld") return [];
+	return row.groups.flatMap((group, at): Quantity[] => {
+		const name = `${row.column} in group ${at + 1}`;
+		if ("levels" in group)
+			return group.levels.map(({ count }, level) => [`${name} level ${level + 1}`, count]);
+		return [
+			[`${name} mean`, group.mean],
+			[`${name} SD`, group.standardDeviation],
+			[`${name} median`, group.median],
+		];
+	});
+}
