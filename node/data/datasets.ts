@@ -282,6 +282,7 @@ export class Datasets implements DataService {
 			}),
 		);
 		this.#summaries.delete(dataset.name);
+		this.streams.forgetTrials();
 		return extended;
 	}
 
@@ -397,6 +398,7 @@ export class Datasets implements DataService {
 			// Before any job can find the dataset, so that its first use already has a purpose.
 			if (params.statement)
 				await updateStatement(this.#audit, added.name, params.statement, actorOf(context?.caller));
+			if (this.#known.has(added.name)) this.streams.forgetTrials();
 			this.#known.set(added.name, added);
 		});
 	}
@@ -575,6 +577,7 @@ export class Datasets implements DataService {
 		this.#removed.set(params.name, dataset);
 		this.#known.delete(params.name);
 		this.#summaries.delete(params.name);
+		this.streams.forgetTrials();
 		await this.#embeddings.prune(params.name);
 		for (const listener of this.#removalListeners) await listener(params.name, actor);
 	}

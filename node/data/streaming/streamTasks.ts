@@ -20,6 +20,7 @@ import type { MetricsPart, ParticipantQuery } from "../../../src/techniques/eval
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
+import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
 import type { StudyProgress, StudyQuestion, Tallies } from "../../../src/techniques/study/passes/question.ts";
 import type { TrialOutcome, TrialQuestion } from "../../../src/techniques/study/trial/question.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -74,6 +75,15 @@ export interface SurveyedSet extends StreamedSet {
 
 /** A registered dataset, with its record counts. */
 export interface RegisteredStream extends StreamedSet, StreamedRecords {}
+
+/** Tries an exact study on all records, under the registered schema. */
+export interface TrialTask {
+	readonly kind: "trial";
+	readonly set: RegisteredStream;
+	readonly question: TrialQuestion<string>;
+	/** The other studies, by the digests that stand for them. Undefined if the thread's last trial had it too. */
+	readonly studies: Map<string, ResolvedStudyJob | undefined>;
+}
 
 export interface TreeRound {
 	readonly spec: ResolvedTreeJob;
@@ -169,8 +179,7 @@ export interface ComparisonTask {
 export type StreamTask =
 	| MapTask
 	| { readonly kind: "studyProgress"; readonly question: StudyQuestion; readonly tallies: Tallies }
-	/** Tries an exact study on all records, under the registered schema. */
-	| { readonly kind: "trial"; readonly set: RegisteredStream; readonly question: TrialQuestion }
+	| TrialTask
 	/** Detects the format, validates every record, and counts the training and test sets. */
 	| { readonly kind: "survey"; readonly set: SurveyedSet }
 	/** Compares the sketch of a dataset with earlier ones, and reads `set` again if samples cannot decide. */

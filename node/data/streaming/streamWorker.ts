@@ -12,15 +12,8 @@ import { decodeGlobalState } from "../../../src/techniques/training/release/glob
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { digestOf } from "../sources/fileDigest.ts";
 import { withVersions } from "../sources/location.ts";
-import { durationsAt, openLocation } from "../sources/openLocation.ts";
-import {
-	groupingOf,
-	reading,
-	readingHeldOut,
-	readingWithSplit,
-	recordsOf,
-	withCohortSizes,
-} from "./cohortSet.ts";
+import { durationsAt } from "../sources/openLocation.ts";
+import { reading, readingHeldOut, readingWithSplit, recordsOf, withCohortSizes } from "./cohortSet.ts";
 import { mapThrough } from "./executorPort.ts";
 import type { HistogramStream } from "./histogramStream.ts";
 import { splitIn } from "./jobRecords.ts";
@@ -142,12 +135,8 @@ async function run(
 			return { result: { kind: "studyProgress", progress: progressAfter(task.question, task.tallies) } };
 		}
 		case "trial": {
-			const { tryStudy } = await import("../../../src/techniques/study/trial/trial.ts");
-			const { location, description, settings } = task.set;
-			const open = (signal: AbortSignal) =>
-				openLocation(location, description, settings, { raw: false, signal });
-			const outcome = await tryStudy(task.question, open, { ...groupingOf(task.set), signal });
-			return { result: { kind: "trial", outcome } };
+			const { runTrial } = await import("./trialPass.ts");
+			return { result: { kind: "trial", outcome: await runTrial(task, signal) } };
 		}
 		case "digest":
 			return { result: { kind: "digest", digest: await digestOf(task.file, signal) } };

@@ -35,6 +35,7 @@ import type {
 import { StreamThread } from "./streamThread.ts";
 import { talliesOf } from "./studyPasses.ts";
 import { IDLE_MS, ThreadPool } from "./threadPool.ts";
+import { TrialThread } from "./trialThread.ts";
 
 type Location = StreamedSet["location"];
 type TaskOf<Kind> = Omit<Extract<StreamTask, { kind: Kind }>, "kind">;
@@ -43,6 +44,7 @@ export class DataStreams {
 	readonly #confirm: (location: Location) => Promise<Location>;
 	readonly #jobs = new Map<string, StreamThread>();
 	readonly #pool = new ThreadPool();
+	readonly #trials = new TrialThread();
 	readonly folders = new FolderPasses(this.#pool);
 	/** By job, ends the passes that do not run on its own thread. */
 	readonly #endings = new Map<string, AbortController>();
@@ -96,8 +98,13 @@ export class DataStreams {
 
 	/** @throws AlthingError `study.trial_unfinished`, `data.*` */
 	async trial(set: RegisteredStream, question: TrialQuestion, signal: AbortSignal): Promise<TrialOutcome> {
-		const task = { kind: "trial", set, question } as const;
-		return answer(await this.#pool.using((thread) => this.#run(thread, task), signal), "trial").outcome;
+		const confirm = async () => ({ ...set, location: await this.#confirm(set.location) });
+		return this.#trials.run(confirm, question, AbortSignal.any([signal, this.#stopping.signal]));
+	}
+
+	/** Drops the records that trials keep in memory, as soon as those under way have ended. */
+	forgetTrials(): void {
+		void this.#trials.forget();
 	}
 
 	async #runOnJobThread(jobId: string, task: StreamTask): Promise<StreamResult> {
@@ -236,7 +243,11 @@ export class DataStreams {
 
 	async stop(): Promise<void> {
 		this.#stopping.abort();
-		await Promise.all([this.#pool.stop(), ...[...this.#jobs.values()].map((thread) => thread.close())]);
+		await Promise.all([
+			this.#pool.stop(),
+			this.#trials.forget(),
+			...[...this.#jobs.values()].map((thread) => thread.close()),
+		]);
 		this.#jobs.clear();
 	}
 

@@ -3,7 +3,7 @@ import { listText } from "../../../jobs/results/methods.ts";
 import { type Census, distinctBy } from "./census.ts";
 import { isAlreadyRevealed } from "./differences.ts";
 import type { Finding } from "./findings.ts";
-import { requireRoom, unfinished } from "./limits.ts";
+import { MAX_MATRIX_BYTES, requireRoom, unfinished } from "./limits.ts";
 import type { Part, Value } from "./parts.ts";
 import type { Passes } from "./records.ts";
 import type { Slice } from "./slice.ts";
@@ -25,21 +25,33 @@ interface Matrix {
 	/** First those that cannot be a finding: registered levels, which the guards count, and other jobs' values. */
 	readonly values: readonly Value[];
 	readonly leading: number;
-	readonly span: Span;
+	/** The memory for its span and that span's basis. */
+	readonly sizeBytes: number;
 }
 
 type LeverageFinding = Finding & { readonly values: readonly Value[] };
 
 /** @throws AlthingError `study.trial_unfinished`, also if values overflow */
 export function* findLeverages(census: Census): Passes<LeverageFinding[]> {
-	const matrices = matricesOf(census);
-	if (matrices.length === 0) return [];
+	const findings: LeverageFinding[][] = [];
+	// A long history widens every matrix, which then takes more passes and not more memory.
+	for (const rest = matricesOf(census); rest.length > 0; ) {
+		let count = 0;
+		for (let room = MAX_MATRIX_BYTES; count < rest.length && rest[count]!.sizeBytes <= room; count++)
+			room -= rest[count]!.sizeBytes;
+		findings.push(yield* findIn(rest.splice(0, count), census));
+	}
+	return findings.flat();
+}
 
+function* findIn(matrices: readonly Matrix[], census: Census): Passes<LeverageFinding[]> {
+	const spans = matrices.map(({ values }) => new Span(1 + values.length, census.requireTime));
 	yield (slice) => {
-		for (const matrix of matrices) visitUnits(matrix, slice, (vector) => matrix.span.add(vector));
+		for (const [at, matrix] of matrices.entries())
+			visitUnits(matrix, slice, (vector) => spans[at]!.add(vector));
 	};
 
-	const measures = matrices.map(({ span, leading }) => span.leverages(1 + leading));
+	const measures = matrices.map(({ leading }, at) => spans[at]!.leverages(1 + leading));
 	const findings: LeverageFinding[] = [];
 	yield (slice) => {
 		for (const [at, matrix] of matrices.entries())
@@ -66,7 +78,7 @@ function matricesOf(census: Census): Matrix[] {
 	const scopes = own.flatMap((part) => [own, census.parts].map((parts) => ({ part, parts })));
 
 	const matrices = new Map<string, Matrix>();
-	let sizeBytes = 0;
+	let ownBytes = 0;
 	for (const { part, parts } of scopes) {
 		census.requireTime();
 		const { values, leading } = columnsOf(
@@ -76,11 +88,10 @@ function matricesOf(census: Census): Matrix[] {
 		const key = census.sizeOf(part).rowsPrint + keyOf(values);
 		if (values.length === leading || matrices.has(key)) continue;
 
-		// A span and its basis.
-		const width = 1 + values.length;
-		sizeBytes += 2 * Float64Array.BYTES_PER_ELEMENT * width * width;
-		requireRoom(sizeBytes);
-		matrices.set(key, { part, values, leading, span: new Span(width, census.requireTime) });
+		const sizeBytes = 2 * Float64Array.BYTES_PER_ELEMENT * (1 + values.length) ** 2;
+		if (parts === own) ownBytes += sizeBytes;
+		requireRoom(Math.max(sizeBytes, ownBytes));
+		matrices.set(key, { part, values, leading, sizeBytes });
 	}
 	return [...matrices.values()];
 }

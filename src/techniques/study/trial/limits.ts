@@ -4,7 +4,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 /** The distinct values of one slice, which take 160 MB. */
 export const MAX_VALUES = 20_000;
 const MAX_PAIRS = 2_000_000;
-const MAX_MATRIX_BYTES = 2 ** 27;
+export const MAX_MATRIX_BYTES = 2 ** 27;
 
 export function unfinished(why: string): AlthingError {
 	return new AlthingError("study.trial_unfinished", why);

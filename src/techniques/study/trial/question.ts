@@ -12,22 +12,22 @@ export function isExactStudy(spec: Specification): spec is ResolvedStudyJob {
 }
 
 /** Another exact job on the same records. */
-export type OtherJob = {
+export type OtherJob<Study = ResolvedStudyJob> = {
 	readonly title: string;
 	/** Whether this organization has accepted it. Otherwise it still waits for a decision. */
 	readonly isAccepted: boolean;
 	/** Whether a person accepted it with its findings and their `acceptanceNote`, on today's edition of the dataset. */
 	readonly isReviewed?: boolean;
 } & (
-	| { readonly study: ResolvedStudyJob }
+	| { readonly study: Study }
 	/** Any other technique counts as a summary of each column that it reads; by default, of all. */
 	| { readonly description: DatasetSchema; readonly columns: readonly string[] | undefined }
 );
 
-export interface TrialQuestion {
+export interface TrialQuestion<OtherStudy = ResolvedStudyJob> {
 	readonly study: ResolvedStudyJob;
 	/** The accepted ones are in the order of their acceptance. */
-	readonly others: readonly OtherJob[];
+	readonly others: readonly OtherJob<OtherStudy>[];
 	readonly timeoutMs: number;
 }
 
