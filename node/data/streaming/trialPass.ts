@@ -1,4 +1,5 @@
 /** Runs trials within the thread of trialThread.ts, one at a time. */
+import { withClusterColumns } from "../../../src/data/features/clusterColumns.ts";
 import { digestOf } from "../../../src/techniques/study/trial/digest.ts";
 import { TrialMemory } from "../../../src/techniques/study/trial/memory.ts";
 import type { TrialOutcome } from "../../../src/techniques/study/trial/question.ts";
@@ -31,7 +32,8 @@ export async function runTrial(
 	for (const old of [...memories.keys()].slice(0, -MAX_DATASETS)) memories.delete(old);
 
 	const { location, description, settings } = set;
-	const open = (signal: AbortSignal) => openLocation(location, description, settings, { raw: false, signal });
+	const open = (signal: AbortSignal) =>
+		openLocation(location, withClusterColumns(description), settings, { raw: false, signal });
 	const edition = await confirmEdition(set);
 	return tryStudy({ ...question, others }, open, { ...groupingOf(set), signal, memory, edition });
 }

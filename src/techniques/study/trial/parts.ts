@@ -7,6 +7,7 @@ import {
 	labelName,
 	registeredSchemaOf,
 } from "../../../data/derivation/effectiveSchema.ts";
+import { withClusterColumns } from "../../../data/features/clusterColumns.ts";
 import { type DatasetSchema, isEffective, type RegisteredSchema } from "../../../data/schema.ts";
 import type { Selection } from "../cohort/selection.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
@@ -113,7 +114,9 @@ export function triedOther(other: OtherJob, registered: RegisteredSchema): Tried
 
 	const description = rederived(other.description, registered);
 	const setting = settingFor(description);
-	const read = other.columns?.flatMap((name) => findColumn(setting, name) ?? []) ?? setting.columns;
+	const read =
+		other.columns?.flatMap((name) => findColumn(setting, name) ?? []) ??
+		setting.columns.filter((column) => !("isCluster" in column));
 	const sets = read.map((column) => summedColumn(column));
 	return triedJob(
 		description,
@@ -161,7 +164,7 @@ function triedJob(
 		...(selection?.columns ?? []),
 	]);
 	const columns = setting.columns.filter(({ name }) => names.includes(name));
-	const cohortIn = cohortReader(schema, setting, columns);
+	const cohortIn = cohortReader(withClusterColumns(schema), setting, columns);
 
 	function read(slice: Rows): Readings {
 		const cohort = cohortIn(slice);
