@@ -204,14 +204,22 @@ export class StandingApprovals implements Standing {
 	}
 
 	/** A job keeps its whole share once it has started. */
-	async settle({ jobId, spec }: Pick<Claim, "jobId" | "spec">, hasStarted: boolean): Promise<void> {
+	async settle(...[{ jobId, spec }, hasStarted, part]: Parameters<Standing["settle"]>): Promise<void> {
 		const use = this.book.uses.get(jobId);
 		if (use?.standing !== "open") return;
 
 		const facts = { id: use.id, share: hasStarted ? use.share : NO_SHARE, returned: !hasStarted };
-		const entry = { type: "approval.settled", job: jobId, dataset: spec.data.set, facts } as const;
-		this.book.addOfJob(entry);
-		await this.#parts.audit.append(entry);
+		const dataset = spec.data.set;
+		const entries: NewEntry[] = [{ type: "approval.settled", job: jobId, dataset, facts }];
+		const ofPart = part && this.book.uses.get(part.job);
+		if (!hasStarted && ofPart !== undefined && ofPart.standing !== "returned") {
+			const share = { ...NO_SHARE, exactAnalyses: part!.analyses.length };
+			// First, so that a crash between the two entries counts too much.
+			entries.unshift({ type: "approval.raised", job: ofPart.job, dataset, facts: { id: ofPart.id, share } });
+		}
+
+		for (const entry of entries) this.book.addOfJob(entry);
+		await Promise.all(entries.map((entry) => this.#parts.audit.append(entry)));
 	}
 
 	/** After its end date, an approval lets only the jobs that have read the records finish. */

@@ -70,8 +70,9 @@ export class Inbox implements InboxService {
 		const { self, jobs, datasets, registers } = this.#parts;
 		const trial = await this.#trialOf(found, context)?.report();
 		const own = datasets.get(found.spec.data.set);
+		const detail = await jobs.show({ job: found.jobId });
 		const request = jobRequest(found, {
-			detail: await jobs.show({ job: found.jobId }),
+			detail,
 			self,
 			nameOf: this.#names(),
 			own,
@@ -87,7 +88,8 @@ export class Inbox implements InboxService {
 				...request,
 				...(files.needsFile(found) && { needsFile: true as const }),
 				warnings: [
-					...this.#missed(found, context),
+					// A study's own part may have used up the approval.
+					...(detail.held?.part === undefined ? this.#missed(found, context) : []),
 					...files.explain(found),
 					...request.warnings,
 					...fileWarnings,

@@ -152,7 +152,7 @@ export class AllJobs implements JobService {
 		return this.#showing(params).showsMetrics(params, context);
 	}
 
-	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {
+	async approve(params: Parameters<JobService["approve"]>[0], context?: CallContext): Promise<JobSummary> {
 		return this.#with(params).approve(params, context);
 	}
 

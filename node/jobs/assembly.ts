@@ -1,6 +1,7 @@
 /** Connects the parts that run the jobs of one federation, starts them from the journal, and stops them. */
 
 import { StudyTrials } from "./admission/studyTrials.ts";
+import { HeldStudies } from "./heldStudies.ts";
 import { JobClosing } from "./jobClosing.ts";
 import { JobDecisions } from "./jobDecisions.ts";
 import { JobDrafts } from "./jobDrafts.ts";
@@ -47,7 +48,7 @@ export async function assembleJobs(options: JobsOptions) {
 		for (const unsubscribe of unsubscribes) unsubscribe();
 		parts.startBeacons.stop();
 		parts.trials.stop();
-		await parts.closing.settled();
+		await Promise.all([parts.held.settled(), parts.closing.settled()]);
 		await Promise.all(known.all().map((job) => job.stop()));
 		await parts.progress.settled();
 		await Promise.all([parts.proposals.settled(), parts.shares.settled()]);
@@ -70,10 +71,15 @@ function connectParts(options: JobsOptions, shared: SharedParts, restored: Promi
 		if (job.agreement.started === undefined) proposals.offerAgain(job);
 		launcher.admitNext();
 		shares.settleEnded();
+		held.advance(job);
 		proposals.prune(job.proposal.submitter);
 	}
 
-	const trials = new StudyTrials(options, (job) => otherExactJobs(job, ...known.exactJobs()), restored);
+	const trials = new StudyTrials(
+		{ ...options, notes: shared.notes },
+		(job) => otherExactJobs(job, ...known.exactJobs()),
+		restored,
+	);
 	const progress: JobProgress = new JobProgress(options, {
 		...shared,
 		requireResult: (job) => reports.requireResult(job),
@@ -96,10 +102,24 @@ function connectParts(options: JobsOptions, shared: SharedParts, restored: Promi
 	const launcher: JobLauncher = new JobLauncher(options, {
 		...core,
 		onStarted: (job) => proposals.offerAgain(job),
+		onAgreement: (job) => held.advance(job),
 	});
+	const held: HeldStudies = new HeldStudies(options, { ...core, launcher }, restored);
 	const proposals = new Proposals(options, { ...core, launcher });
 	const resumptions = new Resumptions(options, { ...core, launcher, recovery, mayRun });
 	const closing = new JobClosing(options, { ...core, launcher, reports, resumptions });
-	const watch = new JobWatch(options, { ...core, launcher, resumptions, shares, closing });
-	return { ...core, reports, drafts, recovery, shares, launcher, proposals, resumptions, closing, watch };
+	const watch = new JobWatch(options, { ...core, launcher, resumptions, shares, closing, held });
+	return {
+		...core,
+		reports,
+		drafts,
+		recovery,
+		shares,
+		launcher,
+		proposals,
+		resumptions,
+		closing,
+		watch,
+		held,
+	};
 }

@@ -10,8 +10,9 @@ import type { JobPlan } from "../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { PlannedJob } from "../../src/privacy/budget/plans.ts";
 import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
+import { analysesText, partOf } from "../../src/techniques/study/job/studyPart.ts";
 import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
-import type { Caller } from "../api/call.ts";
+import { actorOf, type Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
 import { RESTART_COMMANDS } from "../api/restartText.ts";
@@ -31,10 +32,13 @@ import { foreseen } from "./admission/foresight.ts";
 import { type Acceptance, type JobPolicy, type Planner, refuse } from "./admission/judgement.ts";
 import type { KeyChecks } from "./admission/keyChecks.ts";
 import { keysPerYearOf } from "./admission/keyQuota.ts";
-import { refusalByExactResults } from "./admission/policyChecks.ts";
+import { minimumRecordsNotices } from "./admission/minimumRecords.ts";
+import { declinedAnalyses, mayHavePart } from "./admission/partRules.ts";
+import { answersExactly, refusalByExactResults } from "./admission/policyChecks.ts";
 import { refusalByMemory, requireMessageRoom } from "./admission/resourceLimits.ts";
 import { type Claim, type Standing, shareOf } from "./admission/standing.ts";
 import type { StartingParameters } from "./admission/startingParameters.ts";
+import type { StudyNotes } from "./admission/studyNotes.ts";
 import type { StudyTrials } from "./admission/studyTrials.ts";
 import type { TravelingCode } from "./admission/travelingCode.ts";
 import { jobErrorOf } from "./runs/failures.ts";
@@ -64,6 +68,7 @@ interface DecisionParts {
 	readonly code: TravelingCode;
 	readonly keyChecks: KeyChecks;
 	readonly trials: StudyTrials;
+	readonly notes: Pick<StudyNotes, "of" | "add" | "addAcceptance">;
 	readonly progress: {
 		setState(job: JobRuntime, state: "rejected", reason: string, cause: Decision): Promise<void>;
 	};
@@ -106,7 +111,9 @@ export class JobDecisions {
 
 	/** Applies the policy, which accepts the job, refuses it or requires manual approval. */
 	async decide(job: JobRuntime): Promise<void> {
-		if (job.paused) return;
+		if (job.paused || partOf(job.spec) !== undefined) return;
+		const { declined } = this.#parts.notes.of(job.jobId);
+		if (declined !== undefined) return job.hold({ analyses: declined.analyses, isFinal: true });
 		if (this.#options.followUps?.isEarly(job)) return void this.#early.add(job);
 		this.#early.delete(job);
 
@@ -127,9 +134,9 @@ export class JobDecisions {
 
 		const verdict = this.#recounted(job, judged);
 		// A person decided, or the node began to stop, while the job was being planned.
-		if (job.agreement.ownResponse !== undefined || job.paused) return false;
+		if (job.agreement.ownResponse !== undefined || job.paused || this.#isDeclined(job)) return false;
 		if (verdict.decision === "refuse")
-			await this.#refuse(job, verdict.reason, { by: "policy", code: verdict.code });
+			await this.refuse(job, verdict.reason, { by: "policy", code: verdict.code });
 		else if (!(await this.#acceptIfAllowed(job, verdict))) return job.agreement.isOpen;
 		return false;
 	}
@@ -157,6 +164,31 @@ export class JobDecisions {
 		// Other members are not told whether there is an approval.
 		await this.#accept(job, verdict, "within our policy", { by: "policy", standingApproval, follows });
 		return true;
+	}
+
+	/**
+	 * Answers the part of a study, which passes every check but the trial again.
+	 * @param earlier the approval of its study. Without one, the policy or a standing approval must accept the part
+	 * @param misfit returns why the study's consent does not cover the part by now, if it does not
+	 */
+	async answerPart(
+		part: JobRuntime,
+		earlier: Decision | undefined,
+		misfit: () => string | undefined,
+	): Promise<void> {
+		const judged = await this.judge(part).catch((error: unknown) => this.#refusalFor(part, error));
+		if (part.agreement.ownResponse !== undefined || !part.agreement.isOpen || part.paused) return;
+
+		const reason = misfit();
+		const verdict = reason === undefined ? this.#recounted(part, judged) : refuse("study.bad_part", reason);
+		if (verdict.decision === "refuse")
+			await this.refuse(part, verdict.reason, { by: "policy", code: verdict.code });
+		else if (earlier !== undefined) await this.#accept(part, verdict, "approved with its study", earlier);
+		else if (!(await this.#acceptIfAllowed(part, this.#withStanding(part, verdict))))
+			await this.refuse(part, "its whole study now waits for a person", {
+				by: "policy",
+				code: "study.bad_part",
+			});
 	}
 
 	/** Returns a job as a standing approval sees it. Undefined if it has not passed the checks. */
@@ -208,6 +240,9 @@ export class JobDecisions {
 		const { trials, keyChecks } = this.#parts;
 		const isHeld = await (isExactStudy(job.spec) ? trials.holds(job) : keyChecks.holds(job.spec));
 		if (isHeld) this.#heldByRecords.add(job);
+
+		const analyses = isHeld && mayHavePart(job) ? trials.heldAnalyses(job) : undefined;
+		if (analyses !== undefined) job.hold({ analyses, isFinal: false });
 		return isHeld;
 	}
 
@@ -225,16 +260,23 @@ export class JobDecisions {
 		return { decision: "refuse", code: jobErrorOf(error).code, reason };
 	}
 
-	/** Makes the choice of deliveries durable before an acceptance. An approval chooses again. */
+	/** Makes the choice of deliveries durable before an acceptance. An approval chooses again, unless a part has read them. */
 	async #pin({ jobId, agreement }: JobRuntime, { decision, dataset }: Verdict): Promise<void> {
+		if (this.#parts.notes.of(jobId).part !== undefined) return;
 		if (decision !== "refuse" && dataset !== undefined && agreement.ownResponse === undefined)
 			await this.#options.datasets.deliveries.pin(jobId, dataset);
 	}
 
 	/** Whether the job is still open and awaits a person's decision. */
 	isLeftToPerson(job: JobRuntime): boolean {
-		const isWithNode = this.#beingJudged.has(job) || this.#early.has(job);
-		return job.agreement.ownResponse === undefined && job.agreement.isOpen && !isWithNode;
+		const isWithNode = this.#beingJudged.has(job) || this.#early.has(job) || partOf(job.spec) !== undefined;
+		return (
+			job.agreement.ownResponse === undefined && job.agreement.isOpen && !isWithNode && !this.#isDeclined(job)
+		);
+	}
+
+	#isDeclined({ jobId }: JobRuntime): boolean {
+		return this.#parts.notes.of(jobId).declined !== undefined;
 	}
 
 	/**
@@ -256,7 +298,11 @@ export class JobDecisions {
 				participants: who.participants - agreement.responses.filter(({ accept }) => !accept).length,
 				declared: agreement.responses.flatMap(({ accept, publicSize }) => (accept ? (publicSize ?? []) : [])),
 			});
-			return { here: { ...refusal, ...(budget && { budget }) }, notices, ...rangeField(verdict.dataset) };
+			return {
+				here: { ...refusal, ...(budget && { budget }) },
+				notices: [...notices, ...minimumRecordsNotices(spec, charter)],
+				...rangeField(verdict.dataset),
+			};
 		} catch (error) {
 			this.#options.log.debug({ job: jobId, err: error }, "could not estimate the job's budget cost");
 			return { here: refusal };
@@ -287,7 +333,7 @@ export class JobDecisions {
 	 *   {@link TravelingCode.requireReady}
 	 */
 	async approve(job: JobRuntime, caller?: Caller): Promise<void> {
-		requireUndecided(job);
+		this.#requireApprovable(job);
 		const verdict = await this.judge(job);
 		requireAllowed(job, verdict);
 		if (job.proposal.submitter !== job.self) this.#options.followUps?.requireFile(job);
@@ -306,6 +352,52 @@ export class JobDecisions {
 	}
 
 	/**
+	 * Records a person's approval of a study's other analyses, which then run as its part.
+	 * @param without indices from 0
+	 * @throws AlthingError `job.invalid`, `job.decided`, `job.ended`, `job.refused_by_policy`
+	 */
+	async approveWithout(job: JobRuntime, without: readonly number[], caller?: Caller): Promise<void> {
+		const { notes } = this.#parts;
+		this.#requireApprovable(job);
+		const analyses = declinedAnalyses(job, without);
+		const verdict = await this.judge(job);
+		requireAllowed(job, verdict);
+		await this.#pin(job, verdict);
+
+		this.#requireApprovable(job);
+		const { part } = notes.of(job.jobId);
+		const given = analyses.filter((index) => part?.analyses.includes(index));
+		if (given.length > 0)
+			throw new AlthingError(
+				"job.decided",
+				`Job ${part?.job} already has ${analysesText(given)}. Abort it if it still runs.`,
+				{ job: job.jobId },
+			);
+
+		this.#noteDecision(job);
+		await notes.add(job.jobId, { declined: { analyses, actor: actorOf(caller), role: caller?.role } });
+		job.hold({ analyses, isFinal: true });
+	}
+
+	#requireApprovable(job: JobRuntime): void {
+		requireUndecided(job);
+		const facts = { job: job.jobId };
+		const claim = partOf(job.spec);
+		if (claim !== undefined)
+			throw new AlthingError(
+				"job.decided",
+				`This job is a part of study ${claim.job}. Decide on that study.`,
+				facts,
+			);
+		if (this.#isDeclined(job))
+			throw new AlthingError(
+				"job.decided",
+				"This organization has already approved the study in part.",
+				facts,
+			);
+	}
+
+	/**
 	 * Records a person's refusal.
 	 * @throws AlthingError `job.decided`, `job.ended`
 	 */
@@ -314,7 +406,7 @@ export class JobDecisions {
 		this.#noteDecision(job);
 		await Promise.all([
 			this.#options.followUps?.noteDecision(job),
-			this.#refuse(job, reason, { by: "person", caller }),
+			this.refuse(job, reason, { by: "person", caller }),
 		]);
 	}
 
@@ -369,11 +461,16 @@ export class JobDecisions {
 		return plan;
 	}
 
-	#accept(job: JobRuntime, verdict: Acceptance, reason: string, decision: Decision): Promise<void> {
+	async #accept(job: JobRuntime, verdict: Acceptance, reason: string, decision: Decision): Promise<void> {
 		if (verdict.decision !== "refuse") this.#commit(verdict.planned);
 		const { spec } = job;
 		const limits = isMeasuring(spec) ? filterText(filterOf(this.#options.budgets.ledger, spec.data.set)) : "";
-		return this.respond(job, true, reason + limits, decision);
+		const { notes, trials } = this.#parts;
+		const reviewed = decision.by === "person" && isExactStudy(spec) ? trials.reviewedEdition(job) : undefined;
+		await Promise.all([
+			answersExactly(spec, job.self) && notes.addAcceptance(job.jobId, reviewed),
+			this.respond(job, true, reason + limits, decision),
+		]);
 	}
 
 	/** Counts the costs of a job that was accepted before the node started. */
@@ -393,7 +490,7 @@ export class JobDecisions {
 			this.#options.budgets.commitments.add(planned, () => this.#parts.mayRun(planned.jobId));
 	}
 
-	async #refuse(job: JobRuntime, reason: string, decision: Decision): Promise<void> {
+	async refuse(job: JobRuntime, reason: string, decision: Decision): Promise<void> {
 		await Promise.all([
 			this.respond(job, false, reason, decision),
 			this.#parts.progress.setState(job, "rejected", reason, decision),

@@ -57,6 +57,11 @@ export class JobDrafts {
 
 	/** @param wishes for a training job without `model` */
 	async draft(given: JsonObject, charter: Charter, wishes: Wishes = {}): Promise<Draft> {
+		if (given.partOf !== undefined) {
+			const message = "Only the node sets partOf. Remove it to submit these analyses as a new study.";
+			throw new AlthingError("job.invalid", message, { key: "partOf" });
+		}
+
 		const job = withPeerIds(given, (text) => peerNamed(rosterOf(charter), text));
 		if (!isOpenTraining(job)) return this.#drafted(job, charter);
 

@@ -5,6 +5,7 @@ import { type JobProposal, jobIdOf } from "../../protocols/agreement/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { Caller } from "../api/call.ts";
 import { requireMinimumRecords } from "./admission/minimumRecords.ts";
+import { requireSameRecords } from "./admission/partRules.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobProgress } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
@@ -17,6 +18,8 @@ interface Parts extends SharedParts {
 	readonly progress: JobProgress;
 	/** Called when a job's start is certified. */
 	readonly onStarted: (job: JobRuntime) => void;
+	/** Called for each output of a job's agreement. */
+	readonly onAgreement: (job: JobRuntime) => void;
 }
 
 export class JobLauncher {
@@ -57,7 +60,7 @@ export class JobLauncher {
 	}
 
 	#create(proposal: JobProposal, records: ConstructorParameters<typeof JobRuntime>[2]): JobRuntime {
-		const { states, runs, clock, shutdown } = this.#parts;
+		const { states, runs, clock, shutdown, notes } = this.#parts;
 		const options = this.#options;
 		const charter = options.charterByHash(proposal.charterHash);
 		if (charter === undefined) {
@@ -86,7 +89,11 @@ export class JobLauncher {
 				journal: options.store.journal,
 				recordsOf: (kind) => this.recordsOf(kind),
 				startingParameters: (runtime) => this.#parts.starting.fetch(runtime),
-				requireMinimumRecords: (runtime) => requireMinimumRecords(runtime, options.datasets),
+				boundTo: () => notes.of(notes.wholeOf(jobId)).part?.members,
+				requireRecords: async (runtime) => {
+					requireSameRecords(runtime, notes, options.datasets);
+					await requireMinimumRecords(runtime, options.datasets);
+				},
 				blobs: options.store.blobs,
 				plan: (spec, who) =>
 					// A completed job is planned only for display, so the current limits do not apply.
@@ -102,6 +109,7 @@ export class JobLauncher {
 				onEvent: (runtime, event) => {
 					if (this.#needsClock(runtime) && !shutdown.hasBegun) clock.start();
 					if (event.kind === "agreement" && event.output.kind === "started") this.#parts.onStarted(runtime);
+					if (event.kind === "agreement") this.#parts.onAgreement(runtime);
 					shutdown.check(runtime);
 					return this.#parts.progress.onEvent(runtime, event);
 				},

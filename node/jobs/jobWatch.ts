@@ -1,5 +1,6 @@
 /** Applies to the jobs under way what none of their own events reports: the time, and changes of charter or rules. */
 
+import type { HeldStudies } from "./heldStudies.ts";
 import type { JobClosing } from "./jobClosing.ts";
 import type { JobLauncher } from "./jobLauncher.ts";
 import type { JobProgress } from "./jobProgress.ts";
@@ -20,6 +21,7 @@ interface Parts
 	readonly resumptions: Resumptions;
 	readonly shares: StandingShares;
 	readonly closing: JobClosing;
+	readonly held: HeldStudies;
 }
 
 export class JobWatch {
@@ -35,11 +37,12 @@ export class JobWatch {
 
 	/** @returns a function that stops the periodic checks */
 	start(): () => void {
-		const { shares, launcher, trainerErrors } = this.#parts;
+		const { shares, launcher, trainerErrors, known, held } = this.#parts;
 		const timer = setInterval(() => {
 			void this.checkStalled();
 			void trainerErrors.deliver();
 			shares.settleEnded();
+			for (const job of known.all()) if (job.agreement.isOpen) held.advance(job);
 			void this.closeIdle();
 			launcher.admitNext();
 			launcher.adjustClock();
@@ -89,7 +92,7 @@ export class JobWatch {
 		if (shutdown.hasBegun) return;
 		this.applyRules();
 		for (const job of known.all()) {
-			job.charterChanged();
+			job.reconsiderStart();
 			void job.guard(() => progress.applyDepartures(job));
 		}
 	}

@@ -19,6 +19,7 @@ import type { JobDetail, JobSummary, SubmittedJob } from "../api/jobs/jobs.ts";
 import type { CodeReview } from "../api/jobs/trainers.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
+import { mayHavePart } from "./admission/partRules.ts";
 import type { Claim } from "./admission/standing.ts";
 import type { StudyTrials } from "./admission/studyTrials.ts";
 import { assembleJobs, type JobParts } from "./assembly.ts";
@@ -30,6 +31,7 @@ import type { ProposedTraining } from "./protocols.ts";
 import { jobDisclosure } from "./runtime/jobDisclosure.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { StandingShares } from "./standingShares.ts";
+import { heldView, withPartResults } from "./status/heldViews.ts";
 import { judgeDraft, ownRefusal } from "./status/jobCheck.ts";
 import { showsMetrics } from "./status/jobViews.ts";
 import { schemaFitOf } from "./status/schemaFit.ts";
@@ -209,7 +211,14 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	async show(params: { job: string }, context?: CallContext): Promise<JobDetail> {
-		return this.#parts.reports.show(await this.open(params.job), context?.caller);
+		const job = await this.open(params.job);
+		const detail = await this.#parts.reports.show(job, context?.caller);
+		const held = heldView(job, this.#parts);
+		if (held === undefined) return detail;
+		if (held.partState !== "completed" || !mayHavePart(job)) return { ...detail, held };
+
+		const part = await this.#parts.reports.show(await this.open(held.part!), context?.caller);
+		return withPartResults({ ...detail, held }, job.spec, part);
 	}
 
 	/** See {@link TravelingCode.review}. */
@@ -220,7 +229,12 @@ export class Jobs implements Omit<JobService, "check"> {
 	async status(params: { job: string }, context?: CallContext): Promise<JobStatus> {
 		const jobId = this.known.idOf(params.job);
 		const closed = this.known.get(jobId) === undefined ? this.#parts.closed.get(jobId) : undefined;
-		return closed?.summary ?? this.#parts.reports.status(await this.open(params.job), context?.caller);
+		if (closed !== undefined && this.#parts.notes.of(jobId).part === undefined) return closed.summary;
+
+		const job = await this.open(params.job);
+		const status = await this.#parts.reports.status(job, context?.caller);
+		const held = heldView(job, this.#parts);
+		return { ...status, ...(held && { held }) };
 	}
 
 	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {
@@ -231,13 +245,14 @@ export class Jobs implements Omit<JobService, "check"> {
 		return showsMetrics((await this.open(params.job)).spec, caller.role);
 	}
 
-	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {
+	async approve(params: Parameters<JobService["approve"]>[0], context?: CallContext): Promise<JobSummary> {
 		const { states, departures, proposals, decisions, reports } = this.#parts;
 		const job = await this.open(params.job);
 		// An approval would use up quotas for nothing.
 		if (states.of(job.jobId) === "failed") departures.requireNone(job);
 		if (states.of(job.jobId) === "aborted") await proposals.answer(job);
-		await decisions.approve(job, context?.caller);
+		if (params.without === undefined) await decisions.approve(job, context?.caller);
+		else await decisions.approveWithout(job, params.without, context?.caller);
 		return reports.summary(job);
 	}
 
@@ -277,6 +292,10 @@ export class Jobs implements Omit<JobService, "check"> {
 			job.pause(),
 			this.#parts.progress.setState(job, "aborted", reason, { caller }),
 		]);
+
+		const part = this.#parts.notes.of(job.jobId).part?.job;
+		if (part !== undefined && this.known.has(part) && !this.#parts.states.hasEnded(part))
+			await this.abort({ job: part, reason }, context);
 		return this.#parts.reports.summary(job);
 	}
 

@@ -4,6 +4,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { isFinal } from "../api/jobs/jobEnds.ts";
 import type { UnstartedJob } from "./admission/proposalLimits.ts";
+import type { StudyNotes } from "./admission/studyNotes.ts";
 import { noSuchJob } from "./formerJobs.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { hasExactResult } from "./runtime/jobDisclosure.ts";
@@ -18,6 +19,7 @@ interface Parts {
 	readonly closed: ClosedJobs;
 	readonly setAside: SetAsideJobs;
 	readonly unread: UnreadJobs;
+	readonly notes: StudyNotes;
 }
 
 export interface OpenProposal {
@@ -174,6 +176,7 @@ export class KnownJobs {
 		const { jobs = [], unreadable = [] } = former?.withExactResults() ?? {};
 		const known = {
 			ledger: budgets.ledger,
+			wholeOf: (jobId: string) => this.#parts.notes.wholeOf(jobId),
 			setAside: [...unreadable, ...this.#parts.setAside.withExactResults()],
 			knownSince: (jobId: string) => this.#parts.states.knownSince(jobId) ?? former?.knownSince(jobId),
 		};

@@ -2,6 +2,7 @@
 
 import { KeyChecks } from "./admission/keyChecks.ts";
 import { StartingParameters } from "./admission/startingParameters.ts";
+import { StudyNotes } from "./admission/studyNotes.ts";
 import { timeLimitsOf } from "./admission/timeLimits.ts";
 import { TravelingCode } from "./admission/travelingCode.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
@@ -36,6 +37,7 @@ export async function openSharedParts(options: JobsOptions) {
 	const { store, limits, log } = options;
 	const closed = new ClosedJobs(options);
 	const states = await JobStates.open(store, options.nowMs, closed);
+	const notes = await StudyNotes.open(store);
 	const setAside = new SetAsideJobs(store.audit, states);
 	const unread = new UnreadJobs(log);
 	const work = new LocalWork({ ...options, ...timeLimitsOf(limits) });
@@ -48,10 +50,11 @@ export async function openSharedParts(options: JobsOptions) {
 		closed,
 		setAside,
 		unread,
+		notes,
 		work,
 		runs,
 		absences,
-		known: new KnownJobs(options, { states, closed, setAside, unread }),
+		known: new KnownJobs(options, { states, closed, setAside, unread, notes }),
 		history: new RoundHistory(store, options.of),
 		answers: new MemberAnswers(store),
 		keeping: new RecordKeeping(store, options.budgets),

@@ -6,7 +6,7 @@ import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { SharedParts } from "./sharedParts.ts";
 
-interface Parts extends Pick<SharedParts, "known" | "states" | "shutdown"> {
+interface Parts extends Pick<SharedParts, "known" | "states" | "shutdown" | "notes"> {
 	readonly decisions: JobDecisions;
 }
 
@@ -47,7 +47,9 @@ export class StandingShares {
 			// A closed agreement is not enough: this node may yet learn that the job started before it expired.
 			if (!states.hasEnded(job.jobId) || mayResume) continue;
 
-			const settled = job.guard(() => approvals.settle(job, hasStarted));
+			const settled = job.guard(() =>
+				approvals.settle(job, hasStarted, this.#parts.notes.of(job.jobId).part),
+			);
 			this.#settling = Promise.all([this.#settling, settled]);
 			if (!hasStarted) void settled.then(() => this.reconsider());
 		}

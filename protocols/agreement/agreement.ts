@@ -14,6 +14,7 @@ import {
 	type AgreementMessage,
 	type CertifiedStart,
 	commitmentTo,
+	type Hold,
 	type JobAbort,
 	type JobProposal,
 	type JobResponse,
@@ -46,6 +47,8 @@ export type AgreementOutput =
 	/** Answer with {@link JobAgreement.respond}. A member that accepts after the start joins late. */
 	| { readonly kind: "proposed"; readonly proposal: JobProposal }
 	| { readonly kind: "response"; readonly response: JobResponse }
+	/** {@link JobAgreement.holds} has a new notice. */
+	| { readonly kind: "hold" }
 	/** Generation 0 starts the job. Each later generation keeps the participants and adds more. */
 	| ({ readonly kind: "started" } & CertifiedStart)
 	/** The job has closed without this member. */
@@ -73,6 +76,8 @@ export interface JobAgreementOptions extends StartRules {
 	readonly hasLeft?: ((peer: PeerId) => boolean) | undefined;
 	/** Whether the job cannot continue without any one participant, so that each may abort it. Defaults to false. */
 	readonly needsAll?: boolean | undefined;
+	/** Returns the only participants that this member lets the job start with, once there are such. */
+	readonly boundTo?: (() => readonly PeerId[] | undefined) | undefined;
 	/** How long a leader may take before the next in line proposes the start. */
 	readonly leaderTimeoutMs: number;
 	/** Whether members may join the job after it has started. Defaults to true. */
@@ -96,6 +101,7 @@ export class JobAgreement {
 	/** The members that have been connected at any time since this node learned of the job, or restarted. */
 	readonly #seen = new Set<PeerId>();
 	readonly #responses = new Map<PeerId, JobResponse>();
+	readonly #holds = new Map<PeerId, Hold>();
 	/** The number of responses that accept. */
 	#acceptances = 0;
 	/**
@@ -154,6 +160,11 @@ export class JobAgreement {
 
 	get responses(): readonly JobResponse[] {
 		return [...this.#responses.values()];
+	}
+
+	/** The latest notices of the members that have not answered. */
+	get holds(): ReadonlyMap<PeerId, Hold> {
+		return this.#holds;
 	}
 
 	/** The decided starts, by generation. */
@@ -240,6 +251,24 @@ export class JobAgreement {
 		return out.effects();
 	}
 
+	/** Tells the members what keeps this one from accepting. It is not stored, so repeat it after a restart. */
+	hold(hold: Hold): Step {
+		if (this.ownResponse !== undefined || !this.isOpen) return {};
+		const out = this.#collector();
+		this.#addHold(out, this.#options.self.peer, hold);
+		out.sendAll(this.#others, { kind: "hold", hold });
+		this.#resending.hurry();
+		this.#keepTime(out);
+		return out.effects();
+	}
+
+	#addHold(out: Collector, peer: PeerId, hold: Hold): void {
+		if (this.#responses.has(peer) || !this.isOpen) return;
+		const isNews = this.#holds.get(peer)?.isFinal !== true && (hold.isFinal || !this.#holds.has(peer));
+		if (hold.isFinal || !this.#holds.get(peer)?.isFinal) this.#holds.set(peer, hold);
+		if (isNews) out.output({ kind: "hold" });
+	}
+
 	/** Ends the job for all members. Does nothing unless this member {@link mayAbort}. */
 	abort(reason: string): Step {
 		const { self } = this.#options;
@@ -310,7 +339,7 @@ export class JobAgreement {
 		return out.effects();
 	}
 
-	/** Call when {@link JobAgreementOptions.hasLeft} has changed. */
+	/** Call when {@link JobAgreementOptions.hasLeft} or `boundTo` has changed. */
 	reconsider(nowMs: number): Step {
 		const out = this.#collector();
 		this.#advance(out, nowMs);
@@ -355,6 +384,9 @@ export class JobAgreement {
 				if (message.response.jobId === this.jobId && verifyResponse(this.proposal, message.response))
 					this.#addResponse(out, message.response);
 				else this.#forged(out, from, "response");
+				break;
+			case "hold":
+				this.#addHold(out, from, message.hold);
 				break;
 			case "reveal":
 				this.#receiveReveal(out, from, message.reveal);
@@ -458,7 +490,8 @@ export class JobAgreement {
 	}
 
 	*#awaited(): Generator<PeerId, undefined> {
-		const { waitFor, electorate, self, isOutdated, hasLeft } = this.#options;
+		const { electorate, self, isOutdated, hasLeft } = this.#options;
+		const waitFor = this.#waitFor;
 		if (this.#generation > 0) return;
 		const mayAnswer = (peer: PeerId) =>
 			waitFor !== "connected" || peer === self.peer || (this.#seen.has(peer) && !isOutdated?.(peer));
@@ -469,14 +502,26 @@ export class JobAgreement {
 		}
 	}
 
-	/** The members whose answers the signed job requires. */
+	get #waitFor(): StartRules["waitFor"] {
+		const bound = this.#options.boundTo?.();
+		return bound === undefined ? this.#options.waitFor : [...bound];
+	}
+
+	get #named(): readonly PeerId[] {
+		return this.#options.boundTo?.() ?? namedMembers(this.#options);
+	}
+
+	/** The members whose answers the job requires. */
 	get #required(): readonly PeerId[] {
-		return this.#options.waitFor === "all" ? this.#options.electorate.members : namedMembers(this.#options);
+		return this.#waitFor === "all" ? this.#options.electorate.members : this.#named;
 	}
 
 	/** A voter must hold the signed refusal of each required member that a start leaves out, or know that it has left. */
 	#omitsRequired({ participants }: JobStart): boolean {
 		const present = new Set(participants.map(({ response }) => response.peer));
+		const bound = this.#options.boundTo?.();
+		if (bound !== undefined) return present.symmetricDifference(new Set(bound)).size > 0;
+
 		const isExcused = (peer: PeerId) =>
 			this.#responses.get(peer)?.accept === false || this.#options.hasLeft?.(peer) === true;
 		return this.#required.some((peer) => !present.has(peer) && !isExcused(peer));
@@ -524,6 +569,8 @@ export class JobAgreement {
 		const { proposal } = this;
 		const { self } = this.#options;
 		out.send(peer, { kind: "proposal", proposal, generation: this.#generation });
+		const hold = this.#holds.get(self.peer);
+		if (hold !== undefined) out.send(peer, { kind: "hold", hold });
 		for (const author of everybodys ? this.#responses.keys() : [self.peer]) {
 			const response = this.#responses.get(author);
 			if (response === undefined || this.#participants.has(author)) continue;
@@ -597,6 +644,7 @@ export class JobAgreement {
 		else if (this.#others.has(response.peer) && this.#required.includes(response.peer))
 			out.persist(encodeWriteAhead({ kind: "refusal", response }));
 		this.#responses.set(response.peer, response);
+		this.#holds.delete(response.peer);
 		this.#resending.hurry();
 		out.output({ kind: "response", response });
 	}
@@ -660,7 +708,7 @@ export class JobAgreement {
 
 	#refusalByNamed(): AgreementOutput | undefined {
 		const { nameOf = (peer) => peer, hasLeft, self } = this.#options;
-		for (const peer of namedMembers(this.#options)) {
+		for (const peer of this.#named) {
 			const response = this.#responses.get(peer);
 			const isGone = hasLeft?.(peer) || (peer !== self.peer && !this.#others.has(peer));
 			if (!isGone && response?.accept !== false) continue;
@@ -706,6 +754,7 @@ export class JobAgreement {
 	*#ready(): Generator<JobStart["participants"][number], undefined> {
 		for (const [peer, reveal] of this.#reveals) {
 			if ((reveal.generation ?? 0) !== this.#generation || this.#participants.has(peer)) continue;
+			if (this.#options.boundTo?.()?.includes(peer) === false) continue;
 			const response = this.#responses.get(peer);
 			if (response?.accept && !this.#options.hasLeft?.(peer)) yield { response, reveal };
 		}

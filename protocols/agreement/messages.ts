@@ -63,6 +63,18 @@ export const responseSchema = z.strictObject({
 });
 export type JobResponse = z.infer<typeof responseSchema>;
 
+/** A study has no more analyses. */
+const MAX_HELD = 32;
+
+const holdSchema = z.strictObject({
+	/** Indices, from 0. */
+	analyses: z.array(z.int().min(0).lt(MAX_HELD)).min(1).max(MAX_HELD),
+	/** Whether a person has declined them. Otherwise they wait for one. */
+	isFinal: z.boolean(),
+});
+/** A member's notice that it would accept a study but for some analyses. It binds nobody, and is never forwarded. */
+export type Hold = z.infer<typeof holdSchema>;
+
 /** Bounded because each start has at least one more participant than the previous one. */
 const MAX_GENERATION = MAX_ELECTORATE;
 const generation = z.int().min(0).max(MAX_GENERATION);
@@ -144,6 +156,8 @@ export const agreementMessageSchema = z.discriminatedUnion("kind", [
 	 */
 	z.strictObject({ kind: z.literal("proposal"), proposal: receivedProposalSchema, generation }),
 	z.strictObject({ kind: z.literal("response"), response: responseSchema }),
+	/** Only for a study that needs the capability `true-centres`. */
+	z.strictObject({ kind: z.literal("hold"), hold: holdSchema }),
 	z.strictObject({ kind: z.literal("reveal"), reveal: revealSchema }),
 	z.strictObject({
 		kind: z.literal("decision"),

@@ -199,13 +199,14 @@ describe("with a folder at one node", () => {
 		expect((await answerOf(job)).analyses).toMatchObject([{ records: expect.closeTo(stays.length, -2) }]);
 	});
 
-	it("too many event times end the study at every node", async () => {
-		const analyses = [{ kind: "cox", formula: "Surv(hours, outcome) ~ arm + strata(ward)" }];
-		const job = await submit({ data, analyses });
-		for (const node of fleet.nodes) {
-			const { reason } = await node.untilJob(job, ({ state }) => state === "aborted");
-			expect(reason).toMatch(/ended it: .* more than 4369 distinct times.* Round the time/);
-		}
+	it("too many event times refuse that model alone", async () => {
+		const analyses = [{ kind: "cox", formula: "Surv(hours, outcome) ~ arm + strata(ward)" }, BY_ARM];
+		expect((await answerOf(await submit({ data, analyses }))).analyses).toMatchObject([
+			{
+				refused: { code: "study.overflow", reason: expect.stringContaining("too many distinct event times") },
+			},
+			{ records: stays.length },
+		]);
 	});
 });
 

@@ -27,7 +27,7 @@ export interface JobService {
 	rounds(params: { job: string; first: number }): Promise<{ history: RoundView[]; ownFigures: boolean }>;
 	/** Whether the caller may see the metrics of the job's rounds, which in gossip are exact and local. */
 	showsMetrics(params: { job: string }, context: Pick<CallContext, "caller">): Promise<boolean>;
-	approve(params: { job: string }, context: CallContext): Promise<JobSummary>;
+	approve(params: { job: string; without?: number[] | undefined }, context: CallContext): Promise<JobSummary>;
 	reject(params: { job: string; reason?: string | undefined }, context: CallContext): Promise<JobSummary>;
 	abort(params: { job: string; reason?: string | undefined }, context: CallContext): Promise<JobSummary>;
 	resume(params: { job: string }, context: CallContext): Promise<JobSummary>;

@@ -35,6 +35,7 @@ const jobNow = z.object({
 export const jobStatus = jobSummary.extend({
 	/** Absent once the job has ended for this organization. */
 	now: jobNow.optional(),
+	held: jobDetail.shape.held,
 });
 
 export const jobCheck = z.object({

@@ -221,6 +221,20 @@ export const jobDetail = jobSummary.extend({
 	model: z.string().optional(),
 	/** A query's result, once its round has been agreed. */
 	answer: jsonObject.optional(),
+	held: z
+		.object({
+			analyses: z.array(count).describe("Their indices, from 0."),
+			message: z.string(),
+			part: z.string().optional().describe("The ID of the job that runs the other analyses."),
+			partState: jobState.optional(),
+		})
+		.optional()
+		.describe("The analyses of an unfinished study that a member holds for a person, or has declined."),
+	partialAnswer: jsonObject
+		.optional()
+		.describe(
+			"Like `answer`, once `held.part` is completed. Each held analysis is refused with `study.held`.",
+		),
 	coverage: coverage.optional(),
 	presentation: presentation.optional(),
 	localMetrics: z

@@ -41,6 +41,10 @@ const localTrial = z.object({
 	/** One line. */
 	summary: z.string(),
 	findings: z.array(z.string()),
+	withheld: z
+		.array(z.int())
+		.optional()
+		.describe("The flagged analyses, from 0, if `job.approve` can take them as `without`"),
 });
 
 export const inboxDetail = inboxItem.extend({

@@ -137,8 +137,12 @@ async function checkedRequest(rpc: RpcClient, job: string): Promise<InboxDetail 
 	});
 }
 
-function trialText({ state, summary, findings }: LocalTrial, { colors }: Output): string {
+function trialText({ state, summary, findings, withheld }: LocalTrial, { colors }: Output): string {
 	const lines = findings.map((finding) => `  - ${printable(finding)}`);
+	if (withheld)
+		lines.push(
+			`To approve only the rest, add --without ${withheld.map((index) => index + 1).join()} to \`althing job approve\`.`,
+		);
 	return [state === "clear" ? printable(summary) : colors.bold(printable(summary)), ...lines].join("\n");
 }
 

@@ -35,6 +35,7 @@ interface ApproveFlags extends FileFlags {
 	code?: string;
 	charter?: string;
 	yes?: boolean;
+	without?: string;
 	isNamed?: true;
 	file?: string;
 }
@@ -261,6 +262,10 @@ export function registerJob(program: Command, bind: Bind): void {
 				.option("--file <file>", "this organization's file, if the job asks for one"),
 		)
 			.description("approve a job on behalf of this organization")
+			.option(
+				"--without <analyses>",
+				"decline these analyses of an exact study, such as 2,5, and approve the others",
+			)
 			.option("--code <request>", "also approve the job's new code, by the ID that `althing inbox JOB` shows")
 			.option("--charter <hash>", "first confirm the charter with this hash, as `federation confirm` does")
 			.option(
@@ -268,8 +273,13 @@ export function registerJob(program: Command, bind: Bind): void {
 				"do not ask for confirmation in a terminal, for a job given by name or a flagged study",
 			)
 			.option(...ACCEPT_KEYS),
-		async (session, [id = ""], { acceptKeys, code, charter, yes, isNamed, file, ...ofFile }) => {
+		async (
+			session,
+			[id = ""],
+			{ acceptKeys, code, charter, yes, isNamed, file, without: numbers, ...ofFile },
+		) => {
 			const { client, out } = session;
+			const without = numbers === undefined ? undefined : analysisIndices(numbers);
 			if (file === undefined) requireNoFileFlags(ofFile);
 			if (charter !== undefined) await (await client()).call("federation.confirm", { charterHash: charter });
 			const named =
@@ -279,7 +289,11 @@ export function registerJob(program: Command, bind: Bind): void {
 			await (isNamed || named?.warnings.length ? reviewJob : reviewTrial)(session, id, yes);
 			await reviewKeys(session, { job: id }, acceptKeys);
 			if (code !== undefined) await (await client()).call("trainer.approve", { request: code });
-			out.result(await (await client()).call("job.approve", { job: id }), jobLine);
+			out.result(await (await client()).call("job.approve", { job: id, without }), jobLine);
+			if (without !== undefined)
+				out.note(
+					"The other analyses are approved. They run as a job of their own, and this one then ends as rejected.",
+				);
 			if (named !== undefined)
 				out.note(
 					`Once all have approved, \`althing job watch ${shortId(id)}\` tells you if your units or spellings differ from the others'.`,
@@ -317,6 +331,12 @@ export function registerJob(program: Command, bind: Bind): void {
 			out.result(await (await client()).call("job.continue", { job: id }), jobLine);
 		},
 	);
+}
+
+/** People count analyses from 1, and the RPC from 0. */
+function analysisIndices(numbers: string): number[] {
+	if (/^[1-9]\d?(, ?[1-9]\d?)*$/.test(numbers)) return numbers.split(",").map((number) => Number(number) - 1);
+	throw new AlthingError("usage.invalid", "--without takes the numbers of analyses, from 1, such as 2,5.");
 }
 
 /** Returns a study's status if this node has not accepted it by the end of its trial, or after a short wait. */

@@ -32,6 +32,7 @@ export function jobLine(job: JobStatus & Pick<JobDetail, "submittedBy" | "decide
 			? []
 			: ([["reason", job.reason]] as const)),
 		...(job.now === undefined ? [] : ([["now", job.now.message]] as const)),
+		...(job.held === undefined ? [] : ([["held", job.held.message]] as const)),
 	]);
 }
 

@@ -159,6 +159,7 @@ class Progress {
 	readonly #trainerErrors = new Set<string>();
 	#state: JobState | undefined;
 	#reason: string | undefined;
+	#held: unknown;
 
 	constructor(out: Output) {
 		this.#out = out;
@@ -176,6 +177,7 @@ class Progress {
 		this.excess(job);
 		for (const message of job.notices?.filter((notice) => TRAINER_ERROR.test(notice)) ?? [])
 			this.#trainerError({ message });
+		if (job.held !== undefined) this.#noteHeld(job.held.message);
 		return this.#enter(job.state, job.reason);
 	}
 
@@ -199,6 +201,10 @@ class Progress {
 		}
 		if (event.type === JOB_TRAINER_ERROR_EVENT) {
 			this.#trainerError(event.data);
+			return undefined;
+		}
+		if (event.type === "job.held") {
+			this.#noteHeld(String(event.data.message));
 			return undefined;
 		}
 		const change = jobStateEvent(event);
@@ -226,6 +232,12 @@ class Progress {
 			),
 		);
 		return undefined;
+	}
+
+	#noteHeld(message: string): void {
+		if (message === this.#held) return;
+		this.#held = message;
+		this.#out.line({ type: "job.held", data: { message } }, () => printable(message));
 	}
 
 	#trainerError(data: NodeEvent["data"]): void {

@@ -121,7 +121,7 @@ function refusalByData({
 	if (rows < minimumRecords)
 		return refuse(
 			"policy.few_records",
-			`the charter requires ${minimumRecords} records, and we have fewer. ${howToAmend("dataRequirements.minimumRecords")}`,
+			`the charter requires ${minimumRecords} records, and we have fewer. The other members can run the job without us, if they are enough. ${howToAmend("dataRequirements.minimumRecords")}`,
 		);
 	return undefined;
 }

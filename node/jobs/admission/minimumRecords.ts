@@ -7,6 +7,8 @@ import { ownChoice, ownSchema } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
+import { analysesText } from "../../../src/techniques/study/job/studyPart.ts";
+import { isExactStudy } from "../../../src/techniques/study/trial/question.ts";
 import type { Datasets } from "../../data/datasets.ts";
 
 /**
@@ -39,8 +41,25 @@ export async function requireMinimumRecords(
 	const set = datasets.get(spec.data.set, jobId) ?? spec.data.set;
 	const description = ownSchema(spec, { ...own, description: datasets.source(set).description });
 	if (await datasets.streams.reaches(datasets.source(set, description), minimumRecords)) return;
+
+	const remedy =
+		spec.technique === "study"
+			? "Move the condition from `data.where` to each analysis's `where`, whose guards count the pooled records"
+			: "Widen the cohort";
 	throw new AlthingError(
 		"policy.few_records",
-		`The charter requires ${minimumRecords} records, and the job's cohort has fewer here. Widen the cohort, or use differential privacy. ${howToAmend("dataRequirements.minimumRecords")}`,
+		`The charter requires ${minimumRecords} records, and the job's cohort has fewer here. ${remedy}, or use differential privacy. ${howToAmend("dataRequirements.minimumRecords")}`,
 	);
+}
+
+/** Tells an approver what the minimum does not cover, if a study's analyses select rows of their own. */
+export function minimumRecordsNotices(spec: ResolvedSpecification, { rules }: Charter): string[] {
+	const { minimumRecords } = rules.dataRequirements;
+	if (!isExactStudy(spec) || minimumRecords <= 1) return [];
+
+	const selecting = spec.analyses.flatMap((one, index) => ("where" in one && one.where ? index : []));
+	if (selecting.length === 0) return [];
+	return [
+		`The charter's minimumRecords (${minimumRecords}) counts your records after \`data.where\`, but not after an analysis's \`where\`. So ${analysesText(selecting)} may cover fewer of yours.`,
+	];
 }

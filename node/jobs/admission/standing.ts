@@ -1,4 +1,5 @@
 /** What admission needs of standing approvals (node/approvals), and what a job takes of one. */
+
 import type { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobStart } from "../../../protocols/agreement/index.ts";
@@ -10,6 +11,7 @@ import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { ChargeRequest } from "../../../src/privacy/budget/charges.ts";
 import type { PlannedJob, Plans } from "../../../src/privacy/budget/plans.ts";
 import { exactDisclosureOf } from "./charterFloor.ts";
+import type { StudyNote } from "./studyNotes.ts";
 
 /** A job that has passed every check, as a standing approval sees it. */
 export interface Claim {
@@ -38,8 +40,11 @@ export interface Standing {
 	): Promise<Paid>;
 	/** The ids of the jobs under an approval whose share is not final. */
 	unsettled(): string[];
-	/** Makes the share of an ended job final, or returns it if the job never started here. */
-	settle(job: Pick<Claim, "jobId" | "spec">, hasStarted: boolean): Promise<void>;
+	/**
+	 * Makes the share of an ended job final, or returns it if the job never started here.
+	 * @param part of a study. It keeps the share of its own analyses
+	 */
+	settle(job: Pick<Claim, "jobId" | "spec">, hasStarted: boolean, part?: StudyNote["part"]): Promise<void>;
 	/** Returns why a job that was accepted under an approval must not use the records now. */
 	refusalOf(job: Pick<Claim, "jobId" | "spec">): Promise<AlthingError | undefined>;
 }

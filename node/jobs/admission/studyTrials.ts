@@ -9,6 +9,13 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { shownSchema } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+import {
+	analysesText,
+	isDivisible,
+	otherAnalyses,
+	runnableWithout,
+} from "../../../src/techniques/study/job/studyPart.ts";
 import {
 	isExactStudy,
 	MAX_FLAGGED_STUDIES,
@@ -22,6 +29,7 @@ import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { pinnedIfPresent } from "./deliveries.ts";
+import type { StudyNotes } from "./studyNotes.ts";
 import { timeLimitsOf } from "./timeLimits.ts";
 
 /** How long an approver's request waits for a trial. */
@@ -39,7 +47,11 @@ interface Job {
 	/** This organization's peer id in the job. */
 	readonly self: PeerId;
 	readonly spec: ResolvedSpecification;
-	readonly agreement: { readonly isOpen: boolean; readonly ownResponse: object | undefined };
+	readonly agreement: {
+		readonly isOpen: boolean;
+		readonly ownResponse: object | undefined;
+		readonly holds?: ReadonlyMap<PeerId, unknown>;
+	};
 	readonly proposal: { readonly submitter: PeerId };
 }
 
@@ -47,6 +59,7 @@ export interface StudyTrialsOptions {
 	readonly datasets: Pick<Datasets, "get" | "source" | "streams">;
 	readonly store: { readonly audit: Pick<AuditLog, "entries"> };
 	readonly limits: { readonly taskSeconds?: number | undefined };
+	readonly notes: Pick<StudyNotes, "of">;
 	readonly log: Pick<Logger, "warn">;
 }
 
@@ -61,6 +74,7 @@ interface Trial {
 	/** The records and the other jobs that it covers. */
 	readonly scope: string;
 	readonly outcome: Promise<TrialOutcome>;
+	finished?: TrialOutcome;
 }
 
 export class StudyTrials {
@@ -70,7 +84,8 @@ export class StudyTrials {
 	/** The jobs whose latest trial has a finding, and those that wait because of earlier ones. */
 	readonly #flagged = new WeakSet<Job>();
 	readonly #heldAnyway = new WeakSet<Job>();
-	/** By dataset, the number of studies held since a person last decided on one. */
+	readonly #heldAnalyses = new WeakMap<Job, number[]>();
+	/** By dataset, the number of flags that members have seen since a person last decided on a study. */
 	readonly #holds = new Map<string, number>();
 	/** Any member can cause a trial, so they share one thread. */
 	readonly #inTurn = oneAtATime();
@@ -88,14 +103,33 @@ export class StudyTrials {
 	 * abort it before anyone looks. So after {@link MAX_FLAGGED_STUDIES} holds, all wait until a person decides on one.
 	 */
 	async holds(job: Job): Promise<boolean> {
-		const { findings } = await this.#outcomeOf(job);
+		const { findings, flaggedAnalyses } = await this.#outcomeOf(job);
 
 		const { set } = job.spec.data;
 		const held = this.#holds.get(set) ?? 0;
 		if (findings.length === 0 && held < MAX_FLAGGED_STUDIES) return false;
 		if (findings.length === 0) this.#heldAnyway.add(job);
-		this.#holds.set(set, held + 1);
+
+		const room = Math.max(0, MAX_FLAGGED_STUDIES - held);
+		const told = isDivisible(job.spec) ? heldOf(job.spec, flaggedAnalyses, room) : undefined;
+		if (told !== undefined) this.#heldAnalyses.set(job, told);
+		// That no analysis runs says more than that one is flagged, so each counts then too.
+		const flags =
+			isDivisible(job.spec) && job.agreement.isOpen ? ownFlags(job.spec, flaggedAnalyses).length : 1;
+		this.#holds.set(set, held + Math.max(1, flags));
 		return true;
+	}
+
+	/** Returns the analyses that {@link holds} held, which members may learn. Undefined if no other may run. */
+	heldAnalyses(job: Job): number[] | undefined {
+		return this.#heldAnalyses.get(job);
+	}
+
+	/** Returns the dataset's edition, if approving the study now accepts findings that need not be asked about again. */
+	reviewedEdition(job: Job): string | undefined {
+		const [trial, dataset] = [this.#trials.get(job), this.#datasetOf(job)];
+		const isReviewed = trial?.finished?.acceptanceNote !== undefined && trial.scope === this.#scopeOf(job);
+		return isReviewed && dataset !== undefined ? editionOf(dataset) : undefined;
 	}
 
 	/** Starts the trial of a study that waits for a person anyway. */
@@ -116,9 +150,26 @@ export class StudyTrials {
 		const outcome = await Promise.race([this.#outcomeOf(job), sleep(PATIENCE_MS, undefined, { ref: false })]);
 		if (outcome === undefined) return RUNNING;
 
-		const held = `${MAX_FLAGGED_STUDIES} earlier studies of this dataset were flagged, and nobody decided on them. Their submitters may be testing what gets flagged. This study has no finding of its own.`;
+		const held = `${MAX_FLAGGED_STUDIES} earlier studies or analyses of this dataset were flagged, and nobody decided on them. Their submitters may be testing what gets flagged. This study has no finding of its own.`;
 		const findings = outcome.findings.length === 0 && this.#heldAnyway.has(job) ? [held] : outcome.findings;
-		return reportOf({ ...outcome, findings });
+		const report = reportOf({ ...outcome, findings });
+		if (!isDivisible(job.spec)) return report;
+
+		const { part } = this.#options.notes.of(job.jobId);
+		if (part !== undefined) {
+			const waiting = analysesText(otherAnalyses(job.spec, part.analyses));
+			return {
+				...report,
+				summary: `${report.summary} You decide on ${waiting} only: the rest is in job ${part.job.slice(0, 12)}.`,
+			};
+		}
+		const withheld = heldOf(job.spec, outcome.flaggedAnalyses, Infinity);
+		if (withheld === undefined) return report;
+		return {
+			...report,
+			withheld,
+			summary: `${report.summary} You can also approve it without ${analysesText(withheld)}, which leaves no finding.`,
+		};
 	}
 
 	stop(): void {
@@ -127,52 +178,78 @@ export class StudyTrials {
 
 	/** Never rejects. */
 	async #outcomeOf(job: Job): Promise<TrialOutcome> {
-		const known = this.#trials.get(job);
-		if (known?.scope === this.#scopeOf(job)) return known.outcome;
+		const [known, scope] = [this.#trials.get(job), this.#scopeOf(job)];
+		if (known?.scope === scope) return known.outcome;
 
 		const outcome = this.#inTurn(() => this.#run(job)).catch((error: unknown) => this.#failure(job, error));
-		this.#trials.set(job, { scope: this.#scopeOf(job), outcome });
-		if ((await outcome).findings.length > 0) this.#flagged.add(job);
+		const trial: Trial = { scope, outcome };
+		this.#trials.set(job, trial);
+		trial.finished = await outcome;
+		if (trial.finished.findings.length > 0) this.#flagged.add(job);
 		else this.#flagged.delete(job);
 		return outcome;
 	}
 
 	#scopeOf(job: Job): string {
-		const dataset = this.#options.datasets.get(job.spec.data.set);
-		return [dataset && editionOf(dataset), ...this.#othersOf(job).jobs.map(({ jobId }) => jobId)].join();
+		const dataset = this.#datasetOf(job);
+		return [dataset && editionOf(dataset), ...this.#comparedWith(job).jobs.map(({ jobId }) => jobId)].join();
+	}
+
+	/** A study reads the deliveries that its part has read. */
+	#datasetOf(job: Job): RegisteredDataset | undefined {
+		const { datasets, notes } = this.#options;
+		return notes.of(job.jobId).part === undefined
+			? datasets.get(job.spec.data.set)
+			: pinnedIfPresent(datasets, job);
+	}
+
+	/** Leaves out the study's own part. Each reviewed job follows those that were accepted before it. */
+	#comparedWith(job: Job): OtherJobs {
+		const { notes } = this.#options;
+		const { jobs, unreadable } = this.#othersOf(job);
+		const part = notes.of(job.jobId).part?.job;
+		const orderOf = ({ jobId }: Job) => notes.of(jobId).order ?? 0;
+		const others = jobs.filter(({ jobId }) => jobId !== part);
+		return {
+			jobs: others.sort((a, b) => orderOf(a) - orderOf(b) || (a.jobId < b.jobId ? -1 : 1)),
+			unreadable,
+		};
 	}
 
 	async #run(job: Job): Promise<TrialOutcome> {
 		const { datasets, limits, store } = this.#options;
 		const { spec: study, agreement } = job;
-		const dataset = datasets.get(study.data.set);
+		const dataset = this.#datasetOf(job);
 		const isUndecided = agreement.isOpen && agreement.ownResponse === undefined;
 		if (!isExactStudy(study) || dataset === undefined || !isUndecided)
 			throw new AlthingError("study.trial_unfinished", "the job has ended, or its dataset was removed");
 
-		const { jobs, unreadable } = this.#othersOf(job);
+		const { jobs, unreadable } = this.#comparedWith(job);
 		const others = jobs.map((other) => this.#described(other, dataset));
 		const question = { study, others, timeoutMs: timeLimitsOf(limits).taskTimeoutMs };
 		const outcome = await datasets.streams.trial(datasets.source(dataset), question, this.#stopping.signal);
 
-		const missed = await Array.fromAsync(
-			store.audit.entries({ types: ["backup.job_missed"] }),
-			({ job }) => job,
+		const missed = new Set(
+			await Array.fromAsync(store.audit.entries({ types: ["backup.job_missed"] }), ({ job }) => job),
 		);
 		const grown = jobs.flatMap((other) =>
-			this.#growthSince(other, dataset, traitsOf(study).smallestCell!, missed.includes(other.jobId)),
+			this.#growthSince(other, dataset, traitsOf(study).smallestCell!, missed.has(other.jobId)),
 		);
 		return {
 			...outcome,
 			findings: [...outcome.findings, ...grown.slice(0, 1)],
+			flaggedAnalyses: grown.length > 0 ? otherAnalyses(study) : outcome.flaggedAnalyses,
 			uncompared: [...outcome.uncompared, ...unreadable.map((id) => `job ${id.slice(0, 12)}`)],
 		};
 	}
 
-	#described(job: Job, { description }: RegisteredDataset): OtherJob {
+	#described(job: Job, dataset: RegisteredDataset): OtherJob {
+		const { description } = dataset;
 		const { spec, proposal, self: peer } = job;
 		const named = { title: titleOf(job), isAccepted: job.agreement.ownResponse !== undefined };
-		if (isExactStudy(spec)) return { ...named, study: spec };
+		const { reviewed } = this.#options.notes.of(job.jobId);
+		const isReviewed = named.isAccepted && spec.data.set === dataset.name && reviewed === editionOf(dataset);
+		if (isExactStudy(spec)) return { ...named, isReviewed, study: spec };
 
 		const own = shownSchema(spec, { description, peer, submitted: proposal.submitter === peer });
 		return { ...named, description: own, columns: traitsOf(spec).columns?.() };
@@ -180,7 +257,9 @@ export class StudyTrials {
 
 	/** The same sums before and after a small delivery differ by its records. */
 	#growthSince(other: Job, now: RegisteredDataset, smallestCell: number, isMissed: boolean): string[] {
-		if (other.spec.data.set !== now.name || other.agreement.ownResponse === undefined) return [];
+		// The part of a held study may run at any time, on the deliveries that the study has pinned.
+		const mayRun = other.agreement.ownResponse !== undefined || other.agreement.holds?.has(other.self);
+		if (other.spec.data.set !== now.name || !mayRun) return [];
 		const { datasets } = this.#options;
 		const rows = isMissed
 			? fewestUnreadRows(other, now)
@@ -193,14 +272,36 @@ export class StudyTrials {
 		];
 	}
 
-	#failure({ jobId }: Job, error: unknown): TrialOutcome {
+	#failure({ jobId, spec }: Job, error: unknown): TrialOutcome {
 		const isExplained = hasCode(error, "study.trial_unfinished");
 		// A reader's error can have counts and line numbers, which are for the operator.
 		if (!isExplained) this.#options.log.warn({ job: jobId, err: error }, "could not try the study");
 
 		const why = isExplained ? (error as Error).message : "the node's log says why";
-		return { findings: [`The trial did not finish: ${why}.`], hasOrdinaryDifferences: false, uncompared: [] };
+		return {
+			findings: [`The trial did not finish: ${why}.`],
+			flaggedAnalyses: isExactStudy(spec) ? otherAnalyses(spec) : [],
+			hasOrdinaryDifferences: false,
+			uncompared: [],
+		};
 	}
+}
+
+/** Leaves out the analyses that wait for a flagged one's weights anyway, which tells nothing more. */
+function ownFlags(study: ResolvedStudyJob, flagged: readonly number[]): number[] {
+	return flagged.filter((index, at) => runnableWithout(study, flagged.slice(0, at)).includes(index));
+}
+
+/**
+ * Returns the analyses that would wait if they came one by one: the flagged ones, and all after the limit on flags.
+ * Undefined if those are all or none.
+ * @param room how many more flags members may see
+ */
+function heldOf(study: ResolvedStudyJob, flagged: readonly number[], room: number): number[] | undefined {
+	if (flagged.length === 0 || room === 0) return undefined;
+	const last = ownFlags(study, flagged)[room - 1] ?? Infinity;
+	const rest = runnableWithout(study, flagged).filter((index) => index < last);
+	return rest.length === 0 ? undefined : otherAnalyses(study, rest);
 }
 
 /**
@@ -224,21 +325,26 @@ function titleOf({ jobId, spec }: Job): string {
 	return `job ${spec.name} (${jobId.slice(0, 12)})`;
 }
 
-function reportOf({ findings, hasOrdinaryDifferences, uncompared }: TrialOutcome): LocalTrial {
-	const more = findings.length - MAX_SHOWN_FINDINGS;
+function reportOf({
+	findings,
+	hasOrdinaryDifferences,
+	uncompared,
+	acceptanceNote,
+}: TrialOutcome): LocalTrial {
+	// An approval that outlasts the study must cover no finding that was not shown.
+	const shown = acceptanceNote === undefined ? findings.slice(0, MAX_SHOWN_FINDINGS) : findings;
+	const more = findings.length - shown.length;
 	const summary = [
 		findings.length === 0
 			? "Not flagged: your node tried the study on its own records, and found no warning sign."
 			: "Flagged when your node tried the study on its own records. Only this organization's approvers see why.",
+		acceptanceNote,
 		hasOrdinaryDifferences && "Ordinary missing values make some sums differ by a few records.",
 		uncompared.length > 0 && `It could not be compared with ${uncompared.join(", ")}.`,
 	];
 	return {
 		state: findings.length === 0 ? "clear" : "flagged",
 		summary: summary.filter(Boolean).join(" "),
-		findings: [
-			...findings.slice(0, MAX_SHOWN_FINDINGS),
-			...(more > 0 ? [`There are ${more} more findings.`] : []),
-		],
+		findings: [...shown, ...(more > 0 ? [`There are ${more} more findings.`] : [])],
 	};
 }

@@ -23,6 +23,8 @@ interface Known {
 	readonly ledger: Pick<BudgetLedger, "account">;
 	/** Uses this node's clock, because a submitter can backdate its proposal. */
 	readonly knownSince: (jobId: string) => string | undefined;
+	/** See `StudyNotes.wholeOf`. */
+	readonly wholeOf?: (jobId: string) => string;
 	/** Accepted jobs with exact results that have no runtime. */
 	readonly setAside?: readonly { readonly id: string; readonly dataset: string }[];
 }
@@ -32,7 +34,7 @@ interface Known {
  * or still may, and those that await an answer.
  */
 export function otherExactJobs(
-	job: { readonly spec: { readonly data: { readonly set: string } } },
+	job: { readonly jobId?: string; readonly spec: { readonly data: { readonly set: string } } },
 	all: readonly ExactJob[],
 	{ ledger, knownSince, setAside = [] }: Known,
 ): { readonly jobs: ExactJob[]; readonly unreadable: string[] } {
@@ -60,8 +62,10 @@ export function mayHaveExactResult({
 	return mayRun && answersExactly(spec, self);
 }
 
-/** Counts the accepted ones among {@link otherExactJobs}. */
+/** Counts the accepted ones among {@link otherExactJobs}. A study and its part have the same sums, and count once. */
 export function exactResultsBefore(...given: Parameters<typeof otherExactJobs>): number {
 	const { jobs, unreadable } = otherExactJobs(...given);
-	return jobs.filter(({ agreement }) => agreement.ownResponse !== undefined).length + unreadable.length;
+	const [{ jobId: own = "" }, , { wholeOf = (jobId: string) => jobId }] = given;
+	const accepted = jobs.flatMap(({ jobId, agreement }) => (agreement.ownResponse === undefined ? [] : jobId));
+	return new Set([...accepted, ...unreadable].map(wholeOf).filter((jobId) => jobId !== wholeOf(own))).size;
 }

@@ -9,6 +9,7 @@ import {
 	type AgreementOutput,
 	decodeAgreementMessage,
 	encodeAgreementMessage,
+	type Hold,
 	JobAgreement,
 	type JobProposal,
 	type JobStart,
@@ -69,8 +70,10 @@ export interface JobSurroundings
 	 * @throws AlthingError `job.no_starting_model`
 	 */
 	readonly startingParameters: (job: JobRuntime) => Promise<Float32Array | undefined>;
-	/** @throws AlthingError `policy.few_records` if the cohort of a job without noise is too small here */
-	readonly requireMinimumRecords: (job: JobRuntime) => Promise<void>;
+	/** Returns the members of the study's part, if it has one. */
+	readonly boundTo: () => readonly PeerId[] | undefined;
+	/** @throws AlthingError `policy.few_records`, `study.other_records` */
+	readonly requireRecords: (job: JobRuntime) => Promise<void>;
 	/**
 	 * Whether a started job may run immediately. Otherwise {@link JobRuntime.resume} is called when it gets a
 	 * slot.
@@ -157,6 +160,7 @@ export class JobRuntime {
 			gatherMs: around.gatherMs,
 			needsAll: traitsOf(this.spec).fixedSet,
 			waitFor: waitForOf(this.spec),
+			boundTo: around.boundTo,
 			hasExpired: () => this.hasExpired,
 			isOutdated: (peer) => this.#isOutdated(peer),
 			hasLeft: (peer) => this.departed.includes(peer),
@@ -268,6 +272,11 @@ export class JobRuntime {
 		this.#agreementDriver.step((nowMs) => this.agreement.respond(accept, reason, nowMs, publicSize));
 	}
 
+	/** See {@link JobAgreement.hold}. */
+	hold(hold: Hold): void {
+		this.#agreementDriver.step(() => this.agreement.hold(hold));
+	}
+
 	/** Aborts the job for all participants. Does nothing if this organization may not. */
 	abort(reason: string): void {
 		this.#agreementDriver.step(() => this.agreement.abort(reason));
@@ -284,8 +293,8 @@ export class JobRuntime {
 		this.#agreementDriver.step(() => this.agreement.offerAgain());
 	}
 
-	/** Stops waiting for members that have left the federation. */
-	charterChanged(): void {
+	/** Call when members have left the federation, or the study has got a part. */
+	reconsiderStart(): void {
 		this.#agreementDriver.step((nowMs) => this.agreement.reconsider(nowMs));
 	}
 
@@ -460,7 +469,8 @@ export class JobRuntime {
 			// Stopping the job or the node interrupts a run that is opening. That is not a job failure.
 			if (this.#turn !== turn) return;
 			// The cohort cannot grow, and the others would wait for this organization forever.
-			if (codeOf(error) !== "policy.few_records" || !traitsOf(this.spec).fixedSet) throw error;
+			const isForGood = codeOf(error) === "policy.few_records" || codeOf(error) === "study.other_records";
+			if (!isForGood || !traitsOf(this.spec).fixedSet) throw error;
 			this.abort((error as Error).message);
 		}
 	}
@@ -484,7 +494,7 @@ export class JobRuntime {
 		if (!this.#around.isOver(this)) {
 			await this.#around.onEvent(this, { kind: "takenUp" });
 			if (this.#turn !== turn) return;
-			await this.#around.requireMinimumRecords(this);
+			await this.#around.requireRecords(this);
 		}
 
 		const kind = runs.of(this.spec);

@@ -12,6 +12,7 @@ import { shownSchema } from "../../../src/catalog/ownSchema.ts";
 import { specificationHash } from "../../../src/catalog/specification.ts";
 import { derivationOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { protectionsOf } from "../../../src/jobs/traits.ts";
+import { partOf } from "../../../src/techniques/study/job/studyPart.ts";
 import { actorOf, type Caller } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
@@ -34,6 +35,9 @@ interface JobEntriesOptions {
 export interface Decision {
 	readonly by: FactsOf<"job.accepted">["by"];
 	readonly caller?: Caller | undefined;
+	/** Without a caller, who decided earlier. */
+	readonly actor?: string | undefined;
+	readonly role?: string | undefined;
 	/** The code of the rule that refused the job. */
 	readonly code?: string;
 	readonly standingApproval?: StandingUse | undefined;
@@ -78,7 +82,11 @@ export class JobEntries {
 		});
 	}
 
-	async logDecision(job: JobRuntime, accepts: boolean, { caller, ...decision }: Decision): Promise<void> {
+	async logDecision(
+		job: JobRuntime,
+		accepts: boolean,
+		{ caller, actor = actorOf(caller), ...decision }: Decision,
+	): Promise<void> {
 		// Like the agreement protocol, ignore an answer that comes too late.
 		if (job.agreement.ownResponse !== undefined || !job.agreement.isOpen) return;
 
@@ -86,10 +94,11 @@ export class JobEntries {
 			specificationHash: toHex(specificationHash(job.spec)),
 			role: caller?.role,
 			...decision,
+			...(accepts && { partOf: partOf(job.spec) }),
 			...(job.arrivedMs === undefined && { disclosure: jobDisclosure(job, job.self) }),
 		};
 		const type = accepts ? "job.accepted" : "job.refused";
-		const entry = { type, actor: actorOf(caller), ...subjectOf(job), facts } as const;
+		const entry = { type, actor, ...subjectOf(job), facts } as const;
 		this.#options.approvals?.noteDecision(entry);
 		await this.#log.append(entry);
 	}

@@ -106,7 +106,8 @@ function findingOf(job: JobRuntime, known: Known): Finding {
 function waysOut(job: JobRuntime, { self, answers }: Known): string[] {
 	const { expiryMs, proposal, agreement } = job;
 	const accepted = [...answers.values()].filter(({ accept }) => accept).length;
-	const couldStart = accepted >= agreement.acceptancesNeeded && agreement.started === undefined;
+	const couldStart =
+		accepted >= agreement.acceptancesNeeded && agreement.started === undefined && agreement.holds.size === 0;
 	return [
 		...(accepted < agreement.acceptancesNeeded ? beyondQuorumNotes(job, agreement.acceptancesNeeded) : []),
 		...(expiryMs === undefined

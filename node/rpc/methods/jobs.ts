@@ -166,8 +166,12 @@ export const jobMethods = [
 		result: jobReportFile,
 		errors: ["job.not_found", "job.not_finished"],
 		timeoutMs: 300_000,
-		handler: async (context, { job, format }) =>
-			(await context.services.jobReports()).file(await visibleJob(job, context), format, context),
+		handler: async (context, { job, format }) => {
+			const asked = await visibleJob(job, context);
+			// A held study's results so far are those of its part.
+			const detail = asked.partialAnswer === undefined ? asked : await visibleJob(asked.held!.part!, context);
+			return (await context.services.jobReports()).file(detail, format, context);
+		},
 	}),
 	defineMethod({
 		name: "job.status",
@@ -198,9 +202,17 @@ export const jobMethods = [
 		name: "job.approve",
 		summary: "Accept a job on behalf of this organization",
 		roles: ["privacy_officer"],
-		params: one,
+		params: one.extend({
+			without: z
+				.array(z.int().nonnegative())
+				.min(1)
+				.max(32)
+				.optional()
+				.describe("Declines these analyses of an exact study, counted from 0, and approves the others"),
+		}),
 		result: jobSummary,
 		errors: [
+			"job.invalid",
 			"job.not_found",
 			"job.decided",
 			"job.ended",

@@ -38,6 +38,7 @@ const ACCOUNT = `account kind parent ${COST} composition children unit sitesPerP
 	frozenBy{ account reason } openedAt deliveries{ account epsilonSpent epsilonRemaining }`;
 const OPERATING_POINT = "samplingProbability rounds clippingNorm noiseMultiplier noiseToSignal";
 
+const HELD = "held{ analyses message part partState }";
 const JOB = `id name technique techniqueTitle tracked singleOrganization dataset state decision proposer createdAt
 	expiresAt awaited without round rounds finishesEarly reason`;
 const DISCLOSURE = `disclosure{ summary status statusReason
@@ -127,11 +128,11 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 			maskedNeighbours windowSurvivors }
 		coverage{ summary warnings{ ${MESSAGE} } members{ ${MEMBER} extent gap rounds } rounds isPartlySeen
 			fewestContributors }
-		model *answer presentation{ ${PRESENTATION} }`,
+		model *answer ${HELD} *partialAnswer presentation{ ${PRESENTATION} }`,
 	// Both are made from what `job.show` gives the caller.
 	"job.figures": "figures{ title caption svg section }",
 	"job.report": "name mediaType base64 warning",
-	"job.status": `${JOB} now{ step message round seconds coordinator members{ ${MEMBER} connected awaited part } }`,
+	"job.status": `${JOB} ${HELD} now{ step message round seconds coordinator members{ ${MEMBER} connected awaited part } }`,
 	"job.rounds": `${ROUNDS} ownFigures`,
 	"job.abort": JOB,
 	"job.resume": JOB,
@@ -176,6 +177,7 @@ const FAULT = `peer ${MESSAGE} proof`;
 export const EVENT_FIELDS: Readonly<Record<string, string>> = {
 	"job.proposed": "message name submitter",
 	"job.approval_wanted": "message name",
+	"job.held": "message",
 	"job.response": "message peer accept reason",
 	"job.state": "state reason",
 	// The statement's `trainer_error`.

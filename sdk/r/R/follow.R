@@ -29,16 +29,16 @@ althing_follow <- function(node, job, plot = interactive()) {
 }
 
 # The job as it ended; `show` is told how it stands now and after each of its steps.
-until_ended <- function(node, job, show = function(detail) NULL) {
+until_ended <- function(node, job, show = function(detail) NULL, isReady = function(detail) detail$state %in% ENDED) {
   detail <- node$job$show(job = job)
   show(detail)
-  if (detail$state %in% ENDED) return(detail)
+  if (isReady(detail)) return(detail)
   # From the first event on: none falls between the look and the stream.
   althing_events(node, job = detail$id, after = 0, on_event = function(event) {
-    if (!event$type %in% c("job.round", "job.state")) return(NULL)
+    if (!event$type %in% c("job.round", "job.state", "job.held")) return(NULL)
     detail <- node$job$show(job = detail$id)
     show(detail)
-    if (detail$state %in% ENDED) detail
+    if (isReady(detail)) detail
   })
 }
 

@@ -28,6 +28,8 @@
 #' @param levels The levels of numeric columns, such as `list(dose = c(0.5, 1, 2))`.
 #' @param smallest_cell The fewest records or persons in a cell of an exact study. The default is the charter's.
 #' @param purpose The purpose of the job, which approvers see and a standing approval can cover.
+#' @param partial If some analyses wait for a privacy officer, return the others as soon as they are ready. They are also
+#'   returned if the officer declines.
 #' @param job A study's id. It may have been submitted from anywhere.
 #' @return A list of class `althing_study`, with [one result][study_fit] for each analysis. An analysis without a name is
 #'   named by its kind. `as.data.frame` and `glance` give a row for each analysis, and `tidy` the coefficients of all fits.
@@ -49,7 +51,7 @@
 althing_study <- function(node, analyses, data, where = NULL, epsilon = getOption("althing.epsilon"), delta = NULL,
                           rows_per_person = NULL, sites_per_person = NULL, name = "r-study", check = FALSE,
                           force = FALSE, wait = TRUE, labels = NULL, levels = NULL, smallest_cell = NULL,
-                          purpose = NULL) {
+                          purpose = NULL, partial = FALSE) {
   if (!is_text(data)) stop(invalid("`data` must be the name of a registered dataset, such as \"admissions\"."))
   if (!is.null(where) && !is_text(where)) stop(invalid("`where` must be one text, such as \"age >= 18\"."))
   bounds <- given(delta = delta, rowsPerPerson = rows_per_person, sitesPerPerson = sites_per_person)
@@ -67,23 +69,38 @@ althing_study <- function(node, analyses, data, where = NULL, epsilon = getOptio
   }
   id <- node$job$submit(spec = spec)$id
   message("Submitted study ", id, ". ", promise_text(checked$cost$promise))
-  if (wait) study_result(node, id) else id
+  if (wait) study_result(node, id, partial) else id
 }
 
 #' @rdname althing_study
 #' @export
-study_result <- function(node, job) {
+study_result <- function(node, job, partial = FALSE) {
   shown <- NULL
+  held <- NULL
+  hasPart <- function(detail) !is.null(detail[["partialAnswer"]])
+  isReady <- function(detail) {
+    if (!detail$state %in% ENDED) return(partial && hasPart(detail))
+    # The part of a study may outlast it, if a privacy officer declines the rest.
+    all(detail[["held"]][["partState"]] %in% ENDED)
+  }
   show <- function(detail) {
     if (!identical(detail$spec$technique, "study")) stop(refusal(paste("Job", job, "is not a study."), "job.not_a_study"))
+    if (!is.null(detail[["held"]]) && !identical(detail$held$message, held)) {
+      held <<- detail$held$message
+      message(printable(held), if (!isReady(detail) && hasPart(detail)) " To get them now, pass `partial = TRUE` to study_result().")
+    }
     if (detail$state %in% c(ENDED, shown)) return()
     message(if (detail$state == "proposed") approval_text(detail$id) else state_text(detail))
     shown <<- detail$state
   }
   # study_of() raises these warnings under the names that the analyses have in R.
-  detail <- suppressWarnings(until_ended(node, job, show), classes = "althing_warning")
+  detail <- suppressWarnings(until_ended(node, job, show, isReady), classes = "althing_warning")
   if (inherits(node, "althing_testnet")) show_notices(attr(node, "process"))
   if (detail$state == "completed") return(study_of(detail))
+  if (hasPart(detail)) {
+    detail$answer <- detail$partialAnswer
+    return(study_of(detail))
+  }
   stop(refusal(
     paste0("The study has no results. ", state_text(detail)), paste0("job.", detail$state), list(job = detail$id)
   ))

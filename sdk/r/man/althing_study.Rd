@@ -21,10 +21,11 @@ althing_study(
   labels = NULL,
   levels = NULL,
   smallest_cell = NULL,
-  purpose = NULL
+  purpose = NULL,
+  partial = FALSE
 )
 
-study_result(node, job)
+study_result(node, job, partial = FALSE)
 }
 \arguments{
 \item{node}{A node, from \code{\link[=althing_connect]{althing_connect()}}.}
@@ -62,6 +63,9 @@ any other raises an error of class \code{job.not_submitted}.}
 \item{smallest_cell}{The fewest records or persons in a cell of an exact study. The default is the charter's.}
 
 \item{purpose}{The purpose of the job, which approvers see and a standing approval can cover.}
+
+\item{partial}{If some analyses wait for a privacy officer, return the others as soon as they are ready. They are also
+returned if the officer declines.}
 
 \item{job}{A study's id. It may have been submitted from anywhere.}
 }

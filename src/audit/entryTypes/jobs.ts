@@ -77,6 +77,8 @@ export const jobEntries = {
 			standingApproval: standingUse.optional(),
 			/** The id of the measurement whose approval by a person covers this training. */
 			follows: label.optional(),
+			/** The job has only these analyses of a held study, counted from 0. The decision is the one made on that study. */
+			partOf: z.object({ job: label, analyses: z.array(count) }).optional(),
 		})
 		.describe(
 			"This organization accepted a job: by policy, under a standing approval or by a person's decision.",

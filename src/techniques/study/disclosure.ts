@@ -1,4 +1,5 @@
 /** The disclosure statement of a study. */
+
 import {
 	aggregated,
 	assuming,
@@ -14,9 +15,11 @@ import { SITE } from "./formula/columns.ts";
 import { kindOf, settingOf } from "./job/analyses.ts";
 import { analysisText } from "./job/analysisText.ts";
 import type { ResolvedStudyJob } from "./job/studyJob.ts";
+import { isDivisible } from "./job/studyPart.ts";
 import { usesSite } from "./kinds/fitDisclosures.ts";
 import { clusterHeadlines } from "./mixed/clusterDisclosures.ts";
 import { formulaOfTerms } from "./mixed/clusterTerm.ts";
+import { isSurvivalModel } from "./rounds/studyRun.ts";
 import { MAX_FLAGGED_STUDIES } from "./trial/question.ts";
 
 const INDIRECT = [
@@ -25,23 +28,35 @@ const INDIRECT = [
 	"the values of a few records, if two analyses cover nearly the same ones, as when one of them drops a record with a missing value; and an organization's own totals, if only its records have some level. The disclosure guards test neither",
 	"for each sum, whether another participant's values exceeded its range, and from its repetitions the order of magnitude of the largest",
 ];
+const MANY_TIMES =
+	"whether a participant that streams its records has more distinct event times than a Cox model can take";
 const LAST_DIGITS =
 	"in the last digits of each total, a trace of how it is split among the participants, because each rounds its own part";
 /** Only in the 32-bit ring. */
 const COARSE_TOTALS =
 	"for each sum in high precision, also the total of the participants' coarsely rounded and randomly blurred parts. Like the last digits of any total of rounded parts, it depends slightly on how the sum is split among the participants";
 
+const TRIAL_TIME = "how long the organization's trial of the study on its records takes";
 /** See trial/README.md. */
 const FLAGGED: DisclosedItem = {
 	id: "flagged_study",
 	what: "whether an organization's records flag the study, because it then waits for a person",
 	details: [
-		"how long the organization's trial of the study on its records takes",
+		TRIAL_TIME,
 		`a submitter can use this to test one person's values, until ${MAX_FLAGGED_STUDIES} studies of the dataset were flagged since a person's last decision or the node's restart; the findings stay with the organization's approvers`,
 	],
 	to: { kind: "members" },
 	protection: { kind: "exact" },
 	assumes: [],
+};
+
+const FLAGGED_ANALYSES: DisclosedItem = {
+	...FLAGGED,
+	what: "which analyses an organization's records flag, because those then wait for a person while the others run",
+	details: [
+		TRIAL_TIME,
+		`a submitter can use this to test one person's values, until ${MAX_FLAGGED_STUDIES} analyses of the dataset were flagged since a person's last decision or the node's restart; the findings stay with the organization's approvers`,
+	],
 };
 
 type Numbered = readonly [index: number, spec: AnalysisSpec];
@@ -78,10 +93,14 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 			item(
 				"indirect",
 				`small counts, ${isWide ? "" : "totals of coarsely rounded parts, "}the magnitude of sums that overflow and, by subtraction, sums that can cover a single organization or record`,
-				[...INDIRECT, isWide ? LAST_DIGITS : COARSE_TOTALS],
+				[
+					...INDIRECT,
+					...(setting.hasCentresRevision && analyses.some(isSurvivalModel) ? [MANY_TIMES] : []),
+					isWide ? LAST_DIGITS : COARSE_TOTALS,
+				],
 			),
 			{ ...aggregated("round_count", rounds, privacy), to: { kind: "members" } },
-			FLAGGED,
+			isDivisible(job) ? FLAGGED_ANALYSES : FLAGGED,
 			PUBLIC_SIZE,
 		],
 		["exactStudies"],

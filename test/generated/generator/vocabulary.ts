@@ -24,9 +24,9 @@ export interface Place {
 export const MODEL = { job: "a1".repeat(32), hash: "b2".repeat(32) };
 export const COUNTRIES = ["de", "fr"];
 
-/** Never generated: the node fills in the schema, `keep` changes no round, and the others need an open schema, an imported model or an attached trainer. */
+/** Never generated: the node fills in the schema and `partOf`, `keep` changes no round, and the others need an open schema, an imported model or an attached trainer. */
 export const LEFT_OUT =
-	/^(data\.description|followedBy|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
+	/^(data\.description|partOf|followedBy|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
 /** Always drawn, because their defaults take too long or are often refused. */
 export const ALWAYS =
 	/^(training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;

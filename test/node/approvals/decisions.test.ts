@@ -43,6 +43,7 @@ function nodeWith(changed: { options?: object; parts?: object; policy?: object }
 				if (standingApproval !== undefined) approval.room--;
 			},
 		},
+		notes: { of: () => ({}), addAcceptance() {} },
 		exactResults: () => 0,
 		...changed.parts,
 	};

@@ -51,6 +51,7 @@ export class AgreementSimulation {
 			/** When the proposal expires by a member's clock, in simulated time. */
 			readonly expiresMs?: (index: number) => number;
 			readonly hasLeft?: (index: number) => boolean;
+			readonly boundTo?: readonly number[];
 			readonly isLarge?: boolean;
 			readonly needsAll?: boolean;
 			/** The member whose build cannot read the job. */
@@ -82,6 +83,7 @@ export class AgreementSimulation {
 			joinable: settings.joinable ?? true,
 			waitFor: typeof waitFor === "object" ? waitFor.map((index) => this.peer(index)) : waitFor,
 			hasLeft: (peer) => settings.hasLeft?.(this.peers.indexOf(peer)) ?? false,
+			boundTo: () => settings.boundTo?.map((index) => this.peer(index)),
 			isLarge: settings.isLarge,
 			needsAll: settings.needsAll,
 			isOutdated: (peer) => this.peers.indexOf(peer) === settings.outdated,

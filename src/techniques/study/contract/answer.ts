@@ -32,6 +32,9 @@ export type AnalysisResult =
 	| Validation;
 export type AnalysisAnswer = (AnalysisResult | Refusal) & { readonly name?: string };
 
+/** The code of the refusal that stands for a held analysis in a partial answer. */
+export const HELD = "study.held";
+
 /** An analysis that a disclosure guard stopped, or that has no finite estimate. */
 export interface Refusal {
 	readonly kind: AnalysisResult["kind"];

@@ -87,6 +87,22 @@ export const studyJobSchema = z.strictObject({
 		.describe(
 			"The revision of the study's sums. The node fills it in, unless a member runs a build without the capability `revised-studies`. A study that imputes gets 3, which needs the capability `settled-imputation`. An exact study gets 4 if all members have `true-centres`.",
 		),
+	partOf: z
+		.strictObject({
+			job: z
+				.string()
+				.regex(/^[0-9a-f]{32}$/)
+				.describe("The ID of the whole study."),
+			analyses: z
+				.array(z.int().min(0).lt(MAX_ANALYSES))
+				.min(1)
+				.max(MAX_ANALYSES)
+				.describe("The indices of this job's analyses in it, from 0."),
+		})
+		.optional()
+		.describe(
+			"Marks the part of a flagged study that runs while the rest waits for a person. Only the node sets it.",
+		),
 	aggregation: z
 		.strictObject({
 			minimumSurvivors: minimumSurvivors.describe(

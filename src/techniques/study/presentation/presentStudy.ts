@@ -7,10 +7,11 @@ import {
 	type ResultSection,
 	type ResultView,
 } from "../../../jobs/results/presentation.ts";
-import type { AnalysisAnswer, AnalysisResult, StudyAnswer } from "../contract/answer.ts";
+import { type AnalysisAnswer, type AnalysisResult, HELD, type StudyAnswer } from "../contract/answer.ts";
 import { studyDisclosure } from "../disclosure.ts";
 import { analysisText, analysisTitle } from "../job/analysisText.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { analysesText } from "../job/studyPart.ts";
 import { type Context, contextsOf, countsText, type SectionBody } from "./context.ts";
 import { fitSection } from "./fitSection.ts";
 import { flowTables, repeatedFlows, selectionSentences } from "./flowSection.ts";
@@ -48,13 +49,14 @@ const LATE_EVENTS = {
 const NOISY = "All values include privacy noise, so counts may not add up.";
 
 export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presentation {
-	const { analyses } = job;
+	const { analyses, partOf } = job;
 	const answer = outcome.answer as StudyAnswer | undefined;
 	const contributors =
 		answer?.analyses.flatMap((one) => ("contributors" in one ? (one.contributors ?? []) : [])) ?? [];
 	return {
 		subject: analyses.length === 1 ? "1 analysis" : `${analyses.length} analyses`,
 		settings: [
+			...(partOf ? [{ label: "part of", value: `job ${partOf.job}, ${analysesText(partOf.analyses)}` }] : []),
 			...analyses.map((spec, index) => ({ label: analysisTitle(spec, index), value: analysisText(spec) })),
 			...Object.entries(job.levels ?? {}).map(([column, levels]) => ({
 				label: `levels of ${column}`,
@@ -102,7 +104,7 @@ function sectionOf(
 	const title = `Analysis ${at + 1}: ${kind}${name === undefined ? "" : ` (${name})`}`;
 	if ("refused" in answer) {
 		const { code, reason } = answer.refused;
-		const warnings = [{ code, message: `This analysis was refused: ${reason}` }];
+		const warnings = [{ code, message: code === HELD ? reason : `This analysis was refused: ${reason}` }];
 		return { title, warnings, summary: [`Requested: ${analysisText(context.spec)}.`], tables: [], notes: [] };
 	}
 	const { summary, tables, notes } = bodyOf(answer, context);

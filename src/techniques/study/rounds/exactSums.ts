@@ -94,7 +94,7 @@ function valuesOf(sum: ExactSum, table: StudyTable): Float64Array | undefined {
 	}
 }
 
-/** As in memory, a failure counts as an overflow. Only a limit of streaming is the operator's to resolve. */
+/** As in memory, a failure counts as an overflow. What a limit of streaming does depends on the study's revision. */
 function* scannedValues(sum: ExactSum): Scans<Float64Array> {
 	try {
 		return yield* scansOf(sum);

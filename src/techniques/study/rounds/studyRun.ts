@@ -3,16 +3,23 @@
  * and then zeros. The run is a function of the job and the revealed totals, and keeps nothing about the records.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { type AnswerWarning, warningsField } from "../../../jobs/results/answerWarnings.ts";
 import type { Draw } from "../../../privacy/kernel/draws.ts";
 import type { RowWeights } from "../contract/analysis.ts";
-import type { AnalysisAnswer, AnalysisResult, Refusal, StudyAnswer } from "../contract/answer.ts";
-import type { WithWeights } from "../contract/kind.ts";
+import {
+	type AnalysisAnswer,
+	type AnalysisResult,
+	HELD,
+	type Refusal,
+	type StudyAnswer,
+} from "../contract/answer.ts";
+import type { AnalysisSpec, WithWeights } from "../contract/kind.ts";
 import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Study } from "../job/analyses.ts";
 import { analysisLabel } from "../job/analysisText.ts";
+import { isSurvival } from "../siteFits/siteModel.ts";
 import { exactRequests } from "./exactSums.ts";
 import { noisedRequests } from "./noisedSums.ts";
 import type { NoisePlan } from "./noisePlan.ts";
@@ -28,6 +35,9 @@ type Progress =
 			readonly result: AnalysisResult | Refusal;
 			readonly rowWeights?: RowWeights | undefined;
 	  };
+
+const TOO_MANY_TIMES =
+	"Or a participant streams its records, and has too many distinct event times. Then round the time in a derived column, or use `baseline: common`.";
 
 export interface Encoding {
 	readonly modulusBits: StudyBits;
@@ -60,7 +70,13 @@ export class StudyRun {
 
 	/** Returns the scans of each sum of the next round, by the index of its analysis. */
 	scans(): Map<number, Scans<Float64Array>> {
-		return new Map(this.#pending().map(({ index, request }) => [index, request.scans()]));
+		const { hasCentresRevision } = this.#study.setting;
+		return new Map(
+			this.#pending().map(({ index, request }) => [
+				index,
+				hasCentresRevision ? withinLimits(request) : request.scans(),
+			]),
+		);
 	}
 
 	/**
@@ -154,9 +170,26 @@ export class StudyRun {
 	}
 
 	#refuse(index: number, { code, message }: AlthingError): void {
-		const { kind } = this.#study.analyses[index]!.spec;
-		this.#progress[index] = { stage: "done", result: { kind, refused: { code, reason: message } } };
+		const { spec } = this.#study.analyses[index]!;
+		const mayBeLimit =
+			this.#study.setting.hasCentresRevision && code === "study.overflow" && isSurvivalModel(spec);
+		const reason = mayBeLimit ? `${message} ${TOO_MANY_TIMES}` : message;
+		this.#progress[index] = { stage: "done", result: { kind: spec.kind, refused: { code, reason } } };
 	}
+}
+
+/** A limit of streaming counts as an overflow, which refuses one analysis and names no participant. */
+function* withinLimits(request: Request): Scans<Float64Array> {
+	try {
+		return yield* request.scans();
+	} catch (error) {
+		if (!hasCode(error, "study.too_many_times")) throw error;
+		return new Float64Array(request.valueCount).fill(Number.NaN);
+	}
+}
+
+export function isSurvivalModel({ kind, formula }: AnalysisSpec & { readonly formula?: string }): boolean {
+	return kind === "cox" || ((kind === "meta_analysis" || kind === "validation") && isSurvival(formula!));
 }
 
 function noWeights(): AlthingError {
@@ -166,9 +199,11 @@ function noWeights(): AlthingError {
 	);
 }
 
-function labeledWarnings(answer: AnalysisAnswer, index: number): AnswerWarning[] {
+export function labeledWarnings(answer: AnalysisAnswer, index: number): AnswerWarning[] {
 	const label = analysisLabel(answer, index);
-	if ("refused" in answer)
-		return [{ code: answer.refused.code, message: `${label} was refused: ${answer.refused.reason}` }];
+	if ("refused" in answer) {
+		const { code, reason } = answer.refused;
+		return [{ code, message: `${label} ${code === HELD ? "has no result" : "was refused"}: ${reason}` }];
+	}
 	return answer.warnings.map(({ code, message }) => ({ code, message: `${label}: ${message}` }));
 }

@@ -1,6 +1,8 @@
 /** When a node holds a study, and what it tells its approvers. */
+
 import { expect, it, vi } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
+import type { StudyNote } from "../../../../node/jobs/admission/studyNotes.ts";
 import { StudyTrials } from "../../../../node/jobs/admission/studyTrials.ts";
 import type { TrialQuestion } from "../../../../src/techniques/study/trial/question.ts";
 import { jobOf, schemaOf } from "../../../src/techniques/study/trial/trying.ts";
@@ -19,11 +21,18 @@ function trialsWith(
 	deliverySizes?: number[],
 ) {
 	const others: ReturnType<typeof jobWith>[] = [];
-	const trial = vi.fn(async (_: unknown, question: TrialQuestion) => ({
-		findings: findingsOf(question),
-		hasOrdinaryDifferences: false,
-		uncompared: [],
-	}));
+	const trial = vi.fn(async (_: unknown, question: TrialQuestion) => {
+		const findings = findingsOf(question);
+		const flaggedAnalyses = findings.map((finding) => Number(finding) || 0);
+		return {
+			findings,
+			flaggedAnalyses,
+			hasOrdinaryDifferences: false,
+			uncompared: [],
+			...(findings.includes("rows") && { acceptanceNote: "For good." }),
+		};
+	});
+	const notes: Record<string, StudyNote> = {};
 	const get = (name: string, job?: string) => ({
 		name,
 		description,
@@ -36,6 +45,7 @@ function trialsWith(
 	const options = {
 		limits: { taskSeconds: 1 },
 		log,
+		notes: { of: (jobId: string) => notes[jobId] ?? {} },
 		store: { audit: { entries: () => [{ job: "missed" }] } },
 		datasets: { get, source() {}, streams: { trial } },
 	};
@@ -44,7 +54,7 @@ function trialsWith(
 		() => ({ jobs: others, unreadable: [] }),
 		Promise.resolve(),
 	);
-	return { trials, others, trial, log };
+	return { trials, others, trial, log, notes };
 }
 
 it("tries a study once, and again after another job has come", async () => {
@@ -113,4 +123,70 @@ it.each([
 	const { trials, others } = trialsWith(() => [], rowsOf, sizes);
 	others.push(jobWith("missed", { ownResponse: { accept: true } }));
 	expect(await trials.holds(jobWith("new"))).toBe(isHeld);
+});
+
+const SIX = Array.from({ length: 6 }, () => spec.analyses[0]);
+const studyWith = (analyses: unknown[] = SIX, revision = 4) => ({
+	...jobWith("new"),
+	spec: { ...spec, revision, analyses } as never,
+});
+
+it.each([
+	[[[1, 3]], [[1, 3]]],
+	// The flag on the last analysis must not show.
+	[[[0, 1, 3, 5]], [[0, 1, 3, 4, 5]]],
+	[[[0, 1, 3]], [[0, 1, 3, 4, 5]]],
+	[
+		[[1, 3], [2], [4]],
+		[[1, 3], [2, 3, 4, 5], undefined],
+	],
+	[
+		[[0, 1, 2], [4]],
+		[undefined, undefined],
+	],
+])("for the flags %j, tells members no more than three: %j", async (flags, expected) => {
+	const outcomes = flags.map((indices) => indices.map(String));
+	const { trials } = trialsWith(() => outcomes.shift()!);
+	for (const held of expected) {
+		const job = studyWith();
+		expect([await trials.holds(job), trials.heldAnalyses(job)]).toEqual([true, held]);
+	}
+});
+
+it("holds the whole study if a member runs an older build, or the trial fails", async () => {
+	const outcomes = [["1"]];
+	const { trials } = trialsWith(() => outcomes.shift()!);
+	for (const job of [studyWith(SIX, 2), studyWith()]) {
+		expect([await trials.holds(job), trials.heldAnalyses(job)]).toEqual([true, undefined]);
+		expect((await trials.report(job)).withheld).toBeUndefined();
+	}
+});
+
+it("holds every analysis after a small delivery that a held study's part may lack", async () => {
+	const { trials, others } = trialsWith(
+		() => [],
+		(job) => (job === undefined ? 100 : 99),
+	);
+	others.push(jobWith("held", { isOpen: true, holds: new Map([["us", {}]]) }));
+	const job = studyWith();
+	expect([await trials.holds(job), trials.heldAnalyses(job)]).toEqual([true, undefined]);
+});
+
+it("counts a review only for the trial that was shown, and on the same records", async () => {
+	const { trials, others, notes, trial } = trialsWith(() => ["rows"]);
+	const job = jobWith("new");
+	expect(trials.reviewedEdition(job)).toBeUndefined();
+	expect((await trials.report(job)).summary).toContain("For good.");
+	expect(trials.reviewedEdition(job)).toBe("");
+
+	others.push(...["a", "b", "c"].map((id) => jobWith(id, { ownResponse: { accept: true } })));
+	expect(trials.reviewedEdition(job)).toBeUndefined();
+
+	Object.assign(notes, { a: { order: 2, reviewed: "" }, b: { order: 1, reviewed: "earlier" } });
+	await trials.report(job);
+	expect(trial.mock.lastCall?.[1].others.map(({ title, isReviewed }) => [title, isReviewed])).toEqual([
+		["job s (c)", false],
+		["job s (b)", false],
+		["job s (a)", true],
+	]);
 });

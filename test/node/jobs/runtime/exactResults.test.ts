@@ -39,10 +39,10 @@ function comparison({
 
 it("counts exact jobs on the same records that began, or may begin, within a year", () => {
 	const ledger = { account: (name: string) => ({ id: name === "copy" ? "patients" : name }) } as never;
-	const job = comparison();
+	const job = comparison({ jobId: "own" });
 	const counted = [
-		comparison(),
-		comparison({ set: "copy" }),
+		comparison({ jobId: "same" }),
+		comparison({ set: "copy", jobId: "copy" }),
 		comparison({ hasStarted: false, isOpen: true, jobId: "proposed" }),
 	];
 	const others = [
@@ -52,7 +52,7 @@ it("counts exact jobs on the same records that began, or may begin, within a yea
 		comparison({ hasStarted: false }),
 		comparison({ jobId: "old" }),
 	];
-	const knownSince = (jobId: string) => ({ old: LAST_YEAR, job: new Date().toISOString() })[jobId];
+	const knownSince = (jobId: string) => ({ old: LAST_YEAR, same: new Date().toISOString() })[jobId];
 	const about = { self: "us", ledger, knownSince } as const;
 	expect(exactResultsBefore(job, [job, ...counted, ...others], about as never)).toBe(counted.length);
 });
@@ -106,6 +106,7 @@ it("accepts no more than allowed of the jobs that are judged at the same time", 
 		} as never,
 		{
 			work: { plan: async (planned: never, who: never) => planJob(planned, who) },
+			notes: { of: () => ({}), addAcceptance() {} },
 			starting: { fetch: async () => undefined },
 			code: new TravelingCode({} as never),
 			keyChecks: { holds: async () => false, resetHolds: () => {} },

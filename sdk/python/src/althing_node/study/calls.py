@@ -123,7 +123,7 @@ class StudyCalls(ABC):
         keys |= _given(proportionalHazardsTest=proportional_hazards_test, impute=impute, onePerPerson=one_per_person)
         return self._fit({"kind": "cox", "formula": formula, **keys}, data, options)
 
-    def study(self, analyses: Sequence[Mapping[str, Any]], data: str, **options: Unpack[StudyOptions]) -> Study:
+    def study(self, analyses: Sequence[Mapping[str, Any]], data: str, *, partial: bool = False, **options: Unpack[StudyOptions]) -> Study:
         """Submits several analyses as one job, and waits for its results.
 
         Each warning is issued as an `AnswerWarning`. If the job waits for approval, a line on stderr says for whose.
@@ -131,21 +131,26 @@ class StudyCalls(ABC):
         Args:
             analyses: as under `analyses` in a job file.
             data: the name under which the organizations registered the dataset.
+            partial: if some analyses wait for a privacy officer, returns the others as soon as they are ready. They
+                are also returned if the officer declines. Indexing a held analysis raises `study.held`.
 
         Raises:
             RefusedError: a policy, a budget or the members refused the job.
             AlthingError: the job is invalid or ended without results, `job.watch_timeout`, or `job.not_submitted` if
                 the check warns about a private study and `force` is not set.
         """
-        return self.results(self._submit(analyses, data, options), timeout=options.get("timeout"))
+        return self.results(self._submit(analyses, data, options), timeout=options.get("timeout"), partial=partial)
 
-    def results(self, job: str, *, timeout: float | None = None) -> Study:
+    def results(self, job: str, *, timeout: float | None = None, partial: bool = False) -> Study:
         """Returns the results of a study by its job ID, and waits for them if necessary. This spends no budget.
+
+        Args:
+            partial: as for `study`.
 
         Raises:
             AlthingError: as `study` does, and `job.not_found` or `job.not_a_study`.
         """
-        detail = self._finished(job, timeout)
+        detail = self._finished(job, timeout, partial)
         warn_about(detail)
         return Study(self._request, detail)
 
@@ -193,33 +198,39 @@ class StudyCalls(ABC):
         is_by_person = is_bounded or "person" in self._request("data.show", name=data)["records"]
         return {"mechanism": "distributed_gaussian", **keys, **({"unit": "person"} if is_by_person else {})}
 
-    def _finished(self, job: str, timeout: float | None) -> Any:
+    def _finished(self, job: str, timeout: float | None, partial: bool = False) -> Any:
         status = self._request("job.status", job=job)
         job = status["id"]
         if status["technique"] != "study":
             message = f"Job {job} is not a study. Get its result with frame(node.job.show(job=...))."
             raise AlthingError(message, code="job.not_a_study", facts={"job": job})
         try:
-            self._wait(status, math.inf if timeout is None else timeout)
+            self._wait(status, math.inf if timeout is None else timeout, partial)
         except KeyboardInterrupt:
             print(f"The job continues. Get its results with node.results({job!r}).", file=sys.stderr)
             raise
         detail = self._request("job.show", job=job)
         if "answer" in detail:
             return detail
+        if "partialAnswer" in detail:
+            return {**detail, "answer": detail["partialAnswer"]}
         state = detail["state"]
         message = printable(f"Job {job} ended as {state} without results: {detail.get('reason', 'no reason was given')}")
         if state == "rejected":
             raise RefusedError(message, code="policy.query_refused", facts={"job": job, "state": state})
         raise AlthingError(message, code="query.not_answered", facts={"job": job, "state": state})
 
-    def _wait(self, status: Any, timeout: float) -> None:
+    def _wait(self, status: Any, timeout: float, partial: bool) -> None:
         """Polls the status, because no event says whom a job is waiting for. It outlasts a restart of the node."""
         job, shown = status["id"], None
         started = reached = time.monotonic()
-        while status["state"] not in ENDED:
+        while not _is_ready(status, partial):
             waited = time.monotonic() - started
             message = status.get("now", {}).get("message") if status["state"] != "running" else None
+            if message and "held" in status:
+                message = f"{message} {status['held']['message']}"
+                if _is_ready(status, True):
+                    message += f" Get them with node.results({job!r}, partial=True)."
             if message not in (None, shown) and waited >= min(QUIET_SECONDS, timeout):
                 print(printable(f"Job {job}: {message}"), file=sys.stderr, flush=True)
                 shown = message
@@ -233,6 +244,14 @@ class StudyCalls(ABC):
                 if error.code not in RESTARTING or time.monotonic() - reached > PATIENCE_SECONDS:
                     error.facts["job"] = job
                     raise
+
+
+def _is_ready(status: Mapping[str, Any], partial: bool) -> bool:
+    """The part of a study may outlast it, if a privacy officer declines the rest."""
+    part_state = status.get("held", {}).get("partState")
+    if status["state"] in ENDED:
+        return part_state is None or part_state in ENDED
+    return partial and part_state == "completed"
 
 
 def _given(**keys: Any) -> dict[str, Any]:

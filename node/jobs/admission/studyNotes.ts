@@ -1,0 +1,69 @@
+/** What admission remembers of exact jobs across restarts. A note has no finding, and nothing of a record. */
+
+import { z } from "zod";
+import { defineCollection } from "../../store/collection.ts";
+import type { Collection, Store } from "../../store/index.ts";
+
+const analyses = z.array(z.int());
+const noteSchema = z.strictObject({
+	/** The job's place among those that this organization has accepted, from 1. */
+	order: z.int().optional(),
+	/** The edition of the dataset in which a person accepted the trial's findings. */
+	reviewed: z.string().optional(),
+	/** A person approved the study without these analyses. */
+	declined: z
+		.strictObject({ analyses, actor: z.string().optional(), role: z.string().optional() })
+		.optional(),
+	/** The study's only part. It binds both jobs to these members, and here to this edition of the dataset. */
+	part: z
+		.strictObject({ job: z.string(), analyses, members: z.array(z.string()), edition: z.string().optional() })
+		.optional(),
+});
+export type StudyNote = z.infer<typeof noteSchema>;
+const STUDY_NOTES = defineCollection("study-notes", noteSchema, "discard");
+
+export class StudyNotes {
+	readonly #stored: Collection<StudyNote>;
+	readonly #notes = new Map<string, StudyNote>();
+	/** The ids of whole studies, by those of their parts. */
+	readonly #wholes = new Map<string, string>();
+	#lastOrder = 0;
+
+	private constructor(stored: Collection<StudyNote>) {
+		this.#stored = stored;
+	}
+
+	static async open(store: Pick<Store, "collection">): Promise<StudyNotes> {
+		const opened = new StudyNotes(store.collection(STUDY_NOTES));
+		for await (const [jobId, note] of opened.#stored.entries()) opened.#keep(jobId, note);
+		return opened;
+	}
+
+	of(jobId: string): StudyNote {
+		return this.#notes.get(jobId) ?? {};
+	}
+
+	/** Returns the id of the study that a job is the part of, or else its own. */
+	wholeOf(jobId: string): string {
+		return this.#wholes.get(jobId) ?? jobId;
+	}
+
+	/** Takes effect at once, and is durable when it resolves. */
+	async add(jobId: string, change: StudyNote): Promise<void> {
+		const note = { ...this.of(jobId), ...change };
+		this.#keep(jobId, note);
+		await this.#stored.put(jobId, note);
+	}
+
+	/** Without an earlier review the order decides nothing, so most nodes write no note. */
+	async addAcceptance(jobId: string, reviewed: string | undefined): Promise<void> {
+		if (reviewed !== undefined || this.#lastOrder > 0)
+			await this.add(jobId, { order: this.#lastOrder + 1, reviewed });
+	}
+
+	#keep(jobId: string, note: StudyNote): void {
+		this.#notes.set(jobId, note);
+		if (note.part !== undefined) this.#wholes.set(note.part.job, jobId);
+		this.#lastOrder = Math.max(this.#lastOrder, note.order ?? 0);
+	}
+}

@@ -1,0 +1,207 @@
+/** Runs the analyses of a held study that no member holds as a job of their own, the study's part. */
+
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { type JobProposal, jobIdOf, MAX_SPEC_BYTES, signProposal } from "../../protocols/agreement/index.ts";
+import { NO_SHARE } from "../../src/audit/approvalBook.ts";
+import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
+import {
+	analysesText,
+	partOf,
+	runnableWithout,
+	studyPart,
+} from "../../src/techniques/study/job/studyPart.ts";
+import { oneAtATime } from "../api/oneAtATime.ts";
+import { pinnedIfPresent } from "./admission/deliveries.ts";
+import { editionRead, mayHavePart, membersOfPart, misfitOf, namedIn } from "./admission/partRules.ts";
+import type { JobDecisions } from "./jobDecisions.ts";
+import type { JobLauncher } from "./jobLauncher.ts";
+import type { JobsOptions } from "./jobsOptions.ts";
+import type { JobRuntime } from "./runtime/jobRuntime.ts";
+import type { SharedParts } from "./sharedParts.ts";
+import type { Decision } from "./state/auditEntries.ts";
+import { heldView } from "./status/heldViews.ts";
+
+type Study = JobRuntime & { readonly spec: ResolvedStudyJob };
+
+interface Parts extends Pick<SharedParts, "known" | "closed" | "states" | "notes" | "shutdown"> {
+	readonly decisions: JobDecisions;
+	readonly launcher: JobLauncher;
+}
+
+const NOT_WAITING = "its study no longer waits here";
+
+export class HeldStudies {
+	readonly #options: JobsOptions;
+	readonly #parts: Parts;
+	readonly #inTurn = oneAtATime();
+	/** The jobs that have a step in the queue, which a member's messages must not lengthen. */
+	readonly #queued = new WeakSet<JobRuntime>();
+	/** Since when each study's part could have been proposed, on the monotonic clock. */
+	readonly #readySinceMs = new WeakMap<JobRuntime, number>();
+	readonly #published = new WeakMap<JobRuntime, string>();
+
+	/** @param restored resolves once the stored jobs are known */
+	constructor(options: JobsOptions, parts: Parts, restored: Promise<void>) {
+		this.#options = options;
+		this.#parts = parts;
+		void this.#inTurn(() => restored);
+	}
+
+	/** Takes the steps that are due for a held study or a part. Call it when either changes, and from time to time. */
+	advance(job: JobRuntime): void {
+		const { known, notes } = this.#parts;
+		const claim = partOf(job.spec);
+		if (claim !== undefined) this.#queue(job, () => this.#answer(job, known.get(claim.job)));
+
+		const whole = claim === undefined ? job : known.get(claim.job);
+		if (whole === undefined || !mayHavePart(whole)) return;
+		if (whole.agreement.holds.size > 0 || notes.of(whole.jobId).part !== undefined)
+			this.#queue(whole, () => this.#advanceStudy(whole));
+	}
+
+	/** Resolves when the queued steps are over, so that the store can close. */
+	async settled(): Promise<void> {
+		await this.#inTurn(() => {});
+	}
+
+	#queue(job: JobRuntime, step: () => Promise<void>): void {
+		if (this.#queued.has(job)) return;
+		this.#queued.add(job);
+		void this.#inTurn(async () => {
+			this.#queued.delete(job);
+			if (!this.#parts.shutdown.hasBegun) await job.guard(step);
+		});
+	}
+
+	async #advanceStudy(whole: Study): Promise<void> {
+		if (isWaiting(whole) && whole.proposal.submitter === whole.self) await this.#propose(whole);
+		if (isWaiting(whole)) await this.#declineRest(whole);
+
+		const message = heldView(whole, this.#parts)?.message;
+		if (message === undefined || message === this.#published.get(whole)) return;
+		this.#published.set(whole, message);
+		this.#options.publish({ type: "job.held", job: whole.jobId, data: { message } });
+	}
+
+	async #propose(whole: Study): Promise<void> {
+		const { known, notes, states, launcher, shutdown } = this.#parts;
+		const holds = [...whole.agreement.holds.values()];
+		const declined = holds.flatMap(({ analyses, isFinal }) => (isFinal ? analyses : []));
+		const giveUp = () => {
+			if (declined.length > 0) whole.abort("a member declined some analyses, and no others can run alone");
+		};
+
+		const { part } = notes.of(whole.jobId);
+		if (part !== undefined && known.has(part.job)) {
+			if (states.hasEnded(part.job) && !this.#hasStarted(part.job)) giveUp();
+			return;
+		}
+
+		// A stored part without a job was interrupted by a restart. The same content gives the same id.
+		const members = part?.members ?? this.#gathered(whole);
+		if (members === undefined) return;
+		if (runnableWithout(whole.spec, declined).length === 0) return giveUp();
+		const analyses =
+			part?.analyses ??
+			runnableWithout(
+				whole.spec,
+				holds.flatMap((hold) => hold.analyses),
+			);
+		if (analyses.length === 0) return;
+
+		const proposal = this.#signedPart(whole, analyses, members);
+		if (proposal.spec.length > MAX_SPEC_BYTES) return giveUp();
+		await this.#bind(whole, { job: jobIdOf(proposal), analyses, members });
+		if (!shutdown.hasBegun) launcher.open(proposal, []);
+	}
+
+	/** Like a start, a part gives the members that it does not await some time to answer. */
+	#gathered(whole: Study): string[] | undefined {
+		const { nowMs, gatherMs } = this.#options;
+		const members = membersOfPart(whole);
+		if (members === undefined) return undefined;
+
+		const sinceMs = this.#readySinceMs.get(whole) ?? nowMs();
+		this.#readySinceMs.set(whole, sinceMs);
+		const { responses, holds } = whole.agreement;
+		const hasHeardAll = responses.length + holds.size === whole.charter.members.length;
+		return hasHeardAll || nowMs() - sinceMs >= gatherMs ? members : undefined;
+	}
+
+	#signedPart({ jobId, spec, proposal }: Study, analyses: number[], members: string[]): JobProposal {
+		const { federationId, charterHash, createdAt, nonce } = proposal;
+		const encoded = encodeCanonical(studyPart(spec, { job: jobId, analyses }, members) as never);
+		return signProposal(this.#options.self, { federationId, charterHash, createdAt, nonce, spec: encoded });
+	}
+
+	async #bind(
+		whole: JobRuntime,
+		part: { job: string; analyses: number[]; members: string[] },
+	): Promise<void> {
+		const { notes } = this.#parts;
+		if (notes.of(whole.jobId).part !== undefined) return;
+
+		await notes.add(whole.jobId, { part: { ...part, edition: editionRead(whole, this.#options.datasets) } });
+		whole.reconsiderStart();
+	}
+
+	/** An earlier refusal would end the study, or let it start without this organization. */
+	async #declineRest(whole: Study): Promise<void> {
+		const { declined, part } = this.#parts.notes.of(whole.jobId);
+		if (declined === undefined || part === undefined || whole.agreement.ownResponse !== undefined) return;
+		if (!this.#hasStarted(part.job)) return;
+
+		const { analyses, ...person } = declined;
+		const reason = `approved without ${analysesText(analyses)}`;
+		await this.#parts.decisions.refuse(whole, reason, { by: "person", ...person });
+	}
+
+	#hasStarted(jobId: string): boolean {
+		const { known, closed } = this.#parts;
+		return known.get(jobId)?.agreement.started !== undefined || closed.get(jobId)?.hasStarted === true;
+	}
+
+	/** Nobody is asked about a part. It gets the answer that its study has, once that has one. */
+	async #answer(part: JobRuntime, whole: JobRuntime | undefined): Promise<void> {
+		const { notes, states, decisions } = this.#parts;
+		const { datasets, holdsJobs } = this.#options;
+		if (!isWaiting(part) || part.agreement.ownResponse !== undefined) return;
+		const refuse = (reason: string) =>
+			decisions.refuse(part, reason, { by: "policy", code: "study.bad_part" });
+		if (whole === undefined) return refuse(NOT_WAITING);
+
+		const misfit = () =>
+			isWaiting(whole) && !states.hasEnded(whole.jobId) ? misfitOf(part, whole, notes) : NOT_WAITING;
+		const reason = misfit();
+		if (reason !== undefined) return refuse(reason);
+
+		const members = namedIn(part);
+		const { ownResponse, holds, awaited } = whole.agreement;
+		const consents = ownResponse?.accept === true || holds.has(whole.self);
+		if (!consents || holdsJobs?.() || !awaited.every((peer) => members.includes(peer))) return;
+
+		await this.#bind(whole, { job: part.jobId, analyses: partOf(part.spec)!.analyses, members });
+		const dataset = pinnedIfPresent(datasets, whole);
+		if (dataset === undefined) return refuse("the dataset of its study was replaced here");
+		await datasets.deliveries.pin(part.jobId, dataset);
+		await decisions.answerPart(part, await this.#decisionOn(whole), misfit);
+	}
+
+	/** Returns who has approved a study here, wholly or in part. Undefined if only its trial has cleared some of it. */
+	async #decisionOn({ jobId, agreement }: JobRuntime): Promise<Decision | undefined> {
+		const { declined } = this.#parts.notes.of(jobId);
+		if (agreement.ownResponse === undefined)
+			return declined && { by: "person", actor: declined.actor, role: declined.role };
+
+		const [entry] = await this.#options.store.audit.latest(1, { types: ["job.accepted"], job: jobId });
+		if (entry === undefined) return undefined;
+		const { by, role, standingApproval } = entry.facts;
+		// The study's share covers its part.
+		const covered = standingApproval && { ...standingApproval, share: NO_SHARE };
+		return { by, role, actor: entry.actor, standingApproval: covered };
+	}
+}
+
+function isWaiting({ agreement, paused }: JobRuntime): boolean {
+	return agreement.isOpen && agreement.started === undefined && !paused;
+}

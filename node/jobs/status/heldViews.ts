@@ -1,0 +1,84 @@
+/** Says which analyses of a study wait for a person, and shows the results of the others in their places. */
+
+import { distinctName } from "../../../src/audit/memberNames.ts";
+import { presentJob } from "../../../src/catalog/techniques.ts";
+import { capitalized } from "../../../src/jobs/results/presentation.ts";
+import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
+import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+import {
+	analysesText,
+	otherAnalyses,
+	partialAnswer,
+	runnableWithout,
+} from "../../../src/techniques/study/job/studyPart.ts";
+import type { JsonObject } from "../../api/common.ts";
+import { isEnd } from "../../api/jobs/jobEnds.ts";
+import type { JobDetail, JobState } from "../../api/jobs/jobs.ts";
+import { mayHavePart } from "../admission/partRules.ts";
+import type { StudyNotes } from "../admission/studyNotes.ts";
+import type { JobRuntime } from "../runtime/jobRuntime.ts";
+import type { JobStates } from "../state/jobStates.ts";
+
+/** Returns undefined if no analysis was held, and once the whole study has its result. */
+export function heldView(
+	job: JobRuntime,
+	{ notes, states }: { readonly notes: StudyNotes; readonly states: JobStates },
+): JobDetail["held"] {
+	const state = states.of(job.jobId);
+	if (state === "completed" || !mayHavePart(job)) return undefined;
+
+	const { part } = notes.of(job.jobId);
+	const held = [...job.agreement.holds.values()].flatMap((hold) => hold.analyses);
+	const running = part?.analyses ?? runnableWithout(job.spec, held);
+	const analyses = otherAnalyses(job.spec, running);
+	if (analyses.length === 0 || (part === undefined && state !== "proposed")) return undefined;
+
+	const declined = [...job.agreement.holds.values()].some(({ isFinal }) => isFinal);
+	const fate = fateText(analyses, state, declined);
+	if (part === undefined) {
+		const others = running.length === 0 ? "" : " The rest can run once the members have answered.";
+		return { analyses, message: fate + others };
+	}
+	const partState = states.of(part.job);
+	const message = `${fate} ${partText(part.job.slice(0, 12), partState)}`;
+	return { analyses, part: part.job, partState, message };
+}
+
+function fateText(analyses: readonly number[], state: JobState, isDeclined = false): string {
+	const [subject, isOne] = [capitalized(analysesText(analyses)), analyses.length === 1];
+	if (isEnd(state)) return `${subject} got no result, because the study ended as ${state}.`;
+	if (isDeclined) return `${subject} will not run, because a member approved the study in part.`;
+	if (state === "proposed") return `${subject} ${isOne ? "waits" : "wait"} for a privacy officer.`;
+	return `${subject} ${isOne ? "is" : "are"} approved and under way.`;
+}
+
+function partText(id: string, state: JobState): string {
+	if (state === "completed") return `The results of the rest are ready, from job ${id}.`;
+	return isEnd(state) ? `Job ${id}, which has the rest, ended as ${state}.` : `The rest runs as job ${id}.`;
+}
+
+/** Adds the results of a completed part to the details of its study. */
+export function withPartResults(detail: JobDetail, spec: ResolvedStudyJob, part: JobDetail): JobDetail {
+	const { held, state, participants } = detail;
+	if (held === undefined || part.answer === undefined || detail.answer !== undefined) return detail;
+
+	const ofPart = part.answer as unknown as StudyAnswer;
+	const answer = partialAnswer(
+		spec,
+		otherAnalyses(spec, held.analyses),
+		ofPart,
+		fateText(held.analyses, state),
+	);
+	const { result } = presentJob(spec, {
+		answer,
+		contributors: answer.organizations,
+		corruption: part.assumedCorrupt,
+		nameOf: (peer) => distinctName(participants, peer),
+	});
+	const summary = [held.message, ...(part.presentation?.result?.summary ?? [])];
+	return {
+		...detail,
+		partialAnswer: answer as unknown as JsonObject,
+		presentation: { ...detail.presentation, result: { ...result, summary } },
+	};
+}

@@ -1,0 +1,151 @@
+/** Studies of which one analysis is flagged at one of four nodes. The other three would be enough to run a job. */
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { runCli } from "../node/cli/cli.ts";
+import { Fleet, type FleetNode } from "./fleet.ts";
+
+vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+
+const number = { kind: "number", bounds: [0, 200] };
+const description = { name: "patients", features: { scale: "unit", columns: { x: number, y: number } } };
+const NAMES = ["University", "Clinic", "Hospital", "Registry"];
+const PLAIN = { kind: "glm", formula: "y ~ x" };
+/** The clinic has one patient with each of these values, and nobody else has any. */
+const OUTLIERS = [101, 102, 103];
+const HELD = { refused: { code: "study.held" } };
+let fleet: Fleet;
+let author: FleetNode;
+let clinic: FleetNode;
+let hospital: FleetNode;
+let registry: FleetNode;
+
+async function althing({ directory }: FleetNode, ...args: string[]): Promise<string> {
+	const { code, stdout, stderr } = await runCli(["--data-dir", directory, ...args]);
+	expect(code, stderr).toBe(0);
+	return stdout + stderr;
+}
+
+beforeAll(async () => {
+	fleet = await Fleet.start(4, (index) => ({
+		organization: NAMES[index]!,
+		policy: { autoApproveJobs: false, exactResultsPerYear: 3 },
+	}));
+	await fleet.found({ privacyFloor: { allowExactResults: true }, dataRequirements: { minimumRecords: 10 } });
+	[author, clinic, hospital, registry] = [fleet.node(0), fleet.node(1), fleet.node(2), fleet.node(3)];
+	for (const [site, node] of fleet.nodes.entries()) {
+		const path = join(node.directory, "patients.csv");
+		const xs = Array.from({ length: 100 }, (_, row) => (node === clinic ? (OUTLIERS[row] ?? row) : row));
+		await writeFile(path, ["x,y", ...xs.map((x) => [x, (37 * x + site) % 89].join())].join("\n"));
+		await node.call("data.add", { name: "patients", path, description, accept: true });
+	}
+
+	const until = new Date(Date.now() + 30 * 86_400_000).toISOString().slice(0, 10);
+	const terms = {
+		purpose: "Trend",
+		members: ["University"],
+		dataset: "patients",
+		columns: ["x", "y"],
+		until,
+	};
+	for (const node of [clinic, hospital, registry])
+		await node.call("approval.grant", { ...terms, techniques: ["study"], exactAnalyses: 5 });
+});
+
+afterAll(() => fleet?.end());
+
+async function submit(name: string, outlier: number, purpose = "Trend"): Promise<string> {
+	const analyses = [PLAIN, { ...PLAIN, where: `x <> ${outlier}` }, { kind: "glm", formula: "x ~ y" }];
+	const spec = {
+		name,
+		description: purpose,
+		technique: "study",
+		data: { set: "patients" },
+		privacy: { mechanism: "none" },
+		analyses,
+	};
+	return (await author.call("job.submit", { spec })).id;
+}
+
+async function partResults(job: string) {
+	await author.untilEvent(
+		"job.held",
+		(event) => event.job === job && /ready/.test(String(event.data.message)),
+	);
+	return author.call("job.show", { job });
+}
+
+const asked = (node: FleetNode, job: string) =>
+	node.untilEvent("job.approval_wanted", (event) => event.job === job);
+const rejected = (node: FleetNode, job: string) => node.untilJob(job, ({ state }) => state === "rejected");
+const used = async (node: FleetNode) =>
+	(await node.call("approval.list", {})).approvals[0]!.used.exactAnalyses;
+
+it("gives the other analyses without a person, and keeps them if the officer rejects after a restart", async () => {
+	const job = await submit("declined", 101);
+	const shown = await partResults(job);
+	expect(shown).toMatchObject({
+		state: "proposed",
+		held: { analyses: [1] },
+		partialAnswer: { organizations: 4, analyses: [{ records: 400 }, HELD, { records: 400 }] },
+	});
+	expect(shown.answer).toBeUndefined();
+	expect(JSON.stringify([shown, author.events])).not.toContain("of your records");
+	expect(await althing(author, "job", "status", job)).toMatch(
+		/held: +Analysis 2 waits for a privacy officer/,
+	);
+	expect(await althing(author, "job", "show", job)).toContain("Analysis 3: Linear regression");
+	expect([await used(clinic), await used(hospital)]).toEqual([2, 3]);
+	expect(atob((await author.call("job.report", { job, format: "csv" })).base64)).toContain("(Intercept)");
+	const part = await author.call("job.show", { job: shown.held!.part! });
+	await expect(author.call("job.submit", { spec: part.spec })).rejects.toThrow("Only the node sets partOf");
+
+	await Promise.all([author, clinic].map((node) => node.stop().then(() => node.start())));
+	expect(await althing(clinic, "inbox", job, "--wait", "120")).toContain("You decide on analysis 2 only");
+	await clinic.call("job.reject", { job });
+
+	// The other three must not repeat the first analysis without the clinic.
+	for (const node of fleet.nodes) expect((await rejected(node, job)).history).toEqual([]);
+	expect(await author.call("job.show", { job })).toMatchObject({
+		held: { message: expect.stringContaining("got no result") },
+		partialAnswer: { analyses: [{ records: 400 }, HELD, { records: 400 }] },
+	});
+	await expect.poll(() => used(hospital), { timeout: 60_000 }).toBe(2);
+});
+
+it("lets an officer approve without the flagged analysis, and asks nobody twice", async () => {
+	const job = await submit("by-hand", 102, "Another purpose");
+	await asked(clinic, job);
+	const request = await althing(clinic, "inbox", job, "--wait", "120");
+	expect(request).toContain("add --without 2");
+	expect(request).toContain("analysis 2 may cover fewer of yours");
+	for (const without of [[3], [0, 1, 2]])
+		await expect(clinic.call("job.approve", { job, without })).rejects.toMatchObject({ code: "job.invalid" });
+	await althing(clinic, "job", "approve", job, "--without", "2");
+
+	await clinic.stop();
+	await clinic.start();
+	expect(await althing(clinic, "inbox")).not.toContain("by-hand");
+	for (const node of [hospital, registry])
+		await asked(node, job).then(() => node.call("job.approve", { job }));
+
+	const { held, partialAnswer } = await partResults(job);
+	expect(partialAnswer).toMatchObject({ analyses: [{ records: 400 }, HELD, { records: 400 }] });
+	expect((await rejected(author, job)).reason).toContain("approved without analysis 2");
+	for (const node of [clinic, hospital]) {
+		const log = (await althing(node, "audit", "tail", "--job", held!.part!, "--json")).replace(/\s/g, "");
+		expect(log).toContain('"by":"person"');
+		expect(log).toContain('"analyses":[0,2]');
+	}
+});
+
+it("gives the whole result under the study's id once the officer approves, as one of the year's exact results", async () => {
+	const job = await submit("approved", 103);
+	const { partialAnswer } = await partResults(job);
+	await expect(clinic.call("job.approve", { job, without: [0] })).rejects.toThrow("already has analysis 1");
+	await clinic.call("job.approve", { job });
+
+	const { answer, held } = await author.untilJob(job, ({ state }) => state === "completed");
+	expect(answer).toMatchObject({ analyses: (partialAnswer!.analyses as object[]).with(1, { records: 399 }) });
+	expect(held).toBeUndefined();
+});
