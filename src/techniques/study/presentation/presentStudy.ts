@@ -7,6 +7,7 @@ import {
 	type ResultSection,
 	type ResultView,
 } from "../../../jobs/results/presentation.ts";
+import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
 import { type AnalysisAnswer, type AnalysisResult, HELD, type StudyAnswer } from "../contract/answer.ts";
 import { studyDisclosure } from "../disclosure.ts";
 import { analysisText, analysisTitle } from "../job/analysisText.ts";
@@ -111,7 +112,7 @@ function sectionOf(
 	return {
 		title,
 		warnings: [
-			...answer.warnings,
+			...withoutSmallCounts(answer, context.setting),
 			...storedImputationWarnings(answer),
 			...(clampsUnnoticed(answer, context) ? [LATE_EVENTS] : []),
 		],
