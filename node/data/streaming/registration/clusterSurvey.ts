@@ -81,7 +81,9 @@ class LabelTally {
 
 	warnings(): string[] {
 		const { size } = this.#labels;
-		const alike = new Set(this.#labels.values().map((label) => caseless(label).replace(/\s+|^0+/g, "")));
+		const alike = new Set(
+			Array.from(this.#labels.values(), (label) => caseless(label).replace(/\s+|^0+/g, "")),
+		);
 		return [
 			this.#hasGaps && "has cells without a label. A model that uses it drops those records",
 			this.#spellings.size > size && "has whole numbers both with and without .0, which count as one cluster",

@@ -8,10 +8,10 @@ import { sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
 import type { Guarded } from "../regression/guards.ts";
+import { guardClusterStrata, guardRandomClusters } from "../regression/localGuards.ts";
+import { refuseTerm } from "../regression/refusedTerm.ts";
 import { disclosive, isSmall, refuseManyParameters } from "../regression/smallCounts.ts";
 import type { Cluster } from "./clusterTerm.ts";
-import { guardClusterStrata, guardRandomClusters } from "./localGuards.ts";
-import { refuseTerm } from "./nearest.ts";
 
 const FEW_CLUSTERS = 10;
 const SMALL_STRATUM = 20;

@@ -12,6 +12,7 @@ import { glmDesign, withFamily } from "../regression/glm.ts";
 import { fitLength, fitModel, guardGlm, MAX_FIT_SUMS, uncentering } from "../regression/glmFit.ts";
 import { type GlmModel, lossSize, solve } from "../regression/glmModel.ts";
 import type { GlmSpec, StatedGlm } from "../regression/keys.ts";
+import { clusterGuardSums } from "../regression/localGuards.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
 import { waldTable } from "../regression/wald.ts";
 import { countRandomClusters, countStrata, randomWarnings, strataWarnings } from "./clusterGuards.ts";
@@ -19,7 +20,6 @@ import { type Cluster, type ClusterTerm, groupingName, sharedFormula } from "./c
 import { fitCounts } from "./countIntercepts.ts";
 import { MAX_SEARCH_SUMS } from "./deviationSearch.ts";
 import { fitLinear, linearLength } from "./linearIntercepts.ts";
-import { clusterGuardSums } from "./localGuards.ts";
 import { stratifiedModel } from "./siteStrata.ts";
 
 /** Returns the keys of the same model without its cluster term. */

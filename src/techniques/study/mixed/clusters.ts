@@ -8,8 +8,8 @@ import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import type { Contribution } from "../regression/families.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
+import { type ClusterIndex, indexClusters } from "../regression/localClusters.ts";
 import type { Cluster } from "./clusterTerm.ts";
-import { type ClusterIndex, indexClusters } from "./localClusters.ts";
 
 /** The rows of a frame from `start` up to `end`. */
 export interface Rows {

@@ -1,4 +1,5 @@
 /** When a term is refused because of one organization or cluster, names the nearest model that does not depend on it. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -6,10 +7,8 @@ import { callsIn, findErrorClusters } from "../formula/clusterCalls.ts";
 import { SITE } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { isCall, quotedName, type Syntax, textOf } from "../formula/syntax.ts";
+import type { RefusedTerm } from "../regression/refusedTerm.ts";
 import { clusterTermOf, hasClusterTerm } from "./clusterTerm.ts";
-
-/** `site()`, `cluster()`, random intercepts that strata can replace, or a grouping that nothing can. */
-type RefusedTerm = "site" | "errors" | "random" | "grouping";
 
 interface Keys {
 	readonly kind: string;
@@ -17,15 +16,6 @@ interface Keys {
 	readonly impute?: unknown;
 	readonly reml?: boolean;
 	readonly baseline?: string;
-}
-
-/** Returns a refusal that {@link advisingNearest} completes. */
-export function refuseTerm(
-	refusedTerm: RefusedTerm,
-	reason: string,
-	code: AlthingError["code"] = "study.disclosive",
-): AlthingError {
-	return new AlthingError(code, reason, { refusedTerm });
 }
 
 export function* advisingNearest<Result>(

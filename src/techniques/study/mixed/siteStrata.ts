@@ -5,8 +5,8 @@ import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
+import { indexClusters } from "../regression/localClusters.ts";
 import { modeFrom, type Passes, scanClusters, scanSite, sumsAt } from "./clusters.ts";
-import { indexClusters } from "./localClusters.ts";
 
 /** The last step of Newton's method leaves an error of about the square of this. */
 const INTERCEPT_TOLERANCE = 1e-4;

@@ -5,6 +5,7 @@ import type { Disclosure } from "../../../jobs/disclosure.ts";
 import { dataSentences, listText } from "../../../jobs/results/methods.ts";
 import { PAIR } from "../../../jobs/smallSums.ts";
 import type { AnalysisAnswer, AnalysisResult, CoxFit, StudyAnswer, TableOne } from "../contract/answer.ts";
+import { HELD } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
 import { clusterMethod, countedText } from "./clusterSection.ts";
@@ -61,7 +62,8 @@ function personSentences(job: ResolvedStudyJob): string[] {
 }
 
 function analysisSentence(answer: AnalysisAnswer, at: number, context: Context): string {
-	if ("refused" in answer) return `Analysis ${at + 1} was refused and has no result.`;
+	if ("refused" in answer)
+		return `Analysis ${at + 1} was ${answer.refused.code === HELD ? "held for a privacy officer" : "refused"} and has no result.`;
 	const selection = selectionText(context.spec);
 	return `In analysis ${at + 1} (${selection === undefined ? "" : `${selection}: `}${countsText(answer, context)}), we ${methodText(answer, context)}.`;
 }

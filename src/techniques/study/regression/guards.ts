@@ -11,8 +11,8 @@ import { type Scans, scansOf, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { NO_FAULTS } from "../formula/followUp.ts";
 import type { Design, Frame } from "../formula/types.ts";
-import { refuseTerm } from "../mixed/nearest.ts";
 import type { Moments } from "./moments.ts";
+import { refuseTerm } from "./refusedTerm.ts";
 import {
 	disclosive,
 	factorPartitions,

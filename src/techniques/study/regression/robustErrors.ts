@@ -13,8 +13,8 @@ import {
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { type Scans, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
-import { indexClusters, sumByCluster, sumSquares } from "../mixed/localClusters.ts";
 import { type GlmModel, rowReader, valuesAt } from "./glmModel.ts";
+import { indexClusters, sumByCluster, sumSquares } from "./localClusters.ts";
 import { flooredCholesky, type Point, type Solution, whiten } from "./newton.ts";
 import { preciseSum } from "./preciseSum.ts";
 

@@ -8,8 +8,8 @@ import type { CoxFit } from "../contract/answer.ts";
 import { pastGuards } from "../contract/composition.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
-import { clusterGuardSums, guardClusterStrata, guardErrorClusters } from "../mixed/localGuards.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
+import { clusterGuardSums, guardClusterStrata, guardErrorClusters } from "../regression/localGuards.ts";
 import {
 	diagonalBasis,
 	MAX_NEWTON_SUMS,

@@ -3,8 +3,8 @@
 import { packedLength } from "../../../statistics/matrices.ts";
 import { type LocalValues, type Scans, scanTable, sumOverBlocks } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
-import { indexClusters, sumByCluster, sumSquares } from "../mixed/localClusters.ts";
 import type { Guarded } from "../regression/guards.ts";
+import { indexClusters, sumByCluster, sumSquares } from "../regression/localClusters.ts";
 import type { LocalRisks } from "./baselines.ts";
 import { concordantPairs } from "./concordance.ts";
 import { type Baseline, efronBaseline } from "./efron.ts";

@@ -2,8 +2,8 @@
 import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
-import { indexClusters } from "../mixed/localClusters.ts";
 import type { Guarded } from "../regression/guards.ts";
+import { indexClusters } from "../regression/localClusters.ts";
 
 /** The cells of one or more strata, each in the order of time. */
 export interface Cells {

@@ -3,7 +3,7 @@ import { MAX_CLUSTERS } from "../../../data/features/clusterColumns.ts";
 import { addOuterProduct, packedLength } from "../../../statistics/matrices.ts";
 import { addToSet, type Scans, sumOverBlocks } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
-import type { Pool } from "../regression/valueGuards.ts";
+import type { Pool } from "./valueGuards.ts";
 
 /** The field of a design, and of its frames, that has the clusters. */
 export type ClusterRole = "grouping" | "errorClusters";

@@ -1,4 +1,4 @@
-/** The guards of `cluster()`, and of intercepts and strata for a column of clusters. README.md gives their reasons. */
+/** The guards of `cluster()`, and of intercepts and strata for a column of clusters. See ../mixed/README.md. */
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { MAX_CLUSTERS } from "../../../data/features/clusterColumns.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
@@ -7,10 +7,10 @@ import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { ClusterCount } from "../contract/fits.ts";
 import { type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { Design } from "../formula/types.ts";
-import { type Guarded, type GuardOptions, guardEachOrganization } from "../regression/guards.ts";
-import { isSmall, refuseManyParameters, unitsByPart } from "../regression/smallCounts.ts";
+import { type Guarded, type GuardOptions, guardEachOrganization } from "./guards.ts";
 import { type ClusterRole, indexClusters, sumByCluster } from "./localClusters.ts";
-import { refuseTerm } from "./nearest.ts";
+import { refuseTerm } from "./refusedTerm.ts";
+import { isSmall, refuseManyParameters, unitsByPart } from "./smallCounts.ts";
 
 /** Among fewer clusters, none may be small. */
 const MANY_CLUSTERS = 10;
