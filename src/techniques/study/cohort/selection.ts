@@ -183,11 +183,12 @@ function hashOfRow(columns: readonly Float64Array[], row: number): number {
 function selectedTable(table: StudyTable, places: Uint32Array): StudyTable {
 	const known = new WeakMap<Float64Array, Float64Array>();
 	const kept = (all: Float64Array) => {
-		if (!known.has(all))
-			known.set(
-				all,
-				all.filter((_, row) => places[row]! < places[row + 1]!),
-			);
+		if (!known.has(all)) {
+			const own = new Float64Array(places[all.length]!);
+			for (let row = 0; row < all.length; row++)
+				if (places[row]! < places[row + 1]!) own[places[row]!] = all[row]!;
+			known.set(all, own);
+		}
 		return known.get(all)!;
 	};
 	const values = (column: string) => kept(table.values(column));

@@ -22,7 +22,7 @@ export interface Finding extends Exposure, Pick<Difference, "sides"> {
 /** Tells an approver what {@link isAccepted} will let pass. Change the two together. */
 export function acceptanceNote(hasPersons: boolean): string {
 	const units = hasPersons ? "persons" : "records";
-	return `If you approve, you accept that this study and later ones may reveal any value of each of the ${units} that are singled out here, also in other columns. You will not be asked about the same ${units} again, unless the dataset changes or a study uses an identifying column too finely.`;
+	return `If you approve, you accept that this study and later ones may reveal any value of each of the ${units} that are singled out here, also in other columns. You will not be asked about the same ${units} again, unless the dataset changes, or a study singles out fewer of them or uses an identifying column too finely.`;
 }
 
 /**
@@ -61,16 +61,17 @@ export function describeFindings(findings: readonly Finding[], census: Census): 
 	}
 
 	return groups.map((group) => {
-		const [{ text, chosen }] = group;
+		const [{ text, chosen, isOfAnyUnit, origin }] = group;
 		const analyses = group.flatMap(({ sides }) => sides.flat().filter(({ isNew }) => isNew));
 		const others = [
 			...new Set(analyses.sort((one, other) => one.place - other.place).map(({ analysis }) => analysis)),
 		].filter((analysis) => !text.replaceAll(`${analysis} of `, "").includes(analysis));
 		const units = unitsIn(group);
+		const isCounted = units === chosen.length || (isOfAnyUnit && group.every((one) => one.origin === origin));
 		return [
 			text,
 			...(others.length > 0 ? [`This also concerns ${shortList(others)}.`] : []),
-			...(units > chosen.length ? [`With similar sums, ${census.unitsText(units)} are singled out.`] : []),
+			...(!isCounted ? [`With similar sums, ${census.unitsText(units)} are singled out.`] : []),
 		].join(" ");
 	});
 }

@@ -116,7 +116,7 @@ function findingOf(census: Census, part: Part, values: readonly Value[], tag: nu
 	const text = `The values of ${names} single out ${census.unitsText(1)}, whose leverage is above ${HIGH_LEVERAGE}.`;
 
 	// Where there is room for it to stand out, an expression that singles out a unit may be aimed at it.
-	const { eligibleUnits } = census.sizeOf(part);
+	const { eligibleUnits, eligibleUnitsPrint } = census.sizeOf(part);
 	const isPlain = values.every(({ registered }) => registered);
 	const isOfAnyUnit = eligibleUnits <= MAX_CROWDED_UNITS && (isPlain || eligibleUnits < census.smallestCell);
 	const crowded = `The analysis has only ${census.unitsText(eligibleUnits)}, and other terms can do the same to any of them, so all count as singled out.`;
@@ -127,7 +127,7 @@ function findingOf(census: Census, part: Part, values: readonly Value[], tag: nu
 		chosen: [tag],
 		text: isOfAnyUnit ? `${text} ${crowded}` : text,
 		topic: keyOf(values),
-		origin: `${isOfAnyUnit ? "any" : "one"} of ${census.originOf([part])}`,
+		origin: `${isOfAnyUnit ? "any" : "one"} of ${eligibleUnitsPrint}`,
 		isOfAnyUnit,
 	};
 }

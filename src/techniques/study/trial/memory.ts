@@ -42,13 +42,15 @@ export class TrialMemory {
 
 	/** Reads the other jobs under today's schema, and forgets all others. */
 	compile(others: readonly OtherJob[], schema: RegisteredSchema): ComparedJob[] {
+		const known = this.#jobs;
 		const jobs = others.map((other) => {
 			const stated =
 				"study" in other
 					? digestOf(other.study)
 					: digestOf(other.description) + JSON.stringify(other.columns);
 			const key = [digestOf(schema), stated, other.isAccepted, other.isReviewed, other.title].join();
-			return this.#jobs.get(key) ?? { key, other, tried: triedIfFitting(other, schema) };
+			if (!known.has(key)) known.set(key, { key, other, tried: triedIfFitting(other, schema) });
+			return known.get(key)!;
 		});
 		this.#jobs = new Map(jobs.map((job) => [job.key, job]));
 		return jobs;

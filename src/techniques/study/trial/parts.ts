@@ -254,18 +254,23 @@ function cohortReader(schema: DatasetSchema, setting: StudySetting, columns: rea
 			cohort: new Uint32Array(size).map((_, row) => row),
 		};
 
-		let before = 0;
-		const starts = unitStarts.map((start) => {
-			while (before < rows.length && rows[before]! < start) before++;
-			return before;
-		});
-		const personStarts = starts.filter((start, unit) => start !== starts[unit - 1]);
+		const personStarts = rows.length === size ? unitStarts : startsAmong(rows, unitStarts);
 		const codesOf = (name: string) => {
 			const column = all.columns[placeInRecord(setting, name)] ?? all.labels;
 			return (row: number) => column[rows[row]!]!;
 		};
 		return { table: studyTable({ rows: rows.length, personStarts, codesOf }, columns, 0), rows };
 	};
+}
+
+/** Returns where each unit starts among some rows, if it has any of them. */
+function startsAmong(rows: Uint32Array, unitStarts: Uint32Array): Uint32Array {
+	let before = 0;
+	const starts = unitStarts.map((start) => {
+		while (before < rows.length && rows[before]! < start) before++;
+		return before;
+	});
+	return starts.filter((start, unit) => start !== starts[unit - 1]);
 }
 
 function readingOf(

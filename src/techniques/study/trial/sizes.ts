@@ -11,7 +11,9 @@ export interface Size {
 	selectionPrint: number;
 	/** The same for the rows that it would have if no registered value were missing. */
 	eligiblePrint: number;
+	/** The units of those rows. */
 	eligibleUnits: number;
+	eligibleUnitsPrint: number;
 	/** The registered columns that some of its rows lack. */
 	readonly lacked: Set<string>;
 	/** Those that it reads, and that none of its rows lacks. */
@@ -67,6 +69,7 @@ function emptySize({ values }: Part, required: ReadonlySet<string>): Size {
 		selectionPrint: 0,
 		eligiblePrint: 0,
 		eligibleUnits: 0,
+		eligibleUnitsPrint: 0,
 		lacked: new Set(),
 		required: new Set(required),
 		values: values.map(({ groups }) => ({
@@ -86,20 +89,21 @@ function addRows(size: Size, part: Part, slice: Slice): void {
 			size.required.delete(name);
 		}
 
-	size.units += slice.countUnits((row) => isIn[row] === 1);
+	size.units += slice.tally(isIn).units;
 	size.rowsPrint = addPrints(size.rowsPrint, slice.printOf(isIn));
 	size.selectionPrint = addPrints(size.selectionPrint, slice.printOf(isSelected));
 
 	const isEligible = slice.eligible(part, size.required);
-	size.eligibleUnits += slice.countUnits((row) => isEligible[row] === 1);
+	const { units, print } = slice.tally(isEligible);
+	size.eligibleUnits += units;
+	size.eligibleUnitsPrint = addPrints(size.eligibleUnitsPrint, print);
 	size.eligiblePrint = addPrints(size.eligiblePrint, slice.printOf(isEligible));
 }
 
 function addValue(size: ValueSize, { part, index, groups, registered }: Value, slice: Slice): void {
 	const { isIn, values } = slice.read(part);
 	const own = values[index]!;
-	for (const [at, level] of groups.entries())
-		size.groupUnits[at]! += slice.countUnits((row) => isIn[row] === 1 && own[row] === level);
+	for (const [at, level] of groups.entries()) size.groupUnits[at]! += slice.tally(isIn, own, level).units;
 
 	if (registered !== undefined) {
 		// Only what the submitter chose is compared with a constant.

@@ -87,6 +87,21 @@ export class Slice implements Rows {
 		return print;
 	}
 
+	/** Counts the units that have a row in a set, with `level` among `values` if those are given, and adds their tags. */
+	tally(isIn: Uint8Array, values?: Float64Array, level?: number): { units: number; print: number } {
+		const { unitStarts, unitTags } = this;
+		let units = 0;
+		let print = 0;
+		for (let unit = 0; unit < unitTags.length; unit++)
+			for (let row = unitStarts[unit]!; row < unitStarts[unit + 1]!; row++)
+				if (isIn[row] === 1 && (values === undefined || values[row] === level)) {
+					units++;
+					print += unitTags[unit]!;
+					break;
+				}
+		return { units, print };
+	}
+
 	/** Counts the units with a row for which `holds`. */
 	countUnits(holds: (row: number) => boolean): number {
 		const tags: number[] = [];

@@ -51,7 +51,15 @@ export async function tryStudy(
 		dataset,
 		accepted,
 	);
-	const texts = [...new Set(identifying), ...describeFindings(findings, census)];
+
+	// An approval covers what a replay finds, so a job that still waits must not hide any of that.
+	const isLasting = findings.length > 0 && hasLastingAcceptance(question.study);
+	const settled = compared.flatMap(({ other, tried }) => (other.isAccepted && tried) || []);
+	const hidden =
+		isLasting && settled.length < others.length
+			? (await checkStudy(study, settled, dataset, accepted)).findings
+			: [];
+	const texts = [...new Set(identifying), ...describeFindings([...findings, ...hidden], census)];
 
 	const isClear = async (analyses: readonly number[]) => {
 		const parts = study.parts.filter(({ place }) => analyses.includes(place));
@@ -65,7 +73,6 @@ export async function tryStudy(
 			throw error;
 		}
 	};
-	const isLasting = findings.length > 0 && hasLastingAcceptance(question.study);
 	return {
 		findings: texts,
 		flaggedAnalyses: texts.length > 0 ? await findWaiting(question.study, isClear) : [],

@@ -1,0 +1,135 @@
+/** Which analyses wait, and what a person's acceptance covers. */
+import { describe, expect, it } from "vitest";
+import type { OtherJob } from "../../../../../src/techniques/study/trial/question.ts";
+import { randomTable } from "./histories.ts";
+import { jobOf, schemaOf, siteOf, tryOn } from "./trying.ts";
+
+const RANDOM = randomTable(1, 100);
+const TABLE = { ...RANDOM, a: RANDOM.a!.map((value, row) => (row === 0 ? null : (value ?? 9))) };
+const SCHEMA = schemaOf(TABLE, { identifying: { c: "never" } });
+
+const glm = (formula: string, where?: string) => ({ kind: "glm", formula, where });
+const pair = (formula: string, where = "rank > 1") => [glm(formula), glm(formula, where)];
+const studyOf = (analyses: object[]) => jobOf(SCHEMA, { analyses });
+const reviewed = (analyses: object[]) => ({
+	title: "job old",
+	isAccepted: true,
+	isReviewed: true,
+	study: studyOf(analyses),
+});
+const tried = (analyses: object[], others: OtherJob[] = [], rows = 100) =>
+	tryOn(
+		siteOf(TABLE, (row) => row < rows),
+		studyOf(analyses),
+		others,
+	);
+const waiting = async (...given: Parameters<typeof tried>) => (await tried(...given)).flaggedAnalyses;
+
+describe("the analyses that wait", () => {
+	it("are the later of two that differ by a few rows", async () => {
+		expect(await waiting([...pair("y ~ days"), glm("y ~ arm")])).toEqual([1]);
+		expect(await waiting([...pair("y ~ days").reverse(), glm("y ~ arm")])).toEqual([1, 2]);
+		expect(await waiting(pair("y ~ days", "rank > 3"))).toEqual([]);
+	});
+
+	it("are the last of three that leave a few rows", async () => {
+		expect(await waiting([...pair("y ~ days", "rank < 50"), glm("y ~ days", "rank > 50")])).toEqual([2]);
+	});
+
+	it("include those that take weights from one that waits", async () => {
+		const weighted = (terms: string) => [
+			{ kind: "propensity", name: "p", formula: `died ~ ${terms}` },
+			glm("y ~ days"),
+			{ ...glm("y ~ died"), weights: "p" },
+		];
+		expect(await waiting(weighted("I(rank == 4)"))).toEqual([0, 2]);
+		expect(await waiting(weighted("days"))).toEqual([]);
+	});
+});
+
+describe("findings", () => {
+	it("about the same rows read as one", async () => {
+		const { findings } = await tried([...pair("y ~ days"), glm("y ~ I(rank < 2)")]);
+		expect(findings).toEqual([
+			"The rows of analysis 1 (glm) and of analysis 2 (glm) differ by 2 of your records, and not because of missing values. This also concerns analysis 3 (glm).",
+		]);
+		expect((await tried([...pair("y ~ days"), glm("y ~ I(rank == 9)")])).findings).toHaveLength(2);
+	});
+
+	it("include those that a waiting job would hide", async () => {
+		const decoy = { ...reviewed([glm("y ~ days", "rank > 1")]), isAccepted: false };
+		const { findings } = await tried(
+			[...pair("y ~ days", "rank < 50"), glm("y ~ days", "rank > 50")],
+			[decoy],
+		);
+		expect(findings.at(-1)).toContain("leaves 1 of your records");
+	});
+
+	it("say what an approval covers, if it covers anything", async () => {
+		expect((await tried(pair("y ~ days"))).acceptanceNote).toContain("also in other columns");
+		expect((await tried([glm("y ~ c")])).acceptanceNote).toBeUndefined();
+		expect(
+			(await tryOn(TABLE, { ...studyOf(pair("y ~ days")), revision: 2 })).acceptanceNote,
+		).toBeUndefined();
+	});
+});
+
+describe("a person's acceptance", () => {
+	const first = reviewed(pair("y ~ days"));
+
+	it("covers other columns of the same rows, also if some lack them", async () => {
+		expect(await waiting([...pair("y ~ arm"), ...pair("died ~ a")], [first])).toEqual([]);
+	});
+
+	it.each([
+		["fewer rows", pair("y ~ arm", "rank > 0")],
+		["a further row", pair("y ~ arm", "rank > 2")],
+		["other rows", pair("y ~ arm", "rank < 98")],
+		["a marked column", pair("y ~ c")],
+		["a term for one of the rows", [glm("y ~ I(rank == 1)")]],
+		["an expression that drops one of the rows", pair("y ~ I(days * rank / rank)")],
+		[
+			"another row behind the accepted ones",
+			[...pair("y ~ arm"), glm("y ~ arm", "rank < 50"), glm("y ~ arm", "rank > 50")],
+		],
+	])("does not cover %s", async (_, analyses) => {
+		expect(await waiting(analyses, [first])).not.toEqual([]);
+	});
+
+	it.each<[string, OtherJob[]]>([
+		["no person read the finding", [{ ...first, isReviewed: false }]],
+		["the job still waits", [{ ...first, isAccepted: false }]],
+		["the job has an earlier revision", [{ ...first, study: { ...first.study, revision: 2 } }]],
+		[
+			"the person read another finding",
+			[{ ...first, isReviewed: false }, reviewed([...pair("y ~ days"), glm("y ~ I(rank == 9)")])],
+		],
+	])("covers no other column if %s", async (_, others) => {
+		expect(await waiting(pair("y ~ arm"), others)).toContain(1);
+	});
+
+	it.each([1, 2, 3, 4, 5])("is needed once at a centre of %i records", async (rows) => {
+		const main = [glm("y ~ days + rank + b")];
+		const later = ["y ~ a + days + rank", "days ~ y + b + a + rank", "y ~ days * rank + b"].map((one) =>
+			glm(one),
+		);
+		expect(await waiting(main, [], rows)).toEqual([0]);
+		expect(await waiting(later, [reviewed(main)], rows)).toEqual([]);
+	});
+
+	it.each([
+		[40, []],
+		[41, [0]],
+	])("of one outlier among %i records leaves %j waiting for another", async (rows, flagged) => {
+		const column = (outlier: number) =>
+			Array.from({ length: rows }, (_, row) => (row === outlier ? 9000 : row));
+		const table = { u: column(1), v: column(2) };
+		const summary = (name: string) =>
+			jobOf(schemaOf(table), { analyses: [{ kind: "table_one", columns: [name] }] });
+		const { findings } = await tryOn(table, summary("u"));
+		expect(findings[0]!.includes("all count as singled out")).toBe(flagged.length === 0);
+		expect((await tryOn(table, summary("v"), [{ ...first, study: summary("u") }])).flaggedAnalyses).toEqual(
+			flagged,
+		);
+	});
+});
