@@ -40,6 +40,8 @@ export function heldView(
 		return { analyses, message: fate + others };
 	}
 	const partState = states.of(part.job);
+	// After a quick approval, the study overtakes its part.
+	if (job.participates && isEnd(partState) && partState !== "completed") return undefined;
 	const message = `${fate} ${partText(part.job.slice(0, 12), partState)}`;
 	return { analyses, part: part.job, partState, message };
 }

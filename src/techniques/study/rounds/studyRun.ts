@@ -3,7 +3,7 @@
  * and then zeros. The run is a function of the job and the revealed totals, and keeps nothing about the records.
  */
 
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { type AnswerWarning, warningsField } from "../../../jobs/results/answerWarnings.ts";
 import type { Draw } from "../../../privacy/kernel/draws.ts";
 import type { RowWeights } from "../contract/analysis.ts";
@@ -20,6 +20,7 @@ import type { StudyTable } from "../contract/table.ts";
 import type { Study } from "../job/analyses.ts";
 import { analysisLabel } from "../job/analysisText.ts";
 import { isSurvival } from "../siteFits/siteModel.ts";
+import { containedScans } from "./containedScans.ts";
 import { exactRequests } from "./exactSums.ts";
 import { noisedRequests } from "./noisedSums.ts";
 import type { NoisePlan } from "./noisePlan.ts";
@@ -70,11 +71,11 @@ export class StudyRun {
 
 	/** Returns the scans of each sum of the next round, by the index of its analysis. */
 	scans(): Map<number, Scans<Float64Array>> {
-		const { hasCentresRevision } = this.#study.setting;
+		const isContained = this.#study.setting.hasCentresRevision && this.#encoding.noise === undefined;
 		return new Map(
 			this.#pending().map(({ index, request }) => [
 				index,
-				hasCentresRevision ? withinLimits(request) : request.scans(),
+				isContained ? containedScans(request) : request.scans(),
 			]),
 		);
 	}
@@ -175,16 +176,6 @@ export class StudyRun {
 			this.#study.setting.hasCentresRevision && code === "study.overflow" && isSurvivalModel(spec);
 		const reason = mayBeLimit ? `${message} ${TOO_MANY_TIMES}` : message;
 		this.#progress[index] = { stage: "done", result: { kind: spec.kind, refused: { code, reason } } };
-	}
-}
-
-/** A limit of streaming counts as an overflow, which refuses one analysis and names no participant. */
-function* withinLimits(request: Request): Scans<Float64Array> {
-	try {
-		return yield* request.scans();
-	} catch (error) {
-		if (!hasCode(error, "study.too_many_times")) throw error;
-		return new Float64Array(request.valueCount).fill(Number.NaN);
 	}
 }
 
