@@ -75,6 +75,23 @@ class TestKinds(unittest.TestCase):
         by_name, by_peer = (fit.predict({**NEW, "site": site}) for site in ("Bergen", peer))
         assert_allclose(by_peer, by_name)
 
+    def test_marks_a_site_that_omits_terms(self) -> None:
+        job = copy.deepcopy(JOB)
+        at, answer = next((at, one) for at, one in enumerate(job["answer"]["analyses"]) if one["kind"] == "meta_analysis")
+        term = answer["pooled"][0]
+        term["sites"][0]["notAdjustedFor"] = ["sex", "stage"]
+        term["fullyAdjusted"] = {model: term[model] for model in ("fixed", "random")}
+
+        frame = quietly(job)[at].frame()
+        self.assertEqual(list(frame["notAdjustedFor"].dropna()), ["sex, stage"])
+        self.assertEqual(sum(frame["model"].str.endswith("FullyAdjusted")), 2)
+
+    def test_hides_events_below_the_smallest_cell(self) -> None:
+        job = copy.deepcopy(STUDIES["exact"])
+        at, answer = next((at, one) for at, one in enumerate(job["answer"]["analyses"]) if one["kind"] == "kaplan_meier")
+        answer["curves"][0]["events"], answer["curves"][1]["events"] = 9, 10
+        self.assertEqual(list(quietly(job)[at].medians["events"].isna())[:2], [True, False])
+
     def test_refuses_durations_by_name(self) -> None:
         rows = {"age": [datetime.timedelta(days=18_000)], "tgrade": ["I"]}
         self.assertRaisesRegex(ValueError, "'age' holds durations", STUDY["size"].predict, rows)

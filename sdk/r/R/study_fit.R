@@ -128,7 +128,7 @@ glance.althing_fit <- function(x, ...) {
   cbind(
     frame_of(list(x), numbers = measures),
     logLik = criterion(identity), AIC = criterion(stats::AIC), BIC = criterion(stats::BIC), nobs = nobs(x),
-    dropped = x$dropped, epsilon = number_in(x$promise, "epsilon")
+    dropped = shown_dropped(x), epsilon = number_in(x$promise, "epsilon")
   )
 }
 

@@ -60,7 +60,8 @@ plot.althing_meta_analysis <- function(x, term = NULL, ...) {
 
   headings <- grep("^  ", x$tables[["Estimates by site"]][[1]], value = TRUE, invert = TRUE)
   title <- if (length(headings) > 0) headings[match(rows$term[1], unique(x$rows$term))] else rows$term[1]
-  labels <- ifelse(is.na(rows$site), paste(rows$model, "effects"), rows$site)
+  sites <- ifelse(is.na(rows$not.adjusted.for), rows$site, paste0(rows$site, " (not adjusted for ", rows$not.adjusted.for, ")"))
+  labels <- ifelse(is.na(rows$site), sub("FullyAdjusted effects", " effects, fully adjusted", paste(rows$model, "effects")), sites)
   plot_forest(rows, labels, x$answer[["ratio"]], utils::modifyList(list(main = title), list(...)))
 }
 

@@ -5,6 +5,8 @@ study_of <- function(detail) {
   answer <- with_site_names(detail$answer, detail[["participants"]])
   about <- list(job = detail$id, organizations = answer$organizations, promise = detail[["promise"]], labels = detail$spec[["labels"]])
   about$site_names <- site_names(detail[["participants"]])
+  # Noisy counts need no hiding.
+  about$smallest_cell <- if (is.null(about$promise)) detail$spec[["smallestCell"]] %||% 10 else 0
   about$coverage <- detail[["coverage"]]
   sections <- unclass(detail$presentation$result$sections) %||% list(NULL)
   specs <- lapply(detail$spec$analyses, c, list(cohort = detail$spec$data))
@@ -55,7 +57,7 @@ analysis_result <- function(answer, spec, section, about) {
   }
   switch(answer$kind,
     table_one = result(table_one_of(answer)),
-    kaplan_meier = result(kaplan_meier_of(answer)),
+    kaplan_meier = result(kaplan_meier_of(answer, about$smallest_cell)),
     cumulative_incidence = result(incidence_of(answer)),
     glm = , cox = , propensity = result(study_fit_of(answer, spec, about$site_names), "fit"),
     meta_analysis = result(list(rows = stacked(lapply(answer$pooled, pooled_rows)))),
@@ -106,12 +108,22 @@ test_text <- function(test, digits) {
   )
 }
 
+is_small <- function(counts, smallest_cell) counts > 0 & counts < (smallest_cell %||% 0)
+
+# The dropped records as tables show them: NA if they are a small cell.
+shown_dropped <- function(result) {
+  dropped <- number_in(result, "dropped")
+  is_few <- function(step) isTRUE(step[["hasFewPersons"]]) && step$reasons[[1]]$cause != "excluded_site"
+  hasFewPersons <- any(vapply(result$answer[["flow"]][["dropped"]], is_few, TRUE))
+  if (hasFewPersons || isTRUE(is_small(dropped, result$smallest_cell))) NA_real_ else dropped
+}
+
 # Prints the counts, the privacy guarantee, `notes` and the warnings.
 print_footer <- function(result, notes = NULL, hasCounts = TRUE) {
   counts <- if (hasCounts) paste0(
     whole(round(result$records)), " records", if (!is.null(result$persons)) paste(" of", whole(round(result$persons)), "persons"),
     " at ", result$answer[["contributors"]] %||% result$organizations, " organizations",
-    if (result$dropped > 0) paste0("; ", whole(round(result$dropped)), " dropped for missing values"), "."
+    if (result$dropped > 0) paste0("; ", if (is.na(shown_dropped(result))) "a few" else whole(round(result$dropped)), " dropped for missing values"), "."
   )
   event <- if (hasCounts && (result$eventLevel %||% "TRUE") != "TRUE") paste0("The event is \"", result$eventLevel, "\".")
   coverage <- result[["coverage"]]
@@ -160,8 +172,8 @@ summary.althing_study <- function(object, ...) {
 
 #' @export
 as.data.frame.althing_study <- function(x, ...) {
-  rows <- frame_of(unname(unclass(x)), c(kind = "kind", refused = "code"), c(records = "records", dropped = "dropped"))
-  cbind(analysis = names(x), rows)
+  rows <- frame_of(unname(unclass(x)), c(kind = "kind", refused = "code"), c(records = "records"))
+  cbind(analysis = names(x), rows, dropped = vapply(unname(unclass(x)), shown_dropped, 0))
 }
 
 #' @exportS3Method generics::glance

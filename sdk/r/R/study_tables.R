@@ -17,6 +17,10 @@
 #'   A meta-analysis has rows for each term, on the coefficients' scale: by `model`, each `site`, `fixed` and `random`. A
 #'   validation has a row for each `measure` and `sample`: `apparent`, `crossValidated` or a `site`.
 #'
+#'   A site that omits terms has them in `not.adjusted.for`, and the models `fixedFullyAdjusted` and
+#'   `randomFullyAdjusted` pool the others. A site that only tests the others' model is the sample `external`. In Table 1,
+#'   a level that holds a few missing values has `count.with.missing` and `proportion.with.missing`.
+#'
 #'   Every result, also a fit, has `answer`, the node's whole answer to it, and `tables`, the report's tables as text, such as
 #'   the cohort flow.
 #' @name study_tables
@@ -44,11 +48,12 @@ incidence_of <- function(answer) {
   list(rows = rows("points"), at_times = rows("atTimes"))
 }
 
-kaplan_meier_of <- function(answer) {
+kaplan_meier_of <- function(answer, smallest_cell) {
   groups <- cbind(
     frame_of(answer$curves, c(strata = "group"), c(records = "records", events = "events")),
     frame_of(lapply(answer$curves, `[[`, "median"), numbers = c(median = "estimate", INTERVAL_FIELDS))
   )
+  groups$events[is_small(groups$events, smallest_cell) | is_small(groups$records - groups$events, smallest_cell)] <- NA
   list(
     formula = paste0("Surv(", answer[["time"]], ", ", answer[["event"]], ") ~ ", answer[["by"]] %||% 1),
     step = answer$step, points = curve_rows(answer$curves, "points"), at_times = curve_rows(answer$curves, "atTimes"),
@@ -75,7 +80,7 @@ tidy.althing_kaplan_meier <- function(x, conf.level = 0.95, ...) {
 #' @exportS3Method generics::glance
 glance.althing_kaplan_meier <- function(x, ...) {
   cbind(
-    nobs = x$records, events = sum(x$groups$events), dropped = x$dropped,
+    nobs = x$records, events = sum(x$groups$events), dropped = shown_dropped(x),
     frame_of(list(x$test), numbers = c(statistic = "statistic", df = "degreesOfFreedom", p.value = "pValue")),
     epsilon = number_in(x$promise, "epsilon")
   )
@@ -106,12 +111,16 @@ print.althing_kaplan_meier <- function(x, digits = max(3L, getOption("digits") -
 }
 
 pooled_rows <- function(term) {
-  parts <- c(unclass(term$sites), list(term$fixed, c(term$random, term$heterogeneity[c("tauSquared", "iSquared")])))
+  both <- function(pooled) list(pooled$fixed, c(pooled$random, pooled$heterogeneity[c("tauSquared", "iSquared")]))
+  adjusted <- term[["fullyAdjusted"]]
+  parts <- c(unclass(term$sites), both(term), if (!is.null(adjusted)) both(adjusted))
+  models <- c(rep("site", length(term$sites)), "fixed", "random", "fixedFullyAdjusted", "randomFullyAdjusted")[seq_along(parts)]
+  omitted <- vapply(parts, function(one) toString(unlist(one[["notAdjustedFor"]])), "")
   numbers <- c(
     estimate = "estimate", std.error = "standardError", p.value = "pValue", INTERVAL_FIELDS, fixed.weight = "fixedWeight",
     random.weight = "randomWeight", tau.squared = "tauSquared", i.squared = "iSquared"
   )
-  cbind(term = term$term, model = c(rep("site", length(term$sites)), "fixed", "random"), frame_of(parts, c(site = "site"), numbers))
+  cbind(term = term$term, model = models, frame_of(parts, c(site = "site"), numbers), not.adjusted.for = replace(omitted, omitted == "", NA))
 }
 
 performance_rows <- function(answer) {
@@ -121,7 +130,8 @@ performance_rows <- function(answer) {
     if (length(measures) > 0) cbind(sample, site, measure = names(measures), frame_of(unname(measures), numbers = ESTIMATE_FIELDS))
   }
   sites <- vapply(answer$sites, `[[`, "", "site")
-  stacked(Map(rows_of, samples, c("apparent", "crossValidated", rep("site", length(sites))), c(NA, NA, sites)))
+  roles <- vapply(answer$sites, function(one) if (is.null(one[["excluded"]])) "site" else "external", "")
+  stacked(Map(rows_of, samples, c("apparent", "crossValidated", roles), c(NA, NA, sites)))
 }
 
 table_one_of <- function(answer) {
@@ -148,7 +158,8 @@ summary_rows <- function(summary, group) {
   )
   cbind(
     group = as.character(group), frame_of(parts, c(level = "level"), fields), conf.low = ends[1, ], conf.high = ends[2, ],
-    missing = number_in(summary, "missing")
+    missing = number_in(summary, "missing"),
+    frame_of(lapply(parts, `[[`, "withMissing"), numbers = c(count.with.missing = "count", proportion.with.missing = "proportion"))
   )
 }
 
@@ -166,7 +177,7 @@ tidy.althing_table_one <- function(x, conf.level = 0.95, ...) {
 #' @rdname study_tables
 #' @exportS3Method generics::glance
 glance.althing_table_one <- function(x, ...) {
-  data.frame(nobs = x$records, dropped = x$dropped, groups = nrow(x$groups), epsilon = number_in(x$promise, "epsilon"))
+  data.frame(nobs = x$records, dropped = shown_dropped(x), groups = nrow(x$groups), epsilon = number_in(x$promise, "epsilon"))
 }
 
 #' @rdname study_tables

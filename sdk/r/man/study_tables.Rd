@@ -46,6 +46,10 @@ private study, \code{conf.low} and \code{conf.high} are the interval of the mean
 A meta-analysis has rows for each term, on the coefficients' scale: by \code{model}, each \code{site}, \code{fixed} and \code{random}. A
 validation has a row for each \code{measure} and \code{sample}: \code{apparent}, \code{crossValidated} or a \code{site}.
 
+A site that omits terms has them in \code{not.adjusted.for}, and the models \code{fixedFullyAdjusted} and
+\code{randomFullyAdjusted} pool the others. A site that only tests the others' model is the sample \code{external}. In Table 1,
+a level that holds a few missing values has \code{count.with.missing} and \code{proportion.with.missing}.
+
 Every result, also a fit, has \code{answer}, the node's whole answer to it, and \code{tables}, the report's tables as text, such as
 the cohort flow.
 }

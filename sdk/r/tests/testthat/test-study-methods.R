@@ -142,3 +142,18 @@ test_that("further keys and kinds reach the job", {
   expect_identical(meta_analysis(y ~ x, knapp_hartung = TRUE), list(kind = "meta_analysis", formula = "y ~ x", knappHartung = TRUE))
   expect_error(table_one_analysis(~age, "age > 1"), class = "job.invalid")
 })
+
+test_that("a meta-analysis marks a site that omits terms", {
+  term <- Filter(function(one) one$kind == "meta_analysis", job$answer$analyses)[[1]]$pooled[[1]]
+  term$sites[[1]]$notAdjustedFor <- c("sex", "stage")
+  term$fullyAdjusted <- term[c("fixed", "random")]
+  rows <- pooled_rows(term)
+  expect_identical(rows$not.adjusted.for[1:2], c("sex, stage", NA))
+  expect_identical(tail(rows$model, 3), c("random", "fixedFullyAdjusted", "randomFullyAdjusted"))
+})
+
+test_that("frames hide small counts", {
+  expect_identical(vapply(c(0, 9, 10), function(dropped) shown_dropped(list(dropped = dropped, smallest_cell = 10)), 0), c(0, NA, 10))
+  rows <- summary_rows(list(levels = list(list(level = "no", withMissing = list(count = 76)), list(level = "yes", count = 74))), NA)
+  expect_identical(c(rows$count, rows$count.with.missing), c(NA, 74, 76, NA))
+})

@@ -121,11 +121,8 @@ function* stepsOf(
  * Counts the sites that have enough units of each level, those with values outside the schema, and faulty times. A factor's reference
  * is its first level that any site can use.
  */
-function* surveySites(
-	design: Design,
-	{ smallestCell, hasCentresRevision }: StudySetting,
-	weights: RowWeights | undefined,
-) {
+function* surveySites(design: Design, setting: StudySetting, weights: RowWeights | undefined) {
+	const { smallestCell, hasCentresRevision } = setting;
 	const { columns, factors } = design;
 	const partitions = factorPartitions(design).slice(0, factors.length);
 	const faults = design.time?.faults ?? NO_FAULTS;
@@ -156,7 +153,10 @@ function* surveySites(
 		!faults.columns.includes(column) || design.terms.some((term) => term.columns.includes(column));
 	const warnings = [
 		...faults.warnings(totals.subarray(firstFault)),
-		...outsideWarnings(columns.filter((column, c) => totals[c]! > 0 && isClamped(column))),
+		...outsideWarnings(
+			columns.filter((column, c) => totals[c]! > 0 && isClamped(column)),
+			setting,
+		),
 	];
 	// A factor that every site omits must not keep the others from finding their references.
 	const all = usable.map((sites) => sites.map(() => 1));

@@ -47,7 +47,9 @@ export function shownEvents(
 	{ records, events = 0 }: Omit<SiteCounts, "dropped">,
 	rules: Rules,
 ): number | null {
-	return isFew(events, rules) || isFew(records - events, rules) ? null : events;
+	// A fit is known to have the smallest cell of events, so hiding only one record without an event would show it.
+	const hasOneSpare = !rules.isPrivate && records === rules.setting.smallestCell + 1;
+	return hasOneSpare || isFew(events, rules) || isFew(records - events, rules) ? null : events;
 }
 
 /** Returns one group's events by cause. */

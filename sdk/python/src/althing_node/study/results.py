@@ -32,7 +32,7 @@ class Analysis:
         job: the study that it belongs to.
         answer: its entry in the `answer.analyses` of `job.show`, with organizations' names for their peer IDs.
         nobs: the number of rows used. Like every count, it is noisy in a differentially private study.
-        dropped: the number of rows dropped for missing values.
+        dropped: the number of rows dropped for missing values. The tables hide it if it is small.
     """
 
     def __init__(self, job: Study, answer: Answer, summary: Summary):
@@ -75,7 +75,10 @@ class Analysis:
 
 
 class TableOne(Analysis):
-    """Table 1. `frame()` has a row for each column, group and level. Rows without a `group` describe all records."""
+    """Table 1. `frame()` has a row for each column, group and level. Rows without a `group` describe all records.
+
+    A few missing values are counted with a group's first level, which then has `countWithMissing` in place of `count`.
+    """
 
 
 class Curves(Analysis):
@@ -105,11 +108,14 @@ class KaplanMeier(Curves):
 
     @property
     def medians(self) -> pandas.DataFrame:
-        """Each group's size, events and median survival time. A median that is not reached is NaN."""
+        """Each group's size, events and median survival time. A median that is not reached is NaN, as are events that form a small cell."""
         rows = [
             {"group": curve["group"], **numbers(curve, ("records", "events")), **numbers(curve["median"], ESTIMATE)}
             for curve in self.answer["curves"]
         ]
+        for row in rows:
+            if any(0 < count < self.job._smallest_cell for count in (row["events"], row["records"] - row["events"])):
+                row["events"] = number(None)
         return self._by_site(data_frame(rows).set_index("group"))
 
     @property
@@ -124,16 +130,26 @@ class CumulativeIncidence(Curves):
     _start, _title = 0, "Cumulative incidence"
 
 
+def _site_label(estimate: Answer) -> str:
+    omitted = ", ".join(estimate.get("notAdjustedFor", ()))
+    return f"{estimate['site']} (not adjusted for {omitted})" if omitted else str(estimate["site"])
+
+
 class MetaAnalysis(Analysis):
-    """Fits at each site, pooled. `frame()` has rows for each term: by `model`, each `site`, `fixed` and `random`."""
+    """Fits at each site, pooled. `frame()` has rows for each term: by `model`, each `site`, `fixed` and `random`.
+
+    A site that omits terms has them in `notAdjustedFor`. `fixedFullyAdjusted` and `randomFullyAdjusted` pool the others.
+    """
 
     def plot(self, term: str | None = None, ax: Any = None) -> Any:
         """Draws the forest plot of a coefficient, by default the first after the intercept, and returns matplotlib's axes."""
         terms = {one["term"]: one for one in self.answer["pooled"]}
         pooled = terms[with_site_names(term, self.job._sites) or min(terms, key=lambda name: name == "(Intercept)")]
-        rows = [(one["site"], one) for one in sorted(pooled["sites"], key=lambda one: one["site"])]
+        rows = [(_site_label(one), one) for one in sorted(pooled["sites"], key=lambda one: one["site"])]
         if len(rows) > 1:
             rows += [(f"{model} effects", pooled[model]) for model in ("fixed", "random")]
+        if "fullyAdjusted" in pooled:
+            rows += [(f"{model} effects, fully adjusted", pooled["fullyAdjusted"][model]) for model in ("fixed", "random")]
 
         table = next(one for one in self._summary.tables if one["title"] == "Estimates by site")
         labels = dict(zip(terms, (row[0] for row in table["rows"] if row[1] == "")))
@@ -143,7 +159,7 @@ class MetaAnalysis(Analysis):
 
 
 class Validation(Analysis):
-    """A model's performance. `frame()` has a row for each `measure` and `sample`: `apparent`, `crossValidated` or a `site`."""
+    """A model's performance. `frame()` has a row for each `measure` and `sample`: `apparent`, `crossValidated`, a `site` or an `external` one."""
 
     def plot(self, ax: Any = None) -> Any:
         """Draws the calibration, cross-validated if possible, and returns matplotlib's axes."""

@@ -72,14 +72,20 @@ def curve_rows(analysis: Answer, field: str, keys: Sequence[str]) -> list[Row]:
 
 def _pooled_rows(term: Answer, has_ratio: bool) -> Iterator[Row]:
     for one in term["sites"]:
-        yield {"model": "site", "site": one["site"], **_coefficient_row(one, has_ratio), **numbers(one, ("fixedWeight", "randomWeight"))}
-    yield {"model": "fixed", **_coefficient_row(term["fixed"], has_ratio)}
-    yield {"model": "random", **_coefficient_row(term["random"], has_ratio), **numbers(term.get("heterogeneity", {}), ("tauSquared", "iSquared"))}
+        omitted = {"notAdjustedFor": ", ".join(one["notAdjustedFor"])} if "notAdjustedFor" in one else {}
+        yield {"model": "site", "site": one["site"], **_coefficient_row(one, has_ratio), **numbers(one, ("fixedWeight", "randomWeight")), **omitted}
+
+    for suffix, pooled in (("", term), ("FullyAdjusted", term.get("fullyAdjusted"))):
+        if pooled is not None:
+            heterogeneity = numbers(pooled.get("heterogeneity", {}), ("tauSquared", "iSquared"))
+            yield {"model": f"fixed{suffix}", **_coefficient_row(pooled["fixed"], has_ratio)}
+            yield {"model": f"random{suffix}", **_coefficient_row(pooled["random"], has_ratio), **heterogeneity}
 
 
 def _performance_rows(validation: Answer) -> Iterator[Row]:
     samples = [(name, None, validation.get(name, {})) for name in ("apparent", "crossValidated")]
-    for sample, site, performance in [*samples, *(("site", one["site"], one.get("performance", {})) for one in validation["sites"])]:
+    samples += [("external" if "excluded" in one else "site", one["site"], one.get("performance", {})) for one in validation["sites"]]
+    for sample, site, performance in samples:
         for measure, value in performance.items():
             if isinstance(value, Mapping):
                 yield {"sample": sample, "site": site, "measure": measure, **numbers(value, ESTIMATE)}
@@ -114,4 +120,5 @@ def _summary_rows(summary: Answer) -> Iterator[Row]:
         return
     for level in summary["levels"]:
         counts = numbers({**level, "missing": summary["missing"]}, ("count", "missing", "proportion"))
+        counts |= {f"{key}WithMissing": value for key, value in level.get("withMissing", {}).items()}
         yield {"level": level["level"], **counts, **dict(zip(("lower", "upper"), level.get("interval", ())))}

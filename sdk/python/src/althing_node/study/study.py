@@ -43,6 +43,7 @@ class Study:
         self.id: str = job["id"]
         self.answer: Answer = job["answer"]
         self.is_private = self._promise is not None
+        self._smallest_cell: int = 0 if self.is_private else job.get("spec", {}).get("smallestCell", 10)
         self._labels: Answer = job.get("spec", {}).get("labels", {})
         names = {one["peer"]: one["organization"] for one in job.get("participants", ())}
         self._sites = names

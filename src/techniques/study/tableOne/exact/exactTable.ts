@@ -142,7 +142,7 @@ function* steps(stated: Layout, setting: StudySetting): Steps<ExactSum, TableOne
 	const measured = yield* measure(layout, counts, organizations.length);
 	const [sizes, records] = [counts.groups, sumOf(counts.groups)];
 	const shown = layout.by === undefined ? [] : [...sizes.keys()].filter((group) => sizes[group]! > 0);
-	const warnings = outsideWarnings(counts.outside);
+	const warnings = outsideWarnings(counts.outside, setting);
 	const rows = layout.columns.map((column, c): TableOneRow => {
 		const own = counts.columns[c]!;
 		if (own.withheld !== undefined) return { column: column.name, kind: "withheld", reason: own.withheld };

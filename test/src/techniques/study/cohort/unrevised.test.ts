@@ -20,6 +20,6 @@ it.each([{ where: "age > 60" }, { onePerPerson: { first: "start" } }])(
 		const spec = resolveSpecification(checkSignedJob(signed)) as ResolvedStudyJob;
 
 		expect(await recordsIn(spec)).toBe(await recordsIn(revised));
-		expect(disclosureOf(spec)).toEqual(disclosureOf(revised));
+		expect(disclosureOf(spec)).toEqual(disclosureOf({ ...revised, revision: 2 } as ResolvedStudyJob));
 	},
 );

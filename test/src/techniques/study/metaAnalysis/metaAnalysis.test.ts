@@ -72,18 +72,22 @@ describe.each([
 });
 
 describe("a site", () => {
-	test("is excluded below the smallest cell, and reveals nothing but why", () => {
+	test.each([
+		["of its only term", { formula: "death ~ size" }, {}],
+		["without an intercept", { formula: "death ~ 0 + size + age" }, {}],
+		["before revision 4", BY_SIZE, { hasCentresRevision: false }],
+	])("is excluded for a rare level %s, and reveals nothing but why", (_, keys, split) => {
 		const withLarge = (count: number) => {
 			let seen = 0;
 			return periods(
-				{},
+				split,
 				sizes((size, site) => (site === 1 && size === ">50" && ++seen > count ? "20-50" : size)),
 			);
 		};
-		expect(reasonsOf(run(BY_SIZE, withLarge(10)))[1]).toBe("included");
+		expect(reasonsOf(run(keys, withLarge(10)))[1]).toBe("included");
 
 		let revealed: Float64Array = new Float64Array();
-		const result = run(BY_SIZE, withLarge(9), { onSum: (_, totals) => (revealed = totals) });
+		const result = run(keys, withLarge(9), { onSum: (_, totals) => (revealed = totals) });
 		expect(reasonsOf(result)[1]).toBe(
 			'A level or value of "size" has fewer than 10 records or persons there.',
 		);
@@ -111,12 +115,19 @@ describe("a site", () => {
 		expect(result.pooled[1]!.sites.map(({ site }) => site)).toEqual(["site-0", "site-1", "site-3"]);
 	});
 
-	test("is excluded without the reference level, unless another is chosen", () => {
+	test("has no estimate of a factor whose reference it lacks, unless another is chosen", () => {
 		const study = periods(
 			{},
 			sizes((size, site) => (site === 0 && size === "<=20" ? "" : size)),
 		);
-		expect(reasonsOf(run(BY_SIZE, study))[0]).toMatch(/lacks the reference level.*"size"/);
+		for (const reference of [{}, { size: "<=20" }]) {
+			const result = run({ ...BY_SIZE, reference }, study);
+			expect(result.pooled.map(({ sites }) => sites.length)).toEqual([3, 4, 3, 3]);
+			expect(result.sites[0]).not.toHaveProperty("notAdjustedFor");
+		}
+		expect(reasonsOf(run({ formula: "death ~ size" }, study))[0]).toMatch(
+			/lacks the reference level.*"size"/,
+		);
 
 		const { pooled } = run({ ...BY_SIZE, reference: { size: "20-50" } }, study);
 		expect(pooled.slice(2).map(({ term, sites }) => [term, sites.length])).toEqual([
@@ -135,7 +146,7 @@ describe("a site", () => {
 			),
 		);
 		expect(result.references).toEqual([{ column: "size", level: "<=20" }]);
-		expect(reasonsOf(result).filter((reason) => reason === "included")).toHaveLength(3);
+		expect(result.pooled.at(-1)!.sites).toHaveLength(3);
 	});
 });
 
@@ -153,7 +164,7 @@ test("warns of negative times and of values outside the schema", () => {
 });
 
 test("reports every site if none has an estimate", () => {
-	const result = run(BY_SIZE, periods({ smallestCell: 400 }));
+	const result = run(BY_SIZE, periods({ smallestCell: 500 }));
 	expect(result.pooled).toEqual([]);
 	expect(reasonsOf(result)).not.toContain("included");
 });

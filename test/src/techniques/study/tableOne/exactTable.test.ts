@@ -156,7 +156,7 @@ describe("exact Table 1", () => {
 		expect(opened([-11, -15, -16, 31, 35, 36])).toEqual(opened([-12, -13, -17, 32, 33, 37]));
 	});
 
-	it("drops rows without a group, and counts missing values", () => {
+	it("drops rows without a group, and counts missing values unless they are few", () => {
 		const arm = sequence(45, (row) => (row < 5 ? Number.NaN : row % 2));
 		const table = tableOf(
 			numeric(
@@ -168,9 +168,9 @@ describe("exact Table 1", () => {
 		);
 		expect(table).toMatchObject({ records: 40, dropped: 5, groups: [{ records: 20 }, { records: 20 }] });
 		expect(table.rows[0]).toMatchObject({
-			overall: { count: 19, missing: 21, median: 26 },
+			overall: { count: null, missing: null, median: 26 },
 			groups: [
-				{ count: 19, missing: 1, median: 26 },
+				{ count: null, missing: null, median: 26 },
 				{ count: 0, missing: 20, mean: null, median: null },
 			],
 		});

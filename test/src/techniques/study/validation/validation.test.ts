@@ -6,6 +6,7 @@ import type {
 } from "../../../../../src/techniques/study/contract/answer.ts";
 import { BINS } from "../../../../../src/techniques/study/validation/histogram.ts";
 import type { ValidationSpec } from "../../../../../src/techniques/study/validation/keys.ts";
+import { PERFORMANCE_VALUES } from "../../../../../src/techniques/study/validation/sitePerformance.ts";
 import { exactValidation } from "../../../../../src/techniques/study/validation/validation.ts";
 import { type ExactRun, runExact, splitStudy } from "../harness.ts";
 import {
@@ -138,10 +139,16 @@ describe("a site", () => {
 		);
 	};
 
-	test("that fails the guards changes no total of the fits or measures", () => {
+	test("that fails the guards changes no total of the fits or pooled measures", () => {
 		const totals = (study: ReturnType<typeof periods>) => {
 			const all: Float64Array[] = [];
-			return { result: run(BY_SIZE, study, { onSum: (_, total) => all.push(total) }), all };
+			return {
+				result: run(BY_SIZE, study, {
+					onSum: (name, total) =>
+						all.push(name.startsWith("scored") ? total.slice(0, -4 * 4 * PERFORMANCE_VALUES) : total),
+				}),
+				all,
+			};
 		};
 		const [one, other] = [9, 2].map((count) => totals(withRareLevel((site) => site === 1, count)));
 		expect(one!.result.sites[1]).toMatchObject({ excluded: { code: "study.disclosive" } });
