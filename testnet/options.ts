@@ -126,7 +126,7 @@ unless you pass both --keep and --directory:
                      with --nodes, the smallest sites are merged
   --label COLUMN     the column to predict, with the default model at epsilon ${DEFAULT_EPSILON}
   --job FILE         any job to run instead, such as a study or a query
-  --out FILE         write the job's report, as .html, .pdf or .csv
+  --out FILE         write the job's report, as .html, .pdf, .docx or .csv
   --no-job           with --keep: run no job, and give the nodes all records
   --name NAME        the dataset's name (default: the job's, or ${DEFAULT_NAME})
   --ignore A,B       columns to leave out

@@ -39,12 +39,13 @@ const SECTIONS = {
 	clinical: ["clinical"],
 	folders: ["registration", "query", "evaluation"],
 	steady: ["steady"],
+	exploring: ["exploring"],
 	history: ["history"],
 	sustained: ["distant", "validated", "loopback", "transfer", "server", "noise", "slow", "largest"],
 } as const;
 /** The sections of each page, by its path in the repository. */
 const PAGES = {
-	"docs/reference/benchmarks.md": ["sustained", "peers", "defaults", "steady", "clinical"],
+	"docs/reference/benchmarks.md": ["sustained", "peers", "defaults", "steady", "clinical", "exploring"],
 	"docs/reference/benchmarks-at-scale.md": ["members", "folders", "history"],
 } as const satisfies Record<string, readonly (keyof typeof SECTIONS)[]>;
 

@@ -14,7 +14,7 @@ export const LONG_TESTS = [
 	"crypto/threshold/signing",
 	"daemon/**",
 	"generated/**",
-	"journeys/{survivalStudy,trainAlone}",
+	"journeys/{survivalStudy,trainAlone,trueCentres}",
 	"node/analysis/privacy/privacyService",
 	"node/api/operations/alertRules",
 	"node/approvals/{shares,standingApprovals}",

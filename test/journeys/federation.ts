@@ -1,13 +1,20 @@
-/** The steps that journeys of three organizations share, as in docs/tutorials/three-organizations.md. */
+/** The steps that journeys of several organizations share, as in docs/tutorials/three-organizations.md. */
 import type { FederationView, JobSummary, PendingRequest } from "../../node/index.ts";
 import { selectRows } from "./tables.ts";
 import { Terminal } from "./terminal.ts";
 
-const NAMES = ["North", "Harbor", "Lakeside"];
+const NAMES = ["North", "Harbor", "Lakeside", "Valley"];
 
-/** Founds a federation with the default charter. Returns the members' terminals, the founder's first. */
-export async function foundFederation(): Promise<readonly [Terminal, Terminal, Terminal]> {
-	const members = [new Terminal(), new Terminal(), new Terminal()] as const;
+/**
+ * Founds a federation of three or four. Returns the members' terminals, the founder's first.
+ * @param rules changes to the default charter, as YAML
+ */
+export async function foundFederation({
+	size = 3,
+	rules = "",
+} = {}): Promise<readonly [Terminal, Terminal, Terminal, ...Terminal[]]> {
+	const more = NAMES.slice(3, size).map(() => new Terminal());
+	const members = [new Terminal(), new Terminal(), new Terminal(), ...more] as const;
 	const [founder, ...invited] = members;
 	await Promise.all(
 		members.map(async (member, place) => {
@@ -16,7 +23,8 @@ export async function foundFederation(): Promise<readonly [Terminal, Terminal, T
 		}),
 	);
 
-	await founder.run("federation create journey");
+	if (rules) founder.write("rules.yaml", rules);
+	await founder.run(`federation create journey${rules && " --rules rules.yaml"}`);
 	for (const [place, member] of invited.entries()) {
 		member.write("ticket", await founder.run(`federation invite ${NAMES[place + 1]}`));
 		await member.run("federation join --ticket-file ticket");
@@ -28,7 +36,7 @@ export async function foundFederation(): Promise<readonly [Terminal, Terminal, T
 			return view.members.filter(({ connected }) => connected).length === members.length || undefined;
 		});
 	for (const [place, member] of invited.entries()) {
-		const other = invited[1 - place] as Terminal;
+		const other = invited[(place + 1) % invited.length] as Terminal;
 		const hash = await other.waitFor("federation show", (view: FederationView) => view.charterHash);
 		await member.run(`federation confirm ${hash}`);
 	}

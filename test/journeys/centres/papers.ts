@@ -21,6 +21,18 @@ export const PAPERS: Record<string, Paper> = parse(
 /** In standard errors. A common baseline is approximate. */
 const TOLERANCE = { equal: 1e-4, close: 0.2 };
 
+/** All other analyses equal R's. docs/explanation/studies.md says why these do not. */
+const EXCEPTIONS: Record<string, Record<string, string>> = {
+	indo_rct: { random: "refused", effects: "refused" },
+	bmt: { main: "close" },
+	cancer: { table: "close", main: "close" },
+	medpar: { random: "refused" },
+};
+
+export function expectedOutcomes(table: string): string[] {
+	return PAPERS[table]!.analyses.map(({ name }) => EXCEPTIONS[table]?.[name] ?? "equal");
+}
+
 /** Returns each centre's CSV file. A record without a centre is at none. */
 export function centreFiles(name: string): string[] {
 	const csv = readTable(name);
