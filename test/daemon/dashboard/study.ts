@@ -1,4 +1,5 @@
 /** A paper's study of ten analyses among the {@link foundClinics}. The last selects no patient, and is refused. */
+import type { JsonObject } from "../../../node/api/common.ts";
 import type { Fleet } from "../fleet.ts";
 
 const ADJUSTED = "hormon + age + size + nodes + chemo";
@@ -36,8 +37,8 @@ const STUDY = {
 };
 
 /** Node 0 proposes the study. Resolves with its id once it waits for a decision at node 2. */
-export async function proposeStudy(fleet: Fleet, name: string): Promise<string> {
-	const { id } = await fleet.node(0).call("job.submit", { spec: { name, ...STUDY } });
+export async function proposeStudy(fleet: Fleet, name: string, changes: JsonObject = {}): Promise<string> {
+	const { id } = await fleet.node(0).call("job.submit", { spec: { name, ...STUDY, ...changes } });
 	await fleet.node(2).untilEvent("job.approval_wanted", ({ job }) => job === id);
 	return id;
 }

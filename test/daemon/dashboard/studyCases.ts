@@ -33,6 +33,24 @@ export function studyCases(clinics: () => Fleet, openAsOfficer: () => Promise<Pa
 		expect(await page.getByLabel("pgr").isChecked()).toBe(true);
 		expect(await page.getByLabel("grade").isChecked()).toBe(false);
 	});
+
+	it("approves a study without its flagged analysis, and shows the other", { tags: "slow" }, async () => {
+		const all = { kind: "glm", formula: "nodes ~ age" };
+		const job = await proposeStudy(clinics(), "nearly-all", {
+			analyses: [all, { ...all, where: "age < 86" }],
+		});
+		await using page = await openAsOfficer();
+		await visit(page, `#/requests/${job}`);
+		await button(page, "Approve without analysis 2").click();
+		await button(page, "Approve the rest").click();
+
+		await link(page, "Analysis 1").click();
+		await page.getByRole("table", { name: "Coefficients" }).waitFor();
+		expect(await shownText(page)).toMatch(/Analysis 2.*\sHeld/);
+		expect(await button(page, "Word").count()).toBe(0);
+		await link(page, "Figures and report").click();
+		await button(page, "Word").waitFor();
+	});
 }
 
 async function checkRequest(page: Page): Promise<void> {

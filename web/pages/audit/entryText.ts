@@ -15,10 +15,14 @@ const times = (calls: number) => (calls === 1 ? "" : `, ${counted(calls, "time")
 const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf: NameOf) => string } = {
 	"job.proposed": ({ submitter, technique, disclosure }) =>
 		`${submitter.organization} proposes ${words(technique)}${disclosure?.items[0]?.protection === "exact" ? ", with exact disclosures" : ""}`,
-	"job.accepted": ({ by, standingApproval }) =>
-		standingApproval === undefined
-			? `Approved by ${by === "person" ? "a person" : by}`
-			: `Accepted under standing approval ${standingApproval.id}`,
+	"job.accepted": ({ by, standingApproval, partOf }) => {
+		const part = partOf
+			? `: ${partOf.analyses.map((at) => `analysis ${at + 1}`).join(", ")} of study ${partOf.job.slice(0, 12)}`
+			: "";
+		return standingApproval === undefined
+			? `Approved by ${by === "person" ? "a person" : by}${part}`
+			: `Accepted under standing approval ${standingApproval.id}${part}`;
+	},
 	"approval.granted": ({ purpose, limits, until }) => `${purpose}: ${shareText(limits)}, until ${until}`,
 	"approval.revoked": ({ id }) => `Standing approval ${id}`,
 	"approval.raised": ({ id, share }) => `The job now takes ${shareText(share)} of standing approval ${id}`,

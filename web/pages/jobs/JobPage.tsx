@@ -103,6 +103,14 @@ function Course({ job: given }: Props) {
 					{formatState(job.state)}: {job.reason}
 				</Notice>
 			)}
+			{job.held && (
+				<Notice tone="warning">
+					{job.held.message}{" "}
+					{job.held.part && (
+						<a href={href(["jobs", job.held.part])}>Figures and report of the other analyses</a>
+					)}
+				</Notice>
+			)}
 			{job.fileWarnings?.map((warning) => (
 				<Notice key={warning} tone="warning">
 					<Sentence text={warning} />

@@ -1,4 +1,4 @@
-/** A completed job's report: its sections with their figures, its methods, and the downloads. */
+/** A job's report: its sections with their figures, its methods, and the downloads. */
 
 import type { ComponentChildren } from "preact";
 import type { PrintedTable, ResultSection } from "../../../src/jobs/results/presentation.ts";
@@ -15,7 +15,9 @@ const OPEN_FIGURES = 2;
 
 /** @param appendices follow the methods, if the result has sections */
 export function Report({ job, appendices }: { readonly job: Job; readonly appendices: readonly Part[] }) {
-	const query = useQuery("job.figures", { job: job.id }, { once: true });
+	// While a study holds analyses back, it has only the tables of the others.
+	const isCompleted = job.state === "completed";
+	const query = useQuery("job.figures", isCompleted ? { job: job.id } : undefined, { once: true });
 	const { sections = [], methods } = job.presentation?.result ?? {};
 	const figuresOf = (section: number | undefined) =>
 		(query.data?.figures ?? []).flatMap((figure, at) =>
@@ -37,10 +39,12 @@ export function Report({ job, appendices }: { readonly job: Job; readonly append
 	));
 	return (
 		<>
-			<Section title="Report" description="Tables, figures and methods in one file." actions={downloads}>
-				<Failure error={query.error} />
-				<Folded figures={general} open={job.finalEvaluation?.calibration ? 1 : OPEN_FIGURES} />
-			</Section>
+			{isCompleted && (
+				<Section title="Report" description="Tables, figures and methods in one file." actions={downloads}>
+					<Failure error={query.error} />
+					<Folded figures={general} open={job.finalEvaluation?.calibration ? 1 : OPEN_FIGURES} />
+				</Section>
+			)}
 			{parts.length > 0 ? (
 				<Parts
 					job={job.id}
@@ -63,12 +67,14 @@ function analysisPart(section: ResultSection, figures: ComponentChildren): Part 
 		notes,
 	} = section;
 	const hasResult = tables.length > 0;
-	const tone = hasResult ? "warning" : "bad";
+	const isHeld = warnings.some(({ code }) => code === "study.held");
+	const tone = hasResult || isHeld ? "warning" : "bad";
+	const lacking = isHeld ? "Held" : "No result";
 	const counted = warnings.length === 1 ? "1 warning" : `${warnings.length} warnings`;
 	const requested = <p class="muted">{first}</p>;
 	return {
 		title,
-		status: warnings.length > 0 && <Status tone={tone}>{hasResult ? counted : "No result"}</Status>,
+		status: warnings.length > 0 && <Status tone={tone}>{hasResult ? counted : lacking}</Status>,
 		lead: (
 			<>
 				{hasResult && requested}

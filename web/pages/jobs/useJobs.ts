@@ -4,7 +4,7 @@ import { call } from "../../rpc/call.ts";
 import { type Query, useLive } from "../../rpc/hooks.ts";
 import type { Job } from "./rounds.ts";
 
-export const JOB_CHANGES = ["job.state", "job.round", "job.proposed", "job.response"];
+export const JOB_CHANGES = ["job.state", "job.round", "job.proposed", "job.response", "job.held"];
 
 /** Jobs with all their rounds, kept current. While one runs, only its new rounds are fetched. */
 export function useJobs(ids: readonly string[]): Query<Job[]> {

@@ -95,6 +95,9 @@ export function Decision({ request }: { readonly request: Request }) {
 					</Field>
 				)}
 			</Confirm>
+			{refusal === undefined && request.trial?.withheld && (
+				<ApproveWithout job={id} without={request.trial.withheld} />
+			)}
 			<Confirm
 				label="Approve"
 				kind="primary"
@@ -110,5 +113,20 @@ export function Decision({ request }: { readonly request: Request }) {
 				{newCode && <p>You also approve its code. {KINDS.code.effect}</p>}
 			</Confirm>
 		</>
+	);
+}
+
+/** @param without a study's flagged analyses, from 0 */
+function ApproveWithout({ job, without }: { readonly job: string; readonly without: number[] }) {
+	const label = `Approve without ${without.length === 1 ? "analysis" : "analyses"} ${without.map((at) => at + 1).join(", ")}`;
+	return (
+		<Confirm
+			label={label}
+			verb="Approve the rest"
+			title={`${label}?`}
+			onConfirm={() => call("job.approve", { job, without }).then(() => navigate(href(["jobs", job])))}
+		>
+			<p>What you leave out runs at no organization. The results of the rest cannot be recalled.</p>
+		</Confirm>
 	);
 }
