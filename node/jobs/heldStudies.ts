@@ -3,13 +3,13 @@
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { type JobProposal, jobIdOf, MAX_SPEC_BYTES, signProposal } from "../../protocols/agreement/index.ts";
 import { NO_SHARE } from "../../src/audit/approvalBook.ts";
-import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import {
 	analysesText,
 	partOf,
 	runnableWithout,
 	studyPart,
-} from "../../src/techniques/study/job/studyPart.ts";
+} from "../../src/techniques/study/held/studyPart.ts";
+import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { pinnedIfPresent } from "./admission/deliveries.ts";
 import { editionRead, mayHavePart, membersOfPart, misfitOf, namedIn } from "./admission/partRules.ts";

@@ -10,7 +10,7 @@ import type { JobPlan } from "../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { PlannedJob } from "../../src/privacy/budget/plans.ts";
 import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
-import { analysesText, partOf } from "../../src/techniques/study/job/studyPart.ts";
+import { analysesText, partOf } from "../../src/techniques/study/held/studyPart.ts";
 import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
 import { actorOf, type Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";

@@ -7,7 +7,7 @@ import { ownChoice, ownSchema } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
-import { analysesText } from "../../../src/techniques/study/job/studyPart.ts";
+import { analysesText } from "../../../src/techniques/study/held/studyPart.ts";
 import { isExactStudy } from "../../../src/techniques/study/trial/question.ts";
 import type { Datasets } from "../../data/datasets.ts";
 

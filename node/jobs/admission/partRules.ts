@@ -6,14 +6,14 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobAgreement, JobProposal } from "../../../protocols/agreement/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { MAX_NAMED } from "../../../src/jobs/keys/waitingKeys.ts";
-import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
 import {
 	isDivisible,
 	otherAnalyses,
 	partOf,
 	runnableWithout,
 	studyPart,
-} from "../../../src/techniques/study/job/studyPart.ts";
+} from "../../../src/techniques/study/held/studyPart.ts";
+import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
 import { pinnedIfPresent } from "./deliveries.ts";

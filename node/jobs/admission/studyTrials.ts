@@ -9,13 +9,13 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { shownSchema } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
 import {
 	analysesText,
 	isDivisible,
 	otherAnalyses,
 	runnableWithout,
-} from "../../../src/techniques/study/job/studyPart.ts";
+} from "../../../src/techniques/study/held/studyPart.ts";
+import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
 import {
 	isExactStudy,
 	MAX_FLAGGED_STUDIES,

@@ -12,7 +12,7 @@ import { shownSchema } from "../../../src/catalog/ownSchema.ts";
 import { specificationHash } from "../../../src/catalog/specification.ts";
 import { derivationOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { protectionsOf } from "../../../src/jobs/traits.ts";
-import { partOf } from "../../../src/techniques/study/job/studyPart.ts";
+import { partOf } from "../../../src/techniques/study/held/studyPart.ts";
 import { actorOf, type Caller } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { dataUsed } from "../../data/auditEntries.ts";

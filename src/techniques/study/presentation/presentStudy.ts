@@ -10,9 +10,9 @@ import {
 import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
 import { type AnalysisAnswer, type AnalysisResult, HELD, type StudyAnswer } from "../contract/answer.ts";
 import { studyDisclosure } from "../disclosure.ts";
+import { analysesText } from "../held/studyPart.ts";
 import { analysisText, analysisTitle } from "../job/analysisText.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
-import { analysesText } from "../job/studyPart.ts";
 import { type Context, contextsOf, countsText, type SectionBody } from "./context.ts";
 import { fitSection } from "./fitSection.ts";
 import { flowTables, repeatedFlows, selectionSentences } from "./flowSection.ts";

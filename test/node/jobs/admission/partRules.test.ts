@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { minimumRecordsNotices } from "../../../../node/jobs/admission/minimumRecords.ts";
 import { membersOfPart, misfitOf, requireSameRecords } from "../../../../node/jobs/admission/partRules.ts";
 import type { StudyNote } from "../../../../node/jobs/admission/studyNotes.ts";
-import { runnableWithout, studyPart } from "../../../../src/techniques/study/job/studyPart.ts";
+import { runnableWithout, studyPart } from "../../../../src/techniques/study/held/studyPart.ts";
 import { jobOf, schemaOf } from "../../../src/techniques/study/trial/trying.ts";
 
 const MEMBERS = ["author", "other", "us"];

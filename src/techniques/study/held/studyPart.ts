@@ -3,9 +3,9 @@
 import { listText } from "../../../jobs/results/methods.ts";
 import type { Specification } from "../../../jobs/specification.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
+import { CENTRES_REVISION, type ResolvedStudyJob } from "../job/studyJob.ts";
 import { labeledWarnings } from "../rounds/studyRun.ts";
 import { isExactStudy } from "../trial/question.ts";
-import { CENTRES_REVISION, type ResolvedStudyJob } from "./studyJob.ts";
 
 const NAME_SUFFIX = "-part";
 const MAX_NAME_LENGTH = 63;
