@@ -119,6 +119,14 @@ it("the same study without one patient waits at her hospital, whose approvers al
 	expect(JSON.stringify(seen)).not.toMatch(/differ by 1|Flagged when|flagged study on/);
 });
 
+it("her hospital is not asked about her again for another column, even after a restart", async () => {
+	await fleet.node(1).stop();
+	await fleet.node(1).start();
+	const model = { kind: "glm", formula: "bili ~ albumin + protime", where: WITHOUT_ONE };
+	const job = await submit(fleet.node(1), "third", [model], { waitFor: "all" });
+	expect((await completed(job)).answer).toMatchObject({ organizations: 3 });
+});
+
 it("a marked column holds an exact study at the submitter's node too, but no private one", async () => {
 	const node = fleet.node(0);
 	const analyses = [{ kind: "table_one", columns: ["born"] }];

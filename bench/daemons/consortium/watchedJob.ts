@@ -37,9 +37,12 @@ export async function runJob(fleet: DefaultFleet, feed: EventFeed, spec: JsonObj
 	const completed = new Set<string>();
 	const ended = Promise.withResolvers<void>();
 	let isOver = false;
+	let watched: string | undefined;
 	feed.listen(({ name }, event) => {
 		const { job, type, data } = event;
-		if (isOver || job === undefined) return;
+		// The part of a flagged study has events of its own.
+		if (type === "job.proposed" && data.name === spec.name) watched ??= job;
+		if (isOver || job === undefined || job !== watched) return;
 
 		const failure = endOf(event);
 		if (failure !== undefined)
