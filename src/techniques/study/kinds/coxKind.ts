@@ -53,7 +53,12 @@ function reveals(spec: CoxSpec, setting: StudySetting): string[] {
 			: [
 					"the number of pairs of records whose order of events is known, and of those that the model orders correctly",
 					"how many participants stream their records, in which case the numbers of pairs cover only the others, possibly one organization",
-					"whether a participant that streams has too many distinct event times, because it then stops contributing",
+					// Since revision 4 it goes on contributing, and ../disclosure.ts states what that shows.
+					...(setting.hasCentresRevision
+						? []
+						: [
+								"whether a participant that streams has too many distinct event times, because it then stops contributing",
+							]),
 					"the totals of one organization, if no other has events",
 					"possibly single records' values, if few records, or few with some level, are at risk at an event of their own organization and stratum (only those enter the fit, while the guards count all records), or if an organization has very few records or events and the others subtract their parts",
 				]),

@@ -118,7 +118,7 @@ describe("a model with clusters is refused", () => {
 	it("for a random intercept of a site with 9 records, but not 10, and not with strata", () => {
 		const split = (small: number) => ({ siteOf: (row: number) => (row < small ? 2 : row % 2) });
 		expect(refusal("y ~ x + (1 | site)", split(10))).toBeUndefined();
-		expect(refusal("y ~ x + (1 | site)", split(9))?.message).toMatch(/fewer than 10 .* strata\(site\(\)\)/);
+		expect(refusal("y ~ x + (1 | site)", split(9))?.message).toMatch(/an organization has fewer than 10/);
 		expect(refusal("y ~ x + strata(site())", split(1))).toBeUndefined();
 	});
 
