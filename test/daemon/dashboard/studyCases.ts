@@ -13,7 +13,10 @@ const openParts = (page: Page) => page.locator(".fold [aria-expanded=true]").all
 
 /** @param openAsOfficer signs in at node 2 */
 export function studyCases(clinics: () => Fleet, openAsOfficer: () => Promise<Page>): void {
-	it("shows a long study one part at a time, before and after its approval", { tags: "slow" }, async () => {
+	it("shows a long study one part at a time, before and after its approval", {
+		tags: "slow",
+		timeout: 240_000,
+	}, async () => {
 		const job = await proposeStudy(clinics(), "hormone-therapy");
 		await using page = await openAsOfficer();
 		await visit(page, `#/requests/${job}`);
