@@ -94,9 +94,11 @@ function exactOver<Result extends AnalysisResult>(
 		...cohort,
 		needs: [...cohort.needs, weightIn(spec.weights ?? "weights", weights)],
 	});
-	// The flow of an analysis that excludes sites depends on its result.
+	// The flow of an analysis that excludes sites depends on its result. Room for it would lengthen an imputation's many sums.
 	const sharesRound =
-		cohort.setting.hasCentresRevision && !["meta_analysis", "validation"].includes(spec.kind);
+		cohort.setting.hasCentresRevision &&
+		!["meta_analysis", "validation"].includes(spec.kind) &&
+		!("impute" in spec && spec.impute);
 	const length = flowLength(weightedBy(() => new Float64Array()));
 	return {
 		maxSums: analysis.maxSums + 1,

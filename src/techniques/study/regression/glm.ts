@@ -22,18 +22,19 @@ import { preciseSum } from "./preciseSum.ts";
 export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysis<GlmFit> {
 	const spec = withFamily(stated, setting);
 	const design = glmDesign(spec, setting);
+	// The plan of an imputation reserves its longest sum for each copy and sweep.
+	const sharesRounds = setting.hasCentresRevision === true && !("impute" in spec && spec.impute);
 	return {
 		maxSums:
-			MAX_FIT_SUMS +
-			MAX_START_SUMS +
-			MAX_NEWTON_SUMS +
-			(setting.hasCentresRevision ? 2 : 1) +
-			clusterGuardSums(design),
-		maxLength: fitLength(design) + (setting.hasCentresRevision ? newtonLength(1) : 0),
+			MAX_FIT_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + (sharesRounds ? 2 : 1) + clusterGuardSums(design),
+		maxLength: fitLength(design) + (sharesRounds ? newtonLength(1) : 0),
 		*steps(weights) {
 			const model = yield* guardGlm(spec, design, setting, weights);
 			const fitting = pastGuards(advisingStrata(fitModel(model, spec, setting, weights), setting));
-			const [fitted, nullSums] = yield* fitWithNull(fitting, model, weights !== undefined);
+			const [fitted, nullSums] = yield* fitWithNull(fitting, model, {
+				hasRowWeights: weights !== undefined,
+				sharesRounds,
+			});
 
 			const hasCriterion = fitted.hasLikelihood && weights === undefined && !spec.ridge;
 			const { logLikelihood, aic, ...measures } = measuresOf(fitted, nullSums);
@@ -90,19 +91,19 @@ export function withFamily(spec: StatedGlm, setting: StudySetting): GlmSpec {
 /** The null model's loss, and the part of the log likelihood that no coefficient changes. */
 type NullSums = readonly [nullLoss: number, constant: number];
 
-/** Fits the null model too: since revision 4 in the same rounds, and before it afterward. */
+/** Fits the null model too, in the same rounds or afterward. */
 function* fitWithNull(
 	fitting: Steps<ExactSum, FittedGlm>,
 	model: GlmModel,
-	hasRowWeights: boolean,
+	{ hasRowWeights, sharesRounds }: { readonly hasRowWeights: boolean; readonly sharesRounds: boolean },
 ): Steps<ExactSum, [FittedGlm, NullSums]> {
-	const { design, organizations, hasCentresRevision } = model.data;
+	const { design, organizations } = model.data;
 	const isMeanEnough = !design.hasIntercept || !(design.weights || design.offset || hasRowWeights);
 	function* fitNull(beta?: Float64Array): Steps<ExactSum, NullSums> {
 		const nullBeta = isMeanEnough ? meanOnly(nullModel(model)) : (yield* solve(nullModel(model))).beta;
 		return yield* closingSum(model, beta, nullBeta);
 	}
-	if (!hasCentresRevision) {
+	if (!sharesRounds) {
 		const fitted = yield* fitting;
 		return [fitted, yield* fitNull(fitted.solution.beta)];
 	}

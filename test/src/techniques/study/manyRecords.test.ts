@@ -80,8 +80,8 @@ describe("an exact study of 40 billion records", { tags: "slow" }, () => {
 		const spec = jobOf([TABLE]);
 		const narrow = { ...spec, aggregation: { phaseTimeoutMs: 5000 } };
 		expect([spec, narrow].map(studies.capabilities!)).toEqual([
-			["studies", "large-studies", "revised-studies"],
-			["studies", "revised-studies"],
+			["studies", "large-studies", "revised-studies", "true-centres"],
+			["studies", "revised-studies", "true-centres"],
 		]);
 		expect(await answersTo(narrow)).toMatchObject([{ refused: { code: "study.overflow" } }]);
 	});

@@ -22,7 +22,7 @@ function revisionOf(keys: object, allSupport: boolean) {
 }
 
 it("revises a study unless that would shut out a member", () => {
-	expect(revisionOf({}, true)).toBe(2);
+	expect(revisionOf({}, true)).toBe(4);
 	expect(revisionOf({}, false)).toBeUndefined();
 	expect(revisionOf({ smallestCell: 20 }, false)).toBe(2);
 });
