@@ -80,13 +80,13 @@ it("runs a survival study, and writes its report", { timeout: JOURNEY_TIMEOUT_MS
 });
 
 /** Approves the submitted study, and returns it as the first approver sees it at its end. */
-async function finishStudy(approvers: readonly [Terminal, Terminal]): Promise<Study> {
+async function finishStudy(approvers: readonly [Terminal, Terminal, ...Terminal[]]): Promise<Study> {
 	const job = await approveJob(approvers);
 	await approvers[0].run(`job watch ${job}`);
 	return approvers[0].json<Study>(`job show ${job}`);
 }
 
-async function allowExactResults(members: readonly [Terminal, Terminal, Terminal]): Promise<void> {
+async function allowExactResults(members: readonly [Terminal, Terminal, Terminal, ...Terminal[]]): Promise<void> {
 	const [founder, seconder] = members;
 	const before = await founder.json<FederationView>("federation show");
 	founder.write("rules.yaml", "privacyFloor: { allowExactResults: true }");

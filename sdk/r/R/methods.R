@@ -62,7 +62,7 @@ methods_of <- function(call) {
       report = function(job, format = NULL) call("job.report", list(job = job, format = format)),
       status = function(job) call("job.status", list(job = job)),
       rounds = function(job, first = NULL) call("job.rounds", list(job = job, first = first)),
-      approve = function(job) call("job.approve", list(job = job)),
+      approve = function(job, without = NULL) call("job.approve", list(job = job, without = as_array(without))),
       reject = function(job, reason = NULL) call("job.reject", list(job = job, reason = reason)),
       abort = function(job, reason = NULL) call("job.abort", list(job = job, reason = reason)),
       resume = function(job) call("job.resume", list(job = job)),

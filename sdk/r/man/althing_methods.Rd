@@ -229,9 +229,9 @@ error of the class that is named here.
     \code{job}: text.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{job.not_found}.}
-  \item{\code{node$job$report(job, format = NULL)}}{Make a completed job's report, with its tables, figures and methods, as HTML, PDF or CSV.
+  \item{\code{node$job$report(job, format = NULL)}}{Make a completed job's report, with its tables, figures and methods, as HTML, PDF, Word or CSV.
     \code{job}: text.
-    \code{format}: "html", "pdf", "csv".
+    \code{format}: "html", "pdf", "docx", "csv".
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{job.not_found}, \code{job.not_finished}.}
   \item{\code{node$job$status(job)}}{Show who is in a job's current round, who it is waiting for, and why.
@@ -243,10 +243,11 @@ error of the class that is named here.
     \code{first}: whole number.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{job.not_found}.}
-  \item{\code{node$job$approve(job)}}{Accept a job on behalf of this organization.
+  \item{\code{node$job$approve(job, without = NULL)}}{Accept a job on behalf of this organization.
     \code{job}: text.
+    \code{without}: several: whole number.
     Roles: admin, privacy_officer.
-    Errors: \code{job.not_found}, \code{job.decided}, \code{job.ended}, \code{job.refused_by_policy}, \code{job.member_gone}, \code{job.needs_file}, \code{trainer.needs_approval}, \code{trainer.away}.}
+    Errors: \code{job.invalid}, \code{job.not_found}, \code{job.decided}, \code{job.ended}, \code{job.refused_by_policy}, \code{job.member_gone}, \code{job.needs_file}, \code{trainer.needs_approval}, \code{trainer.away}.}
   \item{\code{node$job$reject(job, reason = NULL)}}{Reject a job on behalf of this organization.
     \code{job}: text.
     \code{reason}: text.
@@ -468,10 +469,10 @@ error of the class that is named here.
     \code{approval}: text.
     Roles: admin, privacy_officer.
     Errors: \code{approval.not_found}.}
-  \item{\code{node$approval$choices(job = NULL)}}{List what a standing approval can name, and draft one that covers a waiting job.
+  \item{\code{node$approval$choices(job = NULL)}}{List what a standing approval can name, and draft one that covers jobs like a given one.
     \code{job}: text.
     Roles: admin, privacy_officer.
-    Errors: \code{approval.invalid}, \code{job.not_found}, \code{federation.not_member}.}
+    Errors: \code{approval.invalid}, \code{job.not_found}, \code{data.not_found}, \code{federation.not_member}.}
 }}
 \section{query}{
 \describe{

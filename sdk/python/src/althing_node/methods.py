@@ -1032,6 +1032,13 @@ class JobDetailSecureSum(TypedDict):
     windowSurvivors: NotRequired[int]
 
 
+class JobDetailHeld(TypedDict):
+    analyses: List[int]
+    message: str
+    part: NotRequired[str]
+    partState: NotRequired[Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]]
+
+
 class JobDetailCoverageMembers(TypedDict):
     peer: str
     organization: str
@@ -1146,6 +1153,8 @@ class JobDetail(TypedDict):
     secureSum: NotRequired[JobDetailSecureSum]
     model: NotRequired[str]
     answer: NotRequired[dict[str, Any]]
+    held: NotRequired[JobDetailHeld]
+    partialAnswer: NotRequired[dict[str, Any]]
     coverage: NotRequired[JobDetailCoverage]
     presentation: NotRequired[JobDetailPresentation]
     localMetrics: NotRequired[Literal[True]]
@@ -1206,6 +1215,7 @@ class JobStatusResult(TypedDict):
     finishesEarly: NotRequired[Literal[True]]
     reason: NotRequired[str]
     now: NotRequired[JobStatusResultNow]
+    held: NotRequired[JobDetailHeld]
 
 
 class JobRoundsResult(TypedDict):
@@ -1780,6 +1790,17 @@ class InboxShowResultBrief(TypedDict):
     isQuoted: NotRequired[Literal[True]]
 
 
+class InboxShowResultColumns(TypedDict):
+    name: str
+    description: NotRequired[str]
+    holds: str
+
+
+class InboxShowResultDerivedColumns(TypedDict):
+    name: str
+    expression: str
+
+
 class InboxShowResultFacts(TypedDict):
     name: str
     text: str
@@ -1789,6 +1810,7 @@ class InboxShowResultTrial(TypedDict):
     state: Literal["clear", "flagged", "running"]
     summary: str
     findings: List[str]
+    withheld: NotRequired[List[int]]
 
 
 class InboxShowResultDecisions(TypedDict):
@@ -1824,6 +1846,8 @@ class InboxShowResult(TypedDict):
     expiresAt: NotRequired[str]
     summary: str
     brief: NotRequired[List[InboxShowResultBrief]]
+    columns: NotRequired[List[InboxShowResultColumns]]
+    derivedColumns: NotRequired[List[InboxShowResultDerivedColumns]]
     facts: List[InboxShowResultFacts]
     stated: List[InboxShowResultFacts]
     warnings: List[str]
@@ -3365,8 +3389,8 @@ class JobMethods(Group):
         """
         return self._call("job.figures", {"job": job})
 
-    def report(self, *, job: str, format: Literal["html", "pdf", "csv"] | None = None) -> JobReportResult:
-        """Make a completed job's report, with its tables, figures and methods, as HTML, PDF or CSV.
+    def report(self, *, job: str, format: Literal["html", "pdf", "docx", "csv"] | None = None) -> JobReportResult:
+        """Make a completed job's report, with its tables, figures and methods, as HTML, PDF, Word or CSV.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: job.not_found, job.not_finished.
@@ -3389,13 +3413,13 @@ class JobMethods(Group):
         """
         return self._call("job.rounds", {"job": job, "first": first})
 
-    def approve(self, *, job: str) -> JobSummary:
+    def approve(self, *, job: str, without: List[int] | None = None) -> JobSummary:
         """Accept a job on behalf of this organization.
 
         Roles: admin, privacy_officer.
-        Errors: job.not_found, job.decided, job.ended, job.refused_by_policy, job.member_gone, job.needs_file, trainer.needs_approval, trainer.away.
+        Errors: job.invalid, job.not_found, job.decided, job.ended, job.refused_by_policy, job.member_gone, job.needs_file, trainer.needs_approval, trainer.away.
         """
-        return self._call("job.approve", {"job": job})
+        return self._call("job.approve", {"job": job, "without": without})
 
     def reject(self, *, job: str, reason: str | None = None) -> JobSummary:
         """Reject a job on behalf of this organization.
@@ -3725,10 +3749,10 @@ class ApprovalMethods(Group):
         return self._call("approval.revoke", {"approval": approval})
 
     def choices(self, *, job: str | None = None) -> ApprovalChoicesResult:
-        """List what a standing approval can name, and draft one that covers a waiting job.
+        """List what a standing approval can name, and draft one that covers jobs like a given one.
 
         Roles: admin, privacy_officer.
-        Errors: approval.invalid, job.not_found, federation.not_member.
+        Errors: approval.invalid, job.not_found, data.not_found, federation.not_member.
         """
         return self._call("approval.choices", {"job": job})
 
