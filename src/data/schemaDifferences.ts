@@ -11,7 +11,7 @@ export interface SchemaDifference {
 
 /** Whether two JSON values are equal, whatever the order of their keys and the Unicode form of their letters. */
 export function isSameValue(one: unknown, other: unknown): boolean {
-	return equalBytes(comparable(one), comparable(other));
+	return JSON.stringify(one) === JSON.stringify(other) || equalBytes(comparable(one), comparable(other));
 }
 
 function comparable(value: unknown): Uint8Array {

@@ -47,6 +47,7 @@ import {
 	type RunSurroundings,
 } from "../runs/run.ts";
 import type { Runs } from "../runs/runs.ts";
+import { EarlyMessages } from "./earlyMessages.ts";
 
 /** The node's services that a job uses. */
 export interface JobSurroundings
@@ -116,6 +117,7 @@ export class JobRuntime {
 	readonly arrivedMs: number | undefined;
 	readonly #around: JobSurroundings;
 	readonly #agreementDriver: MachineDriver<AgreementMessage, never, never, AgreementOutput, Uint8Array>;
+	readonly #early = new EarlyMessages();
 	#run: Run | undefined;
 	/** Ends the run's allowance of large payloads. */
 	#disallowPayloads: (() => void) | undefined;
@@ -316,7 +318,9 @@ export class JobRuntime {
 	receive(from: PeerId, packet: Packet, channel: string): void {
 		const run = this.#run;
 		if (run === undefined) {
-			// The message can be dropped, because a starting run asks all peers to resend.
+			const isNewStudy = this.arrivedMs !== undefined && traitsOf(this.spec).fixedSet;
+			if (isNewStudy && this.agreement.ownResponse?.accept) this.#early.keep(from, packet, channel);
+			// Any other message can be dropped, because a starting run asks all peers to resend.
 			if (this.participants?.includes(from)) void this.wake();
 			return;
 		}
@@ -370,6 +374,7 @@ export class JobRuntime {
 	async pause(): Promise<void> {
 		this.#paused = true;
 		this.#turn++;
+		this.#early.close();
 		const run = this.#run;
 		this.#run = undefined;
 		this.#disallowPayloads?.();
@@ -524,6 +529,12 @@ export class JobRuntime {
 		this.#lastError = undefined;
 		this.#records = undefined;
 		await run.start();
+		for (const [from, packet, channel] of this.#early.close())
+			this.#decodeAndUse(
+				from,
+				() => run.receive(from, packet, channel),
+				() => {},
+			);
 		await this.#admitJoined();
 	}
 
