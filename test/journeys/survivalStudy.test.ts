@@ -86,7 +86,9 @@ async function finishStudy(approvers: readonly [Terminal, Terminal, ...Terminal[
 	return approvers[0].json<Study>(`job show ${job}`);
 }
 
-async function allowExactResults(members: readonly [Terminal, Terminal, Terminal, ...Terminal[]]): Promise<void> {
+async function allowExactResults(
+	members: readonly [Terminal, Terminal, Terminal, ...Terminal[]],
+): Promise<void> {
 	const [founder, seconder] = members;
 	const before = await founder.json<FederationView>("federation show");
 	founder.write("rules.yaml", "privacyFloor: { allowExactResults: true }");

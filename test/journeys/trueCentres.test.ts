@@ -12,6 +12,7 @@ const number = (least: number, largest: number) => ({
 	missing: "middle",
 });
 const category = (...values: string[]) => ({ kind: "category", values });
+const datasetName = (table: string) => table.replace("_", "-");
 const YES_NO = category("No", "Yes");
 const CODED = category("0_no", "1_yes");
 const FLAG = { kind: "yes-no" };
@@ -37,7 +38,13 @@ it("runs three papers on their true centres", { timeout: JOURNEY_TIMEOUT_MS }, a
 	const members = await foundFederation({ size: 4, rules: "privacyFloor: { allowExactResults: true }" });
 	const [author] = members;
 	const submit = (table: string, name: string, analyses: readonly object[] = PAPERS[table]!.analyses) => {
-		const job = { name, description: "Paper", technique: "study", data: { set: table }, analyses };
+		const job = {
+			name,
+			description: "Paper",
+			technique: "study",
+			data: { set: datasetName(table) },
+			analyses,
+		};
 		author.write("study.yaml", JSON.stringify({ ...job, privacy: { mechanism: "none" } }));
 		return author.run("job submit study.yaml");
 	};
@@ -85,12 +92,12 @@ async function offer(member: Terminal, place: number, table: string): Promise<vo
 	const features = { scale: "symmetric", columns: COLUMNS[table] };
 	member.write(`${table}.csv`, centreFiles(table)[place]!);
 	member.write("schema.yaml", JSON.stringify({ name: table, features, ignore: [PAPERS[table]!.centre] }));
-	await member.run(`data add ${table} ${table}.csv --schema schema.yaml`);
+	await member.run(`data add ${datasetName(table)} ${table}.csv --schema schema.yaml`);
 	if (place === 0) return;
 
 	const until = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
 	await member.run(
-		`approval grant --purpose Paper --member North --dataset ${table} --all-columns --technique study --exact-analyses 10 --until ${until}`,
+		`approval grant --purpose Paper --member North --dataset ${datasetName(table)} --all-columns --technique study --exact-analyses 10 --until ${until}`,
 	);
 }
 
