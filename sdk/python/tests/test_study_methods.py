@@ -83,8 +83,14 @@ class TestKinds(unittest.TestCase):
         term["fullyAdjusted"] = {model: term[model] for model in ("fixed", "random")}
 
         frame = quietly(job)[at].frame()
-        self.assertEqual(list(frame["notAdjustedFor"].dropna()), ["sex, stage"])
+        self.assertEqual(list(frame["notAdjustedFor"].dropna()), ["sex, stage"] * 3)
         self.assertEqual(sum(frame["model"].str.endswith("FullyAdjusted")), 2)
+
+    def test_marks_summaries_with_few_missing_values(self) -> None:
+        job = copy.deepcopy(STUDIES["exact"])
+        at, answer = next((at, one) for at, one in enumerate(job["answer"]["analyses"]) if one["kind"] == "table_one")
+        answer["rows"][0]["overall"]["hasFewMissing"] = True
+        self.assertEqual(list(quietly(job)[at].frame()["hasFewMissing"].notna().iloc[[0, -1]]), [True, False])
 
     def test_hides_events_below_the_smallest_cell(self) -> None:
         job = copy.deepcopy(STUDIES["exact"])

@@ -20,6 +20,7 @@
 #'   A site that omits terms has them in `not.adjusted.for`, and the models `fixedFullyAdjusted` and
 #'   `randomFullyAdjusted` pool the others. A site that only tests the others' model is the sample `external`. In Table 1,
 #'   a level that holds a few missing values has `count.with.missing` and `proportion.with.missing`.
+#'   `few.missing` marks proportions that count them in the denominator, and rounded statistics.
 #'
 #'   Every result, also a fit, has `answer`, the node's whole answer to it, and `tables`, the report's tables as text, such as
 #'   the cohort flow.
@@ -116,6 +117,7 @@ pooled_rows <- function(term) {
   parts <- c(unclass(term$sites), both(term), if (!is.null(adjusted)) both(adjusted))
   models <- c(rep("site", length(term$sites)), "fixed", "random", "fixedFullyAdjusted", "randomFullyAdjusted")[seq_along(parts)]
   omitted <- vapply(parts, function(one) toString(unlist(one[["notAdjustedFor"]])), "")
+  omitted[models %in% c("fixed", "random")] <- toString(unique(unlist(lapply(term$sites, `[[`, "notAdjustedFor"))))
   numbers <- c(
     estimate = "estimate", std.error = "standardError", p.value = "pValue", INTERVAL_FIELDS, fixed.weight = "fixedWeight",
     random.weight = "randomWeight", tau.squared = "tauSquared", i.squared = "iSquared"
@@ -158,7 +160,7 @@ summary_rows <- function(summary, group) {
   )
   cbind(
     group = as.character(group), frame_of(parts, c(level = "level"), fields), conf.low = ends[1, ], conf.high = ends[2, ],
-    missing = number_in(summary, "missing"),
+    missing = number_in(summary, "missing"), few.missing = isTRUE(summary[["hasFewMissing"]]),
     frame_of(lapply(parts, `[[`, "withMissing"), numbers = c(count.with.missing = "count", proportion.with.missing = "proportion"))
   )
 }

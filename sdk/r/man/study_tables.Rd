@@ -49,6 +49,7 @@ validation has a row for each \code{measure} and \code{sample}: \code{apparent},
 A site that omits terms has them in \code{not.adjusted.for}, and the models \code{fixedFullyAdjusted} and
 \code{randomFullyAdjusted} pool the others. A site that only tests the others' model is the sample \code{external}. In Table 1,
 a level that holds a few missing values has \code{count.with.missing} and \code{proportion.with.missing}.
+\code{few.missing} marks proportions that count them in the denominator, and rounded statistics.
 
 Every result, also a fit, has \code{answer}, the node's whole answer to it, and \code{tables}, the report's tables as text, such as
 the cohort flow.

@@ -149,6 +149,7 @@ test_that("a meta-analysis marks a site that omits terms", {
   term$fullyAdjusted <- term[c("fixed", "random")]
   rows <- pooled_rows(term)
   expect_identical(rows$not.adjusted.for[1:2], c("sex, stage", NA))
+  expect_identical(tail(rows$not.adjusted.for, 3), c("sex, stage", NA, NA))
   expect_identical(tail(rows$model, 3), c("random", "fixedFullyAdjusted", "randomFullyAdjusted"))
 })
 
@@ -156,4 +157,5 @@ test_that("frames hide small counts", {
   expect_identical(vapply(c(0, 9, 10), function(dropped) shown_dropped(list(dropped = dropped, smallest_cell = 10)), 0), c(0, NA, 10))
   rows <- summary_rows(list(levels = list(list(level = "no", withMissing = list(count = 76)), list(level = "yes", count = 74))), NA)
   expect_identical(c(rows$count, rows$count.with.missing), c(NA, 74, 76, NA))
+  expect_true(summary_rows(list(mean = 57, hasFewMissing = TRUE), NA)$few.missing)
 })

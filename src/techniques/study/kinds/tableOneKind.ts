@@ -60,7 +60,7 @@ function reveals({ by, columns }: TableOneSpec, setting: StudySetting): string[]
 			: []),
 		...(setting.hasCentresRevision && by === SITE
 			? [
-					`of an organization with fewer than ${setting.smallestCell} records or persons, only their number; its other values are added to those of the next larger organizations, which can find them if they all collude`,
+					`of an organization with fewer than ${setting.smallestCell} records or persons, their number and how many have a value in each column; the values themselves are added to those of the next larger organizations, which can find them if those with values all collude`,
 				]
 			: []),
 	];

@@ -94,7 +94,13 @@ function* stepsOf(
 		});
 		return effects.length === 0 ? [] : [poolTerm(name, effects, options)];
 	});
-	const advice = setting.hasCentresRevision ? pooledAdvice(spec, model) : undefined;
+	const advice = setting.hasCentresRevision
+		? pooledAdvice(
+				spec,
+				model,
+				pooled.map(({ term }) => term),
+			)
+		: undefined;
 	const isIndependent = !setting.hasPersons && weights === undefined;
 	return {
 		kind: "meta_analysis",
@@ -213,10 +219,19 @@ function omissionWarnings(sites: readonly FittedSite[], advice = ""): AnswerWarn
 }
 
 /** A Cox model is stratified by organization anyway. */
-function pooledAdvice(spec: MetaAnalysisSpec, { design, type }: SiteModel): string {
+function pooledAdvice(
+	spec: MetaAnalysisSpec,
+	{ design, type }: SiteModel,
+	estimated: readonly string[],
+): string {
 	const hasSlopes = design.hasIntercept && design.terms.length > 1;
 	const formula = hasSlopes ? `${spec.formula} + strata(site())` : spec.formula;
-	return `This analysis keeps every site and term, because its guards count all records together: ${pooledFitText({ ...spec, formula }, type)}`;
+	const advice = `This analysis keeps every site and term, because its guards count all records together: ${pooledFitText({ ...spec, formula }, type)}`;
+	const variesWithinSites = design.terms.every(({ name, label }) => label === "" || estimated.includes(name));
+	if (variesWithinSites || !(hasSlopes || type === "cox")) return advice;
+
+	const unstratified = { ...spec, ...(type === "cox" && { baseline: "common" }) };
+	return `${advice} If a term is constant within each site, use this one, which does not adjust for sites: ${pooledFitText(unstratified, type)}`;
 }
 
 function valuesPerSite({ terms }: Design): number {

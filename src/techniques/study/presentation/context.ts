@@ -11,7 +11,7 @@ import { type ColumnLabels, labelsOf } from "../job/labels.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { SITE_SEPARATOR } from "../tableOne/exact/smallSites.ts";
 import { countText } from "./numbers.ts";
-import { hasFewDropped, isFewDropped, shownEvents } from "./smallCells.ts";
+import { boundOnExcluded, hasFewDropped, isFewDropped, shownEvents } from "./smallCells.ts";
 
 export interface Context {
 	readonly spec: AnalysisSpec & {
@@ -103,8 +103,9 @@ export function countsText(result: AnalysisResult, context: Context): string {
 	const from = result.contributors === undefined ? "" : ` from ${count(result.contributors, "organization")}`;
 	const lost = result.flow?.dropped.find(({ reasons }) => reasons[0]!.cause === "excluded_site");
 	const sites = "sites" in result ? result.sites.filter((site) => "excluded" in site).length : 0;
+	const bound = lost && boundOnExcluded(result, lost.records, context);
 	const excluded = lost
-		? ` there, and ${isFewDropped(lost, context) ? few("record") : count(lost.records, "record")} left out at ${count(sites, "excluded site")}`
+		? ` there, and ${bound ? "more than " : ""}${isFewDropped(lost, context) ? few("record") : count(bound ?? lost.records, "record")} left out at ${count(sites, "excluded site")}`
 		: "";
 	return `${count(result.records, "record")}${persons}${events}${from}; ${dropped} dropped${excluded}`;
 }

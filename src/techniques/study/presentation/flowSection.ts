@@ -7,7 +7,7 @@ import type { AnalysisAnswer, AnalysisResult, CohortFlow, DropReason } from "../
 import type { AnalysisSpec } from "../contract/kind.ts";
 import { type Context, labelOf } from "./context.ts";
 import { countText } from "./numbers.ts";
-import { fewText, isFewDropped } from "./smallCells.ts";
+import { boundOnExcluded, fewText, isFewDropped } from "./smallCells.ts";
 
 const CAUSES: Record<DropReason["cause"], (subject: string) => string> = {
 	excluded_site: () => "at excluded sites",
@@ -62,23 +62,26 @@ export function flowFigures(answer: AnalysisAnswer, context: Context): Figure[] 
 	return [{ title: "Cohort flow", caption, svg: flowChart(stages) }];
 }
 
-function stagesOf({ flow, records }: AnalysisResult, context: Context): FlowStage[] {
+function stagesOf(result: AnalysisResult, context: Context): FlowStage[] {
+	const { flow, records } = result;
 	if (flow === undefined) return [];
 	const few = fewText(context);
 	const excluded = exclusionsOf(flow, context.spec).map((one) => ({
 		label: `Excluded: ${one.text}`,
 		count: one.records === null ? few : countText(one.records),
 	}));
-	const dropped = droppedOf(flow, context, (subject) => labelOf(subject, context));
+	const dropped = droppedOf(result, context, (subject) => labelOf(subject, context));
 	const incomplete = dropped.map((one) => ({
 		label: `${one.isAtSites ? "Excluded" : "Dropped"}: ${one.text}`,
-		count: one.records === null ? few : countText(one.records),
+		count: one.bound ? `>${countText(one.bound)}` : one.records === null ? few : countText(one.records),
 	}));
 
 	// A total counts only the steps that are shown, so it says nothing more.
-	const totalText = (steps: readonly { readonly records: number | null }[]) =>
+	const totalText = (
+		steps: readonly { readonly records: number | null; readonly bound?: number | undefined }[],
+	) =>
 		(steps.some((one) => one.records === null) ? ">" : "") +
-		countText(steps.reduce((sum, one) => sum + (one.records ?? 0), records));
+		countText(steps.reduce((sum, one) => sum + (one.records ?? one.bound ?? 0), records));
 	const cohort = totalText([...flow.exclusions, ...dropped]);
 	const stages = [
 		{ label: "In the cohort", count: cohort, leaving: excluded },
@@ -95,12 +98,14 @@ function stagesOf({ flow, records }: AnalysisResult, context: Context): FlowStag
 }
 
 /** A hidden step names only its first reason, because it has a record for each. */
-function droppedOf({ dropped }: CohortFlow, context: Context, nameOf: (subject: string) => string) {
-	return dropped.map((step) => {
+function droppedOf(result: AnalysisResult, context: Context, nameOf: (subject: string) => string) {
+	return (result.flow?.dropped ?? []).map((step) => {
 		const texts = step.reasons.map(({ cause, subject = "" }) => CAUSES[cause](nameOf(subject)));
 		const isAtSites = step.reasons[0]!.cause === "excluded_site";
-		if (!isFewDropped(step, context)) return { isAtSites, text: texts.join(", or "), records: step.records };
-		return { isAtSites, text: `${texts[0]}${isAtSites ? "" : ", or another reason"}`, records: null };
+		const bound = isAtSites ? boundOnExcluded(result, step.records, context) : undefined;
+		if (!bound && !isFewDropped(step, context))
+			return { isAtSites, text: texts.join(", or "), records: step.records };
+		return { isAtSites, text: `${texts[0]}${isAtSites ? "" : ", or another reason"}`, records: null, bound };
 	});
 }
 
@@ -140,14 +145,14 @@ export function selectionSentences({ spec }: Context): string[] {
 }
 
 export function flowRows(answer: AnalysisAnswer, context: Context) {
-	const flow = "refused" in answer ? undefined : answer.flow;
-	if (flow === undefined) return [];
+	if ("refused" in answer || answer.flow === undefined) return [];
+	const { flow } = answer;
 	const excluded = exclusionsOf(flow, context.spec).map(({ text, records }) => ({
 		quantity: "excluded",
 		estimate: records,
 		note: text,
 	}));
-	const dropped = droppedOf(flow, context, String);
+	const dropped = droppedOf(answer, context, String);
 	const cohort = dropped.some(({ records }) => records === null) ? null : flow.records;
 	return [
 		...(excluded.length > 0 ? [{ quantity: "cohort", estimate: cohort }, ...excluded] : []),

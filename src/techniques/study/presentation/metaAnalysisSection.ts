@@ -233,6 +233,13 @@ export function metaAnalysisText(result: MetaAnalysis, { spec }: Context, fitDet
 	return `${fitted}, pooled each coefficient by inverse-variance weighting with a fixed effect and with random effects (REML${adjusted}), and described heterogeneity by Cochran's Q, I², tau² and a prediction interval`;
 }
 
+function pooledNote(sites: readonly Site[]): string | undefined {
+	const omitted = new Set(sites.flatMap(({ notAdjustedFor = [] }) => notAdjustedFor));
+	return omitted.size === 0
+		? undefined
+		: `Includes sites that are not adjusted for ${listText([...omitted])}.`;
+}
+
 /** A row's `group` is a site, `fixed`, `random`, `prediction`, `fixedFullyAdjusted` or `randomFullyAdjusted`. */
 export function metaAnalysisRows(result: MetaAnalysis, context: Context) {
 	const effectRows = (term: string, group: string, { ratio, ...values }: Estimate & { ratio?: Estimate }) => [
@@ -260,7 +267,7 @@ export function metaAnalysisRows(result: MetaAnalysis, context: Context) {
 						...effectRows(term, "fixed", common),
 						...effectRows(term, "random", random),
 						...heterogeneityRows(term, heterogeneity),
-					]
+					].map((row) => ({ note: pooledNote(sites), ...row }))
 				: []),
 			...(fullyAdjusted
 				? [

@@ -70,6 +70,17 @@ export function isFewDropped(step: CohortFlow["dropped"][number], rules: Rules):
 	return step.hasFewPersons === true || isFew(step.records, rules);
 }
 
+/**
+ * A validation prints the records of its external sites. Returns their total if it must stand for the `excluded` records
+ * as a lower bound, because the rest are few, or may be a few persons'.
+ */
+export function boundOnExcluded(result: AnalysisResult, excluded: number, rules: Rules): number | undefined {
+	if (result.kind !== "validation") return undefined;
+	const printed = sumOf(result.sites.map((one) => ("excluded" in one ? (one.performance?.records ?? 0) : 0)));
+	const isTelling = rules.setting.hasPersons ? excluded > printed : isFew(excluded - printed, rules);
+	return printed > 0 && isTelling ? printed : undefined;
+}
+
 /** Whether the result's `dropped` is a small cell. */
 export function hasFewDropped({ dropped, flow }: AnalysisResult, rules: Rules): boolean {
 	const steps = flow?.dropped.filter(({ reasons }) => reasons[0]!.cause !== "excluded_site") ?? [];

@@ -191,20 +191,29 @@ function tableRows({ groups, rows }: TableOne): Row[] {
 		const note = row.kind === "date" ? "Dates are days since 1970-01-01." : undefined;
 		return [
 			...[row.overall, ...row.groups].flatMap((one, at) =>
-				summaryRows(one, { term, group: groups[at - 1]?.group, note }),
+				summaryRows(one, { term, group: groups[at - 1]?.group, note }).map((own) =>
+					withMissingNote(own, one),
+				),
 			),
-			...fieldRows(row, ["standardizedDifference"], { term }),
-			...testRows(row.test, term),
+			...[...fieldRows(row, ["standardizedDifference"], { term }), ...testRows(row.test, term)].map((one) =>
+				withMissingNote(one, row.overall),
+			),
 			...(row.hasHidden ? [{ quantity: "hidden", term, note: "Empty values protect a small cell." }] : []),
 		];
 	});
 	return [...sizes, ...summaries];
 }
 
+/** Each row has the note, because readers filter rows. */
+function withMissingNote(row: Row, summary: NumberSummary | LevelSummary): Row {
+	if (!summary.hasFewMissing) return row;
+	const note = `Few values are missing. ${"levels" in summary ? "They count in the proportions' denominator" : "The mean, the standard deviation and the comparison are rounded"}.`;
+	return { ...row, note: row.note ? `${row.note} (${note})` : note };
+}
+
 function summaryRows(summary: NumberSummary | LevelSummary, place: Partial<Row>): Row[] {
 	const bounds = (interval?: readonly [number, number]) => ({ lower: interval?.[0], upper: interval?.[1] });
-	const note = `Few values are missing. ${"levels" in summary ? "They count in the proportions' denominator" : "The mean, the standard deviation and the comparison are rounded"}.`;
-	const counts = fieldRows(summary, ["count", "missing"], summary.hasFewMissing ? { ...place, note } : place);
+	const counts = fieldRows(summary, ["count", "missing"], place);
 	if ("levels" in summary)
 		return [
 			...counts,

@@ -2,7 +2,17 @@
 import type { ModelType } from "../contract/answer.ts";
 import type { ModelKeys } from "./siteModel.ts";
 
-const FIT_KEYS = ["weights", "offset", "errors", "ridge", "reference", "horizon", "where", "onePerPerson"];
+const FIT_KEYS = [
+	"weights",
+	"offset",
+	"errors",
+	"ridge",
+	"reference",
+	"horizon",
+	"baseline",
+	"where",
+	"onePerPerson",
+];
 
 /** Returns the same model of the same rows as one fit, whose guards count all sites' records together. */
 export function pooledFitText(keys: ModelKeys, type: ModelType): string {

@@ -29,6 +29,8 @@ export interface Layout {
 	readonly numbers: readonly NumberColumn[];
 	readonly categories: readonly LevelColumn[];
 	readonly smallestCell: number;
+	/** If the last group joins organizations: the columns in which its members could find a few values by subtraction. */
+	readonly exposed?: readonly string[];
 }
 
 /** @throws AlthingError `job.invalid` for an unknown or repeated column, or one with too many levels */

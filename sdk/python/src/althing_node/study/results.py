@@ -78,6 +78,7 @@ class TableOne(Analysis):
     """Table 1. `frame()` has a row for each column, group and level. Rows without a `group` describe all records.
 
     A few missing values are counted with a group's first level, which then has `countWithMissing` in place of `count`.
+    `hasFewMissing` marks the rows whose proportions count them in the denominator, or whose statistics are rounded.
     """
 
 
@@ -138,7 +139,8 @@ def _site_label(estimate: Answer) -> str:
 class MetaAnalysis(Analysis):
     """Fits at each site, pooled. `frame()` has rows for each term: by `model`, each `site`, `fixed` and `random`.
 
-    A site that omits terms has them in `notAdjustedFor`. `fixedFullyAdjusted` and `randomFullyAdjusted` pool the others.
+    A site that omits terms has them in `notAdjustedFor`, as do the rows that pool it.
+    `fixedFullyAdjusted` and `randomFullyAdjusted` pool the others.
     """
 
     def plot(self, term: str | None = None, ax: Any = None) -> Any:

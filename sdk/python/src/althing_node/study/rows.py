@@ -70,16 +70,20 @@ def curve_rows(analysis: Answer, field: str, keys: Sequence[str]) -> list[Row]:
     return [{**labels, **numbers(point, keys)} for labels, curve in labeled_curves(analysis) for point in curve.get(field, ())]
 
 
+def _omissions(sites: Sequence[Answer]) -> Row:
+    terms = dict.fromkeys(term for one in sites for term in one.get("notAdjustedFor", ()))
+    return {"notAdjustedFor": ", ".join(terms)} if terms else {}
+
+
 def _pooled_rows(term: Answer, has_ratio: bool) -> Iterator[Row]:
     for one in term["sites"]:
-        omitted = {"notAdjustedFor": ", ".join(one["notAdjustedFor"])} if "notAdjustedFor" in one else {}
-        yield {"model": "site", "site": one["site"], **_coefficient_row(one, has_ratio), **numbers(one, ("fixedWeight", "randomWeight")), **omitted}
+        yield {"model": "site", "site": one["site"], **_coefficient_row(one, has_ratio), **numbers(one, ("fixedWeight", "randomWeight")), **_omissions([one])}
 
-    for suffix, pooled in (("", term), ("FullyAdjusted", term.get("fullyAdjusted"))):
+    for suffix, pooled, sites in (("", term, term["sites"]), ("FullyAdjusted", term.get("fullyAdjusted"), ())):
         if pooled is not None:
             heterogeneity = numbers(pooled.get("heterogeneity", {}), ("tauSquared", "iSquared"))
-            yield {"model": f"fixed{suffix}", **_coefficient_row(pooled["fixed"], has_ratio)}
-            yield {"model": f"random{suffix}", **_coefficient_row(pooled["random"], has_ratio), **heterogeneity}
+            yield {"model": f"fixed{suffix}", **_coefficient_row(pooled["fixed"], has_ratio), **_omissions(sites)}
+            yield {"model": f"random{suffix}", **_coefficient_row(pooled["random"], has_ratio), **heterogeneity, **_omissions(sites)}
 
 
 def _performance_rows(validation: Answer) -> Iterator[Row]:
@@ -114,11 +118,12 @@ def _column_rows(column: Answer, groups: Sequence[Answer]) -> Iterator[Row]:
 
 
 def _summary_rows(summary: Answer) -> Iterator[Row]:
+    mark = {"hasFewMissing": True} if summary.get("hasFewMissing") else {}
     if "levels" not in summary:
         interval = dict(zip(("lower", "upper"), summary.get("meanInterval", ())))
-        yield {"level": None, **numbers(summary, ("count", "missing", *NUMBER_SUMMARY)), **interval}
+        yield {"level": None, **numbers(summary, ("count", "missing", *NUMBER_SUMMARY)), **interval, **mark}
         return
     for level in summary["levels"]:
         counts = numbers({**level, "missing": summary["missing"]}, ("count", "missing", "proportion"))
         counts |= {f"{key}WithMissing": value for key, value in level.get("withMissing", {}).items()}
-        yield {"level": level["level"], **counts, **dict(zip(("lower", "upper"), level.get("interval", ())))}
+        yield {"level": level["level"], **counts, **dict(zip(("lower", "upper"), level.get("interval", ()))), **mark}

@@ -204,7 +204,7 @@ function* countValues(layout: Layout, { isRevised, hasCentresRevision, hasPerson
 		);
 	const reason = `In a group, only ${fewText(layout)} have a value${hasCentresRevision ? ", or lack one" : ""}. Use fewer groups, or widen the cohort.`;
 	const sizes = tallies[0]!.rows.flat();
-	const counted = columns.map((_, c) => {
+	const counted = columns.map(({ name }, c) => {
 		const { rows, hasSmall } = tallies[1 + c]!;
 		const values = rows.flat();
 		const missing =
@@ -215,6 +215,7 @@ function* countValues(layout: Layout, { isRevised, hasCentresRevision, hasPerson
 		const hasFew = hasSmall.map(
 			(isFew, g) => isFew || (fewMissing[g]! > 0 && leavesOneMissing(sizes[g]!, smallestCell)),
 		);
+		if (layout.exposed?.includes(name)) hasFew[hasFew.length - 1] = true;
 		return withFew({ values, hasFew, fewMissing }, reason, isRevised);
 	});
 	const varied = layout.numbers.filter((_, n) => flags[names.length + n]! > 0);

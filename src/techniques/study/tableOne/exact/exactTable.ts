@@ -22,7 +22,7 @@ import {
 import { HIDDEN_NUMBER, hideFewMissing } from "./fewMissing.ts";
 import { MAX_MOMENT_SUMS, type Moments, pooledMoments, sampleMoments } from "./moments.ts";
 import { MAX_SEARCH_SLOTS, MAX_SEARCH_SUMS, quartilesOf } from "./quartiles.ts";
-import { joinSmallSites } from "./smallSites.ts";
+import { joinSmallSites, MAX_JOINING_SUMS } from "./smallSites.ts";
 import { comparison, testOfMeans } from "./tests.ts";
 
 /** A numeric column in one group, or without `group` in all. */
@@ -198,7 +198,7 @@ export function exactTable(layout: Layout, setting: StudySetting): ExactAnalysis
 	const parts = 1 + gaps + 2 * numbers.length + sumOf(categories.map(({ levels }) => levels.length));
 	return {
 		maxSums:
-			Number(joinsSites(layout, setting)) +
+			(joinsSites(layout, setting) ? MAX_JOINING_SUMS : 0) +
 			MAX_COUNT_SUMS +
 			(numbers.length > 0 ? MAX_MOMENT_SUMS + MAX_SEARCH_SUMS : 0),
 		maxLength: Math.max(

@@ -2,8 +2,10 @@
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
 import type { StudyTable } from "../../contract/table.ts";
 import { sumOf } from "../../noisyCounts/estimates.ts";
-import { isSmall } from "../../regression/smallCounts.ts";
+import { isSmall, unitsByPart } from "../../regression/smallCounts.ts";
 import type { Layout } from "../layout.ts";
+
+export const MAX_JOINING_SUMS = 2;
 
 /** Separates the peer ids in the name of a joined group. */
 export const SITE_SEPARATOR = " + ";
@@ -23,12 +25,21 @@ export function* joinSmallSites(layout: Layout): Steps<ExactSum, Layout> {
 	if (joined.length === 0) return layout;
 
 	const colluders = Math.max(1, Math.floor((groups.length - 1) / 3));
+	const withoutLargest = (counts: readonly number[]) =>
+		sumOf(counts.toSorted((a, b) => a - b).slice(0, -colluders));
 	for (const site of bySize.slice(joined.length))
-		if (sumOf(joined.slice(0, -colluders).map((one) => units[one]!)) < smallestCell) joined.push(site);
+		if (withoutLargest(joined.map((one) => units[one]!)) < smallestCell) joined.push(site);
+
+	// A member that has not collected a column hides nobody in it. The whole table is no more than one without groups.
+	const valued = joined.length < bySize.length ? yield* countValued(layout, joined) : [];
+	const exposed = valued.flatMap(({ name, counts }) =>
+		withoutLargest(counts) < smallestCell && counts.some((count) => isSmall(count, smallestCell)) ? name : [],
+	);
 
 	const apart = [...groups.keys()].filter((site) => !joined.includes(site));
 	return {
 		...layout,
+		exposed,
 		groups: [
 			...apart.map((site) => groups[site]!),
 			groups.filter((_, site) => joined.includes(site)).join(SITE_SEPARATOR),
@@ -36,4 +47,25 @@ export function* joinSmallSites(layout: Layout): Steps<ExactSum, Layout> {
 		groupsOf: ({ rows, organization }) =>
 			new Float64Array(rows).fill(joined.includes(organization) ? apart.length : apart.indexOf(organization)),
 	};
+}
+
+/** Counts the units that have a value, by column and then by each of `sites`. */
+function* countValued(
+	{ columns, valuesOf }: Layout,
+	sites: readonly number[],
+): Steps<ExactSum, { name: string; counts: number[] }[]> {
+	const unitsIn = (table: StudyTable, column: string) => {
+		const [values, own] = [valuesOf(table, column), sites.indexOf(table.organization)];
+		return unitsByPart(table, {
+			parts: sites.length,
+			partOf: (_, row) => (Number.isNaN(values[row]) ? -1 : own),
+		});
+	};
+	const local = (table: StudyTable) =>
+		Float64Array.from(columns.flatMap(({ name }) => [...unitsIn(table, name)]));
+
+	const totals = [
+		...(yield { name: "joined values", length: columns.length * sites.length, span: "counts", local }),
+	];
+	return columns.map(({ name }) => ({ name, counts: totals.splice(0, sites.length) }));
 }

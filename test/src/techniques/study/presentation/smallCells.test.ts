@@ -128,3 +128,31 @@ it.each([10, 11])("hides %i events among a site's 11 records, and the total", (e
 	expect(text).toContain("site-0 | 11 | * | Included\nsite-1 | 60 | 30");
 	expect(csv).toContain("meta_analysis,events,,,,,,");
 });
+
+it.each([
+	[8, false],
+	[9, true],
+])("a joined site with %i values covers a site of one record: %s", (values, isShown) => {
+	const run = (onlyAge: number) => {
+		const ageOf = (site: number, row: number) =>
+			site === 0 ? onlyAge : site === 1 && row >= values ? null : ageAt(row);
+		const rows = [1, 20, 30, 40].flatMap((size, site) =>
+			rowsOf(size, (row) => ({ site, age: ageOf(site, row) })),
+		);
+		return publish(rows, { kind: "table_one", by: "site()", columns: ["age"] }, { blockUnits: 7 });
+	};
+	expect(String(run(40).totals) !== String(run(60).totals)).toBe(isShown);
+});
+
+it("marks each tidy value that a few missing values change", () => {
+	const rows = rowsOf(80, (row) => ({
+		arm: row < 40 ? "a" : "b",
+		smokes: row < 9 ? null : row % 2,
+		age: row < 9 ? null : ageAt(row),
+	}));
+	const { csv } = publish(rows, { kind: "table_one", by: "arm", columns: ["smokes", "age"] });
+	expect(csv).toMatch(/,proportion,smokes,\w+,a,.*0\.4,.*denominator/);
+	expect(csv).toMatch(/,mean,age,,a,.*rounded/);
+	expect(csv).toMatch(/,standardizedDifference,age,.*rounded/);
+	expect(csv).not.toMatch(/,mean,age,,b,.*rounded/);
+});

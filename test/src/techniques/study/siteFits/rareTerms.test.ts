@@ -68,7 +68,18 @@ describe("a meta-analysis", () => {
 		expect(text).toContain("‡ site-2 is not adjusted for sex.");
 		expect(figures()).toMatch(/site-2 ‡.*Random, without ‡/s);
 		expect(csv).toMatch(/coefficient,arm,,site-2,.*Not adjusted for sex/);
+		expect(csv).toMatch(/oddsRatio,arm,,random,.*not adjusted for sex/);
 	});
+
+	it.each(["died ~ arm + beds", "Surv(time, died) ~ arm + beds"])(
+		"of %s names an analysis that keeps a term which describes the sites",
+		(formula) => {
+			const rows = hospitals(60).map((row) => ({ ...row, beds: 100 * Number(row.site) }));
+			const { warnings } = publish(rows, { kind: "meta_analysis", formula }).result;
+			const { text } = publish(rows, parse(/\{[^{]*$/.exec(warnings.at(-1)!.message)![0]));
+			expect(text).toContain("\nbeds |");
+		},
+	);
 
 	it.each(["died ~ sex", "Surv(time, died) ~ arm + sex"])(
 		"of %s names an analysis that keeps all sites",
@@ -102,6 +113,19 @@ describe("a site that cannot join a validation's fits", () => {
 		);
 		expect(result.crossValidated!.records).toBe(240);
 		expect(text).toMatch(/crossValidation: false.*site-2 \(external\) \| 120/s);
+	});
+
+	it("does not give away a few other excluded records", () => {
+		const [one, nine, ten] = [1, 9, 10].map((count) => {
+			const others = hospitals(6)
+				.slice(0, count)
+				.map((row) => ({ ...row, site: 3 }));
+			const { text, csv } = run("died ~ age + sex", {}, [...hospitals(6), ...others]);
+			return `${text}\n${csv}`;
+		});
+		expect(one).toBe(nine);
+		expect(one).toMatch(/more than 120 records left out.*>360.*excluded sites \| >120/s);
+		expect(ten).toContain("and 130 records left out");
 	});
 
 	it("tests a Cox model, and joins the fit without cross-validation", () => {
