@@ -1,6 +1,6 @@
 /** The parts of a formula that name clusters within organizations: `cluster()`, and a cluster column in `strata()`. */
 import type { StudySetting } from "../contract/table.ts";
-import { choicesFor, findClusterColumn, findColumn, formsGroups, SITE } from "./columns.ts";
+import { choicesFor, findClusterColumn, findColumn, SITE } from "./columns.ts";
 import { argumentsOf, invalid, isCall, type Syntax, textOf } from "./syntax.ts";
 
 /** Returns the calls among the terms of a formula's right side. */
@@ -59,10 +59,9 @@ export function findErrorClusters(variables: readonly Syntax[], setting: StudySe
 	);
 }
 
-/** Returns the cluster column that an argument of a Cox model's `strata()` names, unless it is an ordinary factor too. */
+/** Returns the cluster column that an argument of a Cox model's `strata()` names. */
 export function findLocalStrata(node: Syntax, setting: StudySetting): string | undefined {
-	const column = node.kind === "name" ? findClusterColumn(setting, node.name) : undefined;
-	return column && ("isCluster" in column || !formsGroups(column)) ? column.name : undefined;
+	return node.kind === "name" ? findClusterColumn(setting, node.name)?.name : undefined;
 }
 
 /** Returns the first term that clusters errors, or has {@link findLocalStrata}. */

@@ -63,7 +63,7 @@ export function clusterCallsReveal(
 	if (column === undefined) return strata;
 
 	const headline = `with cluster(${column}), possibly one cluster's own totals of residuals`;
-	const detail = `because of cluster(${column}), ${COUNTS}, the number of records or persons in clusters of fewer than ${setting.smallestCell}, with few clusters how many organizations fail a disclosure guard on each term, and the sum over the clusters of the products of their totals of residuals times terms. This can give a cluster's own totals if few clusters are left after subtracting one's own, or if a term varies in only a few`;
+	const detail = `because of cluster(${column}), ${COUNTS}, the number of clusters that add to the fit (under strata, one without events or with one record does not), the number of records or persons in such clusters of fewer than ${setting.smallestCell}, with few clusters how many organizations fail a disclosure guard on each term, and the sum over the clusters of the products of their totals of residuals times terms. This can give a cluster's own totals if few clusters are left after subtracting one's own, or if a term varies in only a few`;
 	return [...strata, { headline, detail }];
 }
 

@@ -8,7 +8,7 @@ import { sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
 import type { Guarded } from "../regression/guards.ts";
-import { guardClusterStrata, guardRandomClusters } from "../regression/localGuards.ts";
+import { guardClusterStrata, guardRandomClusters, outcomeRange } from "../regression/localGuards.ts";
 import { refuseTerm } from "../regression/refusedTerm.ts";
 import { disclosive, isSmall, refuseManyParameters } from "../regression/smallCounts.ts";
 import type { Cluster } from "./clusterTerm.ts";
@@ -24,7 +24,7 @@ export function* countStrata({ data, family }: GlmModel): Steps<ExactSum, number
 	const strata =
 		data.design.grouping === undefined
 			? (yield* countSites(data, [(units) => units > 0]))[0]!
-			: (yield* guardClusterStrata(data, family ? [0, family.largest] : [-Infinity, Infinity])).clusters;
+			: (yield* guardClusterStrata(data, outcomeRange(family))).clusters;
 	refuseManyParameters(data.terms.length - 1 + strata, data.units);
 	return strata;
 }

@@ -90,7 +90,7 @@ function* fitStrata(
 	setting: StudySetting,
 	weights?: RowWeights,
 ): Steps<ExactSum, Fitted> {
-	const pooled = yield* guardGlm(spec, design, setting, weights);
+	const pooled = yield* guardGlm({ ...spec, hasStrata: true }, design, setting, weights);
 	const { family, weightUnit, data } = pooled;
 	const clusters = yield* countStrata(pooled);
 	const column = design.grouping;

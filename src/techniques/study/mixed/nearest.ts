@@ -3,7 +3,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { callsIn, findErrorClusters } from "../formula/clusterCalls.ts";
+import { callsIn, findErrorClusters, findLocalStrata } from "../formula/clusterCalls.ts";
 import { SITE } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { isCall, quotedName, type Syntax, textOf } from "../formula/syntax.ts";
@@ -16,6 +16,8 @@ interface Keys {
 	readonly impute?: unknown;
 	readonly reml?: boolean;
 	readonly baseline?: string;
+	readonly errors?: string;
+	readonly proportionalHazardsTest?: unknown;
 }
 
 export function* advisingNearest<Result>(
@@ -34,7 +36,7 @@ export function* advisingNearest<Result>(
 
 function describeNearest(spec: Keys, refused: RefusedTerm, setting: StudySetting): string {
 	const { response, predictors } = parseFormula(spec.formula!);
-	const rest = prune(predictors, (node) => isRefused(node, refused));
+	const rest = prune(predictors, (node) => isRefused(node, refused, spec, setting));
 	const terms = rest && prune(rest, (node) => node.kind === "number");
 	const hasCoefficient = terms && prune(terms, (node) => isCall(node, "offset", "strata", "cluster"));
 	if (!hasCoefficient && spec.kind === "cox")
@@ -42,33 +44,81 @@ function describeNearest(spec: Keys, refused: RefusedTerm, setting: StudySetting
 
 	const takesStrata =
 		hasCoefficient &&
+		prune(hasCoefficient, isSite) &&
 		!spec.impute &&
 		(spec.kind === "glm" ? !hasClusterTerm(terms) : spec.kind === "cox" && spec.baseline !== "common");
 	const strata = takesStrata ? chooseStrata(spec, refused, setting) : undefined;
 	const isAdded =
 		strata !== undefined &&
 		!callsIn(terms!).some(
-			(call) => isCall(call, "strata") && call.args.some(({ value }) => textOf(value) === strata),
+			(call) =>
+				isCall(call, "strata") &&
+				call.args.some(({ value }) => textOf(value) === strata || findLocalStrata(value, setting)),
 		);
 	// In `0 + site()`, the organizations had the intercepts.
-	const kept = isAdded || refused === "site" ? terms : rest;
+	const kept = isAdded ? prune(terms!, isSite) : refused === "site" ? terms : rest;
 	const formula = `${textOf(response)} ~ ${kept ? textOf(kept) : 1}${isAdded ? ` + strata(${strata})` : ""}`;
 
 	const keys =
 		spec.kind === "cox" && refused === "site"
 			? ", with `baseline: per_site`,"
-			: spec.reml !== undefined && refused !== "site"
+			: spec.reml !== undefined && !formula.includes("(1 |")
 				? ", without `reml`,"
 				: "";
-	return `The nearest model that is allowed${keys} is: ${formula}`;
+	const nearest = `nearest model that is allowed${keys} is: ${formula}`;
+	if (!hasCoefficient || spec.baseline === "common" || refused === "site" || refused === "grouping")
+		return `The ${nearest}`;
+	return `${describeUnstratified(spec, rest, refused, setting)} Otherwise, the ${nearest}`;
 }
 
-function isRefused(node: Syntax, refused: RefusedTerm): boolean {
+/** Strata absorb a term that describes the clusters. No sum has shown whether there is one, so the user must choose. */
+function describeUnstratified(spec: Keys, rest: Syntax, refused: RefusedTerm, setting: StudySetting): string {
+	const terms = prune(rest, (node) => isGrouping(node, setting) || isSite(node));
+	const errors = refused === "manyRandom" ? ` + cluster(${chooseStrata(spec, refused, setting)})` : "";
+	const formula = `${textOf(parseFormula(spec.formula!).response)} ~ ${terms ? textOf(terms) : 1}${errors}`;
+
+	const unfit = (["reml", "proportionalHazardsTest", "errors"] as const).filter(
+		(key) => spec[key] !== undefined && (key !== "errors" || errors),
+	);
+	const keys = [
+		...(spec.kind === "cox" ? [" with `baseline: common`"] : []),
+		...unfit.map((key) => ` without \`${key}\``),
+	];
+	const caution = errors ? "" : ", whose intervals ignore the clusters and may be much too narrow";
+	return `If a term is constant within each cluster, or most clusters are tiny, fit \`${formula}\`${keys.join(" and")}${caution}.`;
+}
+
+function isRefused(
+	node: Syntax,
+	refused: RefusedTerm,
+	{ formula = "" }: Keys,
+	setting: StudySetting,
+): boolean {
 	if (refused === "errors") return isCall(node, "cluster");
-	if (refused !== "site") return isCall(node, "strata") || (node.kind === "binary" && node.operator === "|");
+	if (refused !== "site") return isGrouping(node, setting);
+
+	// The same organization could fail the guards of these too, which have not run yet.
+	const isByColumn = isRandom(node) && clusterTermOf(formula, setting)?.cluster === "column";
+	return isSite(node) || isByColumn || isCall(node, "cluster");
+}
+
+function isRandom(node: Syntax): boolean {
+	return node.kind === "binary" && node.operator === "|";
+}
+
+/** Whether it is a random term, or strata of clusters alone. */
+function isGrouping(node: Syntax, setting: StudySetting): boolean {
+	return (
+		isRandom(node) ||
+		(isCall(node, "strata") &&
+			node.args.every(({ value }) => isSite(value) || findLocalStrata(value, setting)))
+	);
+}
+
+function isSite(node: Syntax): boolean {
 	return (
 		isCall(node, "site") ||
-		(isCall(node, "factor", "as.factor", "C") && node.args.some(({ value }) => isRefused(value, refused)))
+		(isCall(node, "factor", "as.factor", "C") && node.args.some(({ value }) => isSite(value)))
 	);
 }
 
@@ -82,7 +132,7 @@ function chooseStrata(
 	if (refused === "site") return SITE;
 
 	const column =
-		refused === "random"
+		refused !== "errors"
 			? clusterTermOf(formula, setting)?.column
 			: findErrorClusters(callsIn(parseFormula(formula).predictors), setting);
 	return column === undefined || column === SITE ? SITE : quotedName(column);
@@ -91,6 +141,10 @@ function chooseStrata(
 /** Removes some variables from a formula's right side. Returns undefined if nothing is left. */
 function prune(node: Syntax, isRemoved: (node: Syntax) => boolean): Syntax | undefined {
 	if (isRemoved(node)) return undefined;
+	if (isCall(node, "strata")) {
+		const args = node.args.filter((one) => !isRemoved({ ...node, args: [one] }));
+		return args.length > 0 ? { ...node, args } : undefined;
+	}
 	if (node.kind === "group" || node.kind === "unary") {
 		const operand = prune(node.operand, isRemoved);
 		return operand && { ...node, operand };

@@ -18,6 +18,10 @@ import { MAX_NEWTON_SUMS, MAX_START_SUMS, newtonLength } from "./newton.ts";
 import { notConverged } from "./noEstimate.ts";
 import { preciseSum } from "./preciseSum.ts";
 
+const MAX_NULL_SUMS = 3;
+/** The greatest relative rounding error of a null deviance that needs no further sum. */
+const NULL_PRECISION = 1e-7;
+
 /** @throws AlthingError as {@link glmDesign} */
 export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysis<GlmFit> {
 	const spec = withFamily(stated, setting);
@@ -26,7 +30,11 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 	const sharesRounds = setting.hasCentresRevision === true && !("impute" in spec && spec.impute);
 	return {
 		maxSums:
-			MAX_FIT_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + (sharesRounds ? 2 : 1) + clusterGuardSums(design),
+			MAX_FIT_SUMS +
+			MAX_START_SUMS +
+			MAX_NEWTON_SUMS +
+			(sharesRounds ? 1 + MAX_NULL_SUMS : 1) +
+			clusterGuardSums(design),
 		maxLength: fitLength(design) + (sharesRounds ? newtonLength(1) : 0),
 		*steps(weights) {
 			const model = yield* guardGlm(spec, design, setting, weights);
@@ -101,7 +109,7 @@ function* fitWithNull(
 	const isMeanEnough = !design.hasIntercept || !(design.weights || design.offset || hasRowWeights);
 	function* fitNull(beta?: Float64Array): Steps<ExactSum, NullSums> {
 		const nullBeta = isMeanEnough ? meanOnly(nullModel(model)) : (yield* solve(nullModel(model))).beta;
-		return yield* closingSum(model, beta, nullBeta);
+		return yield* closingSum(model, beta, nullBeta, sharesRounds ? MAX_NULL_SUMS : 1);
 	}
 	if (!sharesRounds) {
 		const fitted = yield* fitting;
@@ -138,6 +146,7 @@ function* closingSum(
 	model: GlmModel,
 	beta: Float64Array | undefined,
 	nullBeta: Float64Array,
+	maxSums = 1,
 ): Steps<ExactSum, NullSums> {
 	const { data, family } = model;
 	const unlimited = { ...nullModel(model), maxExpected: Number.POSITIVE_INFINITY };
@@ -153,9 +162,16 @@ function* closingSum(
 		return sums;
 	};
 	const constantSpan = 32 * data.records * (family?.ratio === "rate" ? data.weight.mean : 1);
-	const span = Float64Array.of(64 * lossSize(model), constantSpan, data.records);
-	const { total } = yield* preciseSum({ name: "null deviance", length: 3, span, local }, data.organizations);
-	// Where the Poisson loss was continued in a straight line, its minimum is not the model's estimate.
-	if (total[2]! > 0.5) throw notConverged();
-	return [total[0]!, total[1]!];
+	for (let pass = 1, lossSpan = 64 * lossSize(model); ; pass++) {
+		const name = pass === 1 ? "null deviance" : `null deviance ${pass}`;
+		const span = Float64Array.of(lossSpan, constantSpan, data.records);
+		const { total, rounding } = yield* preciseSum({ name, length: 3, span, local }, data.organizations);
+		const [loss = 0, constant = 0, limited = 0] = total;
+		// Where the Poisson loss was continued in a straight line, its minimum is not the model's estimate.
+		if (limited > 0.5) throw notConverged();
+		if (pass === maxSums || rounding * lossSpan <= NULL_PRECISION * loss) return [loss, constant];
+
+		// An offset that explains most of the outcome leaves a far smaller loss than expected.
+		lossSpan = 2 * (Math.abs(loss) + rounding * lossSpan);
+	}
 }

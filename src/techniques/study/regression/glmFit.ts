@@ -11,7 +11,7 @@ import { COUNT_FAMILIES, type CountFamily } from "./families.ts";
 import { type GlmModel, glmModel, lossSize, solve } from "./glmModel.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "./guards.ts";
 import type { GlmSpec } from "./keys.ts";
-import { guardErrorClusters } from "./localGuards.ts";
+import { guardErrorClusters, outcomeRange } from "./localGuards.ts";
 import { MAX_NEWTON_SUMS, MAX_START_SUMS, newtonLength, type Solution, whitenedPenalty } from "./newton.ts";
 import { MAX_ROBUST_SUMS, robustCovariance } from "./robustErrors.ts";
 import { disclosive } from "./smallCounts.ts";
@@ -51,7 +51,7 @@ export function* fitGlm(
 
 /** @throws AlthingError `study.outcome`, and as {@link guard} */
 export function* guardGlm(
-	spec: FitSpec,
+	spec: FitSpec & { readonly hasStrata?: boolean },
 	design: Design,
 	setting: StudySetting,
 	weights?: RowWeights,
@@ -61,7 +61,8 @@ export function* guardGlm(
 	try {
 		const data = yield* guard({ design, setting, weights, extra });
 		refuseOutcome(data, spec, family, errorsOf(spec, design, setting, weights).isRobust);
-		return glmModel(yield* guardErrorClusters(data, { design, setting, weights }), family, spec.ridge);
+		const range = spec.hasStrata ? outcomeRange(family) : undefined;
+		return glmModel(yield* guardErrorClusters(data, { design, setting, weights }, range), family, spec.ridge);
 	} catch (error) {
 		const { name } = design.response;
 		if (!setting.isRevised || !hasCode(error, "study.disclosive") || error.facts.subject !== name)

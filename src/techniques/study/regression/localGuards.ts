@@ -6,7 +6,8 @@ import { packedLength } from "../../../statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { ClusterCount } from "../contract/fits.ts";
 import { type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
-import type { Design } from "../formula/types.ts";
+import type { Design, Frame } from "../formula/types.ts";
+import type { CountFamily } from "./families.ts";
 import { type Guarded, type GuardOptions, guardEachOrganization } from "./guards.ts";
 import { type ClusterRole, indexClusters, sumByCluster } from "./localClusters.ts";
 import { refuseTerm } from "./refusedTerm.ts";
@@ -28,26 +29,33 @@ export function clusterGuardSums({ grouping, errorClusters }: Design): number {
 /**
  * Counts the clusters of `cluster()`, if the formula has it. The scores of a few clusters can be told apart, so those get
  * the guards of `site()`.
+ * @param range present if organizations or clusters are strata, as in {@link guardClusterStrata}
  * @throws AlthingError `study.disclosive`, `study.too_few_records`, `study.too_many_clusters`
  */
-export function* guardErrorClusters(data: Guarded, options: GuardOptions): Steps<ExactSum, Guarded> {
+export function* guardErrorClusters(
+	data: Guarded,
+	options: GuardOptions,
+	range: Range | undefined,
+): Steps<ExactSum, Guarded> {
 	const column = data.design.errorClusters;
 	if (column === undefined) return data;
 
 	const { smallestCell } = data;
-	const { clusters, selected } = yield* countClusters(data, "errorClusters", {
-		selects: ({ units }) => units < smallestCell,
+	const { clusters, selected, scored } = yield* countClusters(data, "errorClusters", {
+		selects: ({ units, hasScore }) => hasScore && units < smallestCell,
+		range,
 	});
-	if (clusters < 2)
+	const counted = scored < clusters ? "clusters that add to the fit" : "clusters";
+	if (scored < 2)
 		throw refuseTerm(
 			"errors",
-			`cluster(${column}) needs two clusters with complete records.`,
+			`cluster(${column}) needs two ${scored < clusters ? counted : "clusters with complete records"}.`,
 			"study.too_few_records",
 		);
 
-	const many = Math.max(MANY_CLUSTERS, data.terms.length + 2);
-	if (clusters < many) {
-		const reason = `With fewer than ${many} clusters, cluster(${column}) can reveal each one's own totals, and`;
+	const many = clustersThatHideScores(data);
+	if (scored < many) {
+		const reason = `With fewer than ${many} ${counted}, cluster(${column}) can reveal each one's own totals, and`;
 		if (selected > 0)
 			throw refuseTerm("errors", `${reason} one has fewer than ${smallestCell} complete records or persons.`);
 		try {
@@ -61,14 +69,18 @@ export function* guardErrorClusters(data: Guarded, options: GuardOptions): Steps
 		}
 	}
 
-	const warnings = clusters < RELIABLE_CLUSTERS ? [fewClusters(clusters)] : [];
+	const warnings = scored < RELIABLE_CLUSTERS ? [fewClusters(`${scored} ${counted}`)] : [];
 	return { ...data, errorClusters: { column, clusters }, warnings: [...data.warnings, ...warnings] };
 }
 
-function fewClusters(clusters: number): AnswerWarning {
+function clustersThatHideScores({ terms }: Guarded): number {
+	return Math.max(MANY_CLUSTERS, terms.length + 2);
+}
+
+function fewClusters(clusters: string): AnswerWarning {
 	return {
 		code: "study.few_clusters",
-		message: `With ${clusters} clusters, fewer than ${RELIABLE_CLUSTERS}, clustered errors tend to be too small, especially if the clusters differ in size.`,
+		message: `With ${clusters}, fewer than ${RELIABLE_CLUSTERS}, clustered errors tend to be too small, especially if the clusters differ in size.`,
 	};
 }
 
@@ -87,8 +99,9 @@ export function* guardRandomClusters(data: Guarded): Steps<ExactSum, number> {
 
 	const term = `(1 | ${design.grouping})`;
 	const few = `fewer than ${smallestCell} complete records or persons`;
+	const refused = clusters < clustersThatHideScores(data) ? "random" : "manyRandom";
 	const refuse = (fault: string) =>
-		refuseTerm("random", `${term} can reveal a cluster's own totals, and ${fault}.`);
+		refuseTerm(refused, `${term} can reveal a cluster's own totals, and ${fault}.`);
 	if (smallSites > 0) throw refuse(`an organization has ${few}`);
 	if (selected > 0 && clusters < MANY_CLUSTERS) throw refuse(`one of only ${clusters} clusters has ${few}`);
 	if (isSmall(selected, smallestCell)) throw refuse(`the small clusters together have ${few}`);
@@ -108,7 +121,7 @@ export function* guardRandomClusters(data: Guarded): Steps<ExactSum, number> {
  */
 export function* guardClusterStrata(data: Guarded, range: Range): Steps<ExactSum, ClusterCount> {
 	const column = data.design.grouping!;
-	const selects = ({ rows, isExtreme }: OwnCluster) => rows > 1 && !isExtreme;
+	const selects = ({ hasScore }: OwnCluster) => hasScore;
 	const { clusters, selected } = yield* countClusters(data, "grouping", { selects, range });
 	if (selected < data.smallestCell)
 		throw refuseTerm(
@@ -122,16 +135,20 @@ export function* guardClusterStrata(data: Guarded, range: Range): Steps<ExactSum
 
 type Range = readonly [least: number, largest: number];
 
+export function outcomeRange(family: CountFamily | undefined): Range {
+	return family ? [0, family.largest] : [-Infinity, Infinity];
+}
+
 interface OwnCluster {
-	readonly rows: number;
 	readonly units: number;
-	readonly isExtreme: boolean;
+	/** Whether any of its rows enters the sums of the fit. */
+	readonly hasScore: boolean;
 }
 
 interface Counting {
 	/** Whether a cluster's units count as `selected`. A person in several such clusters counts once. */
 	selects(cluster: OwnCluster): boolean;
-	readonly range?: Range;
+	readonly range?: Range | undefined;
 	/** The most clusters at one organization. */
 	readonly limit?: number;
 	/** Whether to count the organizations that have only a few units. */
@@ -143,13 +160,13 @@ function* countClusters(data: Guarded, role: ClusterRole, counting: Counting) {
 	const values = valuesFrom(() => countOwnClusters(data, role, limit, counting));
 	const totals: Float64Array = yield {
 		name: "clusters",
-		length: 4,
+		length: 5,
 		span: "counts",
 		...values,
 	} satisfies ExactSum;
 
-	const [overfull = 0, clusters = 0, selected = 0, smallSites = 0] = totals;
-	if (overfull === 0) return { clusters, selected, smallSites };
+	const [overfull = 0, clusters = 0, selected = 0, smallSites = 0, scored = 0] = totals;
+	if (overfull === 0) return { clusters, selected, smallSites, scored };
 	throw new AlthingError(
 		"study.too_many_clusters",
 		`An organization has more than ${limit} clusters in "${data.design[role]}", the limit for this model. Use larger clusters${limit < MAX_CLUSTERS ? " or fewer terms" : ""}. For persons, set the schema's key \`person\`.`,
@@ -161,31 +178,56 @@ function* countOwnClusters(
 	data: Guarded,
 	role: ClusterRole,
 	limit: number,
-	{ selects, countsSites = false, range: [least, largest] = [-Infinity, Infinity] }: Counting,
+	{ selects, countsSites = false, range }: Counting,
 ): Scans<Float64Array> {
 	const index = yield* indexClusters(data, role);
-	if (index.size > limit) return Float64Array.of(1, 0, 0, 0);
+	if (index.size > limit) return Float64Array.of(1, 0, 0, 0, 0);
 
-	const counts = yield* sumByCluster(index, 4, (block, sumsOf) => {
+	const isCompared = range ? yield* findComparedRows(data, range) : () => true;
+	const counts = yield* sumByCluster(index, 2, (block, sumsOf) => {
 		const frame = data.frameOf(block);
 		const codes = frame[role]!;
 		const units = unitsByPart(frame, { parts: index.size, partOf: (_, row) => index.get(codes[row]!)! });
 		for (const [code, at] of index) sumsOf(code)[0] = units[at]!;
-		for (let row = 0; row < frame.rows; row++) {
-			const sums = sumsOf(codes[row]!);
-			sums[1]!++;
-			if (frame.y[row]! > least) sums[2]!++;
-			if (frame.y[row]! < largest) sums[3]!++;
-		}
+		for (let row = 0; row < frame.rows; row++) if (isCompared(frame, row)) sumsOf(codes[row]!)[1]!++;
 	});
-	const isSelected = counts.map(([units = 0, rows = 0, above, below]) =>
-		selects({ units, rows, isExtreme: above === 0 || below === 0 }),
-	);
+	const own = counts.map(([units = 0, rows = 0]) => ({ units, hasScore: rows > 0 }));
+	const isSelected = own.map(selects);
 
 	const [selected = 0, units = 0] = yield* sumOverBlocks(2, (block) => {
 		const frame = data.frameOf(block);
 		const partOf = (_: unknown, row: number) => (isSelected[index.get(frame[role]![row]!)!] ? 0 : -1);
 		return [...unitsByPart(frame, { parts: 1, partOf }), frame.unitStarts.length - 1];
 	});
-	return Float64Array.of(0, index.size, selected, Number(countsSites && isSmall(units, data.smallestCell)));
+	const scored = role === "errorClusters" ? own.filter(({ hasScore }) => hasScore).length : 0;
+	return Float64Array.of(
+		0,
+		index.size,
+		selected,
+		Number(countsSites && isSmall(units, data.smallestCell)),
+		scored,
+	);
+}
+
+/** Finds the rows of the strata within which outcomes can be compared. Without a `grouping`, the organization is one. */
+function* findComparedRows(
+	data: Guarded,
+	[least, largest]: Range,
+): Scans<(frame: Frame, row: number) => boolean> {
+	const index =
+		data.design.grouping === undefined ? new Map([[0, 0]]) : yield* indexClusters(data, "grouping");
+	// The guard of the strata refuses these.
+	if (index.size > MAX_CLUSTERS) return () => true;
+
+	const counts = yield* sumByCluster(index, 3, (block, sumsOf) => {
+		const { rows, y, grouping } = data.frameOf(block);
+		for (let row = 0; row < rows; row++) {
+			const sums = sumsOf(grouping?.[row] ?? 0);
+			sums[0]!++;
+			if (y[row]! > least) sums[1]!++;
+			if (y[row]! < largest) sums[2]!++;
+		}
+	});
+	const isCompared = counts.map(([rows = 0, above = 0, below = 0]) => rows > 1 && above > 0 && below > 0);
+	return ({ grouping }, row) => isCompared[index.get(grouping?.[row] ?? 0)!]!;
 }

@@ -78,7 +78,11 @@ function* stepsOf(model: CoxModel, weights: RowWeights | undefined): Steps<Exact
 		const frame = censored(guarded.frameOf(table), spec.horizon);
 		return { ...frame, weight: frame.weight.map((weight) => weight / guarded.weight.mean) };
 	};
-	const pool = yield* guardErrorClusters({ ...guarded, frameOf }, { design, setting, weights });
+	const pool = yield* guardErrorClusters(
+		{ ...guarded, frameOf },
+		{ design, setting, weights },
+		common ? undefined : [0, Infinity],
+	);
 	const clusterStrata =
 		design.grouping === undefined ? undefined : yield* guardClusterStrata(pool, [0, Infinity]);
 

@@ -6,7 +6,7 @@ import { together } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findClusterCall } from "../formula/clusterCalls.ts";
-import { SITE } from "../formula/columns.ts";
+import { findColumn, SITE } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { hasStart } from "../formula/response.ts";
@@ -149,10 +149,14 @@ function checkClusterCalls(
 	if (errorClusters === undefined) return;
 	if (errors === "model")
 		throw invalid(call, "cluster() makes the errors robust. Remove it, or `errors: model`.");
+	const column = findColumn(setting, errorClusters);
+	const labels = column?.kind === "category" ? column.levels : [];
+	const isOwnFactor = ({ factor }: { readonly factor: number }) =>
+		factors[factor]!.levels.every((level) => labels.includes(level));
 	const isTerm =
 		errorClusters === SITE
 			? factors.some(({ name }) => name.includes(SITE))
-			: terms.some(({ label }) => label === errorClusters);
+			: terms.some(({ columns, levels }) => columns.includes(errorClusters) && levels.some(isOwnFactor));
 	if (isTerm)
 		throw invalid(
 			call,

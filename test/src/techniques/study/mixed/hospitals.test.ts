@@ -169,3 +169,38 @@ describe("before approval, a study refuses", () => {
 		expect(() => studyOf({ ...jobOn(TWELVE, spec), privacy })).toThrow("no differentially private form");
 	});
 });
+
+describe("listed labels", () => {
+	const LISTED = { ...TWELVE, h: TWELVE.h!.map((at) => `H${Math.floor(Number(at) / 3)}`) };
+
+	it("are other strata at each node", () => {
+		const formula = `${SURVIVAL} + strata(h)`;
+		expect(() => jobOn(LISTED, model(formula, { baseline: "common" }))).toThrow("its own baseline");
+		expect(fitOn(LISTED, model(formula)).clusterStrata?.clusters).toBe(12);
+	});
+
+	it.each(["h", "factor(h)", "x:h"])("have no clustered error in %s", (term) => {
+		expect(() => jobOn(LISTED, model(`y ~ ${term} + cluster(h)`))).toThrow("has no clustered error");
+	});
+
+	it("may define an exposure", () => {
+		expect(fitOn(LISTED, model("y ~ I(h == 'H1') + cluster(h)")).errorClusters?.clusters).toBe(12);
+	});
+});
+
+describe("clusters that strata leave without a score", () => {
+	it.each(["y ~ x", "died ~ x", SURVIVAL])("do not hide a small one in %s", (start) => {
+		const fitWith = (sizes: number[]) =>
+			fitOn(makeHospitals([...sizes, ...many(25, 1)]), model(`${start} + strata(h) + cluster(h)`));
+		expect(() => fitWith([...many(8), 8])).toThrow("fewer than 10 clusters");
+
+		const { errorClusters, warnings } = fitWith([...many(9), 8]);
+		expect(errorClusters?.clusters).toBe(35);
+		expect(warnings[0]?.message).toContain("With 10 clusters that");
+	});
+
+	it.each([SURVIVAL, "died ~ x + strata(site())"])("give no error of 0 in %s", (start) => {
+		const died = TWELVE.died!.map((own, row) => (TWELVE.node![row] === 0 ? own : 0));
+		expect(() => fitOn({ ...TWELVE, died }, model(`${start} + cluster(site())`))).toThrow("two clusters");
+	});
+});

@@ -48,6 +48,8 @@ describe("a refusal because of a small site names a model that works", () => {
 		["y ~ x + strata(h) + cluster(h)", {}, "y ~ x + strata(h)"],
 		[`${SURVIVAL} + cluster(h)`, {}, `${SURVIVAL} + strata(h)`],
 		["died ~ x + site()", { kind: "propensity", name: "p" }, "died ~ x"],
+		["y ~ x + site() + (1 | h)", {}, "y ~ x + strata(site())"],
+		["y ~ x + site() + cluster(h)", {}, "y ~ x + strata(site())"],
 		["y ~ x + site()", { impute: true }, "y ~ x"],
 	])("%s %j", (formula, keys, nearest) => {
 		const message = expect.toSatisfy((text: string) => text.endsWith(`is allowed is: ${nearest}`));
@@ -55,6 +57,44 @@ describe("a refusal because of a small site names a model that works", () => {
 			expect.objectContaining({ code: "study.disclosive", message }),
 		);
 		expect(fitOn(TINY, model(nearest, keys)).records).toBe(123);
+	});
+
+	const refusalOf = (table: Table, formula: string) => {
+		try {
+			return `Fitted ${fitOn(table, model(formula)).formula}`;
+		} catch (error) {
+			return (error as Error).message;
+		}
+	};
+
+	it.each([
+		"y ~ x + beds + (1 | h)",
+		"y ~ beds + (1 | site)",
+		"y ~ beds + cluster(h)",
+		`${SURVIVAL} + beds + cluster(h)`,
+	])("for a term that describes the clusters: %s", (formula) => {
+		const table = { ...TINY, beds: TINY.h! };
+		const [, plain = "", baseline] =
+			/fit `(.*?)`(?: with `baseline: (\w+)`)?/.exec(refusalOf(table, formula)) ?? [];
+		const { coefficients } = fitOn(table, model(plain, baseline ? { baseline } : {}));
+		expect(coefficients.at(-1)?.term).toBe("beds");
+	});
+
+	it.each([
+		["y ~ x + site() + (1 | h)", [40, 40, 40, 3], "y ~ x + strata(h)"],
+		["y ~ x + site() + cluster(h)", [40, 40, 40, 3], "y ~ x + strata(h)"],
+		[`${SURVIVAL} + strata(h, y > 1)`, new Array(90).fill(1), `${SURVIVAL} + strata(y > 1)`],
+	])("beside other terms: %s", (formula, sizes, nearest) => {
+		const table = makeHospitals(sizes);
+		expect(refusalOf(table, formula).split("is: ")[1]).toBe(nearest);
+		expect(refusalOf(table, nearest)).toBe(`Fitted ${nearest}`);
+	});
+
+	it("with clustered errors, if the clusters are many", () => {
+		const table = makeHospitals([...new Array(9).fill(20), 3]);
+		const formula = "y ~ x + cluster(h)";
+		expect(refusalOf(table, "y ~ x + (1 | h)")).toContain(`fit \`${formula}\`.`);
+		expect(refusalOf(table, formula)).toBe(`Fitted ${formula}`);
 	});
 
 	it("with the keys to change", () => {

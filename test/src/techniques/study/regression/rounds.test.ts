@@ -37,6 +37,13 @@ describe("the rounds of an analysis", () => {
 		expect(listSums(model(formula, { family: "gaussian" }), { ...TABLE, near })).toContain("fit step 1");
 	});
 
+	it.each(["x", "0 + x"])("repeat a null deviance that an offset makes small: %s", (terms) => {
+		const before = TABLE.days!.map((days) => 1e5 * Number(days));
+		const after = before.map((own, row) => own + Number(TABLE.y![row]));
+		const { nullDeviance } = fitOn({ ...TABLE, before, after }, model(`after ~ ${terms} + offset(before)`));
+		expect(nullDeviance).toBeCloseTo(fitOn(TABLE, model(`y ~ ${terms}`)).nullDeviance!, 5);
+	});
+
 	it.each([
 		[1, 1],
 		[1e9, 2],
