@@ -1,4 +1,5 @@
 /** Says what the columns of a request mean. It reads this node's registration only, so that a submitter has no say. */
+import { unlistedClusters } from "../../src/data/features/clusterColumns.ts";
 import { withDescriptions } from "../../src/data/features/descriptions.ts";
 import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
@@ -17,6 +18,10 @@ export function columnMeanings(
 	const { label, key, features } = withDescriptions(dataset.description, dataset.columnDescriptions);
 	const known: ColumnMeaning[] = [
 		...keyColumnsOf({ key }).map((name) => ({ name, holds: "an identifier that matches records" })),
+		...unlistedClusters(dataset.description).map((name) => ({
+			name,
+			holds: "the label of a cluster, such as a hospital",
+		})),
 		...("columns" in features ? features.columns : []).map((column) => ({
 			name: column.name,
 			description: column.description,

@@ -114,7 +114,11 @@ export class AllJobs implements JobService {
 		const own = [...(await this.#own.list()), ...this.#former.list()];
 		const federated = own.length === 0 ? this.#member() : this.#federated();
 		const jobs = [...own, ...((await federated?.list()) ?? [])];
-		return jobs.sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
+		// A study's part has its time and a longer name. The newest job must stay the one that was submitted.
+		return jobs.sort((a, b) => {
+			if (a.createdAt === b.createdAt) return a.name.length - b.name.length;
+			return a.createdAt < b.createdAt ? 1 : -1;
+		});
 	}
 
 	async show(params: { job: string }, context?: CallContext): Promise<JobDetail> {

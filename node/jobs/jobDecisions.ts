@@ -99,8 +99,12 @@ export class JobDecisions {
 	readonly #beingJudged = new WeakMap<JobRuntime, Promise<unknown>>();
 	/** What each job that has passed the checks would take of a standing approval. */
 	readonly #shares = new WeakMap<JobRuntime, Share>();
-	/** The jobs that were held because of the records. Each such hold counts once toward the limit on them. */
-	readonly #heldByRecords = new WeakSet<JobRuntime>();
+	/** By dataset, the last study whose findings a person has accepted. */
+	readonly #lastReviews = new Map<string, string>();
+	/** The jobs that were held because of the records, with the last review by then. A hold counts once for each. */
+	readonly #heldByRecords = new WeakMap<JobRuntime, string | undefined>();
+	/** The held studies that another one's review has let run. */
+	readonly #released = new WeakSet<JobRuntime>();
 	/** The trainings that arrived before their dataset had its measured schema. */
 	readonly #early = new WeakSet<JobRuntime>();
 
@@ -142,17 +146,34 @@ export class JobDecisions {
 	}
 
 	/**
-	 * Judges a job that came early, or accepts a waiting one if a standing approval now covers it. Any other verdict leaves
-	 * it to a person.
+	 * Judges a job that came early, or accepts a waiting one if a standing approval or a review now covers it. Any other
+	 * verdict leaves it to a person.
 	 */
 	async reconsider(job: JobRuntime): Promise<void> {
 		if (this.#early.has(job)) return this.decide(job);
 		await this.#beingJudged.get(job);
 		const isWaiting = () => this.isLeftToPerson(job) && !job.paused && !job.needsRestart;
-		if (!isWaiting() || this.#heldByRecords.has(job) || this.#coverOf(job) === undefined) return;
+		if (!isWaiting()) return;
+		if (this.#heldByRecords.has(job)) return this.#retry(job, isWaiting);
+		if (this.#coverOf(job) === undefined) return;
 
 		const judged = await this.#applyPolicy(job).catch((error: unknown) => this.#refusalFor(job, error));
 		if (isWaiting()) await this.#acceptIfAllowed(job, this.#recounted(job, judged));
+	}
+
+	/** Tries a held study once after each review. It keeps its deliveries, because its hold is about those. */
+	async #retry(job: JobRuntime, isWaiting: () => boolean): Promise<void> {
+		const review = this.#lastReviews.get(job.spec.data.set);
+		if (!isExactStudy(job.spec) || this.#heldByRecords.get(job) === review) return;
+		this.#heldByRecords.set(job, review);
+
+		const judged = await this.judge(job).catch((error: unknown) => this.#refusalFor(job, error));
+		const verdict = this.#withStanding(job, judged);
+		if (verdict.decision !== "accept" || !(await this.#parts.trials.releases(job))) return;
+		if (!isWaiting() || this.#options.holdsJobs?.()) return;
+
+		this.#released.add(job);
+		if (!(await this.#acceptIfAllowed(job, this.#recounted(job, verdict)))) this.#released.delete(job);
 	}
 
 	/** @returns whether it has accepted the job. It answers before it awaits anything, so that no two jobs get one share */
@@ -181,9 +202,13 @@ export class JobDecisions {
 
 		const reason = misfit();
 		const verdict = reason === undefined ? this.#recounted(part, judged) : refuse("study.bad_part", reason);
+		// The policy or the charter may ask for a person by now.
+		const isApproved =
+			earlier?.by === "person" || earlier?.standingApproval !== undefined || verdict.decision === "accept";
 		if (verdict.decision === "refuse")
 			await this.refuse(part, verdict.reason, { by: "policy", code: verdict.code });
-		else if (earlier !== undefined) await this.#accept(part, verdict, "approved with its study", earlier);
+		else if (earlier !== undefined && isApproved)
+			await this.#accept(part, verdict, "approved with its study", earlier);
 		else if (!(await this.#acceptIfAllowed(part, this.#withStanding(part, verdict))))
 			await this.refuse(part, "its whole study now waits for a person", {
 				by: "policy",
@@ -238,8 +263,9 @@ export class JobDecisions {
 	/** Only a job without differential privacy is ever held, and its statement says so. */
 	async #isHeldByRecords(job: JobRuntime): Promise<boolean> {
 		const { trials, keyChecks } = this.#parts;
+		const review = this.#lastReviews.get(job.spec.data.set);
 		const isHeld = await (isExactStudy(job.spec) ? trials.holds(job) : keyChecks.holds(job.spec));
-		if (isHeld) this.#heldByRecords.add(job);
+		if (isHeld) this.#heldByRecords.set(job, review);
 
 		const analyses = isHeld && mayHavePart(job) ? trials.heldAnalyses(job) : undefined;
 		if (analyses !== undefined) job.hold({ analyses, isFinal: false });
@@ -333,6 +359,8 @@ export class JobDecisions {
 	 *   {@link TravelingCode.requireReady}
 	 */
 	async approve(job: JobRuntime, caller?: Caller): Promise<void> {
+		// Whoever approves the inbox's studies in turn must not fail on one that the previous approval released.
+		if (this.#released.has(job)) return;
 		this.#requireApprovable(job);
 		const verdict = await this.judge(job);
 		requireAllowed(job, verdict);
@@ -466,9 +494,10 @@ export class JobDecisions {
 		const { spec } = job;
 		const limits = isMeasuring(spec) ? filterText(filterOf(this.#options.budgets.ledger, spec.data.set)) : "";
 		const { notes, trials } = this.#parts;
-		const reviewed = decision.by === "person" && isExactStudy(spec) ? trials.reviewedEdition(job) : undefined;
+		const review = decision.by === "person" && isExactStudy(spec) ? trials.reviewOf(job) : undefined;
+		if (review !== undefined) this.#lastReviews.set(spec.data.set, job.jobId);
 		await Promise.all([
-			answersExactly(spec, job.self) && notes.addAcceptance(job.jobId, reviewed),
+			answersExactly(spec, job.self) && notes.addAcceptance(job.jobId, review),
 			this.respond(job, true, reason + limits, decision),
 		]);
 	}

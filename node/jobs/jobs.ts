@@ -253,6 +253,8 @@ export class Jobs implements Omit<JobService, "check"> {
 		if (states.of(job.jobId) === "aborted") await proposals.answer(job);
 		if (params.without === undefined) await decisions.approve(job, context?.caller);
 		else await decisions.approveWithout(job, params.without, context?.caller);
+
+		if (this.#parts.notes.of(job.jobId).review !== undefined) void this.#parts.shares.reconsider();
 		return reports.summary(job);
 	}
 

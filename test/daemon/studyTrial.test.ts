@@ -109,7 +109,21 @@ it("the same study without one patient waits at her hospital, whose approvers al
 		await auditor.call("inbox.list", {}),
 	];
 
+	const analyses = [
+		{ ...PLAIN, where: "albumin > 3.5" },
+		{ kind: "glm", formula: "albumin ~ bili", where: WITHOUT_ONE },
+	];
+	const alike = await submit(fleet.node(0), "alike", analyses, { waitFor: "all" });
+	await node.untilEvent(
+		"job.held",
+		(event) => event.job === alike && /ready/.test(String(event.data.message)),
+	);
+	expect((await node.call("job.list", {})).jobs[0]?.id).toBe(alike);
+
 	expect(await althing(node, "job", "approve", job)).toMatch(FINDING);
+	// A study that waits because of the same patient needs no approval now, but a script may still give one.
+	await completed(alike);
+	await node.call("job.approve", { job: alike });
 	seen.push(
 		await completed(job),
 		await scientist.call("job.show", { job }),

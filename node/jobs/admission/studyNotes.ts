@@ -1,4 +1,4 @@
-/** What admission remembers of exact jobs across restarts. A note has no finding, and nothing of a record. */
+/** What admission remembers of exact jobs across restarts. A note has no value of a record. */
 
 import { z } from "zod";
 import { defineCollection } from "../../store/collection.ts";
@@ -8,8 +8,8 @@ const analyses = z.array(z.int());
 const noteSchema = z.strictObject({
 	/** The job's place among those that this organization has accepted, from 1. */
 	order: z.int().optional(),
-	/** The edition of the dataset in which a person accepted the trial's findings. */
-	reviewed: z.string().optional(),
+	/** The findings that a person was shown and accepted, and the edition of the dataset that they are about. */
+	review: z.strictObject({ edition: z.string(), findingKeys: z.array(z.string()) }).optional(),
 	/** A person approved the study without these analyses. */
 	declined: z
 		.strictObject({ analyses, actor: z.string().optional(), role: z.string().optional() })
@@ -56,9 +56,9 @@ export class StudyNotes {
 	}
 
 	/** Without an earlier review the order decides nothing, so most nodes write no note. */
-	async addAcceptance(jobId: string, reviewed: string | undefined): Promise<void> {
-		if (reviewed !== undefined || this.#lastOrder > 0)
-			await this.add(jobId, { order: this.#lastOrder + 1, reviewed });
+	async addAcceptance(jobId: string, review: StudyNote["review"]): Promise<void> {
+		if (review !== undefined || this.#lastOrder > 0)
+			await this.add(jobId, { order: this.#lastOrder + 1, review });
 	}
 
 	#keep(jobId: string, note: StudyNote): void {

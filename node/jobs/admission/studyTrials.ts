@@ -1,6 +1,6 @@
 /**
  * Runs the local trial of each exact study (src/techniques/study/trial). Its findings depend on the records, so they stay
- * in memory, and never enter a reason, an event or a log.
+ * in memory, and never enter a reason, an event or a log. Only digests of those that a person accepts are stored.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -29,7 +29,7 @@ import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { pinnedIfPresent } from "./deliveries.ts";
-import type { StudyNotes } from "./studyNotes.ts";
+import type { StudyNote, StudyNotes } from "./studyNotes.ts";
 import { timeLimitsOf } from "./timeLimits.ts";
 
 /** How long an approver's request waits for a trial. */
@@ -70,17 +70,22 @@ export interface OtherJobs {
 	readonly unreadable: readonly string[];
 }
 
+interface Outcome extends TrialOutcome {
+	/** Of the dataset. Absent if the trial failed. */
+	readonly edition?: string;
+}
+
 interface Trial {
 	/** The records and the other jobs that it covers. */
 	readonly scope: string;
-	readonly outcome: Promise<TrialOutcome>;
-	finished?: TrialOutcome;
+	readonly outcome: Promise<Outcome>;
 }
 
 export class StudyTrials {
 	readonly #options: StudyTrialsOptions;
 	readonly #othersOf: (job: Job) => OtherJobs;
 	readonly #trials = new WeakMap<Job, Trial>();
+	readonly #shown = new WeakMap<Job, Outcome>();
 	/** The jobs whose latest trial has a finding, and those that wait because of earlier ones. */
 	readonly #flagged = new WeakSet<Job>();
 	readonly #heldAnyway = new WeakSet<Job>();
@@ -125,11 +130,23 @@ export class StudyTrials {
 		return this.#heldAnalyses.get(job);
 	}
 
-	/** Returns the dataset's edition, if approving the study now accepts findings that need not be asked about again. */
-	reviewedEdition(job: Job): string | undefined {
-		const [trial, dataset] = [this.#trials.get(job), this.#datasetOf(job)];
-		const isReviewed = trial?.finished?.acceptanceNote !== undefined && trial.scope === this.#scopeOf(job);
-		return isReviewed && dataset !== undefined ? editionOf(dataset) : undefined;
+	/** Whether a held study may run by now. Members see if it does not, so that counts as a flag. */
+	async releases(job: Job): Promise<boolean> {
+		const { findings, edition } = await this.#outcomeOf(job);
+		if (job.agreement.ownResponse !== undefined) return false;
+
+		const { set } = job.spec.data;
+		const held = this.#holds.get(set) ?? 0;
+		const pinned = pinnedIfPresent(this.#options.datasets, job);
+		const isClear = findings.length === 0 && pinned !== undefined && editionOf(pinned) === edition;
+		if (!isClear) this.#holds.set(set, held + 1);
+		return isClear && held < MAX_FLAGGED_STUDIES;
+	}
+
+	/** Returns the findings of the last {@link report}, if approving the study accepts them for later ones too. */
+	reviewOf(job: Job): StudyNote["review"] {
+		const { edition, findingKeys } = this.#shown.get(job) ?? {};
+		return edition === undefined || findingKeys === undefined ? undefined : { edition, findingKeys };
 	}
 
 	/** Starts the trial of a study that waits for a person anyway. */
@@ -149,6 +166,7 @@ export class StudyTrials {
 	async report(job: Job): Promise<LocalTrial> {
 		const outcome = await Promise.race([this.#outcomeOf(job), sleep(PATIENCE_MS, undefined, { ref: false })]);
 		if (outcome === undefined) return RUNNING;
+		this.#shown.set(job, outcome);
 
 		const held = `${MAX_FLAGGED_STUDIES} earlier studies or analyses of this dataset were flagged, and nobody decided on them. Their submitters may be testing what gets flagged. This study has no finding of its own.`;
 		const findings = outcome.findings.length === 0 && this.#heldAnyway.has(job) ? [held] : outcome.findings;
@@ -168,7 +186,7 @@ export class StudyTrials {
 		return {
 			...report,
 			withheld,
-			summary: `${report.summary} You can also approve it without ${analysesText(withheld)}, which leaves no finding.`,
+			summary: `${report.summary} You can also approve it without ${analysesText(withheld)}, which leaves no finding. All members then see which analyses you declined.`,
 		};
 	}
 
@@ -177,22 +195,24 @@ export class StudyTrials {
 	}
 
 	/** Never rejects. */
-	async #outcomeOf(job: Job): Promise<TrialOutcome> {
+	async #outcomeOf(job: Job): Promise<Outcome> {
 		const [known, scope] = [this.#trials.get(job), this.#scopeOf(job)];
 		if (known?.scope === scope) return known.outcome;
 
 		const outcome = this.#inTurn(() => this.#run(job)).catch((error: unknown) => this.#failure(job, error));
-		const trial: Trial = { scope, outcome };
-		this.#trials.set(job, trial);
-		trial.finished = await outcome;
-		if (trial.finished.findings.length > 0) this.#flagged.add(job);
+		this.#trials.set(job, { scope, outcome });
+		if ((await outcome).findings.length > 0) this.#flagged.add(job);
 		else this.#flagged.delete(job);
 		return outcome;
 	}
 
 	#scopeOf(job: Job): string {
 		const dataset = this.#datasetOf(job);
-		return [dataset && editionOf(dataset), ...this.#comparedWith(job).jobs.map(({ jobId }) => jobId)].join();
+		const others = this.#comparedWith(job).jobs.map(({ jobId, agreement }) => [
+			jobId,
+			agreement.ownResponse !== undefined,
+		]);
+		return [dataset && editionOf(dataset), ...others].join();
 	}
 
 	/** A study reads the deliveries that its part has read. */
@@ -216,7 +236,7 @@ export class StudyTrials {
 		};
 	}
 
-	async #run(job: Job): Promise<TrialOutcome> {
+	async #run(job: Job): Promise<Outcome> {
 		const { datasets, limits, store } = this.#options;
 		const { spec: study, agreement } = job;
 		const dataset = this.#datasetOf(job);
@@ -237,6 +257,7 @@ export class StudyTrials {
 		);
 		return {
 			...outcome,
+			edition: editionOf(dataset),
 			findings: [...outcome.findings, ...grown.slice(0, 1)],
 			flaggedAnalyses: grown.length > 0 ? otherAnalyses(study) : outcome.flaggedAnalyses,
 			uncompared: [...outcome.uncompared, ...unreadable.map((id) => `job ${id.slice(0, 12)}`)],
@@ -247,9 +268,10 @@ export class StudyTrials {
 		const { description } = dataset;
 		const { spec, proposal, self: peer } = job;
 		const named = { title: titleOf(job), isAccepted: job.agreement.ownResponse !== undefined };
-		const { reviewed } = this.#options.notes.of(job.jobId);
-		const isReviewed = named.isAccepted && spec.data.set === dataset.name && reviewed === editionOf(dataset);
-		if (isExactStudy(spec)) return { ...named, isReviewed, study: spec };
+		const { review } = this.#options.notes.of(job.jobId);
+		const isReviewed =
+			named.isAccepted && spec.data.set === dataset.name && review?.edition === editionOf(dataset);
+		if (isExactStudy(spec)) return { ...named, isReviewed, findingKeys: review?.findingKeys, study: spec };
 
 		const own = shownSchema(spec, { description, peer, submitted: proposal.submitter === peer });
 		return { ...named, description: own, columns: traitsOf(spec).columns?.() };

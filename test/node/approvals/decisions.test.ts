@@ -151,3 +151,20 @@ it("accepts a job that was being judged when the approval was granted", async ()
 	await Promise.all([decisions.decide(job), granted.promise.then(() => decisions.reconsider(job))]);
 	expect(job.agreement.ownResponse).toEqual({ accept: true });
 });
+
+it.each([
+	["policy", "allow", true],
+	["policy", "require_approval", false],
+	["person", "require_approval", true],
+] as const)(
+	"after a study's acceptance by %s, with %s now, accepts its part: %s",
+	async (by, exactDisclosures, accept) => {
+		const { decisions } = nodeWith({
+			options: { approvals: undefined },
+			policy: { autoApproveJobs: true, exactDisclosures },
+		});
+		const part = jobOf();
+		await decisions.answerPart(part, { by }, () => undefined);
+		expect(part.agreement.ownResponse).toEqual({ accept });
+	},
+);

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { columnBlocks } from "../../../node/cli/jobs/requestColumns.ts";
+import { columnMeanings } from "../../../node/inbox/columnMeanings.ts";
 import { namesText, settingsText } from "../../../node/inbox/facts.ts";
 import { columnsRead, type JobCircumstances, jobRequest } from "../../../node/inbox/jobRequests.ts";
 import { parseAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
@@ -81,6 +82,11 @@ describe("the meanings of a request's columns", () => {
 		expect(text).toMatch(/^arm .* not described$/m);
 		expect(text).toContain(`"died_within_year" = "outcome = 'died' and months < 12"`);
 		expect(text).not.toContain("Shoe");
+	});
+
+	it("call a cluster's label by its name", () => {
+		const [ward] = columnMeanings(["ward"], { description: { ...trial.description, clusters: ["ward"] } });
+		expect(ward?.holds).toContain("cluster");
 	});
 
 	it("are absent if the dataset is not registered", () => {

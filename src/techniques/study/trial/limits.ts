@@ -10,6 +10,15 @@ export function unfinished(why: string): AlthingError {
 	return new AlthingError("study.trial_unfinished", why);
 }
 
+export class TooManyValues extends AlthingError {
+	constructor(limit: number) {
+		super(
+			"study.trial_unfinished",
+			`the study and the dataset's other exact jobs have more than ${limit} terms`,
+		);
+	}
+}
+
 /** @throws AlthingError `study.trial_unfinished` if matrices of this size do not fit */
 export function requireRoom(sizeBytes: number): void {
 	if (sizeBytes > MAX_MATRIX_BYTES) throw unfinished("it would combine too many sums");

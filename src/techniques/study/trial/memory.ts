@@ -3,12 +3,13 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { RegisteredSchema } from "../../../data/schema.ts";
 import { digestOf } from "./digest.ts";
 import type { Exposure } from "./findings.ts";
+import { MAX_VALUES } from "./limits.ts";
 import { settingFor, type TriedJob, triedOther } from "./parts.ts";
 import type { OtherJob } from "./question.ts";
 import { type MemoryLimits, type Reader, Records } from "./records.ts";
 import type { Size } from "./sizes.ts";
 
-const LIMITS: MemoryLimits = { cells: 2 ** 22, readingBytes: 2 ** 27 };
+const LIMITS: MemoryLimits = { cells: 2 ** 22, readingBytes: 2 ** 27, values: MAX_VALUES };
 /** So many parts of rejected and expired jobs may stay, beyond as many as are in use. */
 const SPARE_PARTS = 1000;
 
@@ -40,6 +41,14 @@ export class TrialMemory {
 		this.#limits = { ...LIMITS, ...limits };
 	}
 
+	get hasMeasured(): boolean {
+		return this.#last !== undefined;
+	}
+
+	forgetMeasured(): void {
+		this.#last = undefined;
+	}
+
 	/** Reads the other jobs under today's schema, and forgets all others. */
 	compile(others: readonly OtherJob[], schema: RegisteredSchema): ComparedJob[] {
 		const known = this.#jobs;
@@ -48,7 +57,8 @@ export class TrialMemory {
 				"study" in other
 					? digestOf(other.study)
 					: digestOf(other.description) + JSON.stringify(other.columns);
-			const key = [digestOf(schema), stated, other.isAccepted, other.isReviewed, other.title].join();
+			const review = other.isReviewed && digestOf([other.findingKeys]);
+			const key = [digestOf(schema), stated, other.isAccepted, review, other.title].join();
 			if (!known.has(key)) known.set(key, { key, other, tried: triedIfFitting(other, schema) });
 			return known.get(key)!;
 		});

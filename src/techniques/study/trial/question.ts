@@ -18,6 +18,8 @@ export type OtherJob<Study = ResolvedStudyJob> = {
 	readonly isAccepted: boolean;
 	/** Whether a person accepted it with its findings and their `acceptanceNote`, on today's edition of the dataset. */
 	readonly isReviewed?: boolean;
+	/** Limits that review to the findings of the {@link TrialOutcome} that the person was shown. */
+	readonly findingKeys?: readonly string[] | undefined;
 } & (
 	| { readonly study: Study }
 	/** Any other technique counts as a summary of each column that it reads; by default, of all. */
@@ -39,6 +41,8 @@ export interface TrialOutcome {
 	readonly flaggedAnalyses: readonly number[];
 	/** What a person accepts for later studies by approving this one. It must be shown with the findings. */
 	readonly acceptanceNote?: string;
+	/** Identifies the findings that the note is about. */
+	readonly findingKeys?: string[];
 	/** Whether missing values in registered columns make some sums differ by a few units. That is not a finding. */
 	readonly hasOrdinaryDifferences: boolean;
 	/** The titles of the other jobs that no longer fit the dataset's schema. */

@@ -10,6 +10,8 @@ export interface MemoryLimits {
 	readonly cells: number;
 	/** The most memory for what jobs compute from those. Beyond it, the later slices are evaluated in every pass. */
 	readonly readingBytes: number;
+	/** The most distinct values of a slice. A trial that needs more gives up. */
+	readonly values: number;
 }
 
 /** How one trial reads the records. */
@@ -153,7 +155,12 @@ export class Records {
 			if (names.has(name)) codes.set(name, own);
 			if (missing.length > 0) gaps.set(name, Uint32Array.from(missing));
 		}
-		return new Slice({ rows, unitStarts: starts.map((row) => row - start), codes }, hashes, gaps);
+		return new Slice(
+			{ rows, unitStarts: starts.map((row) => row - start), codes },
+			hashes,
+			gaps,
+			this.#limits.values,
+		);
 	}
 }
 

@@ -2,9 +2,21 @@
 import { CENTRES_REVISION, type ResolvedStudyJob } from "../job/studyJob.ts";
 import { checkStudy, type TriedDataset } from "./checks.ts";
 import { digestOf } from "./digest.ts";
-import type { Exposure } from "./findings.ts";
+import type { Exposure, Finding } from "./findings.ts";
 import type { ComparedJob } from "./memory.ts";
 import { type TriedJob, triedStudy, underSchema } from "./parts.ts";
+
+/** A review is stored as one record. Further findings are asked about again. */
+const MAX_KEYS = 10_000;
+
+/** Returns digests of the findings' texts, which name analyses and counts but no record. */
+export function findingKeys(findings: readonly Finding[]): string[] {
+	return [...new Set(findings.map(keyOf))].slice(0, MAX_KEYS);
+}
+
+function keyOf({ text }: Finding): string {
+	return digestOf([text]).slice(0, 22);
+}
 
 /** The approvers of an earlier revision were told that one more column would be flagged again. */
 export function hasLastingAcceptance({ revision }: ResolvedStudyJob): boolean {
@@ -32,9 +44,12 @@ export async function replayReviews(
 			if (!unused.delete(history)) {
 				const study = triedStudy(underSchema(other.study, schema));
 				const { findings } = await checkStudy(study, earlier, dataset, async () => accepted);
+				// A job that was aborted or has aged since may have hidden a finding from the person.
+				const keys = other.findingKeys && new Set(other.findingKeys);
+				const shown = findings.filter((finding) => keys?.has(keyOf(finding)) ?? true);
 				reviews.set(
 					history,
-					findings.map(({ units, chosen, origin, isOfAnyUnit = false }) => ({
+					shown.map(({ units, chosen, origin, isOfAnyUnit = false }) => ({
 						units,
 						chosen,
 						origin,

@@ -1,5 +1,5 @@
 /** About a thousand rows, and what jobs compute from them. Equal sets and equal values are stored once. */
-import { MAX_VALUES, unfinished } from "./limits.ts";
+import { TooManyValues } from "./limits.ts";
 import type { Part, Reading, Rows, Value } from "./parts.ts";
 
 /** What an array or a reading takes beside its contents. */
@@ -19,13 +19,20 @@ export class Slice implements Rows {
 	readonly #sets = new Map<number, Uint8Array>();
 	/** By key, the values of all rows for which a part has computed them. */
 	readonly #values = new Map<string, Float64Array>();
+	readonly #maxValues: number;
 	#valueCount = 0;
 
-	constructor({ rows, unitStarts, codes }: Rows, hashes: Uint32Array, gaps: Slice["gaps"]) {
+	constructor(
+		{ rows, unitStarts, codes }: Rows,
+		hashes: Uint32Array,
+		gaps: Slice["gaps"],
+		maxValues: number,
+	) {
 		this.rows = rows;
 		this.unitStarts = unitStarts;
 		this.codes = codes;
 		this.gaps = gaps;
+		this.#maxValues = maxValues;
 
 		this.unitTags = new Uint32Array(unitStarts.length - 1);
 		this.#rowTags = new Uint32Array(rows);
@@ -150,9 +157,9 @@ export class Slice implements Rows {
 			return known;
 		}
 
-		if (++this.#valueCount > MAX_VALUES) {
+		if (++this.#valueCount > this.#maxValues) {
 			this.forgetReadings();
-			throw unfinished(`the study and the dataset's other exact jobs have more than ${MAX_VALUES} terms`);
+			throw new TooManyValues(this.#maxValues);
 		}
 		this.#values.set(key, own);
 		return own;

@@ -7,12 +7,12 @@ import { blocksOf, type Reading } from "../passes/blocks.ts";
 import { findWaiting } from "./attribution.ts";
 import { checkStudy } from "./checks.ts";
 import { acceptanceNote, describeFindings, type Exposure } from "./findings.ts";
-import { unfinished } from "./limits.ts";
+import { TooManyValues, unfinished } from "./limits.ts";
 import { TrialMemory } from "./memory.ts";
 import { settingFor, triedStudy } from "./parts.ts";
 import type { TrialOutcome, TrialQuestion } from "./question.ts";
 import type { Reader } from "./records.ts";
-import { hasLastingAcceptance, replayReviews } from "./reviews.ts";
+import { findingKeys, hasLastingAcceptance, replayReviews } from "./reviews.ts";
 
 /** Opens the records under the registered schema, for one pass. */
 type Open = (signal: AbortSignal) => Promise<RecordSource>;
@@ -32,6 +32,24 @@ export async function tryStudy(
 ): Promise<TrialOutcome> {
 	const schema = registeredSchemaOf(question.study.data.description);
 	const timed = timedReader(open, settingFor(schema), reading, question.timeoutMs);
+	const { hasMeasured } = memory;
+	try {
+		return await tryWith(question, timed, memory, edition);
+	} catch (error) {
+		if (!hasMeasured || !(error instanceof TooManyValues)) throw error;
+		// The values of jobs that are no longer compared may have taken the room.
+		memory.forgetMeasured();
+		return tryWith(question, timed, memory, edition);
+	}
+}
+
+async function tryWith(
+	question: TrialQuestion,
+	timed: Omit<Reader, "needed">,
+	memory: TrialMemory,
+	edition: string | undefined,
+): Promise<TrialOutcome> {
+	const schema = registeredSchemaOf(question.study.data.description);
 	const study = triedStudy(question.study);
 	const compared = memory.compile(question.others, schema);
 	const others = compared.flatMap(({ tried }) => tried ?? []);
@@ -76,7 +94,10 @@ export async function tryStudy(
 	return {
 		findings: texts,
 		flaggedAnalyses: texts.length > 0 ? await findWaiting(question.study, isClear) : [],
-		...(isLasting && { acceptanceNote: acceptanceNote(study.setting.hasPersons) }),
+		...(isLasting && {
+			acceptanceNote: acceptanceNote(study.setting.hasPersons),
+			findingKeys: findingKeys([...hidden, ...findings]),
+		}),
 		hasOrdinaryDifferences,
 		uncompared: compared.flatMap(({ other, tried }) => (tried ? [] : other.title)),
 	};

@@ -29,7 +29,7 @@ function trialsWith(
 			flaggedAnalyses,
 			hasOrdinaryDifferences: false,
 			uncompared: [],
-			...(findings.includes("rows") && { acceptanceNote: "For good." }),
+			...(findings.includes("rows") && { acceptanceNote: "For good.", findingKeys: ["key"] }),
 		};
 	});
 	const notes: Record<string, StudyNote> = {};
@@ -175,18 +175,45 @@ it("holds every analysis after a small delivery that a held study's part may lac
 it("counts a review only for the trial that was shown, and on the same records", async () => {
 	const { trials, others, notes, trial } = trialsWith(() => ["rows"]);
 	const job = jobWith("new");
-	expect(trials.reviewedEdition(job)).toBeUndefined();
+	const review = { edition: "", findingKeys: ["key"] };
 	expect((await trials.report(job)).summary).toContain("For good.");
-	expect(trials.reviewedEdition(job)).toBe("");
+	expect(trials.reviewOf(job)).toEqual(review);
 
 	others.push(...["a", "b", "c"].map((id) => jobWith(id, { ownResponse: { accept: true } })));
-	expect(trials.reviewedEdition(job)).toBeUndefined();
+	expect(trials.reviewOf(job)).toEqual(review);
 
-	Object.assign(notes, { a: { order: 2, reviewed: "" }, b: { order: 1, reviewed: "earlier" } });
+	Object.assign(notes, {
+		a: { order: 2, review },
+		b: { order: 1, review: { ...review, edition: "earlier" } },
+	});
 	await trials.report(job);
 	expect(trial.mock.lastCall?.[1].others.map(({ title, isReviewed }) => [title, isReviewed])).toEqual([
 		["job s (c)", false],
 		["job s (b)", false],
 		["job s (a)", true],
 	]);
+	expect(trial.mock.lastCall?.[1].others[2]?.findingKeys).toEqual(["key"]);
+});
+
+it("counts no review if nobody was shown the findings", async () => {
+	const { trials } = trialsWith(() => ["rows"]);
+	const job = jobWith("new");
+	await trials.holds(job);
+	expect(trials.reviewOf(job)).toBeUndefined();
+});
+
+it("tries a waiting study again once another is accepted", async () => {
+	const { trials, others } = trialsWith((question) => (question.others[0]!.isAccepted ? [] : ["rows"]));
+	const job = jobWith("new");
+	others.push(jobWith("first"));
+	await trials.holds(job);
+	others[0] = jobWith("first", { ownResponse: { accept: true } });
+	expect((await trials.report(job)).state).toBe("clear");
+});
+
+it("releases no held study after three that stay flagged", async () => {
+	const outcomes = [["a"], ["b"], [], ["c"], []];
+	const { trials } = trialsWith(() => outcomes.shift()!);
+	const released = await Promise.all([...outcomes.keys()].map((at) => trials.releases(jobWith(String(at)))));
+	expect(released).toEqual([false, false, true, false, false]);
 });

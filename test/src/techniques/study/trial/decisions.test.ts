@@ -108,6 +108,17 @@ describe("a person's acceptance", () => {
 		expect(await waiting(pair("y ~ arm"), others)).toContain(1);
 	});
 
+	it("does not grow when a job that hid a finding is aborted", async () => {
+		const decoy = { ...reviewed([glm("y ~ days", "rank > 1")]), title: "job decoy", isReviewed: false };
+		const halves = (formula: string) => [...pair(formula, "rank < 50"), glm(formula, "rank > 50")];
+		const afterReview = async (others: OtherJob[]) => {
+			const { findingKeys } = await tried(halves("y ~ days"), others);
+			return waiting(halves("y ~ arm"), [{ ...reviewed(halves("y ~ days")), findingKeys }]);
+		};
+		expect(await afterReview([])).toEqual([]);
+		expect(await afterReview([decoy])).toEqual([2]);
+	});
+
 	it.each([1, 2, 3, 4, 5])("is needed once at a centre of %i records", async (rows) => {
 		const main = [glm("y ~ days + rank + b")];
 		const later = ["y ~ a + days + rank", "days ~ y + b + a + rank", "y ~ days * rank + b"].map((one) =>

@@ -109,3 +109,9 @@ it("finds three selections that leave one record among many sets with gaps", asy
 		/subtracting .* leaves 1 of/,
 	);
 });
+
+it("does not count the terms of rejected studies toward its limit", async () => {
+	const { run } = siteWith(TABLE, { memory: new TrialMemory({ values: 3 }), edition: "1" });
+	for (const terms of ["a", "b", "days"]) expect((await run(model(terms))).findings).toEqual([]);
+	await expect(run(model("a + b + days"))).rejects.toThrow("more than 3 terms");
+});
