@@ -133,7 +133,8 @@ it("lets an officer approve without the flagged analysis, and asks nobody twice"
 	expect(partialAnswer).toMatchObject({ analyses: [{ records: 400 }, HELD, { records: 400 }] });
 	expect((await rejected(author, job)).reason).toContain("approved without analysis 2");
 	for (const node of [clinic, hospital]) {
-		const log = (await althing(node, "audit", "tail", "--job", held!.part!, "--json")).replace(/\s/g, "");
+		const filter = ["--type", "job.accepted", "--job", held!.part!];
+		const log = (await althing(node, "audit", "tail", ...filter, "--json")).replace(/\s/g, "");
 		expect(log).toContain('"by":"person"');
 		expect(log).toContain('"analyses":[0,2]');
 	}
