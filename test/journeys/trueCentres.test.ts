@@ -71,7 +71,7 @@ it("runs three papers on their true centres", { timeout: JOURNEY_TIMEOUT_MS }, a
 	expect(await outcomes("bmt", "marrow")).toEqual(expectedOutcomes("bmt"));
 
 	await submit("indo_rct", "pancreatitis");
-	await approve("pancreatitis", [0, 2, 3]);
+	await approve("pancreatitis", [1, 2, 3]);
 	expect(await outcomes("indo_rct", "pancreatitis")).toEqual(expectedOutcomes("indo_rct"));
 
 	// Nobody is asked about the same patients again, although this model adds a column.
