@@ -6,6 +6,7 @@ import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import { columnOrderWarning } from "../../src/data/schema.ts";
 import type { DataSummary } from "../../src/data/survey/recordSurvey.ts";
+import { jobName } from "../../src/jobs/keys/commonKeys.ts";
 import { publicSizeOf } from "../../src/jobs/keys/recordCap.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import type { JsonObject } from "../api/common.ts";
@@ -83,6 +84,7 @@ export function detailOf(
 	const report = summary && reportOf(summary);
 	const warnings = [
 		...(byPlace === undefined ? [] : [byPlace]),
+		...nameWarning(dataset),
 		...(isForDataScientist
 			? accountWarning(dataset)
 			: [...budgetWarning(dataset), ...uncomparedWarning(dataset)]),
@@ -190,4 +192,12 @@ function budgetWarning(dataset: RegisteredDataset): string[] {
 		: [
 				`It has the same records as dataset ${account} and shares its budget: a charge to either counts against both.`,
 			];
+}
+
+/** Such a name serves local queries, so it is not refused. */
+function nameWarning({ name }: RegisteredDataset): string[] {
+	if (jobName.safeParse(name).success) return [];
+	return [
+		`No job can name a dataset with a dot or an underscore. For jobs, add it as ${name.replace(/[._]/g, "-")} instead.`,
+	];
 }

@@ -249,3 +249,8 @@ it("logs the statement of a new dataset with its registration, and none if the d
 	await datasets.add({ name: "stated", path, description, statement }, context("admin"));
 	expect(await stated()).toMatchObject([{ dataset: "stated", actor: "t", facts: statement }]);
 });
+
+it("warns of a name that no job can use", { tags: "slow" }, async () => {
+	const added = await datasets.add({ name: "trial_v1.2", path: await file("named.csv"), description });
+	expect(added.warnings).toEqual([expect.stringContaining("add it as trial-v1-2 instead")]);
+});
