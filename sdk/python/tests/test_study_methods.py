@@ -77,7 +77,8 @@ class TestKinds(unittest.TestCase):
 
     def test_marks_a_site_that_omits_terms(self) -> None:
         job = copy.deepcopy(JOB)
-        at, answer = next((at, one) for at, one in enumerate(job["answer"]["analyses"]) if one["kind"] == "meta_analysis")
+        analyses = job["answer"]["analyses"]
+        at, answer = next((at, one) for at, one in enumerate(analyses) if one["kind"] == "meta_analysis")
         term = answer["pooled"][0]
         term["sites"][0]["notAdjustedFor"] = ["sex", "stage"]
         term["fullyAdjusted"] = {model: term[model] for model in ("fixed", "random")}
@@ -88,13 +89,15 @@ class TestKinds(unittest.TestCase):
 
     def test_marks_summaries_with_few_missing_values(self) -> None:
         job = copy.deepcopy(STUDIES["exact"])
-        at, answer = next((at, one) for at, one in enumerate(job["answer"]["analyses"]) if one["kind"] == "table_one")
+        analyses = job["answer"]["analyses"]
+        at, answer = next((at, one) for at, one in enumerate(analyses) if one["kind"] == "table_one")
         answer["rows"][0]["overall"]["hasFewMissing"] = True
         self.assertEqual(list(quietly(job)[at].frame()["hasFewMissing"].notna().iloc[[0, -1]]), [True, False])
 
     def test_hides_events_below_the_smallest_cell(self) -> None:
         job = copy.deepcopy(STUDIES["exact"])
-        at, answer = next((at, one) for at, one in enumerate(job["answer"]["analyses"]) if one["kind"] == "kaplan_meier")
+        analyses = job["answer"]["analyses"]
+        at, answer = next((at, one) for at, one in enumerate(analyses) if one["kind"] == "kaplan_meier")
         answer["curves"][0]["events"], answer["curves"][1]["events"] = 9, 10
         self.assertEqual(list(quietly(job)[at].medians["events"].isna())[:2], [True, False])
 
