@@ -135,11 +135,16 @@ function figureParts({ title, caption, svg }: FigureBlock, glyphs: Glyphs): Para
 		transformation: { width: Math.floor(scale * widthPx), height: Math.floor(scale * heightPx) },
 		altText: { name: plainText(title), description: plainText(`${title} ${caption}`) },
 	});
+	// They share a paragraph, because LibreOffice may break the page between two despite "keep with next".
 	return [
-		new Paragraph({ style: "Picture", children: [picture] }),
 		new Paragraph({
 			style: "Caption",
-			children: [...textRuns(title, { bold: true }), ...textRuns(` ${caption}`)],
+			children: [
+				picture,
+				new TextRun({ break: 1 }),
+				...textRuns(title, { bold: true }),
+				...textRuns(` ${caption}`),
+			],
 		}),
 	];
 }

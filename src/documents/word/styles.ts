@@ -35,7 +35,6 @@ export const STYLES: IStylesOptions = {
 		style("Subtitle", { run: { size: 22, color: MUTED } }),
 		style("Body Text", { paragraph: { spacing: { before: 80, after: 80, line: 264 } } }),
 		style("Note", { run: { size: 17 }, paragraph: { spacing: { before: 100, after: 80 } } }),
-		style("Picture", { paragraph: { keepNext: true, alignment: "center", spacing: { before: 120 } } }),
 		style("Table Caption", {
 			basedOn: "Caption",
 			run: { bold: true },

@@ -86,6 +86,8 @@ describe("a Word document", () => {
 		const files = await unpack(await docxOf(documentOf("T", figureOf("Curve")), FONTS));
 		expect(String(files["word/media/image1.svg"])).toContain("Curve");
 		expect(PNG.sync.read(files["word/media/image1.png"]!).width).toBe(2008);
+		// No page can end between the picture and its caption.
+		expect(String(files["word/document.xml"])).toMatch(/<\/w:drawing>((?!<\/w:p>).)*>Curve</);
 	});
 
 	it.each([
