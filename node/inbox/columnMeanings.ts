@@ -43,7 +43,6 @@ export function columnMeanings(
 function holdsText(column: FeatureColumn): string {
 	switch (column.kind) {
 		case "number":
-			if (column.codes) return "a code";
 			return column.unit === undefined ? "a number" : `a number, in ${column.unit}`;
 		case "category":
 			if (column.codes) return "a code";

@@ -89,6 +89,16 @@ describe("the meanings of a request's columns", () => {
 		expect(ward?.holds).toContain("cluster");
 	});
 
+	it("call a number with `codes` a number", () => {
+		const { features } = trial.description;
+		const columns = ("columns" in features ? features.columns : []).map((one) => ({ ...one, codes: true }));
+		const description = {
+			...trial.description,
+			features: { ...features, columns },
+		} as typeof trial.description;
+		expect(columnMeanings(["age"], { description })[0]?.holds).toBe("a number");
+	});
+
 	it("are absent if the dataset is not registered", () => {
 		expect(requestFor(spec, { own: undefined }).columns).toBeUndefined();
 	});
