@@ -226,7 +226,7 @@ function pooledAdvice(
 ): string {
 	const hasSlopes = design.hasIntercept && design.terms.length > 1;
 	const formula = hasSlopes ? `${spec.formula} + strata(site())` : spec.formula;
-	const advice = `This analysis keeps every site and term, because its guards count all records together: ${pooledFitText({ ...spec, formula }, type)}`;
+	const advice = `To keep every site and term, run this analysis instead, whose guards count all records together: ${pooledFitText({ ...spec, formula }, type)}`;
 	const variesWithinSites = design.terms.every(({ name, label }) => label === "" || estimated.includes(name));
 	if (variesWithinSites || !(hasSlopes || type === "cox")) return advice;
 

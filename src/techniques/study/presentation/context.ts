@@ -1,9 +1,9 @@
 /** What the presentation of an analysis needs besides its answer. */
+
 import { normalText } from "../../../data/features/text.ts";
 import type { JobOutcome, ResultSection } from "../../../jobs/results/presentation.ts";
-import type { AnalysisResult } from "../contract/answer.ts";
+import type { AnalysisResult, StudyAnswer } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import type { StudySetting } from "../contract/table.ts";
 import { SITE } from "../formula/columns.ts";
 import type { DesignOptions } from "../formula/types.ts";
 import { settingOf } from "../job/analyses.ts";
@@ -11,9 +11,10 @@ import { type ColumnLabels, labelsOf } from "../job/labels.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { SITE_SEPARATOR } from "../tableOne/exact/smallSites.ts";
 import { countText } from "./numbers.ts";
-import { boundOnExcluded, hasFewDropped, isFewDropped, shownEvents } from "./smallCells.ts";
+import { boundedSizes, partText } from "./sizes.ts";
+import { boundOnExcluded, hasFewDropped, isFewDropped, type Rules, shownEvents } from "./smallCells.ts";
 
-export interface Context {
+export interface Context extends Rules {
 	readonly spec: AnalysisSpec & {
 		readonly ridge?: number;
 		readonly reference?: DesignOptions["reference"];
@@ -22,8 +23,6 @@ export interface Context {
 		readonly horizon?: number;
 		readonly stabilized?: boolean;
 	};
-	readonly setting: StudySetting;
-	readonly isPrivate: boolean;
 	/** Whether `weights` names a propensity analysis instead of a column. */
 	readonly hasPropensityWeights: boolean;
 	readonly labels: ReadonlyMap<string, ColumnLabels>;
@@ -33,11 +32,22 @@ export interface Context {
 export type SectionBody = Pick<ResultSection, "summary" | "tables" | "notes">;
 
 /** Returns one context for each analysis. */
-export function contextsOf(job: ResolvedStudyJob, nameOf: Context["nameOf"]): Context[] {
+export function contextsOf(
+	job: ResolvedStudyJob,
+	{ analyses }: StudyAnswer,
+	nameOf: Context["nameOf"],
+): Context[] {
 	const setting = settingOf(job);
 	const isPrivate = job.privacy.mechanism !== "none";
 	const labels = labelsOf(job.labels, setting);
-	return job.analyses.map((spec) => ({
+	const sizes = boundedSizes(analyses, job.analyses, { setting, isPrivate });
+	const hiddenColumns = analyses
+		.flatMap((one) => ("rows" in one ? one.rows : []))
+		.flatMap((row) => (row.kind === "category" && row.hasHidden ? row.column : []));
+	return job.analyses.map((spec, at) => ({
+		sizes: sizes[at],
+		hasOthers: job.analyses.length > 1,
+		hiddenColumns,
 		spec,
 		setting,
 		isPrivate,
@@ -86,14 +96,17 @@ export function withUnit(name: string, context: Context): string {
 
 /** Such as `686 records with 299 events from 3 organizations; 13 incomplete records dropped`. */
 export function countsText(result: AnalysisResult, context: Context): string {
-	const { isPrivate, setting } = context;
+	const { isPrivate, setting, sizes } = context;
 	const few = (noun: string) =>
 		setting.hasPersons
 			? `the ${noun}s of fewer than ${setting.smallestCell} persons`
 			: `fewer than ${setting.smallestCell} ${noun}s`;
 	const count = (value: number, noun: string) =>
 		`${isPrivate ? "about " : ""}${countText(value)} ${noun}${value === 1 ? "" : "s"}`;
-	const persons = result.persons === undefined ? "" : ` of ${count(result.persons, "person")}`;
+	const persons =
+		result.persons === undefined
+			? ""
+			: ` of ${sizes ? `${partText(result.persons, context)} persons` : count(result.persons, "person")}`;
 	const hasEvents = result.kind === "cox" && shownEvents(result, context) !== null;
 	const events = hasEvents ? ` with ${count(result.events, "event")}` : "";
 	const incomplete = hasFewDropped(result, context)
@@ -107,7 +120,8 @@ export function countsText(result: AnalysisResult, context: Context): string {
 	const excluded = lost
 		? ` there, and ${bound ? "more than " : ""}${isFewDropped(lost, context) ? few("record") : count(bound ?? lost.records, "record")} left out at ${count(sites, "excluded site")}`
 		: "";
-	return `${count(result.records, "record")}${persons}${events}${from}; ${dropped} dropped${excluded}`;
+	const records = sizes ? `${sizes.analyzed} records` : count(result.records, "record");
+	return `${records}${persons}${events}${from}; ${dropped} dropped${excluded}`;
 }
 
 /** Such as `, where "dead" is the event`. A condition or a yes-no column needs no explanation. */

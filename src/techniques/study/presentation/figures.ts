@@ -26,7 +26,7 @@ import { type AnyFit, type TermRow, termLabeler, termRows } from "./termRows.ts"
 import { validationFigures } from "./validationSection.ts";
 
 export function studyFigures(job: ResolvedStudyJob, { answer, nameOf }: Answered): Figure[] {
-	const contexts = contextsOf(job, nameOf);
+	const contexts = contextsOf(job, answer as StudyAnswer, nameOf);
 	const noisy = job.privacy.mechanism === "none" ? "" : ", with noise";
 	const { analyses } = answer as StudyAnswer;
 	const repeated = repeatedFlows(analyses, contexts);

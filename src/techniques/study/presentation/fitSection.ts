@@ -1,4 +1,5 @@
 /** The tables of a regression: its coefficients, and for a propensity model the balance. */
+
 import { listText } from "../../../jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Coefficient, CoxFit, Propensity } from "../contract/answer.ts";
@@ -6,6 +7,7 @@ import { clusterNotes, clusterTables, countedText } from "./clusterSection.ts";
 import { type Context, levelClause, levelLabel, type SectionBody } from "./context.ts";
 import { imputationNotes } from "./imputationText.ts";
 import { countText, decimalsOf, estimateText, fixed, pText, testText } from "./numbers.ts";
+import { hidesDegrees, partText } from "./sizes.ts";
 import { type AnyFit, namedTerm, type TermRow, termLabeler, termRows } from "./termRows.ts";
 
 export const INTERCEPT = "(Intercept)";
@@ -64,7 +66,7 @@ export function fitSection(fit: AnyFit, context: Context): SectionBody {
 		notes: [
 			...cautionNotes(fit),
 			...measuresOf(fit),
-			inferenceNote(fit),
+			inferenceNote(fit, context),
 			...(fit.kind === "glm" ? clusterNotes(fit) : []),
 			...imputationNotes(fit),
 			...withheldNotes(fit, context),
@@ -121,8 +123,8 @@ function balanceTables(fit: Propensity, context: Context): PrintedTable[] {
 			columns: ["Group", "Records", "Effective sample size"],
 			rows: groups.map((one) => [
 				levelLabel(treatment, one.group, context),
-				countText(one.records),
-				fixed(one.effectiveRecords, 1),
+				partText(one.records, context),
+				context.sizes ? partText(one.effectiveRecords, context) : fixed(one.effectiveRecords, 1),
 			]),
 		},
 		{
@@ -156,10 +158,12 @@ function measuresOf(fit: AnyFit): string[] {
 	];
 }
 
-function inferenceNote(fit: AnyFit): string {
+function inferenceNote(fit: AnyFit, context: Context): string {
 	const { errorClusters, degreesOfFreedom } = fit;
 	const student =
-		degreesOfFreedom === undefined ? "" : ` and Student's t with ${countText(degreesOfFreedom)} df`;
+		degreesOfFreedom === undefined
+			? ""
+			: ` and Student's t${hidesDegrees(fit, context) ? "" : ` with ${countText(degreesOfFreedom)} df`}`;
 	const intercept =
 		fit.ratio !== undefined && hasIntercept(fit)
 			? ` The intercept gives the baseline ${fit.ratio}, not a ratio.`

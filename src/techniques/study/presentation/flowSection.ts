@@ -58,13 +58,14 @@ export function flowTables(result: AnalysisResult, context: Context): PrintedTab
 export function flowFigures(answer: AnalysisAnswer, context: Context): Figure[] {
 	const stages = "refused" in answer ? [] : stagesOf(answer, context);
 	if (stages.length < 2) return [];
-	const caption = `A record is counted at the first step that leaves it out. A condition on a missing value does not hold. A step that leaves out fewer than ${context.setting.smallestCell} records or persons is joined with a neighbor. If it has none, its count is hidden, and the totals above it are lower bounds.`;
+	const caption = `A record is counted at the first step that leaves it out. A condition on a missing value does not hold. A step that leaves out fewer than ${context.setting.smallestCell} records or persons is joined with a neighbor. If it has none, its count is hidden, and the totals ${context.sizes ? "below it are" : "above it are lower"} bounds.`;
 	return [{ title: "Cohort flow", caption, svg: flowChart(stages) }];
 }
 
 function stagesOf(result: AnalysisResult, context: Context): FlowStage[] {
 	const { flow, records } = result;
 	if (flow === undefined) return [];
+	const { sizes } = context;
 	const few = fewText(context);
 	const excluded = exclusionsOf(flow, context.spec).map((one) => ({
 		label: `Excluded: ${one.text}`,
@@ -82,18 +83,18 @@ function stagesOf(result: AnalysisResult, context: Context): FlowStage[] {
 	) =>
 		(steps.some((one) => one.records === null) ? ">" : "") +
 		countText(steps.reduce((sum, one) => sum + (one.records ?? one.bound ?? 0), records));
-	const cohort = totalText([...flow.exclusions, ...dropped]);
+	const cohort = sizes?.cohort ?? totalText([...flow.exclusions, ...dropped]);
 	const stages = [
 		{ label: "In the cohort", count: cohort, leaving: excluded },
 		{
 			label: excluded.length > 0 ? "Selected" : "In the cohort",
-			count: totalText(dropped),
+			count: sizes?.selected ?? totalText(dropped),
 			leaving: incomplete,
 		},
 	];
 	return [
 		...stages.filter(({ leaving }) => leaving.length > 0),
-		{ label: "Analyzed", count: countText(records), leaving: [] },
+		{ label: "Analyzed", count: sizes?.analyzed ?? countText(records), leaving: [] },
 	];
 }
 

@@ -1,8 +1,10 @@
 /** The tables, figures and method of cumulative incidence curves. */
+
 import type { Figure } from "../../../charts/figure.ts";
 import type { CumulativeIncidence } from "../contract/answer.ts";
 import { type Context, groupText, type SectionBody, withUnit } from "./context.ts";
-import { countText, NO_VALUE, pStatement, testText } from "./numbers.ts";
+import { NO_VALUE, pStatement, testText } from "./numbers.ts";
+import { partText } from "./sizes.ts";
 import { cellText, hiddenNotes, shownCauses } from "./smallCells.ts";
 import {
 	type Curves,
@@ -28,8 +30,8 @@ export function incidenceSection(result: CumulativeIncidence, context: Context):
 		columns: ["Group", "Records", ...causes.map(({ cause }) => groupText(event, cause, context))],
 		rows: all.curves.map((curve, at) => [
 			groupLabel(all, curve, context),
-			countText(curve.records),
-			...shownCauses(causes, at, context).map(cellText),
+			partText(curve.records, context),
+			...shownCauses(result, at, context).map(cellText),
 		]),
 	};
 	const incidences = observed(result, context).map((one) =>

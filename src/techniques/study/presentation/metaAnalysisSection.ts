@@ -8,7 +8,7 @@ import { type Context, groupText, labelOf, type SectionBody } from "./context.ts
 import { ERRORS, effectName, effectText, INTERCEPT } from "./fitSection.ts";
 import { decimalsOf, estimateText, fixed, NO_VALUE, percentText, pStatement, pText } from "./numbers.ts";
 import { countCells, countTitles, forestPlace, modelSentence, modelText, siteRows } from "./siteTables.ts";
-import { hiddenNotes, isFew, shownEvents } from "./smallCells.ts";
+import { hiddenNotes, isFew, shownGroupEvents } from "./smallCells.ts";
 import { isOfSpline } from "./splineFigures.ts";
 import { termLabeler } from "./termRows.ts";
 
@@ -40,7 +40,13 @@ function shownCounts(site: FittedSite, { sites, dropped }: MetaAnalysis, context
 		: sites.some((one) => "dropped" in one && isFew(one.dropped, context));
 	return {
 		...site,
-		...(site.events !== undefined && { events: shownEvents(site, context) }),
+		...(site.events !== undefined && {
+			events: shownGroupEvents(
+				site,
+				sites.filter((one) => "records" in one),
+				context,
+			),
+		}),
 		...(hidesDropped && { dropped: null }),
 	};
 }
@@ -161,7 +167,7 @@ function sitesTable(result: MetaAnalysis, context: Context): PrintedTable {
 		rows: result.sites.map((one) =>
 			"excluded" in one
 				? [nameOf(one.site), ...titles.map(() => NO_VALUE), `Excluded. ${one.excluded.reason}`]
-				: [nameOf(one.site), ...countCells(shownCounts(one, result, context)), statusOf(one)],
+				: [nameOf(one.site), ...countCells(shownCounts(one, result, context), context), statusOf(one)],
 		),
 	};
 }

@@ -15,12 +15,13 @@ import { analysisText, analysisTitle } from "../job/analysisText.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, contextsOf, countsText, type SectionBody } from "./context.ts";
 import { fitSection } from "./fitSection.ts";
-import { flowTables, repeatedFlows, selectionSentences } from "./flowSection.ts";
+import { flowTables, repeatedFlows, selectionSentences, selectionText } from "./flowSection.ts";
 import { storedImputationWarnings } from "./imputationText.ts";
 import { incidenceSection } from "./incidenceSection.ts";
 import { metaAnalysisSection } from "./metaAnalysisSection.ts";
 import { studyMethods } from "./methods.ts";
 import { inOrderOfNames } from "./siteOrder.ts";
+import { sizeNotes, withoutSize } from "./sizes.ts";
 import { survivalSection } from "./survivalSection.ts";
 import { tableOneSection } from "./tableOneSection.ts";
 import { namedTerm } from "./termRows.ts";
@@ -81,28 +82,41 @@ function resultOf(
 	answer: StudyAnswer,
 	{ nameOf, disclosure }: JobOutcome,
 ): ResultView {
-	const contexts = contextsOf(job, nameOf);
+	const contexts = contextsOf(job, answer, nameOf);
 	const repeated = repeatedFlows(answer.analyses, contexts);
 	return {
 		// The warnings of an analysis are in its section.
 		warnings: answer.warnings?.filter(({ message }) => !message.startsWith("analyses[")),
-		sections: answer.analyses.map((one, at) =>
-			sectionOf(inOrderOfNames(one, contexts[at]!), at, contexts[at]!, repeated[at]),
-		),
+		sections: answer.analyses.map((one, at) => {
+			const context = contexts[at]!;
+			const shown = withoutSize(inOrderOfNames(one, context), context);
+			return sectionOf(shown, titleOf(answer.analyses, at, contexts), context, repeated[at]);
+		}),
 		methods: studyMethods(job, answer, contexts, disclosure ?? studyDisclosure(job)),
 	};
+}
+
+/** An analysis without a name is told from others of its kind by its records. */
+function titleOf(answers: readonly AnalysisAnswer[], at: number, contexts: readonly Context[]): string {
+	const kinds = answers.map(kindTitle);
+	const selections = contexts.map(({ spec }) => selectionText(spec));
+	const differs = kinds.some((kind, other) => kind === kinds[at] && selections[other] !== selections[at]);
+	const name = contexts[at]!.spec.name ?? (differs ? selections[at] : undefined);
+	return `Analysis ${at + 1}: ${kinds[at]}${name === undefined ? "" : ` (${name})`}`;
+}
+
+function kindTitle(answer: AnalysisAnswer): string {
+	if (!("family" in answer)) return TITLES[answer.kind];
+	return GLM_TITLES[answer.family] + (answer.randomIntercepts ? " with random intercepts" : "");
 }
 
 /** @param sameFlowAt the index of an earlier analysis that shows the same cohort flow */
 function sectionOf(
 	answer: AnalysisAnswer,
-	at: number,
+	title: string,
 	context: Context,
 	sameFlowAt: number | undefined,
 ): ResultSection {
-	const { name } = context.spec;
-	const kind = "family" in answer ? GLM_TITLES[answer.family] : TITLES[answer.kind];
-	const title = `Analysis ${at + 1}: ${kind}${name === undefined ? "" : ` (${name})`}`;
 	if ("refused" in answer) {
 		const { code, reason } = answer.refused;
 		const warnings = [{ code, message: code === HELD ? reason : `This analysis was refused: ${reason}` }];
@@ -128,7 +142,7 @@ function sectionOf(
 			...termTables(answer, context),
 			...(sameFlowAt === undefined ? flowTables(answer, context) : []),
 		].map((table) => (context.isPrivate ? { ...table, title: `${table.title}, with noise` } : table)),
-		notes: [...notes, ...termNotes(answer, context)],
+		notes: [...notes, ...termNotes(answer, context), ...sizeNotes(context)],
 	};
 }
 

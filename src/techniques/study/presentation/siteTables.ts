@@ -1,9 +1,11 @@
 /** What the presentations of a meta-analysis and a validation share. */
+
 import type { ForestRow } from "../../../charts/forestPlot.ts";
 import { capitalized } from "../../../jobs/results/presentation.ts";
 import type { Estimate, ExcludedSite, MetaAnalysis, SiteCounts, Validation } from "../contract/answer.ts";
 import { levelClause } from "./context.ts";
-import { cellText } from "./smallCells.ts";
+import { partText } from "./sizes.ts";
+import { cellText, type Rules } from "./smallCells.ts";
 
 /** A null count is hidden. */
 type Counts = { readonly [Key in keyof SiteCounts]?: number | null };
@@ -28,8 +30,12 @@ export function countTitles(counts: Partial<SiteCounts>): string[] {
 	return COUNTS.filter((key) => counts[key] !== undefined).map(capitalized);
 }
 
-export function countCells(counts: Counts): string[] {
-	return COUNTS.flatMap((key) => (counts[key] === undefined ? [] : cellText(counts[key])));
+export function countCells(counts: Counts, rules?: Rules): string[] {
+	return COUNTS.flatMap((key) => {
+		const count = counts[key];
+		if (count === undefined) return [];
+		return rules && count && key !== "events" ? partText(count, rules) : cellText(count);
+	});
 }
 
 /** Returns the tidy rows of a site's counts, or of its exclusion. */

@@ -1,5 +1,5 @@
 /** Decides which of an exact answer's counts are not printed. The answer itself keeps them. */
-import type { AnalysisResult, CohortFlow, Curve, SiteCounts } from "../contract/answer.ts";
+import type { AnalysisResult, CohortFlow, CumulativeIncidence, SiteCounts } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { sumOf } from "../noisyCounts/estimates.ts";
 import { isSmall } from "../regression/smallCounts.ts";
@@ -7,10 +7,19 @@ import { countText } from "./numbers.ts";
 
 export const HIDDEN = "*";
 
-interface Rules {
+/** The totals of a cohort flow. */
+export type SizeTexts = Readonly<Record<"cohort" | "selected" | "analyzed", string>>;
+
+export interface Rules {
 	readonly setting: StudySetting;
 	/** Noisy counts need no hiding. */
 	readonly isPrivate: boolean;
+	/** Present if they stand for the analysis's exact size. */
+	readonly sizes?: SizeTexts | undefined;
+	/** Whether the study has other analyses, which may print the events of all groups together. */
+	readonly hasOthers?: boolean;
+	/** The categories of which a Table 1 of the study hides a cell. */
+	readonly hiddenColumns?: readonly string[];
 }
 
 export function isFew(count: number, { setting, isPrivate }: Rules): boolean {
@@ -36,9 +45,10 @@ export function hiddenNotes(rows: readonly (readonly string[])[], { setting }: R
 
 /** Returns null for the small parts of a printed total, and for others until the total less the shown parts is not small. */
 function shownParts(total: number, parts: readonly number[], rules: Rules): (number | null)[] {
+	const isTelling = (rest: number) => isFew(rest, rules) || (rest === 0 && rules.sizes !== undefined);
 	const shown = parts.map((count) => (isFew(count, rules) ? null : count));
 	for (const at of [...parts.keys()].sort((a, b) => parts[a]! - parts[b]!))
-		if (shown[at] && isFew(total - sumOf(shown.map((count) => count ?? 0)), rules)) shown[at] = null;
+		if (shown[at] && isTelling(total - sumOf(shown.map((count) => count ?? 0)))) shown[at] = null;
 	return shown;
 }
 
@@ -49,15 +59,34 @@ export function shownEvents(
 ): number | null {
 	// A fit is known to have the smallest cell of events, so hiding only one record without an event would show it.
 	const hasOneSpare = !rules.isPrivate && records === rules.setting.smallestCell + 1;
-	return hasOneSpare || isFew(events, rules) || isFew(records - events, rules) ? null : events;
+	const isSize = rules.sizes !== undefined && events === records;
+	return hasOneSpare || isSize || isFew(events, rules) || isFew(records - events, rules) ? null : events;
 }
 
-/** Returns one group's events by cause. */
+/** Beside other analyses, one hidden group hides all. Hiding just a second would fail if a Table 1 chose another. */
+export function shownGroupEvents(
+	own: Omit<SiteCounts, "dropped">,
+	groups: readonly Omit<SiteCounts, "dropped">[],
+	rules: Rules,
+): number | null {
+	const isTelling = rules.hasOthers && groups.some((one) => shownEvents(one, rules) === null);
+	return isTelling ? null : shownEvents(own, rules);
+}
+
+/** Returns one group's events by cause. Beside other analyses, a cause is hidden in all groups or in none. */
 export function shownCauses(
-	causes: readonly { readonly curves: readonly Curve[] }[],
+	{ causes, event }: CumulativeIncidence,
 	group: number,
 	rules: Rules,
 ): (number | null)[] {
+	const groups = causes[0]!.curves.map((_, at) => causesOf(causes, at, rules));
+	if (!rules.hasOthers) return groups[group]!;
+	// Two tables that hide different cells would fill each other's gaps.
+	if (rules.hiddenColumns?.includes(event) && groups.flat().includes(null)) return causes.map(() => null);
+	return groups[group]!.map((count, at) => (groups.some((one) => one[at] === null) ? null : count));
+}
+
+function causesOf(causes: CumulativeIncidence["causes"], group: number, rules: Rules): (number | null)[] {
 	const own = causes.map(({ curves }) => curves[group]!);
 	return shownParts(
 		own[0]!.records,

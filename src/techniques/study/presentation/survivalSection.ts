@@ -1,9 +1,11 @@
 /** The tables, figures and method of Kaplan-Meier curves, and what cumulative incidences share with them. */
+
 import { type Figure, pagedFigures } from "../../../charts/figure.ts";
 import { numberTicks } from "../../../charts/scales.ts";
 import { survivalPlots } from "../../../charts/survivalPlot.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Curve, CurveAnalysis, Estimate, KaplanMeier } from "../contract/answer.ts";
+import { sumOf } from "../noisyCounts/estimates.ts";
 import { estimateAt } from "../survival/chosenTimes.ts";
 import { type Context, groupTitle, labelOf, type SectionBody, withUnit } from "./context.ts";
 import {
@@ -16,7 +18,8 @@ import {
 	testText,
 	timeText,
 } from "./numbers.ts";
-import { cellText, hiddenNotes, isFew, shownEvents } from "./smallCells.ts";
+import { partText } from "./sizes.ts";
+import { cellText, hiddenNotes, isFew, shownEvents, shownGroupEvents } from "./smallCells.ts";
 
 const MAX_RISK_STEPS = 8;
 const NOT_REACHED = "NR";
@@ -58,7 +61,7 @@ function atRiskTexts({ points }: Curve, times: readonly number[], context: Conte
 			isPrivate && time > 0 ? point.time > time : point.time >= time * (1 - 1e-12),
 		);
 		if (next !== undefined)
-			return isFew(next.atRisk, context) ? `<${setting.smallestCell}` : countText(next.atRisk);
+			return isFew(next.atRisk, context) ? `<${setting.smallestCell}` : partText(next.atRisk, context);
 		return isPrivate ? NO_VALUE : "0";
 	});
 }
@@ -107,8 +110,8 @@ export function survivalSection(result: KaplanMeier, context: Context): SectionB
 		columns: ["Group", "Records", "Events", `Median ${time} (95% CI)`],
 		rows: curves.map((curve) => [
 			groupLabel(result, curve, context),
-			countText(curve.records),
-			cellText(shownEvents(curve, context)),
+			partText(curve.records, context),
+			cellText(shownGroupEvents(curve, curves, context)),
 			curve.points.length === 0 ? NO_VALUE : medianText(curve.median, context.isPrivate),
 		]),
 	};
@@ -125,9 +128,17 @@ export function survivalSection(result: KaplanMeier, context: Context): SectionB
 		notes: [
 			`${NOT_REACHED}: not reached. ${NO_VALUE}: ${context.isPrivate ? "the noise hides the number at risk, or the grid has ended" : "follow-up has ended"}.`,
 			...hiddenNotes(medians.rows, context),
+			...totalNotes(result, context),
 			...weightNotes(context),
 		],
 	};
+}
+
+/** Gives the events of all groups together, if those of every group are hidden. */
+function totalNotes({ curves, records }: KaplanMeier, context: Context): string[] {
+	if (!context.hasOthers || curves.every((one) => shownEvents(one, context) !== null)) return [];
+	const total = shownEvents({ records, events: sumOf(curves.map(({ events }) => events)) }, context);
+	return total === null ? [] : [`All groups together have ${countText(total)} events.`];
 }
 
 function medianText({ estimate, lower, upper }: Estimate, isPrivate: boolean): string {

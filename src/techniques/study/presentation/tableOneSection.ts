@@ -83,7 +83,7 @@ function linesOf(row: Shown, context: Context): Line[] {
 	];
 }
 
-/** The range of all groups together follows from the groups' cells. */
+/** The bound of all groups together follows from the groups' cells. */
 function missingCells({ overall, groups }: Shown, context: Context): string[] {
 	const { smallestCell, hasPersons } = context.setting;
 	const cells = [overall, ...groups].map((one) =>
@@ -93,13 +93,17 @@ function missingCells({ overall, groups }: Shown, context: Context): string[] {
 	const known = groups.reduce((sum, { missing }) => sum + (missing ?? 0), 0);
 	if (!overall.hasFewMissing || known + few <= 1) return cells;
 
-	const [least, most] = [known + few, known + few * (smallestCell - 1)].map(countText);
-	return cells.with(0, hasPersons ? `≥${least}` : `${least} to ${most}`);
+	const bound = `<${countText(known + few * smallestCell)}`;
+	if (!hasPersons) return cells.with(0, bound);
+	return cells.with(0, known > 0 ? `>${countText(known)}` : `of ${bound} persons`);
 }
 
 function levelLines(summaries: readonly LevelSummary[], labelFor: (level: string) => string): Line[] {
+	const joined = summaries.flatMap(({ levels }) =>
+		levels.flatMap((one) => (one.withMissing ? one.level : [])),
+	);
 	return summaries[0]!.levels.map(({ level }) => [
-		labelFor(level),
+		labelFor(level) + (joined.includes(level) ? " or missing" : ""),
 		...summaries.map(({ levels }) => {
 			const own = levels.find((one) => one.level === level);
 			if (own === undefined) return NO_VALUE;
@@ -163,16 +167,17 @@ function notesOf(table: TableOne, printed: readonly Line[], context: Context): s
 	const withFewMissing = table.rows.filter(
 		(row) => row.kind !== "withheld" && [row.overall, ...row.groups].some((one) => one.hasFewMissing),
 	);
+	const hasJoined = withFewMissing.some(({ kind }) => kind === "category");
 	const tests = testsUsed(table, context);
 	const averaged = table.groups.length > 2 ? ", averaged over all pairs of groups" : "";
 	const difference = table.groups.length > 1 ? ` SMD: absolute standardized mean difference${averaged}.` : "";
 	return [
-		`Percentages are of the values that are not missing${isPrivate ? ", and are followed by their 95% intervals" : ""}. IQR: lower and upper quartile.${difference}`,
+		`Percentages are of the values that are not missing${hasJoined ? ` and of the missing ones that a cell marked ${JOINED} includes` : ""}${isPrivate ? ", and are followed by their 95% intervals" : ""}. IQR: lower and upper quartile.${difference}`,
 		...(isPrivate ? [`${NO_VALUE}: the noise dominates the value.`] : []),
 		...hiddenNotes(printed, context).map((note) =>
 			table.groups.length > 1 ? `${note} Its row has no SMD or test, which would too.` : note,
 		),
-		...(withFewMissing.some(({ kind }) => kind === "category")
+		...(hasJoined
 			? [
 					`${JOINED}: where fewer than ${setting.smallestCell} records or persons of a group lack a value, they are counted with its first level, also in the percentages, the SMD and the test.`,
 				]

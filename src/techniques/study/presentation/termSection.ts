@@ -1,4 +1,5 @@
 /** What a result says about whole terms: joint tests, the knots of splines, and the test of proportional hazards. */
+
 import { dateText } from "../../../charts/scales.ts";
 import { listText } from "../../../jobs/results/methods.ts";
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
@@ -8,6 +9,7 @@ import { findColumn } from "../formula/columns.ts";
 import { quotedName } from "../formula/syntax.ts";
 import { type Context, labelOf } from "./context.ts";
 import { fixed, NO_VALUE, pText } from "./numbers.ts";
+import { hidesDegrees } from "./sizes.ts";
 
 type Described = ModelTerms & Partial<Pick<CoxFit, "proportionalHazards" | "errors">>;
 
@@ -31,10 +33,11 @@ export function jointTerms({ terms = [] }: Described): TermTest[] {
 
 export function termTables(answer: AnalysisAnswer, context: Context): PrintedTable[] {
 	const { splines = [], proportionalHazards: hazards } = termsOf(answer);
-	const labeled = ({ term, test }: TermTest) => testCells(termLabel(term, splines, context), test);
+	const degrees = hidesDegrees(answer, context) ? 1 : 2;
+	const labeled = ({ term, test }: TermTest) => testCells(termLabel(term, splines, context), test, degrees);
 	const joint = jointTerms(termsOf(answer)).flatMap((one) => {
 		const nonlinearity = splines.find(({ term }) => term === one.term)?.nonlinearity;
-		return [labeled(one), ...(nonlinearity ? [testCells("Nonlinear part", nonlinearity)] : [])];
+		return [labeled(one), ...(nonlinearity ? [testCells("Nonlinear part", nonlinearity, degrees)] : [])];
 	});
 
 	const isF = jointTerms(termsOf(answer)).some(({ test }) => test!.degreesOfFreedom.length > 1);
@@ -55,11 +58,14 @@ export function termTables(answer: AnalysisAnswer, context: Context): PrintedTab
 	return tables;
 }
 
-function testCells(label: string, test: HypothesisTest | undefined): string[] {
+function testCells(label: string, test: HypothesisTest | undefined, shownDegrees = 2): string[] {
 	return [
 		label,
 		fixed(test?.statistic, 2),
-		test?.degreesOfFreedom.map((degrees) => Number(degrees.toFixed(1))).join(", ") ?? NO_VALUE,
+		test?.degreesOfFreedom
+			.slice(0, shownDegrees)
+			.map((degrees) => Number(degrees.toFixed(1)))
+			.join(", ") ?? NO_VALUE,
 		pText(test?.pValue),
 	];
 }

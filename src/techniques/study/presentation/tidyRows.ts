@@ -20,7 +20,8 @@ import { clusterRows } from "./clusterSection.ts";
 import { type Context, contextsOf } from "./context.ts";
 import { flowRows } from "./flowSection.ts";
 import { metaAnalysisRows } from "./metaAnalysisSection.ts";
-import { hasFewDropped, shownCauses, shownEvents } from "./smallCells.ts";
+import { hidesDegrees, partText, withoutSize } from "./sizes.ts";
+import { hasFewDropped, shownCauses, shownEvents, shownGroupEvents } from "./smallCells.ts";
 import { shownTable } from "./tableOneSection.ts";
 import { type AnyFit, namedTerm } from "./termRows.ts";
 import { termTidyRows } from "./termSection.ts";
@@ -55,15 +56,21 @@ type Row = { readonly quantity: string } & {
 };
 
 const COUNTS = ["records", "dropped", "persons", "events", "contributors"];
+const SIZES = ["records", "persons", "effectiveRecords"];
 const MEASURES = ["concordance", "logLikelihood", "deviance", "nullDeviance", "dispersion", "aic"];
 
 export function tidyRows(job: ResolvedStudyJob, { answer, nameOf }: Answered): CsvValue[][] {
-	const contexts = contextsOf(job, nameOf);
+	const contexts = contextsOf(job, answer as StudyAnswer, nameOf);
 	const named = (cell: Row["term"]) => (typeof cell === "string" ? namedTerm(cell, { nameOf }) : cell);
 	const rows = (answer as StudyAnswer).analyses.flatMap((one, at) =>
-		[...rowsOf(one, contexts[at]!), ...termTidyRows(one), ...flowRows(one, contexts[at]!)].map((row) => {
+		[
+			...rowsOf(withoutSize(one, contexts[at]!), contexts[at]!),
+			...termTidyRows(one),
+			...flowRows(one, contexts[at]!),
+		].map((row) => {
 			const full: Row = {
 				...row,
+				...hiddenSize(row, one, contexts[at]!),
 				analysis: at + 1,
 				name: one.name,
 				kind: one.kind,
@@ -73,6 +80,20 @@ export function tidyRows(job: ResolvedStudyJob, { answer, nameOf }: Answered): C
 		}),
 	);
 	return [[...COLUMNS], ...rows];
+}
+
+/** Empties the cells that would give a bounded size. The note has what the tables print. */
+function hiddenSize(
+	{ quantity, group, estimate }: Row,
+	answer: AnalysisAnswer,
+	context: Context,
+): Partial<Row> {
+	const { sizes } = context;
+	if (sizes === undefined) return {};
+	if (quantity === "records" && group === undefined) return { estimate: null, note: sizes.analyzed };
+	if (SIZES.includes(quantity)) return { estimate: null, note: partText(Number(estimate), context) };
+	if (!hidesDegrees(answer, context)) return {};
+	return { denominatorDegreesOfFreedom: null, ...(quantity === "coefficient" && { degreesOfFreedom: null }) };
 }
 
 function rowsOf(answer: AnalysisAnswer, context: Context): Row[] {
@@ -155,18 +176,20 @@ function curveRows({ curves, logRank }: KaplanMeier, context: Context): Row[] {
 		...curves.flatMap((curve) => [
 			...pointRows(curve, "survival"),
 			{ quantity: "median", group: curve.group, ...curve.median },
-			...fieldRows({ ...curve, events: shownEvents(curve, context) }, COUNTS, { group: curve.group }),
+			...fieldRows({ ...curve, events: shownGroupEvents(curve, curves, context) }, COUNTS, {
+				group: curve.group,
+			}),
 		]),
 		...testRows(logRank),
 	];
 }
 
-function incidenceRows({ causes }: CumulativeIncidence, context: Context): Row[] {
-	return causes.flatMap(({ cause, curves, test }, at) =>
+function incidenceRows(result: CumulativeIncidence, context: Context): Row[] {
+	return result.causes.flatMap(({ cause, curves, test }, at) =>
 		[
 			...curves.flatMap((curve, group) => [
 				...pointRows(curve, "incidence"),
-				...fieldRows({ ...curve, events: shownCauses(causes, group, context)[at] }, COUNTS, {
+				...fieldRows({ ...curve, events: shownCauses(result, group, context)[at] }, COUNTS, {
 					group: curve.group,
 				}),
 			]),

@@ -1,4 +1,4 @@
-/** Runs one exact analysis of some rows, and returns all that is published of it. */
+/** Runs one or more exact analyses of some rows, and returns all that is published, with the first result. */
 import type { AnalysisResult } from "../../../../../src/techniques/study/contract/answer.ts";
 import { kindOf, settingOf } from "../../../../../src/techniques/study/job/analyses.ts";
 import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
@@ -19,7 +19,7 @@ export function publish<Result extends AnalysisResult>(
 	const { site, ...table } = Object.fromEntries(
 		Object.keys(rows[0]!).map((name) => [name, rows.map((row) => row[name] ?? null)]),
 	);
-	const job = { ...jobOf(schemaOf(table), { analyses: [analysis] }), ...keys } as ResolvedStudyJob;
+	const job = { ...jobOf(schemaOf(table), { analyses: [analysis].flat() }), ...keys } as ResolvedStudyJob;
 	const filled = settingOf(job).columns.map((column) => ({
 		...column,
 		values: table[column.name]!.map((cell) =>
@@ -31,22 +31,26 @@ export function publish<Result extends AnalysisResult>(
 		...(table.id && { persons: table.id.map(Number) }),
 	});
 
-	const spec = job.analyses[0]!;
 	const totals: Float64Array[] = [];
-	const exact = kindOf(spec).exact(spec, settingOf(job, setting.organizations));
-	const result = runExact(exact, tables, { blockUnits, onSum: (_, total) => totals.push(total) }) as Result;
+	const analyses = job.analyses.map((spec) => {
+		const exact = kindOf(spec).exact(spec, settingOf(job, setting.organizations));
+		return runExact(exact, tables, { blockUnits, onSum: (_, total) => totals.push(total) }) as Result;
+	});
 
-	const answer = { analyses: [result], organizations: tables.length, rounds: totals.length };
+	const answer = { analyses, organizations: tables.length, rounds: totals.length };
 	const outcome = { answer, contributors: tables.length, nameOf: String };
-	const section = presentStudy(job, outcome).result!.sections![0]!;
-	const text = [
-		...(section.warnings ?? []).map(({ message }) => message),
-		...section.summary,
-		...section.tables.flatMap(({ columns, rows }) => [columns, ...rows].map((cells) => cells.join(" | "))),
-		...section.notes,
-	].join("\n");
+	const sections = presentStudy(job, outcome).result!.sections!;
+	const text = sections
+		.flatMap((section) => [
+			...(section.warnings ?? []).map(({ message }) => message),
+			...section.summary,
+			...section.tables.flatMap(({ columns, rows }) => [columns, ...rows].map((cells) => cells.join(" | "))),
+			...section.notes,
+		])
+		.join("\n");
 	return {
-		result,
+		result: analyses[0]!,
+		titles: sections.map(({ title }) => title),
 		totals,
 		text,
 		csv: tidyRows(job, outcome).join("\n"),

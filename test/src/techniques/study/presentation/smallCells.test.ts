@@ -25,7 +25,7 @@ describe.each([2, 4])("at revision %i", (revision) => {
 			table(missing, (row) => (row % 100 < 40 ? first : second)),
 		);
 		expect(one).toBe(nine);
-		expect(one).toContain(`${first} | 80 (40.0)† | 40 (40.0)† | 40 (40.0)`);
+		expect(one).toContain(`${first} or missing | 80 (40.0)† | 40 (40.0)† | 40 (40.0)`);
 		expect(ten).toContain("Missing | 10 | 10 | 0");
 	});
 
