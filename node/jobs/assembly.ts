@@ -71,6 +71,7 @@ function connectParts(options: JobsOptions, shared: SharedParts, restored: Promi
 		if (job.agreement.started === undefined) proposals.offerAgain(job);
 		launcher.admitNext();
 		shares.settleEnded();
+		if (job.agreement.started === undefined || !job.participates) void shares.reconsiderStudies();
 		held.advance(job);
 		proposals.prune(job.proposal.submitter);
 	}

@@ -3,16 +3,18 @@
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { type JobProposal, jobIdOf, MAX_SPEC_BYTES, signProposal } from "../../protocols/agreement/index.ts";
 import { NO_SHARE } from "../../src/audit/approvalBook.ts";
-import {
-	analysesText,
-	partOf,
-	runnableWithout,
-	studyPart,
-} from "../../src/techniques/study/held/studyPart.ts";
+import { partOf, runnableWithout, studyPart } from "../../src/techniques/study/held/studyPart.ts";
 import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { pinnedIfPresent } from "./admission/deliveries.ts";
-import { editionRead, mayHavePart, membersOfPart, misfitOf, namedIn } from "./admission/partRules.ts";
+import {
+	declineReason,
+	editionRead,
+	mayHavePart,
+	membersOfPart,
+	misfitOf,
+	namedIn,
+} from "./admission/partRules.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobLauncher } from "./jobLauncher.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
@@ -152,8 +154,7 @@ export class HeldStudies {
 		if (!this.#hasStarted(part.job)) return;
 
 		const { analyses, ...person } = declined;
-		const reason = `approved without ${analysesText(analyses)}`;
-		await this.#parts.decisions.refuse(whole, reason, { by: "person", ...person });
+		await this.#parts.decisions.refuse(whole, declineReason(analyses), { by: "person", ...person });
 	}
 
 	#hasStarted(jobId: string): boolean {

@@ -93,17 +93,24 @@ type Verdict = Acceptance & {
 	readonly follows?: string | undefined;
 };
 
+/** What a held job was last tried under. */
+interface Occasion {
+	readonly lastDecision: string | undefined;
+	/** The ids of the other jobs that were undecided. */
+	readonly waiting: readonly string[];
+}
+
 export class JobDecisions {
 	readonly #options: JobDecisionsOptions;
 	readonly #parts: DecisionParts;
 	readonly #beingJudged = new WeakMap<JobRuntime, Promise<unknown>>();
 	/** What each job that has passed the checks would take of a standing approval. */
 	readonly #shares = new WeakMap<JobRuntime, Share>();
-	/** By dataset, the last study whose findings a person has accepted. */
-	readonly #lastReviews = new Map<string, string>();
-	/** The jobs that were held because of the records, with the last review by then. A hold counts once for each. */
-	readonly #heldByRecords = new WeakMap<JobRuntime, string | undefined>();
-	/** The held studies that another one's review has let run. */
+	/** By dataset, the last study that a person has decided on. */
+	readonly #lastDecisions = new Map<string, string>();
+	/** The jobs that were held because of the records. A hold counts once for each occasion. */
+	readonly #heldByRecords = new WeakMap<JobRuntime, Occasion>();
+	/** The held studies that were accepted when they were tried again. */
 	readonly #released = new WeakSet<JobRuntime>();
 	/** The trainings that arrived before their dataset had its measured schema. */
 	readonly #early = new WeakSet<JobRuntime>();
@@ -146,7 +153,7 @@ export class JobDecisions {
 	}
 
 	/**
-	 * Judges a job that came early, or accepts a waiting one if a standing approval or a review now covers it. Any other
+	 * Judges a job that came early, or accepts a waiting one if a standing approval now covers it or its flag is gone. Any other
 	 * verdict leaves it to a person.
 	 */
 	async reconsider(job: JobRuntime): Promise<void> {
@@ -161,11 +168,16 @@ export class JobDecisions {
 		if (isWaiting()) await this.#acceptIfAllowed(job, this.#recounted(job, judged));
 	}
 
-	/** Tries a held study once after each review. It keeps its deliveries, because its hold is about those. */
+	/**
+	 * Tries a held study once after each decision, and after the end of a job that waited beside it. It keeps its
+	 * deliveries, because its hold is about those.
+	 */
 	async #retry(job: JobRuntime, isWaiting: () => boolean): Promise<void> {
-		const review = this.#lastReviews.get(job.spec.data.set);
-		if (!isExactStudy(job.spec) || this.#heldByRecords.get(job) === review) return;
-		this.#heldByRecords.set(job, review);
+		if (!isExactStudy(job.spec)) return;
+		const [last, now] = [this.#heldByRecords.get(job)!, this.#occasionOf(job)];
+		if (last.lastDecision === now.lastDecision && this.#parts.trials.isComparedWithAll(job, last.waiting))
+			return;
+		this.#heldByRecords.set(job, now);
 
 		const judged = await this.judge(job).catch((error: unknown) => this.#refusalFor(job, error));
 		const verdict = this.#withStanding(job, judged);
@@ -174,6 +186,11 @@ export class JobDecisions {
 
 		this.#released.add(job);
 		if (!(await this.#acceptIfAllowed(job, this.#recounted(job, verdict)))) this.#released.delete(job);
+	}
+
+	#occasionOf(job: JobRuntime): Occasion {
+		const waiting = isExactStudy(job.spec) ? this.#parts.trials.waitingBeside(job) : [];
+		return { lastDecision: this.#lastDecisions.get(job.spec.data.set), waiting };
 	}
 
 	/** @returns whether it has accepted the job. It answers before it awaits anything, so that no two jobs get one share */
@@ -263,9 +280,9 @@ export class JobDecisions {
 	/** Only a job without differential privacy is ever held, and its statement says so. */
 	async #isHeldByRecords(job: JobRuntime): Promise<boolean> {
 		const { trials, keyChecks } = this.#parts;
-		const review = this.#lastReviews.get(job.spec.data.set);
+		const occasion = this.#occasionOf(job);
 		const isHeld = await (isExactStudy(job.spec) ? trials.holds(job) : keyChecks.holds(job.spec));
-		if (isHeld) this.#heldByRecords.set(job, review);
+		if (isHeld) this.#heldByRecords.set(job, occasion);
 
 		const analyses = isHeld && mayHavePart(job) ? trials.heldAnalyses(job) : undefined;
 		if (analyses !== undefined) job.hold({ analyses, isFinal: false });
@@ -273,8 +290,10 @@ export class JobDecisions {
 	}
 
 	#noteDecision(job: JobRuntime): void {
-		if (isExactStudy(job.spec)) this.#parts.trials.resetHolds(job);
-		else this.#parts.keyChecks.resetHolds(job.spec);
+		if (isExactStudy(job.spec)) {
+			this.#parts.trials.resetHolds(job);
+			this.#lastDecisions.set(job.spec.data.set, job.jobId);
+		} else this.#parts.keyChecks.resetHolds(job.spec);
 	}
 
 	/** Refuses a job that could not be judged, so that the others do not wait. They are not told the error's text. */
@@ -369,6 +388,10 @@ export class JobDecisions {
 		await this.#parts.starting.fetch(job);
 		await this.#pin(job, verdict);
 		await this.#options.followUps?.noteDecision(job);
+
+		if (this.#released.has(job)) return;
+		// If it was rejected or declined meanwhile, other studies may have been released because of that.
+		if (isExactStudy(job.spec)) this.#requireApprovable(job);
 		const keys = keysQueriedOf(job.spec, this.#options.self.peer);
 		requireAllowed(job, this.#recounted(job, verdict));
 		this.#noteDecision(job);
@@ -495,7 +518,6 @@ export class JobDecisions {
 		const limits = isMeasuring(spec) ? filterText(filterOf(this.#options.budgets.ledger, spec.data.set)) : "";
 		const { notes, trials } = this.#parts;
 		const review = decision.by === "person" && isExactStudy(spec) ? trials.reviewOf(job) : undefined;
-		if (review !== undefined) this.#lastReviews.set(spec.data.set, job.jobId);
 		await Promise.all([
 			answersExactly(spec, job.self) && notes.addAcceptance(job.jobId, review),
 			this.respond(job, true, reason + limits, decision),

@@ -254,7 +254,8 @@ export class Jobs implements Omit<JobService, "check"> {
 		if (params.without === undefined) await decisions.approve(job, context?.caller);
 		else await decisions.approveWithout(job, params.without, context?.caller);
 
-		if (this.#parts.notes.of(job.jobId).review !== undefined) void this.#parts.shares.reconsider();
+		// Declined analyses are compared with other studies until their own has ended.
+		if (params.without === undefined) void this.#parts.shares.reconsiderStudies();
 		return reports.summary(job);
 	}
 

@@ -1,6 +1,7 @@
 /** Lets waiting jobs take a share of a standing approval, and settles the shares of the jobs that have ended. */
 
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
 import { hasStartedWith } from "./admission/standing.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
@@ -20,10 +21,15 @@ export class StandingShares {
 		this.#parts = parts;
 	}
 
+	/** Accepts the held studies that are no longer flagged. Never rejects. */
+	async reconsiderStudies(): Promise<void> {
+		await this.reconsider(this.#parts.known.all().filter(({ spec }) => isExactStudy(spec)));
+	}
+
 	/** Accepts the waiting jobs that a standing approval now covers, in the order of their arrival. Never rejects. */
-	async reconsider(): Promise<void> {
-		const { known, states, decisions, shutdown } = this.#parts;
-		const undecided = known.all().filter(({ agreement }) => agreement.ownResponse === undefined);
+	async reconsider(jobs = this.#parts.known.all()): Promise<void> {
+		const { states, decisions, shutdown } = this.#parts;
+		const undecided = jobs.filter(({ agreement }) => agreement.ownResponse === undefined);
 		const loading: Promise<void>[] = [];
 		for (const job of undecided) {
 			if (shutdown.hasBegun || states.hasEnded(job.jobId)) continue;

@@ -50,12 +50,26 @@ beforeAll(async () => {
 	};
 	for (const node of [clinic, hospital, registry])
 		await node.call("approval.grant", { ...terms, techniques: ["study"], exactAnalyses: 5 });
+	await clinic.call("approval.grant", {
+		...terms,
+		purpose: "Clinic only",
+		techniques: ["study"],
+		exactAnalyses: 2,
+	});
 });
 
 afterAll(() => fleet?.end());
 
-async function submit(name: string, outlier: number, purpose = "Trend"): Promise<string> {
+function submit(name: string, outlier: number, purpose = "Trend"): Promise<string> {
 	const analyses = [PLAIN, { ...PLAIN, where: `x <> ${outlier}` }, { kind: "glm", formula: "x ~ y" }];
+	return submitAnalyses(name, analyses, purpose);
+}
+
+async function submitAnalyses(
+	name: string,
+	analyses: Record<string, string>[],
+	purpose = "Trend",
+): Promise<string> {
 	const spec = {
 		name,
 		description: purpose,
@@ -79,7 +93,32 @@ const asked = (node: FleetNode, job: string) =>
 	node.untilEvent("job.approval_wanted", (event) => event.job === job);
 const rejected = (node: FleetNode, job: string) => node.untilJob(job, ({ state }) => state === "rejected");
 const used = async (node: FleetNode) =>
-	(await node.call("approval.list", {})).approvals[0]!.used.exactAnalyses;
+	(await node.call("approval.list", {})).approvals.find(({ purpose }) => purpose === "Trend")!.used
+		.exactAnalyses;
+
+it.each(["rejected", "aborted"])(
+	"accepts a study once the waiting one that flagged it is %s",
+	async (end) => {
+		const subgroup = await submitAnalyses(
+			`subgroup-${end}`,
+			[{ ...PLAIN, where: "x <> 101" }],
+			"Another purpose",
+		);
+		await asked(clinic, subgroup);
+		const job = await submitAnalyses(`whole-${end}`, [PLAIN], "Clinic only");
+		await asked(clinic, job);
+
+		await (end === "rejected"
+			? clinic.call("job.reject", { job: subgroup })
+			: author.call("job.abort", { job: subgroup }));
+		await clinic.untilJob(job, ({ decision }) => decision === "accepted");
+
+		for (const open of end === "rejected" ? [job, subgroup] : [job]) {
+			await author.call("job.abort", { job: open });
+			for (const node of fleet.nodes) await node.untilJob(open, ({ state }) => state !== "proposed");
+		}
+	},
+);
 
 it("gives the other analyses without a person, and keeps them if the officer rejects after a restart", async () => {
 	const job = await submit("declined", 101);
@@ -121,7 +160,7 @@ it("lets an officer approve without the flagged analysis, and asks nobody twice"
 	expect(request).toContain("analysis 2 may cover fewer of yours");
 	for (const without of [[3], [0, 1, 2]])
 		await expect(clinic.call("job.approve", { job, without })).rejects.toMatchObject({ code: "job.invalid" });
-	await althing(clinic, "job", "approve", job, "--without", "2");
+	expect(await althing(clinic, "job", "approve", job, "--without", "2")).toContain("Analysis 2 will not run");
 
 	await clinic.stop();
 	await clinic.start();
@@ -132,6 +171,7 @@ it("lets an officer approve without the flagged analysis, and asks nobody twice"
 	const { held, partialAnswer } = await partResults(job);
 	expect(partialAnswer).toMatchObject({ analyses: [{ records: 400 }, HELD, { records: 400 }] });
 	expect((await rejected(author, job)).reason).toContain("approved without analysis 2");
+	expect((await author.call("job.status", { job })).held?.message).toContain("Analysis 2 will not run");
 	for (const node of [clinic, hospital]) {
 		const filter = ["--type", "job.accepted", "--job", held!.part!];
 		const log = (await althing(node, "audit", "tail", ...filter, "--json")).replace(/\s/g, "");

@@ -92,7 +92,7 @@ it("the same study without one patient waits at her hospital, whose approvers al
 	await node.start();
 	const shown = await althing(node, "inbox", job, "--wait", "120");
 	expect(shown).toMatch(
-		/Flagged when your node.*\n {2}- The rows of analysis 1 \(glm\) and of .* of job first/,
+		/Flagged when your node.*\n {2}- The rows of analysis 1 \(glm, where `bili < 28`\) and of .* of job first/,
 	);
 	expect(await althing(node, "inbox")).toContain("flagged study on patients");
 

@@ -290,10 +290,13 @@ export function registerJob(program: Command, bind: Bind): void {
 			await reviewKeys(session, { job: id }, acceptKeys);
 			if (code !== undefined) await (await client()).call("trainer.approve", { request: code });
 			out.result(await (await client()).call("job.approve", { job: id, without }), jobLine);
-			if (without !== undefined)
+			if (without !== undefined) {
 				out.note(
-					"The other analyses are approved. They run as a job of their own, and this one then ends as rejected.",
+					"You approved the other analyses. Those that no member has held run as a job of their own, and this one then ends as rejected.",
 				);
+				const { held } = await (await client()).call("job.status", { job: id });
+				if (held !== undefined) out.note(held.message);
+			}
 			if (named !== undefined)
 				out.note(
 					`Once all have approved, \`althing job watch ${shortId(id)}\` tells you if your units or spellings differ from the others'.`,

@@ -7,6 +7,7 @@ import type { JobAgreement, JobProposal } from "../../../protocols/agreement/ind
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { MAX_NAMED } from "../../../src/jobs/keys/waitingKeys.ts";
 import {
+	analysesText,
 	isDivisible,
 	otherAnalyses,
 	partOf,
@@ -80,6 +81,22 @@ export function misfitOf(part: Job, whole: Job, notes: Pick<StudyNotes, "of">): 
 
 	const held = (declined ?? whole.agreement.holds.get(whole.self))?.analyses ?? [];
 	return claim.analyses.some((index) => held.includes(index)) ? "it has an analysis that we hold" : undefined;
+}
+
+/** The reason of the refusal that follows an approval in part. {@link declinedByMembers} reads it. */
+export function declineReason(analyses: readonly number[]): string {
+	return `approved without ${analysesText(analyses)}`;
+}
+
+/** Returns the analyses that members say they have declined, for display. A refusal replaces its member's hold. */
+export function declinedByMembers({ holds, responses }: Job["agreement"]): number[] {
+	const numbers = responses.flatMap(({ accept, reason }) =>
+		!accept && /^approved without analys[ie]s [\d, and]+$/.test(reason) ? (reason.match(/\d+/g) ?? []) : [],
+	);
+	return [
+		...[...holds.values()].flatMap(({ analyses, isFinal }) => (isFinal ? analyses : [])),
+		...numbers.map((number) => Number(number) - 1),
+	];
 }
 
 /** Identifies the records that a job reads here. */

@@ -13,6 +13,7 @@ import {
 	analysesText,
 	isDivisible,
 	otherAnalyses,
+	partOf,
 	runnableWithout,
 } from "../../../src/techniques/study/held/studyPart.ts";
 import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
@@ -89,6 +90,7 @@ export class StudyTrials {
 	/** The jobs whose latest trial has a finding, and those that wait because of earlier ones. */
 	readonly #flagged = new WeakSet<Job>();
 	readonly #heldAnyway = new WeakSet<Job>();
+	readonly #everHeld = new WeakSet<Job>();
 	readonly #heldAnalyses = new WeakMap<Job, number[]>();
 	/** By dataset, the number of flags that members have seen since a person last decided on a study. */
 	readonly #holds = new Map<string, number>();
@@ -114,6 +116,7 @@ export class StudyTrials {
 		const held = this.#holds.get(set) ?? 0;
 		if (findings.length === 0 && held < MAX_FLAGGED_STUDIES) return false;
 		if (findings.length === 0) this.#heldAnyway.add(job);
+		this.#everHeld.add(job);
 
 		const room = Math.max(0, MAX_FLAGGED_STUDIES - held);
 		const told = isDivisible(job.spec) ? heldOf(job.spec, flaggedAnalyses, room) : undefined;
@@ -140,7 +143,19 @@ export class StudyTrials {
 		const pinned = pinnedIfPresent(this.#options.datasets, job);
 		const isClear = findings.length === 0 && pinned !== undefined && editionOf(pinned) === edition;
 		if (!isClear) this.#holds.set(set, held + 1);
+		else if (held >= MAX_FLAGGED_STUDIES) this.#heldAnyway.add(job);
 		return isClear && held < MAX_FLAGGED_STUDIES;
+	}
+
+	/** Returns the ids of the undecided jobs that a study is compared with. They do not depend on its findings. */
+	waitingBeside(job: Job): string[] {
+		return this.#othersOf(job)
+			.jobs.filter(({ spec, agreement }) => agreement.ownResponse === undefined && partOf(spec) === undefined)
+			.map(({ jobId }) => jobId);
+	}
+
+	isComparedWithAll(job: Job, jobIds: readonly string[]): boolean {
+		return new Set(jobIds).isSubsetOf(new Set(this.#othersOf(job).jobs.map(({ jobId }) => jobId)));
 	}
 
 	/** Returns the findings of the last {@link report}, if approving the study accepts them for later ones too. */
@@ -170,15 +185,17 @@ export class StudyTrials {
 
 		const held = `${MAX_FLAGGED_STUDIES} earlier studies or analyses of this dataset were flagged, and nobody decided on them. Their submitters may be testing what gets flagged. This study has no finding of its own.`;
 		const findings = outcome.findings.length === 0 && this.#heldAnyway.has(job) ? [held] : outcome.findings;
-		const report = reportOf({ ...outcome, findings });
+		const report = reportOf({ ...outcome, findings }, this.#everHeld.has(job));
 		if (!isDivisible(job.spec)) return report;
 
 		const { part } = this.#options.notes.of(job.jobId);
 		if (part !== undefined) {
-			const waiting = analysesText(otherAnalyses(job.spec, part.analyses));
+			const waiting = otherAnalyses(job.spec, part.analyses);
+			const together =
+				waiting.length > 1 ? " If any member declines one of those that wait, none of them runs." : "";
 			return {
 				...report,
-				summary: `${report.summary} You decide on ${waiting} only: the rest is in job ${part.job.slice(0, 12)}.`,
+				summary: `${report.summary} You decide on ${analysesText(waiting)} only: the rest is in job ${part.job.slice(0, 12)}.${together}`,
 			};
 		}
 		const withheld = heldOf(job.spec, outcome.flaggedAnalyses, Infinity);
@@ -347,12 +364,10 @@ function titleOf({ jobId, spec }: Job): string {
 	return `job ${spec.name} (${jobId.slice(0, 12)})`;
 }
 
-function reportOf({
-	findings,
-	hasOrdinaryDifferences,
-	uncompared,
-	acceptanceNote,
-}: TrialOutcome): LocalTrial {
+function reportOf(
+	{ findings, hasOrdinaryDifferences, uncompared, acceptanceNote }: TrialOutcome,
+	wasHeld: boolean,
+): LocalTrial {
 	// An approval that outlasts the study must cover no finding that was not shown.
 	const shown = acceptanceNote === undefined ? findings.slice(0, MAX_SHOWN_FINDINGS) : findings;
 	const more = findings.length - shown.length;
@@ -360,6 +375,7 @@ function reportOf({
 		findings.length === 0
 			? "Not flagged: your node tried the study on its own records, and found no warning sign."
 			: "Flagged when your node tried the study on its own records. Only this organization's approvers see why.",
+		findings.length === 0 && wasHeld && "It waits because an earlier trial flagged it.",
 		acceptanceNote,
 		hasOrdinaryDifferences && "Ordinary missing values make some sums differ by a few records.",
 		uncompared.length > 0 && `It could not be compared with ${uncompared.join(", ")}.`,

@@ -11,10 +11,11 @@ import {
 	runnableWithout,
 } from "../../../src/techniques/study/held/studyPart.ts";
 import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+import { weightSourceOf } from "../../../src/techniques/study/trial/attribution.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JobDetail, JobState } from "../../api/jobs/jobs.ts";
-import { mayHavePart } from "../admission/partRules.ts";
+import { declinedByMembers, mayHavePart } from "../admission/partRules.ts";
 import type { StudyNotes } from "../admission/studyNotes.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { JobStates } from "../state/jobStates.ts";
@@ -33,8 +34,13 @@ export function heldView(
 	const analyses = otherAnalyses(job.spec, running);
 	if (analyses.length === 0 || (part === undefined && state !== "proposed")) return undefined;
 
-	const declined = [...job.agreement.holds.values()].some(({ isFinal }) => isFinal);
-	const fate = fateText(analyses, state, declined);
+	const allowed = runnableWithout(job.spec, declinedByMembers(job.agreement));
+	const declined = analyses.filter((index) => !allowed.includes(index));
+	const undeclined = analyses.filter((index) => allowed.includes(index));
+	const fate =
+		declined.length === 0
+			? fateText(analyses, state)
+			: `${capitalized(analysesText(declined))} will not run, because a member approved the study in part.${undeclinedText(job.spec, undeclined, part !== undefined)}`;
 	if (part === undefined) {
 		const others = running.length === 0 ? "" : " The rest can run once the members have answered.";
 		return { analyses, message: fate + others };
@@ -46,12 +52,23 @@ export function heldView(
 	return { analyses, part: part.job, partState, message };
 }
 
-function fateText(analyses: readonly number[], state: JobState, isDeclined = false): string {
+function fateText(analyses: readonly number[], state: JobState): string {
 	const [subject, isOne] = [capitalized(analysesText(analyses)), analyses.length === 1];
 	if (isEnd(state)) return `${subject} got no result, because the study ended as ${state}.`;
-	if (isDeclined) return `${subject} will not run, because a member approved the study in part.`;
 	if (state === "proposed") return `${subject} ${isOne ? "waits" : "wait"} for a privacy officer.`;
 	return `${subject} ${isOne ? "is" : "are"} approved and under way.`;
+}
+
+/** Says what becomes of held analyses that nobody has declined, once others are. */
+function undeclinedText(study: ResolvedStudyJob, analyses: readonly number[], hasPart: boolean): string {
+	if (analyses.length === 0) return "";
+
+	const sources = analyses.flatMap((index) => weightSourceOf(study, index) ?? []);
+	const needed = otherAnalyses(study).filter((index) => analyses.includes(index) || sources.includes(index));
+	const advice = `the author must submit ${analysesText(needed)} as a new study.`;
+	return hasPart
+		? ` Nor will ${analysesText(analyses)}, because held analyses run together or not at all: ${advice}`
+		: ` ${fateText(analyses, "proposed")} Without an approval before the rest runs, ${advice}`;
 }
 
 function partText(id: string, state: JobState): string {

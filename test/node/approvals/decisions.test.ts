@@ -108,12 +108,29 @@ it.each(["approve", "reject"] as const)(
 	},
 );
 
-it("counts the hold of a flagged study once, also if it first waited for a share", async () => {
+function withFlaggedStudy() {
 	const description = schemaOf({ age: [20, 30] });
-	const trials = { begin() {}, isFlagged: () => true, holds: vi.fn(async () => true) };
-	const { decisions, approval } = nodeWith({ parts: { trials } });
+	const trials = {
+		begin() {},
+		isFlagged: () => true,
+		holds: vi.fn(async () => true),
+		releases: vi.fn(async () => false),
+		resetHolds() {},
+		waitingBeside: () => [],
+		isComparedWithAll: () => true,
+	};
+	const code = {
+		verdictOn: async (_: unknown, verdict: unknown) => verdict,
+		requireReady: vi.fn(async () => {}),
+	};
+	const { decisions, approval } = nodeWith({ parts: { trials, code } });
 	vi.spyOn(decisions, "judge").mockResolvedValue({ decision: "ask", isRoutine: true });
 	const job = jobOf(studyOf(description, { analyses: [{ kind: "table_one", columns: ["age"] }] }));
+	return { decisions, approval, trials, code, job };
+}
+
+it("counts the hold of a flagged study once, also if it first waited for a share", async () => {
+	const { decisions, approval, trials, job } = withFlaggedStudy();
 	approval.room = 0;
 	await decisions.decide(job);
 
@@ -122,6 +139,34 @@ it("counts the hold of a flagged study once, also if it first waited for a share
 	await decisions.reconsider(job);
 	await decisions.reconsider(job);
 	expect([decisions.isLeftToPerson(job), trials.holds.mock.calls.length]).toEqual([true, 1]);
+	expect(trials.releases).not.toHaveBeenCalled();
+});
+
+it("tries a held study once after a rejection", async () => {
+	const { decisions, trials, job } = withFlaggedStudy();
+	await decisions.decide(job);
+	await decisions.reject(jobOf(job.spec));
+	await decisions.reconsider(job);
+	await decisions.reconsider(job);
+	expect([decisions.isLeftToPerson(job), trials.releases.mock.calls.length]).toEqual([true, 1]);
+});
+
+it("answers once if a study is released during its approval", async () => {
+	const { decisions, trials, code, job } = withFlaggedStudy();
+	const respond = vi.spyOn(job, "respond");
+	await decisions.decide(job);
+	await decisions.reject(jobOf(job.spec));
+
+	trials.releases.mockResolvedValue(true);
+	code.requireReady.mockImplementation(() => decisions.reconsider(job));
+	await decisions.approve(job);
+	expect(respond).toHaveBeenCalledOnce();
+});
+
+it("fails an approval that a rejection has overtaken", async () => {
+	const { decisions, code, job } = withFlaggedStudy();
+	code.requireReady.mockImplementation(() => decisions.reject(job));
+	await expect(decisions.approve(job)).rejects.toMatchObject({ code: "job.decided" });
 });
 
 it("does not record its own job with crafted starting parameters as approved", async () => {

@@ -7,15 +7,22 @@ export function analysisLabel({ kind, name }: AnalysisSpec, index: number): stri
 }
 
 /** Counts from 1, as the disclosure statement and the report do. Such as `analysis 2 (glm)`. */
-export function analysisTitle({ kind, name }: AnalysisSpec, index: number): string {
-	return `analysis ${index + 1} (${name ?? kind})`;
+export function analysisTitle(
+	{ kind, name }: AnalysisSpec,
+	index: number,
+	details: readonly string[] = [],
+): string {
+	return `analysis ${index + 1} (${[name ?? kind, ...details].join(", ")})`;
 }
 
 /** Lists every key of an analysis on one line, so that approvers see all that they agree to. */
 export function analysisText({ kind, name: _, ...keys }: AnalysisSpec): string {
 	const stated = Object.entries(keys).toSorted(([a], [b]) => rankOf(a) - rankOf(b) || (a < b ? -1 : 1));
-	const text = [kind, ...stated.map(([key, value]) => `${key}: ${valueText(value)}`)].join("; ");
-	// The submitter must not be able to fake further lines, or reverse the text.
+	return oneLine([kind, ...stated.map(([key, value]) => `${key}: ${valueText(value)}`)].join("; "));
+}
+
+/** The submitter must not be able to fake further lines, or reverse the text. */
+export function oneLine(text: string): string {
 	return text.replace(/\s+/g, " ").replace(/[\p{Cc}\p{Bidi_Control}]/gu, "\uFFFD");
 }
 

@@ -22,18 +22,31 @@ export interface Finding extends Exposure, Pick<Difference, "sides"> {
 /** Tells an approver what {@link isAccepted} will let pass. Change the two together. */
 export function acceptanceNote(hasPersons: boolean): string {
 	const units = hasPersons ? "persons" : "records";
-	return `If you approve, you accept that this study and later ones may reveal any value of each of the ${units} that are singled out here, also in other columns. You will not be asked about the same ${units} again, unless the dataset changes, or a study singles out fewer of them or uses an identifying column too finely.`;
+	return `If you approve, you accept that this study and later ones may reveal any value of each of the ${units} that are singled out here, also in other columns. You will not be asked about the same ${units} again, unless the dataset changes, or a study singles out fewer of them or uses an identifying column too finely. If you accept both a set and at most half of it, you also accept the rest, which follows by subtraction.`;
 }
 
 /**
  * Whether a finding has the units of one or several accepted ones, no more narrowly, or lacks some of one's units only
- * because of missing values.
+ * because of missing values, or because those were accepted on their own.
  */
 export function isAccepted(finding: Exposure, accepted: readonly Exposure[]): boolean {
 	const hasAll = ({ chosen }: Exposure) => finding.chosen.every((tag) => chosen.includes(tag));
 	if (accepted.some((one) => one.origin === finding.origin && (one.isOfAnyUnit || hasAll(one)))) return true;
 
-	// Only disjoint sets may be joined, or else subtracting them would leave a narrower one.
+	return (
+		isUnionOf(finding, accepted) || accepted.some((one) => hasAll(one) && isRestOf(finding, one, accepted))
+	);
+}
+
+/** Whether subtracting accepted sets from `whole` leaves the finding, which must be at least half of it. */
+function isRestOf({ units, chosen }: Exposure, whole: Exposure, accepted: readonly Exposure[]): boolean {
+	const taken = whole.chosen.filter((tag) => !chosen.includes(tag));
+	const isWideEnough = chosen.length >= taken.length && units >= whole.units - taken.length;
+	return isWideEnough && isUnionOf({ units: taken.length, chosen: taken }, accepted);
+}
+
+/** Only disjoint sets may be joined, or else subtracting them would leave a narrower one. */
+function isUnionOf(finding: Pick<Exposure, "units" | "chosen">, accepted: readonly Exposure[]): boolean {
 	const own = new Set(finding.chosen);
 	const within = accepted.filter(({ chosen }) => chosen.every((tag) => own.has(tag)));
 	let rest = own;

@@ -19,6 +19,7 @@ import { placeInRecord, studyTable } from "../rounds/studyTable.ts";
 import { weightSourceOf } from "./attribution.ts";
 import { digestOf } from "./digest.ts";
 import type { OtherJob } from "./question.ts";
+import { selectionPhrases } from "./selectionText.ts";
 import { type Quantity, type Summed, summedBy, summedColumn } from "./summed.ts";
 
 /** Some units of the registered dataset, with the codes of the columns that any job needs. */
@@ -118,12 +119,8 @@ export function triedOther(other: OtherJob, registered: RegisteredSchema): Tried
 		other.columns?.flatMap((name) => findColumn(setting, name) ?? []) ??
 		setting.columns.filter((column) => !("isCluster" in column));
 	const sets = read.map((column) => summedColumn(column));
-	return triedJob(
-		description,
-		setting,
-		[{ definition: read.map(({ name }) => name), label: other.title, sets }],
-		other,
-	);
+	const label = [other.title, ...selectionPhrases(description.derivation?.where)].join(" ");
+	return triedJob(description, setting, [{ definition: read.map(({ name }) => name), label, sets }], other);
 }
 
 /** @param other undefined for the study on trial */
@@ -133,9 +130,10 @@ export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 		const { columns, selection } = kindOf(spec).cohort(spec, setting);
 		const weightsFrom = weightSourceOf(job, index);
 		const sources = weightsFrom === undefined ? [] : job.analyses.slice(0, weightsFrom + 1);
+		const selected = selectionPhrases(job.data.description.derivation?.where, spec);
 		return {
 			definition: [spec, sources, job.levels, job.revision, job.smallestCell],
-			label: analysisTitle(spec, index) + (other ? ` of ${other.title}` : ""),
+			label: analysisTitle(spec, index, selected) + (other ? ` of ${other.title}` : ""),
 			sets: summedBy(spec, setting, columns),
 			selection,
 			weightsFrom,

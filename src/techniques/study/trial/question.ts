@@ -35,7 +35,7 @@ export interface TrialQuestion<OtherStudy = ResolvedStudyJob> {
 
 /** It depends on the records, so it must reach this organization's approvers only. */
 export interface TrialOutcome {
-	/** Sentences with counts and the names of analyses, terms and columns, but no value of a record. */
+	/** Sentences with counts and the jobs' own names, terms and conditions, but no value of a record. */
 	readonly findings: readonly string[];
 	/** The indices of the analyses that must wait, ascending. The others, tried alone, have no finding. */
 	readonly flaggedAnalyses: readonly number[];

@@ -208,12 +208,17 @@ it("tries a waiting study again once another is accepted", async () => {
 	others.push(jobWith("first"));
 	await trials.holds(job);
 	others[0] = jobWith("first", { ownResponse: { accept: true } });
-	expect((await trials.report(job)).state).toBe("clear");
+	expect(await trials.report(job)).toMatchObject({
+		state: "clear",
+		summary: expect.stringContaining("an earlier trial flagged it"),
+	});
 });
 
 it("releases no held study after three that stay flagged", async () => {
 	const outcomes = [["a"], ["b"], [], ["c"], []];
 	const { trials } = trialsWith(() => outcomes.shift()!);
-	const released = await Promise.all([...outcomes.keys()].map((at) => trials.releases(jobWith(String(at)))));
+	const jobs = outcomes.map((_, at) => jobWith(String(at)));
+	const released = await Promise.all(jobs.map((job) => trials.releases(job)));
 	expect(released).toEqual([false, false, true, false, false]);
+	expect((await trials.report(jobs[4]!)).findings).toEqual([expect.stringContaining("3 earlier studies")]);
 });

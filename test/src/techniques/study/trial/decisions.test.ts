@@ -1,6 +1,8 @@
 /** Which analyses wait, and what a person's acceptance covers. */
 import { describe, expect, it } from "vitest";
+import { isAccepted } from "../../../../../src/techniques/study/trial/findings.ts";
 import type { OtherJob } from "../../../../../src/techniques/study/trial/question.ts";
+import { selectionPhrases } from "../../../../../src/techniques/study/trial/selectionText.ts";
 import { randomTable } from "./histories.ts";
 import { jobOf, schemaOf, siteOf, tryOn } from "./trying.ts";
 
@@ -51,9 +53,19 @@ describe("findings", () => {
 	it("about the same rows read as one", async () => {
 		const { findings } = await tried([...pair("y ~ days"), glm("y ~ I(rank < 2)")]);
 		expect(findings).toEqual([
-			"The rows of analysis 1 (glm) and of analysis 2 (glm) differ by 2 of your records, and not because of missing values. This also concerns analysis 3 (glm).",
+			"The rows of analysis 1 (glm) and of analysis 2 (glm, where `rank > 1`) differ by 2 of your records, and not because of missing values. This also concerns analysis 3 (glm).",
 		]);
 		expect((await tried([...pair("y ~ days"), glm("y ~ I(rank == 9)")])).findings).toHaveLength(2);
+	});
+
+	it("quote each condition on one line, and say if it is shortened", () => {
+		expect(selectionPhrases("a > 1", { where: ["b\n= '\u202E'"], onePerPerson: { last: "day" } })).toEqual([
+			"where `a > 1` and `b = '\uFFFD'`",
+			"each person's last row by `day`",
+		]);
+		const longest = "a".repeat(100);
+		expect(selectionPhrases(longest)).toEqual([`where \`${longest}\``]);
+		expect(selectionPhrases(`${longest}a`)).toEqual([`where \`${longest}\` [shortened]`]);
 	});
 
 	it("include those that a waiting job would hide", async () => {
@@ -106,6 +118,31 @@ describe("a person's acceptance", () => {
 		],
 	])("covers no other column if %s", async (_, others) => {
 		expect(await waiting(pair("y ~ arm"), others)).toContain(1);
+	});
+
+	it("of a set and of one of its rows covers the others", async () => {
+		const three = reviewed(pair("y ~ days", "rank > 2"));
+		const one = { ...reviewed([glm("y ~ I(rank == 2)")]), title: "job one" };
+		expect(await waiting(pair("y ~ arm"), [three, one])).toEqual([]);
+		expect(await waiting(pair("y ~ arm"), [three])).toEqual([1]);
+	});
+
+	// A digit is a record, and a question mark is one that a missing value adds.
+	it.each([
+		["12345 5", "1234", true],
+		["1234 3 4", "12", true],
+		["12345 345", "12", false],
+		["12345 5", "123", false],
+		["12345 56", "1234", false],
+		["12345 5?", "1234", false],
+		["12345? 5", "1234", false],
+	])("of the sets %s covers %s: %s", (sets, later, isCovered) => {
+		const exposureOf = (origin: string) => ({
+			origin,
+			units: origin.length,
+			chosen: origin.match(/\d/g)!.map(Number),
+		});
+		expect(isAccepted(exposureOf(later), sets.split(" ").map(exposureOf))).toBe(isCovered);
 	});
 
 	it("does not grow when a job that hid a finding is aborted", async () => {

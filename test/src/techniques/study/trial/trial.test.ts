@@ -283,7 +283,9 @@ describe("sums that differ by one patient", () => {
 		const description = schemaOf(PATIENTS);
 		const sum = { title: "job sum", isAccepted: true, description, columns: ["bili"] };
 		expect((await tryOn(PATIENTS, jobOf(description, cohort), [sum])).findings).toEqual([
-			"The rows of analysis 1 (glm) and of `bili` in job sum differ by 1 of your records, and not because of missing values.",
+			expect.stringMatching(
+				/^The rows of analysis 1 \(glm, where `not .*`\) and of `bili` in job sum differ by 1 of your records, and not/,
+			),
 		]);
 	});
 
@@ -305,7 +307,7 @@ describe("sums that differ by one patient", () => {
 		expect(await findingsOf({ analyses })).toBe("");
 		expect(await findingsOf({ analyses: [...analyses, glm("bili ~ chol")] })).toMatch(ROWS);
 		expect(await findingsOf({ analyses: [...analyses, { ...PLAIN, where: "chol is null" }] })).toBe(
-			"Adding and subtracting the rows of analysis 1 (glm), analysis 2 (glm) and analysis 3 (glm) leaves 1 of your records.",
+			`Adding and subtracting the rows of analysis 1 (glm), analysis 2 (glm, where \`not (${IS_TARGET})\`) and analysis 3 (glm, where \`chol is null\`) leaves 1 of your records.`,
 		);
 	});
 
@@ -433,7 +435,10 @@ describe("a marked column", () => {
 			{ analyses: [glm("bili ~ age")] },
 			"`age` is used more finely than by bins of 5, for `age` in analysis 1 (glm).",
 		],
-		[{ analyses: [{ ...PLAIN, where: "age > 52" }] }, "bins of 5, for the rows of analysis 1 (glm)."],
+		[
+			{ analyses: [{ ...PLAIN, where: "age > 52" }] },
+			"bins of 5, for the rows of analysis 1 (glm, where `age > 52`).",
+		],
 		[{ where: "born < date '1925-07-01'", analyses: [PLAIN] }, "`born` is used more finely than by year"],
 		[derived("month(born)", [1, 12]), "`born` is used more finely than by year, for `second`"],
 		[derived("day(entered) > 15"), "`entered` is used more finely than by month"],
