@@ -162,7 +162,7 @@ it("shows the node's problems at the field or analysis that has them", async () 
 		"Analysis 1, Columns: Choose at least one.",
 	]);
 	expect(await texts({ ...entered(table, logistic), "privacy.mechanism": "distributed_gaussian" })).toEqual([
-		expect.stringMatching(/^Analysis 2: Random intercepts and strata\(site\(\)\) have no differentially/),
+		expect.stringMatching(/^Analysis 2: Random intercepts and strata\(\) have no differentially/),
 	]);
 	expect(await texts(entered(table, { kind: "meta_analysis", model: "cox" }))).toEqual([
 		"Analysis 2, Time: Choose a column.",
