@@ -299,7 +299,7 @@ class TestTraining(unittest.TestCase):
         self.assertGreater(numpy.abs(sums[1] - sums[2]).max(), 1e-3)
 
     def test_a_digest_takes_little_more_than_its_bytes(self):
-        records = list(range(2000))
+        records = list(range(20_000))
         tracemalloc.start()
         self.addCleanup(tracemalloc.stop)
         record_hashes(records)
