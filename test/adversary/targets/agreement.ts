@@ -59,6 +59,10 @@ function start(script: Script, cheaters: readonly number[], isLarge = false): Ru
 	const { simulation, peers, proposal } = job;
 	const honest = [...peers.keys()].filter((index) => !cheaters.includes(index));
 	if (script === "late-member" || script === "awaited-member") simulation.at(LATE_MS, () => job.respond(ODD));
+	if (script === "awaited-member")
+		simulation.at(LATE_MS / 2, () =>
+			simulation.perform(job.peer(ODD), job.agreement(ODD)?.hold({ analyses: [1], isFinal: false }) ?? {}),
+		);
 	if (script === "closed") {
 		// A member that was away asks for the start, and learns that nobody joins.
 		simulation.at(1, () => simulation.crash(job.peer(ODD)));
@@ -158,7 +162,7 @@ export const target: Target<AgreementMessage> = {
 		},
 		{
 			name: "awaited-member",
-			coalitions: [[SUBMITTER], [OTHER]],
+			coalitions: [[SUBMITTER], [OTHER], [ODD]],
 			// A cheater that never answers is awaited too.
 			guarantees: "safety",
 			start: (cheaters) => start("awaited-member", cheaters),
