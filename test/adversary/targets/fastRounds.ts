@@ -33,6 +33,7 @@ const PIPELINED: Setting = {
 	},
 };
 const SEVEN: Setting = { job: { members: 7, corruption: 2 } };
+const SUMS_OF_TWO: Setting = { job: { members: 4, corruption: 0, minimumSurvivors: 2 } };
 
 /** The leader, then the other members in order. The first of them owns a slice. */
 function rolesIn({ job, options }: Setting): [leader: number, follower: number, next: number] {
@@ -84,6 +85,8 @@ export const target: Target<Viewed> = {
 		scenario("seven", [eachRole(SEVEN).flat()], SEVEN),
 		small("three", 3),
 		small("four", 4),
+		// Sums of two among more members need f = 0, so the others only pool what they know.
+		scenario("sums-of-two", [[]], SUMS_OF_TWO),
 		scenario("no-budget", [[FOLLOWER]], {
 			script: (job) => job.onSend("reveal", () => job.broke.add(job.peer(FOLLOWER))),
 		}),

@@ -70,6 +70,27 @@ const reconnect: Setting["script"] = ({ job, cheaters }) => {
 		job.onSend(kind, () => job.reconnect(from), { from });
 };
 
+const UNMASKING = /^(collect|opening|shareRe|reveal)/;
+/** The simulation gives a sum up after ten seconds. */
+const AFTER_VOID_MS = 12_000;
+
+/** Only the collector unmasks round 0 in time. The others void it, and still train from that result when it is replaced. */
+const REPLACED: Setting = {
+	job: smallJob(4, {
+		fast: false,
+		rounds: 2,
+		taskMs: (_, task) => (task.kind === "contribute" && task.round === 1 ? 20_000 : undefined),
+	}),
+	script({ job }) {
+		const collector = job.peer(job.coordinator);
+		job.simulation.intercept(({ from, to, message }, nowMs) => {
+			const kind = job.kind(message);
+			const isCollecting = to === collector || (from === collector && kind === "collect");
+			return nowMs < AFTER_VOID_MS && UNMASKING.test(kind) && !isCollecting ? [] : undefined;
+		});
+	},
+};
+
 const IN_CATCH_UP = "The catchUp target sends it.";
 const IN_PARTS = "Only for a large state. The stateTransfer target sends it.";
 
@@ -96,5 +117,6 @@ export const target: Target<TrainingMessage> = {
 		scenario("three-fast", 3, { job: smallJob(3) }),
 		scenario("four-fast", 4, { job: smallJob(4) }),
 		scenario("three-reconnecting", 3, { job: smallJob(3, { rounds: 2 }), script: reconnect }),
+		scenario("four-replaced", 4, REPLACED),
 	],
 };

@@ -64,6 +64,8 @@ export interface JobSimulationOptions {
 	readonly taskMs?: (index: number, task: TrainingTask) => number | undefined;
 	/** Does a task in place of the fake learner; undefined leaves it to that. */
 	readonly execute?: (index: number, task: TrainingTask) => TrainingTaskResult | undefined;
+	/** Whether an input depends on the state, so that {@link JobSimulation.check} finds one from another state. */
+	readonly readsState?: boolean;
 	/** What a member contributes instead of {@link contributionOf}. */
 	readonly contribution?: (index: number, round: number) => Uint32Array | undefined;
 }
@@ -415,8 +417,8 @@ export class JobSimulation {
 			previous = resultHash(content);
 			if (content.outcome === "released") {
 				expect(content.survivors.length).toBeGreaterThanOrEqual(this.options[0]?.minimumSurvivors ?? 2);
-				for (const survivor of content.survivors)
-					state = added(state, contributionOf(survivor, round, length));
+				const start = state;
+				for (const survivor of content.survivors) state = added(state, this.#train(survivor, round, start));
 			} else expect(content.survivors).toEqual([]);
 			expect(toHex(content.stateHash)).toBe(toHex(sha256(state)));
 		}
@@ -504,11 +506,17 @@ export class JobSimulation {
 		return ownedMachine(peer, stored, job);
 	}
 
+	#train(peer: PeerId, round: number, state: Uint8Array): Uint32Array {
+		const values = contributionOf(peer, round, this.#settings.length);
+		if (this.#settings.readsState) values.set(sha256(state).subarray(0, 4));
+		return values;
+	}
+
 	#execute({ peer, task }: OwnedTask<TrainingTask>): TrainingTaskResult {
 		switch (task.kind) {
 			case "contribute": {
 				const other = this.#settings.contribution?.(this.peers.indexOf(peer), task.round);
-				return exactContribution(other ?? contributionOf(peer, task.round, this.#settings.length));
+				return exactContribution(other ?? this.#train(peer, task.round, inMemory(task.state)));
 			}
 			case "prepare":
 				return { kind: "prepared" };

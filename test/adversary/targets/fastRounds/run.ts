@@ -12,6 +12,7 @@ import {
 	type JobSimulationOptions,
 } from "../../../protocols/training/jobSimulation.ts";
 import { LedgerWatch } from "../../../protocols/training/ledgerWatch.ts";
+import { NoiseWatch } from "../../../protocols/training/noiseWatch.ts";
 import { WatchedJob } from "../../../protocols/training/watchedJob.ts";
 import type { Run } from "../../harness/target.ts";
 import { decisionSigner } from "../shared/decisionSigner.ts";
@@ -51,6 +52,7 @@ export function runOf(setting: Setting, cheaters: readonly number[]): Run<Viewed
 			configure: (options) => dealer.configure({ ...options, ...setting.options }),
 			execute(index, task) {
 				ledger.executed(index, task);
+				noise.executed(index, task);
 				if (task.kind === "apply") sums.set(`${index} ${task.round}`, task.sum.slice());
 				return undefined;
 			},
@@ -61,6 +63,7 @@ export function runOf(setting: Setting, cheaters: readonly number[]): Run<Viewed
 	const options = job.options[0] as TrainingJobOptions;
 	const honest = [...job.peers.keys()].filter((index) => !cheaters.includes(index));
 	const ledger: LedgerWatch = new LedgerWatch(job, honest);
+	const noise: NoiseWatch = new NoiseWatch(job, honest);
 	const keys = job.keys.filter((_, index) => cheaters.includes(index));
 	const isDone = (index: number) => job.running.includes(index) && job.job(index).done;
 	setting.script?.(job, cheaters, dealer);
@@ -126,6 +129,7 @@ export function runOf(setting: Setting, cheaters: readonly number[]): Run<Viewed
 		violations: () => [
 			...watched.violations,
 			...ledger.violations,
+			...noise.violations,
 			...omissions(job, honest, setting.mayLack ?? []),
 			...(setting.hasHonestFailure || setting.mayStall ? [] : replacements(job, honest)),
 		],

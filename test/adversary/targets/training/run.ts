@@ -53,6 +53,7 @@ export function runOf(setting: Setting, cheaters: readonly number[]): Run<Traini
 	const listeners: ((round: number) => void)[] = [];
 	const watched = new WatchedJob(
 		{
+			readsState: true,
 			...setting.job,
 			execute(index, task) {
 				ledger.executed(index, task);
