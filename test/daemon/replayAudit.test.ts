@@ -69,7 +69,8 @@ describe.each(
 });
 
 it("finds the faults that are planted as controls", async () => {
-	const [displaced, counted, perRow, failing, leaving, changing, releasing] = await replayAudit("--controls");
+	const [displaced, counted, perRow, failing, leaving, changing, releasing, understated, restamped] =
+		await replayAudit("--controls");
 	expect(displaced?.largestRatio).toBeCloseTo(Math.SQRT2, 2);
 	expect(displaced?.findings[0]?.what[0]).toMatch(/moves by 1\.41\d sensitivities/);
 	expect(counted?.findings[0]?.what).toEqual([
@@ -91,4 +92,8 @@ it("finds the faults that are planted as controls", async () => {
 		},
 	]);
 	expect(releasing?.findings[0]?.what).toContainEqual(expect.stringMatching(/ job 0 model\.hash = /));
+	expect(understated?.findings[0]?.what).toEqual([
+		'"update" at node 0 has no fresh sample of train at rate 0.5',
+	]);
+	expect(restamped?.findings[0]?.what).toEqual(['"update" at node 0 has no fresh sample of train at rate 1']);
 }, 600_000);

@@ -2,6 +2,7 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { Datasets } from "../../../node/data/datasets.ts";
+import { PlannedRounds } from "../../../node/data/streaming/plannedRounds.ts";
 import { Contributor } from "../../../protocols/aggregation/participant/contributor.ts";
 import { gather } from "../../../src/data/dataset.ts";
 import { recordsOf } from "../../../src/jobs/kernel/records.ts";
@@ -110,6 +111,14 @@ function leavingWithCohort(audited: Case): Case {
 	);
 }
 
+const streamedCase = (name: string, rounds: number, samplingRate: number) =>
+	jobCase(
+		name,
+		clinic("class", { stream: true }),
+		merged(onCohort, { data: { where: undefined }, training: { rounds }, privacy: { samplingRate } }),
+		{ ...EXTREME, members: 1 },
+	);
+
 export const CONTROLS: readonly Case[] = [
 	planted(
 		jobCase("a cap lets one record displace another", tables, histogram, { only: /cap/ }),
@@ -196,5 +205,34 @@ export const CONTROLS: readonly Case[] = [
 				const once = () => (rehearsed ??= work());
 				return real.call(this, round, streamed, once, once) as Promise<Result>;
 			},
+	),
+	planted(
+		streamedCase("a stamp understates the rate", 1, 0.5),
+		PlannedRounds.prototype,
+		"stampedBatchesOf",
+		(real) =>
+			async function (this: PlannedRounds, round) {
+				// A stamp shares its `sampling` with the private schedule, so one without batches gives access to that.
+				this.batchesOf = async () => [];
+				const { stamp } = await real.call(this, round);
+				this.batchesOf = PlannedRounds.prototype.batchesOf;
+
+				const claimed = structuredClone(stamp!);
+				Object.assign(stamp!.sampling, { rate: 1 });
+				return { ...(await real.call(this, round)), stamp: claimed };
+			},
+	),
+	planted(
+		streamedCase("a used sample gets a new stamp", 2, 1),
+		PlannedRounds.prototype,
+		"batchesOf",
+		(real) => {
+			let used: Awaited<ReturnType<typeof real>> | undefined;
+			return async function (this: PlannedRounds, round) {
+				const batches = used ?? (await real.call(this, round));
+				used = structuredClone(batches);
+				return batches;
+			};
+		},
 	),
 ];

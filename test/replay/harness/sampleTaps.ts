@@ -1,6 +1,7 @@
 /** Tells a tape what the recorder does not see: each node's test set, and the batches that a pass has drawn. */
 import { Datasets } from "../../../node/data/datasets.ts";
 import { PlannedRounds } from "../../../node/data/streaming/plannedRounds.ts";
+import { streamed } from "../process/taps.ts";
 import type { Tape } from "./tape.ts";
 
 const { parts } = Datasets.prototype;
@@ -10,6 +11,7 @@ let tape: Tape | undefined;
 
 export function reportSamplesTo(next: Tape): void {
 	tape = next;
+	streamed.trainingRecords.clear();
 }
 
 // Replaced on loading, because the controls wrap and restore these methods.
@@ -20,7 +22,10 @@ Datasets.prototype.parts = async function (...given) {
 };
 PlannedRounds.prototype.stampedBatchesOf = async function (round) {
 	const drawn = await stampedBatchesOf.call(this, round);
-	const sampling = drawn.stamp?.sampling;
-	if (sampling?.kind === "poisson") for (const _ of drawn.batches) tape?.noteSample(sampling.rate, "train");
+	for (const batch of drawn.batches) {
+		const draw = streamed.draws.get(batch);
+		streamed.draws.delete(batch);
+		if (draw !== undefined) tape?.noteSample(draw.rate, draw.partition);
+	}
 	return drawn;
 };

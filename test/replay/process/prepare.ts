@@ -4,12 +4,17 @@ import { RateLimiter } from "../../../node/rpc/rateLimit.ts";
 import { makeDeterministic } from "./randomness.ts";
 import { runWorkersInline } from "./threads.ts";
 
-/** Modules that are replaced, and for which importers. */
+/** Modules that are replaced, and for which importers. The first match counts. */
 const REPLACED = [
 	{ module: /node\/network\/libp2p\/index\.ts$/, importer: /\/node\//, by: "./network.ts" },
 	{ module: /homomorphic\/sharedKey\.ts$/, importer: /\/techniques\/homomorphic\//, by: "./decryption.ts" },
 	{ module: /persons\/drawRows\.ts$/, importer: /^(?!.*\/test\/replay\/)/, by: "./drawnRows.ts" },
 	{ module: /batches\/geometricSkips\.ts$/, importer: /\/personBatches\.ts$/, by: "./personSkips.ts" },
+	{
+		module: /\/(geometricSkips|plannedBatches|split)\.ts$/,
+		importer: /\/(streamedPass|personBatches)\.ts$/,
+		by: "./streamedDraws.ts",
+	},
 	{ module: /coordinator\/coordinator\.ts$/, importer: /\/protocols\/aggregation\//, by: "./arrivals.ts" },
 ];
 

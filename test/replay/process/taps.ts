@@ -8,3 +8,9 @@ export const observed = {
 
 /** Where the replaced sampler of streamed persons asks whom the neighboring dataset adds. */
 export const sampling = { isAdded: (_person: string): boolean => false };
+
+/** What the passes over streamed datasets did: the records that they split off for training, and each batch's draw. */
+export const streamed = {
+	trainingRecords: new Set<string>(),
+	draws: new WeakMap<object, { readonly rate: number; readonly partition: string }>(),
+};
