@@ -248,6 +248,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 				"learning/optimizer learning/proximalTraining",
 			),
 			...under("protocols/", "gossip/ aggregation/hierarchy/ aggregation/inputValidation/"),
+			...under("node/jobs/runs/training/", "correlatedRounds trainingWork"),
 		],
 	},
 	{

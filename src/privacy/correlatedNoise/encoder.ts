@@ -70,6 +70,14 @@ export function combine(
 	};
 }
 
+/**
+ * Removes the last round from a history that {@link combine} returned, so that the round can be combined again under the
+ * same charge. The caller must release at most one of that round's combinations.
+ */
+export function undoRound({ name, round, past }: CorrelationHistory): CorrelationHistory {
+	return { name, round: round - 1, past: past.slice(0, -1) };
+}
+
 interface Combination {
 	readonly values: Float64Array;
 	readonly past: readonly PastSum[];
@@ -83,10 +91,15 @@ function nodeAt(
 	sum: Float64Array,
 ): Combination {
 	const first = firstOfNode(strategy, round);
-	const values = sum.slice();
-	for (const node of past) if (node.first >= first) add(values, node.sum, 1);
 	const cycle = cycleOf(strategy, round);
-	const kept = past.filter((node) => node.first < first && cycleOf(strategy, node.first) === cycle);
+	// The nodes that the latest one covers were kept only for `undoRound`.
+	const latest = past.at(-1);
+	const kept = past.filter(
+		(node) => (node === latest || node.first < latest!.first) && cycleOf(strategy, node.first) === cycle,
+	);
+
+	const values = sum.slice();
+	for (const node of kept) if (node.first >= first) add(values, node.sum, 1);
 	return { values, past: [...kept, { first, last: round, sum: values }] };
 }
 

@@ -158,7 +158,7 @@ class CentralRun implements Run {
 		// An attempt that a crash interrupted released nothing, so settling the round refunds it.
 		const attempt = this.#site.charges.attempts(jobId, round);
 		const { output } = contribution as Extract<typeof contribution, { kind: "contribution" }>;
-		const { vector } = await this.#site.charges.release(this.#job, round, attempt, output);
+		const { vector } = await this.#work.release(this.#job, round, attempt, output);
 		const sum = { kind: "apply", generation: 0, round, state, sum: vector, survivors: 1 } as const;
 		const next = await this.#work.execute(this.#job, progress, sum);
 		const { state: after, metrics } = next as Extract<typeof next, { kind: "applied" }>;

@@ -170,7 +170,7 @@ export class SharedTrainingWork {
 		if (made === undefined) throw new AlthingError("mpc.interrupted", "the job has stopped on this node");
 		const { output } = made as Extract<typeof made, { kind: "contribution" }>;
 		const attempt = this.#site.charges.attempts(job.jobId, round);
-		const { vector, publicPart } = await this.#site.charges.release(
+		const { vector, publicPart } = await this.#training.release(
 			{ ...job, plan: job.whole },
 			round,
 			attempt,

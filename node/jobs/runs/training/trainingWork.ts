@@ -18,14 +18,15 @@ import { decodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import type { AppliedSum, RoundOutput, SumTasks } from "../../../../src/jobs/sumRounds.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import { type CorrelationHistory, historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.ts";
-import type { Noised } from "../../../../src/privacy/kernel/opaque.ts";
+import { historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.ts";
+import type { Noised, Released } from "../../../../src/privacy/kernel/opaque.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { answerOf } from "../../tasks/trainingTasks.ts";
 import type { Recovered } from "../run.ts";
 import type { Settlement } from "../settlement.ts";
+import { CorrelatedRounds } from "./correlatedRounds.ts";
 import { UnsentUpdates } from "./unsentUpdates.ts";
 
 /** Tasks within these sizes run on the event loop, which costs less than handing them to a thread. */
@@ -60,13 +61,7 @@ export class TrainingWork {
 	readonly #atSite: WorkerTasks<Required<SumTasks>>;
 	/** Buffered rounds: each job's prepared update, without noise. */
 	readonly #prepared = new Map<string, PreparedContribution>();
-	/** Each job's history of correlated noise. */
-	readonly #histories = new Map<string, CorrelationHistory>();
-	/** Each such job's latest contribution. */
-	readonly #correlated = new Map<
-		string,
-		{ readonly round: number; readonly output: Promise<Noised<RoundOutput>> }
-	>();
+	readonly #correlated = new Map<string, CorrelatedRounds>();
 	/** The hashes of each job's last two large states. */
 	readonly #hashes = new Map<string, readonly NonNullable<AppliedSum["hashes"]>[]>();
 	readonly #unsent: UnsentUpdates;
@@ -93,8 +88,14 @@ export class TrainingWork {
 		switch (task.kind) {
 			case "charge":
 				return await this.#charge(job, task);
-			case "contribute":
-				return { kind: "contribution", output: await this.#contributeOnce(job, progress, task, onAway) };
+			case "contribute": {
+				const correlated = this.#correlatedIn(job, task.round);
+				const compute = () => this.#contribute(job, progress, task, correlated, onAway);
+				return {
+					kind: "contribution",
+					output: await (correlated?.contribute(task.round, compute) ?? compute()),
+				};
+			}
 			case "prepare":
 				return await this.#prepare(job, task);
 			case "finish":
@@ -117,55 +118,56 @@ export class TrainingWork {
 		{ round, attempt, output: noised }: Worked<"charge">,
 	): Promise<TrainingTaskResult> {
 		const { charges } = this.#site;
-		const output = noised && (await charges.release(job, round, attempt, noised));
+		const output = noised && (await this.release(job, round, attempt, noised));
 		if (output === undefined) await charges.chargeAgain(job, round, attempt);
 		charges.accountAhead(job);
 		return { kind: "charged", output };
 	}
 
-	/**
-	 * With correlated noise, a round that starts again from another result gets the same vector. Computing it again would
-	 * begin a new history, so peers could make the job pay for every cycle many times. For the same reason, a round waits for
-	 * the one that it has overtaken, whose worker still has the history.
-	 */
-	async #contributeOnce(
-		job: ChargedJob,
-		progress: Progress,
-		task: Worked<"contribute">,
-		onAway?: () => void,
-	): Promise<Noised<RoundOutput>> {
-		const compute = () => this.#contribute(job, progress, task, onAway);
-		if (!traitsOf(job.spec).hasNoiseHistory) return await compute();
+	/** Undefined if the round's noise is independent, as that of the final evaluation always is. */
+	#correlatedIn({ jobId, spec }: ChargedJob, round: number): CorrelatedRounds | undefined {
+		const { hasNoiseHistory, rounds } = traitsOf(spec);
+		if (!hasNoiseHistory || round >= rounds) return undefined;
 
-		const known = this.#correlated.get(job.jobId);
-		const computed =
-			known?.round === task.round
-				? known.output.catch(compute)
-				: Promise.resolve(known?.output).then(compute, compute);
-		this.#correlated.set(job.jobId, { round: task.round, output: computed });
+		if (!this.#correlated.has(jobId)) this.#correlated.set(jobId, new CorrelatedRounds());
+		return this.#correlated.get(jobId);
+	}
+
+	/**
+	 * Charges a contribution that {@link execute} returned, and returns it for sending. Release it in no other way.
+	 * @throws AlthingError as {@link CorrelatedRounds.commit} and `RoundCharges.release`
+	 */
+	async release(
+		job: ChargedJob,
+		round: number,
+		attempt: number,
+		output: Noised<RoundOutput>,
+	): Promise<Released<RoundOutput>> {
+		const { charges } = this.#site;
+		const correlated = this.#correlatedIn(job, round);
+		if (correlated === undefined) return await charges.release(job, round, attempt, output);
+		correlated.commit(round, output);
 
 		// Masking consumes the vector that it gets.
-		const output = await computed;
 		const copy = structuredClone(output);
-		this.#site.charges.holdCopy(output, copy);
-		return copy;
+		charges.holdCopy(output, copy);
+		return await charges.release(job, round, attempt, copy);
 	}
 
 	async #contribute(
 		job: ChargedJob,
 		progress: Progress,
 		{ round, state, ownsState, fastSet }: Worked<"contribute">,
+		correlated: CorrelatedRounds | undefined,
 		onAway?: () => void,
 	): Promise<Noised<RoundOutput>> {
 		const { jobId } = job;
 		const previous = progress.previousRound ?? progress.lastRound;
 		const own = await this.#settleOwnState(job, progress);
 		const streamed = await this.#site.streamed(job, round, state, own, onAway);
-		const history = this.#histories.get(jobId);
 		const unsent = this.#unsent.settleBefore(jobId, round, previous);
 		const momentum = this.#momenta.settleBefore(jobId, round, previous);
-		// The history is transferred to the worker. If the worker fails, the next round starts a new one.
-		this.#histories.delete(jobId);
+		const history = correlated?.takeHistory();
 		const result = await this.#atSite(
 			job,
 			"contribute",
@@ -185,7 +187,7 @@ export class TrainingWork {
 		this.#site.charges.hold(job, round, result);
 		if (result.momentum !== undefined) this.#momenta.keepAfter(jobId, round, result.momentum);
 		if (result.unsent !== undefined) this.#unsent.keepAfter(jobId, round, result.unsent);
-		if (result.history !== undefined) this.#histories.set(jobId, result.history);
+		if (result.history !== undefined) correlated?.keepHistory(result.history);
 		return result.output;
 	}
 
@@ -325,7 +327,6 @@ export class TrainingWork {
 
 	forget(jobId: string): void {
 		this.#prepared.delete(jobId);
-		this.#histories.delete(jobId);
 		this.#correlated.delete(jobId);
 		this.#hashes.delete(jobId);
 		this.#unsent.forget(jobId);

@@ -86,7 +86,7 @@ export async function correlatedSite(own: ReturnType<typeof charter>) {
 
 	return {
 		compute,
-		send: (round: number, output: never) => charges.release(job, round, 0, output),
+		send: (round: number, output: never) => work.release(job, round, 0, output),
 		/** Returns the epsilon that the job has spent. */
 		async finish() {
 			await trainer.dispose();

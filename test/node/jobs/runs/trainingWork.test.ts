@@ -165,6 +165,25 @@ describe("rounds with correlated noise", () => {
 		expect(run.histories).toHaveLength(3);
 	});
 
+	// Spec: REC-2
+	it("compute an uncharged round again, at no further cost", async () => {
+		const run = openSite();
+		await round(run, 0);
+		await round(run, 1, []);
+		await round(run, 1);
+		await round(run, 2);
+		expect(costs(run)).toEqual([1, 0, 0]);
+		expect(run.histories.map((history) => history?.round)).toEqual([undefined, 0, 0, 1]);
+	});
+
+	// Spec: REC-2
+	it("never repeat the final evaluation of another model", async () => {
+		const run = openSite();
+		await round(run, 12);
+		await round(run, 12, []);
+		expect(run.histories).toHaveLength(2);
+	});
+
 	// Spec: CHG-8
 	it("take no charge back that later rounds rely on", async () => {
 		const run = openSite();
