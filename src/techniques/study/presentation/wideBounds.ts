@@ -7,6 +7,7 @@ import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { WIDE_DEVIATIONS } from "../../queries/caveats.ts";
 import type { NumberSummary, TableOne } from "../contract/answer.ts";
 import { Z_95 } from "../noisyCounts/estimates.ts";
+import { isNarrowed } from "../tableOne/private/narrowedBounds.ts";
 import type { Context } from "./context.ts";
 
 /** A normal distribution's interquartile range, in standard deviations. */
@@ -18,13 +19,12 @@ export function wideBounds(
 	{ columns }: Context["setting"],
 	rowsPerUnit: number,
 ): AnswerWarning[] {
-	const narrowed = table.warnings.find(({ code }) => code === "study.narrowed_bounds")?.message ?? "";
 	return table.rows.flatMap((row) => {
 		const column = columns.find(({ name }) => name === row.column);
 		if (row.kind === "category" || row.kind === "withheld" || column === undefined || !("bounds" in column))
 			return [];
 		// The noise of a narrowed column does not depend on its bounds.
-		if (narrowed.includes(`"${column.name}" to [`)) return [];
+		if (isNarrowed(table.warnings, column.name)) return [];
 
 		const spread = spreadOf(row.overall);
 		const deviations = (column.bounds[1] - column.bounds[0]) / spread;

@@ -2,7 +2,6 @@
 import type { PersonBounds } from "../../../../jobs/keys/privacyUnit.ts";
 import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 import { clamp } from "../../../../statistics/clamp.ts";
-import { roundedInterval } from "../../../../statistics/presentation/digits.ts";
 import type { NoisedSum, PrivateAnalysis, Steps } from "../../contract/analysis.ts";
 import type { TableOne, TableOneRow } from "../../contract/answer.ts";
 import type { Prospect } from "../../contract/kind.ts";
@@ -12,6 +11,7 @@ import type { Layout } from "../layout.ts";
 import { type NoisyColumn, type NumberTotals, noisyCategory, noisyNumber } from "./columns.ts";
 import { designEffects } from "./dependence.ts";
 import { locate, MAX_CELLS, ZOOMS } from "./location.ts";
+import { narrowedWarning } from "./narrowedBounds.ts";
 import { type ByGroup, mainSum, merged, sumOfCells, sumOfSquares, type TableSumming } from "./sums.ts";
 
 /** The share of mu² of each sum. A sum that is not taken has none. */
@@ -55,11 +55,9 @@ function* numberTotals(summing: TableSumming, shares: Shares): Steps<NoisedSum, 
 
 function warningsOf(summing: TableSumming, totals: readonly NumberTotals[], noise: number): AnswerWarning[] {
 	const { numbers, by } = summing.layout;
-	const isNarrowed = (c: number) =>
-		totals[c]!.location.window.some((edge, side) => edge !== numbers[c]!.bounds[side]);
-	const narrowed = numbers.flatMap(({ name }, c) =>
-		isNarrowed(c) ? [`"${name}" to [${roundedInterval(totals[c]!.location.window).join(", ")}]`] : [],
-	);
+	const narrowed = numbers
+		.map(({ name, bounds }, c) => ({ name, bounds, window: totals[c]!.location.window }))
+		.filter(({ bounds, window }) => window.some((edge, side) => edge !== bounds[side]));
 	const warnings = [
 		{
 			code: "study.noisy_table",
@@ -67,11 +65,7 @@ function warningsOf(summing: TableSumming, totals: readonly NumberTotals[], nois
 		},
 		...weightedPersons(summing),
 	];
-	if (narrowed.length > 0)
-		warnings.push({
-			code: "study.narrowed_bounds",
-			message: `The public bounds are much wider than the data, so means and their intervals are of clamped values: ${narrowed.join(", ")}. They miss outliers too few to show through the noise. Tighter bounds in the schema avoid this.`,
-		});
+	if (narrowed.length > 0) warnings.push(narrowedWarning(narrowed));
 	if (by !== undefined && summing.bounds !== undefined)
 		warnings.push({
 			code: "study.no_tests",
