@@ -12,7 +12,7 @@ import type { JsonObject } from "../api/common.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { limitsTokens } from "./admission/budgetOutlook.ts";
 import { foreseen } from "./admission/foresight.ts";
-import { requireMessageRoom } from "./admission/resourceLimits.ts";
+import { requireDeltaRoom, requireMessageRoom } from "./admission/resourceLimits.ts";
 import { withSumProtection } from "./admission/sumProtection.ts";
 import { requireEnoughUpgraded } from "./admission/upgrades.ts";
 import { requireWaitable } from "./admission/waiting.ts";
@@ -95,6 +95,7 @@ export class JobDrafts {
 			code && own && datasets.attachedJobs.models.otherRecords(code, asked.data.set, own.content);
 		if (changed !== undefined) throw changed;
 		requireMessageRoom(plan, this.#options.limits.messageBytes);
+		requireDeltaRoom(resolved, plan);
 		notices.push(...coarseSumNotices(plan), ...datasets.attachedJobs.models.notices(resolved));
 		notices.push(...(await this.#checkStart(resolved)), ...foreseen(resolved, plan, sizes));
 		return { spec: resolved, charter, submitter: self.peer, who, plan, notices };

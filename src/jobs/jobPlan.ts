@@ -17,6 +17,8 @@ export interface JobPlan {
 	readonly total: readonly TotalCharge[];
 	/** A bound on the `extraDelta` of all rounds, which admission compares with the job's delta. Absent if planning did. */
 	readonly slack?: number;
+	/** Replaces `slack` at admission: what the job's own guarantee needs, if its accounts are charged a looser bound. */
+	readonly ownSlack?: number;
 	/** Returns an upper estimate of the memory that the job needs at one node. */
 	footprintBytes(facts: FootprintFacts): number;
 	/** The size of the largest message that every participant must accept: an update, or the model. */

@@ -30,7 +30,7 @@ export function slackEpsilon(epsilon: number): number {
 }
 
 /**
- * @param slack the sampler's slack over all of a job's releases
+ * @param slack the slack of all of a job's releases
  * @throws AlthingError `job.invalid` if it exceeds the reserve
  */
 export function requireSlackFits(
@@ -40,7 +40,7 @@ export function requireSlackFits(
 	if (slack <= DELTA_RESERVE * privacy.delta) return;
 	throw new AlthingError(
 		"job.invalid",
-		`At epsilon ${privacy.epsilon}, a delta of ${privacy.delta} cannot be guaranteed. The noise sampler's error alone is ${slack.toPrecision(2)}, and may use only a hundredth of delta. Lower privacy.epsilon or raise privacy.delta.`,
+		`At epsilon ${privacy.epsilon}, a delta of ${privacy.delta} cannot be guaranteed. The noise sampler's error and rare events, such as an oversized sample, add ${slack.toPrecision(2)}, and may use only a hundredth of delta. Lower epsilon or raise delta.`,
 		{ slack },
 	);
 }

@@ -51,12 +51,12 @@ export function requireMessageRoom(plan: Pick<JobPlan, "messageBytes">, messageB
 }
 
 /**
- * Rejects a job whose rounds would charge more delta than it states.
+ * Rejects a job whose rounds would cost more delta than it states.
  * @throws AlthingError `job.invalid`
  */
-export function requireDeltaRoom(spec: Specification, { slack = 0 }: Pick<JobPlan, "slack">): void {
+export function requireDeltaRoom(spec: Specification, plan: Pick<JobPlan, "slack" | "ownSlack">): void {
 	const { promise } = traitsOf(spec);
-	if (promise !== undefined) requireSlackFits(promise, slack);
+	if (promise !== undefined) requireSlackFits(promise, plan.ownSlack ?? plan.slack ?? 0);
 }
 
 /** Up to this number of rows, the memory estimate for a dataset with persons does not depend on them. */

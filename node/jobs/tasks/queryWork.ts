@@ -8,9 +8,9 @@ import { labelNamesOf } from "../../../src/data/schema.ts";
 import { freezePrivacyKeys } from "../../../src/jobs/kernel/frozenKeys.ts";
 import { answerCells } from "../../../src/jobs/kernel/releaseCells.ts";
 import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
-import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import { latticeSlack } from "../../../src/privacy/integerNoise.ts";
+import { requireAsStated } from "../../../src/privacy/kernel/allowance.ts";
 import { requireCovered } from "../../../src/privacy/kernel/coverage.ts";
 import { Noise } from "../../../src/privacy/kernel/noise.ts";
 import type { Noised } from "../../../src/privacy/kernel/opaque.ts";
@@ -77,33 +77,13 @@ export function costOfQuestion(data: QueriedData, question: Question): QuestionC
 	// A plan's mistake must not cost budget.
 	const costs = PARTITIONS.map((partition) => ({ partition, event, extraDelta: 0 }));
 	requireCovered(draws, costs, { promise: undefined });
-	requireAsStated(event, spec.privacy);
+	if ("epsilon" in spec.privacy) requireAsStated(event, spec.privacy);
 	const totalVariationDistance = "sigma" in plan.noise ? latticeSlack({ length: cells.totals.length }) : 0;
 	if ("epsilon" in spec.privacy && totalVariationDistance > 0) {
 		const { epsilon, delta = 0 } = spec.privacy;
 		requireSlackFits({ epsilon, delta }, (1 + Math.exp(epsilon)) * totalVariationDistance);
 	}
 	return { mechanism, event, totalVariationDistance };
-}
-
-/** @throws AlthingError `privacy.unpaid` if a planned event costs more than the epsilon that the answer will state */
-function requireAsStated(event: PrivacyEvent, privacy: QuerySpec["privacy"]): void {
-	if (!("epsilon" in privacy)) return;
-	const { epsilon, delta } = privacy;
-	const isAsStated =
-		event.kind === "gaussian" && delta !== undefined
-			? event.noiseMultiplier >= gaussianNoiseMultiplier(epsilon, delta)
-			: laplaceEpsilon(event) <= epsilon * (1 + 2 ** -40);
-	if (isAsStated) return;
-	throw new AlthingError(
-		"privacy.unpaid",
-		"Nothing was charged, because the query's plan has less noise than its epsilon requires. This is a bug; please report it.",
-	);
-}
-
-function laplaceEpsilon(event: PrivacyEvent): number {
-	if (event.kind === "selfComposed") return event.count * laplaceEpsilon(event.event);
-	return event.kind === "discreteLaplace" ? event.sensitivity / event.scale : Number.POSITIVE_INFINITY;
 }
 
 /** The input to a query: its exact sums, or all records. */

@@ -67,9 +67,6 @@ export function maxSampleSize(expected: number): number {
  */
 export const SAMPLE_TAIL = 1e-13;
 
-/** The probability of an oversized sample at one participant: see {@link sampleTailOver}. */
-export const OVERSIZED_SAMPLE = Math.exp(-32);
-
 /**
  * Bounds the probability of an oversized sample at any of a person's participants. At each it is at most e^-32, by
  * Bernstein's inequality: the margin t = 8 sqrt(m) + 60 has t^2 >= 32 (2 m + 2 t / 3).

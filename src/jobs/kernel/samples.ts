@@ -15,7 +15,8 @@ import { discard } from "../../privacy/values.ts";
 import { DEFAULT_SAMPLED_ROWS } from "../keys/personLimits.ts";
 import type { UnitChoice } from "../keys/privacyUnit.ts";
 import type { StreamedRound } from "../passes.ts";
-import { maxSampleSize, OVERSIZED_SAMPLE } from "./recordReach.ts";
+import { maxSampleSize } from "./recordReach.ts";
+import { sampleSlack } from "./sampleSlack.ts";
 
 /** The keys of a signed job that say what is sampled. */
 interface SamplingKeys {
@@ -77,7 +78,7 @@ export class Sampler {
 			reads: training.records === "all" ? PARTITIONS : ["train"],
 			samplingRate: turn === undefined ? rate : 1,
 			sampleId: stamp?.sampleId ?? randomUUID(),
-			tail: OVERSIZED_SAMPLE,
+			tail: sampleSlack(expectedBatch, rate),
 		};
 	}
 

@@ -1,11 +1,12 @@
-/** Keeps a job within the epsilon that it states. Its plan may calibrate too little noise and charge honestly for it. */
+/** Keeps a job or a query within the epsilon that it states. Its plan may calibrate too little noise and charge honestly for it. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { composed, type Leaf, leavesOf, type PrivacyEvent } from "../accounting/events.ts";
+import { gaussianNoiseMultiplier } from "../accounting/gaussian.ts";
 import { PARTITIONS, type Partition } from "../budget/records.ts";
 import { eventKey } from "../budget/spending.ts";
 import type { Stated, TightQuery } from "../budget/statement.ts";
 import { type ChargeUnit, partitionsOf } from "../budget/units.ts";
-import { DELTA_RESERVE, slackEpsilon } from "../slack.ts";
+import { DELTA_RESERVE } from "../slack.ts";
 import { dominates } from "./coverage.ts";
 import { type Draw, type Setting, slackIn } from "./draws.ts";
 
@@ -26,7 +27,7 @@ type Accountant = (queries: readonly TightQuery[]) => Promise<readonly Stated[]>
 const TOLERANCE = 1.001;
 /** Stands in for a delta of 0, which the accountant does not take. */
 const PURE_DELTA = 1e-10;
-/** Plans keep an estimate of their slack within the reserve, and that leaves out the final evaluation. */
+/** Plans keep each partition's slack within the reserve, and this count can add up both. */
 const MAX_SLACK_SHARE = 2 * DELTA_RESERVE;
 
 /** What one plan may still charge. It counts a round once, because the ledger reports a round that is paid twice. */
@@ -76,20 +77,37 @@ export class Allowance {
 	}
 }
 
-/** Returns the delta that inexact noise adds at the job's own epsilon. An account is charged more, at a larger one. */
+/**
+ * The limit for a single release. Its Gaussian or Laplace noise has a formula, so it needs neither the accountant nor its
+ * tolerance, and a pure epsilon stays pure.
+ * @throws AlthingError `privacy.unpaid` if the event costs more than the guarantee
+ */
+export function requireAsStated(
+	event: PrivacyEvent,
+	{ epsilon, delta }: { readonly epsilon: number; readonly delta?: number | undefined },
+): void {
+	const isAsStated =
+		event.kind === "gaussian" && delta !== undefined
+			? event.noiseMultiplier >= gaussianNoiseMultiplier(epsilon, delta)
+			: laplaceEpsilon(event) <= epsilon * (1 + 2 ** -40);
+	if (!isAsStated) throw aboveStated("epsilon");
+}
+
+function laplaceEpsilon(event: PrivacyEvent): number {
+	if (event.kind === "selfComposed") return event.count * laplaceEpsilon(event.event);
+	return event.kind === "discreteLaplace" ? event.sensitivity / event.scale : Number.POSITIVE_INFINITY;
+}
+
+/** Returns the delta that inexact noise and oversized samples add at the job's own epsilon. An account is charged more. */
 export function samplerSlack(draws: readonly Draw[], setting: Setting): number {
 	const { epsilon = 0 } = setting.promise ?? {};
-	const ofNoise = draws.map((draw) =>
-		draw.kind === "gaussian" ? { ...draw, mechanism: { ...draw.mechanism, tail: 0 } } : draw,
-	);
-	const charged = Math.max(...PARTITIONS.map((partition) => slackIn(partition, ofNoise, setting)));
-	return charged && (charged * (1 + Math.exp(epsilon))) / (1 + Math.exp(slackEpsilon(epsilon)));
+	return Math.max(...PARTITIONS.map((partition) => slackIn(partition, draws, setting, epsilon)));
 }
 
 function aboveStated(limit: keyof Guarantee): AlthingError {
 	return new AlthingError(
 		"privacy.unpaid",
-		`Nothing was released, because the job would cost more than the ${limit} that it states. This is a bug in the technique; please report it.`,
+		`Nothing was released, because the analysis would cost more than the ${limit} that it states. This is a bug in the technique; please report it.`,
 	);
 }
 

@@ -15,7 +15,7 @@ export interface Origin {
 	readonly samplingRate: number;
 	/** Names the coins of one round's samples. A node accepts it for one contribution. */
 	readonly sampleId?: string | undefined;
-	/** The probability that a sample is refused for its size. It is charged to delta. */
+	/** The delta that it costs to refuse a sample for its size. */
 	readonly tail?: number;
 }
 

@@ -140,10 +140,17 @@ export function samplerDistanceOf(draws: readonly Draw[]): number {
 	return Math.max(0, ...draws.map((draw) => ("samplerDistance" in draw ? draw.samplerDistance : 0)));
 }
 
-/** Returns the delta that the draws add because their noise is not exactly Gaussian, or a sample too large. See {@link slackDelta}. */
-export function slackIn(partition: Partition, draws: readonly Draw[], setting: Setting): number {
+/**
+ * Returns the delta that the draws add because their noise is not exactly Gaussian, or a sample too large. See {@link slackDelta}.
+ * @param epsilon of the guarantee that the delta belongs to; by default, an account's
+ */
+export function slackIn(
+	partition: Partition,
+	draws: readonly Draw[],
+	setting: Setting,
+	epsilon = slackEpsilon(setting.promise?.epsilon ?? 0),
+): number {
 	const { promise, shares } = setting;
-	const epsilon = slackEpsilon(promise?.epsilon ?? 0);
 	let slack = 0;
 	for (const draw of drawsIn(partition, draws, setting)) {
 		if (draw.kind !== "gaussian") continue;

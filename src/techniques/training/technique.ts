@@ -45,7 +45,13 @@ import { argumentsText } from "./job/scriptArguments.ts";
 import { startingModelOf } from "./job/startingModel.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
 import { loopRing } from "./ownLoop/loopRound.ts";
-import { levelCharged, requireNegligibleSlack, totalCharges, trainingCharges } from "./plan/charges.ts";
+import {
+	levelCharged,
+	ownSlack,
+	requireNegligibleSlack,
+	totalCharges,
+	trainingCharges,
+} from "./plan/charges.ts";
 import { expectedBatchOf, fitsPublicBatch, followsDeclaredSizes } from "./plan/declaredBatch.ts";
 import { trainingFootprint } from "./plan/footprint.ts";
 import { networkModel, roundPasses } from "./plan/opaque.ts";
@@ -260,6 +266,7 @@ function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPla
 			encodeGlobalState(initialState(spec, plan, jobId, seed, start)),
 		charges: (facts) => trainingCharges(spec, plan, who, facts),
 		total: totalCharges(spec, plan),
+		ownSlack: ownSlack(spec, plan, who),
 		footprintBytes: (facts) => trainingFootprint(spec, plan, facts),
 		messageBytes: Math.max(
 			packedSize(plan.length, plan.encoding.modulusBits),

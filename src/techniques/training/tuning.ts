@@ -22,7 +22,7 @@ import { Noise } from "../../privacy/kernel/noise.ts";
 import type { Noised } from "../../privacy/kernel/opaque.ts";
 import { Padding } from "../../privacy/kernel/padding.ts";
 import { seal } from "../../privacy/kernel/sealing.ts";
-import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
+import { accountedDelta, MAX_SAMPLER_DISTANCE, requireSlackFits, slackEpsilon } from "../../privacy/slack.ts";
 import { maxTrials, type TrialLaw } from "../../privacy/tuning/trialCount.ts";
 import { type Trial, tunePrivately } from "../../privacy/tuning/tuning.ts";
 import type { JobSpec } from "./job/jobSchema.ts";
@@ -30,7 +30,7 @@ import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "./job/jobSpe
 import type { SharedNoise } from "./job/privacyChoice.ts";
 import { LocalTrainer } from "./local/contribution.ts";
 import type { LocalData } from "./local/localData.ts";
-import { totalCharges, trainingCharges } from "./plan/charges.ts";
+import { ownSlack, totalCharges, trainingCharges } from "./plan/charges.ts";
 import { fitsPublicBatch } from "./plan/declaredBatch.ts";
 import { noiseLevelOf, planTraining } from "./plan/plan.ts";
 import type { TrainingPlan } from "./plan/trainingPlan.ts";
@@ -118,7 +118,7 @@ const TRIALS_SHARE = 2 ** -14;
 /**
  * Calibrates a trial's noise so that the whole tuning stays within its epsilon and delta.
  * @throws AlthingError `tuning.unsupported` unless the job's rounds are plain sampled sums and the score fits,
- *   `tuning.unreachable_target`, `job.batch_too_small`, and as {@link planTraining}
+ *   `tuning.unreachable_target`, `job.batch_too_small`, `job.invalid`, and as {@link planTraining}
  */
 export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number): TuningPlan {
 	requireSampledSums(spec);
@@ -155,9 +155,12 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 			samplerDistance: MAX_SAMPLER_DISTANCE,
 			newCycles: 0,
 		})[0]!.extraDelta;
-	const scoreSlack =
-		(1 + Math.exp(slackEpsilon(epsilon))) * (latticeSlack({ length: MAX_SCORE_SUMS }) + MAX_SAMPLER_DISTANCE);
+	const scoreDistance = latticeSlack({ length: MAX_SCORE_SUMS }) + MAX_SAMPLER_DISTANCE;
+	const scoreSlack = (1 + Math.exp(slackEpsilon(epsilon))) * scoreDistance;
 	const tail = TRIALS_SHARE * tuning.delta;
+	const ofTrial = ownSlack(first, plan, ALONE, epsilon) + (1 + Math.exp(epsilon)) * scoreDistance;
+	requireSlackFits(tuning, repeatedSlackDelta(meanTrials, ofTrial) + tail);
+
 	const charge = (partition: RoundCharge["partition"], event: PrivacyEvent, each: number): RoundCharge => ({
 		partition,
 		event: { kind: "repeatAndSelect", event, ...law },

@@ -6,6 +6,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ContributionFacts, RoundCharge, TotalCharge } from "../../../jobs/charges.ts";
 import { sampleTailOver } from "../../../jobs/kernel/recordReach.ts";
+import { sampleSlack } from "../../../jobs/kernel/sampleSlack.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
 import { eventKey } from "../../../privacy/budget/spending.ts";
@@ -21,8 +22,9 @@ import { levelOf } from "../job/noiseSchedule.ts";
 import { isClientLevel, recordRate } from "../job/privacyChoice.ts";
 import { usesAllRecords } from "../job/statisticsChoice.ts";
 import { validatesInputs } from "../robustness/robustnessChoice.ts";
+import { expectedBatchOf } from "./declaredBatch.ts";
 import { REPORTED_INTEGERS, type ReportPlan, reportEvent } from "./lossReports.ts";
-import { PROOF_TAIL } from "./noise/sharedNoiseBound.ts";
+import { PROOF_DISTANCE, PROOF_TAIL } from "./noise/sharedNoiseBound.ts";
 import { evaluatesCurve } from "./plan.ts";
 import type { TrainingPlan } from "./trainingPlan.ts";
 
@@ -40,24 +42,9 @@ export function trainingCharges(
 	const { round, level } = facts;
 	if (isFinalEvaluation(spec.training, round))
 		return finalCharges(privacy, plan.final!, who, facts.samplerDistance);
-	const { parameterSigma, metricSigma } = plan.noise[level]!;
 	const slack = { samplerDistance: facts.samplerDistance, epsilon: slackEpsilon(privacy.epsilon) };
 	const sites = sitesOf(privacy);
-	const ofNoise =
-		privacy.mechanism === "distributed_gaussian"
-			? slackDelta({
-					...slack,
-					samplerDistance: slack.samplerDistance * drawsPerShare(plan),
-					sigmaLocal: parameterSigma,
-					length: plan.length,
-					maximumContributors: who.participants,
-				})
-			: slackDelta({
-					...slack,
-					sigmaLocal: metricSigma,
-					length: (plan.length + (plan.publicValues ?? 0)) * plan.localSteps * sites,
-					maximumContributors: 1,
-				});
+	const ofNoise = noiseSlack(spec, plan, who, { ...slack, level });
 	const extraDelta = withTails(ofNoise, spec, plan);
 	const train = {
 		partition: "train" as const,
@@ -76,6 +63,30 @@ export function trainingCharges(
 	const heldOut = { partition: "heldOut" as const, extraDelta: sites > 1 ? ofNoise : extraDelta };
 	const evaluations = evaluation === undefined ? [] : [{ ...heldOut, event: evaluation }];
 	return [train, ...evaluations, ...reportCharges(plan, slack)];
+}
+
+/** Returns the delta that the inexact noise of one round adds at an epsilon. */
+function noiseSlack(
+	{ privacy }: ResolvedJobSpec,
+	plan: TrainingPlan,
+	who: Participation,
+	{ level, ...slack }: Pick<ContributionFacts, "level" | "samplerDistance"> & { readonly epsilon: number },
+): number {
+	const { parameterSigma, metricSigma } = plan.noise[level]!;
+	return privacy.mechanism === "distributed_gaussian"
+		? slackDelta({
+				...slack,
+				samplerDistance: slack.samplerDistance * drawsPerShare(plan),
+				sigmaLocal: parameterSigma,
+				length: plan.length,
+				maximumContributors: who.participants,
+			})
+		: slackDelta({
+				...slack,
+				sigmaLocal: metricSigma,
+				length: (plan.length + (plan.publicValues ?? 0)) * plan.localSteps * sitesOf(privacy),
+				maximumContributors: 1,
+			});
 }
 
 /** A share may be drawn in two parts. */
@@ -101,8 +112,45 @@ function tailsOfJob(spec: ResolvedJobSpec, plan: TrainingPlan): number {
 }
 
 /**
+ * Returns the slack that the job's own guarantee needs, over all rounds. Its charges are larger: they hold at an account's
+ * epsilon, and have the fixed tails on which all builds agree.
+ * @param epsilon of a guarantee that includes the job, in place of its own
+ */
+export function ownSlack(
+	spec: ResolvedJobSpec,
+	plan: TrainingPlan,
+	who: Participation,
+	epsilon?: number,
+): number {
+	const { privacy, training } = spec;
+	if (privacy.mechanism === "none") return 0;
+	const slack = { samplerDistance: MAX_SAMPLER_DISTANCE, epsilon: epsilon ?? privacy.epsilon };
+	const [sites, factor] = [sitesOf(privacy), 1 + Math.exp(slack.epsilon)];
+	const isShared = privacy.mechanism === "distributed_gaussian";
+
+	const batch = isShared ? expectedBatchOf(spec, plan) : training.localBatch;
+	const samples = isClientLevel(spec)
+		? 0
+		: Math.max(1, plan.localSteps) * sampleSlack(batch, recordRate(privacy));
+	const rounding = isShared && plan.compression !== undefined ? ROUNDING_TAIL : 0;
+	const proof = isShared && validatesInputs(spec) ? factor * PROOF_DISTANCE : 0;
+	const noise = Math.max(...plan.noise.map((_, level) => noiseSlack(spec, plan, who, { ...slack, level })));
+	const ofUpdates = training.rounds * (noise + sites * (samples + rounding + proof));
+
+	const [report] = reportCharges(plan, slack);
+	const [final] = plan.final ? finalCharges(privacy, plan.final, who, MAX_SAMPLER_DISTANCE) : [];
+	const ofFinal = ((final?.extraDelta ?? 0) * factor) / (1 + Math.exp(slackEpsilon(privacy.epsilon)));
+	const ofTests = training.rounds * (report?.extraDelta ?? 0) + ofFinal;
+
+	// The learning curve is a part of the updates' vectors.
+	if (sites > 1 || isClientLevel(spec) || usesAllRecords(spec)) return ofUpdates + ofTests;
+	return Math.max(ofUpdates, plan.evaluations * (noise + proof) + ofTests);
+}
+
+/**
  * Refuses a job whose sampler slack would not fit delta. The slack is multiplied by e^epsilon, so above an
  * epsilon of about 40 the ledger would refuse the job's rounds. A job for persons must also have room for its tails.
+ * Stored jobs pass through here too, so a stricter rule belongs in {@link ownSlack}, which only admission checks.
  * @throws AlthingError `job.invalid`
  */
 export function requireNegligibleSlack(spec: ResolvedJobSpec, plan: TrainingPlan, who: Participation): void {

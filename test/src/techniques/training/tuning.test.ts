@@ -44,6 +44,10 @@ describe("tuning at one organization", () => {
 		}
 	});
 
+	it("refuses a delta that the trials' slack would exceed", () => {
+		expect(() => planTuning(job, { ...tuning, epsilon: 45 }, 1400)).toThrow("cannot be guaranteed");
+	});
+
 	it("gives a trial less than the whole, and every candidate the same", () => {
 		const epsilons = plan.jobs.map(({ privacy }) => (privacy.mechanism === "none" ? 0 : privacy.epsilon));
 		expect(new Set(epsilons).size).toBe(1);

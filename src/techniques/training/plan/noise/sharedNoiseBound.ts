@@ -25,10 +25,9 @@ const SHARE_TAIL = 16;
  * crypto/masking/signProjection.ts).
  */
 const CERTAINTY = 1.5;
-/**
- * Charged to delta per round, for false rejections and for what a proof opens. It exceeds 2^-78 (1 + e^24),
- * the value at the largest epsilon that an account states.
- */
+/** The total variation distance of one round's false rejections, and of what its proof opens. */
+export const PROOF_DISTANCE = 2 ** -78;
+/** Charged to delta per round. It exceeds that distance times 1 + e^24, at the largest epsilon that an account states. */
 export const PROOF_TAIL = 1e-13;
 
 /** Returns the bound in integer units. */
