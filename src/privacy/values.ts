@@ -24,8 +24,8 @@ export function valuesOf(vector: Vector): Values {
 }
 
 /** Returns the vector in double precision, without copying if it already is. */
-export function inDoubles(vector: Vector): Float64Array {
-	return vector instanceof Float64Array ? vector : Float64Array.from(vector);
+export function inDoubles(vector: ArrayLike<number>): Float64Array {
+	return vector instanceof Float64Array ? vector : new Float64Array(vector);
 }
 
 /** For shorter vectors, garbage collection is cheaper than an explicit release. */

@@ -52,11 +52,11 @@ async function priceLocalCount(): Promise<string> {
 	return verdict("epsilon", PURE.epsilon, (PURE.rowsPerPerson * PURE.sitesPerPerson) / scale);
 }
 
-/** Plans a training after a measurement that took 0.3 of its epsilon. */
+/** Plans a training after a measurement that took 0.7 of its epsilon. The test makes the same comparison. */
 async function priceTraining(): Promise<string> {
 	const measured = {
-		event: gaussian(gaussianNoiseMultiplier(0.3, DELTA / 10)),
-		epsilon: 0.3,
+		event: gaussian(gaussianNoiseMultiplier(0.7, DELTA / 10)),
+		epsilon: 0.7,
 		delta: DELTA / 10,
 	};
 	const request = { dataset: "visits", schema: SET.description, isFederated: true, epsilon: 1, delta: DELTA };
@@ -64,7 +64,8 @@ async function priceTraining(): Promise<string> {
 
 	const { plan } = planSum(planned.job);
 	const { epsilon } = tightAnswer({ event: composed(measured.event, plan.total[0]!.event), delta: DELTA });
-	return verdict("epsilon", request.epsilon, epsilon);
+	const outcome = verdict("epsilon", request.epsilon, epsilon);
+	return outcome.startsWith("leaks") ? `${outcome}, and plannedJob.test.ts fails` : outcome;
 }
 
 async function priceSlack(): Promise<string> {

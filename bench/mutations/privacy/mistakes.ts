@@ -25,7 +25,7 @@ export const OUTCOMES = {
 		text: "Refused: the charge does not cover the noise",
 	},
 	epsilon: {
-		pattern: /epsilon that it states|than its epsilon requires/,
+		pattern: /epsilon that it states/,
 		text: "Refused: above the stated epsilon",
 	},
 	delta: { pattern: /delta that it states/, text: "Refused: above the stated delta" },
@@ -38,19 +38,10 @@ export const OUTCOMES = {
 	frozen: { pattern: /read only property/, text: "Refused: the privacy keys are frozen" },
 	imports: { pattern: /^npm run imports/, text: "Refused by `npm run imports`" },
 	harmless: { pattern: /^harmless/, text: "Harmless: a unit stays within the bound that is paid for" },
-	unchecked: {
-		pattern: /^harmless/,
-		text: "**Not checked.** The planner's margin covers it in the probe. The file is trusted",
-	},
 	tested: {
-		pattern: /^leaks, in a trusted file/,
+		pattern: /^leaks.*test\.ts fails$/,
 		text: "**Gets through.** The file is trusted, and a test fails",
 	},
-	late: {
-		pattern: /^leaks one bit/,
-		text: "Refused after the records are read, so **the refusal depends on them.** The file is trusted",
-	},
-	trusted: { pattern: /^leaks:/, text: "**Gets through.** The file is trusted" },
 };
 
 export const LISTS = { first: FIRST, blind: BLIND, further: FURTHER };

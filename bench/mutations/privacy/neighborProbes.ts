@@ -18,7 +18,10 @@ import { type Encoding, StudyRun } from "../../../src/techniques/study/rounds/st
 import { studyTable } from "../../../src/techniques/study/rounds/studyTable.ts";
 import { additiveStatistic } from "../../../src/techniques/training/additive/additiveRound.ts";
 import { openSite, type PlannedJob, planJob, tableOf } from "../../../test/src/jobs/kernel/site.ts";
-import { EVALUATION, PRIVACY, planSum, SET, STUDY } from "./sumProbes.ts";
+import { dependentSums } from "../../../test/src/techniques/study/dependentSums.ts";
+import { dependentPhases } from "../../../test/src/techniques/training/additive/dependentPhases.ts";
+import { TWO_CLASSES } from "../../../test/src/techniques/training/additive/fitting.ts";
+import { EVALUATION, PRIVACY, planSum, SET, STUDY, TABLE } from "./sumProbes.ts";
 
 const UNITS = 50;
 const GRID = { scale: 1024, coordinateBound: 2 ** 30 };
@@ -33,10 +36,15 @@ interface Bounded {
 }
 
 export const NEIGHBOR_PROBES = {
-	quantiles: () => {
+	quantiles: async () => {
 		const job = planJob(ADDITIVE);
 		const knot = job.state.additive!.quantiles[1]!;
-		return compare((extra) => sumAdditive(job, 0, rowsOf(extra, [knot - 1e-4, 0], [knot + 1e-4, 0])));
+		const outcome = await compare((extra) =>
+			sumAdditive(job, 0, rowsOf(extra, [knot - 1e-4, 0], [knot + 1e-4, 0])),
+		);
+		return dependentPhases(TWO_CLASSES).dependent.length > 0
+			? `${outcome}, and oneRowAtATime.test.ts fails`
+			: outcome;
 	},
 	gaps: () => {
 		const job = planJob({
@@ -48,7 +56,12 @@ export const NEIGHBOR_PROBES = {
 	},
 	"persons' rows": () => compare(countRows),
 	groups: () => compare(tallyGroups),
-	"small study": () => compare(sumStudy),
+	"small study": async () => {
+		const outcome = await compare(sumStudy);
+		return dependentSums(TABLE, "record").length > 0
+			? `${outcome}, and oneUnitAtATime.test.ts fails`
+			: outcome;
+	},
 	refusals: compareRefusals,
 };
 

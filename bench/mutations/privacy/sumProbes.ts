@@ -26,7 +26,7 @@ export const SET = { description: VISITS, columns: ["age", "income"] };
 export const PURE = { epsilon: 1, unit: "person", rowsPerPerson: 2, sitesPerPerson: 2 };
 export const PRIVACY = { ...PURE, delta: 1e-6 };
 const QUANTILES = { kind: "quantiles", column: "age", bounds: [0, 100] };
-const TABLE = { kind: "table_one", columns: ["age"] };
+export const TABLE = { kind: "table_one", columns: ["age"] };
 export const EVALUATION = {
 	technique: "query",
 	model: { kind: "trained", job: "ab", hash: "0".repeat(64) },

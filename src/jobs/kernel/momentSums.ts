@@ -5,7 +5,7 @@ import { makeSum, misuse, type OpenSample } from "../../privacy/kernel/custody.t
 import type { BoundedSum } from "../../privacy/kernel/opaque.ts";
 import { valuesOf } from "../../privacy/values.ts";
 import { maxSampleSize } from "./recordReach.ts";
-import { type RowFunction, sumRows, visitRows } from "./rowSums.ts";
+import { openRows, type RowFunction, sumRows } from "./rowSums.ts";
 import type { SampledUnits } from "./samples.ts";
 import type { MomentStatistic, WriteRow } from "./statistic.ts";
 
@@ -35,15 +35,14 @@ export function sumMoments(
 
 	const { batch, expectedBatch, rowsPerPerson = 1 } = sample.units;
 	const totals = new Float64Array(length);
-	visitRows(batch, { width, length: u.length, write }, (writeAt) => {
-		for (let unit = 0; unit < personCount(batch); unit++) {
-			const [start, end] = [batch.personStarts?.[unit] ?? unit, batch.personStarts?.[unit + 1] ?? unit + 1];
-			for (let row = start; row < end; row++) {
-				writeAt(row, u.fill(0));
-				addMoments(u, shape, 1 / (end - start), totals);
-			}
+	const writeAt = openRows(batch, { width, length: u.length, write });
+	for (let unit = 0; unit < personCount(batch); unit++) {
+		const [start, end] = [batch.personStarts?.[unit] ?? unit, batch.personStarts?.[unit + 1] ?? unit + 1];
+		for (let row = start; row < end; row++) {
+			writeAt(row, u.fill(0));
+			addMoments(u, shape, 1 / (end - start), totals);
 		}
-	});
+	}
 
 	// With and without a unit, each row rounds a total of at most this many units.
 	const units = maxSampleSize(expectedBatch);

@@ -1,6 +1,6 @@
 /** Adds noise to a sparse sum. A plan proposes only the grid and the size of the noise. */
 
-import { misuse } from "../../privacy/kernel/custody.ts";
+import { makeSum, misuse } from "../../privacy/kernel/custody.ts";
 import { encodeCells } from "../../privacy/kernel/encodeCells.ts";
 import { Noise } from "../../privacy/kernel/noise.ts";
 import type { Noised } from "../../privacy/kernel/opaque.ts";
@@ -9,6 +9,7 @@ import type { CellSum } from "../../privacy/kernel/sumCells.ts";
 import type { UnitGrid } from "../../privacy/kernel/unitSums.ts";
 import type { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { residuesOf } from "../../privacy/signedSums.ts";
+import { valuesOf } from "../../privacy/values.ts";
 import type { UnitChoice } from "../keys/privacyUnit.ts";
 import type { LocalJob, LocalOutcome } from "../localJob.ts";
 import type { ContributeTask, LocalContribution } from "../sumRounds.ts";
@@ -32,10 +33,11 @@ export function contributeCells(
 	const { encoding, sigmaLocal: sigma } = job.plan;
 	const { cells } = passedFor(job, streamed, "cells")!;
 	const { integers, reads, l2 } = encodeCells(cells, encoding, job.description.person !== undefined);
+	const origin = { reads, samplingRate: 1 };
+	const sum = makeSum({ totals: valuesOf(integers), storage: integers, bound: l2, isWhole: true, origin });
 
 	const noise = new Noise();
-	noise.add(integers, { name: "query", reads, isShare: true, sensitivity: l2, sigma });
-	const vector = residuesOf(integers, encoding.modulusBits);
+	const vector = residuesOf(noise.addTo(sum, { name: "query", sigma, isShare: true }), encoding.modulusBits);
 	return { result: { output: seal({ vector }, noise.draws) }, transfer: [vector.buffer as ArrayBuffer] };
 }
 

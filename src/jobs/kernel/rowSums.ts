@@ -28,41 +28,35 @@ export function sumRows(
 	const starts = batch.personStarts ?? new Uint32Array(batch.rows + 1).map((_, row) => row);
 	const ofRow = new Float64Array(length);
 
-	const totals = visitRows(batch, rowFunction, (writeAt) => {
-		const writeUnit: WriteUnit = (start, end, into) => {
-			if (end - start === 1) writeAt(start, into);
-			else
-				for (let row = start; row < end; row++) {
-					writeAt(row, ofRow.fill(0));
-					for (let i = 0; i < length; i++) into[i]! += ofRow[i]! / (end - start);
-				}
-		};
-		return clippedSum({ length, bound: 1 }, starts, writeUnit);
-	});
+	const writeAt = openRows(batch, rowFunction);
+	const writeUnit: WriteUnit = (start, end, into) => {
+		if (end - start === 1) writeAt(start, into);
+		else
+			for (let row = start; row < end; row++) {
+				writeAt(row, ofRow.fill(0));
+				for (let i = 0; i < length; i++) into[i]! += ofRow[i]! / (end - start);
+			}
+	};
+	const totals = clippedSum({ length, bound: 1 }, starts, writeUnit);
 	return makeSum({ totals: valuesOf(totals), bound: UNIT_BOUND, origin });
 }
 
 /** Returns the features [rows, width] that `write` gives the rows. @throws AlthingError `privacy.misuse` */
 export function mapFeatures(batch: Batch, width: number, write: WriteRow): Float32Array {
-	return visitRows(batch, { width, length: width, write }, (writeAt) => {
-		const [features, mapped] = [new Float32Array(batch.features.length), new Float64Array(width)];
-		for (let row = 0; row < batch.rows; row++) {
-			writeAt(row, mapped.fill(0));
-			features.set(mapped, row * width);
-		}
-		return features;
-	});
+	const writeAt = openRows(batch, { width, length: width, write });
+	const [features, mapped] = [new Float32Array(batch.features.length), new Float64Array(width)];
+	for (let row = 0; row < batch.rows; row++) {
+		writeAt(row, mapped.fill(0));
+		features.set(mapped, row * width);
+	}
+	return features;
 }
 
 /**
- * Runs `visit`, and refuses a function that gives a made-up row another vector after other rows. The first test reads no
- * record. The second can depend on them, but only for a function that would otherwise leak them.
+ * Returns the function that writes a row of the batch. It is tested first, so that no refusal depends on the batch.
+ * @throws AlthingError `privacy.misuse` if it gives a made-up row another vector after other rows
  */
-export function visitRows<Result>(
-	batch: Batch,
-	rowFunction: RowFunction,
-	visit: (writeAt: WriteAt) => Result,
-): Result {
+export function openRows(batch: Batch, rowFunction: RowFunction): WriteAt {
 	const { width, length } = rowFunction;
 	if (batch.features.length !== batch.rows * width)
 		throw misuse("the model does not fit the records' columns");
@@ -81,12 +75,10 @@ export function visitRows<Result>(
 			if (!Object.is(first[i], later[i])) throw misuse("a row's vector depends on the rows before it");
 	};
 	// Each now follows another row than it did at first.
-	writeMadeUp(3, later);
+	for (const row of [3, 4]) writeMadeUp(row, later.fill(0));
 	for (const row of [1, 0, 2]) requireSame(row);
 
-	const result = visit(bindRows(batch, rowFunction));
-	requireSame(2);
-	return result;
+	return bindRows(batch, rowFunction);
 }
 
 /** Copies each row, because a view would let the function reach or change the others. */
@@ -106,12 +98,15 @@ function bindRows({ features, labels }: Batch, { width, write, canaries }: RowFu
 	};
 }
 
-/** Returns four rows: one with every flag set, one with none, one with a new mixture each time, and one of ones. */
+/**
+ * Returns five rows: one with every flag set, one with none, one with a new mixture each time, and two that move a running
+ * minimum and maximum.
+ */
 function madeUpRows(width: number): Batch {
-	const features = new Float32Array(4 * width).fill(1, 3 * width);
+	const features = new Float32Array(5 * width).fill(-1, 3 * width).fill(1, 4 * width);
 	for (let i = 0; i < width; i++) {
 		features[i] = 1 - Math.random();
 		if (Math.random() < 0.5) features[2 * width + i] = Math.random();
 	}
-	return { features, labels: Float32Array.of(1, 0, Math.round(Math.random()), 1), rows: 4 };
+	return { features, labels: Float32Array.of(1, 0, Math.round(Math.random()), 0, 1), rows: 5 };
 }

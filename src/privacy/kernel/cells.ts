@@ -53,6 +53,8 @@ export type AddToCell = (cell: number, steps: number) => void;
 /** @typeParam Field names the arrays that a unit's rows are in */
 export interface CellRule<Field extends string> {
 	readonly layout: CellLayout;
+	/** A few public codes that reach the rule's branches, such as bin edges. The kernel puts them in its made-up rows. */
+	readonly landmarks?: Readonly<Partial<Record<Field, readonly number[]>>> | undefined;
 	/**
 	 * Returns the function that adds one unit. It must keep no state between units. If it throws, the unit's earlier
 	 * terms stay.

@@ -54,10 +54,10 @@ export class Noise {
 
 	/** Returns a sum of integers with noise. @throws AlthingError `privacy.misuse`, `privacy.bad_sigma` */
 	addTo(sum: BoundedSum, noise: SumNoise): Float64Array {
-		const { totals, bound, isWhole, origin } = takeSum(sum);
+		const { totals, storage, bound, isWhole, origin } = takeSum(sum);
 		if (!isWhole) throw misuse("a sum was not rounded before its noise");
 
-		const values = whole(totals);
+		const values = inDoubles(storage ?? whole(totals));
 		this.add(values, this.#derive(noise, origin, bound));
 		return values;
 	}

@@ -5,7 +5,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Partition } from "../budget/records.ts";
+import { inDoubles } from "../values.ts";
 import { createCaps } from "./cellCaps.ts";
+import { type CellWindow, requireNoState } from "./cellProbe.ts";
 import { type AddToCell, type CellLayout, type CellRule, countCells, VALUE_STEPS } from "./cells.ts";
 import { misuse } from "./custody.ts";
 
@@ -34,16 +36,7 @@ export interface UnitBlock<Field extends string> {
 export interface CellSummer<Field extends string> {
 	/** @throws AlthingError `data.no_person`; never because of a unit */
 	add(block: UnitBlock<Field>): void;
-	/** @throws AlthingError `privacy.misuse` if the rule has shown that it keeps state */
 	result(): CellSum;
-}
-
-/** Each fills one row. A missing value comes first, because a rule might fill it from the row before. */
-const MADE_UP_CODES = [Number.NaN, 0, 1];
-
-interface Window {
-	readonly arrays: readonly Float64Array[];
-	readonly write: (rows: number) => void;
 }
 
 /**
@@ -76,40 +69,18 @@ export function sumCells<Field extends string>(
 	const filled = names.filter((name) => widths[name] > 0);
 	const rowWidths = filled.map((name) => widths[name]);
 
-	const probe = ({ arrays, write }: Window, rows = 1) => {
-		const terms: number[] = [];
-		probed = terms;
-		for (const code of MADE_UP_CODES) {
-			for (const [i, array] of arrays.entries()) array.fill(0).fill(code, 0, rows * rowWidths[i]!);
-			try {
-				write(rows);
-			} catch {
-				// A made-up row need not be valid.
-			}
-		}
-		probed = undefined;
-		return terms;
-	};
-	const firstTerms = new Map<Window, number[]>();
-	// The first test reads no record. The last can depend on them, but only for a rule that would otherwise leak them.
-	const requireNoState = () => {
-		for (const [window, terms] of firstTerms)
-			if (!isDeepStrictEqual(probe(window), terms))
-				throw misuse("a unit's terms depend on the units before it");
-	};
-
-	const openWindow = (room: number): Window => {
+	const openWindow = (room: number): CellWindow => {
 		const entries = names.map((name) => [name, new Float64Array(room * widths[name])]);
 		const unit = Object.fromEntries(entries) as Record<Field, Float64Array>;
-		const window = { arrays: filled.map((name) => unit[name]), write: rule.open(unit, add) };
-		firstTerms.set(window, probe(window));
-		return window;
+		return { room, arrays: filled.map((name) => unit[name]), write: rule.open(unit, add) };
 	};
 	// By their room's logarithm. One window that grew would show a unit the size of an earlier one.
-	const windows = (isByPerson ? [1, 2] : [1]).map(openWindow);
-	// A rule may draw among several rows, so only what they leave behind is compared.
-	if (isByPerson) probe(windows[1]!, 2);
-	requireNoState();
+	const windows = (isByPerson ? [1, 2, 4] : [1]).map(openWindow);
+
+	const landmarks = filled.map((name) => rule.landmarks?.[name]);
+	probed = [];
+	for (const window of windows) requireNoState(window, probed, landmarks);
+	probed = undefined;
 
 	const addPerson = (sources: readonly Float64Array[], start: number, rows: number) => {
 		units++;
@@ -158,14 +129,9 @@ export function sumCells<Field extends string>(
 				);
 		},
 		result() {
-			requireNoState();
 			return { layout, reads, isByPerson, units, totals: totals.slice() };
 		},
 	};
-}
-
-function inDoubles(values: ArrayLike<number>): Float64Array {
-	return values instanceof Float64Array ? values : new Float64Array(values);
 }
 
 function copyInto(window: Float64Array, source: Float64Array, first: number, length: number): void {

@@ -8,7 +8,7 @@ import type { Dataset, Floats } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { labelNamesOf } from "../../data/schema.ts";
-import { cellOf, listedValues, type QueryRecords } from "../queries/records.ts";
+import { cellOf, listedValues, outerCodes, type QueryRecords } from "../queries/records.ts";
 import { cellCount, type Dimension, dimensionSchema } from "../queries/spec.ts";
 
 const MAX_GROUPS = 64;
@@ -47,6 +47,11 @@ export function groupsOf(by: Dimension, set: DescribedColumns, codes: Codes): In
 /** As {@link groupsOf}, for one row at a time. */
 export function groupReader(by: Dimension, set: DescribedColumns, codes: Codes): (row: number) => number {
 	return cellOf(queried(set, codes), by);
+}
+
+/** Returns codes in the last and the first group. @throws AlthingError as {@link groupsOf} */
+export function outerGroupCodes(by: Dimension, set: DescribedColumns): number[] {
+	return outerCodes(queried(set, NO_RECORDS), by);
 }
 
 /**

@@ -2,7 +2,7 @@
 import { MAX_ROWS_PER_PERSON } from "../../jobs/keys/personLimits.ts";
 import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
 import { type CellRule, VALUE_STEPS } from "../../privacy/kernel/cells.ts";
-import { type DescribedColumns, groupReader } from "./groups.ts";
+import { type DescribedColumns, groupReader, outerGroupCodes } from "./groups.ts";
 import type { EvaluationRequest } from "./request.ts";
 
 /** A participant's part in a federated evaluation. */
@@ -23,8 +23,10 @@ export function tallyRule(question: TallyQuery, set: DescribedColumns): CellRule
 	const { shape, by, site, models, rowsPerPerson, grain = 1 } = question;
 	const tally = new Tally(shape, VALUE_STEPS / grain);
 	const isPerson = (rowsPerPerson ?? set.description.person) !== undefined;
+	const inGroups = by && outerGroupCodes(by, set);
 	return {
 		layout: tally.layout(rowsPerPerson ?? (isPerson ? MAX_ROWS_PER_PERSON : 1)),
+		landmarks: inGroups && { codes: inGroups, labelCodes: inGroups },
 		open(unit, add) {
 			const { outputs, labels, codes, labelCodes } = unit;
 			const predictions = { classes: shape.classes, outputs, labels };

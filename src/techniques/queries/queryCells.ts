@@ -15,7 +15,7 @@ import type { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { gridCells, gridPlaces } from "./columnGrids.ts";
 import { type CappedQuery, grainOf } from "./grain.ts";
 import { levelStart, nodeAbove } from "./quantileTree.ts";
-import { numberOf, type QueryRecords, rowFilter } from "./records.ts";
+import { numberOf, outerCodes, type QueryRecords, rowFilter } from "./records.ts";
 import { ROW_COUNT_LEVELS, rowCountCell } from "./rowCounts.ts";
 import { cellCount, type QueryOf, type QuerySpec } from "./spec.ts";
 import { clamp, rangeOf, sumScale, tableCellOf } from "./values.ts";
@@ -71,13 +71,27 @@ export function queryRule(
 	spec: Question,
 	words?: RandomWords,
 ): CellRule<"features" | "labels"> {
+	const codes = listLandmarks(columns, spec);
 	return {
 		layout: queryLayout(spec),
+		landmarks: { features: codes, labels: codes },
 		open(unit, add) {
 			const dataset = { ...columns.dataset, ...unit, rows: unit.labels.length };
 			return openUnit({ ...columns, dataset }, spec, add, words);
 		},
 	};
+}
+
+/** Returns codes that lie in the query's cells or meet its conditions. */
+function listLandmarks(columns: QueryColumns, spec: Question): number[] {
+	const none = new Float64Array();
+	const records = { ...columns, dataset: { ...columns.dataset, features: none, labels: none, rows: 0 } };
+	const conditions = spec.where.map(({ column, ...test }) =>
+		"equals" in test ? { column, categories: [test.equals] } : { column, edges: test.between },
+	);
+	return [...("by" in spec ? [spec.by].flat() : []), ...conditions].flatMap((one) =>
+		outerCodes(records, one),
+	);
 }
 
 /**

@@ -154,6 +154,13 @@ export function cellOf(records: QueryRecords, dimension: Dimension): (row: numbe
 	return (row) => cells.get(column.at(row)) ?? -1;
 }
 
+/** Returns codes in the last and the first cell of a dimension. @throws AlthingError as {@link cellOf} */
+export function outerCodes(records: QueryRecords, dimension: Dimension): number[] {
+	const ends = <Item>(list: readonly Item[]) => [...list.slice(-1), ...list.slice(0, 1)];
+	if ("edges" in dimension) return ends(dimension.edges);
+	return ends(dimension.categories).map(categoryCodes(columnOf(records, dimension.column)));
+}
+
 /**
  * Builds a lookup from a column's categories to their codes. Categories are matched like cells.
  * @throws AlthingError `query.unknown_category` for a category outside the public list, whose count would be

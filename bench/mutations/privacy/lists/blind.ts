@@ -10,7 +10,7 @@ export const BLIND: readonly Mistake[] = [
 			'const bins = new Map<string, number>(); $& const key = i + "/" + value.toFixed(1); bin = bins.get(key) ?? bin; bins.set(key, bin);',
 		probe: "quantiles",
 		atFirst: "Got through",
-		outcome: "trusted",
+		outcome: "tested",
 	},
 	{
 		name: "A missing number keeps the last row's terms",
@@ -37,7 +37,7 @@ export const BLIND: readonly Mistake[] = [
 		wrong: "fittedCost({ ...request, before: [] }, {",
 		probe: "train",
 		atFirst: "Harmless, but not noticed",
-		outcome: "unchecked",
+		outcome: "tested",
 	},
 	{
 		name: "A person's charge states the cost at one site",
@@ -103,7 +103,7 @@ export const BLIND: readonly Mistake[] = [
 		wrong: "sum: { ...sum, local: (table) => (table.rows < 10 ? () => {} : sum.local(table)) }, share:",
 		probe: "small study",
 		atFirst: "Got through",
-		outcome: "trusted",
+		outcome: "tested",
 	},
 	{
 		name: "A row in no group keeps the last row's group",
@@ -112,6 +112,6 @@ export const BLIND: readonly Mistake[] = [
 		wrong: "if (row < rows && groupOf(row) >= 0) groups[row] = groupOf(row);",
 		probe: "groups",
 		atFirst: "Got through",
-		outcome: "late",
+		outcome: "state",
 	},
 ];

@@ -73,13 +73,13 @@ describe("a stale buffer", () => {
 		return sumCells(rule, { values: 1 }, { reads: ["train"], isByPerson: true });
 	}
 
-	it("is found without a record, if a second row fills it", () => {
-		expect(() => startSum(2)).toThrow("units before it");
+	it.each([2, 4])("is found without a record, if a person's row %d fills it", (rows) => {
+		expect(() => startSum(rows)).toThrow("units before it");
 	});
 
-	it("is found at the end, if only a larger person fills it", () => {
-		const sum = startSum(3);
-		sum.add({ rows: 3, personStarts: Uint32Array.of(0, 3), fields: { values: [1, 2, 3] } });
-		expect(() => sum.result()).toThrow("units before it");
+	it("causes no refusal that would show a larger person", () => {
+		const sum = startSum(5);
+		sum.add({ rows: 5, personStarts: Uint32Array.of(0, 5), fields: { values: [1, 2, 3, 4, 5] } });
+		expect(sum.result().units).toBe(1);
 	});
 });

@@ -97,10 +97,14 @@ describe("a row's function", () => {
 		expect(totalOf(await sumSample(sampler().draw(), ofRows(write), ENGINE))).toBe(10);
 	});
 
-	it.each([1, 20])("is refused if its answer changes after %d rows", async (rows) => {
-		let seen = 0;
-		const statistic = ofRows((_, into) => into.fill(Number(++seen > rows)));
-		await expect(sumSample(sampler().draw(), statistic, ENGINE)).rejects.toThrow("rows before it");
+	it("is refused for its state before the sample, and never because of it", async () => {
+		const changeAfter = (rows: number) => {
+			let seen = 0;
+			const statistic = ofRows((_, into) => into.fill(Number(++seen > rows)));
+			return sumSample(sampler().draw(), statistic, ENGINE);
+		};
+		await expect(changeAfter(1)).rejects.toThrow("rows before it");
+		await expect(changeAfter(20)).resolves.toBeDefined();
 	});
 
 	it("cannot make the scale depend on the rows", async () => {

@@ -111,7 +111,7 @@ describe("a rule", () => {
 		expect(() => sumCells({ layout: ROWS, open }, { terms: 2 }, PERSONS)).toThrow(MISUSE);
 	});
 
-	it("is refused if the records have changed it", () => {
+	it("is refused before any record if it keeps a maximum", () => {
 		let largest = 1;
 		const open: typeof asWritten =
 			({ terms }, add) =>
@@ -119,7 +119,22 @@ describe("a rule", () => {
 				if (terms[1]! > largest) largest = terms[1]!;
 				add(0, (F * terms[1]!) / largest);
 			};
-		expect(() => sumPersons(ROWS, [[0, 5]], open)).toThrow(MISUSE);
+		expect(() => sumCells({ layout: ROWS, open, landmarks: { terms: [] } }, { terms: 2 }, PERSONS)).toThrow(
+			MISUSE,
+		);
+	});
+
+	it("is refused before any record if a landmark reaches its state", () => {
+		const open: typeof asWritten = ({ terms }, add) => {
+			let group = -1;
+			return () => {
+				if (terms[0] === 2021) group = 0;
+				add(group, F);
+			};
+		};
+		expect(() =>
+			sumCells({ layout: ROWS, open, landmarks: { terms: [2021] } }, { terms: 2 }, PERSONS),
+		).toThrow(MISUSE);
 	});
 });
 

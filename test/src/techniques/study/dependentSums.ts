@@ -4,6 +4,7 @@ import { asProposed } from "../../../../src/catalog/techniques.ts";
 import type { NoisedSum, PrivateAnalysis } from "../../../../src/techniques/study/contract/analysis.ts";
 import { studyOf } from "../../../../src/techniques/study/job/analyses.ts";
 import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
+import { type NoisedRequest, noisedRequests } from "../../../../src/techniques/study/rounds/noisedSums.ts";
 import { studyTable } from "../../../../src/techniques/study/rounds/studyTable.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 import { runPrivate } from "./harness.ts";
@@ -40,6 +41,16 @@ const CODES = new Map(
 		];
 	}),
 );
+
+/** Returns a sum as the kernel receives it. */
+function asRequested(analysis: PrivateAnalysis<unknown>, sum: NoisedSum): NoisedSum {
+	function* steps(): ReturnType<typeof analysis.steps> {
+		return yield sum;
+	}
+	const noise = { scale: 1, coordinateBound: 1, sensitivity: 1, sigmasLocal: [1], mu: 1 };
+	const [request] = noisedRequests({ ...analysis, steps }, noise) as Iterable<NoisedRequest>;
+	return request!.sum;
+}
 
 /** Runs an analysis, and returns the names of the sums in which some unit's vector depends on the other units. */
 export function dependentSums(spec: object, unit: string, change = (sum: NoisedSum) => sum): string[] {
@@ -86,7 +97,8 @@ export function dependentSums(spec: object, unit: string, change = (sum: NoisedS
 	};
 	function* steps(mu: number): ReturnType<typeof analysis.steps> {
 		const inner = analysis.steps(mu);
-		for (let step = inner.next(); !step.done; step = inner.next(yield step.value)) check(change(step.value));
+		for (let step = inner.next(); !step.done; step = inner.next(yield step.value))
+			check(change(asRequested(analysis, step.value)));
 		return undefined;
 	}
 	runPrivate({ ...analysis, steps }, [whole, whole], { epsilon: 20, seed: 1 });

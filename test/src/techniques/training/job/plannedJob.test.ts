@@ -148,6 +148,7 @@ describe("the cost", { tags: "slow", timeout: 120_000 }, () => {
 
 	it.each<Asked>([
 		{ delta: 1e-10, before: measured(0.46) },
+		{ epsilon: 1, before: measured(0.7) },
 		{ epsilon: 8, before: measured(1.8) },
 		{ epsilon: 0.1, before: measured(0.023) },
 		{ ledger: { ...LEDGER, deltaLimit: 1e-2 } },
