@@ -26,6 +26,7 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	coverage: async () => (await import("./studies/coverage.ts")).coverage as unknown as AnyBench,
 	imputation: async () => (await import("./studies/imputation.ts")).imputation as unknown as AnyBench,
 	audit: async () => (await import("./privacy/audit.ts")).audit as unknown as AnyBench,
+	kernel: async () => (await import("./privacy/kernel/kernel.ts")).kernel as unknown as AnyBench,
 	compression: async () => (await import("./training/compression.ts")).compression as unknown as AnyBench,
 	heterogeneity: async () =>
 		(await import("./training/heterogeneity.ts")).heterogeneity as unknown as AnyBench,
