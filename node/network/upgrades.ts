@@ -1,7 +1,7 @@
 /** Upgrade advice, shared by the log and all commands. */
 import type { PeerRelease, UpgradeNeeded } from "./port.ts";
 
-/** Names a build, such as `althing 0.3.0 (build 5f0c1e22a9d4)`. */
+/** Names a build, such as `althing 0.4.0 (build 5f0c1e22a9d4)`. */
 export function buildText({ software = "an unknown build", build }: PeerRelease): string {
 	return build === undefined ? software : `${software} (build ${build})`;
 }
