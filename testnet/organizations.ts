@@ -9,7 +9,9 @@ import { techniqueNames } from "../src/catalog/techniques.ts";
 import type { RecordFile } from "./dataSlices.ts";
 import type { TestnetJob } from "./job.ts";
 import { organizationName } from "./names.ts";
-import { OPEN_LIMITS } from "./rehearsal/rehearsal.ts";
+
+/** The largest values that a node's policy and budgets can have. */
+export const OPEN_LIMITS = { epsilon: 100, delta: 1e-3 };
 
 /** The ratio of a dataset's budget to the job's epsilon. The margin pays for repeated rounds. */
 const SPARE_EPSILON = 1.25;

@@ -7,7 +7,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import buildPackage, { builtProgram } from "../../scripts/builtPackage.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { type Bench, median } from "../bench.ts";
-import { cpuSecondsOf, memoryOf } from "../peers/processes.ts";
+import { cpuSecondsOf, memoryOf } from "../processes.ts";
 import { amount, describeRun, record } from "../results/results.ts";
 import { withDaemons } from "./builtDaemons.ts";
 import {

@@ -1,7 +1,7 @@
 /** Memory and round time over a long training job, on built daemons at default settings. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { Bench, Table } from "../bench.ts";
-import { cpuSecondsOf, memoryOf } from "../peers/processes.ts";
+import { cpuSecondsOf, memoryOf } from "../processes.ts";
 import { amount, type Cells, describeRun, record } from "../results/results.ts";
 import { withDaemons } from "./builtDaemons.ts";
 import {

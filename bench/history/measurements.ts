@@ -9,7 +9,7 @@ import type { Daemon } from "../../testnet/daemon.ts";
 import { linkedUp } from "../../testnet/founding.ts";
 import type { Organization } from "../../testnet/organizations.ts";
 import { median } from "../bench.ts";
-import { memoryOf } from "../peers/processes.ts";
+import { memoryOf } from "../processes.ts";
 import { assignPorts, type Partners, untilCompleted, withPartners } from "./histories.ts";
 import { query } from "./jobMix.ts";
 

@@ -1,7 +1,7 @@
 /** Measures the machine's primitives, and derives a lower bound for each workload from them. */
 import { availableParallelism } from "node:os";
+import { launchedIn, memoryOf } from "../processes.ts";
 import { amount } from "../results/results.ts";
-import { launchedIn, memoryOf } from "./processes.ts";
 import type { Runner } from "./runner.ts";
 
 export const SITES = 5;

@@ -3,7 +3,6 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { AlthingError } from "../../crypto/error.ts";
-import type { Figures } from "./runner.ts";
 
 /** As in python/measurement.py. */
 export const DEVICE = "emulated";
@@ -37,6 +36,9 @@ export interface LinkCounters {
 	readonly cpuSeconds: number;
 }
 
+/** The result of python/link_probe.py. The rates are in Mbit/s. */
+type Probed = Readonly<Partial<Record<"roundTripMs" | "uplink" | "downlink", number>>>;
+
 export function addressOf(site: number): string {
 	return `${SUBNET}${site + 1}`;
 }
@@ -55,10 +57,9 @@ export function askLinks(
 }
 
 /**
- * @param probed the result of python/link_probe.py
  * @throws AlthingError `bench.wrong_links` unless plain TCP got the round trip and the rates of the setting
  */
-export function checkLinks({ roundTripMs, megabitsPerSecond }: Links, probed: Figures): void {
+export function checkLinks({ roundTripMs, megabitsPerSecond }: Links, probed: Probed): void {
 	const isBetween = (value = Number.NaN, least: number, most: number) => value >= least && value <= most;
 	const isRate = (rate?: number) =>
 		isBetween(rate, megabitsPerSecond * (1 - TOLERANCE.rate), megabitsPerSecond * (1 + RATE_EXCESS));

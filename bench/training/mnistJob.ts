@@ -1,6 +1,6 @@
 /** The job that `npm run bench -- mnist` and `mnist-distant` train, and the options that choose it. */
 import { AlthingError } from "../../crypto/error.ts";
-import { readJobFile } from "../peers/rows/federatedJobs.ts";
+import { readJobFile } from "../peers/federatedJobs.ts";
 
 export type JobOptions = { job: string; epsilons: readonly number[]; rates: readonly number[] };
 

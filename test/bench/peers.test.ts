@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { afterAll, afterEach, describe, expect, it, vi } from "vitest";
 import { checkLinks } from "../../bench/peers/links.ts";
 import { readSetting } from "../../bench/peers/node/measurement.ts";
-import { innerPid, launchedIn, memoryOf } from "../../bench/peers/processes.ts";
 import { watchSteadyRounds } from "../../bench/peers/rows/steadyRounds.ts";
 import { type Outcome, Runner } from "../../bench/peers/runner.ts";
 import { inSandbox, type Program, requireSandbox } from "../../bench/peers/sandbox.ts";
 import { cellsOf } from "../../bench/peers/table.ts";
+import { innerPid, launchedIn, memoryOf } from "../../bench/processes.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "althing-peers-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,6 +1,6 @@
 /** Robustness in the clear, of whole nodes: one of them sends the opposite of its update, and is left out. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { attackingModule } from "../../testnet/attacks/nodeAttacks.ts";
+import { attackingModule } from "../../testnet/attacks/attackingModule.ts";
 import { Fleet } from "./fleet.ts";
 
 const TEST_MS = 120_000;

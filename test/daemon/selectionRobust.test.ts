@@ -1,6 +1,6 @@
 /** Rounds that ask a selection, of whole nodes one of which attacks: under an enforced bound, and in the clear. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { attackingModule } from "../../testnet/attacks/nodeAttacks.ts";
+import { attackingModule } from "../../testnet/attacks/attackingModule.ts";
 import { Fleet } from "./fleet.ts";
 
 const TEST_MS = 120_000;

@@ -3,8 +3,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { attackingModule } from "../../testnet/attacks/attackingModule.ts";
 import { pooledUpdates } from "../../testnet/attacks/collusion.ts";
-import { attackingModule, type NodeAttack, nodeAttacks } from "../../testnet/attacks/nodeAttacks.ts";
+import { type NodeAttack, nodeAttacks } from "../../testnet/attacks/nodeAttacks.ts";
 import { parseOptions } from "../../testnet/options.ts";
 
 /** The attacks measured in docs/explanation/byzantine-robustness.md, plus those that need a real node. */

@@ -6,6 +6,7 @@ import { normalText } from "../../src/data/features/text.ts";
 import { REHEARSAL_FEDERATION } from "../../src/data/rehearsalSchema.ts";
 import type { Daemon } from "../daemon.ts";
 import { type RecordFile, valueCounts } from "../dataSlices.ts";
+import { OPEN_LIMITS } from "../organizations.ts";
 import type { Reporter } from "../reporter.ts";
 import type { FoundedFor } from "../sizing.ts";
 import type { Site } from "./sites.ts";
@@ -20,9 +21,6 @@ export interface Rehearsal {
 	/** Runs on the finished federation. @returns whether it succeeded */
 	run(daemons: readonly Daemon[], reporter: Reporter, signal: AbortSignal): Promise<boolean>;
 }
-
-/** The largest values that a node's policy and budgets can have. */
-export const OPEN_LIMITS = { epsilon: 100, delta: 1e-3 };
 
 export function charterOf({ sites, rules }: Rehearsal): FoundedFor {
 	const open = {

@@ -4,7 +4,7 @@ import type { JsonObject } from "../../../node/api/common.ts";
 import type { JobDetail } from "../../../node/api/jobs/jobs.ts";
 import { within } from "../../../testnet/deadline.ts";
 import { type EventFeed, endOf, roundReport } from "../../../testnet/eventFeed.ts";
-import { cpuSecondsOf } from "../../peers/processes.ts";
+import { cpuSecondsOf } from "../../processes.ts";
 import { type DefaultFleet, pidsOf } from "../defaultFleet.ts";
 
 const JOB_TIMEOUT_MS = 30 * 60_000;

@@ -1,7 +1,7 @@
 /** Measures what a job costs its daemons: CPU, disk and memory. */
 import { globSync, lstatSync } from "node:fs";
 import type { Daemon } from "../../../testnet/daemon.ts";
-import { cpuSecondsOf, memoryOf, peakMBOf } from "../processes.ts";
+import { cpuSecondsOf, memoryOf, peakMBOf } from "../../processes.ts";
 import type { Figures } from "../runner.ts";
 
 /** The totals of each daemon after a round. */

@@ -8,7 +8,7 @@ import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { initialParameters } from "../../../src/learning/model.ts";
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import { median } from "../../bench.ts";
-import { CLIPPING_NORM, MODELS, type ModelName, prepareSteps } from "../../training/dpsgdStep.ts";
+import { CLIPPING_NORM, MODELS, type ModelName, prepareSteps } from "../dpsgdStep.ts";
 import { readSetting, say } from "./measurement.ts";
 
 /** As in python/torch_steps.py. */

@@ -12,8 +12,8 @@ import { EventFeed, endOf, roundReport } from "../../../testnet/eventFeed.ts";
 import { foundFederation, linkedUp } from "../../../testnet/founding.ts";
 import { foundOrganizations } from "../../../testnet/organizations.ts";
 import { createReporter } from "../../../testnet/reporter.ts";
+import { checkTestnet } from "../federatedJobs.ts";
 import { addressOf, atSite } from "../links.ts";
-import { checkTestnet } from "../rows/federatedJobs.ts";
 import { Costs } from "./costs.ts";
 import { readSetting, say } from "./measurement.ts";
 

@@ -1,7 +1,7 @@
 /** Workloads without a daemon: training steps, privacy accounting, MPC multiplication and PSI. */
 import { calibrateNoiseMultiplier } from "../../../src/privacy/accounting/calibration.ts";
 import { amount } from "../../results/results.ts";
-import { CLIPPING_NORM, NOISE_MULTIPLIER } from "../../training/dpsgdStep.ts";
+import { CLIPPING_NORM, NOISE_MULTIPLIER } from "../dpsgdStep.ts";
 import { psiFolder } from "../installation.ts";
 import { gradientFlops } from "../limits.ts";
 import { ALTHING } from "../runner.ts";

@@ -1,5 +1,6 @@
 /** Sustained training among five organizations at default settings, behind emulated links and on loopback. */
 import type { JsonObject } from "../../../node/api/common.ts";
+import { type FederatedJob, FLARE_POLL_SECONDS, readJobFile, shareJob } from "../federatedJobs.ts";
 import { roundLimit, SITES } from "../limits.ts";
 import type { Links } from "../links.ts";
 import type { TrainingSetting } from "../node/training.ts";
@@ -7,7 +8,6 @@ import { ALTHING, type Outcome, type Runner } from "../runner.ts";
 import type { Program } from "../sandbox.ts";
 import type { Row } from "../table.ts";
 import type { Comparison, Conditions } from "./comparison.ts";
-import { type FederatedJob, FLARE_POLL_SECONDS, readJobFile, shareJob } from "./federatedJobs.ts";
 import { roundsOf, type Schedule, watchSteadyRounds } from "./steadyRounds.ts";
 
 export const LINKS: Links = { sites: SITES, roundTripMs: 80, megabitsPerSecond: 100 };

@@ -6,19 +6,19 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { builtProgram } from "../../../scripts/builtPackage.ts";
 import { MIN_ROUNDS_FOR_SCRIPT } from "../../../testnet/scenario.ts";
 import { median } from "../../bench.ts";
-import { CORES, roundLimit, SITES } from "../limits.ts";
-import { cpuSecondsOf, launchedIn, type Memory, memoryOf } from "../processes.ts";
-import { ALTHING, type Figures, type Outcome, type Runner } from "../runner.ts";
-import type { Program, Running } from "../sandbox.ts";
-import { inTurns } from "../turns.ts";
-import type { Comparison } from "./comparison.ts";
+import { cpuSecondsOf, launchedIn, type Memory, memoryOf } from "../../processes.ts";
 import {
 	checkTestnet,
 	type FederatedJob,
 	FLARE_POLL_SECONDS,
 	type SharedJob,
 	shareJob,
-} from "./federatedJobs.ts";
+} from "../federatedJobs.ts";
+import { CORES, roundLimit, SITES } from "../limits.ts";
+import { ALTHING, type Figures, type Outcome, type Runner } from "../runner.ts";
+import type { Program, Running } from "../sandbox.ts";
+import { inTurns } from "../turns.ts";
+import type { Comparison } from "./comparison.ts";
 
 const [SMALL, LARGE] = ["digits-8x8", "mnist10k"];
 /** With more rounds, the testnet kills nodes. */

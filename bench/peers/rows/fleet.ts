@@ -1,8 +1,8 @@
 /** Compares nodes that run many jobs, and idle nodes. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../../../crypto/error.ts";
+import { cpuSecondsOf, innerPid, launchedIn, memoryOf, withDescendants } from "../../processes.ts";
 import { CORES, roundLimit, SITES } from "../limits.ts";
-import { cpuSecondsOf, innerPid, launchedIn, memoryOf, withDescendants } from "../processes.ts";
 import { ALTHING, type Figures } from "../runner.ts";
 import type { Running } from "../sandbox.ts";
 import type { Comparison } from "./comparison.ts";

@@ -1,12 +1,12 @@
 /** The rounds of a large model behind emulated links. */
 import type { JsonObject } from "../../../node/api/common.ts";
 import { hiddenLayers, largeJobFile, parametersOf } from "../../daemons/large.ts";
+import { shareRecords } from "../federatedJobs.ts";
 import type { Links } from "../links.ts";
 import { ALTHING, type Outcome } from "../runner.ts";
 import type { Row } from "../table.ts";
 import type { Comparison, Conditions } from "./comparison.ts";
 import { follow, LINKS, measureFlare, measureOurs, TIMEOUT_MS } from "./distant.ts";
-import { shareRecords } from "./federatedJobs.ts";
 import { roundsOf, type Schedule } from "./steadyRounds.ts";
 
 interface Workload {

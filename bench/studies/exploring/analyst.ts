@@ -13,7 +13,7 @@ import { foundOrganizations } from "../../../testnet/organizations.ts";
 import { createReporter } from "../../../testnet/reporter.ts";
 import { addressOf, atSite } from "../../peers/links.ts";
 import { readSetting, say } from "../../peers/node/measurement.ts";
-import { cpuSecondsOf } from "../../peers/processes.ts";
+import { cpuSecondsOf } from "../../processes.ts";
 import { althing } from "../trial/hospitals.ts";
 import { drawModels, HEADER, type Model, SCHEMA, simulateSites } from "./cohort.ts";
 

@@ -3,15 +3,15 @@ import { globSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
-import { AlthingError } from "../../../crypto/error.ts";
-import { createRpcClient } from "../../../node/rpc/client.ts";
-import type { Dataset } from "../../../src/data/dataset.ts";
-import { prepare } from "../../../src/data/schema.ts";
-import { importSafetensors } from "../../../src/learning/formats/safetensors.ts";
-import { calibrateNoiseMultiplier } from "../../../src/privacy/accounting/calibration.ts";
-import { sliceDataset } from "../../../testnet/dataSlices.ts";
-import { qualityOf } from "../../../testnet/pooledBaseline.ts";
-import { SITES } from "../limits.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import { createRpcClient } from "../../node/rpc/client.ts";
+import type { Dataset } from "../../src/data/dataset.ts";
+import { prepare } from "../../src/data/schema.ts";
+import { importSafetensors } from "../../src/learning/formats/safetensors.ts";
+import { calibrateNoiseMultiplier } from "../../src/privacy/accounting/calibration.ts";
+import { sliceDataset } from "../../testnet/dataSlices.ts";
+import { qualityOf } from "../../testnet/pooledBaseline.ts";
+import { SITES } from "./limits.ts";
 
 /** Four times the accuracy of guessing, which even a short run reaches. */
 const MIN_ACCURACY = 0.4;
@@ -34,7 +34,7 @@ export interface SharedJob {
 }
 
 export async function readJobFile(name: string) {
-	return parse(await readFile(new URL(`../../../configs/jobs/${name}.yaml`, import.meta.url), "utf8"));
+	return parse(await readFile(new URL(`../../configs/jobs/${name}.yaml`, import.meta.url), "utf8"));
 }
 
 /** Writes each organization's records into `folder` as float32. `records` is the start of the files' paths. */
