@@ -15,8 +15,11 @@ export const tokenView = z.object({
 	revokedAt: time.nullable(),
 });
 
+/** An access token, without its secret. */
 export type TokenView = z.infer<typeof tokenView>;
+/** The body of a failed call (RFC 9457). The client throws it as an `AlthingError`. */
 export type ProblemDocument = z.infer<typeof problemDocument>;
+/** An entry of the node's event stream. To resume after it, pass its `id` as `after`. */
 export type NodeEvent = z.infer<typeof nodeEvent>;
 /** An event before it is published. `data` must be JSON. */
 export type NewEvent = { type: string; job?: string; data: JsonObject };

@@ -41,7 +41,9 @@ export const chargedForAnswer = z.object({
 	delta: z.number().nonnegative(),
 });
 
+/** A caller's role, which determines the methods that it may call. */
 export type Role = z.infer<typeof role>;
+/** A JSON object whose keys the RPC leaves open, such as a job's specification. */
 export type JsonObject = z.infer<typeof jsonObject>;
 
 /** An RFC 9457 problem document, extended with the dotted error code and its facts. */

@@ -31,6 +31,7 @@ import { openOwnJobs, roundDrainer } from "./jobs.ts";
 import { startHealthServer, statusOf } from "./status.ts";
 import { openCheckpoints, openNodeStore, startNodeEntries } from "./storage.ts";
 
+/** The options of {@link startDaemon}. */
 export interface DaemonOptions {
 	readonly dataDirectory: string;
 	/** Defaults to `node.yaml` in the data directory. */
@@ -56,7 +57,7 @@ export interface DaemonOptions {
  *   `config.*`, `store.*`, `network.*`, `rpc.*`
  */
 export async function startDaemon(options: DaemonOptions): Promise<{
-	/** Resolves with the exit code (node/lifecycle/exitCodes.ts) after a shutdown or a fatal error. */
+	/** Resolves with the exit code of `althing start` after a shutdown or a fatal error. */
 	stopped: Promise<number>;
 	/** The node's status right after start-up. */
 	status: NodeStatus;

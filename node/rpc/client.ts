@@ -23,8 +23,10 @@ import type { MethodName, ParamsOf, ResultOf } from "./methods/index.ts";
 // Importing node:http evaluates its lazy exports and loads all of `fetch`: 50 ms of a 200 ms CLI command.
 const { request: httpRequest } = process.getBuiltinModule("node:http");
 
+/** Where a node listens: its Unix socket, by default `rpc.sock` in its data directory, or the URL of `rpc.http`. */
 export type Endpoint = { readonly socketPath: string } | { readonly url: string };
 
+/** A client of one node's admin RPC. Each call has its own connection, so there is nothing to close. */
 export interface RpcClient {
 	/**
 	 * Calls a method. Throws the server's error, `rpc.not_running` if no node is listening, or `rpc.timeout`.
@@ -60,6 +62,7 @@ function timeoutMsOf(method: MethodName): number {
 }
 
 /**
+ * Returns a client that calls the node at `endpoint` with an access token. It does not connect until it is used.
  * @param options.user the name to record with the data directory's token. Other tokens have their own.
  * @param options.onWarning receives the node's sentence with each answer while the token is about to expire
  */

@@ -274,22 +274,34 @@ export const budgetAudit = z.object({
 	notices: z.array(z.string()).optional(),
 });
 
+/** An account in the tree of privacy budgets, with its limits and spending. */
 export type BudgetAccount = z.infer<typeof budgetAccount>;
+/** A budget account, as `budget.show` returns it. */
 export type Budget = z.infer<typeof budget>;
 export type BudgetQuery = z.infer<typeof budgetQuery>;
+/** The parameters of `budget.set`: an account's new limits. */
 export type BudgetLimits = z.infer<typeof budgetLimits>;
 export type BudgetDelegation = z.infer<typeof budgetDelegation>;
 export type BudgetUnfreezing = z.infer<typeof budgetUnfreezing>;
 export type UnfrozenAccount = z.infer<typeof unfrozenAccount>;
+/** The parameters of `budget.open`: a new account and its place in the tree. */
 export type BudgetOpening = z.infer<typeof budgetOpening>;
+/** The parameters of `budget.transfer`: an amount to move between two accounts. */
 export type BudgetTransfer = z.infer<typeof budgetTransfer>;
+/** The filters of `budget.report`. */
 export type BudgetReportQuery = z.infer<typeof budgetReportQuery>;
+/** The spending that `budget.report` lists, with its totals. */
 export type BudgetReport = z.infer<typeof budgetReport>;
+/** The result of `budget.audit`, which compares the ledger's charges with what the node executed. */
 export type BudgetAudit = z.infer<typeof budgetAudit>;
+/** What a signed statement about an account should claim and show. */
 export type BudgetStatementRequest = z.infer<typeof budgetStatementRequest>;
+/** A signed budget statement, from which the caller builds the proof. The openings are secret. */
 export type StatedBudget = z.infer<typeof statedBudget>;
+/** The time that budget renewal and expiry use. */
 export type BudgetTime = z.infer<typeof budgetTime>;
 
+/** Manages privacy budget accounts, and reports and audits their spending. */
 export interface BudgetService {
 	/** Returns the budgets of all datasets, or one account with its charges. Throws `budget.not_found`. */
 	show(params: BudgetQuery, context: CallContext): Promise<Budget[]>;

@@ -101,9 +101,12 @@ export const datasetDetail = dataset.extend({
 	summary: summary.optional(),
 });
 
+/** A registered dataset, as `data.list` returns it. */
 export type Dataset = z.infer<typeof dataset>;
+/** A registered dataset in full, as `data.show` returns it. */
 export type DatasetDetail = z.infer<typeof datasetDetail>;
 
+/** Registers, extends and removes this organization's datasets. */
 export interface DataService {
 	/**
 	 * Registers a dataset after reading it once. `description` is a schema or the name of one in the catalog.

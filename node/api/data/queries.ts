@@ -53,9 +53,12 @@ export const localRelease = z.object({
 	deliveries: deliveryRange.optional(),
 });
 
+/** The noised answer of `query.ask`, with its cost. */
 export type LocalAnswer = z.infer<typeof localAnswer>;
+/** The answers of `query.release`, which share one charge. */
 export type LocalRelease = z.infer<typeof localRelease>;
 
+/** Answers differentially private queries on this organization's own datasets. */
 export interface QueryService {
 	/**
 	 * Charges the dataset's budget, then answers. Throws `query.invalid`, `data.not_found`, `budget.exceeded`.

@@ -32,8 +32,10 @@ export const tuningView = z.object({
 	reason: z.string().optional(),
 });
 
+/** The state and cost of a private hyperparameter search, and its choice once it has ended. */
 export type TuningView = z.infer<typeof tuningView>;
 
+/** Runs private hyperparameter searches on this organization's own datasets. */
 export interface TuningService {
 	/** Throws `job.invalid`, `tuning.unsupported`, `tuning.unreachable_target`, `data.not_found`, `budget.exceeded`. */
 	start(params: { spec: JsonObject; tuning: JsonObject }, context: CallContext): Promise<TuningView>;

@@ -60,9 +60,13 @@ export const keyUse = z.object({
 	by: z.string(),
 });
 
+/** The plaintext header of an encrypted file. */
 export type SealedHeadingParameters = z.infer<typeof sealedHeading>;
+/** One of this organization's decryption requests. */
 export type OpeningView = z.infer<typeof openingView>;
+/** Another member's decryption request that awaits approval here. */
 export type OpeningRequest = z.infer<typeof openingRequest>;
+/** One use of the federation's threshold key, for a signature or a decryption. */
 export type KeyUseView = z.infer<typeof keyUse>;
 
 /** Threshold decryption. Throws `federation.none` outside a federation. */

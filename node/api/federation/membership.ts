@@ -142,11 +142,16 @@ export type AmendmentDraft = z.infer<typeof amendmentDraft>;
 export type AmendmentPreview = z.infer<typeof amendmentPreview>;
 export type ProposedAmendment = z.infer<typeof proposedAmendment>;
 export type RulesFile = z.infer<typeof rulesFile>;
+/** A proposed change to the federation that awaits the members' votes. */
 export type PendingRequest = z.infer<typeof pendingRequest>;
+/** The federation's members, rules and fault tolerance, as `federation.show` returns them. */
 export type FederationView = z.infer<typeof federationView>;
+/** A version of the charter, for others to verify. */
 export type CharterFile = z.infer<typeof charterFile>;
+/** A statement signed by the federation. The signature is standard Ed25519, so anyone can verify it. */
 export type FederationSignature = z.infer<typeof federationSignature>;
 
+/** Founds or joins a federation, and changes its members and rules. */
 export interface FederationService {
 	/** The federation protocol validates `rules` and fills in defaults. */
 	create(params: { name: string; rules: JsonObject }, context: CallContext): Promise<FederationView>;

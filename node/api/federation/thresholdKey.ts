@@ -71,8 +71,10 @@ export const keyRules = z.strictObject({
 	newKey: z.boolean().default(false),
 });
 
+/** The state of the federation's threshold key, as `keys.show` returns it. */
 export type KeyStatus = z.infer<typeof keyView>;
 
+/** Shows the federation's threshold key, and renews or recovers its shares. */
 export interface KeyService {
 	/** Throws `federation.none`, as the methods below do. */
 	show(context: CallContext): Promise<KeyStatus>;

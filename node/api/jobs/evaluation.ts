@@ -131,6 +131,7 @@ export type LocalEvaluationRequest = z.infer<typeof localEvaluationRequest>;
 export type FederatedEvaluationRequest = z.infer<typeof federatedEvaluationRequest>;
 export type LocalEvaluation = z.infer<typeof localEvaluation>;
 
+/** Evaluates a trained model, at this organization or across the federation. */
 export interface EvaluationService {
 	/** Returns exact metrics on this organization's test set. */
 	evaluate(params: LocalEvaluationRequest, context: CallContext): Promise<LocalEvaluation>;

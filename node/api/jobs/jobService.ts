@@ -6,6 +6,7 @@ import type { JsonObject } from "../common.ts";
 import type { JobCheck, JobStatus } from "./jobStatus.ts";
 import type { JobDetail, JobPlan, JobPlanRequest, JobSummary, RoundView } from "./jobs.ts";
 
+/** Checks, submits, approves, shows and ends jobs. */
 export interface JobService {
 	/** Throws `job.invalid`, naming the key, if the spec is invalid or has an unknown key. */
 	submit(params: { spec: JsonObject }, context: CallContext): Promise<JobSummary>;
@@ -35,6 +36,7 @@ export interface JobService {
 	continue(params: { job: string }, context: CallContext): Promise<JobSummary>;
 }
 
+/** Forecasts a training job's accuracy, and compares the forecast with the result. */
 export interface ForecastService {
 	/**
 	 * Forecasts a training job, and returns neither field for other jobs. It reads no registered records and

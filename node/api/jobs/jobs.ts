@@ -261,9 +261,15 @@ export const submittedJob = jobSummary.extend({
 });
 
 export type SubmittedJob = z.infer<typeof submittedJob>;
+/** The stage that a job has reached. */
 export type JobState = z.infer<typeof jobState>;
+/** A job's identity and progress, as `job.list` returns them. */
 export type JobSummary = z.infer<typeof jobSummary>;
+/** The parameters of `job.plan`: a job, and the conditions to assume for it. */
 export type JobPlanRequest = z.infer<typeof jobPlanRequest>;
+/** The result of `job.plan`: a job's estimated cost under each protocol, or its forecast accuracy. */
 export type JobPlan = z.infer<typeof jobPlan>;
+/** A job in full, as `job.show` returns it. */
 export type JobDetail = z.infer<typeof jobDetail>;
+/** One round of a job, with its metrics. */
 export type RoundView = z.infer<typeof roundView>;

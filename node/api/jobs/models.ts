@@ -136,12 +136,18 @@ export const predictions = z.object({
 	warning: z.string().optional(),
 });
 
+/** A format of `model.export`. */
 export type ModelFormat = z.infer<typeof modelFormat>;
+/** A trained model and its metrics, as `model.list` returns them. */
 export type ModelSummary = z.infer<typeof modelSummary>;
+/** A trained model in full, as `model.show` returns it. */
 export type ModelDetail = z.infer<typeof modelDetail>;
 export type ModelWarnings = z.infer<typeof modelWarnings>;
+/** A model that `model.import` has stored, from which a job can start. */
 export type ImportedModel = z.infer<typeof importedModel>;
+/** A row's cells, in the model's column order or by column name. Null marks a missing value. */
 export type PredictedRow = z.infer<typeof predictedRow>;
+/** A model's outputs for the rows given to `model.predict`. */
 export type Predictions = z.infer<typeof predictions>;
 
 /** One file of an exported model. A format's first file references the others. */
@@ -157,6 +163,7 @@ export interface ModelFile extends ModelArtifact {
 	readonly job: string;
 }
 
+/** Imports, shows and exports models, and predicts with them. */
 export interface ModelService {
 	/** Imports a local file as a starting model. Throws `model.unreadable`, `learning.*`. */
 	import(params: { path: string }, context: CallContext): Promise<ImportedModel>;

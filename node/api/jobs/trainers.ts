@@ -60,8 +60,10 @@ export interface CodeRequest extends JobCode {
 	review(): Promise<CodeReview>;
 }
 
+/** A registered custom trainer, and the state of its process. */
 export type TrainerView = z.infer<typeof trainerView>;
 
+/** Registers and checks custom trainers, and approves their code. */
 export interface TrainerService {
 	/** Throws `trainer.exists`, `trainer.unreadable_code`. */
 	add(params: {

@@ -93,8 +93,11 @@ export const peerView = z.object({
 	failure: linkFailure.optional(),
 });
 
+/** A node's identity, addresses and current work, as `node.status` returns them. */
 export type NodeStatus = z.infer<typeof nodeStatus>;
+/** The outcome of each check of `node.doctor`. */
 export type DoctorReport = z.infer<typeof doctorReport>;
+/** Another node and the connection to it, as `peer.list` returns them. */
 export type PeerView = z.infer<typeof peerView>;
 
 export interface NodeService {
