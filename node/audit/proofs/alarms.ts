@@ -18,7 +18,7 @@ export function alarmView({ reason, known, shown, unixMs }: Alarm, organization:
 		reason,
 		message: `The audit log of ${organization} ${what}.`,
 		remedy:
-			"That node can continue only under a new identity: stop it, run `althing backup` and `althing restore`, and join again. The members then expel the old identity.",
+			"That node can continue only under a new identity: stop it, run `althing backup`, and then `althing restore --start` with an empty data directory. The other members approve its return.",
 		at: new Date(unixMs).toISOString(),
 		known: noteOf(known),
 		shown: noteOf(shown),
