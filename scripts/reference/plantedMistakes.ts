@@ -1,5 +1,6 @@
 /** The tables of docs/reference/planted-mistakes.md. */
-import { LISTS, type Mistake, OUTCOMES } from "../../bench/mutations/privacy/mistakes.ts";
+import { LISTS } from "../../bench/mutations/privacy/mistakes.ts";
+import { type Mistake, OUTCOMES } from "../../bench/mutations/privacy/outcomes.ts";
 import { code, type Parts, table } from "./format.ts";
 
 function mistakeTable(mistakes: readonly Mistake[], earlier: readonly string[] = []): string {

@@ -1,7 +1,8 @@
 /** `npm run mistakes` takes minutes, so this only checks that its lists still fit the source. */
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { MISTAKES, OUTCOMES, withMistake } from "../../bench/mutations/privacy/mistakes.ts";
+import { MISTAKES, withMistake } from "../../bench/mutations/privacy/mistakes.ts";
+import { OUTCOMES } from "../../bench/mutations/privacy/outcomes.ts";
 import { findPlace } from "../../scripts/imports/completeness.ts";
 
 it.each(MISTAKES)("can still plant: $name", (mistake) => {

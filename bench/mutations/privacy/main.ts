@@ -7,7 +7,8 @@ import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { parseArgs } from "node:util";
 import { importProblem } from "../../../scripts/imports/kernelBoundary.ts";
-import { LISTS, MISTAKES, type Mistake, OUTCOMES, withMistake } from "./mistakes.ts";
+import { LISTS, MISTAKES, withMistake } from "./mistakes.ts";
+import { type Mistake, OUTCOMES } from "./outcomes.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 

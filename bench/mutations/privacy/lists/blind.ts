@@ -1,5 +1,5 @@
 /** A model-made review. All twelve were chosen from the source before any was run, without sight of the other lists. */
-import type { Mistake } from "../mistakes.ts";
+import type { Mistake } from "../outcomes.ts";
 
 export const BLIND: readonly Mistake[] = [
 	{

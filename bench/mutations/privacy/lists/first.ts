@@ -1,5 +1,5 @@
 /** The mistakes that the kernel was designed against. */
-import type { Mistake } from "../mistakes.ts";
+import type { Mistake } from "../outcomes.ts";
 
 export const FIRST: readonly Mistake[] = [
 	{

@@ -1,5 +1,5 @@
 /** Mistakes that were planted with knowledge of the kernel's checks. To try another, add a row. */
-import type { Mistake } from "../mistakes.ts";
+import type { Mistake } from "../outcomes.ts";
 
 export const FURTHER: readonly Mistake[] = [
 	{
