@@ -20,5 +20,6 @@ function manifestVersion(): string {
 	return "0.0.0";
 }
 
+/** The version of this package, as its package.json states it. */
 export const VERSION = manifestVersion();
 export const SOFTWARE = `althing ${VERSION}`;

@@ -1,18 +1,10 @@
 #!/usr/bin/env bash
 # Runs ruff on every Python file and notebook, and strict mypy on the files that are not tests.
 # The files in python/exempt.txt predate these checks. Add none to it.
+# Then checks that the Python reference is complete and up to date.
 # Needs git, and Python 3.10 or newer with venv. The tools are installed into reports/.
 set -euo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
-settings=scripts/python
-tools=reports/python-checks
-unset PYTHONPATH
-
-if ! cmp -s "$settings/requirements.txt" "$tools/requirements.txt"; then
-	python3 -m venv --clear "$tools"
-	"$tools/bin/pip" install --quiet --disable-pip-version-check --no-compile --requirement "$settings/requirements.txt"
-	cp "$settings/requirements.txt" "$tools"
-fi
+source "$(dirname "${BASH_SOURCE[0]}")/python/tools.sh"
 
 files=$(git -c core.quotePath=false ls-files --cached --others --exclude-standard '*.py' '*.pyi' '*.ipynb')
 status=0
@@ -27,4 +19,6 @@ while IFS= read -r file; do
 	MYPYPATH=sdk/python/src "$tools/bin/mypy" --strict --follow-imports silent --ignore-missing-imports \
 		--no-error-summary --cache-dir "$tools/cache" "$file" || status=1
 done <<<"$files"
+
+bash "$settings/reference.sh" --check || status=1
 exit "$status"

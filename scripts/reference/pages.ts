@@ -19,6 +19,7 @@ import { commandSections, globalOptions } from "./commands.ts";
 import { errorSections } from "./errorCodes.ts";
 import { experimentalTable, stableTable, withStatusCells } from "./featureStatus.ts";
 import { code, codes, markers, type Parts, paragraphs, sentence, table } from "./format.ts";
+import { JAVASCRIPT_PAGES } from "./javascript/pages.ts";
 import { jobReference } from "./jobs/pages.ts";
 import { byTopLevelKey, type JsonSchema, jsonSchemaOf, keyRows, keyTable } from "./keys.ts";
 import { alertTable, metricTable, prometheusRuleTable } from "./monitoring.ts";
@@ -87,6 +88,7 @@ export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
 	"docs/reference/protocol/messages.md": { messages: messageSections },
 	"docs/reference/protocol/tests.md": { tests: () => requirementTable(ROOT) },
 	"docs/reference/rpc.md": { methods: methodTable },
+	...JAVASCRIPT_PAGES,
 	...jobs.parts,
 };
 

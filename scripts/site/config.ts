@@ -7,21 +7,20 @@ import { slug } from "../markdown.ts";
 const read = (page: string) => readFileSync(join(import.meta.dirname, "../../docs", page), "utf8");
 
 const index = read("index.md");
-const JOB_KEYS = "reference/job-keys.md";
 
-/** The pages of the techniques are listed by the job reference, and nest below it. */
-const jobPages = [...read(JOB_KEYS).matchAll(/^\| \[(.+?)\]\((jobs\/.+?)\)/gm)].map(
-	([, text = "", page]) => ({
-		text,
-		link: `/reference/${page}`,
-	}),
-);
+/** These pages list further pages in a table, which nest below them. */
+const OVERVIEWS = ["reference/job-keys.md", "reference/python.md", "reference/javascript.md"];
+
+function pagesBelow(overview: string): DefaultTheme.SidebarItem[] {
+	const rows = read(overview).matchAll(/^\| \[([^\]]+)\]\((\w+\/.+?)\)/gm);
+	return [...rows].map(([, text = "", page]) => ({ text, link: `/reference/${page}` }));
+}
 
 function linksIn(markdown: string): DefaultTheme.SidebarItem[] {
 	return [...markdown.matchAll(/\[([^\]]+)\]\((\w[^)]*)\)/g)].map(([, text = "", page = ""]) => ({
 		text,
 		link: `/${page}`,
-		...(page === JOB_KEYS && { items: jobPages, collapsed: true }),
+		...(OVERVIEWS.includes(page) && { items: pagesBelow(page), collapsed: true }),
 	}));
 }
 

@@ -48,8 +48,13 @@ describe("links in the documentation", () => {
 	});
 
 	it.each([
-		["docs/index.md", /^docs\/(?!decisions|reference\/jobs\/)[^/]+\/|^docs\/(?!index)[^/]+$/],
+		[
+			"docs/index.md",
+			/^docs\/(?!decisions|reference\/(?:jobs|python|javascript)\/)[^/]+\/|^docs\/(?!index)[^/]+$/,
+		],
 		["docs/reference/job-keys.md", /^docs\/reference\/jobs\//],
+		["docs/reference/python.md", /^docs\/reference\/python\//],
+		["docs/reference/javascript.md", /^docs\/reference\/javascript\//],
 		["docs/decisions/index.md", /^docs\/decisions\/\d/],
 	])("%s lists every page", (index, pages) => {
 		const from = join(root, index);
@@ -214,7 +219,8 @@ describe("examples", () => {
 });
 
 describe("reference tables", () => {
-	it.each(Object.entries(REFERENCE_PAGES))(
+	// interfaceReferences.test.ts checks the JavaScript pages.
+	it.each(Object.entries(REFERENCE_PAGES).filter(([file]) => !file.includes("/javascript")))(
 		"%s is up to date (npm run docs)",
 		{ tags: "slow" },
 		(file, parts) => {
