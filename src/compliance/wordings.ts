@@ -2,9 +2,10 @@
  * The wording versions of assessments and reports. To reword a text, edit it in place and add no version. A report with
  * the old text then verifies by the digests in the log (node/compliance/reporting/verifyReport.ts). Only
  * other results from the same entries need a version.
- *
- * The versions rebuild, byte for byte, what earlier builds of release 0.3.0 wrote. No other release does that for them.
  */
+
+/** The earlier releases whose reports the versions rebuild byte for byte. */
+export const REPRODUCED_RELEASES: readonly string[] = ["althing 0.3.0"];
 
 export type Wording = 1 | 2 | 3 | 4 | 5;
 

@@ -15,6 +15,7 @@ import { type Recipe, recipeIn } from "../../../src/compliance/reporting/recipe.
 import { render } from "../../../src/compliance/reporting/render.ts";
 import { ReportReader } from "../../../src/compliance/reporting/reportReader.ts";
 import { resultsDigest } from "../../../src/compliance/reporting/results.ts";
+import { REPRODUCED_RELEASES } from "../../../src/compliance/wordings.ts";
 import { SOFTWARE } from "../../version.ts";
 import { readFonts } from "../../workers/pdfFonts.ts";
 
@@ -48,7 +49,7 @@ export async function verifyReport(
 ): Promise<VerifiedReport> {
 	const recipe = recipeIn(file);
 	const { software, logSize, root } = recipe;
-	if (software !== SOFTWARE && !allowsOtherText)
+	if (![SOFTWARE, ...REPRODUCED_RELEASES].includes(software) && !allowsOtherText)
 		throw new AlthingError(
 			"compliance.other_release",
 			`The report was made by ${software}, and this is ${SOFTWARE}. Verify it with the release that made it, ${OR_REGENERATE}`,
@@ -64,15 +65,14 @@ export async function verifyReport(
 			`The report is based on entries 0 to ${logSize - 1}, but the bundle has ${log.from} to ${log.to - 1}. Ask for a complete bundle, exported after the report was generated.`,
 		);
 
-	const reader = new ReportReader({ ...recipe, software: SOFTWARE });
 	const fileSha256 = toHex(sha256(file));
-	let logged: FactsOf<"report.made"> | undefined;
-	let read = 0;
-	for await (const leaf of leavesOf(bundle)) {
-		if (read++ < logSize) reader.add(leaf);
-		else logged ??= recordOfReport(leaf, fileSha256);
+	if (REPRODUCED_RELEASES.includes(software)) {
+		const { report } = await readReport(bundle, recipe, fileSha256);
+		const regenerated = await render(report, readFonts);
+		if (equalBytes(regenerated, file)) return { recipe, log, recomputed: "file", regenerated };
 	}
-	const report = reader.report({ verified: true });
+
+	const { report, logged } = await readReport(bundle, { ...recipe, software: SOFTWARE }, fileSha256);
 	if (report.recipe.root !== root)
 		throw new AlthingError(
 			"compliance.other_log",
@@ -99,6 +99,18 @@ export async function verifyReport(
 			`The node logged this file, but this build writes another text. Either its build has other words, or it altered the text. Verify it with the build that made it, ${OR_REGENERATE}`,
 		);
 	return { recipe, log, recomputed: resultsSha256 === undefined ? "root" : "results", regenerated };
+}
+
+/** Returns the report that follows from the bundle, and the log's record of the file with this digest. */
+async function readReport(bundle: FileHandle, recipe: Recipe, fileSha256: string) {
+	const reader = new ReportReader(recipe);
+	let logged: FactsOf<"report.made"> | undefined;
+	let read = 0;
+	for await (const leaf of leavesOf(bundle)) {
+		if (read++ < recipe.logSize) reader.add(leaf);
+		else logged ??= recordOfReport(leaf, fileSha256);
+	}
+	return { report: reader.report({ verified: true }), logged };
 }
 
 /** Returns the facts of a leaf that records the making of this file. Other leaves may have types of a later release. */

@@ -84,6 +84,15 @@ it.each([undefined, 2, 3, 4] as const)("recomputes every byte of wording %s", as
 	expect(await verify(false)).toMatchObject({ recomputed: "file" });
 });
 
+it("recomputes a report of release 0.3.0, unless it was falsified", async () => {
+	const order = { software: "althing 0.3.0" };
+	const [honest, falsified] = [await issue({ order }), await issue({ order, edit: falsify })];
+
+	expect(await honest.verify(false)).toMatchObject({ recomputed: "file" });
+	await expect(falsified.verify(false)).rejects.toMatchObject({ code: "compliance.other_release" });
+	expect(String(Buffer.from((await falsified.verify(true)).regenerated))).toContain(SOFTWARE);
+});
+
 it.each(["html", "pdf", "json"] as const)("rejects %s that changed after it was logged", async (format) => {
 	const { verify, rendered } = await issue({ order: { format } });
 	const changed = Buffer.concat([rendered, Buffer.from("\n")]);
