@@ -1,6 +1,6 @@
 # Container image for an Althing node (docs/how-to/deploy.md). Build it from the repository root:
 #
-#   docker build -f configs/Dockerfile -t althing .
+#   docker build -f configs/Dockerfile --build-arg COMMIT="$(git rev-parse HEAD)" -t althing .
 
 # Any image with glibc, Node.js 24.7 or newer, npm, a shell and useradd.
 ARG BASE_IMAGE=docker.io/library/node:24-bookworm-slim
@@ -10,11 +10,13 @@ WORKDIR /build
 COPY . .
 # A tarball from `npm pack` in the build context, to install instead of building the sources.
 ARG TARBALL=""
+# The full hash of the sources' commit, for `althing --version`. The build context has no Git history.
+ARG COMMIT=""
 # Avoid `npm ci`: the lockfile may lack optional binaries for other platforms. Install scripts are disabled.
 # The image omits the bundled Node.js, because its base has one.
 RUN if [ -z "$TARBALL" ]; then \
 		npm install --ignore-scripts --no-audit --no-fund \
-		&& mkdir packed && npm pack --loglevel warn --pack-destination packed \
+		&& mkdir packed && ALTHING_COMMIT="$COMMIT" npm pack --loglevel warn --pack-destination packed \
 		&& TARBALL="$(echo packed/*.tgz)"; \
 	fi \
 	&& npm install --prefix /app --ignore-scripts --no-audit --no-fund "./$TARBALL" \

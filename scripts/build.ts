@@ -1,7 +1,7 @@
 /**
  * Builds the package in `dist/`: the bundle, type declarations, ONNX Runtime, the SBOM and the third-party
  * notices. Then checks that the CLI starts. The package is for this operating system, unless ALTHING_PACK_FOR
- * is `linux` or `darwin`. Usage: `npm run build`.
+ * is `linux` or `darwin`. ALTHING_COMMIT states the commit of sources that name none. Usage: `npm run build`.
  */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -12,6 +12,7 @@ import { takeInventory } from "./package/inventory.ts";
 import { NOTICES_FILE, noticesText } from "./package/notices.ts";
 import { copyOnnxRuntime } from "./package/onnxRuntime.ts";
 import { SBOM_FILE, sbomText } from "./package/sbom.ts";
+import { stampBundle } from "./package/stamp.ts";
 
 const root = join(import.meta.dirname, "..");
 const dist = join(root, "dist");
@@ -25,6 +26,7 @@ const [{ sources, copies }] = await Promise.all([
 	bundle(dist, `./${VENDORED_RUNTIME}/dist/index.js`),
 	writeDeclarations(join(dist, "types")),
 ]);
+stampBundle(dist, root, process.env.ALTHING_COMMIT);
 
 const inventory = takeInventory(root, { sources, copies: [...copies, ...runtime] }, system);
 writeFileSync(join(root, SBOM_FILE), sbomText(inventory));

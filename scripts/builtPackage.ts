@@ -14,6 +14,7 @@ import {
 	utimesSync,
 } from "node:fs";
 import { join } from "node:path";
+import { stampBundle } from "./package/stamp.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 export const BUILT = join(ROOT, "reports/package");
@@ -33,6 +34,12 @@ function lastChangeMs(): number {
 }
 
 export default async function buildPackage(): Promise<void> {
+	await bundleIfChanged();
+	// A new commit need not change a source.
+	stampBundle(join(BUILT, "dist"), ROOT);
+}
+
+async function bundleIfChanged(): Promise<void> {
 	const manifest = join(BUILT, "package.json");
 	if (existsSync(manifest) && statSync(manifest).mtimeMs > lastChangeMs()) return;
 	const started = new Date();

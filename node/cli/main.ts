@@ -7,6 +7,7 @@
 
 import { Command, CommanderError } from "commander";
 import { AlthingError } from "../../crypto/error.ts";
+import { commitText, runningCommit } from "../build.ts";
 import { VERSION } from "../version.ts";
 import { registerAlert } from "./commands/alert.ts";
 import { registerAnalyze } from "./commands/analyze.ts";
@@ -64,7 +65,7 @@ const noTestnet: LaunchTestnet = async () => {
 export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Command {
 	const program = new Command("althing")
 		.description("Peer-to-peer federated learning: one node per organization, no central server")
-		.version(VERSION)
+		.version(VERSION, "-V, --version", "print the version, and the commit on stderr")
 		.option("--data-dir <directory>", "data directory (ALTHING_DATA_DIR, or ~/.althing)")
 		.option("--socket <path>", "the node's admin socket (ALTHING_SOCKET)")
 		.option("--url <url>", "connect over HTTPS, or local HTTP (ALTHING_URL)")
@@ -141,6 +142,8 @@ export async function main(args: readonly string[], testnet?: LaunchTestnet): Pr
 			out.error(error);
 			return exitCodeOf(error);
 		}
+		// Scripts read stdout as a bare version.
+		if (error.code === "commander.version") process.stderr.write(`commit ${commitText(runningCommit())}\n`);
 		// Exit code 0 means that help or the version was requested. An incomplete command prints its help as an
 		// error.
 		if (error.exitCode === 0) return exitCodes.ok;

@@ -22,7 +22,6 @@ import { keepRotating } from "../logging/rotation.ts";
 import { proxyChecks } from "../outbound/checks.ts";
 import { Connector } from "../outbound/connector.ts";
 import { openServerCertificate } from "../outbound/serverCertificate.ts";
-import { VERSION } from "../version.ts";
 import { socketPathOf, startAdminRpc } from "./adminRpc.ts";
 import { createContext, MiB, type NodeContext } from "./context.ts";
 import { openData, openTrainers, startWorkers } from "./data.ts";
@@ -103,7 +102,8 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 				await widening.save();
 			});
 		});
-		log.info({ version: VERSION, peer: status.peer, addresses: status.addresses }, "althing is running");
+		const { version, commit, peer, addresses } = status;
+		log.info({ version, commit, peer, addresses }, "althing is running");
 		return { stopped: lifecycle.stopped, status };
 	} catch (error) {
 		// A failure to release the lock must not hide the start-up error.

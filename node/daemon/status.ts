@@ -2,6 +2,7 @@
 
 import type { NodeStatus } from "../api/operations/node.ts";
 import { pausedRenewalText } from "../budget/pausedRenewal.ts";
+import { runningCommit } from "../build.ts";
 import type { Federation } from "../federation/federation.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import { createHealthServer } from "../lifecycle/healthServer.ts";
@@ -13,10 +14,12 @@ export function statusOf(node: NodeContext, federation: Federation, jobs: AllJob
 	const { chain, network, unconfirmed } = federation;
 	const { queued, uses } = jobs.load();
 	const pausedRenewal = node.later.budgets && pausedRenewalText(node.later.budgets.time);
+	const commit = runningCommit();
 	return {
 		peer: node.self.peer,
 		organization: node.config.organization.name,
 		version: VERSION,
+		...(commit && { commit }),
 		startedAt: node.startedAt,
 		dataDirectory: node.directory,
 		addresses: network?.addresses() ?? [],

@@ -10,6 +10,8 @@ export const nodeStatus = z.object({
 	peer: peerId,
 	organization: z.string(),
 	version: z.string(),
+	/** The commit that the node runs, if known, and whether its sources had local changes. */
+	commit: z.object({ hash: z.string(), modified: z.boolean() }).optional(),
 	startedAt: time,
 	dataDirectory: z.string(),
 	/** Multiaddrs the node listens on. */

@@ -1,6 +1,7 @@
 /** Node-level commands: `init`, `start`, `stop`, `status`, `doctor` and `peers`. */
 import { type Command, Option } from "commander";
 import type { NodeStatus } from "../../api/operations/node.ts";
+import { commitText } from "../../build.ts";
 import { failureNote, groupFailures } from "../../network/diagnosis/failureText.ts";
 import { capabilityNotes, upgradeNotes } from "../../network/upgrades.ts";
 import { repeated } from "../common/arguments.ts";
@@ -166,6 +167,7 @@ function statusText(status: NodeStatus): string {
 		["organization", status.organization],
 		["peer id", status.peer],
 		["version", status.version],
+		["commit", commitText(status.commit)],
 		["ready", status.ready],
 		["started", timeText(status.startedAt)],
 		["data directory", status.dataDirectory],

@@ -69,7 +69,7 @@ const TUNING = `id dataset state charged{ ${COST} } ${RANGE} toldAt chosen{ inde
 
 /** By method. */
 export const RESULT_FIELDS: Readonly<Record<string, string>> = {
-	"node.status": `${MEMBER} version startedAt dataDirectory addresses backend ready
+	"node.status": `${MEMBER} version commit{ hash modified } startedAt dataDirectory addresses backend ready
 		federation{ id name charterVersion unconfirmed } pausedRenewal connectedPeers runningJobs queuedJobs
 		work{ job outstanding tasks threadSeconds longestWaitSeconds }`,
 	"peer.list": `peers{ ${MEMBER} member connected rttMs lastSeenAt addresses bytesIn bytesOut software build

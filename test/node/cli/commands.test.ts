@@ -145,7 +145,9 @@ describe("exit codes", () => {
 		const help = await runCli(["job", "--help"]);
 		expect(help).toMatchObject({ code: exitCodes.ok, stderr: "" });
 		expect(help.stdout).toContain("submit");
-		expect((await runCli(["--version"])).stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
+		const version = await runCli(["--version"]);
+		expect(version.stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
+		expect(version.stderr).toMatch(/^commit ([0-9a-f]{12}( with local changes)?|unknown)\n$/);
 	});
 });
 

@@ -225,6 +225,9 @@ function Identity(node: NodeStatus) {
 			facts={{
 				Organization: node.organization,
 				Release: node.version,
+				Commit: node.commit
+					? `${node.commit.hash.slice(0, 12)}${node.commit.modified ? " with local changes" : ""}`
+					: "Unknown",
 				Started: <Time at={node.startedAt} />,
 				"Training backend": node.backend,
 				"Data directory": <code>{node.dataDirectory}</code>,
