@@ -18,6 +18,7 @@ export const INSTALL_MINUTES = {
 	tensorboard: 0.3,
 	rclone: 0.3,
 	containers: 0.8,
+	actionlint: 0.4,
 } as const;
 
 export type Need = keyof typeof INSTALL_MINUTES;
@@ -155,12 +156,14 @@ export const SHARDS: readonly Shard[] = [
 		minutes: 5,
 		tests: ["daemon/{integrations/helm,sampleTechnique}", "scripts/**"],
 		sources: [
+			".ci",
+			".github",
 			"bin",
 			"configs/{Dockerfile*,helm}",
 			"scripts/{build.ts,bundle.ts,containers,package}",
 			"package*.json",
 		],
-		needs: ["containers"],
+		needs: ["containers", "actionlint"],
 		script: "try:package",
 	},
 	{
