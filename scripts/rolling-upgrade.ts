@@ -1,79 +1,93 @@
 /**
- * Upgrades four daemons from a commit to this checkout, one at a time, during a job. Prints what operators see, and
- * fails unless the job completes with one model and no node blames another.
- * Usage: `node scripts/rolling-upgrade.ts COMMIT [ROUNDS]`.
+ * Upgrades four daemons from a commit to this checkout or a tarball, one at a time, during a private job. Fails unless
+ * the job completes with one model, a new job runs, the ledgers and audit logs verify, and no node blames another. Then
+ * starts new jobs in a federation that has both builds.
+ * Usage: `node scripts/rolling-upgrade.ts COMMIT [ROUNDS] [--tarball FILE]`.
  */
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { Fleet, type FleetNode } from "../test/daemon/fleet.ts";
-import { ORGANIZATIONS, rollingUpgrade, STUDY } from "../test/daemon/rollingUpgrade.ts";
+import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { commitText } from "../node/build.ts";
+import { digitsJob, Fleet } from "../test/daemon/fleet.ts";
+import { ORGANIZATIONS, rollingUpgrade } from "../test/daemon/rollingUpgrade.ts";
+import { install } from "./package/installation.ts";
 import { checkOut, programOf, ROOT } from "./releases/earlierBuild.ts";
+import { runEverywhere, verifyRecords } from "./releases/fleetChecks.ts";
+import { type Programs, tryMixedFederation } from "./releases/mixedFederation.ts";
 
-const [commit, rounds = "100"] = process.argv.slice(2);
-if (commit === undefined) throw new Error("usage: node scripts/rolling-upgrade.ts COMMIT [ROUNDS]");
+const NEW_JOB_ROUNDS = 4;
+
+const { values, positionals } = parseArgs({
+	options: { tarball: { type: "string" } },
+	allowPositionals: true,
+});
+const [commit] = positionals;
+const rounds = Number(positionals[1] ?? 60);
+if (commit === undefined || !Number.isInteger(rounds))
+	throw new Error("usage: node scripts/rolling-upgrade.ts COMMIT [ROUNDS] [--tarball FILE]");
 
 const folder = mkdtempSync(join(tmpdir(), "althing-upgrade-"));
-const installed = (organization: string) => join(folder, `${organization}.mjs`);
+const linkPath = (organization: string) => join(folder, `${organization}.mjs`);
 
-function install(organization: string, program: string): void {
-	rmSync(installed(organization), { force: true });
-	symlinkSync(program, installed(organization));
+function link(organization: string, program: string): void {
+	rmSync(linkPath(organization), { force: true });
+	symlinkSync(program, linkPath(organization));
 }
 
-/** Runs a command with the node's own build, and prints the lines of its output that match. */
-function show({ organization, directory }: FleetNode, command: string, lines = /./): void {
-	const args = [installed(organization), "--data-dir", directory, ...command.split(" ")];
-	const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: "utf8" });
-	const output = `${stderr}${stdout}`.split("\n").filter((line) => lines.test(line));
-	console.log([`${organization}$ althing ${command}`, ...output, ""].join("\n"));
+async function prepareCurrent(): Promise<string> {
+	if (values.tarball === undefined) return programOf(ROOT);
+	await install(resolve(values.tarball), join(folder, "installed"));
+	return join(folder, "installed/node_modules/althing/bin/althing.mjs");
 }
 
-async function showStudy(node: FleetNode): Promise<void> {
-	show(node, "job check study.yaml", /upgrade/);
-	const { id } = await node.call("job.submit", { spec: STUDY });
-	show(node, `job status ${id}`, /^(state|now)/);
-	await node.untilJob(id, ({ state }) => state === "completed");
-	show(node, `job show ${id}`, /^(state|note)/);
+async function showProgress(fleet: Fleet, job: string): Promise<void> {
+	const { round } = await fleet.node(0).call("job.status", { job });
+	const statuses = await Promise.all(fleet.nodes.map((node) => node.call("node.status", {})));
+	const builds = statuses.map(
+		({ organization, version, commit }) =>
+			`${organization} ${version}${commit ? ` (${commitText(commit)})` : ""}`,
+	);
+	console.log(`round ${round} of ${rounds}: ${builds.join(", ")}`);
 }
 
-async function upgraded(fleet: Fleet, count: number, job: string): Promise<void> {
-	const [first, last] = [fleet.node(0), fleet.node(3)];
-	const { round } = await first.call("job.status", { job });
-	console.log(`# ${count} of 4 nodes upgraded; the job is in round ${round} of ${rounds}\n`);
-	if (count === 1) {
-		show(first, "peers");
-		show(last, "peers");
-		show(first, "job check study.yaml", /upgrade/);
-	}
-	if (count === 3) {
-		show(first, "doctor", /builds|versions/);
-		await showStudy(first);
-	}
-	if (count === 4) show(first, "peers");
-}
-
-try {
-	writeFileSync(join(folder, "study.yaml"), JSON.stringify(STUDY));
-	checkOut(commit, join(folder, "checkout"));
-	const [earlier, current] = [await programOf(join(folder, "checkout")), await programOf(ROOT)];
-	for (const organization of ORGANIZATIONS) install(organization, earlier);
+async function upgradeDuringJob({ earlier, current }: Programs): Promise<void> {
+	for (const organization of ORGANIZATIONS) link(organization, earlier);
 	const fleet = await Fleet.start(4, (index) => ({
 		organization: ORGANIZATIONS[index]!,
-		program: installed(ORGANIZATIONS[index]!),
-		policy: { techniques: ["federated_learning"] },
+		program: linkPath(ORGANIZATIONS[index]!),
 	}));
+
 	try {
 		const hash = await rollingUpgrade(fleet, {
-			rounds: Number(rounds),
-			install: async ({ organization }) => install(organization, current),
-			upgraded: (count, job) => upgraded(fleet, count, job),
+			rounds,
+			install: async ({ organization }) => link(organization, current),
+			upgraded: (_, job) => showProgress(fleet, job),
+			async completed() {
+				const spec = digitsJob({
+					name: "new-job",
+					rounds: NEW_JOB_ROUNDS,
+					epsilon: 1,
+					phaseTimeoutMs: 20_000,
+				});
+				await runEverywhere(fleet, fleet.node(3), spec);
+				await verifyRecords(fleet, rounds + NEW_JOB_ROUNDS);
+			},
 		});
-		console.log(`# The job completed with model ${hash} on all four nodes. No node blamed another.`);
+		console.log(`The job completed with model ${hash} on all four nodes. No node blamed another.`);
 	} finally {
 		await fleet.end();
 	}
+}
+
+try {
+	checkOut(commit, join(folder, "checkout"));
+	const programs = { earlier: await programOf(join(folder, "checkout")), current: await prepareCurrent() };
+
+	console.log(`# Four nodes upgrade from ${commit} during a private job`);
+	await upgradeDuringJob(programs);
+	console.log("\n# New jobs in a federation that has both builds");
+	await tryMixedFederation(programs);
 } finally {
 	rmSync(folder, { recursive: true, force: true });
 }

@@ -9,19 +9,22 @@
  * `--sent-code` also builds the image with Python, and trains with sent code in a container, in the pod and under
  * systemd. It downloads Debian's and Python's packages, and takes about eight minutes more.
  *
- * Usage: `npm run try:package -- [--no-image | --from-source] [--sent-code]`.
+ * `--package` tries a tarball or a Git URL of this checkout's commit, instead of packing. It builds no image.
+ *
+ * Usage: `npm run try:package -- [--package SOURCE | --no-image | --from-source] [--sent-code]`.
  */
 import { chmod, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { commitText, runningCommit } from "../node/build.ts";
 import { buildImage, buildPythonImage, makeBaseImage } from "./containers/image.ts";
 import { Podman } from "./containers/podman.ts";
 import { isInstalled } from "./containers/programs.ts";
 import { tryContainerWithCode, tryPodWithCode } from "./containers/sentCode.ts";
 import { tryUnit } from "./containers/systemd.ts";
 import { tryContainer, tryPod } from "./containers/trials.ts";
-import { checkCluster, checkSdks, install, pack, train } from "./package/installation.ts";
+import { checkCluster, checkSdks, checkVersion, install, pack, train } from "./package/installation.ts";
 import { reviewInstallation } from "./package/review.ts";
 
 const PROGRAMS = ["podman", "runc", "debootstrap", "helm"];
@@ -44,8 +47,10 @@ async function allOf(trials: readonly Promise<unknown>[]): Promise<void> {
 }
 
 async function tryInFolder(folder: string, packed: Promise<string>): Promise<void> {
-	const tarball = await packed;
-	await step("install", () => install(tarball, folder));
+	const source = await packed;
+	await step("install", () => install(source, folder));
+	checkVersion(folder, runningCommit());
+	console.log(`version: passed with commit ${commitText(runningCommit())}`);
 	const { sizeBytes, components } = reviewInstallation(join(folder, "node_modules"));
 	console.log(`review: passed with ${Math.round(sizeBytes / 1e6)} MB and ${components} components`);
 	await checkSdks(folder);
@@ -94,16 +99,23 @@ function canBuildImage(): boolean {
 
 const { values } = parseArgs({
 	options: {
+		package: { type: "string" },
 		image: { type: "boolean", default: true },
 		"from-source": { type: "boolean", default: false },
 		"sent-code": { type: "boolean", default: false },
 	},
 	allowNegative: true,
 });
-const withImage = values.image && canBuildImage();
+const given = values.package;
+if (given !== undefined && (values["from-source"] || values["sent-code"]))
+	throw new Error("--package builds no image. Leave out --from-source and --sent-code.");
+const withImage = given === undefined && values.image && canBuildImage();
 const folder = await mkdtemp(join(tmpdir(), "althing-trial-"));
 try {
-	const packed = step("pack", () => pack(join(folder, "packed")));
+	const packed =
+		given === undefined
+			? step("pack", () => pack(join(folder, "packed")))
+			: Promise.resolve(URL.canParse(given) ? given : resolve(given));
 	await allOf([
 		tryInFolder(join(folder, AWKWARD_FOLDER), packed),
 		...(withImage

@@ -8,8 +8,13 @@ const TIMEOUT_MS = 420_000;
  * @returns the program's standard output
  * @throws Error with the program's standard error, and its exit code as `code`
  */
-export async function run(program: string, args: readonly string[], cwd?: string): Promise<string> {
-	const { stdout } = await promisify(execFile)(program, args, { cwd, timeout: TIMEOUT_MS });
+export async function run(
+	program: string,
+	args: readonly string[],
+	cwd?: string,
+	timeoutMs = TIMEOUT_MS,
+): Promise<string> {
+	const { stdout } = await promisify(execFile)(program, args, { cwd, timeout: timeoutMs });
 	return stdout.trim();
 }
 

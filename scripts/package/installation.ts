@@ -1,16 +1,22 @@
 /** Packs the package, and installs and runs it as a user would. Each step throws on failure. */
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { access, mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { type Commit, commitText } from "../../node/build.ts";
+import { VERSION } from "../../node/version.ts";
 import { run } from "../containers/programs.ts";
 
 /** The Node.js that started npm. `npm run` puts the package's own on the path, which users do not have. */
 const USERS_NODE = process.env.npm_node_execpath ?? process.execPath;
+/** An install from Git fetches the development dependencies and builds the package. */
+const NPM_TIMEOUT_MS = 1_200_000;
 
 function npm(args: readonly string[], cwd: string): Promise<string> {
 	const script = process.env.npm_execpath;
-	return script?.endsWith("npm-cli.js") ? run(USERS_NODE, [script, ...args], cwd) : run("npm", args, cwd);
+	return script?.endsWith("npm-cli.js")
+		? run(USERS_NODE, [script, ...args], cwd, NPM_TIMEOUT_MS)
+		: run("npm", args, cwd, NPM_TIMEOUT_MS);
 }
 
 /** @returns the path of the tarball, which is alone in the new folder */
@@ -21,11 +27,19 @@ export async function pack(folder: string): Promise<string> {
 	return join(folder, tarball!);
 }
 
-/** Installs into a new folder, and fails where npm would warn about the version of Node.js. */
-export async function install(tarball: string, folder: string): Promise<void> {
+/** Installs a tarball or a Git URL into a new folder, and fails where npm would warn about the version of Node.js. */
+export async function install(source: string, folder: string): Promise<void> {
 	await mkdir(folder);
 	await writeFile(join(folder, "package.json"), '{ "private": true }');
-	await npm(["install", "--engine-strict", "--prefer-offline", "--no-audit", "--no-fund", tarball], folder);
+	await npm(["install", "--engine-strict", "--prefer-offline", "--no-audit", "--no-fund", source], folder);
+}
+
+/** Checks that the command names this version and commit. */
+export function checkVersion(folder: string, commit: Commit | undefined): void {
+	const command = join(folder, "node_modules/.bin/althing");
+	const { stdout, stderr } = spawnSync(USERS_NODE, [command, "--version"], { encoding: "utf8" });
+	assert.equal(stdout, `${VERSION}\n`, stderr);
+	assert.equal(stderr.match(/^commit (.*)/m)?.[1], commitText(commit));
 }
 
 /** Trains a model on three nodes. */

@@ -19,6 +19,11 @@ export const STUDY = {
 	analyses: [{ kind: "table_one", by: "arm", columns: ["outcome"] }],
 };
 
+/** The rules of a charter that allows {@link STUDY}. */
+export const EXACT_RESULTS = {
+	privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
+};
+
 interface Steps {
 	/**
 	 * The job's length. It needs all four nodes, so it waits while one is down. Each upgrade takes about three rounds,
@@ -51,7 +56,7 @@ export async function addSlices({ nodes }: Fleet, name: string): Promise<void> {
 }
 
 /** Throws if the node has logged or published a fault of a peer since it started. */
-async function stopBlameless(node: FleetNode): Promise<void> {
+export async function stopBlameless(node: FleetNode): Promise<void> {
 	const blame = node.events.filter(({ type }) => type.endsWith(".fault") || type === "audit.disputed");
 	const { stderr } = await node.stop();
 	const complaints = stderr.split("\n").filter((line) => /peer violated|malformed|dropped a job/.test(line));
@@ -74,10 +79,7 @@ export async function rollingUpgrade(
 	fleet: Fleet,
 	{ rounds, upgradedBefore = 0, rules, install, upgraded, completed }: Steps,
 ): Promise<string> {
-	await fleet.found({
-		...rules,
-		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
-	});
+	await fleet.found({ ...rules, ...EXACT_RESULTS });
 	await Promise.all([fleet.addDigits(), addSlices(fleet, STUDY.data.set)]);
 	const { id: job } = await fleet
 		.node(0)

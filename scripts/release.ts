@@ -1,0 +1,127 @@
+/**
+ * Checks and builds a release. It publishes and tags nothing. The files stay in reports/release/candidate, and move to
+ * reports/release/althing-VERSION only if one run passes every step.
+ *
+ * Usage: `npm run release -- [STEP... | --list]`.
+ */
+import { execFileSync } from "node:child_process";
+import { readFileSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { parseArgs } from "node:util";
+import { sourceCommit } from "../node/build.ts";
+import { VERSION } from "../node/version.ts";
+import { buildArtifacts, TARBALL, trySdks } from "./releases/artifacts.ts";
+import { verifyChecksums } from "./releases/checksums.ts";
+import { ROOT } from "./releases/earlierBuild.ts";
+import { runSteps, type Step } from "./releases/runSteps.ts";
+import { requireChangelogEntry, requireCleanTree, requireOneVersion } from "./releases/sources.ts";
+
+/** The release that operators upgrade from. */
+const PREVIOUS_RELEASE = "50e6a5ce";
+const CANDIDATE = join(ROOT, "reports/release/candidate");
+const RELEASE = join(ROOT, `reports/release/althing-${VERSION}`);
+
+function execute(program: string, ...args: string[]): void {
+	// A test that lacks its program must fail, instead of being skipped.
+	execFileSync(program, args, {
+		cwd: ROOT,
+		stdio: "inherit",
+		env: { ...process.env, ALTHING_TEST_ALL: "1" },
+	});
+}
+
+function runScript(name: string, ...args: string[]): void {
+	execute("npm", "run", "--silent", name, "--", ...args);
+}
+
+function verifiedCandidate(): string {
+	verifyChecksums(CANDIDATE);
+	return CANDIDATE;
+}
+
+const STEPS: Record<string, Step> = {
+	tree: { purpose: "everything is committed", run: () => requireCleanTree(ROOT) },
+	versions: {
+		purpose: `the packages, the chart and the manual name ${VERSION}`,
+		run: () => requireOneVersion(ROOT, VERSION),
+	},
+	changelog: {
+		purpose: `its first entry is ${VERSION}`,
+		run: () => requireChangelogEntry(readFileSync(join(ROOT, "CHANGELOG.md"), "utf8"), VERSION),
+	},
+	docs: {
+		purpose: "npm run docs changes nothing, and the site builds",
+		run() {
+			runScript("docs");
+			requireCleanTree(ROOT);
+			runScript("docs:site");
+		},
+	},
+	checks: {
+		purpose: "lint, layers, types, dead code and Python",
+		run() {
+			for (const name of ["lint", "imports", "types", "unused", "check:python"]) runScript(name);
+		},
+	},
+	build: {
+		purpose: "the npm, Python and R packages, the SBOM and their checksums",
+		run: async (scratch) => process.stdout.write(await buildArtifacts(CANDIDATE, scratch)),
+	},
+	sdks: {
+		purpose: "the Python and R packages install and load",
+		run: (scratch) => trySdks(verifiedCandidate(), scratch),
+	},
+	tarball: {
+		purpose: "the tarball installs, names its commit and trains a model",
+		run: () => runScript("try:package", "--package", join(verifiedCandidate(), TARBALL)),
+	},
+	git: {
+		purpose: "a Git URL installs, names its commit and trains a model",
+		run(scratch) {
+			const commit = requireCleanTree(ROOT);
+			execute("git", "clone", "--quiet", "--bare", ROOT, scratch);
+			runScript("try:package", "--package", `git+${pathToFileURL(scratch)}#${commit}`);
+		},
+	},
+	upgrade: {
+		purpose: `a federation of ${PREVIOUS_RELEASE} upgrades to the tarball during a job`,
+		run() {
+			const tarball = join(verifiedCandidate(), TARBALL);
+			execute(process.execPath, "scripts/rolling-upgrade.ts", PREVIOUS_RELEASE, "--tarball", tarball);
+		},
+	},
+	tests: {
+		purpose: "every shard passes without a skipped test, and the images run sent code",
+		run() {
+			runScript("test:all");
+			runScript("try:package", "--from-source", "--sent-code");
+		},
+	},
+};
+
+async function release(names: readonly string[]): Promise<void> {
+	const commit = sourceCommit(ROOT)?.hash;
+	const leftOut = await runSteps(STEPS, names, console.log);
+	if (leftOut.length > 0)
+		return console.log(`This run makes no release. It left out: ${leftOut.join(", ")}.`);
+	if (requireCleanTree(ROOT) !== commit) throw new Error("The commit changed during the run. Run it again.");
+
+	const candidate = verifiedCandidate();
+	rmSync(RELEASE, { recursive: true, force: true });
+	renameSync(candidate, RELEASE);
+	console.log(`Release ${VERSION} of commit ${commit} is in ${RELEASE}. Nothing was tagged or published.`);
+}
+
+try {
+	const { values, positionals } = parseArgs({
+		options: { list: { type: "boolean" } },
+		allowPositionals: true,
+	});
+	if (values.list)
+		for (const [name, { purpose }] of Object.entries(STEPS)) console.log(name.padEnd(11) + purpose);
+	else await release(positionals);
+} catch (error) {
+	console.error(`${(error as Error).message}\nThis run makes no release.`);
+	process.exitCode = 1;
+}

@@ -1,0 +1,52 @@
+/** Builds the files of a release, and tries its Python and R packages. Needs Python with venv, and R with httr2. */
+import assert from "node:assert/strict";
+import { copyFile, mkdir, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { VERSION } from "../../node/version.ts";
+import { run } from "../containers/programs.ts";
+import { pack } from "../package/installation.ts";
+import { SBOM_FILE } from "../package/sbom.ts";
+import { writeChecksums } from "./checksums.ts";
+import { ROOT } from "./earlierBuild.ts";
+
+export const TARBALL = `althing-${VERSION}.tgz`;
+const WHEEL = `althing_node-${VERSION}-py3-none-any.whl`;
+const R_PACKAGE = `althing_${VERSION}.tar.gz`;
+const PYTHON_BUILDER = "build==1.3.0";
+
+/** Makes a virtual environment with one package, and returns its interpreter. */
+async function installForPython(requirement: string, scratch: string): Promise<string> {
+	await run("python3", ["-m", "venv", join(scratch, "venv")]);
+	const python = join(scratch, "venv/bin/python");
+	await run(python, ["-I", "-m", "pip", "install", "--quiet", "--no-compile", requirement]);
+	return python;
+}
+
+/**
+ * Replaces the folder with the npm tarball, its SBOM, Python's wheel and source archive, and the R package.
+ * @returns their checksums
+ */
+export async function buildArtifacts(folder: string, scratch: string): Promise<string> {
+	await rm(folder, { recursive: true, force: true });
+	await mkdir(dirname(folder), { recursive: true });
+
+	await pack(folder);
+	await copyFile(join(ROOT, SBOM_FILE), join(folder, `althing-${VERSION}.cdx.json`));
+
+	const python = await installForPython(PYTHON_BUILDER, scratch);
+	await run(python, ["-I", "-m", "build", "--outdir", folder, join(ROOT, "sdk/python")]);
+	await run("R", ["CMD", "build", join(ROOT, "sdk/r")], folder);
+
+	return writeChecksums(folder);
+}
+
+/** Installs the wheel and the R package in `scratch`, and loads each. */
+export async function trySdks(folder: string, scratch: string): Promise<void> {
+	const python = await installForPython(join(folder, WHEEL), scratch);
+	const inPython = "import althing_node, importlib.metadata as m; print(m.version('althing-node'))";
+	assert.equal(await run(python, ["-I", "-c", inPython]), VERSION);
+
+	await run("R", ["CMD", "INSTALL", "--library=.", join(folder, R_PACKAGE)], scratch);
+	const inR = 'library(althing, lib.loc = "."); cat(getNamespaceVersion("althing"))';
+	assert.equal(await run("Rscript", ["-e", inR], scratch), VERSION);
+}
