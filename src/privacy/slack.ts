@@ -15,6 +15,9 @@ export function accountedDelta(delta: number): number {
 /** An upper bound on any sampler's total variation distance from its ideal distribution, per value. */
 export const MAX_SAMPLER_DISTANCE = 2 ** -100;
 
+/** A closer bound, from samplers/bulkTable.ts. Charges keep the other, because all builds must agree on them. */
+export const TABLE_SAMPLER_DISTANCE = 2 ** -104;
+
 /**
  * Slack is computed for account totals up to this epsilon, or up to the release's own epsilon if that is
  * larger.
@@ -31,16 +34,19 @@ export function slackEpsilon(epsilon: number): number {
 
 /**
  * @param slack the slack of all of a job's releases
+ * @param reserve the fraction of delta that the job's accountant leaves over
  * @throws AlthingError `job.invalid` if it exceeds the reserve
  */
 export function requireSlackFits(
 	privacy: { readonly epsilon: number; readonly delta: number },
 	slack: number,
+	reserve = DELTA_RESERVE,
 ): void {
-	if (slack <= DELTA_RESERVE * privacy.delta) return;
+	const limit = reserve * privacy.delta;
+	if (slack <= limit) return;
 	throw new AlthingError(
 		"job.invalid",
-		`At epsilon ${privacy.epsilon}, a delta of ${privacy.delta} cannot be guaranteed. The noise sampler's error and rare events, such as an oversized sample, add ${slack.toPrecision(2)}, and may use only a hundredth of delta. Lower epsilon or raise delta.`,
+		`At epsilon ${privacy.epsilon}, a delta of ${privacy.delta} cannot be guaranteed. The noise sampler's error and rare events, such as an oversized sample, add ${slack.toPrecision(2)}, and only ${limit.toPrecision(2)} is reserved for them. Lower epsilon or raise delta.`,
 		{ slack },
 	);
 }

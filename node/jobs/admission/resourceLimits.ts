@@ -13,7 +13,8 @@ import { listedRecords } from "../../../src/jobs/keyedPersons.ts";
 import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
-import { requireSlackFits } from "../../../src/privacy/slack.ts";
+import { SLACK_SHARE } from "../../../src/privacy/accounting/filter.ts";
+import { DELTA_RESERVE, requireSlackFits } from "../../../src/privacy/slack.ts";
 import { MAX_JOB_PAYLOAD_BYTES } from "../../network/port.ts";
 import { type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
 
@@ -56,7 +57,10 @@ export function requireMessageRoom(plan: Pick<JobPlan, "messageBytes">, messageB
  */
 export function requireDeltaRoom(spec: Specification, plan: Pick<JobPlan, "slack" | "ownSlack">): void {
 	const { promise } = traitsOf(spec);
-	if (promise !== undefined) requireSlackFits(promise, plan.ownSlack ?? plan.slack ?? 0);
+	if (promise === undefined) return;
+
+	const reserve = promise.filterEpsilon === undefined ? DELTA_RESERVE : SLACK_SHARE;
+	requireSlackFits(promise, plan.ownSlack ?? plan.slack ?? 0, reserve);
 }
 
 /** Up to this number of rows, the memory estimate for a dataset with persons does not depend on them. */

@@ -42,7 +42,7 @@ export interface FilterLimits {
 }
 
 /** The fraction of delta reserved for slack. The proof requires that it is fixed in advance. */
-const SLACK_SHARE = 2 ** -10;
+export const SLACK_SHARE = 2 ** -10;
 
 /**
  * The weights as a function of log(order - 1): the standard deviations below and above the center, and a

@@ -22,7 +22,13 @@ import { Noise } from "../../privacy/kernel/noise.ts";
 import type { Noised } from "../../privacy/kernel/opaque.ts";
 import { Padding } from "../../privacy/kernel/padding.ts";
 import { seal } from "../../privacy/kernel/sealing.ts";
-import { accountedDelta, MAX_SAMPLER_DISTANCE, requireSlackFits, slackEpsilon } from "../../privacy/slack.ts";
+import {
+	accountedDelta,
+	DELTA_RESERVE,
+	MAX_SAMPLER_DISTANCE,
+	requireSlackFits,
+	slackEpsilon,
+} from "../../privacy/slack.ts";
 import { maxTrials, type TrialLaw } from "../../privacy/tuning/trialCount.ts";
 import { type Trial, tunePrivately } from "../../privacy/tuning/tuning.ts";
 import type { JobSpec } from "./job/jobSchema.ts";
@@ -114,6 +120,8 @@ export interface TuningPlan {
 
 /** Part of delta for more trials than {@link TuningPlan.maxTrials}. */
 const TRIALS_SHARE = 2 ** -14;
+/** The total variation distance of a score's noise from the ideal. */
+const SCORE_DISTANCE = latticeSlack({ length: MAX_SCORE_SUMS }) + MAX_SAMPLER_DISTANCE;
 
 /**
  * Calibrates a trial's noise so that the whole tuning stays within its epsilon and delta.
@@ -128,7 +136,8 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 			"training.expectedBatch is smaller than the batch that this organization samples. For tuning, set it to about samplingRate x this organization's records.",
 		);
 	}
-	const { epsilon, meanTrials, shape } = tuning;
+	const { meanTrials, shape } = tuning;
+	const epsilon = usableEpsilon(spec, tuning);
 	const law = { meanTrials, shape };
 	const delta = accountedDelta(tuning.delta);
 	const costs = (event: PrivacyEvent): number =>
@@ -155,11 +164,9 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 			samplerDistance: MAX_SAMPLER_DISTANCE,
 			newCycles: 0,
 		})[0]!.extraDelta;
-	const scoreDistance = latticeSlack({ length: MAX_SCORE_SUMS }) + MAX_SAMPLER_DISTANCE;
-	const scoreSlack = (1 + Math.exp(slackEpsilon(epsilon))) * scoreDistance;
+	const scoreSlack = (1 + Math.exp(slackEpsilon(epsilon))) * SCORE_DISTANCE;
 	const tail = TRIALS_SHARE * tuning.delta;
-	const ofTrial = ownSlack(first, plan, ALONE, epsilon) + (1 + Math.exp(epsilon)) * scoreDistance;
-	requireSlackFits(tuning, repeatedSlackDelta(meanTrials, ofTrial) + tail);
+	requireSlackFits(tuning, tuningSlack(first, plan, { ...tuning, epsilon }));
 
 	const charge = (partition: RoundCharge["partition"], event: PrivacyEvent, each: number): RoundCharge => ({
 		partition,
@@ -177,6 +184,28 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 		],
 		maxTrials: maxTrials(law, tail),
 	};
+}
+
+/**
+ * Returns the epsilon to calibrate for. Slack grows with e^epsilon, and outgrows a usual delta above about 40. A guarantee at
+ * a smaller epsilon implies the stated one.
+ */
+function usableEpsilon(spec: JobSpec, tuning: Tuning): number {
+	const job = variantOf(spec, {}, { epsilon: tuning.epsilon, delta: tuning.delta });
+	const plan = planTraining(job, ALONE);
+	// The other half is for the trials' own plan, whose vector may be longer.
+	const limit = (DELTA_RESERVE * tuning.delta) / 2;
+	return largest((epsilon) => tuningSlack(job, plan, { ...tuning, epsilon }) <= limit, 0.01, tuning.epsilon);
+}
+
+/** Returns the slack that the guarantee of the whole tuning needs. */
+function tuningSlack(
+	job: ResolvedJobSpec,
+	plan: TrainingPlan,
+	{ epsilon, delta, meanTrials }: Tuning,
+): number {
+	const ofTrial = ownSlack(job, plan, ALONE, epsilon) + (1 + Math.exp(epsilon)) * SCORE_DISTANCE;
+	return repeatedSlackDelta(meanTrials, ofTrial) + TRIALS_SHARE * delta;
 }
 
 export interface Tuned {

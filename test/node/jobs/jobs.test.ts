@@ -79,6 +79,22 @@ it("takes a proposal up only from a member of the charter that it names", async 
 	expect(node.fatal).toEqual([]);
 });
 
+it("proposes no job whose slack exceeds its delta", async () => {
+	node.rules = { privacyFloor: { maximumEpsilon: 50 } };
+	await node.close();
+	await node.open();
+	const submit = (epsilon: number) => {
+		const job = digitsJob({ privacy: { epsilon, delta: 1e-6, samplingRate: 0.3 }, training: { rounds: 5 } });
+		return node.jobs.submit({
+			spec: { ...job, robustness: { mode: "norm_bound", clientMomentum: 0 } } as never,
+		});
+	};
+
+	await expect(submit(34.1)).rejects.toThrow("rare events");
+	expect(node.said).toEqual([]);
+	await expect(submit(34)).resolves.toHaveProperty("id");
+});
+
 it("tells the approver that a job names an earlier charter", async () => {
 	node.hasData = true;
 	const earlier = { ...charterOf(node.keys, { privacyFloor: { maximumEpsilon: 50 } }), version: 4 };

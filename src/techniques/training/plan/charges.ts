@@ -13,7 +13,12 @@ import { eventKey } from "../../../privacy/budget/spending.ts";
 import { organizationCosts } from "../../../privacy/budget/units.ts";
 import { slackDelta } from "../../../privacy/noiseShares.ts";
 import { releaseEvent, sitesOf } from "../../../privacy/planning/severalSites.ts";
-import { DELTA_RESERVE, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../../privacy/slack.ts";
+import {
+	DELTA_RESERVE,
+	MAX_SAMPLER_DISTANCE,
+	slackEpsilon,
+	TABLE_SAMPLER_DISTANCE,
+} from "../../../privacy/slack.ts";
 import { ROUNDING_TAIL } from "../../../privacy/stochasticRounding.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import { finalCharges } from "../evaluation/finalEvaluation.ts";
@@ -124,7 +129,7 @@ export function ownSlack(
 ): number {
 	const { privacy, training } = spec;
 	if (privacy.mechanism === "none") return 0;
-	const slack = { samplerDistance: MAX_SAMPLER_DISTANCE, epsilon: epsilon ?? privacy.epsilon };
+	const slack = { samplerDistance: TABLE_SAMPLER_DISTANCE, epsilon: epsilon ?? privacy.epsilon };
 	const [sites, factor] = [sitesOf(privacy), 1 + Math.exp(slack.epsilon)];
 	const isShared = privacy.mechanism === "distributed_gaussian";
 
@@ -138,7 +143,7 @@ export function ownSlack(
 	const ofUpdates = training.rounds * (noise + sites * (samples + rounding + proof));
 
 	const [report] = reportCharges(plan, slack);
-	const [final] = plan.final ? finalCharges(privacy, plan.final, who, MAX_SAMPLER_DISTANCE) : [];
+	const [final] = plan.final ? finalCharges(privacy, plan.final, who, slack.samplerDistance) : [];
 	const ofFinal = ((final?.extraDelta ?? 0) * factor) / (1 + Math.exp(slackEpsilon(privacy.epsilon)));
 	const ofTests = training.rounds * (report?.extraDelta ?? 0) + ofFinal;
 

@@ -55,6 +55,29 @@ it("admits a job up to a hundredth of its delta, and still plans a stored one ab
 	expect(() => requireDeltaRoom(above.spec, above.plan)).toThrow("cannot be guaranteed");
 });
 
+it("admits a job whose sampler error only just passes planning", () => {
+	const values = 50 * planJob({}).planned.length * 4;
+	const epsilon = Math.log(1e-8 / (values * 2 ** -100));
+	const { spec, plan } = planJob({ privacy: { epsilon: epsilon - 1e-6 } });
+
+	expect(() => requireDeltaRoom(spec, plan)).not.toThrow();
+	expect(() => planJob({ privacy: { epsilon: epsilon + 1e-6 } })).toThrow("cannot be guaranteed");
+});
+
+it("holds adaptive noise to the smaller reserve of its filter", () => {
+	const admit = (share: number) => {
+		const epsilon = Math.log((share * 1e-6) / (50 * 2 ** -78));
+		const { spec, plan } = planJob({
+			privacy: { epsilon, noiseSchedule: "adaptive", noiseRatio: 0.5 },
+			training: { evaluateEveryRounds: 1 },
+			robustness: { mode: "norm_bound", clientMomentum: 0 },
+		});
+		requireDeltaRoom(spec, plan);
+	};
+	expect(() => admit(1 / 1030)).not.toThrow();
+	expect(() => admit(1 / 1020)).toThrow("cannot be guaranteed");
+});
+
 it("counts every local step", () => {
 	const { plan } = planJob({ privacy: { mechanism: "site_gaussian" }, training: { localBatch: 8000 } });
 	expect(plan.ownSlack! / sampleSlack(8000, 0.1)).toBeCloseTo(50 * 10, 0);

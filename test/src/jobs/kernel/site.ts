@@ -23,6 +23,7 @@ export interface JobKeys {
 	readonly privacy?: Readonly<Record<string, unknown>>;
 	readonly training?: object;
 	readonly selection?: object;
+	readonly robustness?: object;
 	readonly columns?: object;
 }
 

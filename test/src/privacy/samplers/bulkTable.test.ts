@@ -9,6 +9,7 @@ import {
 } from "../../../../src/privacy/samplers/bulkTable.ts";
 import { fixedPointExp } from "../../../../src/privacy/samplers/fixedPointExp.ts";
 import { exactSquare } from "../../../../src/privacy/samplers/rational.ts";
+import { TABLE_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
 
 const BITS = 400n;
 const ONE = 1n << BITS;
@@ -108,11 +109,11 @@ describe("the table of the bulk sampler", () => {
 		}
 	});
 
-	it("states a distance below 2^-100 for every sigma", () => {
+	it("states a distance below 2^-104 for every sigma", () => {
 		for (const sigma of SIGMAS) {
 			const { totalVariationDistance } = buildCellTable(sigma);
 			expect(totalVariationDistance).toBeGreaterThan(2 ** -120);
-			expect(totalVariationDistance).toBeLessThan(2 ** -100);
+			expect(totalVariationDistance).toBeLessThan(TABLE_SAMPLER_DISTANCE);
 		}
 	});
 

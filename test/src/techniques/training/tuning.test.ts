@@ -45,7 +45,18 @@ describe("tuning at one organization", () => {
 	});
 
 	it("refuses a delta that the trials' slack would exceed", () => {
-		expect(() => planTuning(job, { ...tuning, epsilon: 45 }, 1400)).toThrow("cannot be guaranteed");
+		const large = { ...job, training: { ...job.training, expectedBatch: 100_000 } };
+		expect(() => planTuning(large, { ...tuning, delta: 1e-21 }, 1400)).toThrow("Even the noisiest trials");
+	});
+
+	it("spends less than an epsilon at which the sampler's error would exceed delta", () => {
+		// Three trials of ten rounds, with 650 parameters.
+		const distance = 3 * 10 * 650 * 2 ** -104;
+		for (const { event } of planTuning(job, { ...tuning, epsilon: 50 }, 1400).charges) {
+			const { upper } = epsilonBounds(event, 0.99e-6);
+			expect(upper).toBeGreaterThan(40);
+			expect(Math.exp(upper) * distance).toBeLessThan(1e-8);
+		}
 	});
 
 	it("gives a trial less than the whole, and every candidate the same", () => {
