@@ -1,15 +1,18 @@
 /** A dataset as job admission sees it. Other members learn of refusals, so the view has only public sizes. */
 import { AlthingError } from "../../crypto/error.ts";
+import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
 import type { Passes } from "../../src/jobs/passes.ts";
 import { isRoundPasses } from "../../src/techniques/training/plan/opaque.ts";
 import type { AttachedJobs } from "../trainers/attachedJobs.ts";
 import type { StreamingConfig } from "./firstReading.ts";
 import { withPublicSizes } from "./publicSize.ts";
-import { type RegisteredDataset, trainerOf } from "./registered.ts";
+import { type RegisteredDataset, splitKind, trainerOf } from "./registered.ts";
 import { type StreamNeeds, streamNeeds } from "./streaming/needs.ts";
 
-export interface AdmissionView extends RegisteredDataset, Pick<OwnRecords, "publicRows"> {
+export interface AdmissionView
+	extends RegisteredDataset,
+		Pick<OwnRecords, "publicRows" | "keepsCopiesTogether"> {
 	/** Present unless the dataset is held in memory. */
 	readonly stream?: StreamNeeds;
 }
@@ -20,7 +23,8 @@ export function admissionView(
 	streaming: StreamingConfig,
 	attachedJobs: () => AttachedJobs,
 ): AdmissionView {
-	const dataset = withPublicSizes(registered);
+	const sized = withPublicSizes(registered);
+	const dataset = { ...sized, keepsCopiesTogether: keepsCopiesTogether(sized) };
 	const trainer = trainerOf(dataset);
 	if (trainer === undefined)
 		return dataset.streamed === undefined ? dataset : { ...dataset, stream: streamNeeds(dataset, streaming) };
@@ -32,4 +36,13 @@ export function admissionView(
 					`dataset ${dataset.name} is held by trainer ${trainer}, which supports only training`,
 				);
 	return { ...dataset, stream: { bytes: 0, refusal } };
+}
+
+/** It follows from the kind of split and the public size, and not from whether any rows are identical. */
+function keepsCopiesTogether(dataset: RegisteredDataset): boolean {
+	const kind = splitKind(dataset);
+	if (kind !== "occurrences") return kind !== "person";
+
+	// Deliveries beyond this size are not numbered.
+	return trainerOf(dataset) === undefined && dataset.trainingRows > MAX_COUNTED_TRAINING_ROWS;
 }

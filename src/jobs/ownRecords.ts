@@ -12,6 +12,8 @@ export interface OwnRecords {
 	 * use it, and must disclose it. The memory estimate of any job uses its next power of two.
 	 */
 	readonly publicRows?: number | undefined;
+	/** Whether its kind of split would put identical rows in one round of a cycle. Only admission sets it. */
+	readonly keepsCopiesTogether?: boolean;
 	readonly description: DatasetSchema;
 	/** The names of the feature columns in its file. */
 	readonly columns?: readonly string[];

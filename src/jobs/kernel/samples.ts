@@ -88,7 +88,7 @@ export class Sampler {
 		if (this.#last !== undefined) discard(this.#last.features);
 		const batch = streamed === undefined ? this.#drawInMemory() : streamed.batches[this.#steps++];
 		if (batch === undefined) throw misuse("the round has more steps than streamed batches");
-		// A keyed hash spreads the turns of correlated noise as evenly as random sampling.
+		// A keyed hash spreads the turns of correlated noise as evenly as random sampling, but see `unfitForCycles`.
 		requireRoom(personCount(batch) <= maxSampleSize(expectedBatch));
 
 		this.#last = batch;

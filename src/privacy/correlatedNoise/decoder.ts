@@ -12,7 +12,8 @@ import { type CorrelationStrategy, firstOfNode } from "./strategy.ts";
 export type DecoderState = readonly Float64Array[];
 
 /**
- * Decodes one round. Call it for every round of a job in order, starting at 0.
+ * Decodes one round. Call it for the rounds of a job in order, starting at 0. After a gap, a tree needs
+ * {@link fillVoidRounds}. Bands then only shift some weight between neighboring rounds.
  * @param released y_t, in real units
  * @returns the estimate of x_t and the state for the next round
  */
@@ -37,6 +38,29 @@ export function decodeRound(
 		subtract(estimate, state[state.length - lag]!, coefficients[lag]!);
 	const remembered = [...state, estimate];
 	return { estimate, state: remembered.slice(Math.max(0, remembered.length - (coefficients.length - 1))) };
+}
+
+/**
+ * Returns a tree's state as if the rounds from `first` up to but excluding `end` had estimated zero. A later node that covers
+ * them makes up for what the participants computed in them.
+ * @param length of a released vector
+ */
+export function fillVoidRounds(
+	tree: CorrelationStrategy,
+	state: DecoderState,
+	{ first, end }: { readonly first: number; readonly end: number },
+	length: number,
+): DecoderState {
+	let filled = state;
+	for (let round = first; round < end; round++) {
+		// Decoding zeros yields minus the sum of the nodes that this one covers.
+		const decoded = decodeRound(tree, filled, round, new Float64Array(length));
+		filled = decoded.state.with(
+			-1,
+			decoded.estimate.map((value) => -value),
+		);
+	}
+	return filled;
 }
 
 function subtract(target: Float64Array, values: Float64Array, factor: number): void {

@@ -31,6 +31,7 @@ import type { GossipPlan } from "./gossip/gossipPlan.ts";
 import { cellsOf, isAdditive, scheduleOf } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS, withDefaultCalibration } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
+import { unfitForCycles, withFilledVoidRounds } from "./job/correlationChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
 import { gossipDegree } from "./job/gossipChoice.ts";
 import { type JobSpec, jobFileSchema } from "./job/jobSchema.ts";
@@ -78,10 +79,8 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	proposed: (spec, allSupport) => {
 		const evaluated = withSingleMomentum(withFinalEvaluation(spec, allSupport("full-metrics")));
 		const calibrated = withDefaultCalibration(evaluated, allSupport("calibration"));
-		return withErrorReports(
-			withTightNoise(calibrated, allSupport("tight-noise")),
-			allSupport("error-reports"),
-		);
+		const filled = withFilledVoidRounds(calibrated, allSupport("filled-void-rounds"));
+		return withErrorReports(withTightNoise(filled, allSupport("tight-noise")), allSupport("error-reports"));
 	},
 	resolved: resolveJobSpec,
 	hash: jobSpecHash,
@@ -96,6 +95,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 			checkpoints: (spec.training.keep ?? spec.training.patience) !== undefined,
 			"declared-batch": followsDeclaredSizes(spec),
 			"error-reports": "errorReports" in spec.model,
+			"filled-void-rounds": "fillVoidRounds" in spec.privacy,
 			"flower-apps": flowerOf(spec) !== undefined,
 			"full-metrics": spec.training.finalMetrics !== undefined,
 			"implied-input-shape": SHAPED_KINDS.includes(spec.model.kind) && !("inputShape" in spec.model),
@@ -378,7 +378,7 @@ function mechanismOf(
 }
 
 function unfit(spec: ResolvedJobSpec, own: OwnRecords): Unfit | undefined {
-	const other = schemaMismatch(spec, own);
+	const other = schemaMismatch(spec, own) ?? unfitForCycles(spec, own);
 	const rows = own.trainingRows + (usesAllRecords(spec) ? own.heldOutRows : 0);
 	if (other !== undefined || followsDeclaredSizes(spec) || fitsPublicBatch(spec, rows)) return other;
 	return {

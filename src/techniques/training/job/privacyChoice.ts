@@ -125,6 +125,12 @@ const distributedGaussianSchema = z.strictObject({
 		.describe(
 			"With banded noise, the number of rounds that each noise draw is spread over; up to 32 by default.",
 		),
+	fillVoidRounds: z
+		.boolean()
+		.optional()
+		.describe(
+			"With `correlation: tree`, counts a void round as an update of zero. Otherwise a void round can undo or repeat up to a cycle of training. True by default if every member supports it.",
+		),
 	tightNoise: z
 		.boolean()
 		.optional()
@@ -251,6 +257,8 @@ function contradictionInShares(privacy: SharedNoise, training: TrainingKeys): st
 		return "privacy.noiseSchedule adaptive may spend all of epsilon on training, but with privacy.sitesPerPerson above 1 the evaluation needs part of it. Use another schedule.";
 	if (correlation === "none" && (privacy.minimumSeparation ?? privacy.bands) !== undefined)
 		return "privacy.minimumSeparation and bands require privacy.correlation tree or banded.";
+	if (correlation !== "tree" && privacy.fillVoidRounds)
+		return "privacy.fillVoidRounds requires privacy.correlation tree.";
 	return unit === "client" ? clientContradiction(privacy, training) : recordContradiction(privacy, training);
 }
 

@@ -47,6 +47,8 @@ export interface GlobalState extends Optimized {
 	readonly controlVariate?: Float64Array;
 	/** With correlated noise, the state for decoding the next round. */
 	readonly decoder?: DecoderState;
+	/** With `privacy.fillVoidRounds`, the number of rounds that `decoder` accounts for. */
+	readonly decodedRounds?: number;
 	/** With adaptive noise, the state that determines the next level. */
 	readonly allocation?: AllocationState;
 	/** The L2 bound on the next round's updates. */
@@ -99,6 +101,7 @@ export function initialState(
 		...globalOptimizerOf(spec, plan).initial?.(base),
 		...initialNormBound(spec),
 		...(plan.correlation === undefined ? {} : { decoder: [] }),
+		...("fillVoidRounds" in privacy && privacy.fillVoidRounds && { decodedRounds: 0 }),
 		...(plan.allocation === undefined ? {} : { allocation: initialAllocation(plan.allocation) }),
 		...(plan.compression === undefined
 			? {}
@@ -159,6 +162,7 @@ function partsOf(state: GlobalState): Uint8Array[] {
 		...(controlVariate === undefined ? {} : { controlVariate: float64ToBytes(controlVariate) }),
 		...(clusterLosses === undefined ? {} : { clusterLosses: [...clusterLosses] }),
 		...(decoder === undefined ? {} : { decoder: decoder.map(float64ToBytes) }),
+		...(state.decodedRounds !== undefined && { decodedRounds: state.decodedRounds }),
 		...(allocation === undefined ? {} : { allocation: { ...allocation, counts: [...allocation.counts] } }),
 		...(normBound === undefined ? {} : { normBound }),
 		...(lastAggregate === undefined ? {} : { lastAggregate: float64ToBytes(lastAggregate) }),
@@ -180,6 +184,7 @@ const restSchema = z.strictObject({
 	controlVariate: finiteVector.optional(),
 	clusterLosses: z.array(z.number()).max(4).optional(),
 	decoder: z.array(finiteVector).optional(),
+	decodedRounds: z.int().min(0).optional(),
 	allocation: allocationStateSchema.optional(),
 	normBound: z.number().positive().optional(),
 	lastAggregate: finiteVector.optional(),
@@ -223,6 +228,7 @@ export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): Gl
 				...(controlVariate === undefined ? {} : { controlVariate }),
 				...(rest.data.clusterLosses === undefined ? {} : { clusterLosses: rest.data.clusterLosses }),
 				...(decoder === undefined ? {} : { decoder }),
+				...(rest.data.decodedRounds !== undefined && { decodedRounds: rest.data.decodedRounds }),
 				...(rest.data.allocation === undefined ? {} : { allocation: allocationOf(rest.data.allocation) }),
 				...(rest.data.normBound === undefined ? {} : { normBound: rest.data.normBound }),
 				...(lastAggregate === undefined ? {} : { lastAggregate }),

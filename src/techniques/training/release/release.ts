@@ -5,7 +5,7 @@
 
 import type { OpenedSum } from "../../../jobs/sumRounds.ts";
 import { nextClippingNorm } from "../../../learning/adaptiveClipping.ts";
-import { decodeRound } from "../../../privacy/correlatedNoise/decoder.ts";
+import { decodeRound, fillVoidRounds } from "../../../privacy/correlatedNoise/decoder.ts";
 import { decodedValues } from "../../../privacy/fixedPoint.ts";
 import {
 	concatenated,
@@ -118,14 +118,21 @@ function releasedValues(
 	round: number,
 	sum: Uint32Array,
 	compression: RoundCompression | undefined,
-): { readonly estimate: Values } & Pick<GlobalState, "decoder"> {
+): { readonly estimate: Values } & Pick<GlobalState, "decoder" | "decodedRounds"> {
 	const released = decodedValues(sum.subarray(0, layout.update), encoding);
 	if (compression === undefined && correlation === undefined) return { estimate: released };
 	const values = whole(released);
 	compression?.gatherBack(values);
 	if (correlation === undefined) return { estimate: valuesOf(values) };
-	const decoded = decodeRound(correlation, state.decoder ?? [], round, values);
-	return { estimate: valuesOf(decoded.estimate), decoder: decoded.state };
+
+	const gap = { first: state.decodedRounds ?? round, end: round };
+	const before = fillVoidRounds(correlation, state.decoder ?? [], gap, values.length);
+	const decoded = decodeRound(correlation, before, round, values);
+	return {
+		estimate: valuesOf(decoded.estimate),
+		decoder: decoded.state,
+		...(state.decodedRounds !== undefined && { decodedRounds: round + 1 }),
+	};
 }
 
 /** Returns the expected batch size or the number of survivors. The divisor never depends on records. */
