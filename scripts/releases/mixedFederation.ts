@@ -28,6 +28,8 @@ const PRIVATE_JOBS = [
 	},
 	{ ...STUDY, name: "private-study", analyses, privacy },
 ];
+/** Without a revision, an exact study takes the newest, which shuts out the earlier build. */
+const EXACT_STUDY = { ...STUDY, name: "exact-study", revision: 2 };
 
 function althing(program: string, { directory }: FleetNode, command: string): Promise<string> {
 	return run(process.execPath, [program, "--data-dir", directory, ...command.split(" ")], directory);
@@ -55,7 +57,7 @@ export async function tryMixedFederation(programs: Programs): Promise<void> {
 		await addSlices(fleet, data.set);
 		console.log(`$ althing peers\n${await althing(programs.current, upgraded, "peers")}\n`);
 
-		for (const spec of [...PRIVATE_JOBS, { ...STUDY, name: "exact-study" }])
+		for (const spec of [...PRIVATE_JOBS, EXACT_STUDY])
 			for (const submitter of [earlier, upgraded]) await runEverywhere(fleet, submitter, spec);
 
 		await verifyRecords(fleet, 2 * PRIVATE_JOBS.length);
