@@ -72,6 +72,11 @@ const training = [
 	),
 	network("fine-tuning", { personalization: { method: "fine_tuning" } }),
 	network("single site", alone, ALONE),
+	network(
+		"single site, correlated noise",
+		{ ...alone, privacy: { samplingRate: undefined, correlation: "tree", minimumSeparation: 2 } },
+		{ ...ALONE, isSlow: true },
+	),
 	jobCase(
 		"training/automatic optimizer",
 		numbers,
