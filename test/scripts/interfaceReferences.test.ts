@@ -58,12 +58,12 @@ it("spells out inferred and nested fields, and links exported types", () => {
 		/** A plan. */
 		export type Plan = typeof hidden;`);
 
-	expect(text.match(/^\| `.*/gm)).toEqual([
-		"| `wait?` | `number` | In seconds. |",
-		"| `actor` | `string` \\| `undefined` |  |",
-		"| `steps` | array of object |  |",
-		"| `steps[].state` | [`State`](client.md#state) |  |",
-		"| `steps[].last?` | `boolean` |  |",
+	expect(text.match(/^ *- .*/gm)).toEqual([
+		"- **wait?**: `number`. In seconds.",
+		"- **actor**: `string` | `undefined`",
+		"- **steps**: array of object",
+		"  - **state**: [`State`](client.md#state)",
+		"  - **last?**: `boolean`",
 	]);
 	expect(text).not.toContain("hidden");
 });

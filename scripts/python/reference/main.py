@@ -56,13 +56,13 @@ def read_dictionaries(module: griffe.Module) -> Iterator[tuple[str, dict[str, An
 def render_dictionaries(dictionaries: dict[str, dict[str, Any]]) -> Iterator[str]:
     def render_key(key: str, annotation: str) -> str:
         optional = re.fullmatch(r"NotRequired\[(.*)\]", annotation)
-        text = f"`{key}?: {optional[1]}`" if optional else f"`{key}: {annotation}`"
+        label, text = (f"{key}?", f"`{optional[1]}`") if optional else (key, f"`{annotation}`")
         inner = next((word for word in re.findall(r"\w+", annotation) if word in dictionaries), None)
-        return f"[{text}](#{slug(inner)})" if inner else text
+        return f"- **{label}**: " + (f"[{text}](#{slug(inner)})" if inner else text)
 
     for name, keys in sorted(dictionaries.items()):
         yield f"## `{name}`"
-        yield ", ".join(render_key(key, str(annotation)) for key, annotation in keys.items())
+        yield "\n".join(render_key(key, str(annotation)) for key, annotation in keys.items())
 
 
 def render_contents(areas: Iterable[str]) -> str:

@@ -6,8 +6,8 @@ import {
 	isFunctionDeclaration,
 } from "typescript/unstable/ast/is";
 import { SymbolFlags, type Symbol as TypeSymbol } from "typescript/unstable/sync";
-import { code, paragraphs, sentence, table } from "../format.ts";
-import { type Context, declarations, describeType, docText, fieldRows, isMethod } from "./fields.ts";
+import { code, paragraphs, sentence } from "../format.ts";
+import { type Context, declarations, describeType, docText, isMethod, listFields } from "./fields.ts";
 
 const block = (text: string) => `\`\`\`ts\n${text.replaceAll("\t", "  ")}\n\`\`\``;
 
@@ -51,10 +51,9 @@ function typeBlocks(context: Context, symbol: TypeSymbol): string[] {
 	if (shape.objects.length === 0) return [`Type: ${shape.text}`];
 	if (type.isUnionType()) return [block(valueSignature(context, symbol))];
 
-	const rows = fieldRows(context, shape);
 	const methods = context.checker.getPropertiesOfType(type).filter(isMethod);
 	return [
-		rows.length === 0 ? "" : table(["Field", "Type", "Description"], rows),
+		listFields(context, shape).join("\n"),
 		...methods.flatMap((method) => [
 			`### ${code(`${symbol.name}.${method.name}`)}`,
 			block(valueSignature(context, method).replace(/^\t/gm, "")),

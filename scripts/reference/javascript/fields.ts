@@ -26,8 +26,7 @@ export interface Context {
 /** A type in Markdown, and the objects in it that have no exported name. */
 interface Shape {
 	readonly text: string;
-	/** `step` leads from the field to the object: `[]` for an array's items, `.*` for a record's values. */
-	readonly objects: readonly { readonly step: string; readonly type: Type }[];
+	readonly objects: readonly Type[];
 }
 
 /** Turns a docstring into Markdown. */
@@ -47,10 +46,10 @@ function alternatives(shapes: readonly Shape[]): Shape {
 	};
 }
 
-function container(kind: string, step: string, { text, objects }: Shape): Shape {
+function container(kind: string, { text, objects }: Shape): Shape {
 	return {
 		text: `${kind} of ${text.includes(" | ") ? `(${text})` : text}`,
-		objects: objects.map((one) => ({ ...one, step: step + one.step })),
+		objects,
 	};
 }
 
@@ -69,14 +68,14 @@ export function describeType(context: Context, type: Type, outer: readonly Type[
 	if (type.isUnionType()) return alternatives(type.getTypes().map(inner));
 	if (!type.isObjectType() && !type.isIntersectionType()) return printed();
 	if (type.isTypeReference() && checker.isArrayType(type))
-		return container("array", "[]", alternatives(checker.getTypeArguments(type).map(inner)));
+		return container("array", alternatives(checker.getTypeArguments(type).map(inner)));
 
 	const isNamed = type.isTypeReference() || (outer.length > 0 && hasMethods(checker, type));
 	if (isNamed || checker.getSignaturesOfType(type, SignatureKind.Call).length > 0) return printed();
 	const [index] = checker.getIndexInfosOfType(type);
 	if (index !== undefined && checker.getPropertiesOfType(type).length === 0)
-		return container("record", ".*", inner(index.valueType));
-	return { text: "object", objects: [{ step: "", type }] };
+		return container("record", inner(index.valueType));
+	return { text: "object", objects: [type] };
 }
 
 export const isMethod = ({ flags }: TypeSymbol) => (flags & SymbolFlags.Method) !== 0;
@@ -104,36 +103,25 @@ function describeField(checker: Checker, field: TypeSymbol): string {
 }
 
 /**
- * Returns the path, type and description of each field, nested ones included. The variants of a union share their rows,
- * and a field that some of them lack is optional.
+ * Returns the lines of a nested list, with each field's name, type and description. The variants of a union share one
+ * list, and a field that some of them lack is optional.
  */
-export function fieldRows(
-	context: Context,
-	{ objects }: Shape,
-	path = "",
-	outer: readonly Type[] = [],
-): string[][] {
+export function listFields(context: Context, { objects }: Shape, outer: readonly Type[] = []): string[] {
 	const { checker } = context;
-	return [...Map.groupBy(objects, ({ step }) => step)].flatMap(([step, variants]) => {
-		const enclosing = [...outer, ...variants.map(({ type }) => type)];
-		const properties = variants.flatMap(({ type }) => checker.getPropertiesOfType(type));
-		const fields = Map.groupBy(
-			properties.filter((one) => !isMethod(one)),
-			({ name }) => name,
-		);
+	const enclosing = [...outer, ...objects];
+	const fields = objects.flatMap((type) => checker.getPropertiesOfType(type)).filter((one) => !isMethod(one));
 
-		return [...fields].flatMap(([name, symbols]) => {
-			const field = `${path}${step}.${name}`.replace(/^\./, "");
-			const isOptional =
-				symbols.length < variants.length || symbols.some(({ flags }) => flags & SymbolFlags.Optional);
-			const types = checker.getTypeOfSymbol(symbols).filter((type) => type !== undefined);
-			const shape = alternatives(types.map((type) => describeType(context, type, enclosing)));
-			const docs = new Set(symbols.map((one) => describeField(checker, one)));
-			const text = isOptional ? shape.text.replaceAll(/ \| `undefined`(?= \||$)/g, "") : shape.text;
-			return [
-				[code(isOptional ? `${field}?` : field), text, [...docs].join(" ").trim()],
-				...fieldRows(context, shape, field, enclosing),
-			];
-		});
+	return [...Map.groupBy(fields, ({ name }) => name)].flatMap(([name, symbols]) => {
+		const isOptional =
+			symbols.length < objects.length || symbols.some(({ flags }) => flags & SymbolFlags.Optional);
+		const types = checker.getTypeOfSymbol(symbols).filter((type) => type !== undefined);
+		const shape = alternatives(types.map((type) => describeType(context, type, enclosing)));
+
+		const text = isOptional ? shape.text.replaceAll(/ \| `undefined`(?= \||$)/g, "") : shape.text;
+		const docs = [...new Set(symbols.map((one) => describeField(checker, one)))].join(" ").trim();
+		return [
+			`- **${name}${isOptional ? "?" : ""}**: ${text}${docs && `. ${sentence(docs)}`}`,
+			...listFields(context, shape, enclosing).map((line) => `  ${line}`),
+		];
 	});
 }
