@@ -280,7 +280,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 		paths: [
 			...under("src/techniques/", "mpc/ psi/ homomorphic/ vertical/"),
 			...under("protocols/", "mpc/ psi/"),
-			...under("crypto/", "mpc/ psi/ homomorphic/"),
+			...under("crypto/", "mpc/ psi/ homomorphic/ transfer/"),
 			...under("node/jobs/runs/", "mpc/ psi/"),
 		],
 	},

@@ -6,8 +6,8 @@
 
 import { hashFields } from "../../primitives/hash.ts";
 import { randomBytes } from "../../primitives/random.ts";
+import { chooseKeys, KeyOffer, type KeyPair } from "../../transfer/baseTransfer.ts";
 import { LABEL_BYTES } from "../circuits/labelHash.ts";
-import { chooseKeys, KeyOffer, type KeyPair } from "../circuits/transfer/baseTransfer.ts";
 import { COLUMNS, receiveLabels, sendLabels } from "../circuits/transfer/correlatedTransfer.ts";
 
 const DOMAIN = "althing/label-batch/1";

@@ -15,7 +15,7 @@
  * Hashes, tables and values may be in shared memory, so that several threads can process chunks in parallel.
  */
 import { createCipheriv, createSecretKey } from "node:crypto";
-import { rowsFromColumns } from "../../mpc/circuits/transfer/transposition.ts";
+import { rowsFromColumns } from "../../transfer/transposition.ts";
 import { binOf, CHOICES, HASH_WORDS } from "./bins.ts";
 import { BATCH_ROWS, batch, hashBatch, placeInBatch, ROW_WORDS, VALUE_WORDS } from "./rowHash.ts";
 

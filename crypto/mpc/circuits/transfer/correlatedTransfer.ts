@@ -13,9 +13,9 @@ import { AlthingError } from "../../../error.ts";
 import { forEachChunk } from "../../../masking/maskStream.ts";
 import { hashFields, sha256 } from "../../../primitives/hash.ts";
 import { randomBytes } from "../../../primitives/random.ts";
+import type { KeyPair } from "../../../transfer/baseTransfer.ts";
+import { rowsFromColumns } from "../../../transfer/transposition.ts";
 import { LABEL_WORDS } from "../labelHash.ts";
-import type { KeyPair } from "./baseTransfer.ts";
-import { rowsFromColumns } from "./transposition.ts";
 
 /** The number of base OTs, which equals the bits in a label. */
 export const COLUMNS = 128;

@@ -2,7 +2,7 @@
  * A party's state in one exchange of PSI by oblivious transfer. It produces and consumes the lists of
  * lists.ts in order, chunk by chunk, and delegates heavy work to {@link TransferWorkerTasks}.
  */
-import { KeyOffer } from "../../../../crypto/mpc/circuits/transfer/baseTransfer.ts";
+
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { randomScalar } from "../../../../crypto/primitives/ristretto255.ts";
@@ -16,6 +16,7 @@ import {
 	type SenderSide,
 } from "../../../../crypto/psi/transfer/obliviousFunction.ts";
 import { VALUE_WORDS } from "../../../../crypto/psi/transfer/rowHash.ts";
+import { KeyOffer } from "../../../../crypto/transfer/baseTransfer.ts";
 import { IndexSet } from "../lists/indexSet.ts";
 import { TRANSFER_LISTS, type TransferList } from "./lists.ts";
 import type { TransferWorkerTasks } from "./workerTasks.ts";

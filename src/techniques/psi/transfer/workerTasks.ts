@@ -1,7 +1,6 @@
 /** The worker tasks of PSI by oblivious transfer. Large arrays are stored in shared memory. */
 
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
-import { chooseKeys, KeyOffer, type KeyPair } from "../../../../crypto/mpc/circuits/transfer/baseTransfer.ts";
 import type { Scalar } from "../../../../crypto/primitives/ristretto255.ts";
 import { binCount, entriesByChunk, placedKeys } from "../../../../crypto/psi/transfer/bins.ts";
 import { type ClaimSide, commonKeys } from "../../../../crypto/psi/transfer/matching.ts";
@@ -14,6 +13,7 @@ import {
 	type SenderSide,
 	valuesInBins,
 } from "../../../../crypto/psi/transfer/obliviousFunction.ts";
+import { chooseKeys, KeyOffer, type KeyPair } from "../../../../crypto/transfer/baseTransfer.ts";
 import type { LocalOutcome } from "../../../jobs/localJob.ts";
 
 export interface TransferWorkerTasks {

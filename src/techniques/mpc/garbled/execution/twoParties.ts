@@ -12,7 +12,6 @@ import {
 	pieceLengths,
 } from "../../../../../crypto/mpc/circuits/garbling.ts";
 import { LABEL_BYTES, LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";
-import { chooseKeys, KeyOffer } from "../../../../../crypto/mpc/circuits/transfer/baseTransfer.ts";
 import {
 	COLUMNS,
 	choicesBytes,
@@ -22,6 +21,7 @@ import {
 import { hashFields, sha256 } from "../../../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../../../crypto/primitives/random.ts";
 import { ELEMENT_BYTES } from "../../../../../crypto/primitives/ristretto255.ts";
+import { chooseKeys, KeyOffer } from "../../../../../crypto/transfer/baseTransfer.ts";
 import type { Exchange } from "../../execution/openings.ts";
 import type { WrittenCircuit } from "../programCircuit.ts";
 import { unpacked } from "./bits.ts";

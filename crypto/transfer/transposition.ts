@@ -1,7 +1,7 @@
 /** Bit matrix transposition, using transposition.wat. */
 
-import { TRANSPOSITION_KERNEL } from "../../../kernels/transpositionBytes.ts";
-import { type WasmGlobal, wasmInstance } from "../../../kernels/wasmModule.ts";
+import { TRANSPOSITION_KERNEL } from "../kernels/transpositionBytes.ts";
+import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
 
 const wasm = wasmInstance<{
 	readonly memory: { readonly buffer: ArrayBuffer };

@@ -3,8 +3,8 @@
  * Orlandi 2015, eprint 2015/267). The receiver learns one key of each pair, and the sender does not learn
  * which. Base OTs are expensive; correlatedTransfer.ts extends a few of them to millions.
  */
-import { AlthingError } from "../../../error.ts";
-import { hashFields } from "../../../primitives/hash.ts";
+import { AlthingError } from "../error.ts";
+import { hashFields } from "../primitives/hash.ts";
 import {
 	addElements,
 	ELEMENT_BYTES,
@@ -15,7 +15,7 @@ import {
 	randomScalar,
 	type Scalar,
 	subtractElements,
-} from "../../../primitives/ristretto255.ts";
+} from "../primitives/ristretto255.ts";
 
 export type KeyPair = readonly [Uint8Array, Uint8Array];
 
