@@ -7,7 +7,7 @@ import { AlthingError } from "../crypto/error.ts";
 import { requireCharter } from "../node/jobs/admission/charterFloor.ts";
 import { cohortTreeOf } from "../node/jobs/admission/cohortTree.ts";
 import { participationOf } from "../node/jobs/admission/selection.ts";
-import { cohortShapes } from "../protocols/aggregation/hierarchy/index.ts";
+import { cohortShapes } from "../protocols/aggregation/cohort/cohortShapes.ts";
 import { smallestRoster } from "../protocols/aggregation/index.ts";
 import { quorum } from "../protocols/decision/index.ts";
 import { rulesSchema } from "../protocols/federation/charter/rules.ts";

@@ -3,7 +3,8 @@
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { SigningKey } from "../../crypto/primitives/identity.ts";
-import { cohortShapes } from "../../protocols/aggregation/hierarchy/index.ts";
+import { cohortShapes } from "../../protocols/aggregation/cohort/cohortShapes.ts";
+import { cohortTrees } from "../../protocols/aggregation/hierarchy/index.ts";
 import { runAggregationTask } from "../../protocols/aggregation/index.ts";
 import { corruptionAt } from "../../protocols/federation/charter/charter.ts";
 import {
@@ -76,6 +77,7 @@ export function summing(
 				configHash: seed,
 				electorate,
 				tree: cohorts > 1 ? treeOf(size, cohorts) : undefined,
+				treeProtocol: cohortTrees,
 				rounds: 1,
 				roundsPerEpoch: 10,
 				minimumSurvivors: Math.ceil(RULES.minimumSurvivorFraction * size),

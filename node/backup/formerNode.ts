@@ -4,7 +4,7 @@
  */
 import { hasCode } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { roundsReleased } from "../../protocols/gossip/index.ts";
+import { RELEASE_READERS } from "../../protocols/runReleases.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { JobSummary, RoundView } from "../api/jobs/jobs.ts";
 import { parseConfig } from "../config/loadConfig.ts";
@@ -162,9 +162,9 @@ async function completeRounds(
 	const history = new RoundHistory(store, "federation");
 	if (run === "gossip" && isCompleted && (await history.roundsOver(jobId)) === 0) {
 		// Earlier releases journaled only that a round happened. A job without rounds would show no model.
-		const released = roundsReleased(
-			(await Array.fromAsync(store.journal.replay(`${run}/${jobId}`))).map(({ body }) => body),
-		);
+		const read = RELEASE_READERS.get(`${run}/`)?.();
+		const records = await Array.fromAsync(store.journal.replay(`${run}/${jobId}`));
+		const released = records.flatMap(({ body }) => read?.(body)?.round ?? []);
 		await history.complete(
 			jobId,
 			released.map((round) => ({ round, attempt: 0, survivors: [self], metrics: {} })),

@@ -5,9 +5,8 @@
 
 import { z } from "zod";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { roundsReleased } from "../../protocols/gossip/index.ts";
-import { appliedIn, CompleteStages } from "../../protocols/mpc/index.ts";
-import { paidAnswerIn } from "../../protocols/psi/index.ts";
+import type { ReleaseReader } from "../../protocols/releaseReader.ts";
+import { RELEASE_READERS } from "../../protocols/runReleases.ts";
 import { CertifiedRounds } from "../../protocols/training/certifiedRounds.ts";
 import { decodeWriteAhead } from "../../protocols/training/writeAhead.ts";
 import { privacyEventSchema } from "../../src/privacy/accounting/eventSchema.ts";
@@ -30,15 +29,7 @@ import { decodeProofs, PROOFS_KIND } from "./restoredProofs.ts";
 export const TRAINING = "training/";
 /** Job proposals and the responses to them. */
 const AGREEMENT = "agreement/";
-/** The models that this node released in gossip jobs. */
-const GOSSIP = "gossip/";
-/** MPC jobs. */
-const MPC = "mpc/";
-/** PSI jobs. */
-const PSI = "psi/";
-/** Training jobs with secret-shared updates. */
-const ON_SHARES = "training_on_shares/";
-const JOB_KINDS: ReadonlySet<string> = new Set([TRAINING, AGREEMENT, GOSSIP, ALONE, MPC, PSI, ON_SHARES]);
+const JOB_KINDS: ReadonlySet<string> = new Set([TRAINING, AGREEMENT, ALONE, ...RELEASE_READERS.keys()]);
 /** The collections that hold evidence, by job ID and by charge ID. */
 const JOBS = "jobs";
 const EXECUTIONS = "mechanism-executions";
@@ -94,7 +85,8 @@ export class ExecutedReader {
 	readonly #dead: DeadAttempt[] = [];
 	readonly #executions = new Map<string, RecordedExecution>();
 	readonly #trainings = new Map<string, CertifiedRounds>();
-	readonly #computations = new Map<string, CompleteStages>();
+	/** By record kind. */
+	readonly #readers = new Map<string, ReleaseReader | undefined>();
 	readonly #withCohorts = new Set<string>();
 	/** A job without a record is treated as private, so its rounds must be paid for. */
 	readonly #withoutNoise = new Set<string>();
@@ -154,9 +146,6 @@ export class ExecutedReader {
 			case AGREEMENT:
 				if (hasCohorts([body])) this.#withCohorts.add(jobId);
 				return;
-			case GOSSIP:
-				for (const round of roundsReleased([body])) rounds.push({ ...RELEASED, jobId, round });
-				return;
 			case ALONE: {
 				const { round, attempt, metrics } = decodeReleased(body);
 				rounds.push({ ...RELEASED, jobId, round, attempt, evaluated: hasAny(metrics), isPrivate: true });
@@ -164,32 +153,22 @@ export class ExecutedReader {
 				this.#buryBefore({ jobId, round, attempt });
 				return;
 			}
-			case MPC: {
-				const complete = this.#computations.get(jobId) ?? new CompleteStages();
-				this.#computations.set(jobId, complete);
-				const stage = complete.take(body);
-				if (stage?.attempt === undefined) return;
-				const { stage: round, attempt } = stage;
-				rounds.push({ ...RELEASED, jobId, round, attempt, othersUnopened: true, isPrivate: true });
-				// All parties have stored this attempt, so no other attempt will be revealed.
-				this.#buryBefore({ jobId, round, attempt });
-				return;
-			}
-			case PSI: {
-				const attempt = paidAnswerIn(body);
-				if (attempt !== undefined) rounds.push({ ...RELEASED, jobId, round: 0, attempt, isPrivate: true });
-				return;
-			}
-			case ON_SHARES: {
-				const applied = appliedIn(body);
-				if (applied === undefined) return;
-				const { round, attempt, metrics } = applied;
-				rounds.push({ ...RELEASED, jobId, round, attempt, evaluated: hasAny(metrics) });
-				return;
-			}
-			default:
+			case TRAINING:
 				this.#takeOfTraining(jobId, body);
+				return;
+			default:
+				this.#takeOfListedRun(family, jobId, body);
 		}
+	}
+
+	#takeOfListedRun(family: string, jobId: string, body: Uint8Array): void {
+		const read = this.#readers.get(family + jobId) ?? RELEASE_READERS.get(family)?.();
+		this.#readers.set(family + jobId, read);
+
+		const release = read?.(body);
+		if (release === undefined) return;
+		this.#rounds.push({ ...RELEASED, jobId, ...release });
+		if (release.othersUnopened) this.#buryBefore({ jobId, ...release });
 	}
 
 	#takeOfTraining(jobId: string, body: Uint8Array): void {

@@ -4,6 +4,7 @@ import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding/c
 import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { PersistedStep } from "../contract.ts";
+import type { ReleaseReader } from "../releaseReader.ts";
 import { hashBytes } from "../wire.ts";
 
 const writeAheadSchema = z.discriminatedUnion("kind", [
@@ -58,4 +59,12 @@ export function bytesNeeded(records: readonly Uint8Array[]): string[] {
 /** Returns the rounds in which this node released a model, in order. */
 export function roundsReleased(records: readonly Uint8Array[]): number[] {
 	return records.map(decodeWriteAhead).flatMap(({ kind, round }) => (kind === "released" ? [round] : []));
+}
+
+/** Reads the models that this node released. A round has only one attempt. */
+export function gossipReleases(): ReleaseReader {
+	return (record) => {
+		const { kind, round } = decodeWriteAhead(record);
+		return kind === "released" ? { round, attempt: 0 } : undefined;
+	};
 }

@@ -24,5 +24,5 @@ export type {
 } from "./rounds/contract.ts";
 export { decodeRoundMessage, encodeRoundMessage, type RoundMessage } from "./rounds/messages.ts";
 export { MpcRounds } from "./rounds/rounds.ts";
-export { appliedIn, roundBytesNeeded, roundsIn } from "./rounds/writeAhead.ts";
-export { bytesNeeded, CompleteStages, type StoredStage, standingIn } from "./writeAhead.ts";
+export { roundBytesNeeded, roundsIn } from "./rounds/writeAhead.ts";
+export { bytesNeeded, type StoredStage, standingIn } from "./writeAhead.ts";

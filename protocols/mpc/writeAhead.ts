@@ -7,6 +7,7 @@ import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding/c
 import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { PeerId, PersistedStep } from "../contract.ts";
+import type { ReleaseReader } from "../releaseReader.ts";
 import { hashBytes } from "../wire.ts";
 
 const stage = z.int().min(0);
@@ -140,6 +141,17 @@ export class CompleteStages {
 		this.#last = writeAhead;
 		return isComplete && this.#stored?.stage === writeAhead.stage ? this.#stored : undefined;
 	}
+}
+
+/** Reads the completed stages that this party paid for. */
+export function stageReleases(): ReleaseReader {
+	const complete = new CompleteStages();
+	return (record) => {
+		const stored = complete.take(record);
+		if (stored?.attempt === undefined) return undefined;
+		// All parties have stored this attempt, so no other attempt will be revealed.
+		return { round: stored.stage, attempt: stored.attempt, othersUnopened: true, isPrivate: true };
+	};
 }
 
 /** Returns the hex hashes of the blobs that a restart needs: the opened results. */

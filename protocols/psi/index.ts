@@ -22,4 +22,4 @@ export type {
 export { SetIntersection } from "./intersection.ts";
 export { CHUNK_KEYS, decodePsiMessage, encodePsiMessage, type PsiMessage } from "./messages.ts";
 export { TransferIntersection, type TransferResult, type TransferTask } from "./transfer/intersection.ts";
-export { paidAnswerIn, standingIn } from "./writeAhead.ts";
+export { standingIn } from "./writeAhead.ts";

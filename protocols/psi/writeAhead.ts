@@ -5,6 +5,7 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
+import type { ReleaseReader } from "../releaseReader.ts";
 import { hashBytes } from "../wire.ts";
 
 export const learnedSchema = z.strictObject({
@@ -83,13 +84,13 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 	return { answered, exchange, attempt, chunks, learned, isComplete };
 }
 
-/**
- * Returns the charge that paid for an answer, given the answer's journal record.
- * @throws AlthingError `psi.bad_record`
- */
-export function paidAnswerIn(record: Uint8Array): number | undefined {
-	const writeAhead = decodeWriteAhead(record);
-	return writeAhead.kind === "complete" ? undefined : writeAhead.attempt;
+/** Reads the answers that this node paid for. */
+export function answerReleases(): ReleaseReader {
+	return (record) => {
+		const writeAhead = decodeWriteAhead(record);
+		const attempt = writeAhead.kind === "complete" ? undefined : writeAhead.attempt;
+		return attempt === undefined ? undefined : { round: 0, attempt, isPrivate: true };
+	};
 }
 
 function decodeWriteAhead(record: Uint8Array): PsiWriteAhead {

@@ -15,6 +15,7 @@ import type {
 	FastOptions,
 	LeaderTiming,
 } from "../aggregation/index.ts";
+import type { TreeProtocol } from "../aggregation/sum/treeProtocol.ts";
 import type { Effects, PersistedStep, RandomBytes } from "../contract.ts";
 import type { Electorate } from "../decision/index.ts";
 import type { EffectCollector } from "../effects.ts";
@@ -210,6 +211,8 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly mayHaveJoined?: ((peer: PeerId) => boolean) | undefined;
 	/** Cohort tree: the maximum cohort size, and the fraction of a cohort that may drop out. */
 	readonly tree?: { readonly cohortSize: number; readonly toleratedDropout: number } | undefined;
+	/** Required with {@link tree}. */
+	readonly treeProtocol?: TreeProtocol | undefined;
 	/** Buffered rounds: the number of contributions per round, and their maximum staleness in rounds. */
 	readonly buffer?: { readonly capacity: number; readonly maximumStaleness: number } | undefined;
 	/** The maximum number of rounds. A result that is `finished` ends the job earlier. */

@@ -4,8 +4,8 @@
  */
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import type { AssignedCohort } from "../aggregation/hierarchy/index.ts";
 import { type AggregationTaskResult, lacksKeyHolders } from "../aggregation/index.ts";
+import type { AssignedCohort } from "../aggregation/sum/treeProtocol.ts";
 import type { Machine, PersistedStep } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
 import type { Wait } from "../wait.ts";

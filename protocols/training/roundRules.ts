@@ -10,14 +10,13 @@ import {
 } from "../../src/techniques/training/selection/history.ts";
 import { selectParticipants } from "../../src/techniques/training/selection/select.ts";
 import { revealsProjections, rulesWithout } from "../aggregation/configuration/validationRules.ts";
-import { type AssignedCohort, assignCohorts, type TreeSumOptions } from "../aggregation/hierarchy/index.ts";
-import type { RoundName } from "../aggregation/hierarchy/statements.ts";
 import {
 	type AggregationConfig,
 	type BufferRules,
 	graphSeedOf,
 	type SessionRules,
 } from "../aggregation/index.ts";
+import type { AssignedCohort, TreeProtocol, TreeRound } from "../aggregation/sum/treeProtocol.ts";
 import { type Electorate, type QuorumRule, quorumOfAll, quorumOfMostCohorts } from "../decision/index.ts";
 import { rankMembers } from "../election/index.ts";
 import type { Checkpoint } from "./checkpoint.ts";
@@ -128,9 +127,7 @@ export class RoundRules {
 	/**
 	 * In a cohort tree: the cohort assignment, which is fixed for the job, and the rules of the cohorts' sums.
 	 */
-	get tree():
-		| Pick<TreeSumOptions, "cohorts" | "excluded" | "cohortLeaderOf" | "rules" | keyof RoundName>
-		| undefined {
+	get tree(): TreeRound | undefined {
 		const cohorts = cohortsOf(this.#options);
 		if (cohorts === undefined) return undefined;
 		const { federationId, jobId, configHash, length, modulusBits, phaseTimeoutMs, random } = this.#options;
@@ -223,11 +220,20 @@ function evaluationOptions(options: TrainingJobOptions): TrainingJobOptions {
 const dealt = new WeakMap<Uint8Array, AssignedCohort[]>();
 
 /** @throws AlthingError `hierarchy.bad_size`, `aggregation.no_parameters` */
-export function cohortsOf({ tree, electorate, seed }: TrainingJobOptions): AssignedCohort[] | undefined {
+export function cohortsOf(options: TrainingJobOptions): AssignedCohort[] | undefined {
+	const { tree, electorate, seed } = options;
 	if (tree === undefined) return undefined;
-	const cohorts = dealt.get(seed) ?? assignCohorts({ ...tree, ...electorate, seed: graphSeedOf(seed) });
+	const cohorts =
+		dealt.get(seed) ??
+		treeProtocolOf(options).assignCohorts({ ...tree, ...electorate, seed: graphSeedOf(seed) });
 	dealt.set(seed, cohorts);
 	return cohorts;
+}
+
+export function treeProtocolOf({ treeProtocol }: TrainingJobOptions): TreeProtocol {
+	if (treeProtocol === undefined)
+		throw new TypeError("a job with a cohort tree needs the option treeProtocol");
+	return treeProtocol;
 }
 
 /** Returns the quorum rule: q of all participants, or a quorum in more than half of the cohorts. */

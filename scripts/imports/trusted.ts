@@ -236,7 +236,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 		paths: [
 			...under(
 				"src/techniques/training/",
-				"gossip/ robustness/ selection/ local/statedUpdate local/updates local/localSteps",
+				"gossip/ underMpc/ robustness/ selection/ local/statedUpdate local/updates local/localSteps",
 				"local/localState local/personalModel plan/adaptiveNoise plan/charges plan/compressionPlan",
 				"plan/sharedRounds plan/noise/sharedNoisePlan plan/noise/sharedNoiseBound release/bufferedRounds",
 				"release/clearUpdate release/roundCompression release/robustUpdate release/sharedUpdate",
@@ -247,7 +247,10 @@ export const TRUSTED: readonly TrustedPart[] = [
 				"privacy/correlatedNoise/ learning/compression/ learning/localDescent learning/localTraining",
 				"learning/optimizer learning/proximalTraining",
 			),
-			...under("protocols/", "gossip/ aggregation/hierarchy/ aggregation/inputValidation/"),
+			...under(
+				"protocols/",
+				"gossip/ aggregation/hierarchy/ aggregation/cohort/cohortShapes aggregation/inputValidation/",
+			),
 			...under("node/jobs/runs/training/", "correlatedRounds trainingWork"),
 		],
 	},

@@ -12,6 +12,7 @@ import type { Effort } from "./effort.ts";
 import type { JobCache } from "./jobCache.ts";
 import type { JobPlan } from "./jobPlan.ts";
 import type { OwnRecords, Unfit } from "./ownRecords.ts";
+import type { PartedModel } from "./partedModel.ts";
 import type { Participation } from "./participation.ts";
 import type { JobOutcome, Presentation } from "./results/presentation.ts";
 import type { Reporting } from "./results/reporting.ts";
@@ -90,6 +91,11 @@ export interface Technique<
 	present?(spec: Resolved, outcome: JobOutcome): Presentation;
 	/** Loads the figures and the CSV table of its reports. Without it, the CSV lists every field of the answer. */
 	reporting?(): Promise<Reporting<Resolved>>;
+	/**
+	 * Loads the model of a completed job, if each organization scores its own columns with a part of it.
+	 * @param job as JSON, as clients get it
+	 */
+	partedModel?(job: { readonly spec: object; readonly answer: object }): Promise<PartedModel>;
 	/**
 	 * Calibrates the noise and does any other planning that can take seconds. Call it on a worker thread.
 	 * @throws AlthingError if the job cannot run with these participants

@@ -6,6 +6,7 @@
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
+import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import { collectRecords } from "../../../src/data/collect.ts";
 import { unlabelled } from "../../../src/data/columnOrder.ts";
 import { featureCodesOf } from "../../../src/data/derivation/modelInputs.ts";
@@ -13,15 +14,7 @@ import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { normalizedKey } from "../../../src/data/keys/keyForms.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { type DatasetSchema, isEffective, prepare } from "../../../src/data/schema.ts";
-import { alignmentOf } from "../../../src/techniques/psi/alignment.ts";
-import {
-	addPartScores,
-	type Codes,
-	probabilitiesOf,
-	type VerticalTreesModel,
-} from "../../../src/techniques/vertical/trees/model.ts";
-import { verticalTreesModelOf } from "../../../src/techniques/vertical/trees/presentation.ts";
-import { verticalTreesSchema } from "../../../src/techniques/vertical/trees/specification.ts";
+import type { PartedModel } from "../../../src/jobs/partedModel.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";
@@ -48,8 +41,12 @@ interface JoinedPredictions {
 	readonly unmatched: number;
 }
 
-function modelOf(job: JobDetail): VerticalTreesModel {
-	const model = verticalTreesModelOf(job);
+async function loadModel(job: JobDetail): Promise<PartedModel> {
+	const { technique, state, spec, answer } = job;
+	const model =
+		state === "completed" && answer !== undefined
+			? await techniqueOf({ ...spec, technique }).partedModel?.({ spec, answer })
+			: undefined;
 	if (model !== undefined) return model;
 	throw new AlthingError(
 		"usage.invalid",
@@ -69,7 +66,7 @@ export async function scoreFile(
 	path: string,
 	{ formatsOf, ...options }: ScoreOptions = {},
 ): Promise<PartScores> {
-	const { parts, intercept } = modelOf(job);
+	const { parts, outputs } = await loadModel(job);
 	const part = parts[number - 1];
 	if (part === undefined)
 		throw new AlthingError(
@@ -88,9 +85,9 @@ export async function scoreFile(
 	});
 	// Refuses the values that registering the file would refuse.
 	prepare(dataset, description);
-	const outputs = intercept.length;
-	const scores = new Float64Array(dataset.rows * outputs);
-	addPartScores(part, featureCodes(part.description, dataset), scores);
+	const { rows, features } = dataset;
+	const codes = isEffective(part.description) ? featureCodesOf(part.description, features, rows) : features;
+	const scores = part.score(codes, rows);
 	const records = (dataset.keys ?? []).map((key, row) => ({
 		key,
 		scores: [...scores.subarray(row * outputs, (row + 1) * outputs)],
@@ -108,12 +105,6 @@ function scoredSchema(part: DatasetSchema): DatasetSchema {
 	return { ...read, key, ignore: ignore.filter((name) => !keys.includes(name)) };
 }
 
-/** @param inputs read with {@link scoredSchema} */
-function featureCodes(part: DatasetSchema, inputs: Codes): Codes {
-	const { rows, features } = inputs;
-	return isEffective(part) ? { rows, features: featureCodesOf(part, features, rows) } : inputs;
-}
-
 /**
  * Joins the parts' scores by key, normalized as in the job. Unreadable and duplicate keys match nothing.
  * @param paths one output of {@link scoreFile} per part
@@ -123,24 +114,21 @@ export async function predictFromScores(
 	job: JobDetail,
 	paths: readonly string[],
 ): Promise<JoinedPredictions> {
-	const model = modelOf(job);
-	const { classes, parts, intercept } = model;
-	const files = await Promise.all(paths.map((path) => readScores(path, job.id, intercept.length)));
+	const model = await loadModel(job);
+	const { classes, parts, outputs } = model;
+	const files = await Promise.all(paths.map((path) => readScores(path, job.id, outputs)));
 	if (files.length !== parts.length || !parts.every((_, i) => files.some(({ part }) => part === i + 1)))
 		throw new AlthingError(
 			"usage.invalid",
 			`Pass one score file for each of the model's ${parts.length} parts.`,
 		);
-	const { keys } = alignmentOf(verticalTreesSchema.parse(job.spec));
+	const keys = model.keyForms();
 	const byKey = files.map(({ records }) => Map.groupBy(records, ({ key }) => normalizedKey(key, keys)));
 	const predictions = [...byKey[0]!.keys()].flatMap((normal) => {
 		const matches = byKey.map((records) => records.get(normal) ?? []);
 		if (normal === undefined || matches.some(({ length }) => length !== 1)) return [];
 		const joined = matches.flat();
-		const probabilities = probabilitiesOf(
-			model,
-			joined.map(({ scores }) => scores),
-		);
+		const probabilities = model.probabilities(joined.map(({ scores }) => scores));
 		return {
 			key: joined[0]!.key,
 			class: classes[probabilities.indexOf(Math.max(...probabilities))]!,

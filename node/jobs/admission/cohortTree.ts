@@ -4,7 +4,7 @@
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import { cohortShapes, MAX_COHORTS } from "../../../protocols/aggregation/hierarchy/index.ts";
+import { cohortShapes, MAX_COHORTS } from "../../../protocols/aggregation/cohort/cohortShapes.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";

@@ -12,8 +12,9 @@ import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Technique } from "../../../src/jobs/technique.ts";
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import { tightAnswer } from "../../../src/privacy/budget/statement.ts";
+import type { JobSpec } from "../../../src/techniques/training/job/jobSchema.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
-import { training } from "../../../src/techniques/training/technique.ts";
+import { runsOnSums, training } from "../../../src/techniques/training/technique.ts";
 import { isTreeJob } from "../../../src/techniques/trees/job/treeKinds.ts";
 import { uninterrupted } from "../../../src/uninterrupted.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
@@ -27,7 +28,7 @@ type WorkerTasks = Readonly<
 >;
 
 async function techniqueOf(spec: Specification): Promise<Technique> {
-	if (spec.technique === training.name && !isTreeJob(spec)) return training;
+	if (spec.technique === training.name && !isTreeJob(spec) && runsOnSums(spec as JobSpec)) return training;
 	return (await uninterrupted(() => import("../../../src/catalog/techniques.ts"))).techniqueOf(spec);
 }
 

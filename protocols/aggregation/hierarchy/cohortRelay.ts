@@ -5,10 +5,10 @@
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Certificate, SignedStatement } from "../../decision/index.ts";
+import type { AssignedCohort, RoundName } from "../sum/treeProtocol.ts";
 import { Attestations, attestedValue } from "./attestations.ts";
-import type { AssignedCohort } from "./cohortAssignment.ts";
 import type { TreeMessageOf } from "./messages.ts";
-import { cohortSlot, type RoundName, rootSlot } from "./statements.ts";
+import { cohortSlot, rootSlot } from "./statements.ts";
 import type { TreeCollector } from "./treeConfig.ts";
 
 /**

@@ -3,11 +3,7 @@
  * verifies. See README.md.
  */
 
-export {
-	type AssignedCohort,
-	assignCohorts,
-	cohortShapes,
-} from "./cohortAssignment.ts";
-export { decodeTreeMessage, encodeTreeMessage, MAX_COHORTS, type TreeMessage } from "./messages.ts";
+export { assignCohorts } from "./cohortAssignment.ts";
+export { decodeTreeMessage, encodeTreeMessage, type TreeMessage } from "./messages.ts";
 export { type OwnSum, RootSum } from "./rootSum.ts";
-export { TreeSum, type TreeSumOptions } from "./treeSum.ts";
+export { cohortTrees, TreeSum } from "./treeSum.ts";

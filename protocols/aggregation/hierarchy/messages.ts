@@ -5,10 +5,9 @@ import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
 import { PROJECTIONS } from "../../../crypto/masking/ringProjection.ts";
 import { certificateSchema, MAX_ELECTORATE, signedStatementSchema } from "../../decision/index.ts";
 import { bytesUpTo, decodeMessageOf, hashBytes, peerId } from "../../wire.ts";
+import { MAX_COHORTS } from "../cohort/cohortShapes.ts";
 import { FAN_IN } from "./combination.ts";
 
-/** The maximum number of cohorts, whose certificates must fit in one message. */
-export const MAX_COHORTS = 64;
 /** Large enough for the certificates of about 20,000 members. */
 const MAX_MESSAGE_BYTES = 1024 * 1024;
 /** The number of additions in the largest tree, which has two levels. */

@@ -6,22 +6,20 @@ import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { packRing } from "../../../crypto/masking/ringPacking.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { Effects, PeerId } from "../../contract.ts";
-import { type Certificate, type Electorate, quorumOfMostCohorts } from "../../decision/index.ts";
+import { type Certificate, quorumOfMostCohorts } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";
 import {
 	type AggregationTask,
-	type PublicComputations,
 	type RoundMessage,
 	SumDecision,
-	type SumDecisionOptions,
 	type SumOutput,
 	type SumRecord,
 	type SumValue,
 	type SumWriteAhead,
 } from "../index.ts";
-import { type AssignedCohort, cohortIn } from "./cohortAssignment.ts";
+import type { AssignedCohort, TreeSumOptions } from "../sum/treeProtocol.ts";
+import { cohortIn } from "./cohortAssignment.ts";
 import { decodeTreeMessage, encodeTreeMessage } from "./messages.ts";
-import type { RoundName } from "./statements.ts";
 import { TreeMember } from "./tree.ts";
 import type { TreeEffects } from "./treeConfig.ts";
 
@@ -34,15 +32,10 @@ const COMBINE_PHASES = 2;
 /** The number of combiner timeouts without progress after which the next member speaks too. */
 const SPEAKER_TIMEOUTS = 3;
 
-export interface RootSumOptions extends Omit<SumDecisionOptions, "isLast" | "isQuorum">, RoundName {
-	/** The result of {@link assignCohorts}, identical at every member. */
-	readonly cohorts: readonly AssignedCohort[];
-	/** The leader of an iteration within a cohort. */
-	readonly cohortLeaderOf: (cohort: Electorate, iteration: number) => PeerId;
+export interface RootSumOptions extends Omit<TreeSumOptions, "rules" | "excluded" | "held"> {
 	readonly length: number;
 	readonly modulusBits: number;
 	readonly phaseTimeoutMs: number;
-	readonly computations?: PublicComputations | undefined;
 }
 
 /** The sum of this member's cohort, which it has verified. */

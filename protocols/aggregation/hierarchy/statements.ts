@@ -7,7 +7,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import { type Certificate, isCertified, quorumOfAll, type Slot } from "../../decision/index.ts";
 import { decodeMembers, type PublicComputations } from "../index.ts";
-import type { AssignedCohort } from "./cohortAssignment.ts";
+import type { AssignedCohort, RoundName } from "../sum/treeProtocol.ts";
 
 const DOMAIN = "althing/hierarchy/2";
 
@@ -25,13 +25,6 @@ export interface CohortStatement {
 export interface CertificateOfCohort {
 	readonly cohort: number;
 	readonly certificate: Certificate;
-}
-
-/** Identifies a round of a job. */
-export interface RoundName {
-	readonly federationId: string;
-	readonly jobId: string;
-	readonly round: number;
 }
 
 /** Returns the value that members attest to after verifying their cohort's sum. */

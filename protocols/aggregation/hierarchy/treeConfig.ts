@@ -3,9 +3,8 @@ import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { Effects } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
 import type { PublicComputations } from "../index.ts";
-import type { AssignedCohort } from "./cohortAssignment.ts";
+import type { AssignedCohort, RoundName } from "../sum/treeProtocol.ts";
 import type { TreeMessage } from "./messages.ts";
-import type { RoundName } from "./statements.ts";
 
 export interface TreeConfig extends RoundName {
 	/** The result of {@link assignCohorts}, identical at every member. */

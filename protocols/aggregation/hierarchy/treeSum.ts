@@ -15,29 +15,22 @@ import {
 	type RoundSum,
 	SecureSum,
 	type SecureSumOptions,
-	type SessionRules,
 	type SumEffects,
 	type SumOutput,
 	type SumRecord,
 	type SumValue,
 	type SumWriteAhead,
 } from "../index.ts";
-import { type AssignedCohort, cohortIn, dealingHash } from "./cohortAssignment.ts";
-import { type RootEffects, RootSum, type RootSumOptions } from "./rootSum.ts";
+import type { AssignedCohort, TreeProtocol, TreeSumOptions } from "../sum/treeProtocol.ts";
+import { assignCohorts, cohortIn, dealingHash } from "./cohortAssignment.ts";
+import { type RootEffects, RootSum } from "./rootSum.ts";
 
 const COHORT = "cohort/";
 const ROOT = "root/";
 
-export interface TreeSumOptions
-	extends Omit<RootSumOptions, "length" | "modulusBits" | "phaseTimeoutMs">,
-		Pick<SecureSumOptions, "held"> {
-	/** The session rules, except those that the cohort assignment determines. */
-	readonly rules: Omit<SessionRules, "jobId" | "minimumSurvivors" | "cohort" | "graphSeed" | "selected">;
-	/** Members convicted in earlier rounds. They vote, but contribute to no sum. */
-	readonly excluded?: readonly PeerId[] | undefined;
-}
-
 type Collector = EffectCollector<RoundMessage, AggregationTask, SumOutput, SumWriteAhead>;
+
+export const cohortTrees: TreeProtocol = { assignCohorts, createSum: (options) => new TreeSum(options) };
 
 export class TreeSum implements RoundSum {
 	readonly #cohort: AssignedCohort;

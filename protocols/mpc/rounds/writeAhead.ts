@@ -8,6 +8,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { PersistedStep } from "../../contract.ts";
 import { type Kept, keptSchema } from "../../decision/index.ts";
+import type { ReleaseReader } from "../../releaseReader.ts";
 import { hashBytes } from "../../wire.ts";
 import { bytesNeeded } from "../writeAhead.ts";
 import { type Gone, WHY_GONE } from "./abortRecovery.ts";
@@ -126,10 +127,14 @@ export function roundsIn(records: readonly Uint8Array[]): RoundsStanding {
 	};
 }
 
-/** Returns the round that a record marks as completed, if any. */
-export function appliedIn(record: Uint8Array): AppliedRound | undefined {
-	const writeAhead = writeAheadSchema.safeParse(decodeCanonical(record)).data;
-	return writeAhead?.kind === "applied" ? writeAhead : undefined;
+/** Reads the completed rounds. */
+export function roundReleases(): ReleaseReader {
+	return (record) => {
+		const writeAhead = writeAheadSchema.safeParse(decodeCanonical(record)).data;
+		if (writeAhead?.kind !== "applied") return undefined;
+		const { round, attempt, metrics } = writeAhead;
+		return { round, attempt, evaluated: Object.keys(metrics).length > 0 };
+	};
 }
 
 /** Returns the hex hashes of the blobs that a restart needs. */

@@ -2,7 +2,6 @@
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { blobName } from "../../../crypto/primitives/blobName.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { TreeSum } from "../../aggregation/hierarchy/index.ts";
 import {
 	DEFAULT_TIMING,
 	PairKeys,
@@ -16,7 +15,7 @@ import type { Collector, TrainingJobOptions } from "../contract.ts";
 import { isFinal } from "../ending.ts";
 import type { Membership } from "../membership.ts";
 import type { RoundResult } from "../result.ts";
-import { RoundRules } from "../roundRules.ts";
+import { RoundRules, treeProtocolOf } from "../roundRules.ts";
 
 export type Released = Extract<SumOutput, { kind: "released" }>;
 
@@ -106,7 +105,8 @@ export class OpenRounds {
 			records,
 			held,
 		};
-		if (rules.tree !== undefined && !isLast) return new TreeSum({ ...decision, ...rules.tree });
+		if (rules.tree !== undefined && !isLast)
+			return treeProtocolOf(this.#options).createSum({ ...decision, ...rules.tree });
 		return new SecureSum({
 			...decision,
 			isQuorum: rules.isQuorum,

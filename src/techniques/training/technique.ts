@@ -1,6 +1,6 @@
 /**
- * The `federated_learning` technique: trains a model over many rounds, by secure aggregation, under MPC or by
- * gossip.
+ * The `federated_learning` technique: trains a model over many rounds of secure aggregation. The catalog extends it
+ * with rounds by gossip and under MPC.
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
@@ -27,13 +27,11 @@ import {
 	withFinalEvaluation,
 } from "./evaluation/evaluationBudget.ts";
 import { finalMechanism, finalRing, tallyBytes, testRecordRoom } from "./evaluation/finalEvaluation.ts";
-import type { GossipPlan } from "./gossip/gossipPlan.ts";
 import { cellsOf, isAdditive, scheduleOf } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS, withDefaultCalibration } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
 import { unfitForCycles, withFilledVoidRounds } from "./job/correlationChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
-import { gossipDegree } from "./job/gossipChoice.ts";
 import { type JobSpec, jobFileSchema } from "./job/jobSchema.ts";
 import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./job/jobSpec.ts";
 import { monitoredMetric } from "./job/keepChoice.ts";
@@ -58,7 +56,6 @@ import { trainingFootprint } from "./plan/footprint.ts";
 import { networkModel, roundPasses } from "./plan/opaque.ts";
 import { globalParameterCount, modelOf, noiseLevelOf, planHash, planTraining } from "./plan/plan.ts";
 import { requireProjectionRoom } from "./plan/projectionRoom.ts";
-import type { SharedPlan, SharedRounds } from "./plan/sharedRounds.ts";
 import { splitShareOf, type TrainingPlan, widestFastSet } from "./plan/trainingPlan.ts";
 import { bufferOf } from "./release/bufferedRounds.ts";
 import { publicBytesOf } from "./release/clearUpdate.ts";
@@ -69,7 +66,9 @@ import { contributorsOf } from "./selection/cohort.ts";
 
 const SHAPED_KINDS = ["convolutional", "compact_convolutional", "recurrent"];
 
-export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
+export type TrainingTechnique = Technique<JobSpec, ResolvedJobSpec, TrainingPlan>;
+
+export const training: TrainingTechnique = {
 	name: "federated_learning",
 	trains: true,
 	tracked: true,
@@ -123,13 +122,17 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	}),
 	plan: planTraining,
 	jobPlan: (spec, who, plan) => {
-		if (loopOf(spec) !== undefined) return loopPlan(spec, who, plan);
-		if (plan.onShares !== undefined) return sharedPlan(spec, who, plan, plan.onShares);
-		return spec.training.schedule === "gossip" ? gossipPlan(spec, who, plan) : sumPlan(spec, who, plan);
+		if (!runsOnSums(spec)) throw new TypeError("a job without sums must be planned through the catalog");
+		return loopOf(spec) === undefined ? sumPlan(spec, who, plan) : loopPlan(spec, who, plan);
 	},
 	unfit,
 	workerTasks: async (sites) => (await import("./workerTasks.ts")).trainingWorkerTasks(sites),
 };
+
+/** Whether a job's rounds use secure aggregation, so that {@link training} runs it without an extension. */
+export function runsOnSums(spec: JobSpec): boolean {
+	return spec.training.schedule !== "gossip" && sharedChoiceOf(spec) === undefined;
+}
 
 function trainerSettings(spec: ResolvedJobSpec): LabeledValue[] {
 	const { model, training } = spec;
@@ -184,7 +187,7 @@ function personSettings({ privacy }: JobSpec): LabeledValue[] {
 function traits(spec: ResolvedJobSpec): JobTraits {
 	const { training, selection, privacy, model } = spec;
 	const buffer = (participants: number) => bufferOf(training, participants);
-	const withoutSums = training.schedule === "gossip" || sharedChoiceOf(spec) !== undefined;
+	const withoutSums = !runsOnSums(spec);
 	return {
 		rounds: training.rounds,
 		promise: privacyGuaranteeOf(spec),
@@ -253,7 +256,7 @@ function privacyGuaranteeOf({ privacy }: ResolvedJobSpec): PrivacyGuarantee | un
 }
 
 /** Returns the part of the plan that all schedules share. */
-function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan) {
+export function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan) {
 	requireNegligibleSlack(spec, plan, who);
 	requireRoomForDeclared(spec, who, plan);
 	return {
@@ -292,24 +295,6 @@ function requireRoomForDeclared(spec: ResolvedJobSpec, who: Participation, plan:
 		"privacy.misuse",
 		"The plan's batch has no room for the declared sizes. This is a bug in the technique; please report it.",
 	);
-}
-
-function gossipPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan): GossipPlan {
-	return {
-		...commonPlan(spec, who, plan),
-		degree: gossipDegree(spec),
-		modelBytes: Float32Array.BYTES_PER_ELEMENT * plan.parameterCount,
-	};
-}
-
-function sharedPlan(
-	spec: ResolvedJobSpec,
-	who: Participation,
-	plan: TrainingPlan,
-	onShares: SharedRounds,
-): SharedPlan {
-	const common = commonPlan(spec, who, plan);
-	return { ...common, messageBytes: Math.max(common.messageBytes, onShares.bytesSent), onShares };
 }
 
 function sumPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan): SumPlan {

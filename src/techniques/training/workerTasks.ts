@@ -26,12 +26,9 @@ import { historyBuffers } from "../../privacy/correlatedNoise/encoder.ts";
 import { Noise } from "../../privacy/kernel/noise.ts";
 import type { Noised } from "../../privacy/kernel/opaque.ts";
 import { seal, unseal } from "../../privacy/kernel/sealing.ts";
-import { readResult } from "../mpc/result.ts";
 import { isFinalEvaluation } from "./evaluation/evaluationBudget.ts";
 import { finalContribution, tallyContribution } from "./evaluation/finalContribution.ts";
 import { isTallyRound, releasedMetrics } from "./evaluation/finalEvaluation.ts";
-import { type Exchange, type Exchanged, exchange } from "./gossip/exchange.ts";
-import type { GossipTasks, OwnModel, TrainOwnTask } from "./gossip/gossipPlan.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { isForApp, loopOf } from "./job/loopChoice.ts";
 import type { AttachedTrainer } from "./local/attachedTrainer.ts";
@@ -45,12 +42,12 @@ import {
 	type LocalState,
 } from "./local/localState.ts";
 import { noisedReport } from "./local/noisedReport.ts";
+import type { OwnModel, OwnModelTasks, TrainOwnTask } from "./local/ownModel.ts";
 import { type LocalSite, Rehearsal } from "./local/rehearsal.ts";
 import { statedMechanism } from "./local/statedUpdate.ts";
 import { appLoop, epochLoop } from "./ownLoop/localLoops.ts";
 import { applyLoopRound, loopContribution, loopMetrics } from "./ownLoop/loopRound.ts";
 import { globalParameterCount } from "./plan/plan.ts";
-import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./plan/sharedRounds.ts";
 import { type TrainingPlan, widestFastSet } from "./plan/trainingPlan.ts";
 import { networkTally, publicCentre } from "./quality/networkTally.ts";
 import { finishContribution, withoutShares } from "./release/bufferedRounds.ts";
@@ -64,9 +61,7 @@ import {
 } from "./release/globalState.ts";
 import { applyRelease } from "./release/release.ts";
 import { siteNormBound } from "./release/robustUpdate.ts";
-import { sharedInputs, sharedResult } from "./release/sharedUpdate.ts";
 import { validatesInputs } from "./robustness/robustnessChoice.ts";
-import type { LocalVectors } from "./robustness/shares/sharedRule.ts";
 
 type Job = LocalJob<ResolvedJobSpec, TrainingPlan>;
 
@@ -90,7 +85,7 @@ const NO_RECORDS: LocalData = { train: NONE, heldOut: NONE };
 export function trainingWorkerTasks(
 	sites: JobCache,
 	attached?: AttachedTrainer,
-): Required<SumTasks> & GossipTasks & SharedTasks {
+): Required<SumTasks> & OwnModelTasks {
 	const open = (job: Job) => () => openSite(job, attached);
 	return {
 		contribute: (job: Job, task: ContributeTask) =>
@@ -169,27 +164,6 @@ export function trainingWorkerTasks(
 			};
 		},
 
-		async shareUpdate(
-			{ spec, plan }: Job,
-			{ state, opened, ...sent }: ShareUpdateTask,
-		): Promise<LocalOutcome<LocalVectors>> {
-			const common = decodeGlobalState(state, globalParameterCount(plan));
-			return { result: sharedInputs(spec, plan.onShares!, common, sent, opened.map(readResult)) };
-		},
-
-		async applyShared(
-			job: Job,
-			{ round, state: before, opened }: ApplySharedTask,
-		): Promise<LocalOutcome<AppliedSum>> {
-			const { spec, plan } = job;
-			const state = decodeGlobalState(before, globalParameterCount(plan));
-			const result = sharedResult(spec, plan.onShares!, state, opened.map(readResult));
-			const survivors = plan.participants;
-			if (isFinalEvaluation(spec.training, round)) return evaluated(job, before, { ...result, survivors });
-			const applied = applyRelease({ spec, plan, state, round, survivors, ...result });
-			return { result: { state: encodeGlobalState(applied.state), metrics: { ...applied.metrics } } };
-		},
-
 		trainOwn: (job: Job, { round, state, streamed }: TrainOwnTask): Promise<LocalOutcome<OwnModel>> =>
 			sites.use(job, open(job), async (site) => {
 				const common = decodeGlobalState(state, job.plan.parameterCount);
@@ -205,10 +179,6 @@ export function trainingWorkerTasks(
 					transfer: [model.buffer as ArrayBuffer],
 				};
 			}),
-
-		exchange: async ({ spec, plan }: Job, task: Exchange): Promise<LocalOutcome<Exchanged>> => ({
-			result: exchange(spec, plan, task),
-		}),
 	};
 }
 
@@ -359,7 +329,7 @@ function withHashes({ spec, plan }: Job, applied: AppliedSum): AppliedSum {
 }
 
 /** Returns the outcome of the final evaluation, which leaves the state unchanged. */
-function evaluated(
+export function evaluated(
 	{ spec, plan }: Job,
 	state: Uint8Array,
 	opened: Pick<OpenedSum, "sum" | "survivors">,

@@ -10,6 +10,7 @@ import {
 	type FastMessage,
 	type FastMessageOf,
 } from "../../../protocols/aggregation/fast/messages.ts";
+import { cohortTrees } from "../../../protocols/aggregation/hierarchy/index.ts";
 import {
 	type AggregationMessage,
 	decodeMessage,
@@ -138,6 +139,7 @@ export class JobSimulation {
 				mayHaveJoined: (peer) => this.peers.includes(peer),
 				electorate: { members: beginners, corruption: settings.corruption ?? Math.floor(members / 5) },
 				rounds: settings.rounds ?? 3,
+				treeProtocol: cohortTrees,
 				roundsPerEpoch: settings.roundsPerEpoch ?? 10,
 				minimumSurvivors: settings.minimumSurvivors ?? Math.ceil(members * 0.6),
 				length: settings.length ?? LENGTH,

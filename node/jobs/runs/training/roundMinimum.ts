@@ -2,7 +2,7 @@
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import type { AssignedCohort } from "../../../../protocols/aggregation/hierarchy/index.ts";
+import type { AssignedCohort } from "../../../../protocols/aggregation/sum/treeProtocol.ts";
 import { quorum } from "../../../../protocols/decision/index.ts";
 import type { Charter } from "../../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";

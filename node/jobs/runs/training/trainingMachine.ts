@@ -2,6 +2,7 @@
 
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import type { TreeProtocol } from "../../../../protocols/aggregation/sum/treeProtocol.ts";
 import { inOrderOfJoining } from "../../../../protocols/agreement/index.ts";
 import { type Charter, charterHash } from "../../../../protocols/federation/index.ts";
 import { type JobParticipants, storedState, TrainingJob } from "../../../../protocols/training/index.ts";
@@ -54,6 +55,7 @@ export function machineOf(
 	{ self, charter, timing, mayHaveJoined, beacons, network }: RunSurroundings,
 	initialState: Uint8Array,
 	blobs: ReadonlyMap<string, Uint8Array>,
+	treeProtocol: TreeProtocol | undefined,
 ): TrainingJob {
 	const { jobId, spec, plan, participants, later, seed, records } = job;
 	const { versions } = network;
@@ -71,6 +73,7 @@ export function machineOf(
 		later: later.map((generation) => participantsOf(spec, charter, generation)),
 		mayHaveJoined,
 		tree,
+		treeProtocol,
 		rounds: plan.rounds,
 		fixedSet: traitsOf(spec).fixedSet,
 		isTransient,

@@ -7,6 +7,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
 import { hashInTurns, hashOf } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { TreeProtocol } from "../../../../protocols/aggregation/sum/treeProtocol.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import {
 	blobsNamed,
@@ -64,13 +65,14 @@ const SESSION_TYPE = "secure_aggregation";
 /** The number of attempts at one round in which an aggregation task may fail, if no member is corrupt. */
 const FAILED_AGGREGATIONS = 3;
 
-export function trainingRuns(site: LocalWork): RunKind {
+/** @param trees sums the rounds of jobs with `aggregation.cohortSize` */
+export function trainingRuns(site: LocalWork, trees?: TreeProtocol): RunKind {
 	const work = new TrainingWork(site);
 	return {
 		name: NAME,
 		open(job, node) {
 			site.charges.reopen(job.jobId);
-			return TrainingRun.open(job as StartedJob<SumPlan>, node, work);
+			return TrainingRun.open(job as StartedJob<SumPlan>, node, work, trees);
 		},
 		recover: (jobId, records, settlement) => work.recover(jobId, records, settlement),
 		lacks: lackedForRounds,
@@ -110,6 +112,7 @@ class TrainingRun implements Run {
 		job: StartedJob<SumPlan>,
 		node: RunSurroundings,
 		work: TrainingWork,
+		trees: TreeProtocol | undefined,
 	): Promise<TrainingRun> {
 		const { plan, jobId, seed, startingParameters } = job;
 		const initialState = plan.initialState(jobId, seed, startingParameters);
@@ -117,7 +120,7 @@ class TrainingRun implements Run {
 		if (startingParameters !== undefined) releaseMemory(float32AsBytes(startingParameters));
 		await hashInTurns(initialState);
 		const stored = new Map(await storedFor(blobsNeeded(job.records), node));
-		const run = new TrainingRun(job, node, work, initialState, stored);
+		const run = new TrainingRun(job, node, work, initialState, stored, trees);
 		// The machine has kept what it needs.
 		stored.clear();
 		await run.#keepInitial(initialState);
@@ -130,6 +133,7 @@ class TrainingRun implements Run {
 		work: TrainingWork,
 		initialState: Uint8Array,
 		blobs: ReadonlyMap<string, Uint8Array>,
+		trees: TreeProtocol | undefined,
 	) {
 		const { startingParameters: _, records: __, ...started } = job;
 		this.#started = started;
@@ -139,7 +143,7 @@ class TrainingRun implements Run {
 		this.#initialHash = hashOfState(initialState);
 		this.#roundBlobs = new RoundBlobs(node.blobs, job.jobId, traitsOf(job.spec).model !== undefined);
 		for (const blob of blobsNamed(job.records)) this.#roundBlobs.note(blob);
-		this.#machine = machineOf(job, node, initialState, blobs);
+		this.#machine = machineOf(job, node, initialState, blobs, trees);
 		// An unfinished job from an older version must not keep revealing updates. A finished one is still
 		// served.
 		if (this.round < job.plan.rounds && !this.#machine.done)

@@ -3,11 +3,11 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { allFinite } from "../../../learning/finite.ts";
 import { float32FromBytes } from "../../../learning/littleEndian.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
-import { mixingRadius } from "../job/gossipChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { decodeGlobalState, encodeGlobalState } from "../release/globalState.ts";
 import { mix } from "./mixing.ts";
+import { mixingRadius } from "./settings.ts";
 
 export interface Exchange {
 	/** The state that the round started from. */

@@ -7,7 +7,7 @@
 
 import type { JobPlan } from "../../../jobs/jobPlan.ts";
 import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
-import type { Noised } from "../../../privacy/kernel/opaque.ts";
+import type { OwnModelTasks } from "../local/ownModel.ts";
 import type { Exchange, Exchanged } from "./exchange.ts";
 
 export interface GossipPlan extends JobPlan {
@@ -24,21 +24,7 @@ export interface GossipPlan extends JobPlan {
 }
 
 /** The worker thread's tasks in a gossip job. */
-export interface GossipTasks {
-	/** Trains locally for one round and returns the model to send to the neighbors. */
-	trainOwn(job: LocalJob, task: TrainOwnTask): Promise<LocalOutcome<OwnModel>>;
+export interface GossipTasks extends OwnModelTasks {
 	/** Averages the model with the neighbors' models. */
 	exchange(job: LocalJob, task: Exchange): Promise<LocalOutcome<Exchanged>>;
-}
-
-export interface TrainOwnTask {
-	readonly round: number;
-	readonly state: Uint8Array;
-	readonly streamed?: unknown;
-}
-
-export interface OwnModel {
-	/** Parameters, float32 little-endian. */
-	readonly model: Noised<Uint8Array>;
-	readonly metrics: Readonly<Record<string, number>>;
 }

@@ -23,7 +23,7 @@ export const gossipSchema = z.strictObject({
 
 type GossipChoice = z.infer<typeof gossipSchema>;
 
-/** The keys that the functions below read. */
+/** The keys that the function below reads. */
 interface JobKeys {
 	readonly training: {
 		readonly schedule: string;
@@ -31,12 +31,10 @@ interface JobKeys {
 		readonly gossip?: GossipChoice | undefined;
 		readonly optimizer: string;
 		readonly momentum: number;
-		readonly serverLearningRate: number;
 	};
 	readonly privacy: { readonly mechanism: string };
 	readonly aggregation: {
 		readonly minimumSurvivors?: number | undefined;
-		readonly updateNormBound: number;
 	};
 }
 
@@ -64,13 +62,4 @@ export function gossipContradiction(
 	return other === undefined
 		? undefined
 		: `${other} needs a sum of all participants, which training.schedule gossip does not compute. Remove it.`;
-}
-
-/** Returns the L2 bound on a step toward one neighbor. */
-export function mixingRadius({ training, aggregation }: Pick<JobKeys, "training" | "aggregation">): number {
-	return training.gossip?.radius ?? 4 * training.serverLearningRate * aggregation.updateNormBound;
-}
-
-export function gossipDegree({ training }: Pick<JobKeys, "training">): number {
-	return training.gossip?.degree ?? 4;
 }

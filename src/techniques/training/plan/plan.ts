@@ -16,7 +16,6 @@ import {
 } from "../../../privacy/correlatedNoise/strategy.ts";
 import { planAdditive } from "../additive/additiveRound.ts";
 import { columnsOfSchema } from "../automatic/columns.ts";
-import { FINAL_RING } from "../evaluation/finalEvaluation.ts";
 import { LOSS_BOUND } from "../evaluation/metrics.ts";
 import { isAdditive } from "../job/additiveChoice.ts";
 import { isAutomatic } from "../job/automaticChoice.ts";
@@ -39,7 +38,6 @@ import { hasRoomForBound, withRoomForBound } from "./noise/sharedNoiseBound.ts";
 import { planSharedNoise } from "./noise/sharedNoisePlan.ts";
 import { planWithoutNoise } from "./noise/unprotectedPlan.ts";
 import { publicValuesOf, requireReputable, requireValidatable, VALIDATION_ROOM } from "./robustnessPlan.ts";
-import { planSharedRounds } from "./sharedRounds.ts";
 import type { PlanOutline, TrainingPlan } from "./trainingPlan.ts";
 import { updateLayoutOf } from "./updateLayout.ts";
 
@@ -52,6 +50,7 @@ export function modelOf(spec: ResolvedJobSpec): Model {
 }
 
 /**
+ * Plans a job's vector and noise. The catalog's technique adds the circuits of a job under MPC.
  * @throws AlthingError `job.invalid`, `job.model_mismatch`, `privacy.no_headroom`, `privacy.no_honest_noise`,
  *   `privacy.unreachable_target`: the specification cannot be run with these participants.
  */
@@ -105,11 +104,7 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	requireReputable(spec, who);
 	const plan = { ...planNoise(outline, spec, who), ...(usesAllRecords(spec) ? { evaluations: 0 } : {}) };
 	// Gossip mixes whole models, with their buffers.
-	if (buffers > 0 && training.schedule !== "gossip") return withBufferSection(plan, buffers);
-	if (choice === undefined) return plan;
-	// One circuit serves all rounds, so it needs room for the final evaluation's vector too.
-	const figures = Math.max(plan.length, plan.final === undefined ? 0 : FINAL_RING.length);
-	return { ...plan, onShares: planSharedRounds(choice, whole.length, figures, who) };
+	return buffers > 0 && training.schedule !== "gossip" ? withBufferSection(plan, buffers) : plan;
 }
 
 function planNoise(outline: PlanOutline, spec: ResolvedJobSpec, who: Participation): TrainingPlan {

@@ -17,9 +17,15 @@ import type { SharedChoice } from "../robustness/robustnessChoice.ts";
 import { MAX_PARTICIPANTS, SHARED_RULES } from "../robustness/shares/allRules.ts";
 import { MAX_APART, MAX_ATTACKERS_OF_MANY } from "../robustness/shares/multiKrum.ts";
 import type { LocalVectors, SharedShape } from "../robustness/shares/sharedRule.ts";
+import type { RoundCircuits, TrainingPlan } from "./trainingPlan.ts";
 
 /** The plan of a job whose rounds run under MPC. */
 export interface SharedPlan extends JobPlan, Pick<SumPlan, "initialState"> {
+	readonly onShares: SharedRounds;
+}
+
+/** The plain data from which a {@link SharedPlan} is completed. */
+export interface SharedTrainingPlan extends TrainingPlan {
 	readonly onShares: SharedRounds;
 }
 
@@ -51,19 +57,13 @@ const MAX_BYTES_A_ROUND = 50_000_000;
 const BYTES_A_LENGTH_CHECK = 1_000_000;
 
 /** The computations of a round. */
-export interface SharedRounds {
+export interface SharedRounds extends RoundCircuits {
 	readonly rule: SharedChoice["rule"];
 	readonly shape: SharedShape;
-	/** Up to this many colluding parties learn nothing but the result, and are identified if they cheat. */
-	readonly threshold: number;
 	/** The number of corrupt participants that the charter or `attackers` assumes, whichever is larger. */
 	readonly corruption: number;
-	/** The circuits' hashes in hex, identical at all participants. */
-	readonly circuits: readonly string[];
 	/** The bytes that one participant sends per round. */
 	readonly bytesSent: number;
-	/** The memory used by a computation's vectors, in bytes. */
-	readonly vectorBytes: number;
 }
 
 /** Copies of a shared element: its known and hidden parts, products, and messages. */

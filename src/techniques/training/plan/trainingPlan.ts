@@ -22,7 +22,6 @@ import type { NoiseAllocation } from "./adaptiveNoise.ts";
 import { type CompressionPlan, coordinatesPerMetric, type MetricPlan } from "./compressionPlan.ts";
 import type { PlannedBatch } from "./declaredBatch.ts";
 import type { ReportPlan } from "./lossReports.ts";
-import type { SharedRounds } from "./sharedRounds.ts";
 import type { UpdateLayout } from "./updateLayout.ts";
 
 /**
@@ -62,6 +61,16 @@ export interface RoundNoise {
 	readonly metricUnit: number;
 }
 
+/** What rounds under MPC add to a plan's hash and to its memory. */
+export interface RoundCircuits {
+	/** Up to this many colluding parties learn nothing but the result, and are identified if they cheat. */
+	readonly threshold: number;
+	/** The circuits' hashes in hex, identical at all participants. */
+	readonly circuits: readonly string[];
+	/** The memory used by a computation's vectors, in bytes. */
+	readonly vectorBytes: number;
+}
+
 export interface TrainingPlan extends PlannedBatch {
 	readonly model: Model;
 	/** Present for an additive model. */
@@ -85,7 +94,7 @@ export interface TrainingPlan extends PlannedBatch {
 	 */
 	readonly publicValues?: number | undefined;
 	/** With `secret_sharing`, the computations of a round. */
-	readonly onShares?: SharedRounds | undefined;
+	readonly onShares?: RoundCircuits | undefined;
 	/** The length of the aggregated vector. */
 	readonly length: number;
 	readonly figures: MetricPlan;

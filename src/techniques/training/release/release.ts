@@ -26,7 +26,7 @@ import { expectedBatchOf } from "../plan/declaredBatch.ts";
 import { noiseLevelOf } from "../plan/plan.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { MAX_STEPS, variateUnit } from "../plan/updateLayout.ts";
-import { clearChoiceOf, validatesInputs } from "../robustness/robustnessChoice.ts";
+import { clearChoiceOf, sharedChoiceOf, validatesInputs } from "../robustness/robustnessChoice.ts";
 import { setBufferMeans } from "./bufferMeans.ts";
 import { robustMean } from "./clearUpdate.ts";
 import { curvePoint } from "./curve.ts";
@@ -36,7 +36,6 @@ import { globalOptimizerOf } from "./optimizers.ts";
 import { reputationAfter } from "./reputationUpdate.ts";
 import { normBoundAfter, siteNormBound } from "./robustUpdate.ts";
 import { type RoundCompression, roundCompression } from "./roundCompression.ts";
-import { keptOfShared } from "./sharedUpdate.ts";
 
 interface Release extends OpenedSum {
 	readonly spec: ResolvedJobSpec;
@@ -109,6 +108,16 @@ export function applyRelease(input: Release): {
 		metrics,
 		...(robust === undefined ? {} : { leftOut: robust.leftOut }),
 	};
+}
+
+/** The trimmed mean under MPC takes its next round's range from this aggregate. */
+function keptOfShared(
+	spec: ResolvedJobSpec,
+	aggregate: Float64Array | undefined,
+): Pick<GlobalState, "lastAggregate"> {
+	return aggregate !== undefined && sharedChoiceOf(spec)?.rule === "trimmed_mean"
+		? { lastAggregate: aggregate }
+		: {};
 }
 
 /** Decodes the sum to real units. Compression and correlated noise need the whole vector in memory. */

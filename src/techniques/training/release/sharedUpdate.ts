@@ -52,16 +52,6 @@ export function sharedResult(
 	};
 }
 
-/** Returns the fields for the next global state. */
-export function keptOfShared(
-	spec: ResolvedJobSpec,
-	aggregate: Float64Array | undefined,
-): Pick<GlobalState, "lastAggregate"> {
-	return aggregate !== undefined && sharedChoiceOf(spec)?.rule === "trimmed_mean"
-		? { lastAggregate: aggregate }
-		: {};
-}
-
 /** The 10-bit values span this multiple of the last aggregate's largest coordinate. */
 const SPREAD = 8;
 

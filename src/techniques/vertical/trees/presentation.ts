@@ -8,18 +8,6 @@ export function presentVerticalTrees(job: ModelJob, { answer }: JobOutcome): Pre
 	return { ...presentModel(job), result: answer && resultOf(answer as VerticalTreesModel) };
 }
 
-/** Returns the model of a completed job of vertical trees, as `job.show` reports it, or undefined for any other job. */
-export function verticalTreesModelOf(job: {
-	readonly technique: string;
-	readonly state: string;
-	readonly spec: { readonly model?: unknown };
-	readonly answer?: object | undefined;
-}): VerticalTreesModel | undefined {
-	const isTrees =
-		job.technique === "vertical_learning" && (job.spec.model as ModelJob["model"]).kind === "boosted_trees";
-	return isTrees && job.state === "completed" ? (job.answer as VerticalTreesModel | undefined) : undefined;
-}
-
 /** Summarizes the model. Its trees and schemas are in the job's answer. */
 function resultOf({ classes, intercept, parts, absent }: VerticalTreesModel): ResultView {
 	const rows = parts.map(({ description, trees }, i) => [i + 1, description.name, trees.length]);

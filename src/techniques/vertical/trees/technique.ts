@@ -53,6 +53,7 @@ export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, Vertic
 	},
 	disclosure: verticalTreesDisclosure,
 	present: presentVerticalTrees,
+	partedModel: async ({ spec, answer }) => (await import("./scoring.ts")).partedTrees(spec, answer),
 	plan: planVerticalTrees,
 	jobPlan,
 	unfit: unfitForTrees,

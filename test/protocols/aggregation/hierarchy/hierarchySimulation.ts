@@ -4,7 +4,6 @@ import { joined } from "../../../../crypto/encoding/byteParts.ts";
 import { decodeCanonical, encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
 import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
 import {
-	type AssignedCohort,
 	assignCohorts,
 	decodeTreeMessage,
 	encodeTreeMessage,
@@ -22,6 +21,7 @@ import {
 	sumMessages,
 	sumRecordSchema,
 } from "../../../../protocols/aggregation/index.ts";
+import type { AssignedCohort } from "../../../../protocols/aggregation/sum/treeProtocol.ts";
 import type { Effects, PeerId } from "../../../../protocols/contract.ts";
 import { MachineSimulation } from "../../../../testnet/simulate/machines.ts";
 import { seededRandomForTests } from "../../federation/simulation.ts";

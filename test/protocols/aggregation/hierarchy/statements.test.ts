@@ -1,7 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { attest } from "../../../../protocols/aggregation/hierarchy/attestations.ts";
-import type { AssignedCohort } from "../../../../protocols/aggregation/hierarchy/index.ts";
 import {
 	certifiedBy,
 	cohortSlot,
@@ -10,6 +9,7 @@ import {
 	survivorsOf,
 } from "../../../../protocols/aggregation/hierarchy/statements.ts";
 import { OWN_COMPUTATIONS } from "../../../../protocols/aggregation/index.ts";
+import type { AssignedCohort } from "../../../../protocols/aggregation/sum/treeProtocol.ts";
 import { certificateOf as certificateBy } from "../../../../protocols/decision/index.ts";
 import { keysForTests } from "../cohortSimulation.ts";
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { gossipDegree, mixingRadius } from "../../../../../src/techniques/training/job/gossipChoice.ts";
+import { gossipDegree, mixingRadius } from "../../../../../src/techniques/training/gossip/settings.ts";
 import {
 	checkJobSpec,
 	parseJobSpec,

@@ -1,11 +1,12 @@
 /** Which jobs can have a rule on shares, and what a site shares in them. */
 import { describe, expect, it } from "vitest";
 import { sha256 } from "../../../../../crypto/primitives/hash.ts";
+import { training } from "../../../../../src/catalog/allTechniques.ts";
 import { float32ToBytes } from "../../../../../src/learning/littleEndian.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import {
 	participantOrderFor,
 	planSharedRounds,
+	type SharedTrainingPlan,
 	withoutParticipants,
 } from "../../../../../src/techniques/training/plan/sharedRounds.ts";
 import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
@@ -93,9 +94,9 @@ describe("a job whose rule is computed on shares", () => {
 
 	it("gives the aggregate in the update's unit, and the figures' sums", () => {
 		const spec = jobWith("trimmed_mean");
-		const plan = planTraining(spec, who(5));
+		const plan = training.plan(spec, who(5)) as SharedTrainingPlan;
 		const state = initialState(spec, plan, "job", new Uint8Array(32));
-		const rounds = plan.onShares!;
+		const rounds = plan.onShares;
 		const update = new Float32Array(plan.publicValues!).fill(0.1);
 		const vector = new Uint32Array(plan.length).fill(7);
 		const inputs = sharedInputs(spec, rounds, state, { vector, publicPart: float32ToBytes(update) }, []);

@@ -1,0 +1,20 @@
+/** The task that releases a participant's whole model instead of its part of a sum. */
+import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
+import type { Noised } from "../../../privacy/kernel/opaque.ts";
+
+export interface OwnModelTasks {
+	/** Trains locally for one round and returns the model to send. */
+	trainOwn(job: LocalJob, task: TrainOwnTask): Promise<LocalOutcome<OwnModel>>;
+}
+
+export interface TrainOwnTask {
+	readonly round: number;
+	readonly state: Uint8Array;
+	readonly streamed?: unknown;
+}
+
+export interface OwnModel {
+	/** Parameters, float32 little-endian. */
+	readonly model: Noised<Uint8Array>;
+	readonly metrics: Readonly<Record<string, number>>;
+}
