@@ -1,13 +1,14 @@
 /**
  * Checks that imports point one way, type imports included: down the layers of imports/layers.ts, and without cycles in
  * any folder. Also keeps network and disk access out of the layers below node/, untrusted code outside the privacy
- * kernel, and the list of trusted files complete.
+ * kernel, extensions out of the core, and the list of trusted files complete.
  * Usage: `node scripts/check-imports.ts [ROOT] [--trusted]`. Prints each violation, and exits with 1 if there is one.
  * `--trusted` first lists the trusted files with their lines.
  */
 import { join, posix, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { listingProblems, pathProblems, trustedLines } from "./imports/completeness.ts";
+import { extensionProblem, missingExtensions } from "./imports/extensions.ts";
 import { cyclesOf, type Import, importsOf, readSources, siblingsOf } from "./imports/graph.ts";
 import { codeProblems, importProblem } from "./imports/kernelBoundary.ts";
 import {
@@ -20,6 +21,8 @@ import {
 } from "./imports/layers.ts";
 
 const NODE_FOLDERS = ["crypto", "src", "protocols", "node"];
+/** These have no layers, but must have no cycles. */
+const TOOL_FOLDERS = ["testnet", "bench"];
 
 function webProblem({ target, isPackage, isTypeOnly }: Import): string | undefined {
 	const isAllowed = isPackage
@@ -48,8 +51,10 @@ function layerProblem(one: Import): string | undefined {
 }
 
 function problemOf(one: Import): string | undefined {
-	if (one.file.startsWith("web/")) return webProblem(one);
-	return one.isPackage ? packageProblem(one) : (layerProblem(one) ?? importProblem(one));
+	if (one.file.startsWith("web/")) return webProblem(one) ?? extensionProblem(one);
+	return one.isPackage
+		? packageProblem(one)
+		: (layerProblem(one) ?? importProblem(one) ?? extensionProblem(one));
 }
 
 function cycleText(cycle: readonly Import[]): string {
@@ -67,12 +72,18 @@ export function violations(root: string): string[] {
 		if (problem === undefined) permitted.push(one);
 		else found.push(`${one.file}:${one.line}: ${problem}`);
 	}
-	return [...found, ...cyclesOf(permitted).map(cycleText)];
+
+	const ofTools = readSources(root, TOOL_FOLDERS).flatMap(importsOf);
+	return [...found, ...[permitted, ofTools].flatMap(cyclesOf).map(cycleText)];
 }
 
-/** Returns one line for each gap in the lists of trusted and untrusted files. */
+/** Returns one line for each gap in the lists of extensions, and of trusted and untrusted files. */
 export function listingGaps(root: string): string[] {
-	return [...pathProblems(root), ...readSources(root, NODE_FOLDERS).flatMap(listingProblems)];
+	return [
+		...pathProblems(root),
+		...missingExtensions(root),
+		...readSources(root, NODE_FOLDERS).flatMap(listingProblems),
+	];
 }
 
 function printTrusted(root: string): void {

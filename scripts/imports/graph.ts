@@ -14,7 +14,7 @@ export interface Import {
 
 /** Imports, re-exports, dynamic imports, imports for side effects, and worker scripts started by URL. */
 const IMPORT =
-	/(?:^|\s)(?:import|export)\s[^"';]*?from\s*["']([^"']+)["']|import\(\s*["']([^"']+)["']|^\s*import\s+["']([^"']+)["']|new URL\(\s*["'](\.[^"']+\.ts)["']/gm;
+	/(?:^|\s)(?:import|export)\s[^"';]*?from\s*["']([^"']+)["']|import\(\s*["'`]([^"'`]+)["'`]|^\s*import\s+["']([^"']+)["']|new URL\(\s*["'](\.[^"']+\.ts)["']/gm;
 const TYPE_ONLY = /^\s*(?:import|export) type\s/;
 const BLOCK_COMMENT = /^\s*\/\*[\s\S]*?\*\//gm;
 

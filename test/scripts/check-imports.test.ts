@@ -1,9 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { listingGaps, violations } from "../../scripts/check-imports.ts";
 import { listingProblems } from "../../scripts/imports/completeness.ts";
+import { findExtension, missingExtensions } from "../../scripts/imports/extensions.ts";
 
 let root: string;
 
@@ -188,5 +189,73 @@ describe("the list of trusted files", () => {
 		["src/jobs/kernel/records.ts", `import { x } from "../results/listing.ts";`, "only trusted code"],
 	])("is incomplete if %s has %s", (file, code, problem) => {
 		expect(listingProblems({ file, code })).toEqual([expect.stringContaining(problem)]);
+	});
+});
+
+it.each(["testnet", "bench"])("lets %s/ import anything, but not in a cycle", (folder) => {
+	file(`${folder}/a.ts`, `import "node:fs";\nimport "../protocols/gossip/a.ts";\nimport "./b/c.ts";`);
+	expect(violations(root)).toEqual([]);
+	file(`${folder}/b/c.ts`, `import type { A } from "../a.ts";`);
+	expect(violations(root)).toEqual([expect.stringContaining("cycle of")]);
+});
+
+describe("the boundary of the core", () => {
+	const GOSSIP = "../../protocols/gossip/index.ts";
+
+	it.each([
+		["an import", `import { y } from "${GOSSIP}";`],
+		["a type import", `import type { Y } from "${GOSSIP}";`],
+		["an inline type", `type Y = import("${GOSSIP}").Y;`],
+		["a re-export", `export * from "${GOSSIP}";`],
+		["a dynamic import", `await import("${GOSSIP}");`],
+		["a template's import", `await import(\`${GOSSIP}\`);`],
+		["a worker's script", `new Worker(new URL("${GOSSIP}", import.meta.url));`],
+	])("refuses %s of an extension", (_, text) => {
+		file("node/jobs/a.ts", text);
+		expect(violations(root)).toEqual([
+			expect.stringContaining("node/jobs/a.ts:1: the core may reach gossip learning only"),
+		]);
+	});
+
+	it.each([
+		["protocols/training/a.ts", "../aggregation/hierarchy/b.ts"],
+		["src/catalog/a.ts", "../techniques/homomorphic/b.ts"],
+		["src/techniques/training/plan/a.ts", "./sharedRounds.ts"],
+		["crypto/psi/a.ts", "../mpc/circuits/b.ts"],
+		["web/A.tsx", "../src/techniques/vertical/b.ts"],
+		["node/cli/a.ts", "../../src/catalog/allTechniques.ts"],
+	])("refuses %s a type of %s", (from, target) => {
+		file(from, `import type { Y } from "${target}";`);
+		expect(violations(root)).toHaveLength(1);
+	});
+
+	it.each([
+		["src/catalog/allTechniques.ts", "../techniques/vertical/technique.ts"],
+		["src/catalog/techniques.ts", "./allTechniques.ts"],
+		["node/jobs/runs/runs.ts", "./training/gossipRun.ts"],
+		["protocols/runReleases.ts", "./mpc/writeAhead.ts"],
+		["src/techniques/homomorphic/a.ts", "../mpc/b.ts"],
+		["protocols/gossip/a.ts", "../contract.ts"],
+		["protocols/audit/a.ts", "../gossipPace.ts"],
+	])("lets %s import %s", (from, target) => {
+		file(from, `import "${target}";`);
+		expect(violations(root)).toEqual([]);
+	});
+
+	it("notices that an extension has moved", () => {
+		const missing = expect.stringContaining("protocols/gossip/ does not exist");
+		expect(missingExtensions(root)).toContainEqual(missing);
+		file("protocols/gossip/a.ts", "");
+		expect(missingExtensions(root)).not.toContainEqual(missing);
+	});
+
+	it("holds the twenty files that ARCHITECTURE.md names", () => {
+		const project = join(import.meta.dirname, "../..");
+		const sections = readFileSync(join(project, "ARCHITECTURE.md"), "utf8").split("\n## ");
+		const list = sections.find((section) => section.startsWith("Twenty files")) ?? "";
+		const paths = [...list.matchAll(/^\d+\. \[(\S+\.ts)\]\(\1\) \S/gm)].map(([, path = ""]) => path);
+
+		expect(new Set(paths).size).toBe(20);
+		expect(paths.filter((path) => !existsSync(join(project, path)) || findExtension(path))).toEqual([]);
 	});
 });
