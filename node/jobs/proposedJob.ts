@@ -6,14 +6,14 @@ import { checkAnyJob } from "../../src/catalog/specification.ts";
 import { asProposed } from "../../src/catalog/techniques.ts";
 import type { Specification } from "../../src/jobs/specification.ts";
 import { withPipelining } from "../../src/techniques/training/job/pipelining.ts";
-import { supportAmong } from "./admission/upgrades.ts";
+import { olderGuardNotices, supportAmong } from "./admission/upgrades.ts";
 import { withJobDefaults } from "./admission/waiting.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 
 /**
  * Validates a job, and fills in the defaults that depend on the charter and on the members' builds.
  * @param job with its trainer and its protocol named
- * @returns the specification, and a notice for each retired option that was replaced
+ * @returns the specification, and notices of replaced options and older guards
  * @throws AlthingError `job.invalid`
  */
 export function proposedJob(
@@ -29,5 +29,6 @@ export function proposedJob(
 	const allSupport = supportAmong(charter, network);
 	const proposed = asProposed(chosen, allSupport, floor.smallestCell);
 	const spec = withPipelining(proposed, descriptionOf(proposed.data.set), allSupport("pipelined-sums"));
+	notices.push(...olderGuardNotices(spec, charter, network));
 	return { spec: withJobDefaults(spec, charter), notices };
 }

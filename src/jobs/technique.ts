@@ -62,7 +62,8 @@ export interface Technique<
 	/**
 	 * Fills in the defaults that only new jobs get. Signed jobs are resolved again whenever they are loaded, so a default
 	 * in {@link resolved} would change them.
-	 * @param allSupport whether no member is known to lack a capability. A default must not shut a member out
+	 * @param allSupport whether no member is known to lack a capability. A default should not shut a member out, but
+	 *   any member can make this false, so no guarantee may depend on it, and a guard only with {@link olderGuards}
 	 * @param smallestCell the charter's, if it states one
 	 */
 	proposed?(
@@ -70,6 +71,8 @@ export interface Technique<
 		allSupport: (capability: JobCapability) => boolean,
 		smallestCell?: number,
 	): Submitted;
+	/** Says so if a job guards records less well than it could. Its submitter and every approver are told. */
+	olderGuards?(spec: Submitted | Resolved): OlderGuards | undefined;
 	/**
 	 * Fills in what the file leaves out, above all the dataset schema.
 	 * @param own this organization's schema of the dataset, used if the submitter gave none
@@ -145,4 +148,13 @@ export interface Replaced<Submitted> {
 	readonly spec: Submitted;
 	/** A notice for the submitter. */
 	readonly note: string;
+}
+
+export interface OlderGuards {
+	/** What all members need for the newest guards. */
+	readonly capability: JobCapability;
+	/** What the job reveals without them, in whole sentences. */
+	readonly loss: string;
+	/** How a job file requires them. */
+	readonly remedy: string;
 }

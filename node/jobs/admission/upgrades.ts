@@ -1,6 +1,6 @@
 /**
- * The members whose builds cannot run a job. They count as members that do not answer. A job's protection never depends on
- * what members announce, so a false hello cannot weaken it.
+ * The members whose builds cannot run a job. They count as members that do not answer. What members announce also chooses
+ * some defaults of a new job. ARCHITECTURE.md lists what a false hello can change.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -9,7 +9,7 @@ import { type Charter, electorateOf } from "../../../protocols/federation/index.
 import { thresholdOf } from "../../../protocols/threshold/plan.ts";
 import { lackedBy } from "../../../protocols/version.ts";
 import { distinctName } from "../../../src/audit/memberNames.ts";
-import { capabilitiesOf } from "../../../src/catalog/techniques.ts";
+import { capabilitiesOf, techniqueOf } from "../../../src/catalog/techniques.ts";
 import { JOB_CAPABILITIES, type JobCapability } from "../../../src/jobs/capabilities.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Network, PeerRelease } from "../../network/port.ts";
@@ -64,6 +64,21 @@ export function supportAmong(
 ): (capability: JobCapability) => boolean {
 	return (capability) =>
 		members.every(({ peer }) => knownToLack(versions?.of(peer), [capability]).length === 0);
+}
+
+/** Returns the notices for the submitter of a job that has older guards because of what members announce. */
+export function olderGuardNotices(spec: Specification, { members }: Charter, { versions }: Known): string[] {
+	const older = techniqueOf(spec).olderGuards?.(spec);
+	if (older === undefined) return [];
+
+	const { capability, loss, remedy } = older;
+	const names = members
+		.filter(({ peer }) => knownToLack(versions?.of(peer), [capability]).length > 0)
+		.map(({ peer }) => distinctName(members, peer));
+	return [
+		loss,
+		`The newest guards need the capability \`${capability}\`, which ${names.join(", ")} did not announce. To require them, ${remedy}.`,
+	];
 }
 
 /**

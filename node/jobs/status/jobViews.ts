@@ -218,7 +218,9 @@ export function noticesOf(
 		];
 	}
 	const onPersons = own?.description && personNotice(traitsOf(spec), own.description);
-	const notices = onPersons === undefined ? [] : [onPersons];
+	const notices = [onPersons, techniqueOf(spec).olderGuards?.(spec)?.loss].filter(
+		(notice) => notice !== undefined,
+	);
 	if (own?.safeHarbor !== true || traitsOf(spec).comparesKeys !== true) return notices;
 	return [
 		...notices,

@@ -8,7 +8,7 @@ import { capabilitiesWhere, type JobCapability } from "../../jobs/capabilities.t
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
-import type { Technique } from "../../jobs/technique.ts";
+import type { OlderGuards, Technique } from "../../jobs/technique.ts";
 import { guaranteeOf, type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { exp } from "../../statistics/elementary.ts";
 import { studyDisclosure } from "./disclosure.ts";
@@ -33,6 +33,12 @@ import { NOISE_TAIL } from "./rounds/noisePlan.ts";
 import { maxRounds, planStudy, roundCharges, type StudyPlan, totalCharges } from "./rounds/studyPlan.ts";
 import { answerIn, runningState } from "./rounds/studyState.ts";
 
+const OLDER_GUARDS: OlderGuards = {
+	capability: "true-centres",
+	loss: "This study has the guards of a revision before 4. Its answer can reveal counts below the smallest cell, such as those of missing values or of a small organization.",
+	remedy: "set revision to 4",
+};
+
 export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	name: "study",
 	schema: studyJobSchema,
@@ -50,6 +56,8 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	hash: studyHash,
 	traits: traitsOf,
 	proposed,
+	olderGuards: ({ privacy, revision }) =>
+		privacy.mechanism === "none" && revision !== CENTRES_REVISION ? OLDER_GUARDS : undefined,
 	capabilities: ({ revision, aggregation: { sumBits, contributionTimeoutMs } }) =>
 		capabilitiesWhere({
 			studies: true,
@@ -78,7 +86,7 @@ function proposed(
 ): StudyJob {
 	const takesCell = smallestCell !== undefined && written.privacy.mechanism === "none";
 	const spec = takesCell ? { ...written, smallestCell: written.smallestCell ?? smallestCell } : written;
-	const revision = chooseRevision(spec, allSupport);
+	const revision = chooseRevision(spec, allSupport, takesCell);
 	return {
 		...spec,
 		...(revision && { revision }),
@@ -87,12 +95,18 @@ function proposed(
 	};
 }
 
-/** Returns the newest revision that all members run, or else the oldest that has what the study uses. */
+/**
+ * Returns the newest revision that all members run, or else the oldest that has what the study uses.
+ * Earlier revisions hide fewer small counts, and any member can claim to be old. So a job file can insist on the newest,
+ * and does by default if the charter states a smallest cell.
+ */
 function chooseRevision(
 	spec: StudyJob,
 	allSupport: (capability: JobCapability) => boolean,
+	hasChartersCell: boolean,
 ): StudyJob["revision"] {
-	if (spec.privacy.mechanism === "none" && (allSupport("true-centres") || clustersErrors(spec)))
+	const insists = spec.revision === undefined ? hasChartersCell : spec.revision === CENTRES_REVISION;
+	if (spec.privacy.mechanism === "none" && (allSupport("true-centres") || insists || clustersErrors(spec)))
 		return CENTRES_REVISION;
 	if (imputingAnalyses(spec) > 0) return IMPUTING_REVISION;
 	return allSupport("revised-studies") || !isReleased(spec) ? REVISION : undefined;

@@ -1,0 +1,59 @@
+/** A member that claims an old build must not weaken an exact study unnoticed. */
+import { expect, it } from "vitest";
+import { proposedJob } from "../../../../node/jobs/proposedJob.ts";
+import { noticesOf } from "../../../../node/jobs/status/jobViews.ts";
+import { SPOKEN } from "../../../../protocols/version.ts";
+import { GLMS, jobOf } from "../../../src/techniques/study/pooledTable.ts";
+
+const LOSS = expect.stringContaining("counts below the smallest cell");
+const STUDY = {
+	name: "study",
+	technique: "study",
+	data: { set: "trial" },
+	privacy: { mechanism: "none" },
+	analyses: [{ kind: "table_one", by: "smoker", columns: ["age"] }],
+};
+
+/** @param lacked what West leaves out of its hello */
+function propose(lacked: readonly string[], keys: object = {}, privacyFloor: object = {}) {
+	const members = ["North", "South", "West"].map((name) => ({ peer: name, organization: name }));
+	const of = (peer: string) => ({
+		capabilities: SPOKEN.capabilities?.filter((name) => peer !== "West" || !lacked.includes(name)),
+	});
+	const options = { datasets: new Map(), network: { versions: { of } } };
+	const charter = { members, rules: { privacyFloor } };
+
+	const { spec, notices } = proposedJob({ ...STUDY, ...keys } as never, charter as never, options as never);
+	return [(spec as { revision?: number }).revision, notices];
+}
+
+it("tells the submitter what is lost, and whose claim caused it", () => {
+	const notices = [LOSS, expect.stringContaining("which West did not announce")];
+	expect(propose([])).toEqual([4, []]);
+	expect(propose(["true-centres"])).toEqual([2, notices]);
+	expect(propose(["true-centres", "revised-studies"])).toEqual([undefined, notices]);
+});
+
+it("keeps the revision that a job file requires", () => {
+	expect(propose(["true-centres"], { revision: 4 })).toEqual([4, []]);
+});
+
+it("keeps the newest guards for a charter's smallest cell, unless the job file allows older ones", () => {
+	expect(propose(["true-centres"], {}, { smallestCell: 10 })).toEqual([4, []]);
+	expect(propose(["true-centres"], { revision: 2 }, { smallestCell: 10 })).toEqual([
+		2,
+		expect.arrayContaining([LOSS]),
+	]);
+});
+
+it("says nothing of a private study", () => {
+	const privacy = { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6 };
+	expect(propose(["true-centres"], { privacy })).toEqual([2, []]);
+});
+
+it("tells every member, whoever chose the revision", () => {
+	const newest = jobOf([GLMS[0]!]);
+	const older = { ...newest, revision: 2 };
+	expect(noticesOf(newest, undefined)).not.toContainEqual(LOSS);
+	expect(noticesOf(older, undefined)).toContainEqual(LOSS);
+});
