@@ -27,6 +27,7 @@ import type { ScheduleService } from "./jobs/schedules.ts";
 import type { TrainService } from "./jobs/train.ts";
 import type { TrainerService } from "./jobs/trainers.ts";
 import type { TrainingService } from "./jobs/trainings.ts";
+import type { AdvisoryService } from "./operations/advisories.ts";
 import type { AlertService } from "./operations/alerts.ts";
 import type { DiskService } from "./operations/disk.ts";
 import type { InboxService } from "./operations/inbox.ts";
@@ -65,6 +66,7 @@ export interface Services {
 	readonly privacy: PrivacyService;
 	/** Loaded when first needed. */
 	readonly controls: () => Promise<ControlService>;
+	readonly advisories: () => Promise<AdvisoryService>;
 	readonly alerts: () => Promise<AlertService>;
 	readonly jobReports: () => Promise<JobReportService>;
 	readonly registers: RegisterService;

@@ -54,6 +54,7 @@ export function servicesOf(
 ): Services {
 	const { directory, config, self } = node;
 	let jobReports: ReturnType<Services["jobReports"]> | undefined;
+	let advisories: ReturnType<Services["advisories"]> | undefined;
 	let trainings: ReturnType<Services["trainings"]> | undefined;
 	const { store, pool, auditProofs, trainers, jobs } = parts;
 	const { datasets, budgets, models, privacy, tuning, forecastThread, approvals, curves } = parts.data;
@@ -153,6 +154,12 @@ export function servicesOf(
 		),
 		privacy,
 		...onDemand,
+		advisories: () => {
+			advisories ??= import("../monitoring/advisories/advisories.ts").then(
+				({ Advisories }) => new Advisories({ store, jobs, datasets }),
+			);
+			return advisories;
+		},
 		jobReports: () => {
 			jobReports ??= import("../jobs/reporting/jobReports.ts").then(
 				({ JobReports }) => new JobReports((job) => models.figures(job)),

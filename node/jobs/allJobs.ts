@@ -133,6 +133,17 @@ export class AllJobs implements JobService {
 		return jobs?.open(jobId);
 	}
 
+	/** Returns the specification of the job with this whole id, without opening it. Undefined if it cannot be read. */
+	async specOf(jobId: string): Promise<ResolvedSpecification | undefined> {
+		const [jobs] = this.#each((one) => (one.known.isReadable(jobId) ? [one] : []));
+		if (jobs === undefined) return this.#former.specOf(jobId);
+
+		return jobs.specOf(jobId).catch((error: unknown) => {
+			if (error instanceof AlthingError && error.code === "job.unreadable") return undefined;
+			throw error;
+		});
+	}
+
 	async code(params: { job: string }): ReturnType<Jobs["code"]> {
 		return this.#with(params).code(params);
 	}

@@ -143,6 +143,10 @@ export class FormerJobs {
 		};
 	}
 
+	specOf(jobId: string): ResolvedSpecification | undefined {
+		return this.#jobs.get(jobId)?.resolved;
+	}
+
 	knownSince(jobId: string): string | undefined {
 		return this.#jobs.get(jobId)?.knownSince;
 	}

@@ -15,6 +15,7 @@ import { registeredSchemaShape } from "../../src/data/schema.ts";
 import { queryReleaseSchema } from "../../src/techniques/queries/release.ts";
 import { tuningSchema } from "../../src/techniques/training/tuning.ts";
 import { itemRows, jobRows } from "../disclosureTables.ts";
+import { ADVISORY_TABLES } from "./advisories.ts";
 import { commandSections, globalOptions } from "./commands.ts";
 import { errorSections } from "./errorCodes.ts";
 import { experimentalTable, stableTable, withStatusCells } from "./featureStatus.ts";
@@ -66,6 +67,7 @@ function checkTable(): string {
 export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
 	"README.md": {},
 	"SECURITY.md": { trusted: trustedTable },
+	"docs/reference/advisories.md": ADVISORY_TABLES,
 	"docs/reference/alert-rules.md": { rules: alertTable, "Prometheus rules": prometheusRuleTable },
 	"docs/reference/cli.md": { options: globalOptions, commands: commandSections },
 	"docs/reference/compliance-checks.md": { checks: checkTable },

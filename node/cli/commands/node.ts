@@ -108,20 +108,38 @@ export function registerNode(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		program.command("doctor").description("diagnose this machine and, if it is running, the node"),
-		async (session) => {
+		program
+			.command("doctor")
+			.description("diagnose this machine and, if it is running, the node")
+			.option("--advisory <id>", "only explain this advisory, and list every stored result that it concerns"),
+		async (session, _, { advisory }) => {
+			const { detailLines, findAdvisory, summaryLines } = await import("../operations/advisories.ts");
+			if (advisory !== undefined) {
+				const found = await findAdvisory(session, `${advisory}`);
+				session.out.result(found, () =>
+					detailLines(found)
+						.map((line) => printable(line))
+						.join("\n"),
+				);
+				return exitCodes.ok;
+			}
+
 			const { examine } = await import("../operations/doctor.ts");
 			const report = await examine(session);
 			const { colors } = session.out;
 			const color = { ok: colors.green, warning: colors.yellow, failed: colors.red };
-			session.out.result(report, ({ checks, healthy }) => {
+			session.out.result(report, ({ checks, healthy, advisories = [] }) => {
+				const advised = summaryLines(advisories).map((line) => printable(line));
 				const lines = checks.flatMap((check) => [
 					`${color[check.state](check.state.padEnd(8))} ${printable(check.name)}: ${printable(check.detail)}`,
 					...(check.remedy === undefined ? [] : [`         ${colors.dim(printable(check.remedy))}`]),
 				]);
-				return [...lines, healthy ? "No blocking problems found." : "Fix the failed checks first."].join(
-					"\n",
-				);
+				// The checks come last, where a terminal keeps them in view.
+				return [
+					...(advised.length > 0 ? ["Advisories on earlier results:", ...advised, ""] : []),
+					...lines,
+					healthy ? "No blocking problems found." : "Fix the failed checks first.",
+				].join("\n");
 			});
 			return report.healthy ? exitCodes.ok : exitCodes.failed;
 		},

@@ -2,6 +2,7 @@
 import { stat, statfs } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { AdvisoryView } from "../../api/operations/advisories.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";
 import { CONFIG_FILE, checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
 import type { NodeConfig } from "../../config/schema.ts";
@@ -15,6 +16,7 @@ import { certificateChecks, proxyChecks } from "../../outbound/checks.ts";
 import { Connector } from "../../outbound/connector.ts";
 import { openServerCertificate } from "../../outbound/serverCertificate.ts";
 import type { Session } from "../common/session.ts";
+import { checkAdvisories } from "./advisories.ts";
 
 type Check = DoctorReport["checks"][number];
 
@@ -23,7 +25,7 @@ const LOW_DISK_BYTES = 1024 ** 3;
 /** With less free space than this, the next start may fail. */
 const MIN_DISK_BYTES = LOW_DISK_BYTES / 16;
 
-export async function examine(session: Session): Promise<DoctorReport> {
+export async function examine(session: Session): Promise<DoctorReport & { advisories?: AdvisoryView[] }> {
 	const { dataDirectory } = session;
 	const workaround = hasCompilerFault() ? ", with a faulty optimization switched off" : "";
 	const checks: Check[] = [
@@ -37,8 +39,9 @@ export async function examine(session: Session): Promise<DoctorReport> {
 	const isRunning = told[0]?.state === "ok";
 	// Prefer the node's version of a check, which has more detail.
 	const own = checks.filter(({ name }) => !told.some((check) => check.name === name));
-	const all = [...own, ...told, ...(isRunning ? [] : await startable(dataDirectory))];
-	return { healthy: all.every((check) => check.state !== "failed"), checks: all };
+	const { check: advised, ...found } = isRunning ? await checkAdvisories(session) : { check: undefined };
+	const all = [...own, ...told, ...(advised ? [advised] : await startable(dataDirectory))];
+	return { healthy: all.every((check) => check.state !== "failed"), checks: all, ...found };
 }
 
 async function secretPath(name: string, path: string): Promise<Check> {
@@ -145,7 +148,7 @@ async function online(session: Session): Promise<Check[]> {
 				name: "node",
 				// A node that has run before is expected to be running.
 				state: (await hasRunBefore(session.dataDirectory)) ? "failed" : "warning",
-				detail: "not running: peers and engines were not checked",
+				detail: "not running: peers, engines and advisories were not checked",
 				remedy: "Run althing start.",
 			},
 		];

@@ -17,6 +17,7 @@ import { actorOf, type Caller } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
+import type { Network } from "../../network/port.ts";
 import { pinnedIfPresent } from "../admission/deliveries.ts";
 import type { Standing } from "../admission/standing.ts";
 import type { FinishedRound, Recovered, RunEvent } from "../runs/run.ts";
@@ -29,6 +30,7 @@ interface JobEntriesOptions {
 	readonly store: { readonly audit: AuditLog };
 	readonly datasets: Pick<Datasets, "get">;
 	readonly approvals?: Pick<Standing, "noteDecision">;
+	readonly network?: Pick<Network, "versions">;
 	readonly of: JobsOf;
 }
 
@@ -108,7 +110,13 @@ export class JobEntries {
 		const participants = (job.participants ?? []).map((peer) => named(job, peer));
 		const [last] = await this.#log.latest(1, { types: ["job.started"], job: job.jobId });
 		if (last?.facts.participants.length === participants.length) return;
-		await this.#log.append({ type: "job.started", ...subjectOf(job), facts: { participants } });
+
+		const software: Record<PeerId, string> = {};
+		for (const peer of [job.proposal.submitter, ...(job.participants ?? [])]) {
+			const stated = this.#options.network?.versions?.of(peer).software;
+			if (stated !== undefined) software[peer] = stated;
+		}
+		await this.#log.append({ type: "job.started", ...subjectOf(job), facts: { participants, software } });
 	}
 
 	async logDataUse({ jobId, spec, proposal }: JobRuntime): Promise<void> {

@@ -1,5 +1,6 @@
-/** The `node.*` and `peer.*` methods. */
+/** The `node.*`, `advisory.*` and `peer.*` methods. */
 import { z } from "zod";
+import { advisoryReport } from "../../api/operations/advisories.ts";
 import { expiry } from "../../api/operations/expiries.ts";
 import { doctorReport, nodeStatus, peerView } from "../../api/operations/node.ts";
 import { nodeResources } from "../../api/operations/resources.ts";
@@ -64,6 +65,15 @@ export const nodeMethods = [
 			const { drainSeconds } = await context.services.node.stop(context);
 			return { stopping: true as const, drainSeconds };
 		},
+	}),
+	defineMethod({
+		name: "advisory.list",
+		summary: "List the advisories, each with the stored results that it concerns",
+		roles: ["privacy_officer", "auditor"],
+		params: nothing,
+		result: advisoryReport,
+		timeoutMs: 60_000,
+		handler: async ({ services }) => (await services.advisories()).list(),
 	}),
 	defineMethod({
 		name: "peer.list",

@@ -87,7 +87,11 @@ export const jobEntries = {
 		.object({ ...decision, code: label.optional() })
 		.describe("This organization refused a job."),
 	"job.started": z
-		.object({ participants: z.array(organization) })
+		.object({
+			participants: z.array(organization),
+			/** What the submitter and the other participants had stated, by peer ID. Absent in entries of earlier releases. */
+			software: z.record(z.string(), label).optional(),
+		})
 		.describe(
 			"A job started with these participants, who receive its results. Logged again when others join.",
 		),

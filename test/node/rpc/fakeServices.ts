@@ -511,6 +511,7 @@ export function fakeServices(): Fakes {
 				};
 			},
 		}),
+		advisories: async () => ({ list: async () => ({ complete: true, advisories: [] }) }),
 		alerts: async () => fake(),
 		controls: async () => fake(),
 		jobReports: async () => fake(),

@@ -16,6 +16,7 @@ const expected: Record<string, readonly string[]> = {
 	"node.status": everybody,
 	"node.resources": ["privacy_officer", "auditor"],
 	"node.doctor": ["privacy_officer", "auditor"],
+	"advisory.list": ["privacy_officer", "auditor"],
 	"node.expiries": ["privacy_officer", "auditor"],
 	"node.stop": [],
 	"peer.list": everybody,

@@ -1,0 +1,73 @@
+/** The released versions, and what tells them apart. Two call themselves 0.3.0, and are named after their store formats. */
+import type { JobCapability } from "../../../../src/jobs/capabilities.ts";
+
+/** Oldest first. The last is this build. */
+export const RELEASES = ["0.1.0", "0.2.0", "0.3.0+store8", "0.3.0+store9", "0.4.0"] as const;
+export type Release = (typeof RELEASES)[number];
+
+/** The releases that can link with each other: those of protocol version 4. */
+export const LINKING = releasesFrom("0.3.0+store8");
+
+/** The capabilities of jobs that each release added. Earlier releases refuse a job that needs one. */
+const ADDED: readonly (readonly [Release, readonly JobCapability[]])[] = [
+	[
+		"0.3.0+store9",
+		[
+			"revised-studies",
+			"disclosure-control",
+			"small-federations",
+			"embeddings",
+			"full-metrics",
+			"additive-model",
+			"calibration",
+			"tight-noise",
+			"learning-rate-factors",
+			"named-metrics",
+			"flower-apps",
+			"bundles",
+			"waiting",
+		],
+	],
+	[
+		"0.4.0",
+		[
+			"revised-embeddings",
+			"rich-columns",
+			"hashed-words",
+			"full-comparisons",
+			"additive-cells",
+			"trainer-buffers",
+			"own-loops",
+			"checkpoints",
+			"script-arguments",
+			"error-reports",
+			"settled-imputation",
+			"measured-columns",
+			"pipelined-sums",
+			"true-centres",
+			"filled-void-rounds",
+		],
+	],
+];
+
+export function releasesFrom(first: Release): Release[] {
+	return RELEASES.slice(RELEASES.indexOf(first));
+}
+
+/** Returns the releases that can read a job with these capabilities. */
+export function releasesWith(needed: readonly JobCapability[]): Release[] {
+	const [first] = ADDED.findLast(([, added]) => added.some((name) => needed.includes(name))) ?? RELEASES;
+	return releasesFrom(first);
+}
+
+/** Returns the releases that software such as `althing 0.3.0` may be. A later version has all fixes of this one. */
+export function releasesNamed(software: string | undefined): Release[] {
+	const version = /^althing (\d+\.\d+\.\d+)$/.exec(software ?? "")?.[1];
+	if (version === undefined) return LINKING;
+
+	const named = RELEASES.filter((release) => release.split("+")[0] === version);
+	if (named.length > 0) return named;
+
+	const isLater = RELEASES.every((release) => version.localeCompare(release, "en", { numeric: true }) > 0);
+	return isLater ? RELEASES.slice(-1) : LINKING;
+}

@@ -1,0 +1,171 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { AlthingError } from "../../../crypto/error.ts";
+import { checkAdvisories, findAdvisory, summaryLines } from "../../../node/cli/operations/advisories.ts";
+import { Advisories } from "../../../node/monitoring/advisories/advisories.ts";
+import { applyAdvisory } from "../../../node/monitoring/advisories/findings.ts";
+import { addEntry, emptyHistory } from "../../../node/monitoring/advisories/history.ts";
+import { affectedReleases } from "../../../node/monitoring/advisories/list/advisory.ts";
+import { ADVISORIES } from "../../../node/monitoring/advisories/list/index.ts";
+import { RELEASES } from "../../../node/monitoring/advisories/list/releases.ts";
+import { listResults } from "../../../node/monitoring/advisories/results.ts";
+import { type JobProfile, profileJob } from "../../../node/monitoring/advisories/tags.ts";
+import { openStore } from "../../../node/store/index.ts";
+import { VERSION } from "../../../node/version.ts";
+import { shippedJobs } from "../../../scripts/disclosureTables.ts";
+
+const boot = (version: string) => ({
+	type: "node.started",
+	facts: { software: `althing ${version}`, peer: "self" },
+});
+const about = (type: string, facts = {}, job = "a") => ({ type, job, dataset: "visits", facts });
+const start = (version?: string, job = "a") =>
+	about(
+		"job.started",
+		{
+			participants: [{ peer: "self" }, { peer: "other" }],
+			software: version && { other: `althing ${version}` },
+		},
+		job,
+	);
+const round = (round: number) => about("release.made", { kind: "round", round, contributed: true });
+const [OLD, NEW] = [boot("0.3.0"), boot("0.4.0")];
+const ADDED = about("data.added");
+const USED = about("data.used", { use: "job" });
+const ENDED = about("job.ended", { state: "completed" });
+const PROFILE: JobProfile = {
+	tags: ["job", "federated", "table", "private", "client"],
+	readers: RELEASES,
+	isJoinable: true,
+	selects: false,
+};
+
+/** The jobs are a, b and so on, and each has a model whose hash is its name. */
+function advise(entries: readonly object[], profiles: readonly (JobProfile | undefined)[] = [PROFILE]) {
+	const history = emptyHistory();
+	for (const [index, entry] of entries.entries()) addEntry(history, { index, ...entry } as never);
+	const jobs = profiles.map((profile, at) => {
+		const id = (10 + at).toString(36);
+		return { summary: { id, name: id, state: "completed" as const, round: 1 }, profile, modelHash: id };
+	});
+	const results = listResults({ history, jobs, datasets: new Map([["visits", ["table", "text"]]]) });
+	return ADVISORIES.map((advisory) => applyAdvisory(advisory, results));
+}
+
+function causes(id: string, ...given: Parameters<typeof advise>): string {
+	const { results } = advise(...given).find((advisory) => advisory.id === id)!;
+	return results.flatMap(({ kind, verdict, cause }) => (kind === "job" ? `${verdict} ${cause}` : [])).join();
+}
+
+describe("the list", () => {
+	it("numbers advisories without a gap or a repeat", () => {
+		expect(ADVISORIES.map(({ id }) => id).sort()).toEqual(
+			ADVISORIES.map((_, at) => `ALT-${`${at + 1}`.padStart(3, "0")}`),
+		);
+	});
+
+	it("knows this version", () => expect(RELEASES.at(-1)).toBe(VERSION));
+
+	it("checks each fault of a release, or says why it cannot", () => {
+		for (const advisory of ADVISORIES.filter(({ since }) => since)) {
+			expect(affectedReleases(advisory)[0], advisory.id).toBe(advisory.since);
+			expect(advisory.concerns ?? advisory.unchecked, advisory.id).toBeDefined();
+		}
+	});
+});
+
+describe("a job", () => {
+	it("is not listed if fixed code made all of it", () => {
+		const found = advise([OLD, NEW, ADDED, start("0.4.0"), USED, round(0), ENDED]);
+		expect(found.flatMap(({ results }) => results)).toEqual([]);
+	});
+
+	it.each([
+		["ended before the upgrade", [OLD, start(), ENDED, NEW, round(1)], "may version"],
+		["spanned the upgrade", [OLD, start(), NEW, round(1), ENDED], "may mixed"],
+		["had an older peer", [NEW, start("0.3.0")], "may peer"],
+		["had an unknown peer", [NEW, start()], "may peer"],
+		["had a newer peer", [NEW, start("0.10.0")], ""],
+		["had a peer that upgraded earlier", [NEW, start("0.4.0", "z"), start()], ""],
+		["ran before this node joined it", [NEW, start("0.4.0"), round(5)], "may peer"],
+		["was missed in a restore", [NEW, about("backup.job_missed")], "may mixed"],
+	])("that %s", (_, entries, expected) => expect(causes("ALT-001", entries)).toBe(expected));
+
+	it("had no older peer if older releases refuse it", () => {
+		expect(causes("ALT-001", [NEW, start()], [{ ...PROFILE, readers: ["0.4.0"] }])).toBe("");
+	});
+
+	it("is affected only if its version and settings prove it", () => {
+		expect(causes("ALT-074", [boot("0.2.0"), start()])).toBe("affected version");
+		expect(causes("ALT-074", [boot("0.2.0"), start()], [undefined])).toBe("may unreadable");
+		expect(causes("ALT-074", [OLD, start()])).toBe("may mixed");
+		expect(causes("ALT-074", [NEW, start("0.3.0")])).toBe("");
+	});
+
+	it("keeps the faults of the registration that it read", () => {
+		expect(causes("ALT-010", [OLD, ADDED, NEW, start("0.4.0"), USED, ENDED, ADDED])).toBe("may dataset");
+		expect(causes("ALT-010", [OLD, ADDED, NEW, ADDED, start("0.4.0"), USED])).toBe("");
+	});
+
+	it("keeps a fault that its settings ask for", () => {
+		expect(causes("ALT-115", [NEW, start("0.4.0")], [{ ...PROFILE, tags: ["unfilledTree"] }])).toBe(
+			"may settings",
+		);
+	});
+
+	it("is tagged by its settings, in every technique", () => {
+		const tags = new Set(shippedJobs().flatMap((spec) => profileJob(spec).tags));
+		for (const tag of ["network", "trees", "query", "study", "mpc", "homomorphic", "vertical", "psi", "keys"])
+			expect(tags).toContain(tag);
+		for (const tag of ["tinyNorm", "tinyDelta", "code"]) expect(tags).not.toContain(tag);
+	});
+
+	it("keeps the faults of the model that it starts from", () => {
+		const entries = [OLD, start(), NEW, start("0.4.0", "b")];
+		expect(causes("ALT-001", entries, [PROFILE, { ...PROFILE, start: "a" }])).toBe("may version,may model");
+		expect(causes("ALT-001", entries, [PROFILE, { ...PROFILE, start: "z" }])).toBe("may version");
+	});
+});
+
+describe("doctor", () => {
+	const answering = (call: () => Promise<unknown>) => ({ client: async () => ({ call }) as never });
+
+	it("prints as many lines for many jobs as for one", () => {
+		const lines = (jobs: number) => summaryLines(advise([OLD], Array(jobs).fill(PROFILE)));
+		expect(lines(100)).toHaveLength(lines(1).length);
+		expect(lines(100)[1]).toContain("may affect job a, job b, job c and 97 more");
+	});
+
+	it.each([
+		["results", async () => ({ complete: true, advisories: advise([OLD]) })],
+		["an unfinished check", async () => ({ complete: false, advisories: [] })],
+		["an older daemon", () => Promise.reject(new AlthingError("rpc.unknown_method", "unknown"))],
+	])("only warns of %s", async (_, call) => {
+		expect((await checkAdvisories(answering(call))).check.state).toBe("warning");
+	});
+
+	it("refuses an unknown ID", async () => {
+		const session = answering(async () => ({ complete: true, advisories: advise([OLD]) }));
+		expect(await findAdvisory(session, "alt-001")).toHaveProperty("id", "ALT-001");
+		await expect(findAdvisory(session, "ALT-000")).rejects.toMatchObject({ code: "usage.invalid" });
+	});
+
+	it("continues to read the log where it stopped, after a restart too", async () => {
+		const directory = await mkdtemp(join(tmpdir(), "althing-advisories-"));
+		const store = await openStore({ directory, key: new Uint8Array(32) });
+		onTestFinished(() => store.close().then(() => rm(directory, { recursive: true })));
+		await store.audit.append({ type: "key.changed", facts: { change: "made" } });
+		const none = { list: async () => [] } as never;
+		const parts = { store, jobs: none, datasets: none };
+
+		expect(await new Advisories(parts).list(AbortSignal.abort())).toEqual({
+			complete: false,
+			advisories: [],
+		});
+		const entries = vi.spyOn(store.audit, "entries");
+		expect(await new Advisories(parts).list()).toHaveProperty("complete", true);
+		expect(entries.mock.calls).toMatchObject([[{ from: 1 }]]);
+	});
+});
