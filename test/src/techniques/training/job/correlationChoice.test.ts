@@ -50,9 +50,9 @@ describe("a void round of a tree", () => {
 
 	it("is filled in a new job if every member can", () => {
 		const needsFilling = (privacy: object, isSupported: boolean) =>
-			training.capabilities!(training.proposed!(planTree(privacy).spec, () => isSupported)).includes(
-				"filled-void-rounds",
-			);
+			training.capabilities!(
+				training.proposed!(planTree(privacy).spec, () => isSupported) as PlannedJob["spec"],
+			).includes("filled-void-rounds");
 
 		expect(needsFilling({}, true)).toBe(true);
 		expect(needsFilling({}, false)).toBe(false);
