@@ -28,8 +28,7 @@ const PRIVATE_JOBS = [
 	},
 	{ ...STUDY, name: "private-study", analyses, privacy },
 ];
-/** Without a revision, an exact study takes the newest, which shuts out the earlier build. */
-const EXACT_STUDY = { ...STUDY, name: "exact-study", revision: 2 };
+const EXACT_STUDY = { ...STUDY, name: "exact-study" };
 
 function althing(program: string, { directory }: FleetNode, command: string): Promise<string> {
 	return run(process.execPath, [program, "--data-dir", directory, ...command.split(" ")], directory);
