@@ -18,15 +18,15 @@ const privacy = { mechanism: "distributed_gaussian", ...COST };
 const analyses = [...STUDY.analyses, { kind: "glm", family: "binomial", formula: "outcome ~ arm + age" }];
 const PRIVATE_JOBS = [
 	{ name: "count", technique: "query", data, query: { kind: "count", privacy: COST } },
+	{ ...STUDY, name: "private-study", analyses, privacy },
 	{
 		name: "additive-model",
 		technique: "federated_learning",
 		data,
 		model: { kind: "additive" },
-		training: { rounds: 8 },
+		training: { rounds: 50 },
 		privacy,
 	},
-	{ ...STUDY, name: "private-study", analyses, privacy },
 ];
 const EXACT_STUDY = { ...STUDY, name: "exact-study" };
 
@@ -56,7 +56,7 @@ export async function tryMixedFederation(programs: Programs): Promise<void> {
 		await addSlices(fleet, data.set);
 		console.log(`$ althing peers\n${await althing(programs.current, upgraded, "peers")}\n`);
 
-		for (const spec of [...PRIVATE_JOBS, EXACT_STUDY])
+		for (const spec of [EXACT_STUDY, ...PRIVATE_JOBS])
 			for (const submitter of [earlier, upgraded]) await runEverywhere(fleet, submitter, spec);
 
 		await verifyRecords(fleet, 2 * PRIVATE_JOBS.length);
