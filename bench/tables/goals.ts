@@ -2,12 +2,10 @@
 import { type Cell, median } from "../bench.ts";
 import type { RawTable } from "./rawTables.ts";
 
-export interface Scored extends Pick<RawTable, "isRegression" | "rows" | "references"> {
+export interface Scored extends Pick<RawTable, "isRegression" | "references"> {
 	/** AUC or R². A run that failed has that of a constant prediction. */
 	readonly score: number;
 }
-
-const LARGE_ROWS = 5000;
 
 /** Returns the AUC or R² of a constant prediction. */
 export function constantScore({ isRegression }: Pick<RawTable, "isRegression">): number {
@@ -20,15 +18,15 @@ export function gainKept(table: Scored): number {
 }
 
 export function summaryOf(tables: readonly Scored[]): Record<string, Cell> {
-	const kept = tables.filter(({ rows }) => rows >= LARGE_ROWS).map(gainKept);
+	const kept = tables.map(gainKept);
 	const leads = tables.flatMap(({ score, references: { dpEbm } }) =>
 		dpEbm === undefined ? [] : score - dpEbm,
 	);
 	return {
 		tables: tables.length,
 		"least lead over DP-EBM": leads.length === 0 ? "" : Math.min(...leads),
-		"median % of gain, from 5,000 records": kept.length === 0 ? "" : median(kept),
-		"least % of gain, from 5,000 records": kept.length === 0 ? "" : Math.min(...kept),
+		"median % of gain": kept.length === 0 ? "" : median(kept),
+		"least % of gain": kept.length === 0 ? "" : Math.min(...kept),
 		"better than a fifth": tables.filter(({ score, references }) => score > references.fifth).length,
 	};
 }

@@ -1,4 +1,8 @@
-"""The tables of `npm run bench -- tables`, from the R packages named, through Rdatasets (Vincent Arel-Bundock)."""
+"""The tables of `npm run bench -- tables`.
+
+They come from the R packages named, through Rdatasets (Vincent Arel-Bundock), and from the Python package ISLP
+(James, Witten, Hastie, Tibshirani and Taylor).
+"""
 
 from typing import NamedTuple
 
@@ -32,7 +36,7 @@ DEVELOPMENT = [
     Source("causaldata", "cps_mixtape", "re78", True),
     Source("plyr", "baseball", "rbi", True),
 ]
-# These were chosen before any result on them was known, and are only measured.
+# These are only measured. All but the last two were chosen before any result on them was known.
 UNSEEN = [
     Source("modeldata", "credit_data", "Status"),
     Source("DAAG", "monica", "outcome"),
@@ -50,5 +54,8 @@ UNSEEN = [
     Source("ratdat", "surveys", "weight", True, ("record_id",)),
     Source("gt", "pizzaplace", "price", True, ("id",)),
     Source("lme4", "InstEval", "y", True, ("s",)),
+    # An earlier default model did badly on these.
+    Source("ISLP", "Bikeshare", "bikers", True, ("casual", "registered")),
+    Source("ISLP", "NYSE", "log_volume", True, ("train",)),
 ]
 SOURCES = {source.item: source for source in DEVELOPMENT + UNSEEN}

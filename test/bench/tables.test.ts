@@ -2,15 +2,15 @@ import { expect, it } from "vitest";
 import { summaryOf } from "../../bench/tables/goals.ts";
 import { writeTables } from "../../bench/tables/rawTables.ts";
 
-it("measures gains from a constant prediction, and only in large tables", () => {
+it("measures gains from a constant prediction, in every table", () => {
 	const summary = summaryOf([
-		{ isRegression: false, rows: 5000, score: 0.75, references: { boosting: 1, fifth: 0.7, dpEbm: 0.5 } },
-		{ isRegression: true, rows: 6000, score: 0.75, references: { boosting: 1, fifth: 0.8 } },
-		{ isRegression: true, rows: 7000, score: 0.5, references: { boosting: 0.5, fifth: 0.4, dpEbm: 0.5 } },
-		{ isRegression: true, rows: 4999, score: 0.125, references: { boosting: 1, fifth: 0.5, dpEbm: 0.25 } },
+		{ isRegression: false, score: 0.75, references: { boosting: 1, fifth: 0.7, dpEbm: 0.5 } },
+		{ isRegression: true, score: 0.75, references: { boosting: 1, fifth: 0.8 } },
+		{ isRegression: true, score: 0.5, references: { boosting: 0.5, fifth: 0.4, dpEbm: 0.5 } },
+		{ isRegression: true, score: 0.125, references: { boosting: 1, fifth: 0.5, dpEbm: 0.25 } },
 	]);
 
-	expect(Object.values(summary)).toEqual([4, -0.125, 75, 50, 2]);
+	expect(Object.values(summary)).toEqual([4, -0.125, 62.5, 12.5, 2]);
 });
 
 it("says which Python it needs", async () => {
