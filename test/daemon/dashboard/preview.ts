@@ -6,6 +6,7 @@
  * - `pictures [ADDRESS...] [--role ROLE] [--looks light,dark,phone] [--no-axe] [--out DIRECTORY]` takes pictures of
  *   `web/` as it is now and writes axe's report. An address is such as `jobs/ID`; default: every page. It uses the
  *   federation of `serve`, or else founds one.
+ * - `readme` trains a model among three organizations, and replaces the README's picture with its page.
  *
  * With `--study`, the federation has clinical tables, a completed study and a waiting one, instead of trainings.
  * `pictures` then also shows the study's Word report in LibreOffice.
@@ -18,7 +19,7 @@ import { parseArgs } from "node:util";
 import { z } from "zod";
 import { ADMIN_TOKEN_FILE, SOCKET_NAME } from "../../../node/api/paths.ts";
 import { roles } from "../../../node/api/roles.ts";
-import { createRpcClient } from "../../../node/rpc/client.ts";
+import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
 import buildPackage from "../../../scripts/builtPackage.ts";
 
 const REPORTS = join(import.meta.dirname, "../../../reports/dashboard");
@@ -76,10 +77,20 @@ async function serve(directory: string): Promise<void> {
 	await rm(SERVED);
 }
 
+async function connect(directory: string): Promise<RpcClient> {
+	const token = (await readFile(join(directory, ADMIN_TOKEN_FILE), "utf8")).trim();
+	return createRpcClient({ endpoint: { socketPath: join(directory, SOCKET_NAME) }, token });
+}
+
+async function retakeReadmePicture(): Promise<void> {
+	const { pictureJob, withCrashModel } = await import("./readmePicture.ts");
+	await buildPackage();
+	await withCrashModel(async (directory) => pictureJob(await connect(directory)));
+}
+
 async function pictures(directory: string): Promise<void> {
 	const { pictureWordReport, takePictures } = await import("./pictures.ts");
-	const token = (await readFile(join(directory, ADMIN_TOKEN_FILE), "utf8")).trim();
-	const client = createRpcClient({ endpoint: { socketPath: join(directory, SOCKET_NAME) }, token });
+	const client = await connect(directory);
 	const role = z.enum(roles).parse(values.role);
 	const looks = z.array(z.enum(["light", "dark", "phone"])).parse(values.looks.split(","));
 	const faults = await takePictures(client, { ...values, role, looks, addresses });
@@ -91,6 +102,7 @@ async function pictures(directory: string): Promise<void> {
 }
 
 await mkdir(REPORTS, { recursive: true });
-if (z.enum(["serve", "pictures"]).parse(command) === "serve") await withFederation(serve);
+if (z.enum(["serve", "pictures", "readme"]).parse(command) === "serve") await withFederation(serve);
+else if (command === "readme") await retakeReadmePicture();
 else if (existsSync(join(SERVED, SOCKET_NAME))) await pictures(await realpath(SERVED));
 else await withFederation(pictures);
