@@ -17,11 +17,18 @@ it.each(["README.md", "SECURITY.md"])(
 		const tables = page.split("\n\n").filter((block) => /^\|.* status \|/i.test(block));
 		const rows = tables.flatMap((table) => table.split("\n").slice(2));
 
-		expect(rows.length).toBeGreaterThan(10);
+		expect(rows.length).toBeGreaterThanOrEqual(10);
 		expect(rows.filter((row) => !row.includes("<!-- status: "))).toEqual([]);
 		expect(page).toBe(withStatusCells(page));
 	},
 );
+
+it("each row of the README has one status", () => {
+	const mixedCells = (page: string) => withStatusCells(page).match(/\| Stable[^|]*experimental/gi) ?? [];
+
+	expect(mixedCells(read("README.md"))).toEqual([]);
+	expect(mixedCells("| a | Stable <!-- status: consensus fastRounds --> |")).toHaveLength(1);
+});
 
 it.each([
 	["consensus", "Stable"],

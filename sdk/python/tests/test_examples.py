@@ -109,6 +109,7 @@ class TestExamples(unittest.TestCase):
         examples = {
             "examples/digits-pytorch/train.py": (of_script, digits),
             "examples/glosses-lora/train.py": (of_script, texts("gloss,kind", "act")),
+            "examples/letters-pytorch/train.py": (of_script, shipped("letter-recognition")),
             "examples/mail-sklearn/train.py": (of_script, shipped("spambase")),
             "examples/notes-lora/train.py": (of_script, texts("note,urgency", "urgent")),
             "examples/flower-pytorch/pyproject.toml": (of_flower_app, digits),

@@ -1,5 +1,5 @@
 /** Runs the shell blocks of a tutorial as a reader would, and compares their output with what the page shows. */
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
@@ -12,6 +12,15 @@ import { killNodesIn } from "../../backgroundNodes.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const END_OF_STEP = "=== end of step ===";
+const SDK = join(ROOT, "sdk/python/src");
+export const PYTHONPATH = [SDK, process.env.ALTHING_PYTHON_PACKAGES, process.env.PYTHONPATH]
+	.filter((path) => path !== undefined)
+	.join(delimiter);
+
+export function hasPyTorch(): boolean {
+	const probe = "from importlib.util import find_spec; assert find_spec('torch') and find_spec('pandas')";
+	return spawnSync("python3", ["-c", probe], { env: { ...process.env, PYTHONPATH } }).status === 0;
+}
 
 /** An `sh` block, and the `text` block that follows it. */
 export interface Step {
@@ -20,7 +29,12 @@ export interface Step {
 }
 
 export function stepsOf(tutorial: string): Step[] {
-	const blocks = codeBlocks(readFileSync(join(ROOT, `docs/tutorials/${tutorial}.md`), "utf8"));
+	return stepsIn(`docs/tutorials/${tutorial}.md`);
+}
+
+/** @param page a path from the root of the repository */
+export function stepsIn(page: string): Step[] {
+	const blocks = codeBlocks(readFileSync(join(ROOT, page), "utf8"));
 	return blocks.flatMap(({ language, text }, index) => {
 		const next = blocks[index + 1];
 		return language === "sh" ? [{ commands: text, shown: next?.language === "text" ? next.text : "" }] : [];
@@ -54,7 +68,8 @@ export function missingLines(shown: string, output: string): string[] {
 /** Creates a stand-in for a clone, in which `npx althing` and `npm run testnet` start the built package. */
 async function createClone(): Promise<string> {
 	const clone = await mkdtemp(join(tmpdir(), "althing-"));
-	for (const folder of ["configs", "data", "test"]) await symlink(join(ROOT, folder), join(clone, folder));
+	for (const folder of ["configs", "data", "examples", "test"])
+		await symlink(join(ROOT, folder), join(clone, folder));
 	await mkdir(join(clone, "bin"));
 	const launchers = {
 		npx: `[ "$1" = althing ] && shift && exec "${process.execPath}" "${builtProgram("althing.mjs")}" "$@"`,

@@ -1,19 +1,8 @@
 /** The tutorials work as written. test/testnet/testnet.test.ts follows the one about the testnet. */
-import { spawnSync } from "node:child_process";
-import { delimiter, join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { follow, missingLines, stepsOf } from "./tutorial.ts";
+import { follow, hasPyTorch, missingLines, PYTHONPATH, stepsOf } from "./tutorial.ts";
 
 const TEST_MS = 240_000;
-const SDK = join(import.meta.dirname, "../../../sdk/python/src");
-const PYTHONPATH = [SDK, process.env.ALTHING_PYTHON_PACKAGES, process.env.PYTHONPATH]
-	.filter((path) => path !== undefined)
-	.join(delimiter);
-
-function hasPyTorch(): boolean {
-	const probe = "from importlib.util import find_spec; assert find_spec('torch') and find_spec('pandas')";
-	return spawnSync("python3", ["-c", probe], { env: { ...process.env, PYTHONPATH } }).status === 0;
-}
 
 /** Returns the last accuracy in the output, in percent. */
 const finalAccuracy = (output: string) => Number([...output.matchAll(/accuracy +([\d.]+) ?%/g)].at(-1)?.[1]);

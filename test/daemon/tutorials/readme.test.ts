@@ -1,0 +1,38 @@
+/** The README's examples work as written, and give about the figures that it shows. */
+import { describe, expect, it } from "vitest";
+import { follow, hasPyTorch, PYTHONPATH, stepsIn } from "./tutorial.ts";
+
+// The first block has the commands that install and test.
+const [, ...examples] = stepsIn("README.md");
+
+/** Runs one example, and checks the number that each pattern captures against the one shown. */
+async function expectAsShown(index: number, tolerances: readonly [RegExp, number][]): Promise<void> {
+	const example = examples[index]!;
+	// The first example prepares the shell for the others.
+	const preparation = { commands: examples[0]!.commands.replace(/^npx .*\n/m, ""), shown: "" };
+	const output = await follow(index === 0 ? [example] : [preparation, example], { PYTHONPATH });
+
+	for (const [pattern, tolerance] of tolerances) {
+		const figureIn = (text: string) => Number(pattern.exec(text)?.[1]);
+		const difference = Math.abs(figureIn(output) - figureIn(example.shown));
+		expect(difference, `${pattern}\n${output}`).toBeLessThanOrEqual(tolerance);
+	}
+}
+
+describe("the README", { timeout: 600_000 }, () => {
+	it("has no untested example", () => expect(examples).toHaveLength(3));
+
+	it("trains a private model on a table", () => expectAsShown(0, [[/^AUC +([\d.]+)/m, 0.08]]));
+
+	it("fits a Cox model", () =>
+		expectAsShown(1, [
+			// The split is seeded. R's coxph gives the same hazard ratios on the pooled table.
+			[/^age +([\d.]+)/m, 0],
+			[/^male +([\d.]+)/m, 0],
+			[/^bmi +([\d.]+)/m, 0],
+		]));
+
+	it.runIf(hasPyTorch())("federates a PyTorch script", () =>
+		expectAsShown(2, [[/^ *accuracy +([\d.]+) %/m, 5]]),
+	);
+});

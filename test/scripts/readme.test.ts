@@ -1,0 +1,48 @@
+/** The README quotes its sources correctly. test/daemon/tutorials/readme.test.ts runs its examples. */
+import { readFileSync } from "node:fs";
+import { expect, it } from "vitest";
+import { median } from "../../bench/bench.ts";
+import { codeBlocks } from "../../scripts/markdown.ts";
+
+const read = (file: string) => readFileSync(new URL(`../../${file}`, import.meta.url), "utf8");
+const readme = read("README.md");
+
+/** Returns the cells after the first in the table row that starts with this one. */
+function cellsAfter(page: string, first: string): string[] {
+	const row = page.split("\n").find((line) => line.startsWith(`| ${first} |`));
+	if (row === undefined) throw new Error(`No row starts with ${first}.`);
+	return row.slice(2, -2).split(" | ").slice(1);
+}
+
+it("shows lines of the script that it runs", () => {
+	const shown = codeBlocks(readme).flatMap(({ language, text }) =>
+		language === "python" ? text.split("\n") : [],
+	);
+	const script = read("examples/letters-pytorch/train.py").split("\n");
+
+	expect(shown.join()).toContain("althing.train(");
+	expect(shown.filter((line) => line !== "..." && !script.includes(line))).toEqual([]);
+});
+
+it("gives the median and the worst of all unseen tables", () => {
+	const [, unseen = ""] = read("bench/tables/sources.py").split("UNSEEN = ");
+	const method = read("docs/explanation/untuned-training.md");
+	const kept = [...unseen.matchAll(/Source\("(\w+)", "(\w+)"/g)].map(([, from, name]) =>
+		Number.parseFloat(cellsAfter(method, `${from}::${name}`).at(-1)!),
+	);
+
+	const [middle, worst] = [median(kept), Math.min(...kept)];
+	const claim = new RegExp(`all ${kept.length} .* median of ${middle} ?%.* ${worst} ?% at worst`);
+	for (const page of [readme, method]) expect(page.replaceAll("*", "")).toMatch(claim);
+});
+
+it("gives the recorded times of a large round", () => {
+	const page = read("docs/reference/benchmarks.md");
+	const round = "Round of 11 million parameters among 5 at 100 Mbit/s";
+	const [own, , equalLinks] = cellsAfter(page, round);
+	const [, , fastServer] = cellsAfter(page, `${round}, FLARE's server at 1 Gbit/s`);
+
+	expect(readme).toMatch(
+		new RegExp(`\\*${own}\\*.* ${equalLinks}, or ${fastServer} `.replaceAll("FLARE ", "")),
+	);
+});
