@@ -10,7 +10,8 @@ it("measures gains from a constant prediction, in every table", () => {
 		{ isRegression: true, score: 0.125, references: { boosting: 1, fifth: 0.5, dpEbm: 0.25 } },
 	]);
 
-	expect(Object.values(summary)).toEqual([4, -0.125, 62.5, 12.5, 2]);
+	// The median of an even number of tables is the lower of the middle two.
+	expect(Object.values(summary)).toEqual([4, -0.125, 50, 12.5, 2]);
 });
 
 it("says which Python it needs", async () => {
