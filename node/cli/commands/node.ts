@@ -112,10 +112,10 @@ export function registerNode(program: Command, bind: Bind): void {
 			.command("doctor")
 			.description("diagnose this machine and, if it is running, the node")
 			.option("--advisory <id>", "only explain this advisory, and list every stored result that it concerns"),
-		async (session, _, { advisory }) => {
+		async (session, _, { advisory }: { advisory?: string }) => {
 			const { detailLines, findAdvisory, summaryLines } = await import("../operations/advisories.ts");
 			if (advisory !== undefined) {
-				const found = await findAdvisory(session, `${advisory}`);
+				const found = await findAdvisory(session, advisory);
 				session.out.result(found, () =>
 					detailLines(found)
 						.map((line) => printable(line))
