@@ -10,6 +10,9 @@ methods_of <- function(call) {
       expiries = function() call("node.expiries", list()),
       stop = function() call("node.stop", list())
     ),
+    advisory = list(
+      list = function() call("advisory.list", list())
+    ),
     peer = list(
       list = function() call("peer.list", list())
     ),

@@ -20,6 +20,11 @@ error of the class that is named here.
   \item{\code{node$node$stop()}}{Stop this node gracefully.
     Roles: admin.}
 }}
+\section{advisory}{
+\describe{
+  \item{\code{node$advisory$list()}}{List the advisories, each with the stored results that it concerns.
+    Roles: admin, privacy_officer, auditor.}
+}}
 \section{peer}{
 \describe{
   \item{\code{node$peer$list()}}{List known peers and their connection state.

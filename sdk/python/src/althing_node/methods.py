@@ -19,6 +19,11 @@ class Group:
         return self._send(method, **{name: value for name, value in parameters.items() if value is not None})
 
 
+class NodeStatusCommit(TypedDict):
+    hash: str
+    modified: bool
+
+
 class NodeStatusFederation(TypedDict):
     id: str
     name: str
@@ -38,6 +43,7 @@ class NodeStatus(TypedDict):
     peer: str
     organization: str
     version: str
+    commit: NotRequired[NodeStatusCommit]
     startedAt: str
     dataDirectory: str
     addresses: List[str]
@@ -122,6 +128,31 @@ class NodeExpiriesResult(TypedDict):
 class NodeStopResult(TypedDict):
     stopping: Literal[True]
     drainSeconds: int
+
+
+class AdvisoryListResultAdvisoriesResults(TypedDict):
+    kind: Literal["job", "dataset", "query", "tuning", "evaluation", "audit", "export", "report", "key", "blame"]
+    id: str
+    name: str
+    verdict: Literal["affected", "may"]
+    cause: Literal["version", "mixed", "peer", "dataset", "model", "settings", "unreadable"]
+
+
+class AdvisoryListResultAdvisories(TypedDict):
+    id: str
+    kind: Literal["wrong", "leak", "attack"]
+    affected: List[str]
+    fixed: str
+    subject: str
+    fault: NotRequired[str]
+    remedy: str
+    unchecked: NotRequired[str]
+    results: List[AdvisoryListResultAdvisoriesResults]
+
+
+class AdvisoryListResult(TypedDict):
+    complete: bool
+    advisories: List[AdvisoryListResultAdvisories]
 
 
 class PeerViewUpgrade(TypedDict):
@@ -3101,6 +3132,15 @@ class NodeMethods(Group):
         return self._call("node.stop", {})
 
 
+class AdvisoryMethods(Group):
+    def list(self) -> AdvisoryListResult:
+        """List the advisories, each with the stored results that it concerns.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("advisory.list", {})
+
+
 class PeerMethods(Group):
     def list(self) -> PeerListResult:
         """List known peers and their connection state.
@@ -4411,6 +4451,7 @@ class Methods:
 
     def __init__(self, call: Callable[..., Any]) -> None:
         self.node = NodeMethods(call)
+        self.advisory = AdvisoryMethods(call)
         self.peer = PeerMethods(call)
         self.disk = DiskMethods(call)
         self.federation = FederationMethods(call)
