@@ -89,7 +89,7 @@ export class Progress {
 		const epsilon = Math.max(...[...pending.reports.values()].map(({ epsilonSpent }) => epsilonSpent));
 		if (!this.#headed) {
 			this.#headed = true;
-			this.#reporter.text(COLUMNS.map(([title, width]) => title.padEnd(width)).join(""));
+			this.#reporter.text(this.#aligned(COLUMNS.map(([title]) => title)));
 		}
 		const shown = this.#curve.next(first);
 		const cells = [
@@ -103,7 +103,7 @@ export class Progress {
 			bytesText(Math.round(costs.bytesSent)),
 			costs.seconds.toFixed(1),
 		];
-		const row = COLUMNS.map(([, width], i) => cells[i]?.padEnd(width)).join("");
+		const row = this.#aligned(cells);
 		const leftOut = (first.leftOut ?? []).map(name);
 		const excluded = (first.excluded ?? []).map(name);
 		const remarks = [
@@ -132,6 +132,13 @@ export class Progress {
 			cpuSecondsPerParticipant: costs.cpuSeconds,
 			seconds: costs.seconds,
 		});
+	}
+
+	#aligned(cells: readonly string[]): string {
+		const roundWidth = `${this.#plannedRounds}/${this.#plannedRounds}  `.length;
+		return COLUMNS.map(([, width], i) => cells[i]?.padEnd(Math.max(width, i === 0 ? roundWidth : 0))).join(
+			"",
+		);
 	}
 
 	/** Prints a notable event once, however many nodes report it. */

@@ -182,9 +182,9 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "tutorials",
-		minutes: 6,
+		minutes: 10,
 		tests: ["daemon/tutorials/*", "testnet/**"],
-		sources: ["docs/tutorials", "testnet", "configs/jobs"],
+		sources: ["README.md", "docs/tutorials", "examples/letters-pytorch", "testnet", "configs/jobs"],
 		needs: ["python"],
 	},
 	{

@@ -86,7 +86,7 @@ function proposed(
 ): StudyJob {
 	const takesCell = smallestCell !== undefined && written.privacy.mechanism === "none";
 	const spec = takesCell ? { ...written, smallestCell: written.smallestCell ?? smallestCell } : written;
-	const revision = chooseRevision(spec, allSupport, takesCell);
+	const revision = chooseRevision(spec, allSupport);
 	return {
 		...spec,
 		...(revision && { revision }),
@@ -97,15 +97,13 @@ function proposed(
 
 /**
  * Returns the newest revision that all members run, or else the oldest that has what the study uses.
- * Earlier revisions hide fewer small counts, and any member can claim to be old. So a job file can insist on the newest,
- * and does by default if the charter states a smallest cell.
+ * Earlier revisions hide fewer small counts, and any member can claim to be old. So a job file can insist on the newest.
  */
 function chooseRevision(
 	spec: StudyJob,
 	allSupport: (capability: JobCapability) => boolean,
-	hasChartersCell: boolean,
 ): StudyJob["revision"] {
-	const insists = spec.revision === undefined ? hasChartersCell : spec.revision === CENTRES_REVISION;
+	const insists = spec.revision === CENTRES_REVISION;
 	if (spec.privacy.mechanism === "none" && (allSupport("true-centres") || insists || clustersErrors(spec)))
 		return CENTRES_REVISION;
 	if (imputingAnalyses(spec) > 0) return IMPUTING_REVISION;

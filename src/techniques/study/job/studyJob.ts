@@ -85,7 +85,7 @@ export const studyJobSchema = z.strictObject({
 		.literal([REVISION, IMPUTING_REVISION, CENTRES_REVISION])
 		.optional()
 		.describe(
-			"The revision of the study's sums. The node fills it in, unless a member runs a build without the capability `revised-studies`. A study that imputes gets 3, which needs the capability `settled-imputation`. An exact study gets 4, which hides more small counts, if all members have `true-centres`. Write 4 to require it, or 2 to allow an earlier one. By default it is required if the charter states a smallest cell.",
+			"The revision of the study's sums. The node fills it in, unless a member runs a build without the capability `revised-studies`. A study that imputes gets 3, which needs the capability `settled-imputation`. An exact study gets 4, which hides more small counts, if all members have `true-centres`. Write 4 to require it.",
 		),
 	partOf: z
 		.strictObject({

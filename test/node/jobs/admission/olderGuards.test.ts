@@ -38,12 +38,8 @@ it("keeps the revision that a job file requires", () => {
 	expect(propose(["true-centres"], { revision: 4 })).toEqual([4, []]);
 });
 
-it("keeps the newest guards for a charter's smallest cell, unless the job file allows older ones", () => {
-	expect(propose(["true-centres"], {}, { smallestCell: 10 })).toEqual([4, []]);
-	expect(propose(["true-centres"], { revision: 2 }, { smallestCell: 10 })).toEqual([
-		2,
-		expect.arrayContaining([LOSS]),
-	]);
+it("keeps old members in a study under a charter's smallest cell", () => {
+	expect(propose(["true-centres"], {}, { smallestCell: 10 })).toEqual([2, expect.arrayContaining([LOSS])]);
 });
 
 it("says nothing of a private study", () => {
