@@ -1,6 +1,6 @@
 /** Decides which stored results each advisory concerns, and how sure that is. */
 import type { AdvisoryView, ConcernedResult } from "../../api/operations/advisories.ts";
-import { type Advisory, affectedReleases } from "./list/advisory.ts";
+import { type Advisory, affectedReleases, DATA_TAGS } from "./list/advisory.ts";
 import type { ADVISORIES } from "./list/index.ts";
 import type { Release } from "./list/releases.ts";
 import type { Origin, StoredResult } from "./results.ts";
@@ -50,16 +50,19 @@ function findCause(
 	result: StoredResult,
 ): Cause | undefined {
 	const isAffected = (release: Release) => affected.includes(release);
-	const fits = ({ tags }: Origin) => advisory.concerns?.some((all) => all.every((tag) => tags.has(tag)));
-	if (!fits(result)) return undefined;
+	const fitting = advisory.concerns?.filter((all) => all.every((tag) => result.tags.has(tag))) ?? [];
+	if (fitting.length === 0) return undefined;
+
+	const passesOn = ({ tags, own }: Origin) =>
+		own.some(isAffected) &&
+		fitting.some((all) => all.every((tag) => tags.has(tag) || !DATA_TAGS.includes(tag)));
 
 	if (result.own.some(isAffected)) {
 		if (result.isUnreadable) return "unreadable";
 		return result.own.every(isAffected) ? "version" : "mixed";
 	}
 	if (!advisory.isLocal && result.peers?.some(isAffected)) return "peer";
-	if (advisory.staysInDataset && result.datasets?.some((one) => fits(one) && one.own.some(isAffected)))
-		return "dataset";
+	if (advisory.staysInDataset && result.datasets?.some(passesOn)) return "dataset";
 	if (advisory.keptBy && !result.isUnreadable && result.tags.has(advisory.keptBy)) return "settings";
 	return undefined;
 }

@@ -2,7 +2,7 @@
 import type { JobSummary } from "../../api/jobs/jobs.ts";
 import type { ResultKind } from "../../api/operations/advisories.ts";
 import { BEFORE_LOG, emptyJobTrace, type History, type JobTrace, type Registration } from "./history.ts";
-import { JOB_TAGS, SCHEMA_TAGS, SOURCE_TAGS, type Tag } from "./list/advisory.ts";
+import { DATA_TAGS, JOB_TAGS, SOURCE_TAGS, type Tag } from "./list/advisory.ts";
 import { LINKING, RELEASES, type Release, releasesNamed } from "./list/releases.ts";
 import type { JobProfile } from "./tags.ts";
 
@@ -34,7 +34,6 @@ export interface StoredResult extends Origin {
 	readonly start?: string | undefined;
 }
 
-const ANY_DATA = [...SCHEMA_TAGS, ...SOURCE_TAGS];
 const COMPUTED: readonly ResultKind[] = ["query", "tuning", "evaluation"];
 
 export function listResults(stored: Stored): StoredResult[] {
@@ -44,7 +43,7 @@ export function listResults(stored: Stored): StoredResult[] {
 	const everRun = distinct(ofRuns.slice(history.predatesLog ? 0 : 1).flat());
 	const originOf = (one: Registration): Origin => ({
 		// Nothing is kept of a dataset that was removed or replaced.
-		tags: new Set((history.datasets.get(one.name) === one && datasets.get(one.name)) || ANY_DATA),
+		tags: new Set((history.datasets.get(one.name) === one && datasets.get(one.name)) || DATA_TAGS),
 		own: during(one.runs),
 	});
 
@@ -124,7 +123,7 @@ function tagJob(
 	trace: JobTrace,
 	read: readonly Origin[],
 ): Tag[] {
-	const tags: Tag[] = [...(profile?.tags ?? [...JOB_TAGS, ...ANY_DATA])];
+	const tags: Tag[] = [...(profile?.tags ?? [...JOB_TAGS, ...DATA_TAGS])];
 	const hasRun = trace.hasStarted || trace.wasMissed || summary.round > 0 || summary.state === "completed";
 	// A proposal has no result, but its code has reached the members.
 	if (!hasRun) return tags.filter((tag) => tag === "code");

@@ -1,6 +1,8 @@
 /** Tags jobs and datasets for the advisories. A tag follows from public settings, and never from a record. */
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { capabilitiesOf, derivationOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { rulesOf } from "../../../src/data/features/embeddedColumns.ts";
+import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { hasSumsOfTwo } from "../../../src/jobs/smallSums.ts";
 import { locationOf, type RegisteredDataset } from "../../data/registered.ts";
@@ -121,11 +123,14 @@ export function tagDataset(dataset: RegisteredDataset): Tag[] {
 
 function tagSchema(schema: DatasetSchema | undefined): Tag[] {
 	const kinds = valuesAt(schema, "features.columns.kind");
+	const unrevised = schema ? embeddedColumnsOf(schema.features).filter((one) => rulesOf(one) === 1) : [];
 	return tagsWhere({
 		table: valuesAt(schema, "features.heldBy").length === 0,
 		embedded: kinds.includes("text") || kinds.includes("image"),
 		images: kinds.includes("image"),
 		words: kinds.includes("text"),
+		unrevisedImages: unrevised.some(({ kind }) => kind === "image"),
+		unrevisedWords: unrevised.some(({ encoder }) => encoder === undefined),
 		unreadable: JSON.stringify(schema ?? {}).includes('"unreadable":"missing"'),
 	});
 }

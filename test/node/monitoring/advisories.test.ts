@@ -11,7 +11,7 @@ import { affectedReleases } from "../../../node/monitoring/advisories/list/advis
 import { ADVISORIES } from "../../../node/monitoring/advisories/list/index.ts";
 import { RELEASES } from "../../../node/monitoring/advisories/list/releases.ts";
 import { listResults } from "../../../node/monitoring/advisories/results.ts";
-import { type JobProfile, profileJob } from "../../../node/monitoring/advisories/tags.ts";
+import { type JobProfile, profileJob, tagDataset } from "../../../node/monitoring/advisories/tags.ts";
 import { openStore } from "../../../node/store/index.ts";
 import { VERSION } from "../../../node/version.ts";
 import { shippedJobs } from "../../../scripts/disclosureTables.ts";
@@ -115,6 +115,23 @@ describe("a job", () => {
 		);
 	});
 
+	it.each(["ALT-025", "ALT-031", "ALT-099"])("keeps %s from its dataset's old schema or split", (id) => {
+		const alone: JobProfile[] = [{ ...PROFILE, tags: ["job", "model", "alone", "private"] }];
+		expect(causes(id, [boot("0.2.0"), ADDED, NEW, start(), USED], alone)).toBe("may dataset");
+		expect(causes(id, [boot("0.2.0"), NEW, ADDED, start(), USED], alone)).toBe("");
+	});
+
+	it.each([
+		["ALT-096", { kind: "image", encoder: {} }, "may settings"],
+		["ALT-096", { kind: "image", encoder: {}, version: 2 }, ""],
+		["ALT-097", { kind: "text" }, "may settings"],
+		["ALT-097", { kind: "text", version: 2 }, ""],
+		["ALT-097", { kind: "text", encoder: {} }, ""],
+	])("is checked for %s on a new dataset with the column %j", (id, column, expected) => {
+		const tags = tagDataset({ description: { features: { columns: [column] } } } as never);
+		expect(causes(id, [NEW, ADDED, start("0.4.0"), USED], [{ ...PROFILE, tags }])).toBe(expected);
+	});
+
 	it("is tagged by its settings, in every technique", () => {
 		const tags = new Set(shippedJobs().flatMap((spec) => profileJob(spec).tags));
 		for (const tag of ["network", "trees", "query", "study", "mpc", "homomorphic", "vertical", "psi", "keys"])
@@ -127,6 +144,11 @@ describe("a job", () => {
 		expect(causes("ALT-001", entries, [PROFILE, { ...PROFILE, start: "a" }])).toBe("may version,may model");
 		expect(causes("ALT-001", entries, [PROFILE, { ...PROFILE, start: "z" }])).toBe("may version");
 	});
+});
+
+it("lists no new query because its dataset was replaced", () => {
+	const found = advise([NEW, ADDED, about("data.used", { use: "query" }), ADDED], []);
+	expect(found.flatMap(({ results }) => results)).toEqual([]);
 });
 
 describe("doctor", () => {

@@ -49,11 +49,15 @@ export const JOB_TAGS = [
 	"sum",
 	"transfer",
 ] as const;
-export const SCHEMA_TAGS = ["table", "embedded", "images", "words", "unreadable"] as const;
+const SCHEMA_TAGS = ["table", "embedded", "images", "words", "unreadable"] as const;
 export const SOURCE_TAGS = ["text", "parquet", "json", "workbook", "folder", "remote"] as const;
+export const DATA_TAGS: readonly Tag[] = [...SCHEMA_TAGS, ...SOURCE_TAGS];
 
 export type Tag =
 	| (typeof JOB_TAGS | typeof SCHEMA_TAGS | typeof SOURCE_TAGS)[number]
+	// Columns with the first rules of embedding. Unlike the tags above, an unknown schema is not assumed to have them.
+	| "unrevisedImages"
+	| "unrevisedWords"
 	| "dataset"
 	| "tuning"
 	| "evaluation"
@@ -83,7 +87,7 @@ export interface Advisory {
 	readonly isLocal?: true;
 	/** Whether a dataset keeps the fault from its registration, and passes it on to later results. */
 	readonly staysInDataset?: true;
-	/** A job with this tag has the fault in any version, because it computes as earlier builds do. */
+	/** A result with this tag has the fault in any version, because it computes as earlier builds do. */
 	readonly keptBy?: Tag;
 	/** Why the store cannot show some or all of the results. */
 	readonly unchecked?: string;

@@ -276,6 +276,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		remedy:
 			"Use `althing model evaluate`. For such a table, see [the train/test split](../how-to/prepare-data.md).",
 		concerns: [["model", "private"]],
+		staysInDataset: true,
 	},
 	{
 		id: "ALT-026",
@@ -333,6 +334,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		fault: "its estimated bounds cut off the tails",
 		remedy: "Run `althing data rm`, and train again. The budget stays spent.",
 		concerns: [["model", "alone"]],
+		staysInDataset: true,
 	},
 	{
 		id: "ALT-032",
@@ -520,6 +522,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		remedy: "Add the encoder again or write `version: 2`, register the dataset again, and train again.",
 		concerns: [["images"]],
 		staysInDataset: true,
+		keptBy: "unrevisedImages",
 	},
 	{
 		id: "ALT-097",
@@ -531,6 +534,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		remedy: "Write `version: 2`, register the dataset again, and train again.",
 		concerns: [["words"]],
 		staysInDataset: true,
+		keptBy: "unrevisedWords",
 	},
 	{
 		id: "ALT-098",
@@ -552,6 +556,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 			"it lost the time of day and took codes for amounts, without a warning: R² of 0.13 where 0.92 was possible",
 		remedy: "Run `althing data rm`, and train again. The budget stays spent.",
 		concerns: [["model", "alone"]],
+		staysInDataset: true,
 	},
 	{
 		id: "ALT-100",
