@@ -12,9 +12,19 @@ export interface Import {
 	readonly isTypeOnly: boolean;
 }
 
-/** Imports, re-exports, dynamic imports, imports for side effects, and worker scripts started by URL. */
-const IMPORT =
-	/(?:^|\s)(?:import|export)\s[^"';]*?from\s*["']([^"']+)["']|import\(\s*["'`]([^"'`]+)["'`]|^\s*import\s+["']([^"']+)["']|new URL\(\s*["'](\.[^"']+\.ts)["']/gm;
+const COMMENT = String.raw`//.*\n|/\*(?:[^*]|\*(?!/))*\*/`;
+/** A call's parenthesis, up to the text of its first argument. `\x60` is a backtick. */
+const CALL = String.raw`\((?:\s|${COMMENT})*["'\x60]`;
+/** Imports, re-exports, dynamic imports, imports for side effects, and sources that are required or started by URL. */
+const IMPORT = new RegExp(
+	[
+		String.raw`(?:^|\s)(?:import|export)\s(?:[^"';/]|${COMMENT})*?from\s*["']([^"']+)["']`,
+		String.raw`import${CALL}([^"'\x60]+)["'\x60]`,
+		String.raw`^\s*import\s+["']([^"']+)["']`,
+		String.raw`(?:new URL|require|import\.meta\.(?:resolve|url\)))${CALL}(\.[^"'\x60]+\.ts)["'\x60]`,
+	].join("|"),
+	"gm",
+);
 const TYPE_ONLY = /^\s*(?:import|export) type\s/;
 const BLOCK_COMMENT = /^\s*\/\*[\s\S]*?\*\//gm;
 

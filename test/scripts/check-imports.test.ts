@@ -209,6 +209,11 @@ describe("the boundary of the core", () => {
 		["a re-export", `export * from "${GOSSIP}";`],
 		["a dynamic import", `await import("${GOSSIP}");`],
 		["a template's import", `await import(\`${GOSSIP}\`);`],
+		["an import with a comment", `import { y /* a peer's; */ } from "${GOSSIP}";`],
+		["a dynamic import with a comment", `await import(/* late */ "${GOSSIP}");`],
+		["a require", `require("${GOSSIP}");`],
+		["a created require", `createRequire(import.meta.url)("${GOSSIP}");`],
+		["a resolved path", `new Worker(import.meta.resolve("${GOSSIP}"));`],
 		["a worker's script", `new Worker(new URL("${GOSSIP}", import.meta.url));`],
 	])("refuses %s of an extension", (_, text) => {
 		file("node/jobs/a.ts", text);
@@ -240,6 +245,11 @@ describe("the boundary of the core", () => {
 	])("lets %s import %s", (from, target) => {
 		file(from, `import "${target}";`);
 		expect(violations(root)).toEqual([]);
+	});
+
+	it("sees an import whose names have a line comment", () => {
+		file("node/jobs/a.ts", `import {\n\t// A peer's model.\n\ty,\n} from "${GOSSIP}";`);
+		expect(violations(root)).toHaveLength(1);
 	});
 
 	it("notices that an extension has moved", () => {
