@@ -52,8 +52,9 @@ interface ScriptSetting {
 	readonly records?: string;
 }
 
+/** Whether Python wrote the line, or the SDK when the testnet killed its node. */
 function isWarning(line = ""): boolean {
-	return /\.py:\d+: \w*Warning: /.test(line);
+	return /\.py:\d+: \w*Warning: |Lost the node, and will reattach/.test(line);
 }
 
 export class Script {
