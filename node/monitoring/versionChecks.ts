@@ -28,7 +28,11 @@ export function versionChecks({ chain, network, upgradeNotice }: Federation): Ch
 	const isBehind = peers.some(({ upgrade }) => upgrade?.who === "self");
 	const unread = peers.flatMap(({ name, sentUnread }) => (sentUnread ? [name] : []));
 	return [
-		{ name: "builds", state: "ok", detail: builds.join("; ") },
+		{
+			name: "builds",
+			state: "ok",
+			detail: `${builds.join("; ")}. A build is a digest of the installed code, not a commit`,
+		},
 		...(upgradeNotice === undefined ? [] : [upgradeNotice]).map(check("failed", UPGRADE)),
 		...upgradeNotes(peers).map(
 			isBehind

@@ -53,8 +53,7 @@ export async function checkAdvisories(
 
 	const advisories = report.advisories.filter(({ results, unchecked }) => results.length > 0 || unchecked);
 	const found = advisories.filter(({ results }) => results.length > 0).length;
-	const unchecked = advisories.flatMap(({ id, unchecked }) => (unchecked ? id : []));
-	const detail = `${found || "none"} of ${report.advisories.length} may concern stored results. Cannot be fully checked: ${unchecked.join(", ")}`;
+	const detail = `${found || "none"} of ${report.advisories.length} may concern stored results. If you have used an earlier version, docs/reference/advisories.md lists those to check by hand`;
 	if (found === 0) return { check: { name: "advisories", state: "ok", detail }, advisories };
 	return {
 		check: warn(detail, "For all results of one advisory, run althing doctor --advisory ID."),

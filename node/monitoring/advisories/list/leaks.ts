@@ -57,7 +57,8 @@ export const LEAKS: readonly Advisory[] = [
 		fault: "more than its epsilon about a row of your file: one row changed 190 training records",
 		remedy: "Pass all records or split by a hash, and train again.",
 		concerns: [["trainer", "private"]],
-		unchecked: "The node cannot see how a script splits its records, in any version.",
+		unchecked:
+			"The fix corrected the examples and the guide. Your own script keeps the fault in any version, and the node cannot see how it splits its records.",
 	},
 	{
 		id: "ALT-051",
