@@ -27,6 +27,7 @@ import { modelOf } from "../../src/techniques/training/plan/plan.ts";
 import { tableOf } from "../../src/techniques/trees/job/table.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
+import { SOFTWARE } from "../version.ts";
 import { cardMetrics, choiceNotes, metricNotes } from "./cardMetrics.ts";
 import type { ModelSpec } from "./jobModel.ts";
 import type { LoadedModel } from "./recordedModels.ts";
@@ -71,6 +72,7 @@ export function cardFacts(
 				nameOf: (peer) => peer,
 			}),
 		backend: job.backend,
+		writtenBy: SOFTWARE,
 		...cardMetrics(spec, shown),
 		metricNotes: [...metricNotes(spec, shown, record.round), ...choiceNotes(spec, shown, isBest)],
 		limits: [
@@ -236,7 +238,7 @@ function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] 
 				? ""
 				: isBinned
 					? "; missing values have a bin of their own"
-					: `; missing values are replaced by ${column.missing} and flagged by an indicator input`;
+					: `; a missing value has an effect of its own (encoded as ${column.missing} with an indicator input)`;
 		return `${column.name}${unit}${column.kind === "number" ? "" : ":"} ${inputs}${richText(column, isBinned)}${missing}`;
 	});
 }

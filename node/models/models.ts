@@ -27,6 +27,7 @@ import type {
 import type { ReleasedModel } from "../threshold/requests/statements.ts";
 import { cardFacts, type JobMembers, UNCERTIFIED } from "./card.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";
+import { GapCounter, gapsWarning } from "./inputGaps.ts";
 import { noPersonalModel } from "./jobModel.ts";
 import { type KeptModel, KeptModels } from "./keptModels.ts";
 import { encoderArtifacts } from "./networks/embeddedInputs.ts";
@@ -235,10 +236,12 @@ export class Models implements ModelService {
 		const source = personal ? personalSource(loaded, asker) : loaded.model;
 		const predictions = await source.predict(rows, personal);
 		const outside = outsideCohort(rows, loaded.spec.data.description);
+		const { gaps } = new GapCounter(loaded.spec.data.description).add(rows);
 		const warning = personal ? undefined : incompleteModelWarning(loaded.spec);
 		return {
 			...predictions,
 			...(outside !== undefined && { outsideCohort: outside }),
+			...(gaps && { inputGaps: gaps, inputWarning: gapsWarning(gaps, rows.length) }),
 			...(warning && { warning }),
 		};
 	}

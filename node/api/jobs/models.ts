@@ -132,6 +132,15 @@ export const predictions = z.object({
 	 * job has no `data.where`, or a row has no readable cell for one of its columns.
 	 */
 	outsideCohort: count.optional(),
+	/**
+	 * For each column that has any, the number of cells that are outside its list of categories, invalid for its
+	 * kind, or missing. Their rows are predicted too. Absent if there are none.
+	 */
+	inputGaps: z
+		.array(z.object({ column: z.string(), unknown: count, unreadable: count, missing: count }))
+		.optional(),
+	/** Present with `inputGaps`, which it puts in words. */
+	inputWarning: z.string().optional(),
 	/** Present if the model lacks the layers that each organization trained for itself. */
 	warning: z.string().optional(),
 });

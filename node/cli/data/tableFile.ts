@@ -25,6 +25,7 @@ export interface RowsOptions {
 /**
  * Inspects a file the way the node inspects a new dataset.
  * @param folder the directory for copies of the file
+ * @param readAs the schema that decodes the cells, once `description` has decided their formats
  * @returns a function that opens the file for one pass
  */
 export async function tableOpener(
@@ -32,6 +33,7 @@ export async function tableOpener(
 	folder: string,
 	description: DatasetSchema,
 	{ sheet, stated, mapping, isRegistered, trainedOn, warn }: RowsOptions,
+	readAs = description,
 ): Promise<() => Promise<RecordSource>> {
 	const settings = { ...READING, copiesFolder: folder };
 	const { location, warnings } = await examined(
@@ -41,5 +43,5 @@ export async function tableOpener(
 		{ isRegistered, trainedOn },
 	);
 	for (const warning of warnings) warn?.(warning);
-	return () => openLocation(location, description, settings);
+	return () => openLocation(location, readAs, settings);
 }

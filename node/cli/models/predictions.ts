@@ -13,6 +13,7 @@ import {
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { cellOf, cellWriter } from "../../models/cells.ts";
+import { gapsWarning } from "../../models/inputGaps.ts";
 import { codesOf, inputCodesOf } from "../../models/rows.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { jsonText, type Output } from "../common/output.ts";
@@ -129,6 +130,7 @@ async function withModelRows(
 	await withRows(file, schema, { sheet, ...formats, warn }, (rows) => {
 		const warning = cohortWarning(schema, rows);
 		if (warning !== undefined) warn(printable(warning));
+		if (rows.inputGaps !== undefined) warn(printable(gapsWarning(rows.inputGaps, rows.count)));
 		return use({ ...rows, modelId: shown.id, schema });
 	});
 }
@@ -168,7 +170,7 @@ async function* inCalls(
 /** Prints one JSON document. `classes` comes after `outputs`, so the classes are buffered as indices. */
 async function printJson(
 	answers: AsyncIterable<Predictions>,
-	{ outsideCohort, files }: OpenedRows,
+	{ outsideCohort, inputGaps, files }: OpenedRows,
 	out: Output,
 ): Promise<void> {
 	const classNumbers = new Map<string | number, number>();
@@ -187,6 +189,7 @@ async function printJson(
 		await out.write(
 			`${i === 0 ? '\n\t],\n\t"classes": [' : ","}\n${itemLines(Array.from(block, (number) => names[number]))}`,
 		);
+	if (inputGaps !== undefined) await out.write(`\n\t],\n\t"inputGaps": [\n${itemLines(inputGaps)}`);
 	if (files !== undefined) await out.write(`\n\t],\n\t"files": [\n${itemLines(files)}`);
 	await out.write(`\n\t]${outsideCohort === undefined ? "" : `,\n\t"outsideCohort": ${outsideCohort}`}\n}\n`);
 }

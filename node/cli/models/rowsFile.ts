@@ -17,6 +17,7 @@ import { decodedText, encodingOf } from "../../../src/data/textEncoding.ts";
 import type { PredictedRow } from "../../api/jobs/models.ts";
 import { isFolder } from "../../data/sources/folders/listing.ts";
 import { type Cell, cellWriter } from "../../models/cells.ts";
+import { GapCounter, type InputGaps, strictColumn } from "../../models/inputGaps.ts";
 import { inputCodesOf, outsideCohort } from "../../models/rows.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";
@@ -38,6 +39,7 @@ export interface CheckedRows {
 	readonly blocks: Pass;
 	/** The number of rows outside the model's cohort, if it has one and the file has the columns to test it. */
 	readonly outsideCohort: number | undefined;
+	readonly inputGaps?: InputGaps | undefined;
 }
 
 interface Reading extends RowsOptions {
@@ -121,6 +123,7 @@ async function rowsFor(
 }
 
 async function checked(blocks: Pass, description: DatasetSchema, path: string): Promise<CheckedRows> {
+	const counter = new GapCounter(description);
 	let count = 0;
 	let outside: number | undefined = 0;
 	for await (const rows of blocks()) {
@@ -131,11 +134,12 @@ async function checked(blocks: Pass, description: DatasetSchema, path: string): 
 			throw cause instanceof AlthingError ? invalid(path, cause.message.replace(/\.$/, "")) : cause;
 		}
 		count += rows.length;
+		counter.add(rows);
 		const more = outsideCohort(rows, description);
 		outside = outside === undefined || more === undefined ? undefined : outside + more;
 	}
 	if (count === 0) throw invalid(path, "holds no rows");
-	return { count, blocks, outsideCohort: outside };
+	return { count, blocks, outsideCohort: outside, inputGaps: counter.gaps };
 }
 
 /** @param folder the directory for copies of the file */
@@ -194,7 +198,7 @@ async function tablePass(
 	options: Reading,
 ): Promise<Pass> {
 	const embedded = new EmbeddedCells(description);
-	const openTable = await tableOpener(path, folder, embedded.schema, options);
+	const openTable = await tableOpener(path, folder, embedded.schema, options, strictSchema(embedded.schema));
 	const columns = columnsOf(description.features);
 	const writers = columns.map((column) =>
 		isEmbedded(column) ? (code: number) => embedded.of(column.name)[code] ?? null : cellWriter(column),
@@ -212,6 +216,13 @@ async function tablePass(
 			await source.close();
 		}
 	};
+}
+
+/** Keeps unreadable cells apart from missing ones until they are counted. */
+function strictSchema(schema: DatasetSchema): DatasetSchema {
+	const { features } = schema;
+	if (!("columns" in features)) return schema;
+	return { ...schema, features: { ...features, columns: features.columns.map(strictColumn) } };
 }
 
 async function jsonPass(path: string, description: DatasetSchema, options: RowsOptions): Promise<Pass> {
@@ -280,7 +291,7 @@ function asStated(rows: PredictedRow[], { features }: DatasetSchema, stated: Sta
 		stated,
 		columns.map((as, place) => ({ as, place, name: as.name })),
 	);
-	const readers = columns.map((column, place) => {
+	const readers = columns.map(strictColumn).map((column, place) => {
 		const format = formats[place]!;
 		const ofText = codeOf(column, format);
 		const ofNumber = codeOf(column, { ...format, decimal: "point" });

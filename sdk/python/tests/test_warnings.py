@@ -47,6 +47,11 @@ class TestWarnings(unittest.TestCase):
         with self.assertWarnsRegex(althing.AnswerWarning, r"against: Retrain it. \(model.erased_records\)"):
             shown({"against": {"erasureWarning": "Retrain it."}})
 
+    def test_warns_of_gaps_in_predicted_rows(self) -> None:
+        node = althing.Node("unused", "token")
+        with mock.patch.object(node, "_fetch", return_value=b'{"inputWarning": "1 missing."}'):
+            self.assertWarnsRegex(althing.AnswerWarning, "model.input_gaps", node.model.predict, job="3f2a", rows=[[None]])
+
     def test_is_silent_without_warnings(self) -> None:
         with warnings.catch_warnings():
             warnings.simplefilter("error")

@@ -19,7 +19,9 @@ warn_about <- function(result) {
 }
 
 warn_about_model <- function(model, prefix = NULL) {
-  codes <- c(erasureWarning = "model.erased_records", unfinishedWarning = "model.unfinished")
+  codes <- c(
+    erasureWarning = "model.erased_records", unfinishedWarning = "model.unfinished", inputWarning = "model.input_gaps"
+  )
   for (field in intersect(names(codes), names(model))) {
     warning(coded_caution(list(message = model[[field]], code = codes[[field]]), prefix))
   }

@@ -58,6 +58,8 @@ export interface ModelCardFacts {
 	readonly disclosure?: StatedDisclosure;
 	/** The trainer's runtime, as reported by `Trainer.backend`. */
 	readonly backend: string;
+	/** The software and version that wrote the card. An earlier version may have trained the model. */
+	readonly writtenBy?: string;
 	readonly metrics: Readonly<Record<string, number>>;
 	/** The 95 % intervals of the metrics, by the same names. The notes say what they cover. */
 	readonly intervals?: Readonly<Record<string, readonly [low: number, high: number]>>;
@@ -194,6 +196,7 @@ export function cardMarkdown(
 				structure,
 				["Parameters", String(card.parameterCount)],
 				["Backend", card.backend],
+				...(card.writtenBy === undefined ? [] : [["Card written by", card.writtenBy]]),
 			],
 		),
 		"",

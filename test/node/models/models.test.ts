@@ -688,6 +688,21 @@ describe("predictions", () => {
 		}
 	});
 
+	test("gaps in the rows are counted, and the card names the version that wrote it", async () => {
+		const features = {
+			scale: "unit",
+			columns: [{ kind: "category", name: "town", values: ["east", "west"] }],
+		};
+		const description = { ...binary.data.description, features };
+		models = new Models({ ...noTrees, store, own, predict: async () => Float32Array.of(0.25, 0.75) });
+		await finish(0, { spec: { ...binary, data: { ...binary.data, description } } as typeof binary });
+		expect(await models.predict({ job: jobId, rows: [["east"], ["north"]] })).toMatchObject({
+			inputGaps: [{ column: "town", unknown: 1, unreadable: 0, missing: 0 }],
+			inputWarning: expect.stringContaining('("town": 1 unknown)'),
+		});
+		expect((await models.show({ job: jobId })).card).toMatch(/\| Card written by \| althing \d+\.\d+\.\d+/);
+	});
+
 	test("a model of two classes tells the probability of both", async () => {
 		models = new Models({ ...noTrees, store, own, predict: async () => Float32Array.of(0.25, 0.75) });
 		await finish(0, { spec: binary });

@@ -61,7 +61,11 @@ def warn_about(result: Any) -> None:
 
 
 def _warn_about_model(model: dict[str, Any], prefix: str = "") -> None:
-    for field, code in (("erasureWarning", "model.erased_records"), ("unfinishedWarning", "model.unfinished")):
+    for field, code in (
+        ("erasureWarning", "model.erased_records"),
+        ("unfinishedWarning", "model.unfinished"),
+        ("inputWarning", "model.input_gaps"),
+    ):
         if field in model:
             warn(prefix + model[field], code)
 

@@ -1581,11 +1581,20 @@ class ModelExportResult(TypedDict):
     unfinishedWarning: NotRequired[str]
 
 
+class ModelPredictResultInputGaps(TypedDict):
+    column: str
+    unknown: int
+    unreadable: int
+    missing: int
+
+
 class ModelPredictResult(TypedDict):
     names: NotRequired[List[str]]
     outputs: List[List[float]]
     classes: NotRequired[List[Any]]
     outsideCohort: NotRequired[int]
+    inputGaps: NotRequired[List[ModelPredictResultInputGaps]]
+    inputWarning: NotRequired[str]
     warning: NotRequired[str]
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]

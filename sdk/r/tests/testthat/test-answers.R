@@ -69,6 +69,10 @@ test_that("a completed training warns of the organizations that it lacks", {
   expect_silent(warn_about(answer_of(sprintf(job, "running"))))
 })
 
+test_that("a prediction warns of gaps in its rows", {
+  expect_warning(warn_about(answer_of('{"inputWarning":"1 missing."}')), "1 missing", class = "model.input_gaps")
+})
+
 test_that("a model warns of its unfinished job and of erased records", {
   predicted <- answer_of('{"outputs":[[0.5]],"unfinishedWarning":"After 3 of 20 rounds."}')
   expect_warning(warn_about(predicted), "3 of 20", class = "model.unfinished")

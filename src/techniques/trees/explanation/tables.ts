@@ -1,6 +1,7 @@
 /** Tabulates a model's effects: the most important ones for the model card, and all of them as JSON. */
 import { numberText } from "../../../charts/scales.ts";
 import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
+import { mayBeMissing } from "../../../data/features/featureColumns.ts";
 import { escapeMarkdown, markdownTable } from "../../../learning/formats/modelCard.ts";
 import { type Captions, percentText, signedText } from "./captions.ts";
 import { type Effect, type Explanation, gridOf } from "./effects.ts";
@@ -38,7 +39,7 @@ export function cardSection(
 		...(baseline.length === 1 ? [`The baseline is ${numberText(baseline[0]!, 4)}.`] : []),
 		...missing.map(
 			() =>
-				"Lowest and highest leave out missing values, whose effect is mostly noise if few or no records lack the value.",
+				"Lowest and highest leave out missing and unknown values. If few or no training records had one, its effect is mostly noise, but predictions still apply it.",
 		),
 		...(rows.length < effects.length
 			? [`These are the ${rows.length} most important of ${effects.length}.`]
@@ -77,7 +78,6 @@ function scoredCells({ axes, scores, importances }: Effect, captions: Captions) 
 			text: `${signedText(score)}${whose}`,
 			where: cells.map((cell, axis) => captions.cell(axes[axis]!.column, cell)).join(" and "),
 			isMissing: cells.some((cell, axis) => captions.isMissing(axes[axis]!.column, cell)),
-			isPossible: cells.every((cell, axis) => captions.isPossible(axes[axis]!.column, cell)),
 		};
 	});
 }
@@ -93,10 +93,13 @@ function extremesOf(effect: Effect, captions: Captions): string[] {
 	return [ascending[0], ascending.at(-1)].map((cell) => (cell ? `${cell.text}: ${cell.where}` : ""));
 }
 
-/** The effect of a missing value. It is empty for an interaction, and if the value cannot be missing. */
+/**
+ * The effect of a missing value, however rare in training, because a prediction applies it all the same. It is empty for
+ * an interaction, and if the value cannot be missing.
+ */
 function missingText(effect: Effect, captions: Captions): string {
-	if (effect.axes.length > 1) return "";
-	const cell = scoredCells(effect, captions).find(({ isMissing, isPossible }) => isMissing && isPossible);
+	if (effect.axes.length > 1 || !mayBeMissing(captions.columns[effect.axes[0]!.column]!)) return "";
+	const cell = scoredCells(effect, captions).find(({ isMissing }) => isMissing);
 	if (cell === undefined) return "";
 	return cell.where === "missing" ? cell.text : `${cell.text}: ${cell.where}`;
 }

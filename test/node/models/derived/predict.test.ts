@@ -111,14 +111,19 @@ test("rows that training would reject, and lists with two readings, are refused"
 test("the commands print inputs, features and the cohort's count", { tags: "slow" }, async () => {
 	const text = "age,sex,weight_kg,height_m,ward\n40,X,80,2,icu\n";
 	const predicted = await printed((request) => printPredictions(request, false), text);
-	expect(JSON.parse(predicted.text)).toEqual({ outputs: [[1]], outsideCohort: 1 });
-	expect(predicted.notes).toEqual([expect.stringContaining("Rows outside this cohort: 1 of 1")]);
+	expect(JSON.parse(predicted.text)).toEqual({
+		outputs: [[1]],
+		outsideCohort: 1,
+		inputGaps: [{ column: "sex", unknown: 1, unreadable: 0, missing: 0 }],
+	});
+	const gaps = expect.stringContaining('("sex": 1 unknown)');
+	expect(predicted.notes).toEqual([expect.stringContaining("Rows outside this cohort: 1 of 1"), gaps]);
 	const common = { age: "40", sex: "(unlisted)" };
 	const inputs = await printed(printInputs, text);
 	expect(JSON.parse(inputs.text)).toEqual({ ...common, weight_kg: "80", height_m: "2" });
 	const features = await printed((request) => printInputs(request, true), '[[40, "X", 80, 2]]');
 	expect(JSON.parse(features.text)).toEqual({ ...common, bmi: "20" });
-	expect(features.notes).toEqual([expect.stringContaining("needs readable columns age, ward")]);
+	expect(features.notes).toEqual([expect.stringContaining("needs readable columns age, ward"), gaps]);
 });
 
 test("an export names its cohort, and warns if its format cannot compute the features", async () => {

@@ -1,0 +1,59 @@
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { withScratchFolder } from "../../../node/cli/common/scratchFolder.ts";
+import { withRows } from "../../../node/cli/models/rowsFile.ts";
+import { GapCounter, gapsWarning } from "../../../node/models/inputGaps.ts";
+import { codesOf } from "../../../node/models/rows.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+
+const SCHEMA: DatasetSchema = {
+	name: "wages",
+	label: { kind: "number", column: "wage", bounds: [0, 100] },
+	features: {
+		scale: "unit",
+		columns: [
+			{
+				kind: "number",
+				name: "years",
+				bounds: [-5, 50],
+				missing: 12,
+				unreadable: "missing",
+				missingValues: ["99"],
+			},
+			{ kind: "category", name: "town", values: ["east", "west"] },
+			{ kind: "yes-no", name: "union", missing: "no", unreadable: "missing" },
+		],
+	},
+};
+const ROWS = [
+	[-1, "east", "yes"],
+	["abc", "north", "maybe"],
+	[null, "south", "no"],
+	[99, null, "no"],
+];
+const GAPS = [
+	{ column: "years", unknown: 0, unreadable: 1, missing: 2 },
+	{ column: "town", unknown: 2, unreadable: 0, missing: 1 },
+	{ column: "union", unknown: 0, unreadable: 1, missing: 0 },
+];
+
+test("gaps add up over blocks, and valid rows have none", () => {
+	const counter = new GapCounter(SCHEMA).add([{ town: "west", years: -1, union: false }]);
+	expect(counter.gaps).toBeUndefined();
+	expect(counter.add(ROWS.slice(0, 2)).add(ROWS.slice(2)).gaps).toEqual(GAPS);
+	expect(gapsWarning(GAPS, 4)).toContain('("years": 1 unreadable, 2 missing; "town": 2 unknown, 1 missing;');
+});
+
+test.each([
+	["rows.csv", `years,town,union\n${ROWS.join("\n")}\n`],
+	["rows.json", JSON.stringify(ROWS)],
+])("%s has the gaps and codes of its rows", { tags: "slow" }, (name, text) =>
+	withScratchFolder(async (folder) => {
+		await writeFile(join(folder, name), text);
+		await withRows(join(folder, name), SCHEMA, {}, async ({ inputGaps, blocks }) => {
+			expect(inputGaps).toEqual(GAPS);
+			expect(codesOf((await Array.fromAsync(blocks())).flat(), SCHEMA)).toEqual(codesOf(ROWS, SCHEMA));
+		});
+	}),
+);
