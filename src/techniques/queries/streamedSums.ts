@@ -56,13 +56,13 @@ export async function streamedSums(
 	const { label } = description;
 	const labelNames = labelNamesOf(label);
 	const isByPerson = spec.privacy.unit === "person";
-	const read = isByPerson ? [...source.columns.keys()] : placesIn(source.columns, spec);
+	const read = placesIn(source.columns, spec);
 	const all = columnsOf(description.features);
 	const features = read.map((place) => all[place]!);
-	const columns = read.map((place) => source.columns[place]!);
+	const narrow = narrowed(source, read);
 
-	const sum = startSum({ dataset: { columns, labelNames }, label, features }, spec);
-	const blocks = isByPerson ? personGroups(source, pass) : rowBlocks(source, read, pass.signal);
+	const sum = startSum({ dataset: { columns: narrow.columns, labelNames }, label, features }, spec);
+	const blocks = isByPerson ? personGroups(narrow, pass) : rowBlocks(narrow, pass.signal);
 	for await (const block of blocks) sum.add({ ...block, fields: block });
 	return sum.result();
 }
@@ -79,27 +79,27 @@ function placesIn(columns: readonly string[], spec: QuerySpec): number[] {
 	return columns.flatMap((name, place) => (named.has(caseless(name)) ? [place] : []));
 }
 
-/** Yields the label and the features at these places. */
+type NarrowSource = Pick<RecordSource, "name" | "columns" | "chunks" | "interrupt">;
+
+/** Returns a source that has only the features at these places. */
+function narrowed(source: RecordSource, places: readonly number[]): NarrowSource {
+	return {
+		name: source.name,
+		columns: places.map((place) => source.columns[place]!),
+		interrupt: () => source.interrupt(),
+		async *chunks() {
+			for await (const { rows, columns, labels, persons } of source.chunks(undefined, { features: places }))
+				yield { rows, labels, columns: places.map((place) => columns[place]!), ...(persons && { persons }) };
+		},
+	};
+}
+
 async function* rowBlocks(
-	source: RecordSource,
-	places: readonly number[],
+	source: NarrowSource,
 	signal?: AbortSignal,
 ): AsyncIterable<Pick<CodedRecords, "features" | "labels" | "rows">> {
-	const narrow = {
-		name: source.name,
-		interrupt: () => source.interrupt(),
-		chunks: () => source.chunks(undefined, { features: places }),
-	};
-	for await (const { rows, columns, labels } of chunksUntil(narrow, signal)) {
-		yield {
-			features: interleave(
-				places.map((place) => columns[place]!),
-				rows,
-			),
-			labels,
-			rows,
-		};
-	}
+	for await (const { rows, columns, labels } of chunksUntil(source, signal))
+		yield { features: interleave(columns, rows), labels, rows };
 }
 
 function interleave(columns: readonly Float64Array[], rows: number): Float64Array {
