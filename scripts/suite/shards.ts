@@ -181,10 +181,17 @@ export const SHARDS: readonly Shard[] = [
 		needs: ["namespaces"],
 	},
 	{
+		name: "readme",
+		minutes: 4,
+		tests: ["daemon/tutorials/readme"],
+		sources: ["README.md", "examples/letters-pytorch", "testnet"],
+		needs: ["python"],
+	},
+	{
 		name: "tutorials",
-		minutes: 10,
+		minutes: 6,
 		tests: ["daemon/tutorials/*", "testnet/**"],
-		sources: ["README.md", "docs/tutorials", "examples/letters-pytorch", "testnet", "configs/jobs"],
+		sources: ["docs/tutorials", "testnet", "configs/jobs"],
 		needs: ["python"],
 	},
 	{
