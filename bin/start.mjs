@@ -6,18 +6,13 @@ import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { useCompileCache } from "./compileCache.mjs";
 import { applyMemoryOptions, missingMemoryOptions } from "./memoryOptions.mjs";
+import { isNewEnough, MIN_NODE } from "./nodeVersion.mjs";
 import { sizeThreadPool } from "./threadPool.mjs";
 
-const MIN_NODE = [24, 7];
 const isCheckout = existsSync(new URL("../node/cli/main.ts", import.meta.url));
 
 // The daemon sets this too, but the testnet's baseline and local analyses run ONNX Runtime without a daemon.
 process.env.ORT_DISABLE_TELEMETRY = "1";
-
-const isNewEnough = () => {
-	const [major, minor] = process.versions.node.split(".").map(Number);
-	return major > MIN_NODE[0] || (major === MIN_NODE[0] && minor >= MIN_NODE[1]);
-};
 
 /**
  * npx does not forward signals, so killing it would leave the node running.

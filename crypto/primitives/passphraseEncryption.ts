@@ -6,7 +6,8 @@
  * associated data. The checksum is a truncated, unkeyed SHA-256 of all preceding bytes, and serves only to
  * distinguish a damaged file from a wrong passphrase.
  */
-import { argon2 } from "node:crypto";
+// Importing `argon2` by name would fail on an old Node.js before the package can say which version it needs.
+import crypto from "node:crypto";
 import { equalBytes } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
 import { open, seal } from "./aead.ts";
@@ -137,7 +138,7 @@ async function deriveKeyFromPassphrase(
 		passes: cost.passes,
 	};
 	return new Promise((resolve, reject) => {
-		argon2("argon2id", parameters, (error, key) => {
+		crypto.argon2("argon2id", parameters, (error, key) => {
 			if (error) reject(error);
 			else resolve(Uint8Array.from(key));
 		});

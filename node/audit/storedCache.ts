@@ -5,7 +5,7 @@
  */
 import { promisify } from "node:util";
 import { deserialize, serialize } from "node:v8";
-import { zstdCompress, zstdDecompress } from "node:zlib";
+import zlib from "node:zlib";
 import { z } from "zod";
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
@@ -47,12 +47,12 @@ export class StoredCache<State> {
 		const bytes = Buffer.concat(pieces);
 		if (toHex(sha256(bytes)) !== first.sha256) return undefined;
 
-		return deserialize(await promisify(zstdDecompress)(bytes));
+		return deserialize(await promisify(zlib.zstdDecompress)(bytes));
 	}
 
 	/** @param state must be structured-cloneable. It is copied before this method returns. */
 	async write(state: State): Promise<void> {
-		const bytes = await promisify(zstdCompress)(serialize(state));
+		const bytes = await promisify(zlib.zstdCompress)(serialize(state));
 		const pieces = Math.ceil(bytes.length / PIECE_BYTES);
 		const whole = { writer: this.#writer, sha256: toHex(sha256(bytes)), pieces };
 

@@ -6,11 +6,10 @@ import type { LookupAddress } from "node:dns";
 import { lookup } from "node:dns/promises";
 import { once } from "node:events";
 import { connect, isIP, type Socket, type TcpNetConnectOpts } from "node:net";
-import {
+import tls, {
 	type ConnectionOptions,
 	connect as connectTls,
 	createSecureContext,
-	getCACertificates,
 	type SecureContext,
 } from "node:tls";
 import { AlthingError } from "../../crypto/error.ts";
@@ -160,7 +159,11 @@ export class Connector {
 	/** The default list includes NODE_EXTRA_CA_CERTS. */
 	#trusted(): string[] {
 		return [
-			...new Set([...getCACertificates("default"), ...getCACertificates("system"), ...this.authorities]),
+			...new Set([
+				...tls.getCACertificates("default"),
+				...tls.getCACertificates("system"),
+				...this.authorities,
+			]),
 		];
 	}
 

@@ -12,7 +12,7 @@
  */
 import { constants } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
-import { crc32, zstdCompressSync, zstdDecompressSync } from "node:zlib";
+import zlib, { crc32 } from "node:zlib";
 import type { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { corruptStore } from "./corruption.ts";
@@ -125,7 +125,7 @@ export class JournalArchive {
 		view.setUint32(4, records.length, true);
 		view.setBigUint64(8, BigInt(at.sequence + 1), true);
 		header.set(at.link, 16);
-		const compressed = zstdCompressSync(Buffer.concat(records.flatMap(encodeRecord)));
+		const compressed = zlib.zstdCompressSync(Buffer.concat(records.flatMap(encodeRecord)));
 		const sealed = this.#keys.sealing.seal(compressed, header.subarray(4, 32));
 		view.setUint32(0, sealed.length, true);
 		view.setUint32(32, crc32(header.subarray(0, 32)), true);
@@ -207,7 +207,7 @@ export class JournalArchive {
 	#records({ offset }: ArchivePosition, header: BlockHeader, sealed: Uint8Array): ArchivedRecord[] {
 		let plain: Buffer;
 		try {
-			plain = zstdDecompressSync(this.#keys.sealing.open(sealed, header.bytes.subarray(4, 32)));
+			plain = zlib.zstdDecompressSync(this.#keys.sealing.open(sealed, header.bytes.subarray(4, 32)));
 		} catch (cause) {
 			throw corrupt(this.path, offset, "the block failed authentication", { cause });
 		}

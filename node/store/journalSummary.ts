@@ -12,7 +12,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { Deserializer, Serializer } from "node:v8";
-import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
+import zlib from "node:zlib";
 import { createFile } from "./fileBytes.ts";
 import type { ArchivedRecord, ArchivePosition } from "./journalArchive.ts";
 import { keysOf } from "./journalKeys.ts";
@@ -86,7 +86,7 @@ export async function readSummary(
 	if (Buffer.compare(stored.subarray(0, MAGIC.length), MAGIC) !== 0) return "damaged";
 	try {
 		const plain = keysOf(key, archive).sealing.open(stored.subarray(MAGIC.length), MAGIC);
-		const content = new Deserializer(zstdDecompressSync(plain, { chunkSize: CHUNK_BYTES }));
+		const content = new Deserializer(zlib.zstdDecompressSync(plain, { chunkSize: CHUNK_BYTES }));
 		if (content.readHeader() && content.readValue() !== writer) return undefined;
 		return content.readValue();
 	} catch {
@@ -106,7 +106,7 @@ export async function writeSummary(
 	content.writeHeader();
 	content.writeValue(writer);
 	content.writeValue(summary);
-	const sealed = keysOf(key, archive).sealing.seal(zstdCompressSync(content.releaseBuffer()), MAGIC);
+	const sealed = keysOf(key, archive).sealing.seal(zlib.zstdCompressSync(content.releaseBuffer()), MAGIC);
 	const file = await createFile(path, Buffer.concat([MAGIC, sealed]));
 	await file.close();
 }
