@@ -11,7 +11,8 @@ import { until, within } from "./deadline.ts";
 import type { Organization } from "./organizations.ts";
 
 const EXECUTABLE = fileURLToPath(new URL("../bin/althing.mjs", import.meta.url));
-const START_TIMEOUT_MS = 60_000;
+/** Only for a node that hangs, since one that exits is reported at once. A start on a busy machine can take minutes. */
+const START_TIMEOUT_MS = 300_000;
 /** Exceeds the daemon's own drain deadline of 10 s. */
 const STOP_TIMEOUT_MS = 15_000;
 const TAIL_BYTES = 4096;

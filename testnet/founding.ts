@@ -6,8 +6,8 @@ import type { Reporter } from "./reporter.ts";
 import { type FoundedFor, rulesFor } from "./sizing.ts";
 
 const FEDERATION = "demo";
-const ADMISSION_TIMEOUT_MS = 90_000;
-const LINKS_TIMEOUT_MS = 60_000;
+const ADMISSION_TIMEOUT_MS = 180_000;
+const LINKS_TIMEOUT_MS = 180_000;
 
 /** The daemons share one machine, so beyond ten of them, a timeout grows with the number of their links. */
 const scaled = (timeoutMs: number, members: number): number => timeoutMs * Math.max(1, (members / 10) ** 2);

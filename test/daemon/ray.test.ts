@@ -92,8 +92,8 @@ describe.skipIf(!canRunRay("grpc")).each([
 		const program = join(dirname(ray.config.python), "althing");
 		await rename(program, `${program}.away`);
 		const missing = { state: "failed", detail: expect.stringContaining("cannot run") };
-		expect(await rayChecks()).toMatchObject([{ state: "ok" }, missing, missing]);
-		await rename(`${program}.away`, program);
+		const checks = await rayChecks().finally(() => rename(`${program}.away`, program));
+		expect(checks).toMatchObject([{ state: "ok" }, missing, missing]);
 		expect(await rayChecks()).toMatchObject(new Array(3).fill({ state: "ok" }));
 	});
 
