@@ -163,7 +163,7 @@ export const RULES = {
 	},
 	"backup.old": {
 		severity: "warning",
-		summary: "The last backup is more than 7 days old.",
+		summary: "No backup was made in the last 7 days.",
 		remedy: "Run `althing backup`.",
 	},
 	"key.old": {

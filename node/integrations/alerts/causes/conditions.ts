@@ -14,6 +14,8 @@ const MINUTE_MS = 60_000;
 const AWAY_MS = 5 * MINUTE_MS;
 /** A request that the policy answers stays in the inbox briefly, and should not trigger an alert. */
 const POLICY_ANSWER_MS = 6000;
+/** The time that an operator has for the first backup, once a dataset is registered. */
+const FIRST_BACKUP_MS = DAY_MS;
 /** The last 1% of a budget is too little for a useful job. */
 const SPENT_SHARES = [
 	[0.99, "budget.spent"],
@@ -133,6 +135,9 @@ async function compliance(rpc: Rpc, firing: readonly Cause[]): Promise<Condition
 			const forMs = rule === "check.failed" || id === "budgets.replayed" ? 10 * MINUTE_MS : 0;
 			if (rule !== false) found.push({ ...failed(rule, id), forMs });
 		}
+	const checks = laws.flatMap((law) => law.controls).flatMap((control) => control.checks);
+	if (checks.some(({ id, outcome }) => id === "backups.recent" && outcome === "no_evidence"))
+		found.push({ ...failed("backup.old", "backups.recent"), forMs: FIRST_BACKUP_MS });
 	for (const { id, standing, filed } of controls.flatMap(({ attestations }) => attestations))
 		if (filed && standing !== "withdrawn" && Date.parse(filed.expiresAt) - Date.now() <= 30 * DAY_MS)
 			found.push({ rule: "attestation.expiring", key: id, subject: id, labels: { attestation: id } });
