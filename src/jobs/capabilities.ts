@@ -67,6 +67,7 @@ export const JOB_CAPABILITIES = {
 	"pipelined-sums": { what: "aggregation.pipelined", avoid: "set aggregation.pipelined to false" },
 	"true-centres": { what: "revision 4 of studies, or a schema with clusters" },
 	"filled-void-rounds": { what: "privacy.fillVoidRounds", avoid: "set privacy.fillVoidRounds to false" },
+	"neutral-gaps": { what: "model.neutralGaps", avoid: "set model.neutralGaps to false" },
 } as const satisfies Record<string, JobFeature>;
 
 export type JobCapability = keyof typeof JOB_CAPABILITIES;

@@ -65,6 +65,7 @@ export function profileJob(spec: ResolvedSpecification): JobProfile {
 		gossip: is("training.schedule", "gossip"),
 		correlated: is("privacy.correlation", "tree", "banded"),
 		unfilledTree: is("privacy.correlation", "tree") && !has("privacy.fillVoidRounds"),
+		noisyGaps: is("model.kind", "additive") && !has("model.neutralGaps"),
 		cohortTree: traits.cohortSize !== undefined,
 		shared: is("robustness.mode", "secret_sharing"),
 		derived: derivationOf(spec, (peer) => peer).length > 0,

@@ -27,7 +27,7 @@ import {
 	withFinalEvaluation,
 } from "./evaluation/evaluationBudget.ts";
 import { finalMechanism, finalRing, tallyBytes, testRecordRoom } from "./evaluation/finalEvaluation.ts";
-import { cellsOf, isAdditive, scheduleOf } from "./job/additiveChoice.ts";
+import { cellsOf, isAdditive, scheduleOf, withNeutralGaps } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS, withDefaultCalibration } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
 import { unfitForCycles, withFilledVoidRounds } from "./job/correlationChoice.ts";
@@ -79,7 +79,8 @@ export const training: TrainingTechnique = {
 		const evaluated = withSingleMomentum(withFinalEvaluation(spec, allSupport("full-metrics")));
 		const calibrated = withDefaultCalibration(evaluated, allSupport("calibration"));
 		const filled = withFilledVoidRounds(calibrated, allSupport("filled-void-rounds"));
-		return withErrorReports(withTightNoise(filled, allSupport("tight-noise")), allSupport("error-reports"));
+		const neutral = withNeutralGaps(filled, allSupport("neutral-gaps"));
+		return withErrorReports(withTightNoise(neutral, allSupport("tight-noise")), allSupport("error-reports"));
 	},
 	resolved: resolveJobSpec,
 	hash: jobSpecHash,
@@ -101,6 +102,7 @@ export const training: TrainingTechnique = {
 			"large-test-sets": spec.training.testRecordsPerSite !== undefined,
 			"learning-rate-factors": spec.training.learningRateFactors !== undefined,
 			"named-metrics": spec.training.metrics !== undefined,
+			"neutral-gaps": "neutralGaps" in spec.model,
 			"own-loops": "loop" in spec.model,
 			"pipelined-sums": spec.aggregation.pipelined !== undefined,
 			"script-arguments": "arguments" in spec.model,

@@ -24,6 +24,7 @@ export const JOB_TAGS = [
 	"gossip",
 	"correlated",
 	"unfilledTree",
+	"noisyGaps",
 	"cohortTree",
 	"shared",
 	"derived",

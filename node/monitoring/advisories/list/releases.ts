@@ -46,6 +46,7 @@ const ADDED: readonly (readonly [Release, readonly JobCapability[]])[] = [
 			"pipelined-sums",
 			"true-centres",
 			"filled-void-rounds",
+			"neutral-gaps",
 		],
 	],
 ];

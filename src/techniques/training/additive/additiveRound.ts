@@ -43,7 +43,8 @@ const RULES: Readonly<Record<Phase, PhaseRules>> = {
 export type AdditiveJob = AdditivePlan & Pick<PhaseRound, "spec">;
 
 export function planAdditive(spec: AdditiveKeys): AdditivePlan {
-	return { terms: termsOf(spec.data.description, spec.model.cells), schedule: scheduleOf(spec) };
+	const { cells, neutralGaps } = spec.model;
+	return { terms: termsOf(spec.data.description, cells, neutralGaps), schedule: scheduleOf(spec) };
 }
 
 /** Names the work of a round. Rounds of one name take equally long. */

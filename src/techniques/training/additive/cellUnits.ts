@@ -7,6 +7,7 @@ import { BENDS, MAX_PAIRS } from "../job/additiveChoice.ts";
 import type { AdditiveState } from "./additiveState.ts";
 import { type Axis, levelCount } from "./cells/axes.ts";
 import { cellCount, type Group } from "./cells/groups.ts";
+import { rareGapsOf } from "./gaps.ts";
 import type { Shape, Terms } from "./terms.ts";
 
 /** A dense layer's parameters. The kernel is inputs × units. */
@@ -93,7 +94,7 @@ export function writeCells(
 				? codeCells(axis, addFirst, addSecond)
 				: tableCells(
 						group.axes,
-						group.axes.map((one) => levelsOf(one, shapes, addFirst)),
+						group.axes.map((one) => levelsOf(one, shapes, rareGapOn(one, terms, state), addFirst)),
 						addSecond,
 					);
 		for (const [cell, part] of cells.entries()) addOutput(part, group, cell);
@@ -102,9 +103,9 @@ export function writeCells(
 
 type AddUnit = ReturnType<typeof unitAdder>;
 
-function withRest(levels: readonly Affine[]): Affine[] {
+function withRest(levels: readonly Affine[], whole = ONE): Affine[] {
 	const others = levels.flatMap(({ weights }) => weights.map(([input, weight]) => [input, -weight] as const));
-	return [...levels, { constant: 1, weights: others }];
+	return [...levels, { constant: whole.constant, weights: [...whole.weights, ...others] }];
 }
 
 function codeCells(
@@ -119,11 +120,37 @@ function codeCells(
 	return withRest(buckets.map((bucket) => addSecond(matchOf(bits, bucket))));
 }
 
-/** Returns each level's part of a row, from the first layer. */
-function levelsOf(axis: Axis, shapes: readonly Shape[], addFirst: AddUnit): Affine[] {
-	if (axis.kind === "inputs") return withRest(axis.inputs.map((input) => addFirst(inputAt(input))));
+/** Returns the input that marks a gap in an axis's column, if that gap is rare. */
+function rareGapOn(axis: Axis, terms: Terms, state: AdditiveState): Affine | undefined {
+	const input =
+		axis.kind === "knots"
+			? terms.curves[axis.curve]!.input
+			: axis.kind === "inputs"
+				? axis.inputs[0]!
+				: axis.firstBit;
+	const gap = rareGapsOf(terms, state).find(({ inputRange: [first, end] }) => first <= input && input < end);
+	return gap && inputAt(gap.input);
+}
+
+/** Returns each level's part of a row, from the first layer. A row with a rare gap is in no level, and so in no cell. */
+function levelsOf(
+	axis: Axis,
+	shapes: readonly Shape[],
+	gap: Affine | undefined,
+	addFirst: AddUnit,
+): Affine[] {
+	const whole = gap ? sumOf([1, ONE], [-1, addFirst(gap)]) : ONE;
+	const addLevel = (match: Affine) => addFirst(gap ? sumOf([1, match], [-1, gap]) : match);
+	if (axis.kind === "inputs")
+		return withRest(
+			axis.inputs.map((input) => addLevel(inputAt(input))),
+			whole,
+		);
 	if (axis.kind === "buckets")
-		return withRest(axis.buckets.map((bucket) => addFirst(matchOf(bitsFrom(axis.firstBit), bucket))));
+		return withRest(
+			axis.buckets.map((bucket) => addLevel(matchOf(bitsFrom(axis.firstBit), bucket))),
+			whole,
+		);
 
 	const { curve, knots } = axis;
 	const hinges = knots.map((knot) => inputAt(curve * BENDS + 1 + shapes[curve]!.knots.indexOf(knot)));
@@ -131,7 +158,7 @@ function levelsOf(axis: Axis, shapes: readonly Shape[], addFirst: AddUnit): Affi
 		const slope = 1 / (knot - knots[k]!);
 		return sumOf([slope, hinges[k]!], [-slope, hinges[k + 1]!]);
 	});
-	return [ONE, ...ramps].map((ramp, k) => (k < ramps.length ? sumOf([1, ramp], [-1, ramps[k]!]) : ramp));
+	return [whole, ...ramps].map((ramp, k) => (k < ramps.length ? sumOf([1, ramp], [-1, ramps[k]!]) : ramp));
 }
 
 /** Returns each cell's part of a row, as `product` in cells/groups.ts gives it: min(a, b) is a - relu(a - b). */

@@ -6,6 +6,7 @@ import { mapEigenvalues, symmetricEigen } from "../../../statistics/eigen.ts";
 import { dot, packedLength, packUpper, unpackUpper } from "../../../statistics/matrices.ts";
 import { COUNT_UNIT, intoUnitBall } from "../automatic/measuring.ts";
 import { type PhaseRound, type PhaseRules, pooledNoise } from "./additiveState.ts";
+import { findRareGaps } from "./gaps.ts";
 import { shapesOf, writeTerms } from "./terms.ts";
 import { whitened } from "./whitening.ts";
 
@@ -55,7 +56,10 @@ export const meansPhase: PhaseRules = {
 		// Embeddings and sparse columns vary much less than usual, and a smaller radius adds less noise.
 		const squares = (radius * radius * (state.pooled[1]! + 2 * pooledNoise(state))) / SQUARES_UNIT;
 		const variance = clamp(squares - dot(shift, shift), MIN_VARIANCE_RATIO * terms.variance, terms.variance);
-		return { means: state.means.map((mean, i) => mean + shift[i]!), variance };
+
+		const means = state.means.map((mean, i) => mean + shift[i]!);
+		const rareGaps = findRareGaps(terms, means, (radius * pooledNoise(state)) / TERMS_UNIT);
+		return { means, variance, ...(rareGaps.length > 0 && { rareGaps }) };
 	},
 };
 

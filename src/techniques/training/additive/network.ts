@@ -12,6 +12,7 @@ import { dot } from "../../../statistics/matrices.ts";
 import { BENDS, KNOTS } from "../job/additiveChoice.ts";
 import type { AdditiveState } from "./additiveState.ts";
 import { type Dense, writeCells } from "./cellUnits.ts";
+import { gapEffect, rareGapsOf } from "./gaps.ts";
 import { factorWeights, pairLine } from "./pairs.ts";
 import { type Shape, shapesOf, type Terms, writeCurve } from "./terms.ts";
 import { termWeights } from "./whitening.ts";
@@ -28,7 +29,7 @@ export function networkOf(model: Model, terms: Terms, state: AdditiveState): Flo
 	const shapes = shapesOf(terms, state.quantiles);
 	writeHinges(terms, shapes, layer(0));
 	for (const [signal, weights] of signalsOf(terms, state).entries())
-		writeSignal(terms, shapes, state.means, { signal, weights }, [layer(0), layer(1)]);
+		writeSignal(terms, shapes, state, { signal, weights }, [layer(0), layer(1)]);
 	writeOutputs(terms, state, layer(2));
 	writeCells(terms, shapes, state, [layer(0), layer(1), layer(2)]);
 	return parameters;
@@ -64,12 +65,14 @@ function signalsOf(terms: Terms, { whitening, average, factors, pairs }: Additiv
 }
 
 function writeSignal(
-	{ curves, direct, inputs }: Terms,
+	terms: Terms,
 	shapes: readonly Shape[],
-	means: Float64Array,
+	state: AdditiveState,
 	{ signal, weights }: { readonly signal: number; readonly weights: Float64Array },
 	[first, second]: readonly [Dense, Dense],
 ): void {
+	const { curves, direct, inputs } = terms;
+	const { means } = state;
 	const writeBoth = (values: Float32Array, at: number, value: number) => values.set([value, -value], at);
 	const intoSecond = (unit: number, weight: number) =>
 		writeBoth(second.kernel, unit * second.bias.length + 2 * signal, weight);
@@ -81,6 +84,7 @@ function writeSignal(
 			ofInputs[input + i] = factor * weights[firstTerm + i]!;
 			constant -= weights[firstTerm + i]! * means[firstTerm + i]!;
 		}
+	for (const gap of rareGapsOf(terms, state)) ofInputs[gap.input]! -= gapEffect(gap, means, weights);
 
 	const values = new Float64Array(KNOTS);
 	for (const [curve, { input, hasFlag, firstTerm }] of curves.entries()) {

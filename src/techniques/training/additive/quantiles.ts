@@ -92,6 +92,9 @@ export const quantilesPhase: PhaseRules = {
 				means[firstTerm + k] = terms.rampHeight * (1 - (levels[k]! + levels[k + 1]!) / 2);
 		for (const { firstTerm, size, expected } of terms.direct)
 			means.fill(expected, firstTerm, firstTerm + size);
+		// Clipping pulls a measured mean toward its guess, which would give an absent gap a share.
+		for (const { firstTerm, term } of terms.gaps.filter((gap) => means[gap.term] !== 0))
+			means.fill(1 / (term - firstTerm), firstTerm, term).fill(0, term, term + 1);
 		return { means, probes: { positions: NO_VALUES, shares: NO_VALUES } };
 	},
 };

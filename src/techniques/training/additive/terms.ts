@@ -39,6 +39,18 @@ export interface Direct {
 	readonly expected: number;
 }
 
+/** A column's missing value, or its unlisted category (gaps.ts). */
+export interface Gap {
+	/** The input and the term that are 1 in a row with the gap. */
+	readonly input: number;
+	readonly term: number;
+	/** The first of the column's inputs, and the one after its last. */
+	readonly inputRange: readonly [number, number];
+	/** The column's direct terms in such a row, from `firstTerm` on. */
+	readonly firstTerm: number;
+	readonly values: readonly number[];
+}
+
 /** A column whose cells are also hashed into buckets. */
 export interface CodeColumn {
 	/** Its index in `columnStarts`. */
@@ -74,6 +86,8 @@ export interface Terms extends Blocks, CurveRule {
 	/** For each column; undefined for an embedding, or a number without a curve. */
 	readonly levels: readonly (Levels | undefined)[];
 	readonly codeColumns: readonly CodeColumn[];
+	/** Empty without `model.neutralGaps`. */
+	readonly gaps: readonly Gap[];
 	/** `model.cells`, or 0. */
 	readonly cells: number;
 	readonly label: Measured | undefined;
@@ -96,8 +110,9 @@ const VECTOR_NORM = 2;
 const CYCLE_HEIGHT = 1;
 const VARIANCE = { curve: 0.48, yesNo: 0.4, category: 0.9, vector: VECTOR_NORM * VECTOR_NORM };
 
-export function termsOf({ features, label }: DatasetSchema, cells = 0): Terms {
-	const { columns, layout, scale, width: inputs } = new FeatureEncoder(features);
+export function termsOf({ features, label }: DatasetSchema, cells = 0, hasNeutralGaps = false): Terms {
+	const encoder = new FeatureEncoder(features);
+	const { columns, layout, scale, width: inputs } = encoder;
 	const [curves, direct, columnStarts]: [Curve[], Direct[], number[]] = [[], [], []];
 	const [levels, codeColumns]: [(Levels | undefined)[], CodeColumn[]] = [[], []];
 	const curved = new Set(curvedAmong(columns));
@@ -163,12 +178,34 @@ export function termsOf({ features, label }: DatasetSchema, cells = 0): Terms {
 		direct,
 		levels,
 		codeColumns,
+		gaps: hasNeutralGaps ? gapsOf(encoder, direct) : [],
 		cells,
 		label: least === undefined ? undefined : { least, largest: largest!, input: undefined, hasFlag: false },
 		variance: usual,
 		embeddedShare: (VARIANCE.vector * layout.filter(({ kind }) => kind === "vector").length) / usual,
 		...blocksOf(count),
 	};
+}
+
+function gapsOf(encoder: FeatureEncoder, direct: readonly Direct[]): Gap[] {
+	const { layout, width } = encoder;
+	const missing = new Float32Array(width);
+	let next = 0;
+	return layout.flatMap((part, column): Gap | [] => {
+		const end = layout[column + 1]?.first ?? width;
+		const own: Direct[] = [];
+		while (next < direct.length && direct[next]!.input < end) own.push(direct[next++]!);
+		// In a category without a list, every value is unlisted.
+		if (part.kind === "vector" || (part.kind === "oneHot" && part.values === 0)) return [];
+		if (!encoder.write(column, Number.NaN, missing)) return [];
+
+		const input = part.first + (part.kind === "oneHot" ? part.values : 1);
+		const { firstTerm, input: firstInput } = own[0]!;
+		const values = own.flatMap(({ input: from, size, factor }) =>
+			Array.from(missing.subarray(from, from + size), (value) => factor * value),
+		);
+		return { input, term: firstTerm + input - firstInput, inputRange: [part.first, end], firstTerm, values };
+	});
 }
 
 /** Where a curve's terms bend. All positions are float32 values, in encoded units. */

@@ -61,7 +61,11 @@ interface BoundedColumn {
 
 /** The keys of a job that shape an additive model. */
 export interface AdditiveKeys {
-	readonly model: { readonly kind?: unknown; readonly cells?: number | undefined };
+	readonly model: {
+		readonly kind?: unknown;
+		readonly cells?: number | undefined;
+		readonly neutralGaps?: boolean | undefined;
+	};
 	readonly data: { readonly description: DatasetSchema };
 	readonly training: { readonly rounds: number };
 }
@@ -73,6 +77,16 @@ export function isAdditive({ model }: { readonly model: { readonly kind?: unknow
 /** Returns `model.cells`, which only an additive model has. */
 export function cellsOf({ model }: Pick<AdditiveKeys, "model">): number | undefined {
 	return isAdditive({ model }) ? model.cells : undefined;
+}
+
+/** Fills in `model.neutralGaps` for a new job. A signed job without the key keeps its states, and earlier builds refuse any value. */
+export function withNeutralGaps<Spec extends Pick<AdditiveKeys, "model">>(
+	spec: Spec,
+	isSupported: boolean,
+): Spec {
+	if (!isAdditive(spec)) return spec;
+	const { neutralGaps = isSupported, ...model } = spec.model;
+	return { ...spec, model: neutralGaps ? { ...model, neutralGaps } : model };
 }
 
 /** Returns the `model.cells` for about this many training records or persons. */

@@ -81,6 +81,12 @@ const networks = [
 			.describe(
 				`The most weights for codes and for tables of two columns. Tables need at least ${MIN_CELLS_FOR_TABLES}. Without this key, the model has neither. \`althing train\` sets it from the number of records.`,
 			),
+		neutralGaps: z
+			.boolean()
+			.optional()
+			.describe(
+				"Gives a missing value or unlisted category its column's mean effect, if training saw too few to tell them from noise. Otherwise their effect is mostly noise. A new job gets true if every member supports it.",
+			),
 		start: start.describe("Not supported: an additive model cannot continue from another."),
 	}),
 	z.strictObject({
