@@ -6,7 +6,7 @@ import type { LookupAddress } from "node:dns";
 import { lookup } from "node:dns/promises";
 import { once } from "node:events";
 import { connect, isIP, type Socket, type TcpNetConnectOpts } from "node:net";
-import tls, {
+import nodeTls, {
 	type ConnectionOptions,
 	connect as connectTls,
 	createSecureContext,
@@ -160,8 +160,8 @@ export class Connector {
 	#trusted(): string[] {
 		return [
 			...new Set([
-				...tls.getCACertificates("default"),
-				...tls.getCACertificates("system"),
+				...nodeTls.getCACertificates("default"),
+				...nodeTls.getCACertificates("system"),
 				...this.authorities,
 			]),
 		];
