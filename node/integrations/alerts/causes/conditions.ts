@@ -119,6 +119,11 @@ async function machine(rpc: Rpc): Promise<Condition[]> {
 	return found;
 }
 
+async function isFirstBackupDue(rpc: Rpc): Promise<boolean> {
+	const { datasets } = await rpc.call("data.list", {});
+	return datasets.some(({ addedAt }) => Date.now() - Date.parse(addedAt) > FIRST_BACKUP_MS);
+}
+
 async function compliance(rpc: Rpc, firing: readonly Cause[]): Promise<Condition[]> {
 	const { laws, integrity } = await rpc.call("compliance.status", { observe: false });
 	const failed = (rule: Rule, check: string) => ({ rule, key: check, subject: check, labels: { check } });
@@ -136,8 +141,8 @@ async function compliance(rpc: Rpc, firing: readonly Cause[]): Promise<Condition
 			if (rule !== false) found.push({ ...failed(rule, id), forMs });
 		}
 	const checks = laws.flatMap((law) => law.controls).flatMap((control) => control.checks);
-	if (checks.some(({ id, outcome }) => id === "backups.recent" && outcome === "no_evidence"))
-		found.push({ ...failed("backup.old", "backups.recent"), forMs: FIRST_BACKUP_MS });
+	const lacksBackup = checks.some(({ id, outcome }) => id === "backups.recent" && outcome === "no_evidence");
+	if (lacksBackup && (await isFirstBackupDue(rpc))) found.push(failed("backup.old", "backups.recent"));
 	for (const { id, standing, filed } of controls.flatMap(({ attestations }) => attestations))
 		if (filed && standing !== "withdrawn" && Date.parse(filed.expiresAt) - Date.now() <= 30 * DAY_MS)
 			found.push({ rule: "attestation.expiring", key: id, subject: id, labels: { attestation: id } });

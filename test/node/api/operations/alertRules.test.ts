@@ -70,7 +70,6 @@ describe("a condition", () => {
 		["deadline.near", 0, due("2030-03-01")],
 		["deadline.missed", 0, due("2030-02-28")],
 		["backup.old", 0, assessed(daysLater(8))],
-		["backup.old", 24 * 60, assessed(KEPT.filter(({ type }) => type !== "backup.made"))],
 		["key.old", 0, assessed(daysLater(367))],
 		["key.renewal_overdue", 0, key({ renewal: { overdue: true } })],
 		["key.repair_waiting", 1, key({ repairs: [{ peer: name, organization: name }] })],

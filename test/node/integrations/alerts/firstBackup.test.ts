@@ -4,12 +4,18 @@ import { assess } from "../../../../src/compliance/assess.ts";
 import { KEPT, written } from "../../../src/compliance/keptLog.ts";
 import { MINUTE_MS, openSite } from "./site.ts";
 
-it("does not fire backup.old on a node without a dataset", async () => {
-	const log = written(KEPT.filter(({ type }) => type === "node.started"));
+it.each([0, 1])("a first backup is due a day after a dataset is added: %d datasets", async (length) => {
+	const log = written(KEPT.filter(({ type }) => type !== "backup.made"));
 	const site = await openSite([]);
-	site.set({ "compliance.status": assess(log, { laws: LAWS, scope: {}, integrity: { verified: true } }) });
-	await site.firing();
-	await site.pass(25 * 60 * MINUTE_MS);
-
+	const datasets = Array.from({ length }, () => ({ addedAt: new Date().toISOString() }));
+	site.set({
+		"data.list": { datasets },
+		"compliance.status": assess(log, { laws: LAWS, scope: {}, integrity: { verified: true } }),
+	});
+	await site.pass(23 * 60 * MINUTE_MS);
 	expect(await site.firing()).not.toContain("backup.old");
+
+	await site.restart();
+	await site.pass(2 * 60 * MINUTE_MS);
+	expect((await site.firing()).includes("backup.old")).toBe(length > 0);
 });

@@ -27,6 +27,7 @@ export const CALM = {
 	"keys.show": { renewal: null, repairs: [], conflict: null },
 	"node.resources": { disk: { state: "ok" }, clock: { state: "ok" } },
 	"compliance.status": { laws: [], integrity: { verified: true } },
+	"data.list": { datasets: [] },
 	"request.list": { requests: [] },
 	"audit.checks": { checks: [] },
 	"node.expiries": { expiries: [] },
