@@ -238,7 +238,7 @@ function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] 
 				? ""
 				: isBinned
 					? "; missing values have a bin of their own"
-					: `; a missing value has an effect of its own (encoded as ${column.missing} with an indicator input)`;
+					: `; a missing value can have an effect of its own (encoded as ${column.missing} with an indicator input)`;
 		return `${column.name}${unit}${column.kind === "number" ? "" : ":"} ${inputs}${richText(column, isBinned)}${missing}`;
 	});
 }

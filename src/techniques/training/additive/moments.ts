@@ -6,7 +6,7 @@ import { mapEigenvalues, symmetricEigen } from "../../../statistics/eigen.ts";
 import { dot, packedLength, packUpper, unpackUpper } from "../../../statistics/matrices.ts";
 import { COUNT_UNIT, intoUnitBall } from "../automatic/measuring.ts";
 import { type PhaseRound, type PhaseRules, pooledNoise } from "./additiveState.ts";
-import { findRareGaps } from "./gaps.ts";
+import { measuredGaps } from "./gaps.ts";
 import { shapesOf, writeTerms } from "./terms.ts";
 import { whitened } from "./whitening.ts";
 
@@ -58,8 +58,7 @@ export const meansPhase: PhaseRules = {
 		const variance = clamp(squares - dot(shift, shift), MIN_VARIANCE_RATIO * terms.variance, terms.variance);
 
 		const means = state.means.map((mean, i) => mean + shift[i]!);
-		const rareGaps = findRareGaps(terms, means, (radius * pooledNoise(state)) / TERMS_UNIT);
-		return { means, variance, ...(rareGaps.length > 0 && { rareGaps }) };
+		return { means, variance, ...measuredGaps(terms, state, (term) => 2 + term) };
 	},
 };
 
@@ -94,6 +93,11 @@ export const covariancesPhase: PhaseRules = {
 		}
 
 		const measured = { covariances, covarianceNoise: radius * radius * pooledNoise(state) };
-		return { ...measured, ...whitened(terms, measured, new Float64Array(terms.count).fill(1)) };
+		// For a job whose rounds of means were all void.
+		const gaps = measuredGaps(terms, state, (term) => {
+			const { first, size, packedAt } = terms.blocks.findLast((block) => block.first <= term)!;
+			return packedAt + packedLength(size) - packedLength(first + size - term);
+		});
+		return { ...measured, ...gaps, ...whitened(terms, measured, new Float64Array(terms.count).fill(1)) };
 	},
 };

@@ -12,7 +12,7 @@ import { dot } from "../../../statistics/matrices.ts";
 import { BENDS, KNOTS } from "../job/additiveChoice.ts";
 import type { AdditiveState } from "./additiveState.ts";
 import { type Dense, writeCells } from "./cellUnits.ts";
-import { gapEffect, rareGapsOf } from "./gaps.ts";
+import { codeEffect, gapEffect, rareGapsOf } from "./gaps.ts";
 import { factorWeights, pairLine } from "./pairs.ts";
 import { type Shape, shapesOf, type Terms, writeCurve } from "./terms.ts";
 import { termWeights } from "./whitening.ts";
@@ -84,7 +84,10 @@ function writeSignal(
 			ofInputs[input + i] = factor * weights[firstTerm + i]!;
 			constant -= weights[firstTerm + i]! * means[firstTerm + i]!;
 		}
-	for (const gap of rareGapsOf(terms, state)) ofInputs[gap.input]! -= gapEffect(gap, means, weights);
+	for (const gap of rareGapsOf(terms, state)) {
+		const ofCodes = signal < terms.outputs ? codeEffect(terms, state, gap, signal) : 0;
+		ofInputs[gap.input]! -= gapEffect(gap, means, weights) + ofCodes;
+	}
 
 	const values = new Float64Array(KNOTS);
 	for (const [curve, { input, hasFlag, firstTerm }] of curves.entries()) {

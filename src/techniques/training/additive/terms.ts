@@ -86,7 +86,8 @@ export interface Terms extends Blocks, CurveRule {
 	/** For each column; undefined for an embedding, or a number without a curve. */
 	readonly levels: readonly (Levels | undefined)[];
 	readonly codeColumns: readonly CodeColumn[];
-	/** Empty without `model.neutralGaps`. */
+	/** `model.neutralGaps`, without which `gaps` is empty. */
+	readonly hasNeutralGaps: boolean;
 	readonly gaps: readonly Gap[];
 	/** `model.cells`, or 0. */
 	readonly cells: number;
@@ -178,6 +179,7 @@ export function termsOf({ features, label }: DatasetSchema, cells = 0, hasNeutra
 		direct,
 		levels,
 		codeColumns,
+		hasNeutralGaps,
 		gaps: hasNeutralGaps ? gapsOf(encoder, direct) : [],
 		cells,
 		label: least === undefined ? undefined : { least, largest: largest!, input: undefined, hasFlag: false },

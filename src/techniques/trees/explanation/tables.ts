@@ -39,7 +39,7 @@ export function cardSection(
 		...(baseline.length === 1 ? [`The baseline is ${numberText(baseline[0]!, 4)}.`] : []),
 		...missing.map(
 			() =>
-				"Lowest and highest leave out missing and unknown values. If few or no training records had one, its effect is mostly noise, but predictions still apply it.",
+				"Lowest and highest leave out missing and unknown values. If few or no training records had one, its effect says little: it is the column's mean effect with model.neutralGaps, and otherwise mostly noise.",
 		),
 		...(rows.length < effects.length
 			? [`These are the ${rows.length} most important of ${effects.length}.`]

@@ -5,6 +5,7 @@
 import type { AdditiveState } from "../additiveState.ts";
 import { levelCount } from "../cells/axes.ts";
 import type { Group } from "../cells/groups.ts";
+import { SEEN_SIGMAS } from "../gaps.ts";
 import type { Terms } from "../terms.ts";
 import { residualBound } from "./cellSums.ts";
 
@@ -73,6 +74,8 @@ export function evidenceOf(
 			1 - OUTSTANDING / Math.max(OUTSTANDING, squares[cell]! * precision),
 		),
 	);
+	// Every code that training never saw will lie in the last cell.
+	if (group.axes.length === 1 && mayBeEmpty(terms, group, kept.length - 1)) kept[kept.length - 1] = 0;
 
 	const cap = precisions.toSorted().at(-Math.min(LARGEST_CELLS, precisions.length))!;
 	let [excess, spread, gain] = [0, 0, 0];
@@ -89,6 +92,10 @@ export function evidenceOf(
 	};
 }
 
+function mayBeEmpty({ hasNeutralGaps }: Terms, { curvatures, curvatureNoise }: Group, cell: number): boolean {
+	return hasNeutralGaps && curvatures[cell]! < SEEN_SIGMAS * Math.sqrt(curvatureNoise);
+}
+
 function estimatesOf(terms: Terms, state: AdditiveState, group: Group, damping: number): Estimates {
 	const { outputs, label } = terms;
 	const { meanWeights, residuals, residualNoise, curvatureNoise, samplingNoise } = group;
@@ -101,9 +108,11 @@ function estimatesOf(terms: Terms, state: AdditiveState, group: Group, damping: 
 		const own = residuals.subarray(cell * outputs, (cell + 1) * outputs);
 		// The residuals of classes add up to zero, so their mean is only noise.
 		const mean = outputs === 1 ? 0 : own.reduce((sum, residual) => sum + residual) / outputs;
+		// No residual corrects an empty cell, so its steps would add up without bound.
+		const memory = mayBeEmpty(terms, group, cell) ? 1 - curvatureNoise / (curvature * curvature) : 1;
 		for (const [k, residual] of own.entries())
 			values[cell * outputs + k] =
-				meanWeights[cell * outputs + k]! - (damping * (residual - mean)) / curvature;
+				memory * meanWeights[cell * outputs + k]! - (damping * (residual - mean)) / curvature;
 	}
 
 	const ofRow = RESIDUAL_VARIANCE[terms.task] * (label === undefined ? 1 : bound * bound);

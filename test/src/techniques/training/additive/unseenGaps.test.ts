@@ -22,9 +22,9 @@ async function shiftOf(column: object, codeAndEffect: (row: number) => [number, 
 	return Math.abs((await meanOf(rows.map((row) => row.with(0, Number.NaN)))) - (await meanOf(rows)));
 }
 
-it("neutralizes a missing value in a category with codes and a list", async () => {
+it("gives a missing value the mean effect of unlisted codes, if those are common", async () => {
 	const shift = await shiftOf({ ...LISTED, codes: true }, (i) => (i % 3 ? [i % 2, 0] : [-2 - (i % 7), 4]));
-	expect(shift).toBeLessThan(0.3);
+	expect(shift).toBeCloseTo(4 - 4 / 3, 0);
 });
 
 it("neutralizes a missing value in a category with codes and no list", async () => {
@@ -37,6 +37,6 @@ it("neutralizes a missing value in a number with codes", async () => {
 	expect(await shiftOf(column, (i) => (i % 5 ? [160 * (i % 25), 0] : [4 * i + 1, 4]))).toBeLessThan(0.3);
 });
 
-it("neutralizes a missing value if the round of the means was void", async () => {
-	expect(await shiftOf(LISTED, (i) => (i % 10 ? [0, 0] : [1, 4]), "means")).toBeLessThan(0.3);
+it("gives a missing value the unweighted mean of the categories, if their shares were not measured", async () => {
+	expect(await shiftOf(LISTED, (i) => (i % 10 ? [0, 0] : [1, 4]), "means")).toBeCloseTo(2 - 0.4, 0);
 });
