@@ -623,7 +623,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		id: "ALT-117",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
-		fixes: ["081a6758"],
+		fixes: ["081a6758", "7c0ce6ae"],
 		subject: "an additive model's predictions for missing or unlisted values that were rare in training",
 		fault: "their effect was mostly noise, and could exceed that of every valid value",
 		remedy: "Fill such cells before you predict, or upgrade every member and train again.",
