@@ -7,7 +7,6 @@ import type { WitnessingView } from "./compliance/auditProofs.ts";
 import type { CheckView } from "./compliance/automaticChecks.ts";
 import type { assessmentView } from "./compliance/controls.ts";
 import type { BudgetAccount } from "./data/budget.ts";
-import type { Dataset } from "./data/datasets.ts";
 import type { FederationView } from "./federation/membership.ts";
 import type { KeyStatus } from "./federation/thresholdKey.ts";
 import type { JobDetail, JobSummary } from "./jobs/jobs.ts";
@@ -26,7 +25,7 @@ export interface LocalMethods {
 	"audit.witnesses": { params: NoParams; result: WitnessingView };
 	"budget.tree": { params: NoParams; result: { accounts: BudgetAccount[] } };
 	"compliance.status": { params: { observe?: boolean }; result: z.output<typeof assessmentView> };
-	"data.list": { params: NoParams; result: { datasets: Dataset[] } };
+	"data.list": { params: NoParams; result: { datasets: { addedAt: string }[] } };
 	"federation.show": { params: NoParams; result: FederationView };
 	"inbox.list": { params: NoParams; result: { requests: InboxItem[] } };
 	"job.list": { params: { endedLimit?: number }; result: { jobs: JobSummary[] } };
