@@ -4,6 +4,7 @@
 # Then checks that the Python reference is complete and up to date.
 # Needs git, and Python 3.10 or newer with venv. The tools are installed into reports/.
 set -euo pipefail
+# shellcheck source=scripts/python/tools.sh
 source "$(dirname "${BASH_SOURCE[0]}")/python/tools.sh"
 
 files=$(git -c core.quotePath=false ls-files --cached --others --exclude-standard '*.py' '*.pyi' '*.ipynb')

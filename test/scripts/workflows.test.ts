@@ -26,7 +26,7 @@ describe.skipIf(!["actionlint", "shellcheck"].every(isInstalled))("linters", { t
 	it("accept the workflows and the scripts that they run", () => {
 		const scripts = globSync([".ci/*", "scripts/*.sh"], { cwd: ROOT });
 		expect(lint("actionlint", WORKFLOWS)).toEqual({ status: 0, output: "" });
-		expect(lint("shellcheck", scripts)).toEqual({ status: 0, output: "" });
+		expect(lint("shellcheck", ["--external-sources", ...scripts])).toEqual({ status: 0, output: "" });
 	});
 
 	it.each([
