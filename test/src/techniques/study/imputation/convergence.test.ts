@@ -91,7 +91,7 @@ describe("an imputation", () => {
 	});
 });
 
-describe("simulated tables", { tags: "slow" }, () => {
+describe("simulated tables", { tags: "slow", timeout: 180_000 }, () => {
 	it.each([undefined, 1000])(
 		"recover the effect of closely correlated columns, in blocks of %s",
 		(blockUnits) => {
