@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import getpass
 import http.client
 import json
@@ -123,7 +124,10 @@ class Node(Methods, StudyCalls):
             headers["last-event-id"] = str(after)
         connection = self._connection(timeout)
         try:
-            connection.request(method, path, body, headers)
+            connection.connect()
+            # The node refuses without reading the rest, and its answer says why.
+            with contextlib.suppress(BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
+                connection.request(method, path, body, headers)
             response = connection.getresponse()
         except OSError as error:
             connection.close()
