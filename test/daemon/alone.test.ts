@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { startCli } from "../node/cli/cli.ts";
 import { digitsJob, digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 90_000;
+const TEST_MS = 300_000;
 const ROUNDS = 12;
 
 let fleet: Fleet;

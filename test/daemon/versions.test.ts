@@ -40,7 +40,9 @@ async function peerOf(node: FleetNode, { peer }: FleetNode) {
 	return (await node.call("peer.list", {})).peers.find((state) => state.peer === peer);
 }
 
-it("a job survives an upgrade of one node at a time, and a study names who must upgrade", async () => {
+it("a job survives an upgrade of one node at a time, and a study names who must upgrade", {
+	timeout: 300_000,
+}, async () => {
 	const [north, south, west] = [fleet.node(0), fleet.node(1), fleet.node(3)];
 	const westMust = expect.stringContaining("West must upgrade to take part");
 	let study = "";

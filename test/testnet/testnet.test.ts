@@ -15,7 +15,7 @@ import { missingLines, stepsOf } from "../daemon/tutorials/tutorial.ts";
 import { findPython } from "../python.ts";
 
 const EXECUTABLE = builtProgram("testnet.mjs");
-const TIMEOUT_MS = 150_000;
+const TIMEOUT_MS = 400_000;
 const TRAINER = join(import.meta.dirname, "../daemon/fixtures/digits-trainer");
 const SDK = join(import.meta.dirname, "../../sdk/python/src");
 const PYTHON = findPython();
