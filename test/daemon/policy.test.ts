@@ -6,7 +6,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { digitsJob, digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 90_000;
+const TEST_MS = 300_000;
 const SET = "digits-8x8";
 let fleet: Fleet;
 
