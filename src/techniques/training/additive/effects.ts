@@ -1,5 +1,5 @@
 /** How much each column moves the outputs of the model so far, from its weights and the measured covariances. */
-import { packedLength } from "../../../statistics/matrices.ts";
+import { diagonalAt } from "../automatic/columns.ts";
 import type { Terms } from "./terms.ts";
 
 /** Added to each term's variance, because noise may have hidden it. */
@@ -18,10 +18,10 @@ function variancesOf(
 	ridge = MIN_VARIANCE,
 ): Float64Array {
 	const variances = new Float64Array(outputs);
-	for (const { first, size, packedAt } of blocks) {
-		const last = Math.min(end, first + size);
-		for (let i = Math.max(start, first); i < last; i++) {
-			const diagonal = packedAt + packedLength(size) - packedLength(first + size - i);
+	for (const block of blocks) {
+		const last = Math.min(end, block.first + block.size);
+		for (let i = Math.max(start, block.first); i < last; i++) {
+			const diagonal = diagonalAt(block, i);
 			for (let j = i; j < last; j++) {
 				const covariance = i === j ? covariances[diagonal]! + ridge : 2 * covariances[diagonal + j - i]!;
 				for (let k = 0; k < outputs; k++)

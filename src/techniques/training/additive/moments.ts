@@ -4,6 +4,7 @@ import type { Row } from "../../../jobs/kernel/statistic.ts";
 import { clamp } from "../../../statistics/clamp.ts";
 import { mapEigenvalues, symmetricEigen } from "../../../statistics/eigen.ts";
 import { dot, packedLength, packUpper, unpackUpper } from "../../../statistics/matrices.ts";
+import { diagonalAt } from "../automatic/columns.ts";
 import { COUNT_UNIT, intoUnitBall } from "../automatic/measuring.ts";
 import { type PhaseRound, type PhaseRules, pooledNoise } from "./additiveState.ts";
 import { measuredGaps } from "./gaps.ts";
@@ -95,8 +96,8 @@ export const covariancesPhase: PhaseRules = {
 		const measured = { covariances, covarianceNoise: radius * radius * pooledNoise(state) };
 		// For a job whose rounds of means were all void.
 		const gaps = measuredGaps(terms, state, (term) => {
-			const { first, size, packedAt } = terms.blocks.findLast((block) => block.first <= term)!;
-			return packedAt + packedLength(size) - packedLength(first + size - term);
+			const block = terms.blocks.findLast(({ first }) => first <= term)!;
+			return diagonalAt(block, term);
 		});
 		return { ...measured, ...gaps, ...whitened(terms, measured, new Float64Array(terms.count).fill(1)) };
 	},

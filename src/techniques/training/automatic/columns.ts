@@ -92,6 +92,11 @@ export function blocksOf(inputs: number): Blocks {
 	return { blocks, matrixLength: matrixAt, packedLength: packedAt };
 }
 
+/** Returns where the diagonal entry of one of a block's inputs lies among the packed triangles of all blocks. */
+export function diagonalAt({ first, size, packedAt }: Block, input: number): number {
+	return packedAt + packedLength(size) - packedLength(first + size - input);
+}
+
 /** Returns the length of the longest measuring sum: the count, then the scaling's statistics or the moments. */
 export function measuredLength({ inputs, numeric, packedLength: packed }: Columns): number {
 	return 1 + Math.max(2 * numeric.length, inputs + packed);
