@@ -33,3 +33,7 @@ class EarlyClose(unittest.TestCase):
 
     def test_reports_a_node_that_does_not_answer(self):
         self.assertEqual(self.code_after(b""), "node.unreachable")
+
+    def test_reports_an_answer_that_is_cut_short(self):
+        answer = b"HTTP/1.1 403 Forbidden\r\ncontent-length: %d\r\n\r\n%b" % (len(REFUSAL), REFUSAL[:-5])
+        self.assertEqual(self.code_after(answer), "node.unreachable")
