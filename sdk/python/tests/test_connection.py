@@ -35,5 +35,9 @@ class EarlyClose(unittest.TestCase):
         self.assertEqual(self.code_after(b""), "node.unreachable")
 
     def test_reports_an_answer_that_is_cut_short(self):
-        answer = b"HTTP/1.1 403 Forbidden\r\ncontent-length: %d\r\n\r\n%b" % (len(REFUSAL), REFUSAL[:-5])
-        self.assertEqual(self.code_after(answer), "node.unreachable")
+        for status in (200, 403):
+            answer = b"HTTP/1.1 %d \r\ncontent-length: %d\r\n\r\n%b" % (status, len(REFUSAL), REFUSAL[:-5])
+            self.assertEqual(self.code_after(answer), "node.unreachable")
+
+    def test_reports_a_broken_status_line(self):
+        self.assertEqual(self.code_after(b"HTTP/1.1\r\n"), "node.unreachable")

@@ -110,7 +110,14 @@ class Node(Methods, StudyCalls):
             # The node warns while the token is about to expire. Python shows an unchanged warning once.
             if warning := response.headers.get("althing-warning"):
                 warnings.warn(unquote(warning), stacklevel=1)
+            return self._read(response)
+
+    def _read(self, response: http.client.HTTPResponse) -> bytes:
+        try:
             return response.read()
+        except (OSError, http.client.HTTPException) as error:
+            message = f"The answer of the node at {self._where} broke off. Check whether the call took effect."
+            raise AlthingError(message, code="node.unreachable") from error
 
     def _open(
         self, method: str, path: str, *, timeout: float | None, body: bytes | None = None, after: int | None = None
@@ -129,13 +136,13 @@ class Node(Methods, StudyCalls):
             with contextlib.suppress(BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
                 connection.request(method, path, body, headers)
             response = connection.getresponse()
-        except OSError as error:
+        except (OSError, http.client.HTTPException) as error:
             connection.close()
             message = f"Cannot reach a node at {self._where} ({error}). If it is not running, start it with `althing start`."
             raise AlthingError(message, code="node.unreachable") from error
         if response.status >= 400:
             with response:
-                raise refusal(response.status, response.read())
+                raise refusal(response.status, self._read(response))
         return response
 
     def _connection(self, timeout: float | None) -> http.client.HTTPConnection:
