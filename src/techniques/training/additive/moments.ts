@@ -93,6 +93,12 @@ export const covariancesPhase: PhaseRules = {
 			packed.set(packUpper(mapEigenvalues(symmetricEigen(noised), (value) => Math.max(0, value))));
 		}
 
+		// Unmeasured zeros would make the descent diverge. No direction has more than the total variance.
+		if (state.sums === 0 && terms.hasNeutralGaps)
+			for (const block of terms.blocks)
+				for (let term = block.first; term < block.first + block.size; term++)
+					covariances[diagonalAt(block, term)] = state.variance;
+
 		const measured = { covariances, covarianceNoise: radius * radius * pooledNoise(state) };
 		// For a job whose rounds of means were all void.
 		const gaps = measuredGaps(terms, state, (term) => {

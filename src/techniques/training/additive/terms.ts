@@ -86,7 +86,7 @@ export interface Terms extends Blocks, CurveRule {
 	/** For each column; undefined for an embedding, or a number without a curve. */
 	readonly levels: readonly (Levels | undefined)[];
 	readonly codeColumns: readonly CodeColumn[];
-	/** `model.neutralGaps`, without which `gaps` is empty. */
+	/** `model.neutralGaps`, without which `gaps` is empty, and the fit keeps the steps of earlier builds. */
 	readonly hasNeutralGaps: boolean;
 	readonly gaps: readonly Gap[];
 	/** `model.cells`, or 0. */

@@ -41,22 +41,24 @@ export function chosenCodes(terms: Terms, state: AdditiveState, tested: readonly
 		.map(({ group }) => group)
 		.sort((one, other) => cellCount(one.axes) - cellCount(other.axes))
 		.map((group, place) => {
-			const cut = withCells(group, Math.floor(room / (best.length - place)), terms.outputs);
+			const cut = withCells(terms, group, Math.floor(room / (best.length - place)));
 			room -= cellCount(cut.axes);
 			return cut;
 		});
 }
 
 /** Merges the last buckets of a group of codes into the cell of all other rows. It has no weights yet. */
-function withCells(group: Group, cells: number, outputs: number): Group {
+function withCells({ outputs, hasNeutralGaps }: Terms, group: Group, cells: number): Group {
 	const [axis] = group.axes;
 	if (axis?.kind !== "buckets" || cellCount(group.axes) <= cells) return group;
 
+	// A group states one noise for all cells. Unscaled, that of many empty buckets would pass for records.
+	const scale = hasNeutralGaps ? 1 / Math.sqrt(cellCount(group.axes) - cells + 1) : 1;
 	const merged = (values: Float64Array, size: number) => {
 		const kept = values.slice(0, cells * size);
 		for (let at = kept.length; at < values.length; at++)
 			kept[(cells - 1) * size + (at % size)]! += values[at]!;
-		return kept;
+		return kept.map((sum, at) => (at < (cells - 1) * size ? sum : scale * sum));
 	};
 	const weights = new Float64Array(cells * outputs);
 	return {

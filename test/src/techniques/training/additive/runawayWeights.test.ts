@@ -38,6 +38,9 @@ it.each([
 	},
 );
 
-it("does not diverge if all rounds of covariances were void", async () => {
-	expect((await trained(128, 2, "covariances")).fit).toBeGreaterThan(0);
-});
+it.each(["quantiles", "label", "means", "covariances"])(
+	"fits well if all rounds of %s were void",
+	async (phase) => {
+		expect((await trained(128, 2, phase)).fit).toBeGreaterThan(0.9);
+	},
+);
