@@ -114,7 +114,7 @@ export const LONG_TESTS = [
 	"src/techniques/study/trial/papers",
 	"src/techniques/study/validation/validation",
 	"src/techniques/training/{clear,compression,drift,modes,personalization,persons,tightNoise}",
-	"src/techniques/training/additive/{cells,rounds}",
+	"src/techniques/training/additive/{cells,rounds,runawayWeights}",
 	"src/techniques/training/evaluation/{qualityMetrics,verdicts}",
 	"src/techniques/training/gossip/topology",
 	"src/techniques/training/job/retiredOptions",
