@@ -16,7 +16,7 @@ import { sum } from "../../learning/measures/arithmetic.ts";
 import { widthOf } from "../../learning/measures/predictions.ts";
 import { type Model, outputUnits, parameterCount } from "../../learning/model.ts";
 import { clamp } from "../../statistics/clamp.ts";
-import type { Spread, TypicalInputs } from "../training/quality/typicalInputs.ts";
+import { type Spread, type TypicalInputs, typicalRecord } from "../training/quality/typicalInputs.ts";
 import { Captions, type ExplainedBins, MIN_MISSING_SHARE } from "../trees/explanation/captions.ts";
 import { axisOf, centred, type Explanation } from "../trees/explanation/effects.ts";
 import { learnedBuckets, type ProbedPart, partsOf } from "./partEffects.ts";
@@ -147,7 +147,7 @@ function probedRecords(
 	parts: readonly ProbedPart[],
 ): Float32Array {
 	const { layout, width } = encoder;
-	const usual = typical.values.slice();
+	const usual = typicalRecord(encoder, typical);
 	const scratch = new Float32Array(width);
 	// A number's or a day's curve leaves out what its code or its weekday adds.
 	const write = (column: number, code: number, into: Float32Array, offset: number) => {

@@ -46,6 +46,33 @@ export function typicalInputs(description: DatasetSchema, state: GlobalState): T
 		: ofAutomatic(description, stated, automatic);
 }
 
+/**
+ * Returns the inputs of a record with the most common categories and no missing number, if those were measured. A network
+ * has only seen indicators of 0 or 1. A share of 0.01 in one can move an additive model to the end of a curve.
+ */
+export function typicalRecord(encoder: FeatureEncoder, { values, isMeasured }: TypicalInputs): Float32Array {
+	const record = values.slice();
+	if (!isMeasured) return record;
+
+	const chooseMode = (first: number, size: number): void => {
+		const shares = record.subarray(first, first + size);
+		const mode = shares.reduce((best, share, at) => (share > shares[best]! ? at : best), 0);
+		shares.fill(0)[mode] = 1;
+	};
+	for (const [column, part] of encoder.layout.entries()) {
+		if (part.kind === "oneHot") chooseMode(part.first, part.values + 1);
+		for (const { first, size } of part.cycles ?? []) chooseMode(first, size);
+		if (part.kind !== "scaled") continue;
+
+		if (part.fill !== undefined) record[part.first + 1] = 0;
+		if (encoder.columns[column]!.kind === "yes-no") {
+			const [no, yes] = rangeOf(part.bounds, encoder.scale);
+			record[part.first] = values[part.first]! > (no + yes) / 2 ? yes : no;
+		}
+	}
+	return record;
+}
+
 /** A number is typical at its median, and ranges between its outer quantiles. */
 function ofAdditive(description: DatasetSchema, stated: TypicalInputs, state: AdditiveState): TypicalInputs {
 	const terms = termsOf(description);
