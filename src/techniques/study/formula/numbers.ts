@@ -1,5 +1,7 @@
 /** Compiles a formula's arithmetic and comparisons, with R's rules for missing values, which are NaN. */
 
+import { bucketName } from "../../../data/features/bucketName.ts";
+import { bucketOfText } from "../../../data/features/buckets.ts";
 import { wordsOf } from "../../../data/features/featureColumns.ts";
 import { normalText } from "../../../data/features/text.ts";
 import { exp, log, log1p, log2, log10, pow } from "../../../statistics/elementary.ts";
@@ -68,12 +70,14 @@ export function columnAt(node: SyntaxOf<"name">, setting: StudySetting): StudyCo
 	return located(node, () => columnOf(setting, node.name));
 }
 
-/** Returns the index of a level, or -1. A yes-no column's levels also go by `TRUE`, 1 and the like. */
+/** Returns the index of a level, or -1. A yes-no column's levels also go by `TRUE`, 1 and the like, and hashed ones by their text. */
 export function levelIndex(
 	column: StudyColumn | undefined,
 	levels: readonly string[],
 	level: string,
 ): number {
+	if (column?.kind === "category" && column.hashed && !levels.includes(level))
+		return levels.indexOf(bucketName(bucketOfText(level)));
 	if (column?.kind !== "yes-no") return levels.findIndex((one) => normalText(one) === normalText(level));
 	const { no, yes } = wordsOf({});
 	return [no, yes].findIndex((words) => words.includes(level.toLowerCase()));
