@@ -60,5 +60,5 @@ export function gapsWarning(gaps: InputGaps, rows: number): string {
 		const found = KINDS.filter((kind) => counts[kind] > 0).map((kind) => `${counts[kind]} ${kind}`);
 		return `"${counts.column}": ${found.join(", ")}`;
 	});
-	return `The input of ${rows} ${rows === 1 ? "row" : "rows"} has gaps (${columns.join("; ")}). If training saw few such gaps, their predictions can be far off. Compare the values with the model card's features.`;
+	return `${rows === 1 ? "The row has" : `Among the ${rows} rows, some have`} gaps (${columns.join("; ")}). If training saw few such gaps, their predictions can be far off. Compare the values with the model card's features.`;
 }

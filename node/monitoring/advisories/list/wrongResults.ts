@@ -641,4 +641,15 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		concerns: [["noisyGaps", "federated"]],
 		keptBy: "noisyGaps",
 	},
+	{
+		id: "ALT-119",
+		since: "0.3.0+store9",
+		fixed: "0.4.0",
+		fixes: ["a10387c2"],
+		subject: "the effects and importances in an additive model's card and figures",
+		fault:
+			"with interactions and wide bounds, they could contradict the model's predictions, which were right",
+		remedy: "Export the model again.",
+		concerns: [["noisyGaps"]],
+	},
 ];
