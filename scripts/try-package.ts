@@ -26,6 +26,7 @@ import { tryUnit } from "./containers/systemd.ts";
 import { tryContainer, tryPod } from "./containers/trials.ts";
 import { checkCluster, checkSdks, checkVersion, install, pack, train } from "./package/installation.ts";
 import { reviewInstallation } from "./package/review.ts";
+import { useInstalledPrograms } from "./suite/programs.ts";
 
 const PROGRAMS = ["podman", "runc", "debootstrap", "helm"];
 /** A name that breaks code which takes a path from a URL or gives one to a shell. */
@@ -109,6 +110,8 @@ const { values } = parseArgs({
 const given = values.package;
 if (given !== undefined && (values["from-source"] || values["sent-code"]))
 	throw new Error("--package builds no image. Leave out --from-source and --sent-code.");
+
+useInstalledPrograms();
 const withImage = given === undefined && values.image && canBuildImage();
 const folder = await mkdtemp(join(tmpdir(), "althing-trial-"));
 try {

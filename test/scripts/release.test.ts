@@ -1,5 +1,5 @@
-import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -162,5 +162,19 @@ describe("steps", () => {
 		const { ran, leftOut } = start(names, "b");
 		await expect(leftOut).rejects.toThrow(message);
 		expect(ran).toEqual(before);
+	});
+});
+
+describe("the trial of the images", () => {
+	it("names the missing programs, but none that .ci/install put in reports", () => {
+		const { status, stderr } = spawnSync(process.execPath, [join(ROOT, "scripts/try-package.ts")], {
+			env: { PATH: temporaryFolder(), ALTHING_TEST_ALL: "1" },
+			encoding: "utf8",
+		});
+		const missing = /^Error: Testing the image requires (.*)\.$/m.exec(stderr)?.[1]?.split(", ");
+
+		expect(status).toBe(1);
+		expect(missing).toContain("podman");
+		expect(missing?.includes("helm")).toBe(!existsSync(join(ROOT, "reports/bin/helm")));
 	});
 });
