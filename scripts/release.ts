@@ -91,13 +91,11 @@ const STEPS: Record<string, Step> = {
 			execute(process.execPath, "scripts/rolling-upgrade.ts", PREVIOUS_RELEASE, "--tarball", tarball);
 		},
 	},
-	tests: {
-		purpose: "every shard passes without a skipped test, and the images run sent code",
-		run() {
-			runScript("test:all");
-			runScript("try:package", "--from-source", "--sent-code");
-		},
+	images: {
+		purpose: "the container images build from source and run sent code",
+		run: () => runScript("try:package", "--from-source", "--sent-code"),
 	},
+	tests: { purpose: "every shard passes without a skipped test", run: () => runScript("test:all") },
 };
 
 async function release(names: readonly string[]): Promise<void> {
