@@ -9,6 +9,8 @@ export interface JsonSchema {
 	readonly description?: string;
 	/** Still accepted from old files, but not documented. */
 	readonly deprecated?: boolean;
+	/** Written by the node, and therefore not documented as a key. */
+	readonly readOnly?: boolean;
 	readonly default?: unknown;
 	readonly const?: unknown;
 	readonly enum?: readonly unknown[];
@@ -94,7 +96,7 @@ const childKey = (path: string, name: string) => (path === "" ? name : `${path}.
 
 /** Returns the rows of a key and of every key below it. */
 function rowsOfKey(schema: JsonSchema, key: string, isRequired: boolean): KeyRow[] {
-	if (schema.deprecated) return [];
+	if (schema.deprecated || schema.readOnly) return [];
 	const below = keyRows(schema, key);
 	const values = allowedValues(schema);
 	const isShown = schema.default !== undefined && (below.length === 0 || typeof schema.default !== "object");

@@ -10,6 +10,7 @@ import { keepsNa } from "../data/features/valueWords.ts";
 import { capabilitiesWhere, type JobCapability } from "../jobs/capabilities.ts";
 import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
 import { type Disclosure, withCorruption } from "../jobs/disclosure.ts";
+import { isEdition5 } from "../jobs/edition.ts";
 import { statusOf } from "../jobs/featureStatus.ts";
 import { choiceFacts } from "../jobs/keys/columnChoices.ts";
 import { withBucketsNote } from "../jobs/results/bucketNames.ts";
@@ -73,6 +74,7 @@ export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
 		"hashed-words": schema !== undefined && columnsOf(registeredSchemaOf(schema).features).some(keepsNa),
 		"disclosure-control": schema !== undefined && registeredSchemaOf(schema).identifying !== undefined,
 		"true-centres": schema !== undefined && registeredSchemaOf(schema).clusters !== undefined,
+		"edition-5": isEdition5(spec),
 		waiting: spec.waitFor !== undefined || spec.expires !== undefined,
 	});
 	return [...new Set([...(techniqueOf(spec).capabilities?.(spec) ?? []), ...common])];

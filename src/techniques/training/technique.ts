@@ -6,6 +6,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { capabilitiesWhere } from "../../jobs/capabilities.ts";
+import { stampEdition } from "../../jobs/edition.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
 import { schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";
@@ -76,7 +77,8 @@ export const training: TrainingTechnique = {
 	validated,
 	replaced: withoutRetiredOptions,
 	proposed: (spec, allSupport) => {
-		const evaluated = withSingleMomentum(withFinalEvaluation(spec, allSupport("full-metrics")));
+		const stamped = stampEdition(spec, allSupport);
+		const evaluated = withSingleMomentum(withFinalEvaluation(stamped, allSupport("full-metrics")));
 		const calibrated = withDefaultCalibration(evaluated, allSupport("calibration"));
 		const filled = withFilledVoidRounds(calibrated, allSupport("filled-void-rounds"));
 		const neutral = withNeutralGaps(filled, allSupport("neutral-gaps"));

@@ -9,6 +9,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { capabilitiesWhere } from "../../jobs/capabilities.ts";
+import { stampEdition } from "../../jobs/edition.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { MAX_RECORD_CAP } from "../../jobs/keys/recordCap.ts";
 import { needsWideSums } from "../../jobs/keys/sumBits.ts";
@@ -70,7 +71,8 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	tracked: true,
 	schema: withUntunedTrees(treeJobSchema),
 	validated: validatedTreeJob,
-	proposed: (spec, allSupport) => withFinalEvaluation(spec, allSupport("full-metrics")),
+	proposed: (spec, allSupport) =>
+		withFinalEvaluation(stampEdition(spec, allSupport), allSupport("full-metrics")),
 	capabilities: ({ model, data, training, aggregation }) =>
 		capabilitiesWhere({
 			"untuned-trees": "growth" in model || data.maximumRecordsPerSite === DECLARED_CAP,

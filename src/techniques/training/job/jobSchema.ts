@@ -1,5 +1,7 @@
 /** The keys of a training job's file, with their defaults. Unknown keys are refused. */
+
 import { z } from "zod";
+import { editionField } from "../../../jobs/edition.ts";
 import {
 	assumedCorrupt,
 	cohortSize,
@@ -62,6 +64,7 @@ export const jobSpecSchema = z.strictObject({
 	technique: federatedLearning,
 	description: jobDescription,
 	...waitingKeys,
+	...editionField,
 	data: describedData.describe("The dataset to train on."),
 	model: modelChoiceSchema.describe(
 		"The model to train. The exception is a job that states only its `data`, its epsilon and delta, its unit of privacy and `training.rounds`: without this key, it gets the plan of `althing train`.",

@@ -4,6 +4,7 @@ import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { normalizedText } from "../../../data/features/text.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
+import { editionField } from "../../../jobs/edition.ts";
 import {
 	assumedCorrupt,
 	cohortSize,
@@ -189,6 +190,7 @@ export const treeJobSchema = z.strictObject({
 	technique: federatedLearning,
 	description: jobDescription,
 	...waitingKeys,
+	...editionField,
 	data: describedData.extend({
 		maximumRecordsPerSite: z
 			.union([z.int().min(100).max(MAX_RECORD_CAP), z.literal(DECLARED_CAP)])
