@@ -1,0 +1,55 @@
+/** Finds the English text that the code of a checkout can write into a study's answer. */
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parseAst } from "rolldown/parseAst";
+
+const STUDIES = "src/techniques/study";
+
+/** The files whose text is shown to people, but never becomes part of a state. */
+const NOT_IN_STATES = [
+	"{held,job,kinds,passes,presentation,trial}/**",
+	"{disclosure,technique,workerTasks}.ts",
+	"**/*Disclosures.ts",
+	"formula/!(design|followUp|response).ts",
+	"imputation/outdated.ts",
+	"mixed/clusterTerm.ts",
+	"privateRegression/{analyses,foresee}.ts",
+	"rounds/{noisePlan,replay,studyState}.ts",
+];
+/** The functions and constants with such text in other files. */
+const DECLARATIONS_NOT_IN_STATES = /reveal|^foresee|^(contradictionOf|EXCLUDED_RECORDS|SURV_USAGE)$/i;
+const MIN_WORDS = 4;
+
+interface SyntaxNode {
+	readonly type?: string;
+	readonly id?: { readonly name?: string } | null;
+	readonly value?: unknown;
+	readonly callee?: { readonly name?: string; readonly property?: { readonly name?: string } };
+	readonly arguments?: readonly SyntaxNode[];
+}
+
+/** Returns the fixed parts of the sentences: string literals, and the text between a template's expressions. */
+export function findStudySentences(root: string): string[] {
+	const cwd = join(root, STUDIES);
+	const files = globSync("**/*.ts", { cwd, exclude: NOT_IN_STATES }).sort();
+	const texts = files.flatMap((file) =>
+		findTexts(parseAst(readFileSync(join(cwd, file), "utf8"), { lang: "ts" })),
+	);
+	return [...new Set(texts.filter((text) => (text.match(/[a-z]+ /g) ?? []).length >= MIN_WORDS))];
+}
+
+function findTexts(node: unknown): string[] {
+	if (typeof node !== "object" || node === null || isOutsideStates(node)) return [];
+	const { type, value } = node as SyntaxNode;
+	if (type === "Literal") return typeof value === "string" ? [value] : [];
+	if (type === "TemplateElement") return [(value as { cooked: string }).cooked];
+	return Object.values(node).flatMap(findTexts);
+}
+
+/** Recognizes the description of a job's key, and an error that does not refuse an analysis. */
+function isOutsideStates({ id, callee, arguments: given }: SyntaxNode): boolean {
+	if (DECLARATIONS_NOT_IN_STATES.test(id?.name ?? "")) return true;
+	const name = callee?.property?.name ?? callee?.name ?? "";
+	if (name === "AlthingError") return /^(?!study\.)\w+\./.test(String(given?.[0]?.value));
+	return /^(describe|refine|invalid\w*|\w*Error)$/.test(name);
+}
