@@ -8,10 +8,11 @@ import { pack } from "../package/installation.ts";
 import { SBOM_FILE } from "../package/sbom.ts";
 import { writeChecksums } from "./checksums.ts";
 import { ROOT } from "./earlierBuild.ts";
+import { toPythonVersion, toRVersion } from "./versions.ts";
 
 export const TARBALL = `althing-${VERSION}.tgz`;
-const WHEEL = `althing_node-${VERSION}-py3-none-any.whl`;
-const R_PACKAGE = `althing_${VERSION}.tar.gz`;
+const WHEEL = `althing_node-${toPythonVersion(VERSION)}-py3-none-any.whl`;
+const R_PACKAGE = `althing_${toRVersion(VERSION)}.tar.gz`;
 const PYTHON_BUILDER = "build==1.3.0";
 
 /** Makes a virtual environment with one package, and returns its interpreter. */
@@ -44,9 +45,9 @@ export async function buildArtifacts(folder: string, scratch: string): Promise<s
 export async function trySdks(folder: string, scratch: string): Promise<void> {
 	const python = await installForPython(join(folder, WHEEL), scratch);
 	const inPython = "import althing_node, importlib.metadata as m; print(m.version('althing-node'))";
-	assert.equal(await run(python, ["-I", "-c", inPython]), VERSION);
+	assert.equal(await run(python, ["-I", "-c", inPython]), toPythonVersion(VERSION));
 
 	await run("R", ["CMD", "INSTALL", "--library=.", join(folder, R_PACKAGE)], scratch);
 	const inR = 'library(althing, lib.loc = "."); cat(getNamespaceVersion("althing"))';
-	assert.equal(await run("Rscript", ["-e", inR], scratch), VERSION);
+	assert.equal(await run("Rscript", ["-e", inR], scratch), toRVersion(VERSION));
 }

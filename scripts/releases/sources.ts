@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { sourceCommit } from "../../node/build.ts";
-import { versionProblems } from "./versions.ts";
+import { isDevelopmentVersion, versionProblems } from "./versions.ts";
 
 /** @returns the hash of the commit */
 export function requireCleanTree(root: string): string {
@@ -32,6 +32,9 @@ export function requireOneVersion(root: string, version: string): void {
 }
 
 export function requireChangelogEntry(changelog: string, version: string): void {
+	if (isDevelopmentVersion(version))
+		throw new Error(`${version} is a development version. Set the release's version in package.json first.`);
+
 	const [heading = "", ...lines] = (changelog.split(/^## /m)[1] ?? "").split("\n");
 	if (heading.replace(/ \(\d{4}-\d\d-\d\d\)$/, "") !== version)
 		throw new Error(

@@ -5,7 +5,7 @@
  */
 
 /** The earlier releases whose reports the versions rebuild byte for byte. */
-export const REPRODUCED_RELEASES: readonly string[] = ["althing 0.3.0"];
+export const REPRODUCED_RELEASES: readonly string[] = ["althing 0.3.0", "althing 0.4.0"];
 
 export type Wording = 1 | 2 | 3 | 4 | 5;
 

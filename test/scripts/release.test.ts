@@ -10,7 +10,12 @@ import { stampBundle } from "../../scripts/package/stamp.ts";
 import { verifyChecksums, writeChecksums } from "../../scripts/releases/checksums.ts";
 import { runSteps } from "../../scripts/releases/runSteps.ts";
 import { requireChangelogEntry, requireCleanTree } from "../../scripts/releases/sources.ts";
-import { VERSION_PLACES, versionProblems } from "../../scripts/releases/versions.ts";
+import {
+	toPythonVersion,
+	toRVersion,
+	VERSION_PLACES,
+	versionProblems,
+} from "../../scripts/releases/versions.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
@@ -25,12 +30,23 @@ describe("versions", () => {
 
 	it("agree in all packages and configurations", () => expect(versionProblems(ROOT)).toEqual([]));
 
+	it.each([
+		["0.5.0-dev.0", "0.5.0.dev0", "0.4.99.9000"],
+		["1.10.0-dev.12", "1.10.0.dev12", "1.9.99.9012"],
+		["0.5.0", "0.5.0", "0.5.0"],
+	])("%s is %s in Python and %s in R", (version, inPython, inR) => {
+		expect([toPythonVersion(version), toRVersion(version)]).toEqual([inPython, inR]);
+	});
+
 	it.each(files)("are compared in %s", (file) => {
 		const root = temporaryFolder();
 		for (const copied of ["package.json", ...files]) cpSync(join(ROOT, copied), join(root, copied));
 
-		writeFileSync(join(root, file), readFileSync(join(ROOT, file), "utf8").replace(VERSION, "0.0.1"));
-		expect(versionProblems(root)).toEqual([`${file} names 0.0.1, but package.json names ${VERSION}.`]);
+		const wanted = VERSION_PLACES.find(([name]) => name === file)![2]?.(VERSION) ?? VERSION;
+		writeFileSync(join(root, file), readFileSync(join(ROOT, file), "utf8").replace(wanted, "0.0.1"));
+		expect(versionProblems(root)).toEqual([
+			`${file} names 0.0.1, but package.json names ${VERSION}. Write ${wanted} there.`,
+		]);
 		writeFileSync(join(root, file), "");
 		expect(versionProblems(root)[0]).toContain(`${file} names no version`);
 	});
@@ -125,6 +141,9 @@ it("the changelog must begin with the version's finished entry", () => {
 	for (const heading of ["1.2.0 (unreleased)", "1.2.01", "Unreleased"])
 		expect(check(`${heading}\n\nText`)).toThrow("first entry");
 	expect(check("1.2.0\n\n### Added")).toThrow("is empty");
+	expect(() => requireChangelogEntry("## 1.2.0-dev.0\n\nText\n", "1.2.0-dev.0")).toThrow(
+		"development version",
+	);
 });
 
 it.each(["a.tgz", "added.tgz"])("checksums notice a later write to %s", (name) => {

@@ -29,6 +29,7 @@ export interface JobProfile {
 /** Reads the specification by its keys, which released job files fix, so that it imports no technique. */
 export function profileJob(spec: ResolvedSpecification): JobProfile {
 	const traits = traitsOf(spec);
+	const capabilities = capabilitiesOf(spec);
 	const { promise } = traits;
 	const has = (path: string) => valuesAt(spec, path).some(Boolean);
 	const is = (path: string, ...wanted: unknown[]) =>
@@ -76,6 +77,7 @@ export function profileJob(spec: ResolvedSpecification): JobProfile {
 		study: has("analyses"),
 		unrevised: has("analyses") && !has("revision"),
 		beforeRevision4: has("analyses") && Number(valuesAt(spec, "revision")[0] ?? 1) < 4,
+		beforeEdition5: !capabilities.includes("edition-5"),
 		imputed: has("analyses.impute"),
 		offset: has("analyses.offset") || calls(/offset\s*\(/),
 		survival: has("analyses.time") || calls(/Surv\s*\(/) || is("program.name", "survival"),
@@ -94,7 +96,7 @@ export function profileJob(spec: ResolvedSpecification): JobProfile {
 	});
 	return {
 		tags: [...tags, ...tagSchema(spec.data.description)],
-		readers: releasesWith(capabilitiesOf(spec)),
+		readers: releasesWith(capabilities),
 		start: valuesAt(spec, "model.start").find((hash) => typeof hash === "string"),
 		isJoinable: traits.joinable,
 		selects: traits.selection !== undefined,

@@ -146,7 +146,7 @@ describe("exit codes", () => {
 		expect(help).toMatchObject({ code: exitCodes.ok, stderr: "" });
 		expect(help.stdout).toContain("submit");
 		const version = await runCli(["--version"]);
-		expect(version.stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
+		expect(version.stdout).toMatch(/^\d+\.\d+\.\d+(-dev\.\d+)?\n$/);
 		expect(version.stderr).toMatch(/^commit ([0-9a-f]{12}( with local changes)?|unknown)\n$/);
 	});
 });

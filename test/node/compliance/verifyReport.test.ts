@@ -84,8 +84,8 @@ it.each([undefined, 2, 3, 4] as const)("recomputes every byte of wording %s", as
 	expect(await verify(false)).toMatchObject({ recomputed: "file" });
 });
 
-it("recomputes a report of release 0.3.0, unless it was falsified", async () => {
-	const order = { software: "althing 0.3.0" };
+it.each(["0.3.0", "0.4.0"])("recomputes a report of release %s, unless it was falsified", async (version) => {
+	const order = { software: `althing ${version}` };
 	const [honest, falsified] = [await issue({ order }), await issue({ order, edit: falsify })];
 
 	expect(await honest.verify(false)).toMatchObject({ recomputed: "file" });

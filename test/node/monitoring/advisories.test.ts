@@ -9,7 +9,7 @@ import { applyAdvisory } from "../../../node/monitoring/advisories/findings.ts";
 import { addEntry, emptyHistory } from "../../../node/monitoring/advisories/history.ts";
 import { affectedReleases } from "../../../node/monitoring/advisories/list/advisory.ts";
 import { ADVISORIES } from "../../../node/monitoring/advisories/list/index.ts";
-import { RELEASES } from "../../../node/monitoring/advisories/list/releases.ts";
+import { RELEASES, releasesFrom, releasesNamed } from "../../../node/monitoring/advisories/list/releases.ts";
 import { listResults } from "../../../node/monitoring/advisories/results.ts";
 import { type JobProfile, profileJob, tagDataset } from "../../../node/monitoring/advisories/tags.ts";
 import { openStore } from "../../../node/store/index.ts";
@@ -31,7 +31,7 @@ const start = (version?: string, job = "a") =>
 		job,
 	);
 const round = (round: number) => about("release.made", { kind: "round", round, contributed: true });
-const [OLD, NEW] = [boot("0.3.0"), boot("0.4.0")];
+const [OLD, NEW] = [boot("0.3.0"), boot(VERSION)];
 const ADDED = about("data.added");
 const USED = about("data.used", { use: "job" });
 const ENDED = about("job.ended", { state: "completed" });
@@ -43,14 +43,18 @@ const PROFILE: JobProfile = {
 };
 
 /** The jobs are a, b and so on, and each has a model whose hash is its name. */
-function advise(entries: readonly object[], profiles: readonly (JobProfile | undefined)[] = [PROFILE]) {
+function listStored(entries: readonly object[], profiles: readonly (JobProfile | undefined)[] = [PROFILE]) {
 	const history = emptyHistory();
 	for (const [index, entry] of entries.entries()) addEntry(history, { index, ...entry } as never);
 	const jobs = profiles.map((profile, at) => {
 		const id = (10 + at).toString(36);
 		return { summary: { id, name: id, state: "completed" as const, round: 1 }, profile, modelHash: id };
 	});
-	const results = listResults({ history, jobs, datasets: new Map([["visits", ["table", "text"]]]) });
+	return listResults({ history, jobs, datasets: new Map([["visits", ["table", "text"]]]) });
+}
+
+function advise(...given: Parameters<typeof listStored>) {
+	const results = listStored(...given);
 	return ADVISORIES.map((advisory) => applyAdvisory(advisory, results));
 }
 
@@ -66,7 +70,10 @@ describe("the list", () => {
 		);
 	});
 
-	it("knows this version", () => expect(RELEASES.at(-1)).toBe(VERSION));
+	it("knows this version", () => {
+		expect(releasesNamed(`althing ${VERSION}`)).toEqual([VERSION.replace(/-dev\.\d+$/, "")]);
+		expect(releasesNamed(`althing ${VERSION}`)).toEqual(RELEASES.slice(-1));
+	});
 
 	it("checks each fault of a release, or says why it cannot", () => {
 		for (const advisory of ADVISORIES.filter(({ since }) => since)) {
@@ -78,7 +85,7 @@ describe("the list", () => {
 
 describe("a job", () => {
 	it("is not listed if fixed code made all of it", () => {
-		const found = advise([OLD, NEW, ADDED, start("0.4.0"), USED, round(0), ENDED]);
+		const found = advise([OLD, NEW, ADDED, start(VERSION), USED, round(0), ENDED]);
 		expect(found.flatMap(({ results }) => results)).toEqual([]);
 	});
 
@@ -88,8 +95,8 @@ describe("a job", () => {
 		["had an older peer", [NEW, start("0.3.0")], "may peer"],
 		["had an unknown peer", [NEW, start()], "may peer"],
 		["had a newer peer", [NEW, start("0.10.0")], ""],
-		["had a peer that upgraded earlier", [NEW, start("0.4.0", "z"), start()], ""],
-		["ran before this node joined it", [NEW, start("0.4.0"), round(5)], "may peer"],
+		["had a peer that upgraded earlier", [NEW, start(VERSION, "z"), start()], ""],
+		["ran before this node joined it", [NEW, start(VERSION), round(5)], "may peer"],
 		["was missed in a restore", [NEW, about("backup.job_missed")], "may mixed"],
 	])("that %s", (_, entries, expected) => expect(causes("ALT-001", entries)).toBe(expected));
 
@@ -105,14 +112,38 @@ describe("a job", () => {
 	});
 
 	it("keeps the faults of the registration that it read", () => {
-		expect(causes("ALT-010", [OLD, ADDED, NEW, start("0.4.0"), USED, ENDED, ADDED])).toBe("may dataset");
-		expect(causes("ALT-010", [OLD, ADDED, NEW, ADDED, start("0.4.0"), USED])).toBe("");
+		expect(causes("ALT-010", [OLD, ADDED, NEW, start(VERSION), USED, ENDED, ADDED])).toBe("may dataset");
+		expect(causes("ALT-010", [OLD, ADDED, NEW, ADDED, start(VERSION), USED])).toBe("");
 	});
 
 	it("keeps a fault that its settings ask for", () => {
-		expect(causes("ALT-115", [NEW, start("0.4.0")], [{ ...PROFILE, tags: ["unfilledTree"] }])).toBe(
+		expect(causes("ALT-115", [NEW, start(VERSION)], [{ ...PROFILE, tags: ["unfilledTree"] }])).toBe(
 			"may settings",
 		);
+	});
+
+	it.each([
+		["0.4.0 made it", [boot("0.4.0"), start(VERSION)], ["job"], "may version"],
+		["a peer ran 0.4.0", [NEW, start("0.4.0")], ["job", "federated"], "may peer"],
+		["it computes as 0.4.0 did", [NEW, start(VERSION)], ["job", "beforeEdition5"], "may settings"],
+		["this build made all of it", [NEW, start(VERSION)], ["job", "federated"], ""],
+	] as const)("is checked for a fault of 0.4.0 if %s", (_, entries, tags, expected) => {
+		const fault = { since: "0.4.0", fixed: "0.5.0", concerns: [["job"]], keptBy: "beforeEdition5" } as const;
+		const { results } = applyAdvisory(
+			{ ...ADVISORIES[0]!, ...fault },
+			listStored(entries, [{ ...PROFILE, tags }]),
+		);
+		expect(results.map(({ verdict, cause }) => `${verdict} ${cause}`).join()).toBe(expected);
+	});
+
+	it("computes as 0.4.0 did unless it has the new edition", () => {
+		const spec = shippedJobs().find(({ technique }) => technique === "federated_learning")!;
+		const [earlier, stamped] = [undefined, 5].map((edition) => profileJob({ ...spec, edition } as never));
+
+		expect(earlier!.tags).toContain("beforeEdition5");
+		expect(earlier!.readers).toContain("0.4.0");
+		expect(stamped!.tags).not.toContain("beforeEdition5");
+		expect(stamped!.readers).toEqual(releasesFrom("0.5.0"));
 	});
 
 	it.each(["ALT-025", "ALT-031", "ALT-099"])("keeps %s from its dataset's old schema or split", (id) => {
@@ -129,7 +160,7 @@ describe("a job", () => {
 		["ALT-097", { kind: "text", encoder: {} }, ""],
 	])("is checked for %s on a new dataset with the column %j", (id, column, expected) => {
 		const tags = tagDataset({ description: { features: { columns: [column] } } } as never);
-		expect(causes(id, [NEW, ADDED, start("0.4.0"), USED], [{ ...PROFILE, tags }])).toBe(expected);
+		expect(causes(id, [NEW, ADDED, start(VERSION), USED], [{ ...PROFILE, tags }])).toBe(expected);
 	});
 
 	it("is tagged by its settings, in every technique", () => {
@@ -140,7 +171,7 @@ describe("a job", () => {
 	});
 
 	it("keeps the faults of the model that it starts from", () => {
-		const entries = [OLD, start(), NEW, start("0.4.0", "b")];
+		const entries = [OLD, start(), NEW, start(VERSION, "b")];
 		expect(causes("ALT-001", entries, [PROFILE, { ...PROFILE, start: "a" }])).toBe("may version,may model");
 		expect(causes("ALT-001", entries, [PROFILE, { ...PROFILE, start: "z" }])).toBe("may version");
 	});

@@ -35,6 +35,7 @@ export const JOB_TAGS = [
 	"study",
 	"unrevised",
 	"beforeRevision4",
+	"beforeEdition5",
 	"imputed",
 	"offset",
 	"survival",
