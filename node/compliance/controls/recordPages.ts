@@ -4,6 +4,7 @@ import { historyOf } from "../../../src/compliance/registers/history.ts";
 import { missedIn, missedMark } from "../../../src/compliance/registers/restores.ts";
 import type { recordPage, recordsRequest } from "../../api/compliance/controls.ts";
 import type { Store } from "../../store/index.ts";
+import type { MechanismExecution } from "../../store/records.ts";
 import { complianceRecordsIn } from "./jobRecords.ts";
 
 type Page = z.infer<typeof recordPage>;
@@ -32,9 +33,19 @@ export async function pageOfRecords(
 		const record = await collection.get(id);
 		const reported = missed?.get(id);
 		if (reported !== undefined) records.push({ ...reported.basics, ...record, ...reported.state });
-		else if (record !== undefined) records.push(record);
+		else if (record !== undefined) records.push("mechanism" in record ? withoutEarlyOutcome(record) : record);
 	}
 	return { records };
+}
+
+/**
+ * Shows a tuning run as still running until its outcome is due, as `tuning.show` does. The time at which the outcome
+ * was stored would reveal the number of trials, and the run's epsilon holds only while that number is secret.
+ */
+function withoutEarlyOutcome(execution: MechanismExecution): MechanismExecution {
+	const { hiddenUntil, ...parameters } = execution.parameters;
+	if (typeof hiddenUntil !== "string" || Date.parse(hiddenUntil) <= Date.now()) return execution;
+	return { ...execution, parameters: { ...parameters, outcome: { state: "running", toldAt: hiddenUntil } } };
 }
 
 /** Returns, by id, what the log says of the jobs that went on after a backup. Their stored record is absent or stale. */

@@ -39,3 +39,21 @@ it("lists the jobs that a restored node missed among the stored ones, page by pa
 	expect((await page({ after: "b" })).records).toMatchObject([{ id: "c", technique: "psi", ...missed }]);
 	expect(await page({ job: "b" })).toEqual({ records: [stored.get("b")] });
 });
+
+it("shows a tuning run as running until its outcome is due", async () => {
+	const outcome = { state: "done", chosen: { index: 2 } };
+	async function parametersShown(hiddenUntil: string) {
+		const execution = {
+			id: "tuning-1/train",
+			mechanism: "repeat_and_select",
+			parameters: { outcome, hiddenUntil },
+		};
+		const mechanismExecutions = { keys: () => [execution.id], get: async () => execution };
+		const store = { mechanismExecutions, collection() {} } as unknown as Store;
+		return (await pageOfRecords(store, { kind: "executions", limit: 1 })).records[0]?.parameters;
+	}
+
+	const [future, past] = ["2999-01-01T00:00:00.000Z", "2000-01-01T00:00:00.000Z"];
+	expect(await parametersShown(future)).toEqual({ outcome: { state: "running", toldAt: future } });
+	expect(await parametersShown(past)).toMatchObject({ outcome });
+});
