@@ -1,7 +1,7 @@
 /** Puts this organization's own figures beside the federation's, for the roles that may read exact values. */
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { disclosureOf } from "../../src/catalog/techniques.ts";
-import { disclose } from "../../src/jobs/disclose.ts";
+import { mayDisclose } from "../../src/jobs/disclose.ts";
 import type { CallContext } from "../api/call.ts";
 import { type CurveRound, type CurveService, type JobCurve, siteFigures } from "../api/jobs/curves.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
@@ -9,6 +9,9 @@ import type { JobDetail } from "../api/jobs/jobs.ts";
 import { heldOutMetrics } from "../api/jobs/metrics.ts";
 import { joinedScalars, MAX_TAG_BYTES, MAX_TAGS } from "./scalars.ts";
 import { MAX_JOBS, MAX_ROUNDS, type SiteCurves, type SiteRound } from "./siteCurves.ts";
+
+const OWN_FIGURES_WITHHELD =
+	"This organization's own figures and scalars are left out, because they can reveal single records. An admin or a privacy officer can read them.";
 
 export class Curves implements CurveService {
 	readonly #jobs: Pick<JobService, "show">;
@@ -28,10 +31,14 @@ export class Curves implements CurveService {
 			return { job: id, name, rounds: curveRounds(detail, [], first), notes };
 		}
 
-		const rounds = curveRounds(detail, await this.#site.read(id, first), first);
-		const curve = { job: id, name, rounds, notes: notesOn(detail, rounds) };
 		const statement = disclosureOf(detail.spec as unknown as ResolvedSpecification);
-		return disclose(statement, "local_metrics", context.caller.role, curve);
+		if (!mayDisclose(statement, "local_metrics", context.caller.role)) {
+			const released = detail.localMetrics ? [] : curveRounds(detail, [], first);
+			return { job: id, name, rounds: released, ownFiguresWithheld: true, notes: [OWN_FIGURES_WITHHELD] };
+		}
+
+		const rounds = curveRounds(detail, await this.#site.read(id, first), first);
+		return { job: id, name, rounds, notes: notesOn(detail, rounds) };
 	}
 }
 

@@ -21,7 +21,7 @@ import { asStoredWarnings, type DurationReading } from "./sources/durationUnits.
 import { fileFormatsOf } from "./sources/fileFormats.ts";
 import type { StreamedLocation } from "./sources/location.ts";
 
-/** Returns the summary view. The RPC layer uses `capacity` to derive the sizes that a data scientist sees. */
+/** Returns the summary view. The RPC layer uses `capacity` to derive the public sizes. */
 export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacity?: number } {
 	const { label, features, person } = dataset.description;
 	const units = exactSizes(dataset);
@@ -56,13 +56,13 @@ export function detailOf(
 		/**
 		 * Hides why an account is shared, because a single record can distinguish an exact copy from an overlap.
 		 */
-		readonly isForDataScientist?: boolean;
+		readonly hidesOverlaps?: boolean;
 		/** Whether the view is for the operator. The detected formats depend on the records. */
 		readonly isForOperator?: boolean;
 		readonly reading?: boolean;
 	},
 ): DatasetDetail {
-	const { summary, jobs, isForDataScientist = false, reading = false } = about;
+	const { summary, jobs, hidesOverlaps = false, reading = false } = about;
 	const { label, key, person } = dataset.description;
 	const readingOf = (location: StreamedLocation | undefined) => {
 		if (location === undefined || !about.isForOperator) return {};
@@ -85,9 +85,7 @@ export function detailOf(
 	const warnings = [
 		...(byPlace === undefined ? [] : [byPlace]),
 		...nameWarning(dataset),
-		...(isForDataScientist
-			? accountWarning(dataset)
-			: [...budgetWarning(dataset), ...uncomparedWarning(dataset)]),
+		...(hidesOverlaps ? accountWarning(dataset) : [...budgetWarning(dataset), ...uncomparedWarning(dataset)]),
 		...(report?.warnings ?? []),
 	];
 	const texts = new Map(dataset.columnDescriptions?.map(({ column, text }) => [column, text]));

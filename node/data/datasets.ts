@@ -12,6 +12,7 @@ import { actorOf, type CallContext } from "../api/call.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { DataService, Dataset, DatasetDetail } from "../api/data/datasets.ts";
 import type { Extended, Extension } from "../api/data/deliveries.ts";
+import { ownsData } from "../api/roles.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Collection, Store } from "../store/index.ts";
 import type { AttachedJobs } from "../trainers/attachedJobs.ts";
@@ -593,7 +594,7 @@ export class Datasets implements DataService {
 		return detailOf(dataset, {
 			summary,
 			isForOperator: context?.caller.role === "admin" || summary !== undefined,
-			isForDataScientist: context?.caller.role === "data_scientist",
+			hidesOverlaps: context !== undefined && !ownsData(context.caller.role),
 			jobs: this.#jobsOf(dataset.name),
 			deliveries: this.#budgets && deliveryViews(dataset, this.#budgets.ledger),
 			...(isRead ? { reading: true } : {}),

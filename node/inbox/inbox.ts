@@ -13,6 +13,7 @@ import type { ForecastService } from "../api/jobs/jobService.ts";
 import type { JointTrainingService } from "../api/jobs/jointTraining.ts";
 import type { CodeRequest, TrainerService } from "../api/jobs/trainers.ts";
 import type { InboxDetail, InboxForecast, InboxItem, InboxService } from "../api/operations/inbox.ts";
+import { ownsData } from "../api/roles.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { FederationCommands } from "../federation/commands.ts";
 import type { Federation } from "../federation/federation.ts";
@@ -162,5 +163,5 @@ export class Inbox implements InboxService {
 
 /** An auditor reads the inbox too, but sees nothing that depends on the records. */
 function approves({ caller: { role } }: CallContext): boolean {
-	return role === "privacy_officer" || role === "admin";
+	return ownsData(role);
 }

@@ -57,7 +57,7 @@ export interface Method<
 	readonly needsToken?: boolean;
 	/** A strict object: unknown keys are refused. */
 	readonly params: Params;
-	/** A data scientist gets only the fields that visibility/allowList.ts lists. */
+	/** Data scientists and auditors get only the fields that visibility/allowList.ts lists. */
 	readonly result: Result;
 	/** The method's error codes, in addition to those that all methods share. */
 	readonly errors?: readonly string[];

@@ -42,7 +42,7 @@ const PRIVATE = { mechanism: "site_gaussian", epsilon: 6, delta: 1e-6, samplingR
 async function seesMetrics(
 	node: FleetNode,
 	job: string,
-	role: "auditor" | "data_scientist",
+	role: "auditor" | "data_scientist" | "privacy_officer",
 ): Promise<boolean[]> {
 	const { token } = await node.call("token.create", { name: role.replace("_", "-"), role });
 	const client = createRpcClient({ endpoint: { socketPath: join(node.directory, "rpc.sock") }, token });
@@ -67,7 +67,8 @@ describe("a gossip job", () => {
 			expect(coordinator).toBeUndefined();
 			expect(history.at(-1)?.epsilonSpent).toBeLessThanOrEqual(6);
 		}
-		expect(await seesMetrics(first, id, "auditor")).toEqual([true, true]);
+		expect(await seesMetrics(first, id, "privacy_officer")).toEqual([true, true]);
+		expect(await seesMetrics(first, id, "auditor")).toEqual([false, false]);
 		expect(await seesMetrics(first, id, "data_scientist")).toEqual([false, false]);
 		const hashes = await Promise.all(fleet.nodes.map((node) => node.modelHash(id)));
 		expect(new Set(hashes).size).toBe(4);

@@ -1,5 +1,6 @@
 /** The current session. */
 import { signal } from "@preact/signals";
+import { ownsData } from "../../node/api/roles.ts";
 import type { MethodName, SessionView } from "./types.ts";
 
 export const session = signal<SessionView | undefined>(undefined);
@@ -17,4 +18,9 @@ export function endSession(reason: string): void {
 /** Whether the role may call a method. This only affects display: the node authorizes every call. */
 export function may(method: MethodName): boolean {
 	return session.value?.methods.includes(method) ?? false;
+}
+
+/** Whether the role gets exact values of this organization's records. This too only affects display. */
+export function seesExactValues(): boolean {
+	return ownsData(session.value?.role);
 }

@@ -1,6 +1,6 @@
 /**
- * Model evaluation. Local metrics are exact and free, because they stay on this node. Federated evaluation
- * runs as a differentially private job.
+ * Model evaluation. Local metrics are exact and free, because only the data's owner gets them. Federated
+ * evaluation runs as a differentially private job.
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
@@ -11,7 +11,6 @@ import {
 	effectiveSchema,
 } from "../../../src/data/derivation/effectiveSchema.ts";
 import { evaluationKeys } from "../../../src/data/derivation/narrowing.ts";
-import { caseless } from "../../../src/data/features/text.ts";
 import { type DatasetSchema, labelNamesOf } from "../../../src/data/schema.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
@@ -25,12 +24,14 @@ import type {
 import type { JobService } from "../../api/jobs/jobService.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
+import { ownsData } from "../../api/roles.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { type RegisteredDataset, trainerOf } from "../../data/registered.ts";
 import { type EvaluatedModels, modelName, requireSameRecords } from "../../models/evaluatedModels.ts";
 import type { LoadedModel } from "../../models/recordedModels.ts";
+import { releasedEvaluation } from "./releasedEvaluation.ts";
 import { mayHaveTrainedOn, type Training, unseenRecords } from "./trainedSplit.ts";
 
 interface EvaluationParts {
@@ -51,24 +52,12 @@ export class Evaluations implements EvaluationService {
 	}
 
 	async evaluate(request: LocalEvaluationRequest, { caller }: CallContext): Promise<LocalEvaluation> {
-		// Narrow bin edges chosen by the caller could reveal the values of single records.
-		if (caller.role === "auditor" && typeof request.by === "object") {
-			throw new AlthingError(
-				"rpc.forbidden",
-				"Auditors can group only by the categories listed in the schema. Give just the column name, or ask a privacy officer.",
-			);
-		}
+		if (!ownsData(caller.role))
+			return releasedEvaluation(request, await this.#parts.models.find(request.job), caller.role);
+
 		const { datasets, audit } = this.#parts;
 		const { measured, reference, dataset, description, by } = await this.#resolved(request);
-		if (caller.role === "auditor" && description.derivation !== undefined) {
-			throw new AlthingError(
-				"rpc.forbidden",
-				"Auditors cannot evaluate a model with a cohort or derived columns, because exact metrics could single out a record. Ask a privacy officer.",
-			);
-		}
 		const registered = datasets.require(dataset);
-		if (caller.role === "auditor") requireSchemaColumn(request.againstColumn, registered);
-
 		const models = [await measured.model.portable(request.personal ?? false)];
 		if (reference !== undefined) models.push(await reference.model.portable(false));
 		const rival = rivalOf(
@@ -181,19 +170,6 @@ export class Evaluations implements EvaluationService {
 			by: by === undefined ? undefined : checkedGroups(by, describedColumns(description, set.columns)),
 		};
 	}
-}
-
-/**
- * A comparison would tell an auditor about any column that the schema ignores. The refusal is the same whether or not the
- * file has the column.
- * @throws AlthingError `rpc.forbidden`
- */
-function requireSchemaColumn(column: string | undefined, { columns }: RegisteredDataset): void {
-	if (column === undefined || columns.some((name) => caseless(name) === caseless(column))) return;
-	throw new AlthingError(
-		"rpc.forbidden",
-		"Auditors can compare a model only with a feature column of the schema. Ask a privacy officer.",
-	);
 }
 
 /** @throws AlthingError `rpc.invalid_params`, `evaluation.bad_column` */

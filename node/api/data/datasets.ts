@@ -16,8 +16,8 @@ export const dataset = z.object({
 	/** The name of the catalog schema, or `inline`. */
 	description: z.string(),
 	/**
-	 * If the schema names a person, these two repeat `persons` and `heldOutPersons` for a data scientist, who must not
-	 * learn the number of rows, and for a trainer's dataset.
+	 * If the schema names a person, these two repeat `persons` and `heldOutPersons` for data scientists and auditors,
+	 * who must not learn the number of rows, and for a trainer's dataset.
 	 */
 	rows: count,
 	heldOutRows: count,

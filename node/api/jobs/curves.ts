@@ -37,6 +37,10 @@ export const jobCurve = z.object({
 	job: z.string(),
 	name: z.string(),
 	rounds: z.array(curveRound),
+	ownFiguresWithheld: z
+		.literal(true)
+		.optional()
+		.describe("The caller's role gets no `site` and no `scalars`."),
 	notes: z.array(z.string()).describe("Why figures or scalars are missing."),
 });
 
@@ -49,7 +53,7 @@ export type JobCurve = z.infer<typeof jobCurve>;
 export interface CurveService {
 	/**
 	 * @param params.first the first round to return, from 0
-	 * @throws AlthingError `job.not_found`, `job.not_disclosed`
+	 * @throws AlthingError `job.not_found`
 	 */
 	show(params: { job: string; first: number }, context: CallContext): Promise<JobCurve>;
 }

@@ -108,6 +108,12 @@ export const localEvaluation = z.object({
 	unit: z.literal("person").optional(),
 	/** The size of the test set. */
 	records: z.int(),
+	released: z
+		.literal(true)
+		.optional()
+		.describe(
+			"Present for an auditor. `records` and `measures` are those that the job released: they cover all participants' test sets, and have the job's noise",
+		),
 	measures: figures(
 		"accuracy",
 		"auc",
@@ -133,7 +139,10 @@ export type LocalEvaluation = z.infer<typeof localEvaluation>;
 
 /** Evaluates a trained model, at this organization or across the federation. */
 export interface EvaluationService {
-	/** Returns exact metrics on this organization's test set. */
+	/**
+	 * Returns exact metrics on this organization's test set to the data's owner, and those that the job released to others.
+	 * @throws AlthingError `rpc.forbidden` if another role asks for more than the job released
+	 */
 	evaluate(params: LocalEvaluationRequest, context: CallContext): Promise<LocalEvaluation>;
 	/** Proposes a job whose result is the noisy metrics over all participants. */
 	propose(params: FederatedEvaluationRequest, context: CallContext): Promise<JobSummary>;

@@ -124,6 +124,16 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	warnAboutModel(session.out, found.against ?? {}, "--against");
 
 	const counted = found.unit === "person" ? "persons" : "records";
+	if (found.released) {
+		session.out.result(found, ({ model, records }) =>
+			[
+				resultText(evaluationResult(found, counted), session.out),
+				`These are the metrics that the job released for model ${model}, on about ${records} test ${counted} of all its participants. Only an admin or a privacy officer gets exact metrics of this organization's records.`,
+			].join("\n\n"),
+		);
+		return exitCodes.ok;
+	}
+
 	const weighting =
 		found.unit === "person" ? " Each person counts once, with the mean of all their rows." : "";
 	const { labelNamesOf } = await import("../../../src/data/schema.ts");

@@ -7,12 +7,11 @@ export const curveMethods = [
 	defineMethod({
 		name: "job.curve",
 		summary:
-			"Show a job's figures on this organization's own records and its script's scalars, beside the federation's, from round `first` (zero-based)",
-		// No statement gives data scientists exact metrics. The service decides for the other roles, by job.
+			"Show a job's figures on this organization's own records and its script's scalars, beside the federation's, from round `first` (zero-based); an auditor gets only the federation's",
 		roles: ["privacy_officer", "auditor"],
 		params: z.strictObject({ job: z.string().min(4).max(128), first: z.int().nonnegative().default(0) }),
 		result: jobCurve,
-		errors: ["job.not_found", "job.not_disclosed"],
+		errors: ["job.not_found"],
 		handler: (context, params) => context.services.curves.show(params, context),
 	}),
 ] as const;

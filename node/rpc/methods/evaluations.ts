@@ -26,7 +26,7 @@ export const evaluationMethods = [
 	defineMethod({
 		name: "model.evaluate",
 		summary:
-			"Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged",
+			"Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead",
 		roles: ["privacy_officer", "auditor"],
 		params: localEvaluationRequest,
 		result: localEvaluation.extend({

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { shortName } from "../../api/common.ts";
 import { STARTING_CALL_MS } from "../../api/jobs/slowStarts.ts";
 import { trainerView } from "../../api/jobs/trainers.ts";
+import { ownsData } from "../../api/roles.ts";
 import { defineMethod, type MethodContext } from "../registry.ts";
 import { withPublicRecords, withPublicValues } from "../visibility/publicValues.ts";
 
@@ -10,9 +11,9 @@ const named = z.strictObject({ name: shortName });
 const requested = z.strictObject({ request: z.string().min(8).max(128) });
 const version = z.object({ name: shortName, code: z.string() });
 
-/** Only a data scientist gets the public sizes of the trainers' datasets. */
+/** The data's owner gets exact counts, and so does not need the public sizes of the trainers' datasets. */
 async function datasetsFor(context: MethodContext) {
-	return context.caller.role === "data_scientist" ? await context.services.data.list(context) : [];
+	return ownsData(context.caller.role) ? [] : await context.services.data.list(context);
 }
 
 export const trainerMethods = [

@@ -1,5 +1,6 @@
 /**
- * Every field of an RPC result or event that a data scientist gets. visibility.ts withholds all others.
+ * Every field of an RPC result or event that a data scientist or an auditor gets. visibility.ts withholds all others
+ * from every role that is not the data's owner.
  *
  * A field may be shown if it does not depend on this organization's records, or if a job's disclosure statement or a
  * charge covers it.
@@ -67,8 +68,83 @@ const MODEL = `id job name round parameterCount hash createdAt ${METRICS} evalua
 	erasureWarning`;
 const TUNING = `id dataset state charged{ ${COST} } ${RANGE} toldAt chosen{ index *settings } measure score scoreInterval reason`;
 
+const ESTIMATE = "{ value interval }";
+const WARNINGS = "erasureWarning unfinishedWarning";
+const REQUEST = "id kind title askedBy askedAt expiresAt summary";
+const SHARE = `${COST} exactAnalyses`;
+const APPROVAL = `id purpose state members{ ${MEMBER} } dataset columns techniques until limits{ ${SHARE} } used{ ${SHARE} }
+	left{ ${SHARE} } grantedBy grantedAt revokedBy revokedAt`;
+/** An entry is hashed, so it cannot be filtered. src/audit/entryTypes keeps exact values out of its facts. */
+const ENTRY = "index time type actor job dataset *facts salt";
+const CHECKPOINT = "size note cosignatures required";
+const AFFECTED_JOB = "job name state how through model heldBy exportedFiles retraining{ job state } entries";
+
+/** The methods that auditors may call, and data scientists may not. */
+const AUDITOR_FIELDS: Readonly<Record<string, string>> = {
+	// dataChecks.ts names files and quotes errors only for the operator.
+	"node.doctor": "healthy checks{ name state detail remedy }",
+	"node.resources": `disk{ state freeBytes sizeBytes } clock{ state now aheadMs members{ peer aheadMs } hasJumped }
+		workers{ threads runningTasks waitingTasks } process{ residentBytes cpuSeconds } links{ members reachable quorum }`,
+	"node.expiries": "expiries{ rule name detail remedy endsAt }",
+	"advisory.list": `complete advisories{ id kind affected fixed subject fault remedy unchecked
+		results{ kind id name verdict cause } }`,
+	"alert.list": `alerts{ id rule severity state summary remedy subject *labels entry resolvable firedAt resolvedAt }
+		routes{ name kind destination waiting undeliverable lastDeliveredAt lastError }`,
+	"token.list": "tokens{ id name role createdAt expiresAt revokedAt }",
+	"session.list": "sessions{ id actor identity role issuer subject openedAt expiresAt }",
+	"federation.pending": `pending{ ${PENDING} }`,
+	"opening.log": "uses{ at kind id asker organization subject by }",
+
+	"job.curve": `job name rounds{ round isFinal federation{ ${METRICS} } -site -scalars -droppedScalars }
+		ownFiguresWithheld notes`,
+	// releasedEvaluation.ts fills `records` and `measures` with what the job released.
+	"model.evaluate": `model dataset unit records released ${WARNINGS} -groups -distance -comparison -against
+		measures{ accuracy${ESTIMATE} auc${ESTIMATE} meanAbsoluteError${ESTIMATE} r2${ESTIMATE}
+			-f1 -calibrationError -rootMeanSquaredError }`,
+
+	// inbox.ts adds a study's flag and the warnings about a file only for the data's owner.
+	"inbox.list": `requests{ ${REQUEST} }`,
+	"inbox.show": `${REQUEST} brief{ name text isQuoted } columns{ name description holds } derivedColumns{ name expression }
+		facts{ name text } stated{ name text } warnings -trial needsFile differences{ key before after risk } ${DISCLOSURE}
+		refusal ${BUDGET} decisions{ ${MEMBER} decision reason self }
+		code{ trainer code request previous files{ path change sizeBytes text difference } } *spec`,
+	"approval.list": `approvals{ ${APPROVAL} }`,
+	"approval.show": `${APPROVAL} jobs{ id name submitter state share{ ${SHARE} } } notices`,
+	"budget.missed": `stage request{ id state detail remedy } takenAt frozen members{ ${MEMBER} reported remark }
+		jobs{ id createdAt name dataset ${COST} begunBeforeBackup exact keysQueried charged problem } unregistered schemas`,
+	"budget.audit": `charges{ total released refunded wasted open } releases deadAttempts executions
+		differences{ ${MESSAGE} jobId round chargeId } overdrawn notices`,
+
+	"audit.entries": `entries{ ${ENTRY} } next size`,
+	"audit.show": `entry{ ${ENTRY} } leafHash`,
+	"audit.checkpoint": CHECKPOINT,
+	"audit.policy": "policy",
+	"audit.witnesses": `size signedSize required logs{ ${MEMBER} self member cosignedSize
+		alarm{ reason message remedy at known shown logKeys } }`,
+	"audit.export": `header to checkpoint{ ${CHECKPOINT} }`,
+	"audit.leaves": "lines next",
+	"audit.prove": `proof checkpoint{ ${CHECKPOINT} }`,
+	"audit.verify": `holds size checkpoints flaw{ ${MESSAGE} }`,
+	"audit.checks": "checks{ name state problem progress{ done total } }",
+
+	// Controls, registers and reports are computed from the audit log.
+	"compliance.status": `scope{ job account federation from to } asOf logSize integrity{ verified problem }
+		organization{ name country roles contact } exactJobs{ job approvedBy text }
+		laws{ law title catalogVersion lawStatus *counts result controls{ id law title references{ instrument provision }
+			requirement appliesWhen notes state checks{ id evidence method text outcome finding label remedy entries }
+			attestations{ id statement role standing filed{ entry by at role expiresAt documentSha256 reference } }
+			exclusion{ entry by at reason } } }`,
+	"compliance.records": "*records next",
+	"compliance.report": "name mediaType logSize sha256 base64",
+	"request.list":
+		"requests{ reference law right provision dataset receivedOn dueOn isExtended closedOn outcome standing entries }",
+	"erasure.show": `removes shared stops{ job name } jobs{ ${AFFECTED_JOB} } retrainable{ job requested{ by start } }
+		needsSecondPerson`,
+};
+
 /** By method. */
 export const RESULT_FIELDS: Readonly<Record<string, string>> = {
+	...AUDITOR_FIELDS,
 	"node.status": `${MEMBER} version commit{ hash modified } startedAt dataDirectory addresses backend ready
 		federation{ id name charterVersion unconfirmed } pausedRenewal connectedPeers runningJobs queuedJobs
 		work{ job outstanding tasks threadSeconds longestWaitSeconds }`,
@@ -103,8 +179,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"trainer.check": "norm ~largest",
 	"processing.show": `purpose legalBasis subjects categories specialCategories specialCondition retainUntil transfers
 		hipaaPermission sponsor`,
-	"erasure.list":
-		"jobs{ job name state how through model heldBy exportedFiles retraining{ job state } entries }",
+	"erasure.list": `jobs{ ${AFFECTED_JOB} }`,
 	"erasure.retrain": `job{ ${JOB} notices } withOwnRecords`,
 
 	"job.submit": `${JOB} ${DISCLOSURE} notices cannotRun{ ${MESSAGE} } plan{ ${PLAN} }`,

@@ -1,4 +1,4 @@
-/** The public values that a data scientist gets in place of the exact fields that allowList.ts marks with `~`. */
+/** The public values that data scientists and auditors get for the exact fields that allowList.ts marks with `~`. */
 
 import { roundedCount } from "../../../src/data/roundedCount.ts";
 import type { Dataset } from "../../api/data/datasets.ts";

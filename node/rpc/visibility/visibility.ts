@@ -2,6 +2,7 @@
 
 import type { NodeEvent } from "../../api/call.ts";
 import type { Role } from "../../api/common.ts";
+import { ownsData } from "../../api/roles.ts";
 import type { Method } from "../registry.ts";
 import { EVENT_FIELDS, RESULT_FIELDS } from "./allowList.ts";
 import { type Fields, parseFields, selectFields } from "./fields.ts";
@@ -13,7 +14,7 @@ const parsed = new Map<string, Fields>();
 export function visibleResult(method: Pick<Method, "name" | "result">, whole: unknown, role: Role): unknown {
 	// Parsing strips undeclared fields. A result of the wrong shape is a bug in the node.
 	const result = method.result.parse(whole);
-	if (role !== "data_scientist") return result;
+	if (ownsData(role)) return result;
 	return selectFields(fieldsOf(RESULT_FIELDS[method.name] ?? ""), result, whole);
 }
 
@@ -24,7 +25,7 @@ export async function* visibleEvents(
 ): AsyncGenerator<NodeEvent, void, void> {
 	for await (const event of withDisclosedRounds(events, viewer)) {
 		const listed = EVENT_FIELDS[event.type];
-		if (viewer.caller.role !== "data_scientist") yield event;
+		if (ownsData(viewer.caller.role)) yield event;
 		else if (listed !== undefined)
 			yield { ...event, data: selectFields(fieldsOf(listed), event.data) as NodeEvent["data"] };
 	}

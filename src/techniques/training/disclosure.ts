@@ -82,7 +82,10 @@ export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
 		],
 		featuresOf(spec),
 	);
-	return { ...statement, overseers: overseersOf(spec) };
+	return {
+		...statement,
+		overseers: { personal_model: ["admin"], local_metrics: ["admin", "privacy_officer"] },
+	};
 }
 
 function errorItems({ model, privacy }: ResolvedJobSpec): DisclosedItem[] {
@@ -116,12 +119,6 @@ function personalItems(spec: ResolvedJobSpec): DisclosedItem[] {
 			? "which of the global models your organization chose"
 			: "your organization's personal model";
 	return [individual(privacy, "personal_model", what, { kind: "own_data_scientists" })];
-}
-
-/** A cohort or a derived column can single out a record, so auditors then get no exact metrics. */
-function overseersOf({ data }: ResolvedJobSpec): NonNullable<Disclosure["overseers"]> {
-	const auditors = data.description.derivation === undefined ? (["auditor"] as const) : [];
-	return { personal_model: ["admin"], local_metrics: ["admin", "privacy_officer", ...auditors] };
 }
 
 /** The losses that participants report for a selection strategy. Each adds all the noise to its own. */

@@ -190,7 +190,7 @@ describe.skipIf(!HAS_TENSORBOARD)("curves", { timeout: TEST_MS }, () => {
 	});
 
 	it("are printed side by side, and `job show` leads there", async () => {
-		const { stdout } = await althing("auditor", "job", "curve", exact);
+		const { stdout } = await althing("privacy_officer", "job", "curve", exact);
 		expect(stdout).toMatch(
 			/^ROUND +LOSS +LOSS HERE +ACCURACY +ACCURACY HERE +even +even HERE +TESTED HERE\n1 /,
 		);
@@ -200,7 +200,9 @@ describe.skipIf(!HAS_TENSORBOARD)("curves", { timeout: TEST_MS }, () => {
 		expect((await althing("data_scientist", "job", "show", exact)).stdout).toContain("althing job curve");
 	});
 
-	it("reach no data scientist, log, event or report", async () => {
+	it("reach no data scientist, auditor, log, event or report", async () => {
+		const audited = await althing("auditor", "job", "curve", exact);
+		expect(audited.stdout).toMatch(/^ROUND +LOSS +ACCURACY +even\n1 .*own figures and scalars are left out/s);
 		const refused = await althing("data_scientist", "--json", "job", "curve", exact);
 		expect(refused.stdout + refused.stderr).toContain("rpc.forbidden");
 
@@ -209,6 +211,7 @@ describe.skipIf(!HAS_TENSORBOARD)("curves", { timeout: TEST_MS }, () => {
 		const shown = JSON.stringify([
 			await node.call("job.show", { job: exact }),
 			await node.call("audit.entries", {}),
+			await althing("auditor", "--json", "job", "curve", exact),
 			Buffer.from(base64, "base64").toString(),
 			fleet.nodes.map(({ log, events }) => [log, events]),
 		]);
@@ -232,15 +235,18 @@ describe.skipIf(!HAS_TENSORBOARD)("curves", { timeout: TEST_MS }, () => {
 		});
 		expect((await stat(join(fleet.base, folder, "site-Clinic_0"))).mode & 0o077).toBe(0);
 
-		for (const _ of [1, 2]) await writeEvents("auditor", exact, "--logdir", "followed", "--script-steps");
+		for (const _ of [1, 2])
+			await writeEvents("privacy_officer", exact, "--logdir", "followed", "--script-steps");
 		const steps = { [TAG]: [0, 1, 2, 3, 4, 5].map((step) => [step, 1 + (step % 2)]) };
 		expect(await readEvents(folder)).toEqual({ ...runs, "steps-Clinic_0": steps });
 	});
 
-	it("are the federation's alone in a data scientist's TensorBoard", async () => {
-		const { stderr } = await writeEvents("data_scientist", "exact", "--logdir", "shared");
-		expect(stderr).toContain("may not read this organization's own figures");
-		expect(await readdir(join(fleet.base, `shared/exact-${exact.slice(0, 12)}`))).toEqual(["federation"]);
+	it("are the federation's alone in a data scientist's or an auditor's TensorBoard", async () => {
+		for (const role of ["data_scientist", "auditor"]) {
+			const { stderr } = await writeEvents(role, "exact", "--logdir", role);
+			expect(stderr).toContain("may not read this organization's own figures");
+			expect(await readdir(join(fleet.base, role, `exact-${exact.slice(0, 12)}`))).toEqual(["federation"]);
+		}
 		await expect(writeEvents("data_scientist", "f".repeat(12))).rejects.toMatchObject({
 			code: 1,
 			stderr: expect.stringMatching(/^error: [^\n]*\n$/),

@@ -116,6 +116,7 @@ function jobCases(stage: Stage): void {
 		await stage.open("auditor", `#/models/${job}`);
 		await page.getByRole("heading", { name: "Limits of the guarantee" }).waitFor();
 		expect(await button(page, "ONNX").count()).toBe(0);
+		expect(await button(page, "Compare").count()).toBe(0);
 		await visit(page, "#/jobs/unknown");
 		await page.getByText("there is no job unknown").waitFor();
 	});

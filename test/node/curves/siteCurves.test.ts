@@ -226,12 +226,17 @@ describe("a curve", () => {
 		expect(rounds).toEqual([{ round: 0, site: { accuracy: 0.25 } }]);
 	});
 
-	it("is refused to data scientists, and to auditors if the job has a cohort", async () => {
-		const description = { ...APP.data.description, derivation: {} };
-		const cohort = { spec: { ...STEPPED, data: { set: "app", description } } };
-		await expect(show({}, "auditor")).resolves.toBeDefined();
-		await expect(show(cohort, "privacy_officer")).resolves.toBeDefined();
-		await expect(show(cohort, "auditor")).rejects.toMatchObject({ code: "job.not_disclosed" });
-		await expect(show({}, "data_scientist")).rejects.toMatchObject({ code: "job.not_disclosed" });
-	});
+	it.each(["auditor", "data_scientist"] as const)(
+		"has only the federation's figures for the role %s",
+		async (role) => {
+			answer(EVALUATE, { ...SUMS, scalars: [series("a")] }, { round: 0 });
+			const history = [view(0)];
+			expect((await show({ history }, "privacy_officer")).rounds[0]).toHaveProperty("site", FIGURES);
+
+			const curve = await show({ history }, role);
+			expect(curve.rounds).toEqual([{ round: 0, federation: { accuracy: 0.25 } }]);
+			expect(curve).toMatchObject({ ownFiguresWithheld: true, notes: [expect.stringContaining("left out")] });
+			expect((await show({ history, localMetrics: true }, role)).rounds).toEqual([]);
+		},
+	);
 });

@@ -1,15 +1,16 @@
-/** A data scientist gets a field only after someone has classified it. */
+/** A role that is not the data's owner gets a field only after someone has classified it. */
 import { globSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
+import { ownsData, roles } from "../../../node/api/roles.ts";
 import { methods } from "../../../node/rpc/methods/index.ts";
 import { permits } from "../../../node/rpc/registry.ts";
 import { EVENT_FIELDS, RESULT_FIELDS } from "../../../node/rpc/visibility/allowList.ts";
 import { type Fields, parseFields, selectFields } from "../../../node/rpc/visibility/fields.ts";
 import { visibleResult } from "../../../node/rpc/visibility/visibility.ts";
 
-const HOW = `Data scientists do not get these until node/rpc/visibility/allowList.ts classifies them. Write "name" if
-the value does not depend on records, or a disclosure statement or a charge covers it; "name{ ... }" for an object;
+const HOW = `Data scientists and auditors do not get these until node/rpc/visibility/allowList.ts classifies them.
+Write "name" if the value does not depend on records, or a disclosure statement or a charge covers it; "name{ ... }" for an object;
 "*name" for free-form JSON; "~name" for an exact value with a public replacement; "-name" to withhold it`;
 
 /** Returns the schemas that a value can have, without lists, unions and wrappers. */
@@ -43,7 +44,9 @@ function mismatches(path: string, schema: z.core.$ZodType, fields: Fields): stri
 }
 
 describe("the allow-list", () => {
-	const callable = [...methods.values()].filter((method) => permits(method, "data_scientist"));
+	const callable = [...methods.values()].filter((method) =>
+		roles.some((role) => !ownsData(role) && permits(method, role)),
+	);
 
 	it("classifies every field of every result", () => {
 		const found = callable.flatMap(({ name, result }) =>
@@ -92,11 +95,14 @@ describe("a result", () => {
 	const result = z.object({ clock: z.string(), fresh: z.number() });
 	const whole = { clock: "now", fresh: 7 };
 
-	it("loses unclassified fields for data scientists only", () => {
-		expect(visibleResult({ name: "budget.clock", result }, whole, "data_scientist")).toEqual({
-			clock: "now",
+	it("loses unclassified fields for every role but the data's owner", () => {
+		const seenBy = roles.map((role) => [role, visibleResult({ name: "budget.clock", result }, whole, role)]);
+		expect(Object.fromEntries(seenBy)).toEqual({
+			admin: whole,
+			privacy_officer: whole,
+			data_scientist: { clock: "now" },
+			auditor: { clock: "now" },
 		});
-		expect(visibleResult({ name: "budget.clock", result }, whole, "auditor")).toEqual(whole);
 	});
 
 	it("is empty for an unclassified method", () => {

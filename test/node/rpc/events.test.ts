@@ -150,7 +150,7 @@ describe("the event hub", () => {
 
 describe("the stream over the wire", () => {
 	const clientOf = async (one: Harness) =>
-		createRpcClient({ endpoint: { socketPath: one.socketPath }, token: await one.token("auditor") });
+		createRpcClient({ endpoint: { socketPath: one.socketPath }, token: await one.token("privacy_officer") });
 
 	it("resumes by Last-Event-ID on a new connection", async () => {
 		const one = await harness();

@@ -1,4 +1,4 @@
-/** What the role `data_scientist` does not see of this organization's own records, and the others do. */
+/** What data scientists and auditors do not see of this organization's own records, and the data's owner does. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Role } from "../../../node/api/common.ts";
@@ -14,6 +14,7 @@ import { type Harness, startHarness } from "./harness.ts";
 let one: Harness;
 let scientist: RpcClient;
 let auditor: RpcClient;
+let officer: RpcClient;
 
 const round = {
 	round: 0,
@@ -67,6 +68,7 @@ beforeAll(async () => {
 	const endpoint = { socketPath: one.socketPath };
 	scientist = createRpcClient({ endpoint, token: await one.token("data_scientist") });
 	auditor = createRpcClient({ endpoint, token: await one.token("auditor") });
+	officer = createRpcClient({ endpoint, token: await one.token("privacy_officer") });
 });
 afterAll(() => one?.stop());
 
@@ -76,16 +78,17 @@ it("sees counts of records rounded", async () => {
 	expect(set).toMatchObject({ rows: 1500, heldOutRows: 290 });
 	const { name } = set as Dataset;
 	expect(await scientist.call("data.show", { name })).toMatchObject({ rows: 1500, heldOutRows: 290 });
-	expect(await auditor.call("data.show", { name })).toMatchObject({ rows: 1437, heldOutRows: 287 });
+	expect(await auditor.call("data.show", { name })).toMatchObject({ rows: 1500, heldOutRows: 290 });
+	expect(await officer.call("data.show", { name })).toMatchObject({ rows: 1437, heldOutRows: 287 });
 });
 
 it("is told that rows count persons", async () => {
-	const [set] = (await auditor.call("data.list", {})).datasets;
+	const [set] = (await officer.call("data.list", {})).datasets;
 	const visits = withPublicCounts({ ...set!, persons: 100, heldOutPersons: 20, rowsUnit: "record" });
 	const seenBy = (role: Role) => visibleResult({ name: "data.show", result: dataset }, visits, role);
 
 	expect(seenBy("data_scientist")).toMatchObject({ rows: 100, persons: 100, rowsUnit: "person" });
-	expect(seenBy("auditor")).toMatchObject({ rows: 1437, persons: 100, rowsUnit: "record" });
+	expect(seenBy("privacy_officer")).toMatchObject({ rows: 1437, persons: 100, rowsUnit: "record" });
 });
 
 it("sees nothing but the public size, also of a trainer's records", () => {
@@ -117,14 +120,15 @@ it("sees of trainers how many records they have, rounded, and nothing of single 
 	expect(trainer).toMatchObject({ records: 1500 });
 	expect(await scientist.call("trainer.show", { name })).toMatchObject({ records: 1500 });
 	expect(await scientist.call("trainer.check", { name })).toEqual({ norm: 1, largest: 1 });
-	expect(await auditor.call("trainer.show", { name })).toMatchObject({ records: 1437 });
+	expect(await auditor.call("trainer.show", { name })).toMatchObject({ records: 1500 });
+	expect(await officer.call("trainer.show", { name })).toMatchObject({ records: 1437 });
 });
 
 it("sees the losses of sums, which carry noise, and not those of its own records alone", async () => {
 	const lossOf = async (client: RpcClient, job: string) =>
 		(await client.call("job.show", { job })).history[0]?.evaluationLoss;
 	expect(await lossOf(scientist, "gossip")).toBeUndefined();
-	expect(await lossOf(auditor, "gossip")).toBe(0.123);
+	expect(await lossOf(officer, "gossip")).toBe(0.123);
 	expect(await lossOf(scientist, "synchronous")).toBe(0.123);
 	const roundOf = async (job: string) => (await scientist.call("job.rounds", { job })).history[0];
 	expect(await roundOf("gossip")).not.toHaveProperty("evaluationLoss");
@@ -149,7 +153,8 @@ it("is told of rounds without them", async () => {
 
 it.each([
 	["data_scientist", [{ state: "running" }]],
-	["auditor", [{ rows: 1437 }, { state: "running", rows: 1437 }]],
+	["auditor", [{ state: "running" }]],
+	["privacy_officer", [{ rows: 1437 }, { state: "running", rows: 1437 }]],
 ] as const)("gives an integration with the role %s its events", async (role, expected) => {
 	const stop = new AbortController();
 	const after = one.events.newest;

@@ -53,7 +53,7 @@ describe("a personal model", () => {
 		const statement = statementOf(privacy, method);
 		expect(statement.items.find(({ id }) => id === "personal_model")?.protection.kind).toBe(kind);
 		expect(disclose(statement, "personal_model", "data_scientist", 1)).toBe(1);
-		expect(rolesWith(statement, "local_metrics")).toEqual(["admin", "privacy_officer", "auditor"]);
+		expect(rolesWith(statement, "local_metrics")).toEqual(["admin", "privacy_officer"]);
 	});
 
 	it("is refused if the item is for another audience", () => {
@@ -68,11 +68,11 @@ describe("local metrics", () => {
 		checkAnyJob(shippedJobs().find(({ name }) => name === "digits-gossip")),
 	);
 
-	it("of gossip are for every role but data scientists", () => {
-		expect(rolesWith(disclosureOf(gossip), "local_metrics")).toEqual(["admin", "privacy_officer", "auditor"]);
+	it("of gossip are for the data's owner alone", () => {
+		expect(rolesWith(disclosureOf(gossip), "local_metrics")).toEqual(["admin", "privacy_officer"]);
 	});
 
-	it("of a cohort are not for auditors", () => {
+	it("of a cohort are for the same roles", () => {
 		const description = {
 			name: "patients",
 			label: { kind: "class", column: "ill", classes: ["no", "yes"] },

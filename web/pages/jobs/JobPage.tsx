@@ -129,7 +129,7 @@ function Course({ job: given }: Props) {
 			{job.neighbours && (
 				<p class="muted">
 					Gossip training has no global model. Loss and accuracy are computed on this organization's own
-					records without noise, so the data scientist role cannot see them.
+					records without noise, so only admins and privacy officers can see them.
 				</p>
 			)}
 			<NoiseNotice job={job} />

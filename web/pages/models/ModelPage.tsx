@@ -19,7 +19,7 @@ import {
 import { counted, EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
 import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
-import { may } from "../../rpc/session.ts";
+import { may, seesExactValues } from "../../rpc/session.ts";
 import { Comparison } from "./Comparison.tsx";
 import { type Block, cardSections } from "./card.ts";
 import { Estimate } from "./Estimate.tsx";
@@ -89,7 +89,7 @@ export function ModelPage({ job }: { readonly job: string }) {
 							label={labelIn(model)}
 							guarantee={model.epsilon === undefined ? undefined : model}
 						/>
-						{may("model.evaluate") && model.records !== undefined && <Comparison job={model.job} />}
+						{seesExactValues() && model.records !== undefined && <Comparison job={model.job} />}
 						{may("model.export") && <Files model={model} />}
 						{model.evaluatedRounds !== undefined && may("job.figures") && (
 							<Curves job={model.job} name={model.name} />

@@ -141,13 +141,15 @@ class _JobWriter:
         if not self._reads_own:
             return []
         try:
-            return list(self._node.call("job.curve", job=self._job, first=self._first)["rounds"])
+            curve = self._node.call("job.curve", job=self._job, first=self._first)
+            if not curve.get("ownFiguresWithheld"):
+                return list(curve["rounds"])
         except AlthingError as error:
             if error.code not in _REFUSALS:
                 raise
-            _say("This token's role may not read this organization's own figures and scalars, so they are left out.")
-            self._reads_own = False
-            return []
+        _say("This token's role may not read this organization's own figures and scalars, so they are left out.")
+        self._reads_own = False
+        return []
 
     def _add_own(self, one: Mapping[str, Any], seconds: float) -> None:
         step, scalars = one["round"] + 1, one.get("scalars", [])

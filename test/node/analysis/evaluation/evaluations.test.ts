@@ -3,9 +3,18 @@ import { Evaluations } from "../../../../node/analysis/evaluation/evaluations.ts
 import type { CallContext } from "../../../../node/api/call.ts";
 import { catalog } from "../../../../src/data/catalog.ts";
 
-const auditor = { caller: { role: "auditor", tokenName: "ada" } } as CallContext;
+const officer = { caller: { role: "privacy_officer", tokenName: "ada" } } as CallContext;
+const auditor = { caller: { role: "auditor", tokenName: "otto" } } as CallContext;
+const RELEASED = { testRecords: 411.6, accuracy: 0.8, accuracyInterval: [0.7, 0.9], auc: 0.75 };
 
-function node() {
+// How a model's facts are stored is tested with the models. Here they are the metrics themselves.
+vi.mock("../../../../node/models/records.ts", async (original) => ({
+	...(await original<object>()),
+	factsOf: ({ metrics }: { metrics: object }) => metrics,
+	shownMetrics: (metrics: object) => metrics,
+}));
+
+function node(metrics: object = RELEASED) {
 	const registered = (name: string) => ({
 		...catalog.get(name)!,
 		name,
@@ -16,7 +25,13 @@ function node() {
 	const [append, testMetrics, comparison] = [vi.fn(), vi.fn(), vi.fn()];
 	const evaluations = new Evaluations({
 		audit: { append },
-		models: { find: async () => ({ record: { id: "m-r1" }, spec: { data }, model: { portable: vi.fn() } }) },
+		models: {
+			find: async () => ({
+				record: { id: "m-r1", jobId: "m", metrics },
+				spec: { data },
+				model: { portable: vi.fn() },
+			}),
+		},
 		datasets: { require: registered, source: registered, streams: { testMetrics, comparison }, get() {} },
 		budgets: { ledger: { registrationOfJob() {} } },
 	} as never);
@@ -25,7 +40,7 @@ function node() {
 
 it("logs who has the records read, before they are", async () => {
 	const { evaluations, append, testMetrics } = node();
-	await evaluations.evaluate({ job: "m-r1", by: "arm" }, auditor);
+	await evaluations.evaluate({ job: "m-r1", by: "arm" }, officer);
 	expect(append.mock.lastCall).toMatchObject([
 		{ type: "data.used", actor: "ada", facts: { use: "evaluation" } },
 	]);
@@ -33,22 +48,61 @@ it("logs who has the records read, before they are", async () => {
 	expect(testMetrics.mock.lastCall?.[1].by).toEqual({ column: "arm", categories: ["control", "treatment"] });
 });
 
-it.each([
-	["auditor", "Age"],
-	["privacy_officer", "points"],
-])("lets the role %s compare with column %s", async (role, name) => {
+it("lets a privacy officer compare with a column that the schema ignores", async () => {
 	const { evaluations, comparison } = node();
-	await evaluations.evaluate({ job: "m-r1", againstColumn: name }, { caller: { role } } as CallContext);
-	expect(comparison.mock.lastCall?.[0].question.rival).toEqual({ kind: "column", name });
+	await evaluations.evaluate({ job: "m-r1", againstColumn: "points" }, officer);
+	expect(comparison.mock.lastCall?.[0].question.rival).toEqual({ kind: "column", name: "points" });
 });
 
 it.each([
-	["rpc.forbidden", { againstColumn: "points" }],
-	["rpc.forbidden", { by: { column: "age", edges: [61, 62] } }],
 	["evaluation.other_records", { dataset: "spambase" }],
 	["query.unknown_column", { by: "sex" }],
 ])("refuses with %s, and reads nothing", async (code, keys) => {
 	const { evaluations, testMetrics } = node();
-	await expect(evaluations.evaluate({ job: "m-r1", ...keys }, auditor)).rejects.toMatchObject({ code });
+	await expect(evaluations.evaluate({ job: "m-r1", ...keys }, officer)).rejects.toMatchObject({ code });
 	expect(testMetrics).not.toHaveBeenCalled();
 });
+
+it.each([{}, { dataset: "simulated-trial", personal: false, by: undefined }])(
+	"gives an auditor what the job released for %o, and reads nothing",
+	async (keys) => {
+		const { evaluations, append, testMetrics } = node();
+		expect(await evaluations.evaluate({ job: "m-r1", ...keys }, auditor)).toEqual({
+			model: "m-r1",
+			dataset: "simulated-trial",
+			records: 412,
+			released: true,
+			measures: { accuracy: { value: 0.8, interval: [0.7, 0.9] } },
+		});
+		expect([testMetrics.mock.calls, append.mock.calls]).toEqual([[], []]);
+	},
+);
+
+it.each([
+	{ by: "arm" },
+	{ by: { column: "age", edges: [61, 62] } },
+	{ where: "age = 61" },
+	{ against: "own" },
+	{ against: "m-r2" },
+	{ againstColumn: "age" },
+	{ dataset: "spambase" },
+	{ personal: true },
+])("refuses an auditor %o by name, and reads nothing", async (keys) => {
+	const { evaluations, testMetrics, comparison } = node();
+	await expect(evaluations.evaluate({ job: "m-r1", ...keys }, auditor)).rejects.toMatchObject({
+		code: "rpc.forbidden",
+		message: expect.stringContaining(`with \`${Object.keys(keys)[0]}\`,`),
+	});
+	expect([testMetrics.mock.calls, comparison.mock.calls]).toEqual([[], []]);
+});
+
+it.each([{}, { accuracy: 0.8 }, { ...RELEASED, tooNoisy: true }])(
+	"does not fall back to the records for an auditor if the job released %o",
+	async (metrics) => {
+		const { evaluations, testMetrics } = node(metrics);
+		await expect(evaluations.evaluate({ job: "m-r1" }, auditor)).rejects.toMatchObject({
+			code: "rpc.forbidden",
+		});
+		expect(testMetrics).not.toHaveBeenCalled();
+	},
+);
