@@ -70,10 +70,10 @@ export function ownScope({ self: { peer }, config }: NodeContext): JobScope {
 	};
 }
 
-export function openJobs(node: NodeContext, local: LocalParts, scope: JobScope): Promise<Jobs> {
+export async function openJobs(node: NodeContext, local: LocalParts, scope: JobScope): Promise<Jobs> {
 	const { config } = node;
 	const { datasets, budgets, models, localStates, records, shelved, approvals } = local.data;
-	return Jobs.open({
+	const jobs = await Jobs.open({
 		...scope,
 		self: node.self,
 		store: local.store,
@@ -106,6 +106,8 @@ export function openJobs(node: NodeContext, local: LocalParts, scope: JobScope):
 		onRound: modelRecorder(node, local, scope),
 		onFatal: node.fail,
 	});
+	local.trainers.followJobs(scope.of, (jobId) => jobs.findState(jobId));
+	return jobs;
 }
 
 /** Returns a part that gives rounds in flight up to `jobs.drainSeconds` to finish before the node stops. */

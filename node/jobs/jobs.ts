@@ -15,7 +15,7 @@ import type { JsonObject } from "../api/common.ts";
 import { isFinal } from "../api/jobs/jobEnds.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
-import type { JobDetail, JobSummary, SubmittedJob } from "../api/jobs/jobs.ts";
+import type { JobDetail, JobState, JobSummary, SubmittedJob } from "../api/jobs/jobs.ts";
 import type { CodeReview } from "../api/jobs/trainers.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
@@ -72,6 +72,11 @@ export class Jobs implements Omit<JobService, "check"> {
 	/** The members that a new job can name. */
 	get roster(): NamedMember[] {
 		return rosterOf(this.#options.charter());
+	}
+
+	/** Returns a job's state. An unknown job counts as `proposed`. */
+	findState(jobId: string): JobState {
+		return this.#parts.states.of(jobId);
 	}
 
 	/** Whether a job is in the state `waiting`. */

@@ -25,6 +25,7 @@ import { JobThread } from "./jobThread.ts";
 import { otherKindError, otherUnitError, requireSame } from "./requirements.ts";
 import { ScriptErrors } from "./scriptErrors.ts";
 import { StatedModels } from "./statedModels.ts";
+import { StatedScores } from "./statedScores.ts";
 
 /** The number of consecutive failures after which an operator must intervene. */
 const MAX_FAILURES = 3;
@@ -102,6 +103,7 @@ export class AttachedJobs {
 	readonly bundles: Bundles;
 	readonly models: StatedModels;
 	readonly errors: ScriptErrors;
+	readonly scores = new StatedScores();
 	readonly #approvals: Approvals;
 	readonly #attachments: Attachments;
 	readonly #options: AttachedJobsOptions;
@@ -309,6 +311,7 @@ export class AttachedJobs {
 					throw error;
 				});
 				this.#logFailedRecords(name, jobId, requested, answer);
+				this.scores.note(jobId, answer.facts);
 				this.#options.onAnswer?.({
 					name,
 					jobId,
@@ -421,7 +424,7 @@ export class AttachedJobs {
 		this.#options.log.warn(
 			{ trainer: name, jobId },
 			failed < requested
-				? "the trainer cannot compute some records, which count as zero; its output lists them"
+				? "the trainer cannot compute some records, which count as zero or are left out; its output lists them"
 				: "the trainer failed on every record of a request, and the job spends budget without learning from them: see its output, and pause the job if this repeats",
 		);
 	}

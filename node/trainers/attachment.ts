@@ -12,7 +12,7 @@ import { oneAtATime } from "../api/oneAtATime.ts";
 import type { FlareApp, FlowerApp } from "./apps.ts";
 import type { HeldRecords } from "./heldRecords.ts";
 
-/** A process that is silent for this long counts as gone. The SDK reports progress every ten seconds. */
+/** A process that is silent for this long counts as gone. The SDK reports progress at least every ten seconds. */
 const SILENCE_MS = 60_000;
 /** How long a process may take to reattach after the node restarts. */
 const BACK_MS = 60_000;
@@ -180,6 +180,19 @@ export class Attachment {
 	progress(session: string, id: number): boolean {
 		this.#require(session);
 		this.#heard();
+		return this.#open?.id === id;
+	}
+
+	/** Cancels a job's requests, so that they delay no other job. A failed job may be resumed in the same round. */
+	cancel(jobId: string): void {
+		const latest = this.#rounds.get(jobId);
+		if (latest === undefined) return;
+		this.#endRound(jobId);
+		this.#rounds.set(jobId, { round: latest.round, questions: new AbortController() });
+	}
+
+	/** Whether the node waits for this answer, whichever process was asked. */
+	awaits(id: number): boolean {
 		return this.#open?.id === id;
 	}
 

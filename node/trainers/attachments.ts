@@ -19,6 +19,8 @@ import { metricName } from "../../src/techniques/training/evaluation/namedMetric
 import { buffersSchema } from "../../src/techniques/training/job/bufferChoice.ts";
 import { learningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
+import { isEnd } from "../api/jobs/jobEnds.ts";
+import type { JobState } from "../api/jobs/jobs.ts";
 import type { Logger } from "../logging/logger.ts";
 import { type ApprovedCode, TRAINERS_FOLDER } from "./approvals.ts";
 import { flareAppSchema, flowerAppSchema } from "./apps.ts";
@@ -98,6 +100,8 @@ export class Attachments implements TrainerRequests {
 	/** Each process's initial parameters, kept until it works on a job, and their hashes. */
 	readonly #parameters = new WeakMap<Attached, Float32Array>();
 	readonly #starts = new WeakMap<Attached, Starts>();
+	/** For the federation's jobs and for the organization's own: looks up a job's state. */
+	readonly #jobStates = new Map<string, (jobId: string) => JobState>();
 	#isClosed = false;
 
 	/** @param directory the node's data directory */
@@ -119,6 +123,11 @@ export class Attachments implements TrainerRequests {
 		const attachment = this.#attachments.get(name) ?? new Attachment(name);
 		this.#attachments.set(name, attachment);
 		return attachment;
+	}
+
+	/** Lets processes learn that one of this scope's jobs has ended. It replaces the scope's earlier lookup. */
+	followJobs(scope: string, findState: (jobId: string) => JobState): void {
+		this.#jobStates.set(scope, findState);
 	}
 
 	/**
@@ -376,6 +385,15 @@ export class Attachments implements TrainerRequests {
 
 	progress(name: string, session: string, question: number): boolean {
 		return this.of(name).progress(session, question);
+	}
+
+	withdrawIfEnded(name: string, question: number, jobId: string): JobState | undefined {
+		const state = [...this.#jobStates.values()].map((findState) => findState(jobId)).find(isEnd);
+		if (state === undefined) return undefined;
+		// A personal model is trained after its job has completed.
+		if (state === "completed") return this.of(name).awaits(question) ? undefined : state;
+		this.of(name).cancel(jobId);
+		return state;
 	}
 
 	failed(name: string, session: string, question: number, traceback?: string): void {

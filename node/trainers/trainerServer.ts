@@ -32,6 +32,8 @@ export interface TrainerRequests {
 	next(name: string, session: string, waitMs: number): Promise<Question | undefined>;
 	answer(name: string, session: string, question: number, message: TrainerMessage): boolean;
 	progress(name: string, session: string, question: number): boolean;
+	/** Cancels a request whose job has ended. @returns the job's state, or undefined if the work should continue */
+	withdrawIfEnded(name: string, question: number, jobId: string): string | undefined;
 	/** Called when the process exits with an error. Earlier SDKs send no traceback. */
 	failed(name: string, session: string, question: number, traceback?: string): void;
 	/** Reports that the process disconnected while waiting. */
@@ -117,7 +119,7 @@ export class TrainerServer {
 	}
 
 	async #route(request: IncomingMessage, response: ServerResponse): Promise<void> {
-		const [, area, name = "", action, question = ""] = (request.url ?? "").split("/");
+		const [, area, name = "", action, question = "", jobId = ""] = (request.url ?? "").split("/");
 		if (area !== "trainers" || request.method !== "POST")
 			throw new AlthingError(
 				"rpc.not_found",
@@ -135,6 +137,9 @@ export class TrainerServer {
 		}
 		const session = `${request.headers["althing-session"] ?? ""}`;
 		if (action === "progress") {
+			// This needs no session, because the node may have restarted during the request.
+			const ended = this.#requests.withdrawIfEnded(name, Number(question), jobId);
+			if (ended !== undefined) return void response.writeHead(409, { "althing-job-ended": ended }).end();
 			const isWanted = this.#requests.progress(name, session, Number(question));
 			response.writeHead(isWanted ? 204 : 409).end();
 			return;

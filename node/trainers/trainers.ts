@@ -141,6 +141,11 @@ export class Trainers implements TrainerService {
 		return found;
 	}
 
+	/** See {@link Attachments.followJobs}. Code that came with a job is stopped instead. */
+	followJobs(...given: Parameters<Attachments["followJobs"]>): void {
+		this.#attachments.followJobs(...given);
+	}
+
 	/** Looks up an attached process's initial parameters by hash, so that a job can start from them. */
 	startWith(hash: string): Float32Array | undefined {
 		return this.jobs.models.startWith(hash);

@@ -16,6 +16,7 @@ import { Awaited, waitFor } from "../common/waiting.ts";
 import { ACCEPT_KEYS, fetchKeyReport, keyReportText, reviewKeys, UNUSABLE_KEYS } from "../data/keyReport.ts";
 import { schemaProblems } from "../data/offerText.ts";
 import { passesOf, passText } from "../data/passProgress.ts";
+import { describeAbortedTrainers } from "../jobs/abortText.ts";
 import { curvePointer, curveText } from "../jobs/curveText.ts";
 import { disclosureBlocks } from "../jobs/disclosureText.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
@@ -314,7 +315,14 @@ export function registerJob(program: Command, bind: Bind): void {
 				.description(description)
 				.option("--reason <text>", "reason to send to the other organizations"),
 			async ({ client, out }, [id = ""], { reason }) => {
-				out.result(await (await client()).call(`job.${verb}`, { job: id, reason }), jobLine);
+				const node = await client();
+				const ended = await node.call(`job.${verb}`, { job: id, reason });
+				out.result(ended, jobLine);
+				if (verb !== "abort") return;
+				// The abort has succeeded, even if the job cannot be read.
+				const shown = await node.call("job.show", { job: ended.id }).catch(() => undefined);
+				const note = shown && describeAbortedTrainers(shown.spec);
+				if (note !== undefined) out.note(note);
 			},
 		);
 	}

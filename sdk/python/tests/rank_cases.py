@@ -16,6 +16,7 @@ from unittest import mock
 import numpy
 import torch
 from althing_node import AlthingError
+from althing_node.interruption import Interrupted, Interruption
 from althing_node.persons import Persons
 from althing_node.torch import ranks, rendezvous, training
 from torch import nn
@@ -61,7 +62,9 @@ def linear(*more: nn.Module) -> nn.Sequential:
 def train(node: Callable[[Ask], object], leader: int = 0, **given: Any) -> Any:
     def serve(*_: Any, answers: Any, **__: Any) -> None:
         def ask(kind: str, records: Any = (), parameters: Any = START, **facts: Any) -> dict[str, Any]:
-            said, arrays = answers.answer({"kind": kind, **facts}, {"parameters": parameters, "records": numpy.array(records, numpy.uint32)})
+            interruption = facts.pop("interruption", Interruption())
+            given = {"parameters": parameters, "records": numpy.array(records, numpy.uint32)}
+            said, arrays = answers.answer_until(interruption, {"kind": kind, **facts}, given)
             return {**said, **arrays}
 
         assert RANK == leader
@@ -159,6 +162,31 @@ class Core(Case):
             train(lambda ask: ask("clippedSum", range(ROWS), norm=NORM), losses=losses)
             last.append(drawn[-1])
         self.assertNotEqual(*last)
+
+    def test_all_ranks_are_interrupted_and_serve_the_next_request(self) -> None:
+        endless = START + 1
+        interruptions = [Interruption(), Interruption()]
+
+        def losses(model: Any, batch: Any) -> torch.Tensor:
+            if numpy.array_equal(model[0].weight.detach().flatten(), endless):
+                interruptions[0].request()
+                # Only the leader knows of the interruption, and has to pass it on.
+                if RANK > 0:
+                    threading.Event().wait()
+            return cross_entropy(model, batch)
+
+        def epoch(*_: Any) -> None:
+            interruptions[1].request()
+            threading.Event().wait()
+
+        def node(ask: Ask) -> None:
+            with self.assertRaises(Interrupted):
+                ask("clippedSum", range(ROWS), endless, norm=NORM, interruption=interruptions[0])
+            with self.assertRaises(Interrupted):
+                ask("update", range(ROWS), epochs=1, batch=ROWS, learningRate=0.5, interruption=interruptions[1])
+            close(ask("clippedSum", range(ROWS), norm=NORM)["values"], clipped(GRADIENTS).sum(0))
+
+        train(node, losses=losses, epoch=epoch)
 
     def test_sharded_records_are_refused(self) -> None:
         self.refused("trainer.ranks_differ", "records", records=dataset(INPUTS[RANK::3], LABELS[RANK::3]))

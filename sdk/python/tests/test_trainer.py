@@ -43,15 +43,19 @@ class Node(socketserver.ThreadingMixIn, socketserver.UnixStreamServer):
     daemon_threads = True
 
     def __init__(self, folder, answers):
-        self.told = []
+        self.told, self.reports, self.progress = [], [], []
         node = self
 
         class Requests(BaseHTTPRequestHandler):
             def do_POST(self):
                 body = self.rfile.read(int(self.headers["content-length"]))
                 what = self.path.removeprefix("/trainers/sums/")
-                node.told.append((what, self.headers["authorization"], body))
-                status, headers, answer = node.answers.pop(0)
+                if what.startswith("progress/"):
+                    node.reports.append(what)
+                    status, headers, answer = node.progress.pop(0) if node.progress else (204, {}, b"")
+                else:
+                    node.told.append((what, self.headers["authorization"], body))
+                    status, headers, answer = node.answers.pop(0)
                 self.send_response(status)
                 for name, value in {**headers, "content-length": len(answer)}.items():
                     self.send_header(name, str(value))
@@ -152,6 +156,21 @@ class TestTrainer(unittest.TestCase):
             self.serve(model)
         self.assertEqual([what for what, *_ in node.told], ["attach", "failed/7"])
         self.assertEqual(read_safetensors(node.told[0][2])[0]["unclipped"], '"it has batch normalization"')
+
+    def test_interrupts_its_work_when_the_job_has_ended_and_serves_the_next(self):
+        model = Sum()
+        waits = iter([threading.Event().wait, lambda: None])
+        model.while_working = lambda: next(waits)()
+        ended = (409, {"althing-job-ended": "aborted"}, b"")
+        node = Node(self.folder, [asked(7, "gradientSum"), asked(8, "gradientSum"), asked(9, "finished"), (204, {}, b"")])
+        # A request that is merely late is not interrupted.
+        node.progress = [(409, {}, b""), ended]
+        self.addCleanup(node.stop)
+        with mock.patch.object(trainer, "PROGRESS_SECONDS", 0.01), self.assertLogs("althing_node", "WARNING") as logs:
+            self.serve(model)
+        self.assertEqual([what for what, *_ in node.told], ["attach", "next", "answer/8", "answer/9"])
+        self.assertEqual(node.reports[:2], ["progress/7/one"] * 2)
+        self.assertIn("Job one has ended (aborted)", logs.output[0])
 
     def test_attaches_again_when_the_node_does_not_know_it(self):
         answers = [(204, {}, b""), refused(409, "trainer.not_attached"), asked(1, "finished"), (204, {}, b"")]

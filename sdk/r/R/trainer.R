@@ -44,6 +44,10 @@ serve <- function(name, trainer, attached = function() NULL, connect = function(
       } else {
         jobs <- union(jobs, question$facts$job)
         answer <- answered(trainer, question, node)
+        if (is.null(answer)) {
+          question <- NULL
+          next
+        }
         if (question$facts$kind == "finished") {
           tell_last(node, question$id)
           return(question$facts$job %||% jobs)
@@ -73,13 +77,18 @@ tell_last <- function(node, id) {
   })
 }
 
+# Returns NULL if the job has ended meanwhile.
 # After an error or an interruption the node is told that there will be no answer: otherwise it would know after a minute.
 answered <- function(trainer, question, node) {
   isAnswered <- FALSE
   on.exit(if (!isAnswered) {
     tryCatch(node$post(paste0("failed/", question$id), raw(), PROGRESS_SECONDS), node.unreachable = function(error) NULL)
   })
-  answer <- answer_to(trainer, question, progress_of(node, question$id))
+  tell <- progress_of(node, question$id, question$facts$job)
+  answer <- tryCatch(answer_to(trainer, question, tell), althing_job_ended = function(ended) {
+    message(conditionMessage(ended))
+    NULL
+  })
   isAnswered <- TRUE
   answer
 }
@@ -159,14 +168,20 @@ say <- function(node, what, body = raw()) {
 }
 
 # Tells the node that this process is at work, when it has not for ten seconds.
-progress_of <- function(node, id) {
+# Signals `althing_job_ended` if the node replies that the job has ended.
+progress_of <- function(node, id, job = NULL) {
   last <- proc.time()[["elapsed"]]
   function() {
     now <- proc.time()[["elapsed"]]
     if (now - last < PROGRESS_SECONDS) return(invisible())
     last <<- now
     # One that is not heard is followed by the next.
-    tryCatch(node$post(paste0("progress/", id), raw(), PROGRESS_SECONDS), node.unreachable = function(error) NULL)
-    invisible()
+    path <- paste(c("progress", id, job), collapse = "/")
+    response <- tryCatch(node$post(path, raw(), PROGRESS_SECONDS), node.unreachable = function(error) NULL)
+    state <- if (inherits(response, "httr2_response")) httr2::resp_header(response, "althing-job-ended")
+    if (is.null(state)) return(invisible())
+    text <- "Job %s has ended (%s), so its training was interrupted. This process now waits for another job."
+    ended <- list(message = sprintf(text, substr(job, 1, 12), state), call = NULL)
+    stop(structure(ended, class = c("althing_job_ended", "condition")))
   }
 }

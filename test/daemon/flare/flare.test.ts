@@ -114,8 +114,8 @@ describe.skipIf(!canRun)("the FLARE adapter", { timeout: TEST_MS }, () => {
 		]);
 
 		expect(distance(own.tensors, flare.tensors)).toBeLessThan(1e-5);
-		expect(own.metrics).toEqual([...near(flare.metrics), { val_loss: expect.any(Number) }]);
-		expect(own.steps).toEqual([10, 10, 10, 10]);
+		expect(own.metrics).toEqual([...near(flare.metrics), { val_loss: null }]);
+		expect(own.steps).toEqual([10, 10, 10, 0]);
 		await annotate(`distance ${distance(own.tensors, flare.tensors)}`);
 	});
 });

@@ -165,6 +165,23 @@ describe("an attached process", async () => {
 		);
 	});
 
+	it("is free for the next request once a job is cancelled, even if that job resumes in the same round", async () => {
+		const attachment = new Attachment("ward");
+		attachment.attach({ session: "first", ...about });
+		const cancelled = attachment.beginRound("job", 3)(message);
+		const asked = await attachment.next("first", 1000);
+		attachment.cancel("other");
+		expect(attachment.awaits(asked!.id)).toBe(true);
+		attachment.cancel("job");
+		await expect(cancelled).rejects.toMatchObject({ code: "trainer.late" });
+
+		const resumed = attachment.beginRound("job", 3)(message);
+		const again = await attachment.next("first", 1000);
+		expect(attachment.awaits(asked!.id)).toBe(false);
+		attachment.answer("first", again!.id, { facts: { steps: 1 }, arrays: {} });
+		expect((await resumed).facts).toEqual({ steps: 1 });
+	});
+
 	it("is not asked again what it has just answered", async () => {
 		const attachment = new Attachment("ward");
 		attachment.attach({ session: "first", ...about });

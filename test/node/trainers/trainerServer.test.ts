@@ -22,6 +22,7 @@ async function listen(own: Partial<TrainerRequests>, uploadMs = 60_000, answerBy
 		attach: async () => "session",
 		next: async () => undefined,
 		answer: () => true,
+		withdrawIfEnded: () => undefined,
 		progress: () => true,
 		failed: () => {},
 		left: () => {},

@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 import ast
+import hashlib
 import logging
 import math
 import random
 import re
 import sys
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
 import numpy
 
-from .answers import Facts
+from .answers import Arrays, Facts
 
 # As in the node's namedMetrics.ts.
 METRIC_NAME = re.compile(r"[A-Za-z][\w./-]{0,26}", re.ASCII)
@@ -51,6 +52,29 @@ def seed_from_system() -> None:
         sys.modules["torch"].seed()
 
 
+class LastRound:
+    """Keeps the answer to the last request to train.
+
+    The node asks again if it has restarted or the round starts over. An app that trained again would count one pass
+    too many in its schedule and its privacy accountant.
+    """
+
+    def __init__(self) -> None:
+        self._kept: tuple[object, tuple[Facts, Arrays]] | None = None
+
+    def train_once(
+        self, facts: Facts, parameters: numpy.ndarray[Any, Any], train: Callable[[], tuple[Facts, Arrays]]
+    ) -> tuple[Facts, Arrays]:
+        """Returns `train()`, or its earlier result for the same job, round and model."""
+        model = hashlib.sha256(numpy.ascontiguousarray(parameters).data).digest()
+        request = facts["job"], facts["config"]["server-round"], model
+        if self._kept is None or self._kept[0] != request:
+            # The update is as large as the model, so the old one is freed first.
+            self._kept = None
+            self._kept = request, train()
+        return self._kept[1]
+
+
 class MetricFilter:
     """Passes on the metrics that a job names, and tells the operator once about each other one."""
 
@@ -64,6 +88,9 @@ class MetricFilter:
         for name, value in metrics.items():
             if name not in bounds:
                 self._warn_once(f"The metric {name} stays here, because the job's training.metrics does not name it.")
+            elif isinstance(value, float) and not math.isfinite(value) and bounds[name][1] > METRIC_BOUND:
+                # JSON has no NaN. In a job that clamps nothing, the node reads the bound as "not finite".
+                said[f"metric:{name}"] = bounds[name][1]
             elif not isinstance(value, (int, float)) or not math.isfinite(value):
                 self._warn_once(f"The metric {name} is left out whenever it is not one finite number.")
             else:

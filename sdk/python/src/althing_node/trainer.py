@@ -22,6 +22,7 @@ import numpy
 
 from .answers import Answers, Arrays, Facts
 from .connection import AlthingError, SocketConnection, refusal
+from .interruption import Interrupted, Interruption
 from .models import read_safetensors
 from .packed_digests import words_of
 from .persons import Persons
@@ -30,7 +31,8 @@ from .scalars import take_scalars, unrecorded
 PROTOCOL = 1
 # In the `shapes` of `serve`: the record may differ from others with its digest in any way.
 INCOMPLETE = 0
-PROGRESS_SECONDS = 10
+# Between the reports that a request is being worked on. The node's reply says if its job has ended.
+PROGRESS_SECONDS = 2
 # The node answers after 25 s at the latest.
 WAIT_SECONDS = 120
 # That limit applies to each call that sends, and a message may have gigabytes.
@@ -51,8 +53,8 @@ Question = tuple[int, Facts, Arrays]
 class Model(Protocol):
     """A model to train. Its parameters are exchanged as one float32 vector, in the order of `layout`.
 
-    If a method raises, or returns a clipped sum or evaluation that is not finite, it is called again on halves of
-    the records until the failing ones are found. Those count as zero. Methods must therefore keep no state between
+    If a method raises, or returns a clipped sum or a bounded evaluation that is not finite, it is called again on
+    halves of the records until the failing ones are found. Those count as zero. Methods must therefore keep no state between
     calls. `update` is not halved: it is called once more without the records for which `gradient_sum` fails. In a job
     without record-level privacy, `serve` raises any error that no particular record causes.
 
@@ -74,8 +76,9 @@ class Model(Protocol):
     which other participants see, so it must not depend on the records.
     - `epoch` is true if `update` is the user's own loop. A job without noise then runs it as plain FedAvg by default.
     For `fedprox`, it runs inside the context manager `proximal(weight)`.
-    - `metrics` maps names to functions from one record's index to a number, for jobs with `training.metrics`. Each
-    value is clamped to the job's bounds. NaN and a failure count as the lower bound.
+    - `metrics` maps names to functions from one record's index to a number, for jobs with `training.metrics`. With
+    noise, each value is clamped to the job's bounds, and NaN and a failure count as the lower bound. Without noise,
+    nothing is clamped.
     """
 
     layout: Sequence[tuple[str, Sequence[int]]]
@@ -101,8 +104,13 @@ class Model(Protocol):
     def update(self, records: numpy.ndarray, epochs: int, batch: int, learning_rate: float) -> int:
         """Trains on the records with the model's own loop; returns the number of steps."""
 
-    def evaluate(self, records: numpy.ndarray, bound: float) -> tuple[float, float]:
-        """Returns the sums of the records' losses (each from 0 to `bound`) and accuracies (each from 0 to 1)."""
+    def evaluate(self, records: numpy.ndarray, bound: float) -> tuple[float, float | None]:
+        """Returns the sums of the records' losses and accuracies.
+
+        If `bound` is finite, clamp each loss to [0, bound] and each accuracy to [0, 1]. In a job without noise it is
+        infinite: clamp nothing, because a loss may be negative or not finite. Return None for an accuracy that you do
+        not measure.
+        """
 
 
 def digest(*parts: bytes) -> bytes:
@@ -125,7 +133,8 @@ def serve(
 ) -> None:
     """Serves a job's rounds until the job ends, leaving the trained parameters in `model`.
 
-    Reconnects automatically, however long the node is down.
+    Reconnects automatically, however long the node is down. If the job is aborted or fails, the model's current
+    method is interrupted by a `BaseException`, and the process waits for another job.
 
     Args:
         name: the trainer's name, as given to `althing trainer add`.
@@ -135,7 +144,8 @@ def serve(
         shapes: needed only if records with equal digests may differ. For each record, a 32-bit hash of what its
             digest omits, or `INCOMPLETE` if that is unknown. The train/test split treats records as interchangeable
             only if both values match.
-        answers: set by adapters that divide requests among several processes.
+        answers: set by adapters. One that computes in other threads or processes has the method
+            `answer_until(interruption, facts, arrays)`, which stops them.
 
     Raises:
         AlthingError: the node refused this process (`trainer.bad_token`, `trainer.changed`, `trainer.replaced`), or
@@ -197,9 +207,16 @@ def serve(
             jobs.update([facts["job"]] if "job" in facts else [])
             # A large model's parameters are not to be here twice.
             question = None
+            progress = node.progress(place, None if facts["kind"] == "finished" else facts.get("job"))
             try:
-                with node.progress(place), unrecorded(bool(facts.get("steady"))):
-                    answer = answers.answer(facts, arrays)
+                with progress, unrecorded(bool(facts.get("steady"))):
+                    answer = _answer_until(progress.interruption, answers, facts, arrays)
+            except Interrupted:
+                text = "Job %s has ended (%s), so its training was interrupted. This process now waits for another job."
+                _log.warning(text, facts["job"][:12], progress.job_state)
+                # They would otherwise appear in the next job's curves.
+                take_scalars()
+                continue
             except BaseException:
                 node.give_up(place, traceback.format_exc())
                 raise
@@ -214,6 +231,12 @@ def serve(
                 raise
             _log.warning("Lost the node, and will reattach when it is back: %s", error)
             node, question = _until_back(attach)
+
+
+def _answer_until(interruption: Interruption, answers: Answers, facts: Facts, arrays: Arrays) -> tuple[Facts, Arrays]:
+    if hasattr(answers, "answer_until"):
+        return answers.answer_until(interruption, facts, arrays)
+    return interruption.run(lambda: answers.answer(facts, arrays))
 
 
 def local_node(directory: str | os.PathLike[str] | None) -> str | None:
@@ -286,8 +309,9 @@ class _Node:
         with contextlib.suppress(AlthingError):
             self._send(f"failed/{question}", [error.encode(errors="replace")[-TRACEBACK_BYTES:]])
 
-    def progress(self, question: int) -> _Progress:
-        return _Progress(lambda: self._send(f"progress/{question}", []))
+    def progress(self, question: int, job: str | None) -> _Progress:
+        path = f"progress/{question}/{job or ''}"
+        return _Progress(lambda: self._send(path, [])[0].headers.get("althing-job-ended"))
 
     def _send(self, what: str, body: list[Any]) -> tuple[http.client.HTTPResponse, bytes]:
         # A connection for each: none has to outlast hours of training.
@@ -313,9 +337,15 @@ class _Node:
 
 
 class _Progress:
-    """Tells the node that this process is at work."""
+    """Tells the node that this process is at work, and requests `interruption` once the job has ended.
 
-    def __init__(self, tell: Any):
+    Args:
+        tell: returns the job's state if it has ended.
+    """
+
+    def __init__(self, tell: Callable[[], str | None]):
+        self.interruption = Interruption()
+        self.job_state: str | None = None
         self._tell = tell
         self._done = threading.Event()
 
@@ -329,7 +359,9 @@ class _Progress:
         while not self._done.wait(PROGRESS_SECONDS):
             # One that is not heard is followed by the next.
             with contextlib.suppress(AlthingError):
-                self._tell()
+                if state := self._tell():
+                    self.job_state = state
+                    self.interruption.request()
 
 
 def pack(facts: Facts, arrays: Arrays) -> list[Any]:

@@ -112,3 +112,17 @@ test_that("records are registered once, and anew when they or the response are o
   known$path <- "/srv/people.csv"
   expect_silent(register(node, "people", tall, 40))
 })
+
+test_that("a trainer stops its work when the job has ended, and serves the next job", {
+  ended <- httr2::response(409, headers = "althing-job-ended: aborted")
+  node <- scripted(list(asked(7, "gradientSum"), httr2::response(409), ended, asked(8, "finished"), nothing))
+  trainer <- sums()
+  trainer$gradient_sum <- function(records, tell) repeat {
+    # The next report is due at once.
+    environment(tell)$last <- -Inf
+    tell()
+  }
+  expect_message(serve("sums", trainer, connect = function() node), "Job one has ended \\(aborted\\)")
+  sent <- vapply(node$sent, `[[`, "", "what")
+  expect_identical(sent, c("attach", "progress/7/one", "progress/7/one", "next", "answer/8"))
+})

@@ -57,7 +57,7 @@ class Case(unittest.TestCase):
 
 
 class Loops(Case):
-    def test_each_shape_trains_every_round_and_evaluates_the_last_model(self):
+    def test_each_shape_trains_exactly_the_rounds(self):
         for text in [
             LOOP,
             f"for _ in range(4):\n    got = flare.receive()\n    {STEP}",
@@ -67,9 +67,45 @@ class Loops(Case):
             f"assert flare.is_train()\ngot = flare.receive()\n{STEP}\nflare.shutdown()\nsys.exit(0)",
         ]:
             with self.subTest(text):
-                node = self.run_script(text)
-                self.assertEqual(node.said("metric:w"), [0, 1, 2, 3])
+                node = self.run_script(text.replace(STEP, f"{STEP}; seen.append(flare.get_task_name())"))
+                self.assertEqual(self.seen, ["train"] * 3)
+                self.assertEqual((node.said("metric:w"), node.said("weight")), ([0, 1, 2, None], [1, 1, 1, 0]))
                 self.assertEqual(node.parameters.tolist(), [3, 3])
+
+    def test_metrics_of_a_model_that_a_validation_has_trained_are_dropped(self):
+        text = LOOP.replace("    flare.send", "    flare.is_evaluate()\n    flare.send")
+        with self.assertLogs("althing_node") as logs:
+            self.assertEqual(self.run_script(text).answers[-1], {"weight": 0})
+        self.assertIn("changed it in the validate task", logs.output[0])
+        self.assertEqual(self.run_script(text.replace(" + 1", "")).answers[-1], {"weight": 1, "metric:w": 0})
+
+    def test_a_request_that_is_repeated_is_not_trained_again(self):
+        node = self.run_script(LOOP + "    seen.append(got.current_round)", requests(2), repeats=2)
+        self.assertEqual((self.seen, node.parameters.tolist()), ([0, 1], [2, 2]))
+
+    def test_an_ended_job_interrupts_the_script_and_the_next_job_runs_it_again(self):
+        text = f"""
+            import threading
+            while flare.is_running():
+                got = flare.receive()
+                if flare.get_job_id() == "job-1":
+                    try:
+                        builtins.abort_job()
+                        threading.Event().wait()
+                    except CAUGHT:
+                        pass
+                    finally:
+                        seen.append("cleaned up")
+                {STEP}
+            seen.append("saved")
+        """
+        for caught in ("Exception", "BaseException"):
+            with (
+                self.subTest(caught),
+                mock.patch("builtins.abort_job", lambda: self.node.interruption.request(), create=True),
+            ):
+                node = self.run_script(text.replace("CAUGHT", caught), [requests(3)[0], *requests(2, job="job-2")])
+                self.assertEqual((self.seen, node.parameters.tolist()), (["cleaned up", "saved"], [2, 2]))
 
     def test_a_loop_that_has_ended_does_not_run_again_for_the_final_model(self):
         text = f"for _ in range(2):\n    got = flare.receive()\n    {STEP}\nseen.append('saved')\n"
@@ -89,11 +125,11 @@ class Loops(Case):
     def test_rounds_count_from_zero_and_may_repeat_or_start_late(self):
         asked = [("job-1", kind, number, 4) for kind, number in [("train", 3), ("train", 3), ("evaluate", 4)]]
         self.run_script(LOOP + "    seen.append((got.current_round, got.total_rounds))", asked)
-        self.assertEqual(self.seen, [(2, 4), (2, 4), (3, 4)])
+        self.assertEqual(self.seen, [(2, 4), (2, 4)])
 
     def test_a_task_stays_until_it_is_answered(self):
         self.run_script(LOOP.replace("got =", "first = flare.receive(); got =") + "    seen.append(got is first)")
-        self.assertEqual(self.seen, [True] * 4)
+        self.assertEqual(self.seen, [True] * 3)
 
     def test_another_job_gets_a_new_run(self):
         text = "seen.append(flare.system_info()['job_id'])\n" + LOOP + "seen.append('end')"
@@ -104,7 +140,7 @@ class Loops(Case):
         model = MODEL.replace("    return", "    numpy.random.seed(0)\n    return") + "runs = []"
         text = "import model\nmodel.runs += [1]\nseen.append((len(model.runs), numpy.random.rand()))\n"
         self.run_script(f"{text}got = flare.receive()\n{STEP}", files={"model.py": model})
-        self.assertEqual([runs for runs, _ in self.seen], [1] * 4)
+        self.assertEqual([runs for runs, _ in self.seen], [1] * 3)
         self.assertNotIn(numpy.random.RandomState(0).rand(), [value for _, value in self.seen])
 
     def test_it_gets_its_arguments_and_site(self):
@@ -154,17 +190,18 @@ class Weights(Case):
         for steps, weight in cases.items():
             with self.subTest(steps):
                 text = LOOP.replace("metrics=", f"meta={{'NUM_STEPS_CURRENT_ROUND': {steps}}}, metrics=")
-                self.assertEqual(self.run_script(text).said("weight"), [weight] * 4)
+                self.assertEqual(self.run_script(text).said("weight"), [weight] * 3 + [0])
 
     def test_a_validation_has_the_weight_of_the_rounds(self):
         node = self.run_script(VALIDATES, requests(1))
         self.assertEqual(self.seen, ["train", "validate"])
         self.assertEqual(node.answers[-1], {"weight": 7, "metric:accuracy": 0.5})
 
-    def test_a_process_that_has_not_trained_finds_its_weight(self):
+    def test_a_process_that_has_not_trained_does_not_train_for_its_weight(self):
         node = self.run_script(VALIDATES, requests(1)[1:])
-        self.assertEqual(self.seen, ["validate", "train"])
-        self.assertEqual(node.answers, [{"weight": 7, "metric:accuracy": 0.5}])
+        self.assertEqual((self.seen, node.answers), (["validate"], [{"weight": 0}]))
+        weighted = VALIDATES.replace("0.5}", "0.5}, meta={'NUM_STEPS_CURRENT_ROUND': 3}")
+        self.assertEqual(self.run_script(weighted, requests(1)[1:]).answers, [{"weight": 3, "metric:accuracy": 0.5}])
 
     def test_a_job_without_metrics_has_no_final_task(self):
         self.run_script(LOOP.replace(", metrics={'w': got.params['w'][0]}", "") + "    seen.append(1)")
@@ -287,7 +324,7 @@ class Names(Case):
 
     def test_optional_meta_is_allowed(self):
         self.run_script(LOOP + "    if 'mu' in got.meta: got.meta['mu']\n    seen.append(got.meta['site_name'])")
-        self.assertEqual(self.seen, ["site-2"] * 4)
+        self.assertEqual(self.seen, ["site-2"] * 3)
 
     def test_a_bad_first_model_is_explained(self):
         for model, words in {

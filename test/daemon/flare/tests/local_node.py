@@ -9,6 +9,7 @@ from pathlib import Path
 from unittest import mock
 
 from althing_node.flare import script
+from althing_node.interruption import Interrupted, Interruption
 
 
 def requests(rounds, trained=None, job="job-1"):
@@ -20,10 +21,12 @@ def requests(rounds, trained=None, job="job-1"):
 class LocalNode:
     def __init__(self, requests):
         self.requests = requests
-        self.client = self.parameters = self.failure = None
+        self.client = self.parameters = self.failure = self.interruption = None
         self.answers = []
 
-    def run(self, folder, arguments=(), model="model:Net"):
+    def run(self, folder, arguments=(), model="model:Net", repeats=1):
+        """`repeats` is how often each request is sent."""
+        self._repeats = repeats
         with mock.patch.object(script, "serve", self._serve):
             script.serve_script("name", script.Script(folder / "client.py", folder, arguments, model, "site-2"))
         return self
@@ -36,8 +39,12 @@ class LocalNode:
             facts = {"job": job, "kind": kind, "rounds": rounds, "config": {"server-round": number}, "metrics": metrics}
             # As the node's are.
             self.parameters.flags.writeable = False
+            self.interruption = Interruption()
             try:
-                said, arrays = answers.answer(facts, {"parameters": self.parameters})
+                for _ in range(self._repeats):
+                    said, arrays = answers.answer_until(self.interruption, facts, {"parameters": self.parameters})
+            except Interrupted:
+                continue
             except BaseException as error:
                 self.failure = error
                 raise

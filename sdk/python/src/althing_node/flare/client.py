@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import dataclasses
 import json
 import logging
 from collections.abc import Callable, Iterable
 
 from ..answers import Answers, Arrays, Facts
-from ..apps import MetricFilter, metrics_section
+from ..apps import LastRound, MetricFilter, metrics_section
+from ..interruption import Interruption
 from ..trainer import digest
 from .exchange import NOT_EVALUATED, Result, Task
 from .fl_model import AppConstants
@@ -42,6 +42,7 @@ class FlareClient(Answers):
         self._params, self._ask, self._validates = params, ask, validates
         self._examples = {} if examples is None else {"examples": examples}
         self._metric_filter = MetricFilter()
+        self._last_round = LastRound()
         # By job, the weight of the last round.
         self._weights: dict[str, float] = {}
 
@@ -58,33 +59,51 @@ class FlareClient(Answers):
         """The script trains only for a job."""
 
     def answer(self, facts: Facts, arrays: Arrays) -> tuple[Facts, Arrays]:
+        return self.answer_until(Interruption(), facts, arrays)
+
+    def answer_until(self, interruption: Interruption, facts: Facts, arrays: Arrays) -> tuple[Facts, Arrays]:
+        """As `answer`. The script computes in another thread, which `interruption` stops."""
         kind, parameters = facts["kind"], arrays.pop("parameters")
         if kind == "finished":
             return {}, {}
 
         # The final model keeps the last round's number, because scripts index their schedules by it.
         number = facts["config"]["server-round"] - 1
-        task = Task(AppConstants.TASK_TRAIN, facts["job"], number, facts["rounds"], parameters, kind == "train")
-        if kind == "evaluate" and not facts["metrics"]:
-            return {"weight": 0, **self._examples}, {}
+        name = AppConstants.TASK_TRAIN if kind == "train" else AppConstants.TASK_VALIDATION
+        task = Task(name, facts["job"], number, facts["rounds"], parameters, interruption)
+        if task.is_training:
+            return self._last_round.train_once(facts, parameters, lambda: self._train(task, facts["metrics"]))
+        return self._validate(task, facts["metrics"]), {}
 
-        is_validation = kind == "evaluate" and self._validates
-        result, weight = self._ask_to_validate(task) if is_validation else self._ask_to_train(task)
-        if result is NOT_EVALUATED:
-            weight = 0
-        said = {"weight": weight, **self._examples, **self._metric_filter.select(result.metrics, facts["metrics"])}
-        return said, {} if result.change is None else {"values": result.change}
-
-    def _ask_to_train(self, task: Task) -> tuple[Result, float]:
+    def _train(self, task: Task, named: list[Facts]) -> tuple[Facts, Arrays]:
         result = self._ask(task)
-        self._weights[task.job] = result.steps or DEFAULT_WEIGHT
-        return result, self._weights[task.job]
+        assert result.change is not None
+        weight = self._weights[task.job] = result.steps or DEFAULT_WEIGHT
+        return self._describe(result, weight, named), {"values": result.change}
 
-    def _ask_to_validate(self, task: Task) -> tuple[Result, float]:
+    def _validate(self, task: Task, named: list[Facts]) -> Facts:
         """A result without steps gets the weight of the rounds, so that the final metrics continue the curve."""
-        result = self._ask(dataclasses.replace(task, name=AppConstants.TASK_VALIDATION))
+        if not named:
+            return self._skip_evaluation()
+        if not self._validates:
+            return self._skip_evaluation("the script does not call flare.is_evaluate(), and would train it instead")
+
+        result = self._ask(task)
+        if result is NOT_EVALUATED:
+            return self._skip_evaluation("the script has ended")
+        if result.change is not None and result.change.any():
+            return self._skip_evaluation("the script has changed it in the validate task. Send only metrics there")
         weight = result.steps or self._weights.get(task.job)
         if weight is None:
-            _log.info("This process has trained in no round. It trains once for its weight, and discards the model.")
-            _, weight = self._ask_to_train(task)
-        return result, weight
+            return self._skip_evaluation(
+                "this process has trained in no round, and its result has no NUM_STEPS_CURRENT_ROUND to weight it by"
+            )
+        return self._describe(result, weight, named)
+
+    def _skip_evaluation(self, reason: str | None = None) -> Facts:
+        if reason is not None:
+            _log.warning("This organization reports no metrics for the final model, because %s.", reason)
+        return {"weight": 0, **self._examples}
+
+    def _describe(self, result: Result, weight: float, named: list[Facts]) -> Facts:
+        return {"weight": weight, **self._examples, **self._metric_filter.select(result.metrics, named)}

@@ -7,10 +7,14 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ..interruption import Interrupted, Interruption
+from .fl_model import AppConstants
 from .tensors import Vector
 
 # How long a failed script waits until the node has heard of it.
 GIVE_UP_SECONDS = 10
+# How often an open task is checked for having been interrupted.
+CHECK_SECONDS = 0.2
 
 
 @dataclass(frozen=True, eq=False)
@@ -22,8 +26,12 @@ class Task:
     """From 0, as in FLARE."""
     rounds: int
     parameters: Vector
-    needs_change: bool
-    """False for the final model, of which only the metrics are used."""
+    interruption: Interruption
+    """Requested if the job ends while the task is open."""
+
+    @property
+    def is_training(self) -> bool:
+        return self.name == AppConstants.TASK_TRAIN
 
 
 @dataclass(frozen=True)
@@ -51,14 +59,25 @@ class Exchange:
         self._task: Task | None = None
         self._result: Result | None = None
         self._failure: BaseException | None = None
+        self._run_interruption = Interruption()
         self.has_finished = False
 
+    def begin_run(self) -> Interruption:
+        """Returns what stops the script's next run, if the job of its task ends."""
+        with self._changed:
+            self._run_interruption = Interruption()
+            return self._run_interruption
+
     def ask(self, task: Task) -> Result:
-        """Returns the script's result. Raises what has ended the script, if it fails first."""
+        """Returns the script's result. Raises what has ended the script if it fails first, or `Interrupted`."""
         with self._changed:
             self._task = task
             self._changed.notify_all()
-            self._changed.wait_for(lambda: self._result or self._failure)
+            while not self._changed.wait_for(lambda: self._result or self._failure, CHECK_SECONDS):
+                if task.interruption.is_requested:
+                    self._task = None
+                    self._run_interruption.request()
+                    raise Interrupted
             result, self._result = self._result, None
             if self._failure is not None:
                 raise self._failure
@@ -75,10 +94,12 @@ class Exchange:
                 raise self._failure
             return self._task
 
-    def reply(self, result: Result) -> None:
+    def reply(self, task: Task, result: Result) -> None:
+        """Ignores the result of a task that was interrupted."""
         with self._changed:
-            self._task, self._result = None, result
-            self._changed.notify_all()
+            if self._task is task:
+                self._task, self._result = None, result
+                self._changed.notify_all()
 
     def abandon(self, error: BaseException) -> None:
         """Tells the node that the open task gets no result, so that it need not wait for one."""

@@ -16,6 +16,7 @@ class ScriptRun:
 
     def __init__(self, exchange: Exchange, params: ParamsLayout, site: str):
         self._exchange, self.params, self.site = exchange, params, site
+        self.interruption = exchange.begin_run()
         self._received: tuple[Task, FLModel] | None = None
         self.job: str | None = None
         self.task_name: str | None = None
@@ -25,6 +26,7 @@ class ScriptRun:
 
     def wait(self, timeout_seconds: float | None = None) -> Task | None:
         """Returns the open task, or None after the timeout or if this run gets no more."""
+        self.interruption.check()
         if self.is_over:
             return None
         task = self._exchange.wait(timeout_seconds)
@@ -59,19 +61,20 @@ class ScriptRun:
 
         task, _ = self._received
         start = None if model.params_type == ParamsType.DIFF else task.parameters
-        change = self.params.change(model.params, start) if task.needs_change else None
+        # In a validate task, a change shows that the metrics are those of another model.
+        change = self.params.change(model.params, start) if task.is_training or model.params else None
         meta = model.meta or {}
         metrics = model.metrics or meta.get(FLMetaKey.INITIAL_METRICS) or {}
         numbers = {name: _as_number(value) for name, value in metrics.items()}
 
-        self._exchange.reply(Result(_steps_in(meta), numbers, change))
+        self._exchange.reply(task, Result(_steps_in(meta), numbers, change))
         self._received, self.has_sent = None, True
-        if task.needs_change:
+        if task.is_training:
             self._trained_rounds.add(task.round)
 
     def has_state_for(self, task: Task) -> bool:
         """Whether `task` evaluates the final model of a job from which this run has kept several rounds' state."""
-        return not task.needs_change and task.job == self.job and len(self._trained_rounds) > 1
+        return not task.is_training and task.job == self.job and len(self._trained_rounds) > 1
 
 
 def _as_number(value: Any) -> float | None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import functools
 import importlib
 import inspect
 import logging
@@ -16,6 +18,7 @@ from typing import Any, cast
 
 from ..apps import seed_from_system
 from ..errors import AlthingError
+from ..interruption import Interrupted
 from ..trainer import Model, serve
 from . import api
 from .client import FlareClient
@@ -50,7 +53,8 @@ class Script:
 def serve_script(name: str, script: Script, directory: str | None = None) -> None:
     """Runs a script as the trainer `name`, until its job has finished. If it ends earlier, it runs again.
 
-    One that has ended after several rounds does not run again just to evaluate the final model.
+    One that has ended after several rounds does not run again just to evaluate the final model. If its job is
+    aborted or fails during a task, it is interrupted, and runs again for the next job.
 
     Raises:
         AlthingError: `trainer.flare_unsupported` or `trainer.cannot_start` before it attaches; `trainer.failed` if it
@@ -70,14 +74,14 @@ def serve_script(name: str, script: Script, directory: str | None = None) -> Non
             own_modules.forget()
             _reset_process()
             run = ScriptRun(exchange, params, script.site)
-            _execute(script, run)
-            if not run.has_sent and not exchange.has_finished:
+            with contextlib.suppress(Interrupted):
+                run.interruption.run(functools.partial(_execute, script, run))
+            if not (run.has_sent or run.interruption.is_requested or exchange.has_finished):
                 message = f"{script.path.name} ended without calling flare.send(). It must answer each task."
                 raise AlthingError(message, code="trainer.failed")
             while (task := exchange.wait()) is not None and run.has_state_for(task):
                 # A new run would evaluate without that state, and overwrite what this one has saved.
-                _log.info("%s has ended, so this organization does not evaluate the final model.", script.path.name)
-                exchange.reply(NOT_EVALUATED)
+                exchange.reply(task, NOT_EVALUATED)
             if task is None:
                 return
             _log.info("%s has ended, and runs again for the next task.", script.path.name)

@@ -36,7 +36,8 @@ class Source:
     def validates(self) -> bool:
         """Whether the script asks if a task is an evaluation."""
         calls = (node for tree in self.trees for node in ast.walk(tree) if isinstance(node, ast.Call))
-        return any(last_name(call.func) == "is_evaluate" for call in calls)
+        is_imported = any(name.endswith(".is_evaluate") for name in self.flare_names)
+        return is_imported or any(last_name(call.func) == "is_evaluate" for call in calls)
 
     @property
     def uses_lightning(self) -> bool:

@@ -11,7 +11,7 @@ from typing import Any, Protocol
 import numpy
 
 from ..answers import Answers, Arrays, Facts
-from ..apps import MetricFilter
+from ..apps import LastRound, MetricFilter
 from ..trainer import digest
 from .arrays import ArrayLayout, Named
 from .configs import Config, typed_like
@@ -79,6 +79,7 @@ class FlowerClient(Answers):
         self._jobs: dict[str, _Job] = {}
         self._last_job = ""
         self._filter = MetricFilter()
+        self._last_round = LastRound()
         self._finished: Facts = {}
 
         self.layout = list(self._arrays.shapes.items())
@@ -101,8 +102,12 @@ class FlowerClient(Answers):
         if kind == "finished":
             self._finish(facts, parameters)
             return {}, {}
+        if kind == "train":
+            return self._last_round.train_once(facts, parameters, lambda: self._ask_client(facts, parameters))
+        return self._ask_client(facts, parameters)
 
-        job, server_round = self._job(facts), facts["config"]["server-round"]
+    def _ask_client(self, facts: Facts, parameters: numpy.ndarray) -> tuple[Facts, Arrays]:
+        kind, job, server_round = facts["kind"], self._job(facts), facts["config"]["server-round"]
         self._observe(job, server_round - 1 if kind == "train" else server_round, parameters)
         reply = job.run.send(kind, facts["config"], self._arrays.unflatten(parameters))
 

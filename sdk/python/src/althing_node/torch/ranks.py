@@ -18,24 +18,29 @@ import torch
 from torch import distributed
 
 from ..errors import AlthingError
+from ..interruption import Interruption
 from .rendezvous import Meeting
 
 ROLL_CALL_SECONDS = 1
 # A rank that is silent for this long is lost. It also bounds one transfer of the parameters.
 SILENCE_SECONDS = 120
 _READY, _BUSY, _FAILED = range(3)
+# Added to the state of a rank whose work is to be interrupted.
+_INTERRUPTED = 3
 
 
 class Ranks:
     """A context that all ranks enter. If one raises or is lost, the others raise `trainer.rank_failed`.
 
     It has its own gloo group, whatever backend the script uses. `gather`, `broadcast`, `fill` and `add_up` must be called
-    by all ranks, inside `together`.
+    by all ranks, inside `together`. If one rank's `interruption` is requested, the next roll call requests everyone's. All
+    ranks replace it at the same time, inside `together`.
     """
 
     def __init__(self, meeting: Meeting):
         self.own, self.count, self._store = meeting.own, meeting.count, meeting.store
         self._failure: AlthingError | None = None
+        self.interruption = Interruption()
 
     def __enter__(self) -> Ranks:
         with self._exchanging():
@@ -104,7 +109,10 @@ class Ranks:
     def _roll_call(self, state: int) -> list[int]:
         self.require_all()
         with self._exchanging():
-            states = self._numbers(state)
+            said = self._numbers(state + _INTERRUPTED * self.interruption.is_requested)
+        if max(said) >= _INTERRUPTED:
+            self.interruption.request()
+        states = [one % _INTERRUPTED for one in said]
         if _FAILED in states:
             raise self._fail(f"Rank {states.index(_FAILED)} failed")
         return states
