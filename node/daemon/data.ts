@@ -146,7 +146,7 @@ export async function openData(
 		tuning,
 		localStates,
 		curves,
-		models: createModels(node, { store, pool, datasets, localStates }),
+		models: createModels(node, { store, pool, datasets, localStates, budgets }),
 		formerJobs: await FormerJobs.open(store),
 		forecastThread,
 		async stop() {
@@ -212,12 +212,14 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 
 function createModels(
 	{ config, later, directory }: NodeContext,
-	parts: { store: Store; pool: Pool; datasets: Datasets; localStates: LocalStates },
+	parts: { store: Store; pool: Pool; datasets: Datasets; localStates: LocalStates; budgets: Budgets },
 ): Models {
-	const { store, pool, datasets, localStates } = parts;
+	const { store, pool, datasets, localStates, budgets } = parts;
 	const encodersFolder = encodersFolderOf(directory);
 	return new Models({
 		store,
+		budgets,
+		readSpec: async (jobId) => later.jobs?.specOf(jobId),
 		encoders: {
 			folder: encodersFolder,
 			embed: (column, contents) => datasets.streams.embedCells({ encodersFolder, column, contents }),

@@ -137,6 +137,7 @@ export function servicesOf(
 					new Trainings({
 						datasets,
 						jobs,
+						fileTrainings: models.costs.fileTrainings,
 						isMember: () => federation.chain !== undefined,
 						call: (...call) => callOnBehalf({ services, tokens, calls: parts.entries.calls }, ...call),
 					}),

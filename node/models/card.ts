@@ -20,6 +20,7 @@ import { type Coverage, coverageSummary, coverageWarnings } from "../../src/jobs
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import { outputNames } from "../../src/learning/formats/describedRecords.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
+import type { ModelCost } from "../../src/learning/formats/modelCost.ts";
 import type { Model } from "../../src/learning/model.ts";
 import { informative } from "../../src/techniques/training/evaluation/metricText.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
@@ -31,7 +32,7 @@ import { SOFTWARE } from "../version.ts";
 import { cardMetrics, choiceNotes, metricNotes } from "./cardMetrics.ts";
 import type { ModelSpec } from "./jobModel.ts";
 import type { LoadedModel } from "./recordedModels.ts";
-import { factsOf, type ModelFacts, shownMetrics } from "./records.ts";
+import { factsOf, shownMetrics } from "./records.ts";
 
 /** What a card says of the members, and of the statement that they approved. It is unknown once the node has left the job's federation. */
 export type JobMembers = Pick<
@@ -45,6 +46,7 @@ export const UNCERTIFIED =
 /** Returns the facts for a card that is not accompanied by exported files. */
 export function cardFacts(
 	{ job, spec, record, isBest = false }: LoadedModel & { readonly isBest?: boolean },
+	cost: ModelCost,
 	{ coverage, assumedCorrupt, disclosure, disclosureCorrection }: JobMembers = {},
 ): ModelCardFacts {
 	const facts = factsOf(record);
@@ -63,7 +65,8 @@ export function cardFacts(
 			features: featureLines(description, isTreeJob(spec)),
 			label: labelLine(description, isTreeJob(spec) ? tableOf(spec) : modelOf(spec)),
 		},
-		privacy: privacyOf(spec, facts),
+		privacy: privacyOf(spec, cost),
+		cost,
 		// A model stores the federated form of its job, even if a single organization trained it.
 		disclosure:
 			(disclosureCorrection && disclosure) ??
@@ -80,7 +83,7 @@ export function cardFacts(
 			...(facts.uncertified === undefined ? [] : [UNCERTIFIED]),
 			...(disclosureCorrection ? [correctionText(disclosureCorrection)] : []),
 			...mechanismLimits(spec, isSingleOrganization),
-			...startLimits(spec),
+			...startLimits(spec, cost),
 			...trainerLimits(spec),
 			...(hasHashedCategory(description) ? [BUCKETS_NOTE] : []),
 		],
@@ -121,19 +124,27 @@ function unitIn({ privacy }: ModelSpec): keyof typeof NEIGHBORS {
 	return unit === "client" ? "organization" : unit;
 }
 
-function privacyOf(spec: ModelSpec, { epsilonSpent, delta }: ModelFacts): ModelCardFacts["privacy"] {
-	const { privacy, data } = spec;
-	if (privacy.mechanism === "none") return [];
+/** A model without a known total has no entry, so that no program reads a part as the whole. */
+function privacyOf(spec: ModelSpec, { status, counted }: ModelCost): ModelCardFacts["privacy"] {
+	if (status !== "known" || counted === undefined) return [];
 	return [
 		{
-			subject: `records of "${data.set}" at the organization that wrote this card`,
+			subject: `records of "${spec.data.set}" at the organization that wrote this card`,
 			unit: NEIGHBORS[unitIn(spec)],
-			// If the job has spent nothing yet, report its planned bound.
-			epsilon: epsilonSpent ?? privacy.epsilon,
-			delta: delta ?? privacy.delta,
-			accountant: `${"noiseSchedule" in privacy && privacy.noiseSchedule === "adaptive" ? "Renyi privacy filter, for noise that adapts to earlier releases" : "the tighter of privacy loss distribution and Renyi accounting"}; discrete noise is accounted for as a post-processing of Gaussian noise`,
+			epsilon: counted.epsilon,
+			delta: counted.delta,
+			accountant: `${describeAccountant(spec, counted.method)}; discrete noise is accounted for as a post-processing of Gaussian noise`,
 		},
 	];
+}
+
+function describeAccountant({ privacy }: ModelSpec, method: string): string {
+	if (method === "sum") return "the sum of the parts' guarantees";
+	if (method === "rdp-filter")
+		return "Renyi privacy filter over all parts, each of which may adapt to the earlier ones";
+	if ("noiseSchedule" in privacy && privacy.noiseSchedule === "adaptive")
+		return "Renyi privacy filter, for noise that adapts to earlier releases";
+	return "the tighter of privacy loss distribution and Renyi accounting";
 }
 
 function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean): string[] {
@@ -152,7 +163,7 @@ function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean): string
 	return [
 		...(isSingleOrganization ? [] : [noise]),
 		...unitLimits(spec, isSingleOrganization),
-		"Epsilon covers this job only. Other jobs on the same records add to it, as recorded in the organization's budget ledger.",
+		"Epsilon covers the releases that this model contains. Other releases from the same records add to it, as recorded in the organization's budget ledger.",
 		"The guarantee does not cover how long training took, who took part, or when.",
 	];
 }
@@ -176,14 +187,12 @@ function unitLimits(spec: ModelSpec, isSingleOrganization: boolean): string[] {
 	];
 }
 
-function startLimits({ model }: ModelSpec): string[] {
+function startLimits({ model }: ModelSpec, { parts }: ModelCost): string[] {
 	if (!("start" in model) || model.start === undefined) return [];
-	if (model.kind === "trainer")
-		return [
-			`The node cannot tell whether the first parameters (${model.start}) were trained before. If they were, the privacy loss of that training is not counted here.`,
-		];
+	if (parts.some(({ kind }) => kind === "starting_model"))
+		return [`Training continued from another model (parameters ${model.start}).`];
 	return [
-		`Training continued from another model (parameters ${model.start}). The privacy loss of that model's training data is not counted here.`,
+		`The node cannot tell whether the first parameters (${model.start}) were trained elsewhere. If they were, the privacy loss of that training is not counted here.`,
 	];
 }
 

@@ -7,6 +7,7 @@ import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
 import type { Figure } from "../../src/charts/figure.ts";
 import { disclose, mayDisclose } from "../../src/jobs/disclose.ts";
+import type { ModelCost } from "../../src/learning/formats/modelCost.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
@@ -26,6 +27,7 @@ import type {
 } from "../api/jobs/models.ts";
 import type { ReleasedModel } from "../threshold/requests/statements.ts";
 import { cardFacts, type JobMembers, UNCERTIFIED } from "./card.ts";
+import { type CostOptions, ModelCosts } from "./cost/modelCosts.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";
 import { GapCounter, gapsWarning } from "./inputGaps.ts";
 import { noPersonalModel } from "./jobModel.ts";
@@ -48,7 +50,8 @@ import { JobTrees, type TreeOptions } from "./trees/jobTrees.ts";
 
 type KnownJob = JobMembers & Pick<JobDetail, "state" | "rounds">;
 
-export interface ModelsOptions extends RecordedModelsOptions, NetworkOptions, TreeOptions {
+export interface ModelsOptions extends RecordedModelsOptions, CostOptions, NetworkOptions, TreeOptions {
+	readonly store: RecordedModelsOptions["store"] & CostOptions["store"];
 	/** Returns the federation's signature on a job's model, if it exists. */
 	readonly signature?: (jobId: string) => Promise<FederationSignature | undefined>;
 	/** Returns whom a job covers and how far it is, if the node still knows the job. */
@@ -77,6 +80,7 @@ export class Models implements ModelService {
 	readonly starting: StartingModels;
 	readonly evaluated: EvaluatedModels;
 	readonly stored: StoredModels;
+	readonly costs: ModelCosts;
 	readonly #encodersFolder: string | undefined;
 	readonly #recorded: RecordedModels;
 	readonly #kept: KeptModels;
@@ -127,6 +131,7 @@ export class Models implements ModelService {
 		this.#kept = new KeptModels(this.#recorded);
 		this.evaluated = new EvaluatedModels(this.#recorded);
 		this.stored = new StoredModels(this.#recorded, this.starting);
+		this.costs = new ModelCosts(options, this.#recorded, this.starting);
 	}
 
 	/** See {@link RecordedModels.record}. */
@@ -153,7 +158,13 @@ export class Models implements ModelService {
 	async list(): Promise<ModelSummary[]> {
 		const records = await this.#recorded.list();
 		records.sort((a, b) => (a.createdAt < b.createdAt ? 1 : a.createdAt > b.createdAt ? -1 : 0));
-		return await Promise.all(records.map(async (record) => summaryOf(await this.#recorded.load(record))));
+		const models = await Promise.all(records.map((record) => this.#recorded.load(record)));
+		return await Promise.all(models.map(async (model) => summaryOf(model, await this.costs.compute(model))));
+	}
+
+	async computeCost(jobId: string): Promise<ModelCost | undefined> {
+		const model = await this.#recorded.ofJob(jobId);
+		return model && (await this.costs.compute(model));
 	}
 
 	/** @param params.job the job's id, an unambiguous prefix of it, a model's id, or a job followed by `-best` */
@@ -167,10 +178,11 @@ export class Models implements ModelService {
 			this.#latest = undefined;
 		const known = await this.#job?.(record.jobId);
 		const unfinishedWarning = unfinishedWarningOf(record, known);
-		const facts = cardFacts(loaded, known);
+		const cost = await this.costs.compute(loaded);
+		const facts = cardFacts(loaded, cost, known);
 		const qualityWarnings = [...(facts.quality?.warnings ?? [])];
 		return {
-			...summaryOf(loaded),
+			...summaryOf(loaded, cost),
 			architecture: record.architecture as JsonObject,
 			records: spec.data.description as unknown as JsonObject,
 			card: await model.card({ ...facts, ...signed }),
@@ -218,7 +230,8 @@ export class Models implements ModelService {
 		if (!asked && this.#latest?.key === key) return this.#latest.artifacts;
 		const source = asked ? personalSource(loaded, asker) : loaded.model;
 		const showsOwnMetrics = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
-		const facts = { ...cardFacts(loaded, await this.#job?.(loaded.record.jobId)), ...signed };
+		const cost = await this.costs.compute(loaded);
+		const facts = { ...cardFacts(loaded, cost, await this.#job?.(loaded.record.jobId)), ...signed };
 		const files = await source.artifacts(format, facts, asked, showsOwnMetrics);
 		if (format === "onnx" && this.#encodersFolder !== undefined)
 			files.push(...(await encoderArtifacts(loaded.spec.data.description, this.#encodersFolder)));
@@ -370,10 +383,10 @@ function checkpointOf({ record, isBest }: KeptModel): NonNullable<ModelDetail["c
 	};
 }
 
-function summaryOf({ record, job, spec }: LoadedModel): ModelSummary {
+function summaryOf({ record, job, spec }: LoadedModel, cost: ModelCost): ModelSummary {
 	const { promise } = traitsOf(spec);
 	const facts = factsOf(record);
-	const { epsilonSpent, delta, parameterCount: parameters, canonicalHash } = facts;
+	const { parameterCount: parameters, canonicalHash } = facts;
 	return {
 		id: record.id,
 		job: record.jobId,
@@ -383,8 +396,8 @@ function summaryOf({ record, job, spec }: LoadedModel): ModelSummary {
 		hash: canonicalHash,
 		createdAt: record.createdAt,
 		...shownMetrics(facts),
-		...(epsilonSpent === undefined ? {} : { epsilon: epsilonSpent }),
-		...(delta === undefined ? {} : { delta }),
+		...(cost.status === "known" && { epsilon: cost.epsilon, delta: cost.delta }),
 		...(promise && unitOf(promise)),
+		cost,
 	};
 }

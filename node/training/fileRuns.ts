@@ -5,6 +5,7 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { CallContext } from "../api/call.ts";
 import type { Spent, TrainingProgress } from "../api/jobs/trainings.ts";
 import { NO_TIME_LIMIT_MS } from "../api/untimedMethods.ts";
+import type { FileTrainings } from "../models/cost/fileTrainings.ts";
 import type { MethodName } from "../rpc/methods/index.ts";
 import { describeError, restoreError } from "../workers/messages.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
@@ -33,10 +34,12 @@ const PAUSE_MS = 3_600_000;
 
 export class FileRuns {
 	readonly #call: CallOnBehalf;
+	readonly #trainings: Pick<FileTrainings, "record">;
 	readonly #runs = new Map<string, FileRun>();
 
-	constructor(call: CallOnBehalf) {
+	constructor(call: CallOnBehalf, trainings: Pick<FileTrainings, "record">) {
 		this.#call = call;
+		this.#trainings = trainings;
 	}
 
 	/** @throws AlthingError `rpc.forbidden`, `train.busy`, and the training's errors, which state what it has spent */
@@ -101,6 +104,8 @@ export class FileRuns {
 					return { spent, started: { ...halt.started, plan: { ...plan, warnings } } };
 				}
 				if (halt.kind === "call") task = await this.#answer(halt, context);
+				else if (halt.kind === "record")
+					task = { kind: "answer", value: await this.#trainings.record(halt.training) };
 				else if (stepwise) {
 					run.expiry = setTimeout(() => void this.#end(run), PAUSE_MS).unref();
 					return { spent, paused: { run: run.id, step: halt.step } };

@@ -6,6 +6,7 @@ import { modelChoices } from "../../src/techniques/training/job/plannedJob.ts";
 import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { StartedTraining, TrainStartRequest } from "../api/jobs/trainings.ts";
+import type { FileTraining } from "../models/cost/fileTrainings.ts";
 import { balanceOf } from "./balance.ts";
 import { medianRows, noisySize } from "./countQuery.ts";
 import type { TrainOptions } from "./options.ts";
@@ -18,13 +19,18 @@ export type FileRequest = TrainStartRequest & {
 	readonly label: string;
 };
 
+interface FileCaller extends Pick<Run, "client" | "show" | "spent"> {
+	/** Stores the training's terms, from which the node works out its model's cost. */
+	record(training: FileTraining): Promise<unknown>;
+}
+
 /**
  * Registers the file unless it is registered, and submits its job. It reads the file and plans, so run it on a worker thread.
  * @throws AlthingError `train.*`, `data.*` and the node's refusals
  */
 export async function startOnFile(
 	request: FileRequest,
-	caller: Pick<Run, "client" | "show" | "spent">,
+	{ record, ...caller }: FileCaller,
 ): Promise<StartedTraining> {
 	const run: Run = { ...caller, path: request.file.path, options: optionsOf(request), warnings: [] };
 	const { client, options, spent, warnings } = run;
@@ -38,6 +44,10 @@ export async function startOnFile(
 		...(size !== undefined && { countedRows: (1 - HELD_OUT_FRACTION) * size }),
 	};
 	const { planned, spec } = await acceptedJob(run, prepared, counted);
+
+	const { sizeEpsilon, medianEpsilon } = prepared.shares;
+	const terms = { epsilon: options.epsilon, delta: options.delta, sizeEpsilon, medianEpsilon };
+	await record({ dataset, description: String(spec.description), terms });
 
 	const { epsilon: epsilonBefore } = await balanceOf(client, dataset);
 	// A job that stands alone has the training's whole epsilon as its part.

@@ -3,6 +3,7 @@
  * until it needs the node or its caller.
  */
 import type { Spent, StartedTraining, TrainingStep } from "../api/jobs/trainings.ts";
+import type { FileTraining } from "../models/cost/fileTrainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { MethodName } from "../rpc/methods/index.ts";
 import { describeError, restoreError, type TransferredError } from "../workers/messages.ts";
@@ -17,6 +18,7 @@ export type FileTask =
 
 type Halt =
 	| { readonly kind: "call"; readonly method: MethodName; readonly params: unknown }
+	| { readonly kind: "record"; readonly training: FileTraining }
 	| { readonly kind: "step"; readonly step: TrainingStep }
 	| { readonly kind: "started"; readonly started: StartedTraining }
 	| { readonly kind: "failed"; readonly error: TransferredError };
@@ -37,7 +39,8 @@ function halt(at: Halt): Promise<unknown> {
 function start(request: FileRequest): void {
 	const call = ((method, params) => halt({ kind: "call", method, params })) as RpcClient["call"];
 	const show = async (step: TrainingStep) => (await halt({ kind: "step", step })) === true;
-	startOnFile(request, { client: { call }, show, spent }).then(
+	const record = (training: FileTraining) => halt({ kind: "record", training });
+	startOnFile(request, { client: { call }, show, record, spent }).then(
 		(started) => halted.resolve({ kind: "started", started }),
 		(error: unknown) => halted.resolve({ kind: "failed", error: describeError(error) }),
 	);

@@ -15,6 +15,7 @@ import type {
 } from "../api/jobs/trainings.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
+import type { FileTrainings } from "../models/cost/fileTrainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import { balanceOf } from "./balance.ts";
 import { omittedLabelWarnings, trainedSchema } from "./cohort.ts";
@@ -27,6 +28,7 @@ export interface TrainingsOptions {
 	readonly jobs: Pick<AllJobs, "planTraining">;
 	readonly isMember: () => boolean;
 	readonly call: CallOnBehalf;
+	readonly fileTrainings: Pick<FileTrainings, "record">;
 }
 
 export class Trainings implements TrainingService {
@@ -35,7 +37,7 @@ export class Trainings implements TrainingService {
 
 	constructor(options: TrainingsOptions) {
 		this.#options = options;
-		this.#files = new FileRuns(options.call);
+		this.#files = new FileRuns(options.call, options.fileTrainings);
 	}
 
 	async plan(request: TrainPlanRequest, { caller }: CallContext): Promise<PlannedTraining> {

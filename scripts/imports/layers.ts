@@ -10,6 +10,7 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 		[
 			"yaml",
 			"csv.ts",
+			"shell.ts",
 			"uninterrupted.ts",
 			"charts",
 			"documents",
@@ -57,6 +58,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/audit/declarations/legalGrounds.ts",
 	"src/audit/approvalBook.ts",
 	"src/audit/memberNames.ts",
+	"src/audit/statedDisclosure.ts",
 	"src/charts/colors.ts",
 	"src/charts/svgTree.ts",
 	"src/compliance/actorText.ts",
@@ -69,6 +71,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/jobs/results/reportFormats.ts",
 	"src/jobs/results/bucketNames.ts",
 	"src/jobs/results/presentation.ts",
+	"src/learning/formats/modelCost.ts",
 	"src/statistics/presentation/digits.ts",
 	"src/privacy/budget/unitText.ts",
 	"src/techniques/evaluation/comparisonTable.ts",

@@ -13,6 +13,7 @@ import { coverage } from "./coverage.ts";
 import { checkedForecast, forecast, forecastKeys } from "./forecast.ts";
 import { JOB_STATES } from "./jobEnds.ts";
 import { heldOutMetrics } from "./metrics.ts";
+import { modelCost } from "./modelCost.ts";
 import { presentation } from "./presentation.ts";
 import { trainingPlan } from "./trainingPlan.ts";
 
@@ -226,6 +227,8 @@ export const jobDetail = jobSummary.extend({
 		.optional(),
 	/** Id of the latest model, once a round has been agreed. */
 	model: z.string().optional(),
+	/** `promise` and the rounds' `epsilonSpent` are those of this job alone. */
+	modelCost: modelCost.optional(),
 	/** A query's result, once its round has been agreed. */
 	answer: jsonObject.optional(),
 	held: z

@@ -6,6 +6,7 @@ import { count, jsonObject, time } from "../common.ts";
 import { federationSignature } from "../federation/membership.ts";
 import { unitFields } from "./jobs.ts";
 import { heldOutMetrics } from "./metrics.ts";
+import { modelCost } from "./modelCost.ts";
 import { modelFormats } from "./modelFormats.ts";
 
 export const modelFormat = z.enum(modelFormats);
@@ -25,9 +26,16 @@ export const modelSummary = z.object({
 	 * versions.
 	 */
 	evaluatedRounds: count.optional(),
-	epsilon: z.number().nonnegative().optional(),
+	epsilon: z
+		.number()
+		.nonnegative()
+		.optional()
+		.describe(
+			"The composed epsilon of all that the model contains. If it is absent, `cost.status` says why.",
+		),
 	delta: z.number().nonnegative().optional(),
 	...unitFields,
+	cost: modelCost,
 	erasureWarning: z
 		.string()
 		.optional()
@@ -38,8 +46,8 @@ export const modelSummary = z.object({
 
 /** Exact metrics on the organization's own records. */
 const ownFigures = z.object({
-	loss: z.number().nonnegative(),
-	accuracy: z.number().min(0).max(1),
+	loss: z.number().optional(),
+	accuracy: z.number().min(0).max(1).optional(),
 	/** For regression, in the label's unit. */
 	error: z.number().nonnegative().optional(),
 });
@@ -179,6 +187,8 @@ export interface ModelService {
 	list(context: CallContext): Promise<ModelSummary[]>;
 	/** Returns a job's latest model, or the one that `JOB-r5` or `JOB-best` names. Throws `model.not_found`, as the methods below do. */
 	show(params: { job: string }, context: CallContext): Promise<ModelDetail>;
+	/** Returns the privacy cost of the latest model of the job with this whole ID, if it has or had one. */
+	computeCost(jobId: string): Promise<ModelSummary["cost"] | undefined>;
 	/** Returns the part of {@link show} that says whether the model's job has completed, without building the card. */
 	progress(params: { job: string }): Promise<Pick<ModelDetail, "job" | "unfinishedWarning">>;
 	/**

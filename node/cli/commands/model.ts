@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
+import { formatEpsilon } from "../../../src/learning/formats/modelCost.ts";
 import {
 	metricsText,
 	modelCaveat,
@@ -35,7 +35,7 @@ export function registerModel(program: Command, bind: Bind): void {
 					one.round,
 					one.parameterCount,
 					[scoreText(one), modelCaveat(one)].filter(Boolean).join(", "),
-					figure(one.epsilon) ?? EXACT_TEXT,
+					formatEpsilon(one.cost),
 					one.delta,
 					timeText(one.createdAt),
 					one.unit,
@@ -191,8 +191,11 @@ function filesText({ files }: { readonly files: readonly WrittenFile[] }): strin
 function personalText({ id, records, personal, common }: NonNullable<ModelDetail["personal"]>): string {
 	if (personal === undefined)
 		return `Personalized model: ${id}. It has no metrics yet, or your role may not see them.`;
-	const figures = ({ accuracy, loss, error }: typeof personal) =>
-		error === undefined ? `accuracy ${figure(accuracy)}, loss ${figure(loss)}` : `error ${figure(error)}`;
+	function figures({ accuracy, loss, error }: NonNullable<typeof personal>): string {
+		if (error !== undefined) return `error ${figure(error)}`;
+		const measured = Object.entries({ accuracy, loss }).filter(([, value]) => value !== undefined);
+		return measured.map(([name, value]) => `${name} ${figure(value)}`).join(", ") || "not measured";
+	}
 	const beside = common === undefined ? "" : `; global model: ${figures(common)}`;
 	return `Personalized model: ${id}. On ${records} local test records: ${figures(personal)}${beside}.`;
 }

@@ -164,7 +164,6 @@ async function trainOnFile(
 ): Promise<void> {
 	const { withNode } = await import("../train/commandNode.ts");
 	const { requireOutputFolder } = await import("../train/outputFolder.ts");
-	const { notProtected } = await import("../../training/cardText.ts");
 	const { reportText } = await import("../train/result/reportText.ts");
 	const { withCost } = await import("../../training/spending.ts");
 	const { train } = await import("../train/train.ts");
@@ -180,7 +179,7 @@ async function trainOnFile(
 			hasStarted = true;
 			return train(session, client, file, { ...options, embedded });
 		});
-		session.out.result(trained, () => reportText(trained, notProtected(trained.unit)));
+		session.out.result(trained, () => reportText(trained));
 	} catch (error) {
 		// Once training has started, its errors already state their privacy cost.
 		throw hasStarted ? error : withCost(error);
@@ -192,8 +191,7 @@ async function trainOnFiles(session: Session, file: string, options: JointOption
 	const { reportText } = await import("../train/result/reportText.ts");
 	if (statedModel(options) !== undefined) requireFormat(options);
 	const trained = await trainJointly(session, file, options);
-	const notProtected = `the names and kinds of the columns, the label's classes, and each file's number of ${trained.unit}s rounded to two digits`;
-	session.out.result(trained, () => reportText(trained, notProtected));
+	session.out.result(trained, () => reportText(trained));
 }
 
 async function trainOnDataset(session: Session, options: DatasetOptions): Promise<void> {
@@ -201,8 +199,7 @@ async function trainOnDataset(session: Session, options: DatasetOptions): Promis
 	const { reportText } = await import("../train/result/reportText.ts");
 	if (statedModel(options) !== undefined) requireFormat(options);
 	const trained = await trainRegistered(session, await session.client(), options);
-	const notProtected = `the schema, and each dataset's public size (its capacity, or its number of ${trained.unit}s rounded to two digits)`;
-	session.out.result(trained, () => reportText(trained, notProtected));
+	session.out.result(trained, () => reportText(trained));
 }
 
 function declaring(flags: string, description: string): Option {

@@ -4,6 +4,7 @@ import { distinctName } from "../../../src/audit/memberNames.ts";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { awaitedText } from "../../../src/jobs/awaitedText.ts";
 import { inWords } from "../../../src/jobs/results/presentation.ts";
+import { listCostFacts } from "../../../src/learning/formats/modelCost.ts";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { JobList } from "../../api/jobs/jobList.ts";
@@ -117,6 +118,7 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 			? EXACT_TEXT
 			: `${revealsExactly(job) ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta} ${unitText(promise)} over all rounds (${inWords(promise.mechanism)})`,
 	]);
+	if (job.modelCost?.counted !== undefined) entries.push(...listCostFacts(job.modelCost));
 	if (job.deliveries !== undefined) entries.push(["reads here", deliveriesText(job.deliveries)]);
 	if (job.keysQueried !== undefined)
 		entries.push(["keys queried here", job.keysQueried.toLocaleString("en")]);

@@ -87,7 +87,8 @@ export interface MeasuringPlan extends MeasuringRequest {
  * the noise. A small table takes up to `ofSmall`, which is a fifth of the command's 1 / z^2.
  */
 const EPSILON_SHARE = { least: 0.15, perColumn: 0.01, largest: 0.23, ofSmall: 0.45 };
-const DELTA_SHARE = 0.1;
+/** The fraction of a command's delta that estimates its schema. */
+export const DELTA_SHARE = 0.1;
 /**
  * The fraction of delta spent on thresholds. A budget account reserves only 2^-10 of its delta for such terms
  * across all runs.

@@ -8,8 +8,8 @@ import { METRICS, measurementsOf } from "./learning.ts";
 type Place = readonly [table: string, row: number | undefined, field: string];
 
 /**
- * Returns the answer, each round's metrics in the table `rounds`, and the result's coverage in the tables
- * `coverage.*`. The first row names the columns.
+ * Returns the answer, each round's metrics in the table `rounds`, the result's coverage in the tables
+ * `coverage.*`, and a model's privacy cost as `modelCost.*`. The first row names the columns.
  */
 export function fieldRows(job: JobDetail): CsvValue[][] {
 	const metrics = METRICS.flatMap((metric) =>
@@ -31,6 +31,7 @@ export function fieldRows(job: JobDetail): CsvValue[][] {
 		...rowsOf(job.answer, top),
 		...metrics,
 		...rowsOf({ coverage }, top),
+		...rowsOf({ modelCost: job.modelCost }, top),
 	];
 }
 

@@ -27,6 +27,7 @@ import {
 	type ResultTable,
 } from "../../../src/jobs/results/presentation.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
+import { describePart, describeTotal, listCostFacts } from "../../../src/learning/formats/modelCost.ts";
 import { metricsText } from "../../../src/techniques/training/evaluation/metricText.ts";
 import {
 	intervalNote,
@@ -71,7 +72,7 @@ export function jobDocument(job: JobDetail, figures: readonly Figure[]): Documen
 			{ title: "Overview", blocks: [fields(...overviewOf(job))] },
 			{ title: "Result", blocks: general.length === 0 ? none : general },
 			...sections.map((section, index) => sectionOf(section, figuresOf(index))),
-			{ title: "Methods", blocks: methods.map(paragraph) },
+			{ title: "Methods", blocks: [...methods, ...describeEarlierParts(job)].map(paragraph) },
 			// A technique's own methods may only summarize the statement.
 			{
 				title: "Disclosure statement",
@@ -79,6 +80,15 @@ export function jobDocument(job: JobDetail, figures: readonly Figure[]): Documen
 			},
 		].filter(({ blocks }) => blocks.length > 0),
 	};
+}
+
+/** The methods restate the job's own guarantee, which is not that of a model with further parts. */
+function describeEarlierParts({ modelCost: cost }: JobDetail): string[] {
+	if (cost?.counted === undefined || cost.parts.length === 1) return [];
+	const earlier = cost.parts.slice(1).map((part) => describePart(part).join(": "));
+	return [
+		`That guarantee is for this job alone. The model also contains earlier releases: ${earlier.join("; ")}. Its total privacy cost is the composition of all of them: ${describeTotal(cost)}.`,
+	];
 }
 
 function statementBlocks({ disclosure, disclosureCorrection: correction }: JobDetail): Block[] {
@@ -112,6 +122,7 @@ function overviewOf(job: JobDetail): Field[] {
 	const guarantee = new Set(
 		job.disclosure?.items.flatMap((item) => (item.protection === "public_size" ? [] : [item.protectionText])),
 	);
+	const costs = job.modelCost?.counted === undefined ? [] : listCostFacts(job.modelCost);
 	// Sections state their own settings and columns.
 	const stated = result?.sections
 		? derivation.filter(({ label }) => label !== "features" && label !== "label")
@@ -122,6 +133,7 @@ function overviewOf(job: JobDetail): Field[] {
 		["Proposed by", namesIn(job)(job.proposer)],
 		...labeled(stated).filter(([, value]) => value !== ""),
 		["Privacy", [...guarantee].join("\n") || "Nothing that depends on records was revealed."],
+		...costs.map(([label, value]): Field => [capitalized(label), value]),
 		...(job.disclosureCorrection
 			? [["Correction", "The disclosure statement has a later correction. See the methods."] as const]
 			: []),

@@ -1,6 +1,7 @@
 /** Reads an organization's personal model from its local job state. */
 import { withExactItem } from "../../../src/catalog/disclosureText.ts";
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
+import type { ModelCost } from "../../../src/learning/formats/modelCost.ts";
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
 import { parameterCount } from "../../../src/learning/model.ts";
 import { hasNoisedLayers } from "../../../src/techniques/training/disclosure.ts";
@@ -59,25 +60,9 @@ export function personalCardFacts(
 	const exact = exactItem(spec, evaluation);
 	return {
 		...facts,
-		privacy: isCovered ? facts.privacy : [],
+		...(!isCovered && { privacy: [], cost: withoutNoise(facts) }),
 		...(facts.disclosure && exact && { disclosure: withExactItem(facts.disclosure, exact) }),
-		metrics:
-			evaluation === undefined
-				? {}
-				: {
-						"own held-out records": evaluation.records,
-						...(evaluation.personal.error === undefined
-							? { "own held-out loss": evaluation.personal.loss }
-							: { "own held-out mean error": evaluation.personal.error }),
-						...(evaluation.personal.accuracy > 0
-							? { "own held-out accuracy": evaluation.personal.accuracy }
-							: {}),
-						...(evaluation.common === undefined
-							? {}
-							: evaluation.common.error === undefined
-								? { "own held-out loss of the common model": evaluation.common.loss }
-								: { "own held-out mean error of the common model": evaluation.common.error }),
-					},
+		metrics: evaluation === undefined ? {} : listOwnMetrics(evaluation),
 		limits: [
 			`This is one organization's personal model (personalization.method ${personalization?.method}). It belongs to the organization that wrote this card and was not sent to anyone. Its metrics were computed on that organization's records without noise.`,
 			...(isCovered || privacy.mechanism === "none"
@@ -87,6 +72,36 @@ export function personalCardFacts(
 					]),
 			...facts.limits,
 		],
+	};
+}
+
+/** Leaves out what a trainer did not measure. */
+function listOwnMetrics({ records, personal, common }: PersonalEvaluation): Record<string, number> {
+	const metrics = {
+		"own held-out records": records,
+		"own held-out loss": personal.error === undefined ? personal.loss : undefined,
+		"own held-out mean error": personal.error,
+		"own held-out accuracy": personal.accuracy || undefined,
+		"own held-out loss of the common model": common?.error === undefined ? common?.loss : undefined,
+		"own held-out mean error of the common model": common?.error,
+	};
+	return Object.fromEntries(
+		Object.entries(metrics).filter((entry): entry is [string, number] => entry[1] !== undefined),
+	);
+}
+
+/** Returns the cost of a personal model that was trained on the records without noise. */
+function withoutNoise({ job, cost }: Pick<ModelCardFacts, "job" | "cost">): ModelCost {
+	const global = cost?.counted === undefined ? [] : cost.parts;
+	return {
+		status: "not_private",
+		parts: [
+			{ kind: "training", id: job.id, gap: "no_noise" },
+			...global.map((part) =>
+				part.kind === "training" ? { ...part, kind: "starting_model" as const } : part,
+			),
+		],
+		notProtected: ["anything that the personal model learned from this organization's records"],
 	};
 }
 

@@ -34,7 +34,8 @@ const oneWithReason = z.strictObject({ job, reason: z.string().min(1).max(500).o
 /** Returns a job as `job.show` returns it to the caller's role. */
 async function visibleJob(job: string, context: CallContext & { readonly services: Services }) {
 	const detail = await context.services.jobs.show({ job }, context);
-	const disclosed = await withDisclosedMetrics(job, detail, context);
+	const modelCost = await context.services.models.computeCost(detail.id);
+	const disclosed = await withDisclosedMetrics(job, { ...detail, ...(modelCost && { modelCost }) }, context);
 	return visibleResult({ name: "job.show", result: jobDetail }, disclosed, context.caller.role) as JobDetail;
 }
 

@@ -11,7 +11,7 @@ import type { CallContext } from "../../api/call.ts";
 import { isEnd, isFinal } from "../../api/jobs/jobEnds.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { type Follower, filterIn } from "../../jobs/admission/followUps.ts";
-import { coverOf, timesCharged } from "./cover.ts";
+import { coverOf } from "./cover.ts";
 import { compareFile } from "./ownComparison.ts";
 import { changeSchema } from "./ownFile.ts";
 import type { JointParts } from "./parts.ts";
@@ -92,7 +92,7 @@ async function submitTraining(
 		({ peer, decision }) => cohort?.includes(peer) ?? decision === "accepted",
 	);
 	const ledgers = members.flatMap(({ reason }) => filterIn(reason) ?? []);
-	const charges = timesCharged(parts.ledger, jobId);
+	const charges = parts.ledger.jobs.timesCharged(jobId);
 	const planning = { measurement, choices: proposal!.choices, units, ledgers, charges };
 	const plan = await planTraining(parts, planning, context.caller);
 	await runs.update(dataset, { plan });

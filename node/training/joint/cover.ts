@@ -50,12 +50,6 @@ export function coverOf(
 	};
 }
 
-/** Returns how often a completed measurement counts here. An attempt before a restart is not always refunded. */
-export function timesCharged(ledger: BudgetLedger, measurement: string): number {
-	const counted = ledger.history(measurement).filter(({ state }) => state !== "refunded");
-	return Math.max(1, ...PARTITIONS.map((one) => counted.filter(({ partition }) => partition === one).length));
-}
-
 export class FileApprovals implements FollowUps {
 	readonly #parts: Parts;
 	/** By dataset: the last job that its approval did not cover, and why. */
@@ -140,7 +134,7 @@ export class FileApprovals implements FollowUps {
 		{ epsilon, delta, noiseMultiplier }: Cover,
 		{ dataset, costs }: PlannedJob,
 	): string | undefined {
-		const times = timesCharged(this.#parts.ledger, measurement!);
+		const times = this.#parts.ledger.jobs.timesCharged(measurement!);
 		const measured = selfComposed(gaussian(noiseMultiplier), times);
 		// A person at several organizations pays for the training and for the evaluation.
 		const curves = PARTITIONS.map((partition) => {

@@ -7,6 +7,7 @@
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { EXACT_TEXT, type StatedDisclosure } from "../../audit/statedDisclosure.ts";
 import { modelHash, outputUnits, parameterCount, parametersHash, type Task } from "../model.ts";
+import { describePart, describeTotal, type ModelCost } from "./modelCost.ts";
 import type { TrainedModel } from "./trainedModel.ts";
 
 interface PrivacySpent {
@@ -52,8 +53,10 @@ export interface ModelCardFacts {
 		readonly label: string;
 		readonly licence?: string;
 	};
-	/** Empty when the model was trained without differential privacy. */
+	/** The guarantee of all that the model contains. Empty if it has none, or if its total is unknown. */
 	readonly privacy: readonly PrivacySpent[];
+	/** The parts of that guarantee, and what it does not protect. Absent if no job trained the model. */
+	readonly cost?: ModelCost;
 	/** The disclosure statement of the job that trained the model. Absent if no job trained it. */
 	readonly disclosure?: StatedDisclosure;
 	/** The trainer's runtime, as reported by `Trainer.backend`. */
@@ -102,11 +105,16 @@ export function createModelCard({ model, parameters }: TrainedModel, facts: Mode
 
 /** Prepends the limitations that apply to every model to those in `facts`. */
 export function withGeneralLimits(facts: ModelCardFacts): ModelCardFacts {
-	return {
-		...facts,
-		limits: [...(facts.privacy.length === 0 ? NOT_PRIVATE : PRIVATE_LIMITS), ...facts.limits],
-	};
+	return { ...facts, limits: [...listGeneralLimits(facts), ...facts.limits] };
 }
+
+function listGeneralLimits({ privacy, cost }: ModelCardFacts): string[] {
+	if (cost?.counted !== undefined && cost.status !== "known") return [NO_TOTAL, ...PRIVATE_LIMITS];
+	return privacy.length === 0 ? NOT_PRIVATE : PRIVATE_LIMITS;
+}
+
+const NO_TOTAL =
+	"No epsilon can be stated for this model as a whole: it may reveal records from which an uncounted part was computed. The limits below apply to the counted parts.";
 
 const NOT_PRIVATE = [
 	"This model was trained without differential privacy: it may reveal records it was trained on.",
@@ -216,8 +224,9 @@ export function cardMarkdown(
 		"",
 		"## Privacy spent",
 		"",
-		...privacyLines(card.privacy),
+		...privacyLines(card),
 		"",
+		...costLines(card.cost),
 		...disclosureLines(card.disclosure),
 		"## Limits of the guarantee",
 		"",
@@ -269,7 +278,25 @@ function metricLines({ metrics, intervals }: ModelCardFacts): string[] {
 	);
 }
 
-function privacyLines(privacy: ModelCardFacts["privacy"]): string[] {
+function costLines(cost: ModelCardFacts["cost"]): string[] {
+	if (cost === undefined) return [];
+	const parts = [
+		"The model contains these releases:",
+		"",
+		...markdownTable(["Part", "Cost"], cost.parts.map(describePart)),
+		"",
+	];
+	return [
+		...(cost.parts.length > 1 ? parts : []),
+		"Not protected:",
+		"",
+		...cost.notProtected.map((item) => `- ${escapeMarkdown(item)}`),
+		"",
+	];
+}
+
+function privacyLines({ privacy, cost }: ModelCardFacts): string[] {
+	if (privacy.length === 0 && cost?.counted !== undefined) return [`Total: ${describeTotal(cost)}.`];
 	if (privacy.length === 0) return [`None. Results are ${EXACT_TEXT}.`];
 	return markdownTable(
 		["Subject", "Unit", "Epsilon", "Delta", "Accountant"],

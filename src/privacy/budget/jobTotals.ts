@@ -1,7 +1,7 @@
 /** What one job has cost a dataset, as the job states it. No limit is enforced with these totals. */
 import { type Balances, queriesOf } from "./balances.ts";
 import { type Charge, type ChargeBook, type ChargeRequest, counts } from "./charges.ts";
-import type { ChargeRecord, Partition } from "./records.ts";
+import { type ChargeRecord, PARTITIONS, type Partition } from "./records.ts";
 import { DatasetSpending, type PriceList } from "./spending.ts";
 import { adaptiveEpsilon, plannedEpsilon, type Stated, type TightQuery } from "./statement.ts";
 import type { AccountTree } from "./tree.ts";
@@ -75,6 +75,40 @@ export class JobTotals {
 		return open.map((query) => ({ ...query, epsilonLimit: Math.min(statedEpsilon, ...limits) }));
 	}
 
+	/**
+	 * Returns the spending of several jobs or local releases together, over all periods. Charges to different accounts
+	 * add up as those of different splits do, because a person may be in both datasets.
+	 * @param jobs each without the charges after its `lastRound`
+	 * @returns undefined if one of them has no charge
+	 */
+	sumLosses(
+		jobs: readonly { readonly jobId: string; readonly lastRound?: number | undefined }[],
+	): DatasetSpending | undefined {
+		const spending = new DatasetSpending();
+		for (const { jobId, lastRound = Infinity } of jobs) {
+			const charges = this.#countedCharges(jobId).filter(({ record }) => record.round <= lastRound);
+			if (charges.length === 0) return undefined;
+
+			for (const charge of charges)
+				for (const { partition, dealing = "" } of this.#tree.sumsOf(charge.record))
+					spending.add(partition, this.#statedPrice(charge), `${charge.record.dataset}/${dealing}`);
+		}
+		return spending;
+	}
+
+	/** Returns the account and the ISO time of a job's first charge that counts. */
+	firstCharge(jobId: string): { readonly account: string; readonly at: string } | undefined {
+		const [first] = this.#countedCharges(jobId);
+		return first && { account: first.record.dataset, at: first.at };
+	}
+
+	/** Returns how often a job of one round counts, and at least 1. An attempt before a restart is not always refunded. */
+	timesCharged(jobId: string): number {
+		const charges = this.#countedCharges(jobId);
+		const times = PARTITIONS.map((one) => charges.filter(({ record }) => record.partition === one).length);
+		return Math.max(1, ...times);
+	}
+
 	/** Keeps the cached sums current when a charge starts or stops counting. */
 	count(charge: Charge, change: "add" | "remove"): void {
 		const { dataset, jobId } = charge.record;
@@ -91,9 +125,17 @@ export class JobTotals {
 		{ record, priced }: Pick<Charge, "record" | "priced">,
 		change: "add" | "remove",
 	): void {
-		const cost = record.stated === undefined ? priced : this.#prices.price(record.stated, record.extraDelta);
+		const cost = this.#statedPrice({ record, priced });
 		for (const { partition, dealing } of this.#tree.sumsOf(record))
 			spending[change](partition, cost, dealing);
+	}
+
+	#statedPrice({ record, priced }: Pick<Charge, "record" | "priced">): Charge["priced"] {
+		return record.stated === undefined ? priced : this.#prices.price(record.stated, record.extraDelta);
+	}
+
+	#countedCharges(jobId: string): Charge[] {
+		return [...this.#charges.ofJob(jobId)].filter(counts);
 	}
 
 	#spendingOfJob(

@@ -1,7 +1,8 @@
 /** The Models page: the latest model of each training job. `#/models/ID` shows one. */
+import { formatEpsilon } from "../../../src/learning/formats/modelCost.ts";
 import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { Loaded, Page, Status, Table, Time } from "../../components/index.ts";
-import { EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
+import { formatCount, formatNumber } from "../../format.ts";
 import { href, type Route } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { ModelPage } from "./ModelPage.tsx";
@@ -69,7 +70,8 @@ function ModelList() {
 								{
 									title: "Epsilon",
 									value: (one) => one.epsilon,
-									cell: (one) => (one.epsilon === undefined ? EXACT_TEXT : formatNumber(one.epsilon)),
+									cell: (one) =>
+										one.epsilon === undefined ? formatEpsilon(one.cost) : formatNumber(one.epsilon),
 									numeric: true,
 								},
 								{ title: "Rounds", value: (one) => one.round, numeric: true, secondary: true },

@@ -1,4 +1,5 @@
 /** Formats the result of `althing train` for a terminal. */
+import { describeTotal } from "../../../../src/learning/formats/modelCost.ts";
 import { TOO_NOISY } from "../../../../src/techniques/training/evaluation/metricText.ts";
 import { intervalNote, qualityRows } from "../../../../src/techniques/training/evaluation/qualityText.ts";
 import { isTreeJob } from "../../../../src/techniques/trees/job/treeKinds.ts";
@@ -6,8 +7,7 @@ import { bytesText, figure, printable, shortId, table } from "../../common/text.
 import { qualityTable } from "../../jobs/roundsText.ts";
 import type { Trained } from "./trainedModel.ts";
 
-/** @param notProtected the facts that were released without noise */
-export function reportText(trained: Trained, notProtected: string): string {
+export function reportText(trained: Trained): string {
 	const { files, epsilon, delta, budget, dataset, job, warnings, unit } = trained;
 	const { description, size } = epsilon;
 	const training = trained.jobEpsilonSpent ?? trained.jobEpsilon;
@@ -33,11 +33,24 @@ export function reportText(trained: Trained, notProtected: string): string {
 		...(budget.unit === "mixed"
 			? ["That total includes charges per record, so it is not a guarantee per person."]
 			: []),
-		`Not protected: ${notProtected}.`,
+		...earlierLines(trained),
+		`Not protected: ${trained.cost.notProtected.join("; ")}.`,
 		`Predict with \`althing model predict ${shortId(job)} FILE\`, after \`althing start\` if the node is not running.`,
 		...auditLines(trained),
 		`Is it better than your own? \`althing model evaluate ${shortId(job)} --against own\` tells, and costs no budget.`,
 	].join("\n");
+}
+
+/** The table has what this command spent. A model costs more if it also contains an earlier release. */
+function earlierLines({ cost, epsilon, totalEpsilon }: Trained): string[] {
+	const isAlone = epsilon.description + epsilon.size === 0;
+	const exceedsTable = isAlone
+		? cost.parts.length > 1
+		: cost.epsilon === undefined || cost.epsilon > totalEpsilon;
+	if (!exceedsTable) return [];
+	return [
+		`The model also contains earlier releases, which its card lists. Its total: ${describeTotal(cost)}.`,
+	];
 }
 
 function auditLines({ job, model }: Trained): string[] {

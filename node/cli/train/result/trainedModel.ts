@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../../../../src/data/derivation/derivationText.ts";
 import { type DatasetSchema, privacyUnitOf } from "../../../../src/data/schema.ts";
+import type { ModelCost } from "../../../../src/learning/formats/modelCost.ts";
 import type { AccountUnit } from "../../../../src/privacy/budget/records.ts";
 import type { ShownMetrics } from "../../../../src/techniques/training/evaluation/metricText.ts";
 import {
@@ -28,8 +29,10 @@ interface ExportedModel extends ShownMetrics {
 	readonly accuracyMargin?: number | undefined;
 	/** The half width of `accuracyInterval`. */
 	readonly accuracyHalfWidth?: number | undefined;
-	/** The epsilon that the job spent, as on the model card. It is at most the training's part of the command's. */
+	/** The epsilon that the job spent. It is at most the training's part of the command's. */
 	readonly jobEpsilonSpent?: number | undefined;
+	/** The cost of all that the model contains, as on its card. It includes releases from before this command. */
+	readonly cost: ModelCost;
 	/** The ledger's total epsilon for these records, and its limit. */
 	readonly budget: {
 		readonly spent: number;
@@ -55,7 +58,7 @@ export interface Trained extends ExportedModel {
 	readonly cohort?: { readonly size?: number; readonly facts: readonly DerivationFact[] } | undefined;
 	/** The parts of the command's epsilon. `size` includes the median number of rows per person. */
 	readonly epsilon: Readonly<Spent>;
-	/** The guarantee of all parts together, at `delta`. They compose, so it can be below their sum. */
+	/** The guarantee of the command's parts together, at `delta`. They compose, so it can be below their sum. */
 	readonly totalEpsilon: number;
 	/** Identifies the job that the node chose, whichever client asked for it. */
 	readonly planHash: string;
@@ -122,7 +125,8 @@ export async function exportTrainedModel(
 		dataset,
 		files,
 		budget,
-		jobEpsilonSpent: shown.epsilon,
+		jobEpsilonSpent: shown.cost.parts[0]?.epsilon,
+		cost: shown.cost,
 		...metrics,
 		accuracyMargin: leadMargin(metrics),
 		accuracyHalfWidth: interval && (interval[1] - interval[0]) / 2,

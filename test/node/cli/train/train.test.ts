@@ -53,7 +53,12 @@ function trainWith(
 		// The node's steps run on this thread, where the scripted answers are.
 		"train.start": async (request) => {
 			const spent = nothingSpent();
-			const caller = { client: { call } as unknown as RpcClient, show: async () => true, spent };
+			const caller = {
+				client: { call } as unknown as RpcClient,
+				show: async () => true,
+				record: async () => {},
+				spent,
+			};
 			const started = await startOnFile(request as FileRequest, caller).catch((error: unknown) => {
 				throw withCost(error, spent, Number(request.epsilon));
 			});

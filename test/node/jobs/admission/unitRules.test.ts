@@ -180,7 +180,9 @@ describe("the unit and its assumption", () => {
 	const cardOf = (job: Job, participants = 5) => {
 		const hashes = { canonicalHash: "ab".repeat(32), resultHash: "cd".repeat(32) };
 		const record = { round: 5, metrics: { participants, parameterCount: 650, ...hashes } };
-		return cardFacts({ job: { name: "digits" }, spec: job, record } as unknown as LoadedModel);
+		const counted = { epsilon: 4, delta: 1e-6, method: "single" };
+		const model = { job: { name: "digits" }, spec: job, record } as unknown as LoadedModel;
+		return cardFacts(model, { status: "known", counted, parts: [], notProtected: [] });
 	};
 
 	it("are in the disclosure statement", () => {

@@ -1,0 +1,72 @@
+/** Remembers the total and the noisy counts of each training on a file, which its job does not state as keys. */
+import { z } from "zod";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { type Collection, defineCollection } from "../../store/collection.ts";
+import type { Store } from "../../store/index.ts";
+
+const termsSchema = z.strictObject({
+	/** The limit of the whole command. */
+	epsilon: z.number().positive(),
+	delta: z.number().positive(),
+	/** The epsilon of the count of records, if there was one. */
+	sizeEpsilon: z.number().positive().optional(),
+	/** The epsilon of the median number of rows per person, if it was measured. */
+	medianEpsilon: z.number().positive().optional(),
+});
+const FILE_TRAININGS = defineCollection("file-trainings", termsSchema, "keep");
+
+export type FileTerms = z.infer<typeof termsSchema>;
+
+/** A training whose job is about to be submitted. */
+export interface FileTraining {
+	readonly dataset: string;
+	/** The job's description. It must differ between trainings with different terms. */
+	readonly description: string;
+	readonly terms: FileTerms;
+}
+
+/**
+ * The key is the job's dataset and description, since its ID is not known before it is submitted. A copy of the job,
+ * whose settings follow from the same counts, therefore finds them too.
+ */
+export class FileTrainings {
+	readonly #terms: Collection<FileTerms>;
+
+	constructor(store: Pick<Store, "collection">) {
+		this.#terms = store.collection(FILE_TRAININGS);
+	}
+
+	/** Call it before the job is submitted, so that no crash leaves a job without its terms. */
+	record({ dataset, description, terms }: FileTraining): Promise<void> {
+		// The store takes no undefined values.
+		return this.#terms.put(computeKey(dataset, description), JSON.parse(JSON.stringify(terms)));
+	}
+
+	async find(dataset: string, description: string): Promise<FileTerms | undefined> {
+		return (await this.#terms.get(computeKey(dataset, description))) ?? readEarlierTerms(description);
+	}
+}
+
+function computeKey(dataset: string, description: string): string {
+	return toHex(hashFields("althing/file-training/1", Buffer.from(dataset), Buffer.from(description)));
+}
+
+/** Releases up to 0.4.0 stored the terms only in the job's description, in these words. */
+function readEarlierTerms(description: string): FileTerms | undefined {
+	const total = /^Trained by althing train for epsilon (\S+)(?: per person)? at delta (\S+) in all;/.exec(
+		description,
+	);
+	if (total === null) return undefined;
+
+	const readEpsilon = (pattern: RegExp) => {
+		const text = pattern.exec(description)?.[1];
+		return text === undefined ? undefined : Number(text);
+	};
+	return termsSchema.safeParse({
+		epsilon: Number(total[1]),
+		delta: Number(total[2]),
+		sizeEpsilon: readEpsilon(/ Counting the \w+ took epsilon (\S+)\. /),
+		medianEpsilon: readEpsilon(/ rows per person took epsilon (\S+)\. /),
+	}).data;
+}

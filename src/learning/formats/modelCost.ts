@@ -1,0 +1,96 @@
+/** The privacy cost of all that a model contains, and its wording on cards, in lists and in reports. */
+import { EXACT_TEXT } from "../../audit/statedDisclosure.ts";
+
+export const COST_STATUSES = ["known", "unknown", "unbounded", "not_private"] as const;
+export const COST_PART_KINDS = ["training", "starting_model", "schema", "count", "tuning"] as const;
+export const COST_GAPS = ["unknown", "no_noise", "other_unit"] as const;
+
+/** One release that a model contains. */
+export interface CostPart {
+	readonly kind: (typeof COST_PART_KINDS)[number];
+	/** The ID of its job or charge, or the hash of a starting model that this node did not train. */
+	readonly id?: string | undefined;
+	readonly epsilon?: number | undefined;
+	readonly delta?: number | undefined;
+	/** Why it cannot be composed with the others. */
+	readonly gap?: (typeof COST_GAPS)[number] | undefined;
+}
+
+export interface ModelCost {
+	readonly status: (typeof COST_STATUSES)[number];
+	/** The guarantee of the whole model. Present only if the status is `known`. */
+	readonly epsilon?: number | undefined;
+	readonly delta?: number | undefined;
+	/** The composition of the parts without a gap. Absent if the model's own training has no noise. */
+	readonly counted?:
+		| { readonly epsilon: number; readonly delta: number; readonly method: string }
+		| undefined;
+	/** The model's own training comes first. */
+	readonly parts: CostPart[];
+	/** What the model reveals without noise or treats as public, a noun phrase each. */
+	readonly notProtected: string[];
+}
+
+const PART_NAMES: Readonly<Record<CostPart["kind"], string>> = {
+	training: "training",
+	starting_model: "training of a starting model",
+	schema: "measurement of the schema",
+	count: "count that chose the settings",
+	tuning: "tuning that chose the settings",
+};
+
+const GAP_TEXTS: Readonly<Record<NonNullable<CostPart["gap"]>, string>> = {
+	unknown: "unknown, because this node has no record of it",
+	no_noise: EXACT_TEXT,
+	other_unit: "not comparable, because it protects another unit of privacy",
+};
+
+const SHORT_TEXTS = { unknown: "unknown", unbounded: "no guarantee", not_private: EXACT_TEXT } as const;
+
+/** Returns the model's epsilon for a table cell, or why it has none. */
+export function formatEpsilon({ status, epsilon = 0 }: ModelCost): string {
+	return status === "known" ? formatNumber(epsilon) : SHORT_TEXTS[status];
+}
+
+/** Returns the total as a phrase, such as "epsilon 2 at delta 0.000001". */
+export function describeTotal({ status, counted }: ModelCost): string {
+	if (status === "not_private" || counted === undefined) return EXACT_TEXT;
+	if (status === "known") return describeGuarantee(counted);
+
+	const why =
+		status === "unknown"
+			? "unknown, because the cost of a part cannot be counted here"
+			: "no guarantee, because a part was trained without differential privacy";
+	return `${why}; the other parts alone cost ${describeGuarantee(counted)}`;
+}
+
+/** Returns the name and the cost of a part. */
+export function describePart({
+	kind,
+	id,
+	epsilon = 0,
+	delta = 0,
+	gap,
+}: CostPart): [name: string, cost: string] {
+	// A charge's ID has a prefix and is short already.
+	const shortId = id?.replace(/^([0-9a-f]{12})[0-9a-f]+$/, "$1");
+	const name = shortId === undefined ? PART_NAMES[kind] : `${PART_NAMES[kind]} (${shortId})`;
+	return [name, gap === undefined ? describeGuarantee({ epsilon, delta }) : GAP_TEXTS[gap]];
+}
+
+/** Returns the whole cost as labeled values, with lower-case labels. */
+export function listCostFacts(cost: ModelCost): [label: string, value: string][] {
+	const parts = cost.parts.map((part) => describePart(part).join(": "));
+	const facts: [string, string][] = [["model's total cost", describeTotal(cost)]];
+	if (parts.length > 1) facts.push(["composed of", parts.join("; ")]);
+	facts.push(["not protected", cost.notProtected.join("; ")]);
+	return facts;
+}
+
+function describeGuarantee({ epsilon, delta }: { readonly epsilon: number; readonly delta: number }): string {
+	return `epsilon ${formatNumber(epsilon)} at delta ${formatNumber(delta)}`;
+}
+
+function formatNumber(value: number): string {
+	return String(Number(value.toPrecision(4)));
+}
