@@ -267,6 +267,7 @@ describe("recording", () => {
 		expect(others).toEqual([]);
 		const model = modelOf(classes);
 		expect(summary).toEqual({
+			cost: expect.objectContaining({ status: "known", epsilon: 0.4, delta: 1e-5 }),
 			evaluatedRounds: 3,
 			id: `${jobId.slice(0, 12)}-r4`,
 			job: jobId,

@@ -22,6 +22,7 @@ import { href } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
+import { Cost } from "../models/Cost.tsx";
 import { Estimate } from "../models/Estimate.tsx";
 import { Quality } from "../models/Quality.tsx";
 import { Correction, DisclosedItems, Disclosure, privacyText } from "./Disclosure.tsx";
@@ -125,6 +126,7 @@ function Course({ job: given }: Props) {
 			{isUnderWay(job) && <Now job={job.id} />}
 			{job.presentation?.result && <Answer job={job} result={job.presentation.result} />}
 			<Quality metrics={job.finalEvaluation} label={labelOfJob(job)} guarantee={job.promise} />
+			<Cost cost={job.modelCost} />
 			{(job.state === "completed" || hasParts) && <Report job={job} appendices={appendices} />}
 			{job.neighbours && (
 				<p class="muted">
