@@ -18,6 +18,7 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 	const { byUnit, ...unit } = ledger.totals.units(id);
 	const endsAt = periodEndsAt(account);
 	const frozenBy = freezeAbove(ledger, account);
+	const unattributed = kind === "job" ? [] : [...new Set(ledger.unattributed.map(({ dataset }) => dataset))];
 	return {
 		account: id,
 		kind,
@@ -42,6 +43,7 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 		delegated: account.delegated !== undefined,
 		...(frozen === undefined ? {} : { frozen }),
 		...(frozenBy && { frozenBy }),
+		...(unattributed.length > 0 && { unattributed }),
 		...(expiresAt === undefined ? {} : { expiresAt }),
 		analysts: [...account.analysts].map(([analyst, { epsilonLimit }]) => ({
 			analyst,

@@ -228,6 +228,6 @@ function changeView({ at, by, record: { type, ...details } }: LedgerEntry) {
 }
 
 /** Returns the author to record for a change: a person, or else the token's name and ID. */
-function personOf({ caller }: CallContext): string {
+export function personOf({ caller }: CallContext): string {
 	return caller.person ?? `${caller.tokenName} (${caller.tokenId})`;
 }

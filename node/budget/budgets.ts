@@ -7,6 +7,7 @@ import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, codeOf, hasCode } from "../../crypto/error.ts";
 import { type UnitRule, unitRefusalByPolicy } from "../../src/jobs/keys/unitRules.ts";
 import { decimal } from "../../src/privacy/budget/account.ts";
+import { UNKNOWN_SPLIT } from "../../src/privacy/budget/attribution.ts";
 import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
 import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import { deliveriesOf } from "../../src/privacy/budget/deliveries.ts";
@@ -28,7 +29,7 @@ import { budgetEntry } from "./auditEntries.ts";
 import { BudgetClock, type BudgetTime } from "./budgetClock.ts";
 import { Commitments } from "./commitments.ts";
 import { BUDGET_KIND, budgetsIn, isChange } from "./ledgerRecords.ts";
-import { MissedCharges, UNKNOWN_SPLIT } from "./missedCharges.ts";
+import { MissedCharges } from "./missedCharges.ts";
 import { extendRestoreFreeze } from "./restoreFreeze.ts";
 
 /** The author of entries that no person made, such as charges, refunds and finalizations. */
@@ -127,6 +128,7 @@ export class Budgets {
 		this.missed = new MissedCharges({
 			ledger,
 			changesOf: (account) => this.changesOf(account),
+			change: (change, by) => this.change(change, by),
 			stamp: () => this.#stamp(NODE),
 			write: (entry) => this.#write(entry),
 			finalise: (chargeId) => this.finalise(chargeId),
@@ -143,11 +145,10 @@ export class Budgets {
 
 	/**
 	 * Opens a new dataset's account with the configured limits, or assigns it the account of a dataset with the
-	 * same records. An existing account is kept.
+	 * same records. An existing account is kept. Records that are added under the name of missed jobs take their spending.
 	 * @returns the account's name
 	 * @throws AlthingError `budget.account_exists` if an account of another kind has the name,
-	 *   `data.several_budgets` if the name has its own account but the records belong to another, or as
-	 *   {@link MissedCharges.requireNoneUnclaimed}
+	 *   `data.several_budgets` if the name has its own account but the records belong to another
 	 */
 	async openAccount(dataset: string, records?: SplitRecords): Promise<string> {
 		const named = this.ledger.account(dataset)?.id;
@@ -158,13 +159,12 @@ export class Budgets {
 				`The name ${dataset} has a privacy budget of its own, but its records belong to budget ${shared}. Nothing was registered. Use another name or, if the match is false, add it with \`--budget-of ${dataset} --reason TEXT\`.`,
 				{ accounts: [dataset, shared] },
 			);
-		const isUnclaimed = this.missed.isUnclaimed(dataset);
-		if (isUnclaimed && shared !== undefined && shared !== named) await this.missed.passOn(dataset, shared);
-		if ((named ?? shared) === undefined && records?.separate !== true)
-			this.missed.requireNoneUnclaimed(dataset);
+		const isAbsent = this.missed.isAbsent(dataset);
+		if (isAbsent && shared !== undefined && shared !== named)
+			await this.missed.attribute({ mark: dataset, account: unclaimedAccountOf(dataset) }, shared, NODE);
 
 		// A name that has referred to a shared account cannot become an account's own name.
-		const leaves = records?.separate === true && named !== undefined && named !== dataset && !isUnclaimed;
+		const leaves = records?.separate === true && named !== undefined && named !== dataset && !isAbsent;
 		const wanted = leaves ? withSuffix(dataset, OWN) : (shared ?? dataset);
 		if (this.ledger.account(wanted)?.kind !== "dataset") await this.#openNew(wanted);
 		const { id: account, unit } = this.ledger.account(wanted)!;
@@ -501,8 +501,8 @@ export class Budgets {
 	}
 
 	/** Makes a job count against the limits of the token that submits it. Call it before the job is proposed. */
-	async recordSubmitter(jobId: string, token: string): Promise<void> {
-		const entry = entryOf(this.#stamp(NODE), { type: "submit", jobId, token });
+	async recordSubmitter(jobId: string, token: string, by = NODE): Promise<void> {
+		const entry = entryOf(this.#stamp(by), { type: "submit", jobId, token });
 		await this.#write(entry);
 		this.ledger.apply(entry);
 	}

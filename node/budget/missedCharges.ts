@@ -2,18 +2,22 @@
  * The charges of jobs that ran after the backup from which this node was restored. The backup also lacks the datasets
  * and deliveries that were added later, so these charges follow the records when the operator adds them again.
  */
-import { AlthingError } from "../../crypto/error.ts";
-import { isExpired } from "../../src/privacy/budget/account.ts";
+import {
+	ATTRIBUTED_SPLIT,
+	isMissed,
+	markJob,
+	nameCopy,
+	splitOfMissedJob,
+	UNKNOWN_SPLIT,
+	type Unattributed,
+} from "../../src/privacy/budget/attribution.ts";
+import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
 import type { ChargeRequest, ChargeView } from "../../src/privacy/budget/charges.ts";
 import { isChargedTo } from "../../src/privacy/budget/deliveries.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import type { LedgerEntry, Stamp } from "../../src/privacy/budget/records.ts";
-import { isMissed } from "../../src/privacy/budget/settlement.ts";
 import { accountsAbove } from "./accountPath.ts";
-import { type RestoreFreeze, restoreFreezeOf } from "./restoreFreeze.ts";
-
-/** The train/test split of a dataset that only missed jobs have named. */
-export const UNKNOWN_SPLIT = "missed";
+import { listRestoreFreezes, type RestoreFreeze } from "./restoreFreeze.ts";
 
 /** For this long after a restore, a new delivery may be one that was lost. */
 const REMINDER_MS = 30 * 86_400_000;
@@ -21,6 +25,7 @@ const REMINDER_MS = 30 * 86_400_000;
 interface Parts {
 	readonly ledger: BudgetLedger;
 	changesOf(account: string): LedgerEntry[];
+	change(change: ChangeRecord, by: string): Promise<void>;
 	stamp(): Stamp;
 	write(entry: LedgerEntry): Promise<void>;
 	finalise(chargeId: string): Promise<void>;
@@ -42,49 +47,64 @@ export class MissedCharges {
 		const { ledger, stamp, write, finalise } = this.#parts;
 		for (const request of requests) {
 			const { chargeId, jobId } = request;
-			const dealing = split === "unknown" ? `${UNKNOWN_SPLIT}/${jobId}` : undefined;
+			const dealing = split === "unknown" ? splitOfMissedJob(jobId) : undefined;
 			if (!ledger.hasCharge(chargeId)) await write(ledger.preparePastCharge(request, stamp(), dealing));
 			if (ledger.charge(chargeId).state !== "released") await finalise(chargeId);
 		}
 	}
 
-	/** Whether only missed jobs have named a dataset, and the operator has yet to add it again. */
+	/** Whether only missed jobs have named a dataset, and nobody has said whose records it held. */
 	isUnclaimed(dataset: string): boolean {
 		return this.#parts.ledger.registration(dataset)?.dealing === UNKNOWN_SPLIT;
 	}
 
+	/** Whether only missed jobs have named a dataset, even if a person has said which budget it had. */
+	isAbsent(dataset: string): boolean {
+		return (
+			this.isUnclaimed(dataset) || this.#parts.ledger.registration(dataset)?.dealing === ATTRIBUTED_SPLIT
+		);
+	}
+
+	/** Makes a job count against every budget, because it may have read other records than its dataset's name has here. */
+	async doubt(dataset: string, jobId: string, by: string): Promise<void> {
+		const { ledger, change } = this.#parts;
+		const mark = markJob(dataset, jobId);
+		if (ledger.registration(mark) !== undefined) return;
+
+		const account = ledger.account(dataset)!.id;
+		await change({ type: "register", dataset: mark, account, dealing: UNKNOWN_SPLIT }, by);
+	}
+
 	/**
-	 * The node has never seen the records of an unclaimed dataset, so it cannot recognize them under another name.
-	 * @throws AlthingError `data.budget_unclaimed`
+	 * Charges missed jobs to the account that their records belong to, and to no other from then on. It can be repeated
+	 * after a crash.
 	 */
-	requireNoneUnclaimed(dataset: string): void {
-		const { ledger, stamp } = this.#parts;
-		for (const [name, { account }] of ledger.registrations) {
-			const isOpen = this.isUnclaimed(name) && !isExpired(ledger.account(account)!, stamp().at);
-			if (!isOpen) continue;
-
-			throw new AlthingError(
-				"data.budget_unclaimed",
-				`Nothing was registered. After the backup from which this node was restored, jobs read a dataset ${name}, which has not been added again. If these are its records, add them as ${name}. If not, add ${name} first, or pass \`--budget-of ${dataset} --reason TEXT\`. If its records are gone for good, run \`althing budget expire ${account}\`.`,
-				{ dataset: name, account },
-			);
+	async attribute(spending: Omit<Unattributed, "dataset">, account: string, by: string): Promise<void> {
+		const { ledger, change } = this.#parts;
+		// A member may report another job while the copies are written.
+		while (spending.account !== account) {
+			const copies = ledger
+				.missedCharges(spending)
+				.map((charge) => copyOf(charge, account, { dataset: account }))
+				.filter(
+					({ chargeId }) => !ledger.hasCharge(chargeId) || ledger.charge(chargeId).state !== "released",
+				);
+			if (copies.length === 0) break;
+			await this.charge(copies, "unknown");
 		}
-	}
-
-	/** Charges an unclaimed dataset's jobs to the account that its records turn out to belong to. */
-	async passOn(dataset: string, account: string): Promise<void> {
-		const copies = this.#of(dataset).map((charge) => copyOf(charge, account, { dataset: account }));
-		await this.charge(copies, "unknown");
+		await change({ type: "register", dataset: spending.mark, account, dealing: ATTRIBUTED_SPLIT }, by);
 	}
 
 	/**
-	 * Charges a new delivery account for the missed jobs, if they may have read its records: until the operator has
-	 * lifted the restore's freeze, and afterward if its files are older than the restore.
+	 * Charges a new delivery account for the missed jobs, if they may have read its records: those of a restore whose
+	 * freeze stands, and those of every restore that is younger than its files.
 	 * @param modifiedMs the Unix time of its oldest file
 	 */
 	async extendTo(account: string, delivery: number, modifiedMs: number): Promise<void> {
-		const freeze = this.#freezeAbove(account);
-		if (freeze === undefined || (freeze.isLifted && modifiedMs > Date.parse(freeze.lastAt))) return;
+		const freeze = this.#listFreezes(account).find(
+			({ isLifted, lastAt }) => !isLifted || modifiedMs <= Date.parse(lastAt),
+		);
+		if (freeze === undefined) return;
 
 		const copies = this.#since(freeze, account, 1).map((charge) =>
 			copyOf(charge, `delivery-${delivery}`, { deliveries: [delivery] }),
@@ -94,35 +114,44 @@ export class MissedCharges {
 
 	/** Tells the operator what {@link extendTo} did with a delivery account, if there were any missed jobs. */
 	deliveryNotices(account: string, delivery: number): string[] {
-		const freeze = this.#freezeAbove(account);
-		if (freeze === undefined || this.#since(freeze, account, 1).length === 0) return [];
+		const freezes = this.#listFreezes(account);
+		const [first, latest] = [freezes[0], freezes.at(-1)];
+		if (first === undefined || latest === undefined) return [];
 
 		const jobs = "the jobs that ran between this node's backup and its restore";
-		if (this.#since(freeze, account, delivery).length > 0)
+		if (this.#since(first, account, delivery).length > 0)
 			return [`This delivery was charged for ${jobs}, because they may have read it.`];
-		if (Date.parse(this.#parts.stamp().at) - Date.parse(freeze.lastAt) > REMINDER_MS) return [];
+		if (this.#since(latest, account, 1).length === 0) return [];
+		if (Date.parse(this.#parts.stamp().at) - Date.parse(latest.lastAt) > REMINDER_MS) return [];
 		return [
 			`This delivery was not charged for ${jobs}, because its files are newer. If they had read its records, lower the limit by their cost with \`althing budget set\`.`,
 		];
 	}
 
-	#freezeAbove(account: string): RestoreFreeze | undefined {
-		return accountsAbove(this.#parts.ledger, account).flatMap(
-			({ id }) => restoreFreezeOf(this.#parts, id) ?? [],
-		)[0];
-	}
+	/** Returns the restores' freezes, oldest first. An account may have been opened or moved under a new top since. */
+	#listFreezes(account: string): RestoreFreeze[] {
+		const { ledger } = this.#parts;
+		if (ledger.missedCharges({ account }).length === 0) return [];
 
-	#of(dataset: string): ChargeView[] {
-		return this.#parts.ledger.history(dataset).filter(isMissed);
+		const above = new Set(accountsAbove(ledger, account));
+		const freezes = ledger.accounts().flatMap((one) =>
+			listRestoreFreezes(this.#parts, one.id).map((freeze) => ({
+				...freeze,
+				isLifted: freeze.isLifted || !above.has(one),
+			})),
+		);
+		return freezes.sort((a, b) => a.firstAt.localeCompare(b.firstAt));
 	}
 
 	/** Every missed job is charged to the first delivery account, and its copies are not. */
 	#since({ firstAt }: RestoreFreeze, account: string, delivery: number): ChargeView[] {
-		return this.#of(account).filter((charge) => charge.at >= firstAt && isChargedTo(charge, delivery));
+		return this.#parts.ledger
+			.history(account)
+			.filter((charge) => isMissed(charge) && charge.at >= firstAt && isChargedTo(charge, delivery));
 	}
 }
 
 function copyOf(charge: ChargeView, suffix: string, changes: Partial<ChargeRequest>): ChargeRequest {
 	const { at, state, liveAttempts, deadAttempts, epsilonAfter, deliveries, ...request } = charge;
-	return { ...request, attempt: 0, chargeId: `${charge.chargeId}/${suffix}`, ...changes };
+	return { ...request, attempt: 0, chargeId: nameCopy(charge.chargeId, suffix), ...changes };
 }

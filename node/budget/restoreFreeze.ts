@@ -60,18 +60,21 @@ export async function extendRestoreFreeze(
 
 /** Returns an account's latest freeze by a restore, even if a later freeze has replaced its reason. */
 export function restoreFreezeOf(budgets: Changes, account: string): RestoreFreeze | undefined {
-	let freeze: RestoreFreeze | undefined;
+	return listRestoreFreezes(budgets, account).at(-1);
+}
+
+/** Returns all of an account's freezes by a restore, oldest first. */
+export function listRestoreFreezes(budgets: Changes, account: string): RestoreFreeze[] {
+	const lifted: RestoreFreeze[] = [];
+	let standing: RestoreFreeze | undefined;
 	for (const { at, by, record } of budgets.changesOf(account)) {
-		if (record.type === "unfreeze") freeze &&= { ...freeze, isLifted: true };
-		else if (record.type === "freeze" && by === AUTHOR)
-			freeze = {
-				firstAt: freeze?.isLifted === false ? freeze.firstAt : at,
-				lastAt: at,
-				reason: record.reason,
-				isLifted: false,
-			};
+		if (record.type === "freeze" && by === AUTHOR)
+			standing = { firstAt: standing?.firstAt ?? at, lastAt: at, reason: record.reason, isLifted: false };
+		if (record.type !== "unfreeze" || standing === undefined) continue;
+		lifted.push({ ...standing, isLifted: true });
+		standing = undefined;
 	}
-	return freeze;
+	return standing === undefined ? lifted : [...lifted, standing];
 }
 
 /** Whether unfreezing an account would lift a restore's freeze. */

@@ -176,6 +176,7 @@ export class KnownJobs {
 		const { jobs = [], unreadable = [] } = former?.withExactResults() ?? {};
 		const known = {
 			ledger: budgets.ledger,
+			isUnattributed: (dataset: string, jobId: string) => budgets.ledger.isUnattributed(dataset, jobId),
 			wholeOf: (jobId: string) => this.#parts.notes.wholeOf(jobId),
 			setAside: [...unreadable, ...this.#parts.setAside.withExactResults()],
 			knownSince: (jobId: string) => this.#parts.states.knownSince(jobId) ?? former?.knownSince(jobId),

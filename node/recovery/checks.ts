@@ -4,10 +4,23 @@ import type { RecoveryView } from "../api/data/recovery.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
 import type { StandingApprovals } from "../approvals/standingApprovals.ts";
 import { whatIsMissing } from "./confirmedBudgets.ts";
+import { describeJob, explainUnattributed } from "./unattributedText.ts";
 
 type Check = DoctorReport["checks"][number];
 
 export function recoveryChecks(view: RecoveryView): Check[] {
+	const unattributed = explainUnattributed(view).map(
+		({ finding, jobs, remedy }): Check => ({
+			name: "unattributed spending",
+			state: "warning",
+			detail: `${finding} ${jobs.map(describeJob).join("; ")}`,
+			remedy: remedy.map(({ condition, command }) => `${condition}, run \`${command}\`.`).join(" "),
+		}),
+	);
+	return [...checkCatchUp(view), ...unattributed];
+}
+
+function checkCatchUp(view: RecoveryView): Check[] {
 	const { stage, frozen, jobs } = view;
 	const warning = (detail: string, remedy: string): Check[] => [
 		{ name: "restore", state: "warning", detail, remedy },

@@ -8,7 +8,7 @@ import { type KnownNames, NamedBudgets, type NamedBudgetsOptions } from "../fede
 import type { Recovery } from "./recovery.ts";
 
 const OWN_SPENDING =
-	"No member knows this organization's own jobs and queries after the backup. Unless you have done so, lower the limits by their cost (`althing budget set`).";
+	"No member knows this organization's own jobs, single-site trainings and queries after the backup. Unless you have done so, lower the limits by their cost (`althing budget set`).";
 
 const FREEZES_AGAIN =
 	"Once the members have approved this node's return, it charges the jobs that they report, and freezes again until you confirm those.";
@@ -59,6 +59,8 @@ export class ConfirmedBudgets extends NamedBudgets {
 
 		const notice = [
 			OWN_SPENDING,
+			view.unattributed &&
+				"Some spending counts against every budget until `althing budget attribute` says whose it is.",
 			!isComplete && "Jobs that members report later are still charged, even past the limit.",
 			"Make a new backup now: an earlier one cannot give the seat back a second time.",
 			view.schemas.length > 0 && `These schemas are published again: ${view.schemas.join(", ")}.`,

@@ -7,13 +7,14 @@ import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
 import { type Evidence, evidenceSchema } from "../../protocols/recovery/messages.ts";
+import { unfitFor } from "../../src/catalog/ownSchema.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { privacyEventSchema } from "../../src/privacy/accounting/eventSchema.ts";
+import { missedChargeId, UNKNOWN_SPLIT, UNKNOWN_TOKEN } from "../../src/privacy/budget/attribution.ts";
 import { chargeUnitFields, partitionSchema } from "../../src/privacy/budget/records.ts";
-import { missedChargeId } from "../../src/privacy/budget/settlement.ts";
 import type { MissedJob } from "../api/data/recovery.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
-import type { Budgets } from "../budget/budgets.ts";
+import { type Budgets, NODE } from "../budget/budgets.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { Planner } from "../jobs/admission/judgement.ts";
 import type { FormerJobs } from "../jobs/formerJobs.ts";
@@ -50,11 +51,15 @@ export interface MissedJobsParts {
 	readonly self: PeerId;
 	readonly store: Pick<Store, "collection" | "audit">;
 	readonly budgets: Budgets;
-	readonly datasets: Pick<Datasets, "requireUnchanged">;
+	readonly datasets: Pick<Datasets, "requireUnchanged" | "forAdmission">;
 	readonly formerJobs: Pick<FormerJobs, "has" | "status" | "show" | "add">;
 	readonly plan: Planner;
 	/** Returns the ISO time of the backup that was restored when a former identity was lost. */
 	takenAtOf(former: PeerId): string;
+}
+
+export interface PricedJob extends Omit<ReportedJob, "charter" | "reportedBy"> {
+	readonly due: NonNullable<Stored["due"]>;
 }
 
 export type CharterByHash = (hash: Uint8Array) => Charter | undefined;
@@ -74,6 +79,9 @@ export class MissedJobs {
 		const opened = new MissedJobs(parts);
 		for await (const [jobId, job] of parts.store.collection(MISSED_JOBS).entries())
 			opened.#jobs.set(jobId, job);
+
+		// Release 0.4.0 charged these jobs without noting what it did not know.
+		for (const job of opened.listPriced()) await opened.#noteUnknowns(job);
 		return opened;
 	}
 
@@ -87,6 +95,16 @@ export class MissedJobs {
 			.filter(([, { foundBy, isCharged }]) => foundBy === this.#parts.self || !isCharged)
 			.map(([jobId, job]) => this.#viewOf(jobId, job))
 			.sort((a, b) => a.createdAt.localeCompare(b.createdAt));
+	}
+
+	/** Returns the jobs of all former identities that read this organization's records and have a price, oldest first. */
+	listPriced(): PricedJob[] {
+		const priced = [...this.#jobs].flatMap(([jobId, { evidence, due }]) =>
+			due === undefined ? [] : { ...evidence, jobId, spec: specOf(evidence.proposal), due },
+		);
+		return priced
+			.filter((job) => exposureOf(job).readsRecords)
+			.sort((a, b) => a.proposal.createdAt.localeCompare(b.proposal.createdAt));
 	}
 
 	/** Stores a verified job, unless the backup or an earlier report covers it. */
@@ -139,6 +157,7 @@ export class MissedJobs {
 
 		const due = stored.due ?? (await this.#price(job));
 		if (stored.due === undefined) await this.#keep(jobId, { ...stored, due });
+		if (readsRecords) await this.#noteUnknowns({ ...job, due });
 
 		const round = Math.max(0, traitsOf(job.spec).rounds - 1);
 		const common = { dataset, jobId, round, attempt: 0, analyst: evidence.proposal.submitter };
@@ -147,7 +166,7 @@ export class MissedJobs {
 			...common,
 			chargeId: missedChargeId(jobId, `${i}`),
 		}));
-		if (requests.length > 0) await this.#enterPresentPeriod(dataset);
+		if (requests.length > 0) await this.#enterPresentPeriods(dataset, jobId);
 		await budgets.missed.charge(requests, due.split);
 
 		const chargeIds = requests.map(({ chargeId }) => chargeId);
@@ -156,25 +175,64 @@ export class MissedJobs {
 		await this.#keep(jobId, { ...stored, due, isCharged: true });
 	}
 
+	/** Records that a job may have read other records than its dataset's name has here, and that its token is unknown. */
+	async #noteUnknowns({ jobId, spec, proposal, acceptance, due }: PricedJob): Promise<void> {
+		const { budgets, takenAtOf } = this.#parts;
+		const [dataset, former] = [spec.data.set, acceptance!.peer];
+		// A name that the backup lacks stands for all its jobs, including those that are reported after its attribution.
+		const wasUnknown = this.#listRegistrations(dataset, takenAtOf(former)).includes(UNKNOWN_SPLIT);
+		if (due.split === "unknown" && !wasUnknown && !budgets.missed.isUnclaimed(dataset))
+			await budgets.missed.doubt(dataset, jobId, NODE);
+
+		const hasToken = budgets.ledger.tokenOf(jobId) !== undefined || budgets.ledger.hasUnknownToken(jobId);
+		if (proposal.submitter === former && due.costs.length > 0 && !hasToken)
+			await budgets.recordSubmitter(jobId, UNKNOWN_TOKEN);
+	}
+
+	/** Returns the train/test split of each registration of a name after an ISO time. */
+	#listRegistrations(dataset: string, since: string): string[] {
+		return this.#parts.budgets
+			.changesOf(dataset)
+			.flatMap(({ at, record }) =>
+				record.type === "register" && record.dataset === dataset && at > since ? record.dealing : [],
+			);
+	}
+
 	async #price(job: ReportedJob): Promise<NonNullable<Stored["due"]>> {
 		const { budgets, plan } = this.#parts;
 		const whole = await wholeCostOf(job, plan, budgets.ledger);
 		const costs = budgets.ledger.unpaid(job.jobId, whole).map((cost) => costSchema.parse(cost));
 		const isRest = whole.length > 0 && budgets.ledger.history(job.jobId).length > 0;
-		const hasSameSplit = costs.length === 0 || (await this.#isAsInBackup(job));
+		const hasSameSplit = !exposureOf(job).readsRecords || (await this.#isAsInBackup(job));
 		return { costs, isRest, split: hasSameSplit ? "present" : "unknown" };
 	}
 
-	/** Whether a job's dataset still has the backup's files and split. If not, it may have read either version. */
-	async #isAsInBackup({ spec, acceptance }: ReportedJob): Promise<boolean> {
-		const { budgets, datasets, takenAtOf } = this.#parts;
-		const [dataset, takenAt] = [spec.data.set, takenAtOf(acceptance!.peer)];
-		const changes = budgets.changesOf(budgets.ledger.account(dataset)!.id);
-		if (changes.some(({ at, record }) => record.type === "register" && at > takenAt)) return false;
+	/** Whether a job's dataset still has the backup's files and split, and fits it. If not, it may have read other records. */
+	async #isAsInBackup({ spec, proposal, acceptance }: ReportedJob): Promise<boolean> {
+		const { datasets, takenAtOf } = this.#parts;
+		const [dataset, peer] = [spec.data.set, acceptance!.peer];
+		if (this.#listRegistrations(dataset, takenAtOf(peer)).length > 0) return false;
+
+		const own = datasets.forAdmission(dataset);
+		if (own === undefined || unfitFor(spec, { ...own, peer, submitted: proposal.submitter === peer }))
+			return false;
 		return datasets.requireUnchanged(dataset).then(
 			() => true,
 			() => false,
 		);
+	}
+
+	/** Renews every budget that the job counts against, if that is due. */
+	async #enterPresentPeriods(dataset: string, jobId: string): Promise<void> {
+		const { ledger } = this.#parts.budgets;
+		await this.#enterPresentPeriod(dataset);
+		if (!ledger.isUnattributed(dataset, jobId)) return;
+
+		for (const { id } of ledger.accounts().filter(({ kind }) => kind === "dataset"))
+			await this.#enterPresentPeriod(id).catch((error: unknown) => {
+				// Its parent cannot reserve another period, so it stays in the one that counts the job.
+				if (!hasCode(error, "budget.exceeded")) throw error;
+			});
 	}
 
 	/** The job may have run in a new period, so a renewal must not come after its charge and clear it. */

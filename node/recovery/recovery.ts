@@ -6,7 +6,8 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { memberOf, predecessorIn, predecessorsOf } from "../../protocols/federation/index.ts";
 import type { Seat } from "../../protocols/recovery/evidence.ts";
 import type { Gaps } from "../../protocols/recovery/messages.ts";
-import type { RecoveryService, RecoveryView } from "../api/data/recovery.ts";
+import type { CallContext } from "../api/call.ts";
+import type { Attribution, RecoveryService, RecoveryView } from "../api/data/recovery.ts";
 import { NODE } from "../budget/budgets.ts";
 import { extendRestoreFreeze, freezeRestored, restoreFreezeOf } from "../budget/restoreFreeze.ts";
 import type { Offers } from "../data/offers/offers.ts";
@@ -17,6 +18,7 @@ import type { Store } from "../store/index.ts";
 import { MemberReports } from "./memberReports.ts";
 import { MissedJobs, type MissedJobsParts } from "./missedJobs.ts";
 import { MISSED_JOBS_METHOD, Reporting } from "./reporting.ts";
+import { attributeSpending, describeUnattributed } from "./unattributed.ts";
 
 /** A member may not have adopted the succession yet, so the first retries come soon. */
 const FIRST_RETRY_MS = 500;
@@ -113,7 +115,13 @@ export class Recovery implements RecoveryService {
 		const request = this.#seatRequest;
 		const restored = this.#restored;
 		const nothing = { frozen: [], members: [], jobs: [], unregistered: [], schemas: [] };
-		if (restored === undefined || !(request || this.#isSuccessor)) return { stage: "none", ...nothing };
+		const unattributed = describeUnattributed(
+			budgets.ledger,
+			restored?.jobs.listPriced() ?? [],
+			this.#federation?.chain,
+		);
+		if (restored === undefined || !(request || this.#isSuccessor))
+			return { stage: "none", ...nothing, ...unattributed };
 
 		const members = this.#reporters().map(({ peer, organization, gaps }) => ({
 			peer,
@@ -132,7 +140,14 @@ export class Recovery implements RecoveryService {
 				budgets.missed.isUnclaimed(name),
 			),
 			schemas: offers.suspended(),
+			...unattributed,
 		};
+	}
+
+	async attribute(attribution: Attribution, context: CallContext): Promise<RecoveryView> {
+		const jobs = this.#restored?.jobs.listPriced() ?? [];
+		await attributeSpending(this.#parts.budgets, jobs, attribution, context);
+		return this.show();
 	}
 
 	/** Charges the reported jobs that are not charged yet, as far as it can. */
@@ -165,7 +180,8 @@ export class Recovery implements RecoveryService {
 	async #freezeIfNothingIs(): Promise<void> {
 		const { budgets } = this.#parts;
 		if (this.#restored === undefined || this.#freezes().length > 0) return;
-		if (this.#seatRequest === undefined && !this.#isSuccessor) return;
+		const isMember = this.#seatRequest !== undefined || this.#isSuccessor;
+		if (!isMember && budgets.ledger.accounts().length > 0) return;
 
 		await budgets.openOrganization();
 		await freezeRestored(budgets, this.#restored.takenAt);

@@ -92,7 +92,11 @@ export async function prepare(asked: Run, stated: Stated): Promise<Prepared> {
 		return reused;
 	}
 	requireSamePersons(registrations, options.person, mapped.mapping);
-	const name = freeName(stated.name ?? run.path, new Set(datasets.map((set) => set.name)));
+	const taken = [
+		...datasets.map((set) => set.name),
+		...(stated.name === undefined ? await listUnattributed(run) : []),
+	];
+	const name = freeName(stated.name ?? run.path, new Set(taken));
 	await show({ kind: "reading", dataset: name });
 	if (given === undefined) {
 		await requireImages(run);
@@ -193,6 +197,12 @@ async function opened(
 	};
 	await check(run, prepared, checkRequest(options, prepared));
 	return prepared;
+}
+
+/** Only a person may choose one of these names, because a file that is added under it takes the spending of missed jobs. */
+async function listUnattributed({ client }: Run): Promise<string[]> {
+	const { accounts } = await client.call("budget.tree", {});
+	return accounts.flatMap(({ unattributed = [] }) => unattributed);
 }
 
 /** Returns an unused dataset name derived from the file name. */

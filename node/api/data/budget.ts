@@ -66,6 +66,8 @@ export const budgetAccount = z.object({
 	frozen: z.string().optional(),
 	/** The nearest frozen account above this one. Its freeze blocks this account's charges too. */
 	frozenBy: z.object({ account: z.string(), reason: z.string() }).optional(),
+	/** After a restore, the datasets whose missed jobs count against every budget. `budget.missed` describes them. */
+	unattributed: z.array(z.string()).optional(),
 	expiresAt: time.optional(),
 	analysts: z.array(
 		z.object({ analyst: z.string(), name: z.string().optional(), epsilon, epsilonSpent: stated }),

@@ -1,5 +1,6 @@
 /** How far a restored node has caught up on what happened after its backup. */
 import { z } from "zod";
+import type { CallContext } from "../call.ts";
 import { count, peerId, time } from "../common.ts";
 
 const missedJob = z.object({
@@ -15,6 +16,24 @@ const missedJob = z.object({
 	keysQueried: count.optional().describe("The most keys that it can have tested against them."),
 	charged: z.boolean(),
 	problem: z.string().optional().describe("Why the last attempt to charge it failed."),
+});
+
+/** What the signed proposal says, for a person to recognize a job by. */
+const recognizedJob = missedJob
+	.pick({ id: true, createdAt: true, epsilon: true, delta: true, exact: true })
+	.extend({
+		name: z.string(),
+		submitter: z.string().describe("The organization that submitted it."),
+		columns: z.array(z.string()).describe("The columns that the job names. Empty if it names none."),
+	});
+
+const unattributed = z.object({
+	dataset: z.string().describe("The dataset's name in the jobs."),
+	account: z.string().describe("The account that holds their charges."),
+	reused: z
+		.boolean()
+		.describe("This node knows the name, but the jobs may have read other records under it."),
+	jobs: z.array(recognizedJob),
 });
 
 export const recovery = z.object({
@@ -47,11 +66,40 @@ export const recovery = z.object({
 	jobs: z.array(missedJob),
 	unregistered: z.array(z.string()).describe("Datasets that missed jobs read, and the backup lacks."),
 	schemas: z.array(z.string()).describe("Datasets whose schemas are published again on unfreezing."),
+	unattributed: z
+		.array(unattributed)
+		.optional()
+		.describe("Spending that counts against every budget until `budget.attribute` names its dataset."),
+	withoutToken: z
+		.array(recognizedJob)
+		.optional()
+		.describe(
+			"This organization's jobs that count against every token's limit until `budget.attribute` names one.",
+		),
 });
 
+const shortText = z.string().min(1).max(256);
+
+export const attribution = z
+	.strictObject({
+		missed: shortText.describe(
+			"The dataset's name in the missed jobs. With `token`, a job's ID or its prefix",
+		),
+		to: shortText.optional().describe("The dataset or dataset budget whose records the jobs read"),
+		gone: z.boolean().optional().describe("The records are in no dataset, and will not be added again"),
+		token: shortText.optional().describe("The name of the access token that submitted the job"),
+	})
+	.refine(({ to, gone, token }) => [to, gone, token].filter(Boolean).length === 1, {
+		error: "give exactly one of `to`, `gone` and `token`",
+	});
+
 export type MissedJob = z.infer<typeof missedJob>;
+export type RecognizedJob = z.infer<typeof recognizedJob>;
+export type Attribution = z.infer<typeof attribution>;
 export type RecoveryView = z.infer<typeof recovery>;
 
 export interface RecoveryService {
 	show(): Promise<RecoveryView>;
+	/** Says whose spending some missed jobs were. Throws `budget.not_found` or `budget.analyst_not_found`. */
+	attribute(params: Attribution, context: CallContext): Promise<RecoveryView>;
 }

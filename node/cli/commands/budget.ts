@@ -1,7 +1,7 @@
 /** `althing budget`: shows and manages the accounts of the privacy budget ledger. */
 
 import { type Command, Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { unitNotes } from "../../../src/privacy/budget/unitText.ts";
 import type { Budget, BudgetAccount } from "../../api/data/budget.ts";
@@ -11,7 +11,7 @@ import type { Output } from "../common/output.ts";
 import { confirmOnTerminal, isAttended } from "../common/prompt.ts";
 import type { Bind } from "../common/session.ts";
 import { figure, peoplesRound, printable, shortId, table, timeText } from "../common/text.ts";
-import { beforeUnfreezingText, catchUpText, missedText } from "../operations/missedText.ts";
+import { beforeUnfreezingText, catchUpText, missedText, unattributedText } from "../operations/missedText.ts";
 import { registerBudgetProof } from "./budgetProof.ts";
 import { registerBudgetReview } from "./budgetReview.ts";
 
@@ -47,8 +47,13 @@ export function registerBudget(program: Command, bind: Bind): void {
 			const answer = all
 				? { budgets: await Promise.all(shown.budgets.map((one) => withAllCharges(node, one))) }
 				: shown;
+			const unattributed = await listUnattributed(node, shown.budgets);
 			out.result(answer, ({ budgets }) => {
-				const overview = [budgetTable(budgets, out), ...(budgets.length === 0 ? [] : LEGEND)].join("\n");
+				const overview = [
+					budgetTable(budgets, out),
+					...(budgets.length === 0 ? [] : LEGEND),
+					...unattributed,
+				].join("\n");
 				const [only] = budgets;
 				return dataset === undefined || only === undefined
 					? overview
@@ -58,8 +63,12 @@ export function registerBudget(program: Command, bind: Bind): void {
 	);
 
 	bind(budget.command("tree").description("list all accounts as a tree"), async ({ client, out }) => {
-		const answer = await (await client()).call("budget.tree", {});
-		out.result(answer, ({ accounts, notes = [] }) => withNotes(accountTable(accounts, out), notes));
+		const node = await client();
+		const answer = await node.call("budget.tree", {});
+		const unattributed = await listUnattributed(node, answer.accounts);
+		out.result(answer, ({ accounts, notes = [] }) =>
+			[withNotes(accountTable(accounts, out), notes), ...unattributed].join("\n"),
+		);
 	});
 
 	bind<{ epsilon: number; delta?: number }>(
@@ -77,6 +86,18 @@ export function registerBudget(program: Command, bind: Bind): void {
 	registerAccounts(budget, bind);
 	registerBudgetReview(budget, bind);
 	registerBudgetProof(budget, bind);
+}
+
+/** Returns the lines that say which unattributed spending the accounts' figures include. */
+async function listUnattributed(node: RpcClient, accounts: readonly BudgetAccount[]): Promise<string[]> {
+	const names = accounts.find(({ unattributed }) => unattributed)?.unattributed;
+	if (names === undefined) return [];
+
+	const text = await node.call("budget.missed", {}).then(unattributedText, (error: unknown) => {
+		if (!hasCode(error, "rpc.forbidden")) throw error;
+		return `Since a restore, the jobs on ${printable(names.join(", "))} count against every budget. A privacy officer can attribute them.`;
+	});
+	return ["", text];
 }
 
 async function withAllCharges(node: RpcClient, { olderCharges, ...budget }: Budget): Promise<Budget> {
@@ -207,6 +228,28 @@ function registerAccounts(budget: Command, bind: Bind): void {
 			.description("after a restore, show the jobs that members have reported and their charges"),
 		async ({ client, out }) => {
 			out.result(await (await client()).call("budget.missed", {}), (view) => catchUpText(view, out));
+		},
+	);
+
+	bind<{ to?: string; gone?: true; token?: string }>(
+		budget
+			.command("attribute <missed>")
+			.description(
+				"after a restore, say whose records the missed jobs on a dataset name read; this cannot be undone",
+			)
+			.option("--to <dataset>", "the dataset here that has these records")
+			.option("--gone", "the records are in no dataset here, and will not be added again")
+			.option(
+				"--token <name>",
+				"for a job ID instead of a dataset name: the access token that submitted the job",
+			),
+		async ({ client, out }, [missed = ""], { to, gone, token }) => {
+			if ([to, gone, token].filter(Boolean).length !== 1)
+				throw new AlthingError("usage.invalid", "Give exactly one of --to, --gone and --token.");
+
+			const view = await (await client()).call("budget.attribute", { missed, to, gone, token });
+			const done = `The spending of ${printable(missed)} is attributed. \`althing budget tree\` shows what is left.`;
+			out.result(view, () => [done, unattributedText(view)].filter(Boolean).join("\n\n"));
 		},
 	);
 

@@ -1,5 +1,6 @@
 /** What a restored node has learned of the time after its backup, as text. */
 import type { MissedJob, RecoveryView } from "../../api/data/recovery.ts";
+import { describeJob, explainUnattributed } from "../../recovery/unattributedText.ts";
 import type { Output } from "../common/output.ts";
 import { printable, quoted, shortId, table, timeText } from "../common/text.ts";
 
@@ -9,30 +10,35 @@ export const NEW_BACKUP = "Make a new backup now: an earlier one cannot give the
 
 /** Returns who has reported, and what was charged. */
 export function missedText(view: RecoveryView, { colors }: Pick<Output, "colors">): string {
-	const { stage, request, takenAt = "", members, jobs, unregistered } = view;
-	if (stage === "none") return NO_SUCCESSOR;
-	if (request !== undefined) return printable(`No member has reported: ${request.detail}. ${request.remedy}`);
+	const { stage, request, takenAt = "", members, jobs } = view;
+	const withUnattributed = (...parts: string[]) =>
+		[...parts, unattributedText(view)].filter(Boolean).join("\n\n");
+	if (stage === "none") return withUnattributed(NO_SUCCESSOR);
+	if (request !== undefined)
+		return withUnattributed(printable(`No member has reported: ${request.detail}. ${request.remedy}`));
 
 	const reports = members.map(({ organization, reported, remark }) =>
 		[`${organization} has ${reported ? "reported" : "not reported yet"}.`, remark].filter(Boolean).join(" "),
 	);
 	const rows = jobs.map((job) => [shortId(job.id), job.name, job.dataset, costText(job)]);
-	const remarks = [
-		...jobs.flatMap(({ id, problem }) =>
-			problem ? `Job ${shortId(id)} is not charged yet. ${problem}` : [],
-		),
-		...unregistered.map(
-			(name) =>
-				`Dataset ${name} is not in the backup. Add it again under that name, which keeps its spending.`,
-		),
-	];
-	return [
+	const problems = jobs.flatMap(({ id, problem }) =>
+		problem ? `Job ${shortId(id)} is not charged yet. ${problem}` : [],
+	);
+	return withUnattributed(
 		reports.map(printable).join("\n"),
 		`Jobs after the backup of ${timeText(takenAt)}:\n${table(["JOB", "NAME", "DATASET", "CHARGED"], rows, "None was reported.", colors.bold)}`,
-		remarks.map(printable).join("\n"),
-	]
-		.filter(Boolean)
-		.join("\n\n");
+		problems.map(printable).join("\n"),
+	);
+}
+
+/** Returns the spending that nobody has attributed, with the commands that do. It is empty if there is none. */
+export function unattributedText(view: RecoveryView): string {
+	const paragraphs = explainUnattributed(view).map(({ finding, jobs, remedy }) => [
+		finding,
+		...jobs.map((job) => `  - ${describeJob(job)}`),
+		...remedy.flatMap(({ condition, command }) => [`${condition}, run:`, `  ${command}`]),
+	]);
+	return paragraphs.map((lines) => lines.map(printable).join("\n")).join("\n\n");
 }
 
 /** Returns what a person must do and know before lifting the restore's freeze. */
@@ -40,7 +46,7 @@ export function beforeUnfreezingText({ schemas }: RecoveryView): string {
 	return [
 		"Only you know the rest. Before you unfreeze:",
 		"  - Repeat every later delivery, erasure, removal of a dataset, freeze, lowered limit and change to node.yaml.",
-		"  - Lower the limits by what your own jobs and queries have spent since (althing budget set).",
+		"  - Lower the limits by what your own jobs, trainings and queries have spent since (althing budget set).",
 		"  - Compare the list with your own records, because a member can withhold a job.",
 		...(schemas.length === 0
 			? []

@@ -115,8 +115,8 @@ function restoredText({ dataDirectory, takenAt, peer, formerPeer, frozen, losses
 
 function stepsText({ federation, frozen }: Restored, isStarted: boolean): string {
 	const isMember = federation !== undefined;
-	// A member without budgets gets a frozen one when it starts.
-	const accounts = isMember && frozen.length === 0 ? ["organization"] : frozen;
+	// A node without budgets gets a frozen one when it starts.
+	const accounts = frozen.length === 0 ? ["organization"] : frozen;
 	const steps = [
 		...(isStarted ? [] : ["Start the node."]),
 		...(isMember
@@ -125,10 +125,8 @@ function stepsText({ federation, frozen }: Restored, isStarted: boolean): string
 				]
 			: []),
 		"Repeat every later delivery, erasure, removal of a dataset, freeze, lowered limit and change to node.yaml.",
-		"Lower the limits by what your own jobs and queries have spent since (althing budget set).",
-		...(accounts.length === 0
-			? []
-			: [`Run ${unfreezeCommands(accounts)}. Until then, no job reads your records.`]),
+		"Lower the limits by what your own jobs, trainings and queries have spent since (althing budget set).",
+		`Run ${unfreezeCommands(accounts)}. Until then, no job reads your records.`,
 	];
 	return [
 		"This node does not know what happened after the backup. Next:",

@@ -6,6 +6,7 @@ import { isPeerId } from "../../../crypto/primitives/identity.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Account } from "../../../src/privacy/budget/account.ts";
+import { INCLUDES_UNATTRIBUTED } from "../../../src/privacy/budget/attribution.ts";
 import type { Cost } from "../../../src/privacy/budget/balances.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import type { PlannedJob } from "../../../src/privacy/budget/plans.ts";
@@ -93,9 +94,10 @@ export function refusalByBudget(
 	}));
 	const scarcest = left.reduce((least, one) => (one.epsilon < least.epsilon ? one : least));
 	const { limits } = scarcest.account;
+	const includes = ledger.unattributed.length === 0 ? "" : `. ${INCLUDES_UNATTRIBUTED}`;
 	return {
 		code: "budget.exceeded",
-		reason: `this job would exceed ${nameOf(scarcest.account)}, which has epsilon ${figure(scarcest.epsilon)} left of ${limits.epsilon} at delta ${limits.delta}${costs[0]!.stated ? ABOVE_STATED : ""}`,
+		reason: `this job would exceed ${nameOf(scarcest.account)}, which has epsilon ${figure(scarcest.epsilon)} left of ${limits.epsilon} at delta ${limits.delta}${costs[0]!.stated ? ABOVE_STATED : ""}${includes}`,
 	};
 }
 

@@ -8,6 +8,7 @@ import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { markJob } from "../../../src/privacy/budget/attribution.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import { defineCollection } from "../../store/collection.ts";
@@ -34,7 +35,7 @@ const QUERIED_KEYS = defineCollection("queried-keys", jobKeysSchema, "keep");
 
 export interface KeyQuotaOptions {
 	readonly store: Pick<Store, "collection" | "audit">;
-	readonly budgets: { readonly ledger: Pick<BudgetLedger, "account"> };
+	readonly budgets: { readonly ledger: Pick<BudgetLedger, "account" | "isUnattributed"> };
 	readonly policy: KeyPolicy;
 	/** The jobs that went on after the backup of a restored node. They count with the most keys that they allow. */
 	readonly former?: {
@@ -142,13 +143,19 @@ export class KeyQuota {
 		return this.#options.budgets.ledger.account(dataset)?.id ?? dataset;
 	}
 
+	/** Whether a missed job may have read an account's records. */
+	#mayHaveAnswered(account: string, dataset: string, jobId: string): boolean {
+		const accounts = [dataset, markJob(dataset, jobId)].map((name) => this.#accountOf(name));
+		return accounts.includes(account) || this.#options.budgets.ledger.isUnattributed(dataset, jobId);
+	}
+
 	#used(account: string): number {
 		const sinceMs = Date.now() - YEAR_MS;
 		const byJob = new Map<string, number>();
 		for (const [jobId, job] of this.#jobs)
 			if (job.account === account && job.countedMs >= sinceMs) byJob.set(jobId, job.keys);
 		for (const { jobId, dataset, keys, countedMs } of this.#options.former?.withMissedKeys() ?? [])
-			if (this.#accountOf(dataset) === account && countedMs >= sinceMs)
+			if (this.#mayHaveAnswered(account, dataset, jobId) && countedMs >= sinceMs)
 				byJob.set(jobId, Math.max(keys, byJob.get(jobId) ?? 0));
 		return [...byJob.values()].reduce((sum, keys) => sum + keys, 0);
 	}

@@ -1,6 +1,7 @@
 /** Finds a dataset's jobs with exact results, across all names that its records have had. */
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { markJob } from "../../../src/privacy/budget/attribution.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import { answersExactly } from "../admission/policyChecks.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
@@ -23,6 +24,8 @@ interface Known {
 	readonly ledger: Pick<BudgetLedger, "account">;
 	/** Uses this node's clock, because a submitter can backdate its proposal. */
 	readonly knownSince: (jobId: string) => string | undefined;
+	/** Whether a missed job may have read any dataset's records. */
+	readonly isUnattributed?: BudgetLedger["isUnattributed"];
 	/** See `StudyNotes.wholeOf`. */
 	readonly wholeOf?: (jobId: string) => string;
 	/** Accepted jobs with exact results that have no runtime. */
@@ -36,10 +39,14 @@ interface Known {
 export function otherExactJobs(
 	job: { readonly jobId?: string; readonly spec: { readonly data: { readonly set: string } } },
 	all: readonly ExactJob[],
-	{ ledger, knownSince, setAside = [] }: Known,
+	{ ledger, knownSince, isUnattributed, setAside = [] }: Known,
 ): { readonly jobs: ExactJob[]; readonly unreadable: string[] } {
 	const accountOf = (dataset: string) => ledger.account(dataset)?.id ?? dataset;
 	const own = accountOf(job.spec.data.set);
+	const mayBeOwn = (dataset: string, jobId: string) =>
+		accountOf(dataset) === own ||
+		isUnattributed?.(dataset, jobId) ||
+		accountOf(markJob(dataset, jobId)) === own;
 	const since = Date.now() - YEAR_MS;
 	const isRecent = (jobId: string) => !(Date.parse(knownSince(jobId) ?? "") < since);
 
@@ -47,8 +54,8 @@ export function otherExactJobs(
 		jobs: all
 			.filter((other) => other !== job && isRecent(other.jobId))
 			.filter((other) => other.countsOn !== undefined || mayHaveExactResult(other))
-			.filter((other) => accountOf(other.countsOn ?? other.spec.data.set) === own),
-		unreadable: setAside.flatMap(({ id, dataset }) => (isRecent(id) && accountOf(dataset) === own ? id : [])),
+			.filter((other) => mayBeOwn(other.countsOn ?? other.spec.data.set, other.jobId)),
+		unreadable: setAside.flatMap(({ id, dataset }) => (isRecent(id) && mayBeOwn(dataset, id) ? id : [])),
 	};
 }
 

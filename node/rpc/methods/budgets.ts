@@ -20,7 +20,7 @@ import {
 	unfrozenAccount,
 } from "../../api/data/budget.ts";
 import { lowerTotalNotes } from "../../api/data/lowerTotals.ts";
-import { recovery } from "../../api/data/recovery.ts";
+import { attribution, recovery } from "../../api/data/recovery.ts";
 import { defineMethod } from "../registry.ts";
 
 const everybody = ["data_scientist", "privacy_officer", "auditor"] as const;
@@ -133,6 +133,15 @@ export const budgetMethods = [
 		params: z.strictObject({}),
 		result: recovery,
 		handler: (context) => context.services.recovery.show(),
+	}),
+	defineMethod({
+		name: "budget.attribute",
+		summary: "After a restore, say whose records some missed jobs read, or which access token submitted one",
+		roles: ["privacy_officer"],
+		params: attribution,
+		result: recovery,
+		errors: ["budget.not_found", "budget.analyst_not_found"],
+		handler: (context, params) => context.services.recovery.attribute(params, context),
 	}),
 	defineMethod({
 		name: "budget.expire",

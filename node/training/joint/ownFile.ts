@@ -28,14 +28,23 @@ export interface CheckedFile {
 /**
  * Compares a file with a schema, and registers nothing.
  * @param schema its name is the dataset's
- * @throws AlthingError `data.wrong_columns`, `data.unknown_label`, `data.bad_mapping`, `budget.unit`, or a read error
+ * @throws AlthingError `data.wrong_columns`, `data.unknown_label`, `data.bad_mapping`, `budget.unit`,
+ *   `data.budget_unclaimed`, or a read error
  */
 export async function checkFile(
-	{ run, runs, datasets }: JointParts,
+	{ run, runs, datasets, ledger }: JointParts,
 	given: GivenFile,
 	schema: DatasetSchema,
 	label: string,
 ): Promise<CheckedFile> {
+	// The file would take that spending from the records that it belongs to, under a name that the proposer chose.
+	if (ledger.unattributed.some(({ mark }) => mark === schema.name))
+		throw new AlthingError(
+			"data.budget_unclaimed",
+			`Nothing was registered. After the backup from which this node was restored, jobs read a dataset ${schema.name}. First say whose records it held. \`althing budget missed\` shows the jobs and the command.`,
+			{ dataset: schema.name },
+		);
+
 	const stated = mappingFrom(given.mapping, schema);
 	const file = namedFile(given, schema, stated);
 	const header = await run("header", file);

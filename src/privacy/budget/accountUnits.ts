@@ -26,7 +26,7 @@ export function unitsOf(
 	charges: Iterable<Charge>,
 	epsilonOf: (charges: readonly Charge[]) => number,
 ): AccountUnits {
-	const datasets = datasetsUnder(account, tree);
+	const datasets = tree.datasetsUnder(account);
 	if (datasets.every(({ unit }) => unit === undefined)) return { unit: "record" };
 	const ids = new Set(datasets.map(({ id }) => id));
 	const isOwn = ({ record }: Charge) =>
@@ -40,10 +40,4 @@ export function unitsOf(
 	if ([...datasets, ...current].some(({ unit }) => unit !== "person")) return { unit: "mixed", ...apart };
 	const sites = new Set(current.map(({ sitesPerPerson = 1 }) => sitesPerPerson));
 	return { unit: "person", ...(sites.size > 0 && { sitesPerPerson: Math.min(...sites) }), ...apart };
-}
-
-function datasetsUnder(account: Account, tree: AccountTree): Account[] {
-	if (account.kind === "dataset") return [account];
-	if (account.kind === "job") return [tree.require(account.parent ?? account.id)];
-	return tree.childrenOf(account.id).flatMap((child) => datasetsUnder(tree.require(child), tree));
 }

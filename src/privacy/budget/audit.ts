@@ -4,10 +4,11 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
+import { isMissed } from "./attribution.ts";
 import type { ChargeView } from "./charges.ts";
 import { BudgetLedger } from "./ledger.ts";
 import type { ChargeRecord, LedgerEntry } from "./records.ts";
-import { isMissed, isStanding, partOf } from "./settlement.ts";
+import { isStanding, partOf } from "./settlement.ts";
 import { eventKey } from "./spending.ts";
 import { acceptsUnit } from "./units.ts";
 

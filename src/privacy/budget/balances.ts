@@ -1,8 +1,10 @@
 /**
  * Maintains the running sums that each charge contributes to, and checks them against the accounts' limits.
  */
+import { isPeerId } from "../../../crypto/primitives/identity.ts";
 import type { FilterWeights } from "../accounting/filter.ts";
 import type { Account, Limits } from "./account.ts";
+import { isMissed, UNKNOWN_TOKEN } from "./attribution.ts";
 import { type Charge, type ChargeRequest, counts } from "./charges.ts";
 import type { Branches } from "./deliveries.ts";
 import { covers, type Loss } from "./loss.ts";
@@ -10,6 +12,7 @@ import type { ChargeRecord } from "./records.ts";
 import type { PriceList } from "./spending.ts";
 import { adaptiveEpsilon, plannedEpsilon, type Stated, TightBounds, type TightQuery } from "./statement.ts";
 import type { AccountTree } from "./tree.ts";
+import type { SupposedMove, UnattributedCharges } from "./unattributedCharges.ts";
 import { type ChargeUnit, partitionsOf } from "./units.ts";
 import { Window } from "./window.ts";
 
@@ -33,6 +36,7 @@ export interface Excess {
 interface Charged {
 	readonly dataset: string;
 	readonly jobId: string;
+	readonly chargeId?: string;
 	readonly analyst?: string | undefined;
 	/** The token that would submit a draft. That of a submitted job is in {@link Balances.tokens}. */
 	readonly token?: string | undefined;
@@ -47,8 +51,10 @@ export class Balances {
 	readonly tokens = new Map<string, string>();
 	readonly #tree: AccountTree;
 	readonly #prices: PriceList;
+	readonly #unattributed: UnattributedCharges;
 
-	constructor(tree: AccountTree, prices: PriceList) {
+	constructor(tree: AccountTree, prices: PriceList, unattributed: UnattributedCharges) {
+		this.#unattributed = unattributed;
 		this.#tree = tree;
 		this.#prices = prices;
 	}
@@ -122,11 +128,72 @@ export class Balances {
 	}
 
 	/**
+	 * Returns the alternative losses in one of an account's windows, with the unattributed spending in each dataset that
+	 * it may belong to. A group composes all deliveries, whatever the scope.
+	 */
+	listLosses(account: Account, window: Window, scope: Scope = {}): readonly Loss[] {
+		const { dataset, deliveries } = scope;
+		return this.#readEachAttribution(
+			account,
+			window,
+			dataset,
+			() => window.spendingOf(datasetOf(account))?.branches(deliveries).parts ?? window.branches(dataset),
+		);
+	}
+
+	/**
+	 * Reads a window once for each dataset under the account, as if all unattributed spending were that dataset's. A
+	 * group thus counts it once, in whichever branch it costs most.
+	 * @param through the only dataset to consider, because a charge to it is being checked
+	 */
+	#readEachAttribution<T>(
+		account: Account,
+		window: Window,
+		through: string | undefined,
+		read: () => readonly T[],
+	): readonly T[] {
+		if (this.#unattributed.isEmpty || account.kind === "job") return read();
+
+		const candidates = this.#unattributed.findCandidates(
+			through === undefined ? account : this.#tree.require(through),
+		);
+		if (candidates.length === 0) return read();
+		const supposed = candidates.flatMap((one) =>
+			this.#readMoved(window, this.#unattributed.supposeIn(one), read),
+		);
+		// The spending may also be none of a group's datasets'.
+		return account.kind === "dataset" ? supposed : [...supposed, ...read()];
+	}
+
+	/** The sums that `read` returns stay valid, because the window gets copies back. */
+	#readMoved<T>(window: Window, moves: readonly SupposedMove[], read: () => T): T {
+		const isCounted = ({ record, place }: Charge) =>
+			[...this.#windowsOf(record, place)].some((one) => one.window === window);
+		const removed = moves.map(({ original }) => original).filter(isCounted);
+		const added = moves.map(({ copy }) => copy).filter(isCounted);
+		const datasets = new Set([...removed, ...added].map(({ record }) => record.dataset));
+		const putBack = [...datasets].map((dataset) => window.remember(dataset));
+
+		try {
+			for (const [change, charges] of [
+				["remove", removed],
+				["add", added],
+			] as const)
+				for (const { record, priced } of charges)
+					for (const { partition, dealing } of this.#tree.sumsOf(record))
+						window[change](record.dataset, partition, priced, dealing, record.deliveries);
+			return read();
+		} finally {
+			for (const step of putBack.reverse()) step();
+		}
+	}
+
+	/**
 	 * Returns the epsilon of the current period under the given limits.
 	 * @param scope considers only the branches that a charge to this dataset and these deliveries affects
 	 */
 	state(account: Account, limits: Limits, scope: Scope = {}): Stated {
-		const losses = lossesOf(account, account.period.window, scope);
+		const losses = this.listLosses(account, account.period.window, scope);
 		if (account.composition === "adaptive") {
 			const { filterEpsilon, filterWeights } = account.period;
 			const fitted = { epsilon: filterEpsilon, delta: limits.delta };
@@ -151,15 +218,13 @@ export class Balances {
 		if (limited === undefined) return 0;
 		const limits = { epsilon: limited.epsilonLimit, delta: account.limits.delta };
 		const { filterWeights } = account.period;
-		const losses = lossesOf(account, limited.window, { deliveries });
+		const losses = this.listLosses(account, limited.window, { deliveries });
 		return largestAdaptive(losses, limits, filterWeights);
 	}
 
 	/** Returns the filter's epsilon over all periods. */
-	lifetimeEpsilon(account: Account, lifetime = account.lifetime): number {
-		const { odometerEpsilon: epsilon, odometerWeights } = account;
-		const limits = { epsilon, delta: account.limits.delta };
-		return largestAdaptive(lifetime.branches(), limits, odometerWeights);
+	lifetimeEpsilon(account: Account): number {
+		return readOdometer(account, this.listLosses(account, account.lifetime));
 	}
 
 	/** Returns the filter's epsilon for some of an account's charges alone. */
@@ -169,7 +234,7 @@ export class Balances {
 			for (const { partition, dealing } of this.#tree.sumsOf(record))
 				window.add(record.dataset, partition, priced, dealing, record.deliveries);
 		}
-		return this.lifetimeEpsilon(account, window);
+		return readOdometer(account, window.branches());
 	}
 
 	/** Returns the epsilon of the current period's filter for hypothetical charges alone. */
@@ -217,8 +282,13 @@ export class Balances {
 
 	/** Returns one tight accountant query for each partition of a dataset's or job's current period. */
 	queries(account: Account, delta: number, deliveries?: readonly number[]): readonly TightQuery[] {
-		const spending = account.period.window.spendingOf(datasetOf(account));
-		return spending === undefined ? [] : queriesOf(spending.branches(deliveries), delta);
+		if (account.kind !== "dataset" && account.kind !== "job") return [];
+
+		const { window } = account.period;
+		return this.#readEachAttribution(account, window, undefined, () => {
+			const spending = window.spendingOf(datasetOf(account));
+			return spending === undefined ? [] : queriesOf(spending.branches(deliveries), delta);
+		});
 	}
 
 	/** Returns the unanswered queries of planned accounts whose RDP bound exceeds their limit. */
@@ -227,7 +297,7 @@ export class Balances {
 			.filter(({ composition }) => composition === "planned")
 			.flatMap((account) => {
 				const { epsilon, delta } = account.limits;
-				const losses = account.period.window.branches();
+				const losses = this.listLosses(account, account.period.window);
 				return this.queries(account, delta).filter((query, i) => {
 					const loss = losses[i];
 					if (loss === undefined || query.delta <= 0 || plannedEpsilon(loss, delta) <= epsilon) return false;
@@ -241,7 +311,7 @@ export class Balances {
 	 */
 	#isTightlyWithin(account: Account, { epsilon, delta }: Limits, scope: Scope): boolean {
 		if (account.composition !== "planned") return false;
-		const losses = lossesOf(account, account.period.window, scope);
+		const losses = this.listLosses(account, account.period.window, scope);
 		return this.queries(account, delta, scope.deliveries).every((query, i) => {
 			const loss = losses[i];
 			if (loss === undefined || query.delta <= 0) return false;
@@ -257,8 +327,12 @@ export class Balances {
 		charged: Charged,
 		place: number,
 	): Generator<{ readonly owner: Account; readonly window: Window }> {
-		const path = this.#tree.pathOf(charged.dataset, charged.jobId);
+		const { dataset, jobId, chargeId = "" } = charged;
+		const isPassedOn = this.#tree.isVacated(dataset) && isMissed({ jobId, chargeId });
+		const path = this.#tree.pathOf(dataset, jobId);
 		for (const [i, owner] of path.entries()) {
+			// The groups count its copy instead.
+			if (isPassedOn && owner.id !== dataset) continue;
 			const { period, lifetime, analysts } = owner;
 			const isCurrent = place >= period.firstCharge;
 			if (lifetime !== period.window) yield { owner, window: lifetime };
@@ -266,7 +340,9 @@ export class Balances {
 			const isSetAside = i > 0 && path[i - 1]?.delegated !== undefined;
 			if (lifetime === period.window || (isCurrent && !isSetAside)) yield { owner, window: period.window };
 			if (!isCurrent || analysts.size === 0) continue;
-			for (const analyst of this.#analystsOf(charged)) {
+			const isAnyToken = this.tokens.get(jobId) === UNKNOWN_TOKEN;
+			const tokens = isAnyToken ? [...analysts.keys()].filter((analyst) => !isPeerId(analyst)) : [];
+			for (const analyst of new Set([...this.#analystsOf(charged), ...tokens])) {
 				const limited = analysts.get(analyst);
 				if (limited !== undefined) yield { owner, window: limited.window };
 			}
@@ -280,13 +356,10 @@ export function queriesOf(spending: Branches, delta: number): readonly TightQuer
 	return spending.events.map((event, i) => ({ event, delta: delta - (parts[i]?.slackDelta ?? 0) }));
 }
 
-/** Returns the branches of one of an account's windows. A group composes all deliveries, whatever the scope. */
-export function lossesOf(
-	account: Account,
-	window: Window,
-	{ dataset, deliveries }: Scope,
-): Branches["parts"] {
-	return window.spendingOf(datasetOf(account))?.branches(deliveries).parts ?? window.branches(dataset);
+/** Returns the epsilon of losses by the filter that spans all of an account's periods. */
+function readOdometer(account: Account, losses: readonly Loss[]): number {
+	const { odometerEpsilon: epsilon, odometerWeights } = account;
+	return largestAdaptive(losses, { epsilon, delta: account.limits.delta }, odometerWeights);
 }
 
 /** Returns the dataset that a dataset's or job's account protects. */

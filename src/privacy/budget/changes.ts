@@ -79,12 +79,14 @@ export function carryOut(change: ChangeRecord, at: string, context: ChangeContex
 			if (account.kind === "job") context.recount(account);
 			return;
 		}
-		case "register":
-			tree.register(change);
+		case "register": {
+			const vacancy = tree.register(change);
+			if (vacancy !== undefined) for (const account of tree.upwards(vacancy)) context.recount(account);
 			// Charges without a recorded split count toward both partitions.
 			if (change.earlier === "several")
 				for (const account of tree.upwards(change.account)) context.recount(account);
 			return;
+		}
 		case "limits": {
 			const account = tree.require(change.account);
 			if (account.provisional) account.provisional = change.provisional;

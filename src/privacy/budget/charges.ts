@@ -1,6 +1,7 @@
 /** The record of all charges, each with its attempts to release the update that it paid for. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
+import { isMissed } from "./attribution.ts";
 import type { ChargeRecord, Partition } from "./records.ts";
 import { eventKey, type PricedEvent, type PriceList } from "./spending.ts";
 import type { ChargeUnit } from "./units.ts";
@@ -86,6 +87,7 @@ export class ChargeBook {
 	readonly #byRound = new Map<string, Map<number, Charge[]>>();
 	/** The charges that are not per person, by dataset. */
 	readonly #otherUnits = new Map<string, Charge[]>();
+	readonly #missed: Charge[] = [];
 	readonly #prices: PriceList;
 	readonly #listener: CountListener;
 	#nextPlace = 0;
@@ -120,6 +122,11 @@ export class ChargeBook {
 	/** The index that the next counted charge gets. */
 	get nextPlace(): number {
 		return this.#nextPlace;
+	}
+
+	/** The charges for jobs that a restored node missed. */
+	get missed(): readonly Charge[] {
+		return this.#missed;
 	}
 
 	get(chargeId: string): Charge | undefined {
@@ -199,6 +206,7 @@ export class ChargeBook {
 		const { chargeId, jobId, round, dataset, unit } = charge.record;
 		this.#charges.set(chargeId, charge);
 		if (unit !== "person") addTo(this.#otherUnits, dataset, charge);
+		if (isMissed(charge.record)) this.#missed.push(charge);
 		addTo(this.#byJob, jobId, charge);
 		const rounds = this.#byRound.get(jobId);
 		if (rounds !== undefined) addTo(rounds, round, charge);

@@ -11,6 +11,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Account, isExpired, periodEndsAt } from "./account.ts";
+import { INCLUDES_UNATTRIBUTED, UNKNOWN_TOKEN, type Unattributed } from "./attribution.ts";
 import { Balances, type Cost, type SupposedCharge } from "./balances.ts";
 import { type ChangeContext, type ChangeRecord, carryOut, requireAllowed } from "./changes.ts";
 import {
@@ -29,6 +30,7 @@ import { PriceList } from "./spending.ts";
 import type { TightQuery } from "./statement.ts";
 import { Totals } from "./totals.ts";
 import { AccountTree, type Registration, type TreeState } from "./tree.ts";
+import { UnattributedCharges } from "./unattributedCharges.ts";
 import { requireUnit } from "./units.ts";
 
 /** A ledger as plain data for structured cloning. It preserves all sums exactly. */
@@ -47,14 +49,15 @@ export interface LedgerState {
 export class BudgetLedger {
 	readonly #tree = new AccountTree();
 	readonly #prices = new PriceList();
-	readonly #balances = new Balances(this.#tree, this.#prices);
+	readonly #unattributed: UnattributedCharges = new UnattributedCharges(this.#tree, () => this.#charges);
+	readonly #balances = new Balances(this.#tree, this.#prices, this.#unattributed);
 	readonly #charges: ChargeBook = new ChargeBook(this.#prices, (charge, change) => {
 		this.#balances.count(charge, change);
 		this.jobs.count(charge, change);
 	});
 	#seenAt: string | undefined;
 
-	readonly totals = new Totals(this.#tree, this.#balances, this.#charges);
+	readonly totals = new Totals(this.#tree, this.#balances, this.#charges, this.#unattributed);
 	readonly plans = new Plans(this.#tree, this.#balances, this.#charges, this.totals);
 	readonly jobs: JobTotals = new JobTotals(this.#tree, this.#balances, this.#charges, this.#prices);
 	/** The tight accountant's cached results. Give it only proven upper bounds. */
@@ -304,6 +307,10 @@ export class BudgetLedger {
 				return;
 			case "submit":
 				this.#balances.tokens.set(record.jobId, record.token);
+				// Only a missed job has charges before its token is known.
+				if (this.#charges.missed.some((charge) => charge.record.jobId === record.jobId))
+					for (const account of this.#tree.all())
+						if (account.analysts.size > 0) this.#context.recount(account);
 				return;
 			default:
 				// The cached job sums depend on the train/test split.
@@ -316,7 +323,32 @@ export class BudgetLedger {
 
 	/** Returns the name of the access token that submitted a job on this node. */
 	tokenOf(jobId: string): string | undefined {
-		return this.#balances.tokens.get(jobId);
+		return this.hasUnknownToken(jobId) ? undefined : this.#balances.tokens.get(jobId);
+	}
+
+	/** Whether a missed job counts against every token's limit, because nobody has said which one submitted it. */
+	hasUnknownToken(jobId: string): boolean {
+		return this.#balances.tokens.get(jobId) === UNKNOWN_TOKEN;
+	}
+
+	/** The spending of missed jobs that counts against every dataset's budget, because its records are unknown. */
+	get unattributed(): readonly Unattributed[] {
+		return this.#tree.unattributed;
+	}
+
+	/** Whether nobody has said whose records a missed job read under a dataset's name. */
+	isUnattributed(dataset: string, jobId: string): boolean {
+		return this.unattributed.some((one) => one.dataset === dataset && (one.jobId ?? jobId) === jobId);
+	}
+
+	/** Whether an account only holds, or held, the charges of a dataset that the backup lacks. */
+	isPlaceholder(account: string): boolean {
+		return this.#tree.isPlaceholder(account);
+	}
+
+	/** Returns an account's charges for missed jobs, or for one of them, without their copies for later deliveries. */
+	missedCharges(spending: Pick<Unattributed, "account" | "jobId">): ChargeView[] {
+		return this.#unattributed.select(spending).map(viewOf);
 	}
 
 	/** Resolves a member's earlier peer id to its latest. Any other analyst is returned unchanged. */
@@ -409,9 +441,10 @@ export class BudgetLedger {
 				: `limit ${limit.epsilon}, and the amount that mechanisms charge directly to delta no longer fits delta ${limit.delta}`;
 			const whose =
 				analyst === undefined ? "The privacy budget" : `The limit of ${analyst} on the privacy budget`;
+			const includes = this.#unattributed.isEmpty ? "" : ` ${INCLUDES_UNATTRIBUTED}.`;
 			throw new AlthingError(
 				"budget.exceeded",
-				`${whose} of ${account.kind === "dataset" ? "dataset" : account.kind} "${account.id}" does not allow this release: spent epsilon ${spent.toFixed(4)}, ${reason}. Nothing was released. A privacy officer can raise the limit.`,
+				`${whose} of ${account.kind === "dataset" ? "dataset" : account.kind} "${account.id}" does not allow this release: spent epsilon ${spent.toFixed(4)}, ${reason}. Nothing was released. A privacy officer can raise the limit.${includes}`,
 				{
 					account: account.id,
 					dataset: record.dataset,

@@ -12,24 +12,6 @@ export function isStanding({ chargeId }: { readonly chargeId: string }): boolean
 }
 
 /**
- * Whether a restored node made this charge for a job that ran after its backup. It has no records of that job's rounds,
- * and the charge pays for none that it has.
- */
-export function isMissed({
-	jobId,
-	chargeId,
-}: {
-	readonly jobId: string;
-	readonly chargeId: string;
-}): boolean {
-	return chargeId.startsWith(missedChargeId(jobId, ""));
-}
-
-export function missedChargeId(jobId: string, part: string): string {
-	return `${jobId}/missed/${part}`;
-}
-
-/**
  * Returns the charges that paid for this node's contribution to a released sum: one per dataset and
  * partition, plus any standing charge. If a crash caused an attempt to be charged twice, the later charge is
  * the one that was sent. The earlier one stays held and is wasted.

@@ -1,6 +1,7 @@
 /** What each account has spent and has left, and whom that total protects. */
+import type { Account } from "./account.ts";
 import { type AccountUnits, unitsOf } from "./accountUnits.ts";
-import { type Balances, largest, lossesOf } from "./balances.ts";
+import { type Balances, largest } from "./balances.ts";
 import { type Charge, type ChargeBook, type ChargeView, counts, viewOf } from "./charges.ts";
 import { isChargedTo } from "./deliveries.ts";
 import { mayExceed } from "./excess.ts";
@@ -8,6 +9,7 @@ import type { AccountUnit, Partition } from "./records.ts";
 import { isStanding } from "./settlement.ts";
 import { plannedEpsilon, type Stated, type TightQuery } from "./statement.ts";
 import type { AccountTree } from "./tree.ts";
+import type { UnattributedCharges } from "./unattributedCharges.ts";
 import { partitionsOf } from "./units.ts";
 
 /** The (epsilon, delta)-DP guarantee of an account over its current period, in the unit that `units` returns. */
@@ -22,8 +24,10 @@ export class Totals {
 	readonly #tree: AccountTree;
 	readonly #balances: Balances;
 	readonly #charges: ChargeBook;
+	readonly #unattributed: UnattributedCharges;
 
-	constructor(tree: AccountTree, balances: Balances, charges: ChargeBook) {
+	constructor(tree: AccountTree, balances: Balances, charges: ChargeBook, unattributed: UnattributedCharges) {
+		this.#unattributed = unattributed;
 		this.#tree = tree;
 		this.#balances = balances;
 		this.#charges = charges;
@@ -55,7 +59,7 @@ export class Totals {
 	): { readonly epsilon: number; readonly delta: number } {
 		const account = this.#tree.require(id);
 		const left = this.#tree.undelegated(account);
-		const losses = lossesOf(account, account.period.window, { deliveries });
+		const losses = this.#balances.listLosses(account, account.period.window, { deliveries });
 		const slack = largest(losses.map(({ slackDelta }) => slackDelta));
 		return {
 			epsilon: Math.max(0, left.epsilon - this.#balances.state(account, left, { deliveries }).epsilon),
@@ -72,7 +76,7 @@ export class Totals {
 		const account = this.#tree.require(id);
 		const { delta } = account.limits;
 		const queries = this.#balances.queries(account, delta);
-		const losses = account.period.window.branches();
+		const losses = this.#balances.listLosses(account, account.period.window);
 		return largest(
 			losses.map((loss, i) => this.#balances.planned(plannedEpsilon(loss, delta), queries[i]).epsilon),
 		);
@@ -147,7 +151,7 @@ export class Totals {
 	 */
 	units(id: string): AccountUnits {
 		const account = this.#tree.require(id);
-		return unitsOf(account, this.#tree, this.#charges.all(), (some) =>
+		return unitsOf(account, this.#tree, this.#withUnattributed(account), (some) =>
 			this.#balances.epsilonOf(account, some),
 		);
 	}
@@ -157,9 +161,20 @@ export class Totals {
 	 * @throws AlthingError `budget.not_found`
 	 */
 	datasetUnit(dataset: string): AccountUnit {
-		const { id, unit, period } = this.#tree.require(dataset);
+		const account = this.#tree.require(dataset);
+		const { id, unit, period } = account;
 		if (unit === undefined) return "record";
-		return this.#charges.arePerPerson(id, period.firstCharge) ? "person" : "mixed";
+
+		const mayBePerRecord = this.#unattributed
+			.listCopies(account)
+			.some(({ record, place }) => record.unit !== "person" && place >= period.firstCharge);
+		return !mayBePerRecord && this.#charges.arePerPerson(id, period.firstCharge) ? "person" : "mixed";
+	}
+
+	/** Yields all charges, and then the unattributed ones as a dataset's account counts them. */
+	*#withUnattributed(account: Account): Generator<Charge> {
+		yield* this.#charges.all();
+		yield* this.#unattributed.listCopies(account);
 	}
 
 	/**
@@ -183,7 +198,7 @@ export class Totals {
 		delivery?: number,
 	): readonly { readonly charge: ChargeView; readonly part?: Partition }[] {
 		const account = this.#tree.require(id);
-		const counted = [...this.#charges.all()].filter(
+		const counted = [...this.#withUnattributed(account)].filter(
 			(charge) =>
 				counts(charge) &&
 				charge.record.dataset === account.id &&

@@ -9,6 +9,7 @@ import {
 	leftOf,
 	stateOfAccount,
 } from "./account.ts";
+import { ATTRIBUTED_SPLIT, splitMark, UNKNOWN_SPLIT, type Unattributed } from "./attribution.ts";
 import type { ChargeRequest } from "./charges.ts";
 import { type DeliveryRules, deliveriesOf } from "./deliveries.ts";
 import {
@@ -38,6 +39,8 @@ export interface TreeState {
 	readonly unnamed: ReadonlyMap<string, UnnamedSplit>;
 	/** Absent in snapshots of earlier releases. */
 	readonly successors?: ReadonlyMap<string, string>;
+	/** Absent in snapshots of earlier releases. */
+	readonly vacated?: ReadonlySet<string>;
 }
 
 /** A dataset's account and train/test split. */
@@ -55,9 +58,14 @@ export class AccountTree implements TreeShape {
 	readonly #unnamed = new Map<string, UnnamedSplit>();
 	/** The latest peer id of each member's earlier ones. */
 	readonly #successors = new Map<string, string>();
+	/** The accounts whose missed jobs were attributed to others, which hold copies of their charges. */
+	readonly #vacated = new Set<string>();
+	/** Derived from the registrations, because every check of a limit asks for it. */
+	#unattributed: readonly Unattributed[] | undefined;
 
 	/** Loads saved accounts into an empty tree. */
-	restore({ accounts, children, datasets, unnamed, successors }: TreeState): void {
+	restore({ accounts, children, datasets, unnamed, successors, vacated }: TreeState): void {
+		for (const account of vacated ?? []) this.#vacated.add(account);
 		for (const [former, successor] of successors ?? []) this.#successors.set(former, successor);
 		for (const state of accounts) this.#accounts.set(state.id, accountOf(state, this));
 		for (const [parent, below] of children) this.#children.set(parent, below);
@@ -72,6 +80,7 @@ export class AccountTree implements TreeShape {
 			datasets: this.#datasets,
 			unnamed: this.#unnamed,
 			successors: this.#successors,
+			vacated: this.#vacated,
 		};
 	}
 
@@ -107,8 +116,27 @@ export class AccountTree implements TreeShape {
 		);
 	}
 
+	/** The registrations of datasets, without the marks of single jobs. */
 	get registrations(): ReadonlyMap<string, Registration> {
-		return this.#datasets;
+		return new Map([...this.#datasets].filter(([name]) => splitMark(name).jobId === undefined));
+	}
+
+	get unattributed(): readonly Unattributed[] {
+		this.#unattributed ??= [...this.#datasets].flatMap(([mark, { account, dealing }]) =>
+			dealing === UNKNOWN_SPLIT ? { mark, account, ...splitMark(mark) } : [],
+		);
+		return this.#unattributed;
+	}
+
+	isVacated(account: string): boolean {
+		return this.#vacated.has(account);
+	}
+
+	/** Whether an account only holds, or held, the charges of a dataset that the backup lacks. */
+	isPlaceholder(account: string): boolean {
+		const holds = this.unattributed.some((one) => one.account === account && one.jobId === undefined);
+		if (!holds) return this.isVacated(account);
+		return this.datasetsOf(account).every((name) => this.#datasets.get(name)?.dealing === UNKNOWN_SPLIT);
 	}
 
 	/** @throws AlthingError `budget.not_found`, `budget.bad_place` */
@@ -120,9 +148,19 @@ export class AccountTree implements TreeShape {
 			throw badPlace(dataset, "it already has its own account");
 	}
 
-	register({ dataset, account, dealing, earlier }: RegisterRecord): void {
+	/** @returns the account that it has vacated or taken into use again, if any */
+	register({ dataset, account, dealing, earlier }: RegisterRecord): string | undefined {
+		const before = this.#datasets.get(dataset);
 		this.#datasets.set(dataset, { account, dealing });
+		this.#unattributed = undefined;
 		if (earlier !== undefined) this.#unnamed.set(account, earlier === "same" ? { dealing } : earlier);
+		if (this.#vacated.delete(account)) return account;
+
+		const isAttribution = before?.dealing === UNKNOWN_SPLIT && dealing === ATTRIBUTED_SPLIT;
+		if (!isAttribution || splitMark(dataset).jobId !== undefined) return undefined;
+		if (this.datasetsOf(before.account).length > 0) return undefined;
+		this.#vacated.add(before.account);
+		return before.account;
 	}
 
 	/**
@@ -178,6 +216,13 @@ export class AccountTree implements TreeShape {
 
 	childrenOf(id: string): readonly string[] {
 		return this.#accounts.get(id)?.kind === "dataset" ? [] : (this.#children.get(id) ?? []);
+	}
+
+	/** Returns the datasets' accounts that an account covers. A job's account covers its parent. */
+	datasetsUnder(account: Account): Account[] {
+		if (account.kind === "dataset") return [account];
+		if (account.kind === "job") return [this.require(account.parent ?? account.id)];
+		return this.childrenOf(account.id).flatMap((child) => this.datasetsUnder(this.require(child)));
 	}
 
 	parentOf(id: string): string | undefined {

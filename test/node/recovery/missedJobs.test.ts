@@ -2,19 +2,29 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import type { Attribution } from "../../../node/api/data/recovery.ts";
 import type { JobState } from "../../../node/api/jobs/jobs.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
 import { freezeRestored } from "../../../node/budget/restoreFreeze.ts";
 import { refusalByBudget } from "../../../node/jobs/admission/budgetOutlook.ts";
+import { KeyQuota } from "../../../node/jobs/admission/keyQuota.ts";
 import { FormerJobs } from "../../../node/jobs/formerJobs.ts";
+import { exactResultsBefore } from "../../../node/jobs/runtime/exactResults.ts";
+import { recoveryChecks } from "../../../node/recovery/checks.ts";
 import { MissedJobs } from "../../../node/recovery/missedJobs.ts";
 import { Recovery } from "../../../node/recovery/recovery.ts";
+import { attributeSpending, describeUnattributed } from "../../../node/recovery/unattributed.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import type { NewEntry } from "../../../src/audit/entry.ts";
+import { catalog } from "../../../src/data/catalog.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { gaussian } from "../../../src/privacy/accounting/events.ts";
+import { auditLedger } from "../../../src/privacy/budget/audit.ts";
+import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import { parseEntry } from "../../../src/privacy/budget/records.ts";
 import { signedJob } from "../../protocols/recovery/signedJobs.ts";
 import { planJob } from "../../src/catalog/jobPlan.ts";
 import { charter, keys, spec } from "../jobs/judging.ts";
@@ -34,6 +44,7 @@ let formerJobs: FormerJobs;
 let jobs: MissedJobs;
 let wallMs: number;
 let hasSameFiles: boolean;
+let schemaInBackup: DatasetSchema;
 
 /** Builds the node's parts from its store, as a start does. */
 async function start(): Promise<void> {
@@ -48,7 +59,10 @@ async function start(): Promise<void> {
 	formerJobs = await FormerJobs.open(store);
 	jobs = await MissedJobs.open({
 		...{ self: "successor", store, budgets, formerJobs, takenAtOf: () => takenAt },
-		datasets: { requireUnchanged: () => (hasSameFiles ? Promise.resolve() : Promise.reject(new Error())) },
+		datasets: {
+			requireUnchanged: () => (hasSameFiles ? Promise.resolve() : Promise.reject(new Error())),
+			forAdmission: () => ({ description: schemaInBackup, trainingRows: 80, heldOutRows: 20 }) as never,
+		},
 		plan: async (planned, who) => {
 			const key = JSON.stringify([planned, who]);
 			if (!plans.has(key)) plans.set(key, planJob(planned, who));
@@ -68,6 +82,7 @@ beforeEach(async () => {
 	store = await openStore({ directory, key: new Uint8Array(32) });
 	wallMs = Date.parse("2026-01-01T00:00:00Z");
 	hasSameFiles = true;
+	schemaInBackup = SPEC.data.description!;
 	await start();
 });
 
@@ -389,16 +404,309 @@ describe("a dataset that the backup lacks", () => {
 		expect(spent("older")).toBe(cost);
 	});
 
-	it("lets no other name get a fresh budget unless the operator says so", async () => {
-		await expect(budgets.openAccount("renamed", { dealing: "new" })).rejects.toMatchObject({
-			code: "data.budget_unclaimed",
-		});
-		await budgets.openAccount("copy", { dealing: "new", sameAs: "older" });
-		await budgets.openAccount("other", { dealing: "new", separate: true });
-
-		await budgets.change({ type: "expire", account: `${SET}-missed`, expiresAt: takenAt }, "ann");
-		await budgets.openAccount("renamed", { dealing: "new" });
+	it("stops counting against other budgets once it is added again", async () => {
+		await budgets.openAccount(SET, { dealing: "new" });
+		expect(spent("older")).toBe(0);
 	});
+
+	it("counts against a new budget too, even if its own has expired", async () => {
+		await budgets.change({ type: "expire", account: `${SET}-missed`, expiresAt: takenAt }, "ann");
+		await budgets.openAccount("renamed", { dealing: "new", separate: true });
+		expect([spent("older"), spent("renamed")]).toEqual([cost, cost]);
+	});
+});
+
+describe("spending that nobody has attributed", () => {
+	const limits = { epsilonLimit: 3, deltaLimit: 1e-5, composition: "adaptive" } as const;
+	const context = { caller: { role: "privacy_officer", tokenName: "ann", tokenId: "1" } } as never;
+	const attribute = (attribution: Attribution) =>
+		attributeSpending(budgets, jobs.listPriced(), attribution, context);
+	const described = () => describeUnattributed(budgets.ledger, jobs.listPriced(), undefined);
+	const unfreeze = () => budgets.change({ type: "unfreeze", account: "organization" }, "ann");
+	/** About epsilon 2.4, which fits a limit of 3 unless a missed job counts too. */
+	const QUERY = [{ partition: "train", event: gaussian(1.8), extraDelta: 0 }] as const;
+	const query = (dataset: string) => budgets.chargeForGood(dataset, `query-${dataset}`, "ann", QUERY);
+	const refusalOf = (dataset: string) =>
+		refusalByBudget(budgets.ledger, {
+			jobId: "new",
+			dataset,
+			analyst: partner.peer,
+			costs: QUERY,
+			at: takenAt,
+		});
+
+	async function expectNoDifference(): Promise<void> {
+		const { records } = await store.journal.state(BUDGET_KIND);
+		const entries = records.get(BUDGET_KIND)!.map((record) => parseEntry(decodeCanonical(record)));
+		expect(auditLedger(entries, { rounds: [], dead: [], executions: [] }).differences).toEqual([]);
+	}
+
+	beforeEach(async () => {
+		await budgets.openAccount("other", { dealing: "split" });
+		await restoreWith("older");
+		await unfreeze();
+	});
+
+	it("refuses jobs and queries on every dataset, until a person names one", async () => {
+		expect(refusalOf("older")).toBeUndefined();
+		await report();
+		const [cost, total] = [spent(), spent("organization")];
+		await start();
+
+		for (const dataset of ["older", "other"]) {
+			expect(refusalOf(dataset)).toMatchObject({
+				code: "budget.exceeded",
+				reason: expect.stringContaining("budget missed"),
+			});
+			await expect(query(dataset)).rejects.toMatchObject({ code: "budget.exceeded" });
+			expect(budgets.ledger.totals.lifetimeEpsilon(dataset)).toBe(cost);
+			expect(budgets.ledger.totals.periodCharges(dataset).length).toBeGreaterThan(0);
+		}
+
+		await attribute({ missed: SET, to: "older" });
+		const snapshot = BudgetLedger.fromState(structuredClone(budgets.ledger.state));
+		await start();
+		for (const { totals } of [snapshot, budgets.ledger]) {
+			expect(["older", "other"].map((id) => totals.spent(id).epsilon)).toEqual([cost, 0]);
+			expect(totals.spent("organization").epsilon).toBeCloseTo(total, 12);
+		}
+		await query("other");
+		await expect(query("older")).rejects.toMatchObject({ code: "budget.exceeded" });
+		await expectNoDifference();
+	});
+
+	it("counts in each account of a tree exactly as it does once it is attributed there", async () => {
+		await budgets.change(
+			{
+				type: "open",
+				account: "wards",
+				kind: "unit",
+				parent: "organization",
+				...limits,
+				children: "disjoint",
+			},
+			"ann",
+		);
+		for (const account of ["older", "other"])
+			await budgets.change({ type: "place", account, parent: "wards" }, "ann");
+		await budgets.change(
+			{
+				type: "open",
+				account: "planned",
+				kind: "dataset",
+				parent: "wards",
+				...limits,
+				composition: "planned",
+				children: "sequential",
+			},
+			"ann",
+		);
+		for (const account of ["wards", "older"])
+			await budgets.change({ type: "analyst", account, analyst: partner.peer, epsilonLimit: 1 }, "ann");
+		await query("older");
+		await budgets.openDelivery("older", "disjoint");
+		await report();
+
+		const { totals } = budgets.ledger;
+		const read = () => [
+			...["older", "wards", "organization"].map((id) => spent(id)),
+			spent("older", [2]),
+			totals.epsilonIfPlanned("older"),
+			...["wards", "older"].map((id) => totals.analystEpsilon(id, partner.peer)),
+		];
+		const supposed = read();
+		expect(Math.min(...supposed, spent("planned"))).toBeGreaterThan(1);
+		expect(totals.overdrawn()).toEqual(["older", "wards"]);
+
+		await attribute({ missed: SET, to: "older" });
+		expect(read()).toEqual(supposed.map((epsilon) => expect.closeTo(epsilon, 9)));
+		expect(spent("planned")).toBe(0);
+	});
+
+	it("is no guarantee per person if it was charged per record", async () => {
+		await budgets.openAccount("persons", { dealing: "split", unit: "person" });
+		await report();
+		const { totals } = budgets.ledger;
+		expect([totals.units("persons").unit, totals.datasetUnit("persons")]).toEqual(["mixed", "mixed"]);
+
+		await attribute({ missed: SET, gone: true });
+		expect([totals.units("persons").unit, spent("persons")]).toEqual(["person", 0]);
+	});
+
+	it("counts in the period that is due, and in no later one", async () => {
+		await budgets.change(
+			{
+				type: "open",
+				account: "daily",
+				kind: "dataset",
+				...limits,
+				children: "sequential",
+				renewEveryDays: 1,
+			},
+			"ann",
+		);
+		wallMs += 2 * DAY_MS;
+		await report();
+		await budgets.renewDue("daily");
+		expect(spent("daily")).toBe(spent());
+
+		await budgets.change({ type: "renew", account: "daily" }, "ann");
+		expect(spent("daily")).toBe(0);
+	});
+
+	it("sends a job that is reported late where its dataset was attributed", async () => {
+		await report();
+		const cost = spent();
+		await attribute({ missed: SET, to: "older" });
+		await report();
+		expect(spent("older")).toBeGreaterThan(cost);
+		expect([spent("other"), described()]).toEqual([0, {}]);
+	});
+
+	it("counts once if the node crashes while it is attributed", async () => {
+		await report();
+		const cost = spent();
+		vi.spyOn(budgets, "change").mockRejectedValueOnce(new Error("crash"));
+		await expect(attribute({ missed: SET, to: "older" })).rejects.toThrow("crash");
+
+		await start();
+		expect([spent("older"), spent("other")]).toEqual([cost, cost]);
+		await attribute({ missed: SET, to: "older" });
+		expect([spent("older"), spent("other")]).toEqual([cost, 0]);
+	});
+
+	const jobOnOther = () =>
+		newJob(encodeCanonical({ ...SPEC, data: { ...SPEC.data, set: "other" } } as never));
+
+	it.each([
+		["its file has changed", () => (hasSameFiles = false)],
+		["the job does not fit its schema", () => (schemaInBackup = catalog.get("breast-cancer")!.description)],
+		["it was added after the backup", () => budgets.openAccount("other", { dealing: "other records" })],
+	])("includes a job on a known name if %s", async (_, reuse) => {
+		await reuse();
+		const job = jobOnOther();
+		await report(job);
+		await budgets.openAccount("added", { dealing: "split" });
+		const cost = spent("other");
+		expect([spent("older"), spent("added")]).toEqual([cost, cost]);
+		expect(described().unattributed).toMatchObject([
+			{ dataset: "other", reused: true, jobs: [{ id: job.jobId }] },
+		]);
+
+		await attribute({ missed: "other", to: "added" });
+		await start();
+		expect([spent("other"), spent("added"), spent("older")]).toEqual([cost, cost, 0]);
+	});
+
+	it("does not include a job on a dataset that is as in the backup", async () => {
+		await report(jobOnOther());
+		expect([spent("other") > 1, spent("older"), described()]).toEqual([true, 0, {}]);
+	});
+
+	it("includes a job on changed files that release 0.4.0 has charged to their name alone", async () => {
+		hasSameFiles = false;
+		vi.spyOn(budgets.missed, "doubt").mockResolvedValue();
+		await report(jobOnOther());
+		expect(spent("older")).toBe(0);
+
+		await start();
+		expect(spent("older")).toBe(spent("other"));
+	});
+
+	it.each([SET, "other"])("counts a job on %s toward every dataset's yearly limits", async (dataset) => {
+		hasSameFiles = false;
+		const job = dataset === SET ? newJob() : jobOnOther();
+		await report(job);
+		await budgets.openAccount("added", { dealing: "split" });
+		const { ledger } = budgets;
+		const former = { withMissedKeys: () => [{ jobId: job.jobId, dataset, keys: 7, countedMs: Date.now() }] };
+		const quota = new KeyQuota({ store, budgets, former } as never);
+		const known = {
+			ledger,
+			isUnattributed: ledger.isUnattributed.bind(ledger),
+			knownSince: () => undefined,
+			setAside: [{ id: job.jobId, dataset }],
+		};
+		const count = async (set: string) => [
+			await quota.keysThisYear(set),
+			exactResultsBefore({ spec: { data: { set } } }, [], known),
+		];
+		expect([await count("older"), await count("added")]).toEqual([
+			[7, 1],
+			[7, 1],
+		]);
+
+		await attribute({ missed: dataset, to: "added" });
+		expect([await count("older"), await count("added")]).toEqual([
+			[0, 0],
+			[7, 1],
+		]);
+	});
+
+	it("counts this organization's job against every token's limit, until a person names one", async () => {
+		const analysts = ["bo", "cy", partner.peer];
+		for (const analyst of analysts)
+			await budgets.change({ type: "analyst", account: "organization", analyst, epsilonLimit: 3 }, "ann");
+		const isCharged = () =>
+			analysts.map((one) => budgets.ledger.totals.analystEpsilon("organization", one) > 0);
+		const job = signedJob(former, former, encodeCanonical(SPEC as never));
+		await report(job);
+		expect(isCharged()).toEqual([true, true, false]);
+		expect(described().withoutToken).toMatchObject([{ id: job.jobId }]);
+
+		const missed = job.jobId.slice(0, 12);
+		await expect(attribute({ missed, token: "ob" })).rejects.toMatchObject({
+			code: "budget.analyst_not_found",
+		});
+		await attribute({ missed, token: "bo" });
+		expect(isCharged()).toEqual([true, false, false]);
+		await start();
+		expect([isCharged(), described().withoutToken]).toEqual([[true, false, false], undefined]);
+	});
+
+	it("is named by the doctor, with the job's facts and the command", async () => {
+		const job = newJob();
+		await report(job);
+		const idle = { stage: "none" as const, frozen: [], members: [], jobs: [], unregistered: [], schemas: [] };
+		const [check] = recoveryChecks({ ...idle, ...described() });
+		for (const fact of [
+			job.jobId.slice(0, 12),
+			job.proposal.createdAt.slice(0, 10),
+			partner.peer,
+			"epsilon 2",
+			"columns ",
+		])
+			expect(check?.detail).toContain(fact);
+		expect(check?.remedy).toContain(`althing budget attribute ${SET} --to DATASET`);
+	});
+
+	it.each([
+		{ missed: "older", to: "other" },
+		{ missed: SET, to: "unknown" },
+		{ missed: SET, to: "organization" },
+		{ missed: SET, to: SET },
+		{ missed: SET, token: "data-directory" },
+	])("stays after the refusal of %o", async (attribution) => {
+		await report();
+		await expect(attribute(attribution)).rejects.toMatchObject({ code: "budget.not_found" });
+		expect(spent("other")).toBe(spent());
+	});
+});
+
+it("charges a delivery for the jobs of every restore that is younger than its files", async () => {
+	await restoreWith(SET);
+	const firstMs = wallMs;
+	for (const isLast of [false, true]) {
+		await report();
+		await budgets.change({ type: "unfreeze", account: "organization" }, "ann");
+		if (!isLast) await restoreWith(SET);
+	}
+
+	await budgets.openDelivery(SET, "disjoint", firstMs);
+	await budgets.openDelivery(SET, "disjoint", firstMs + 1);
+	expect(spent(SET, [2])).toBeGreaterThanOrEqual(spent(SET, [1]));
+	expect(spent(SET, [3])).toBeGreaterThan(1);
+	expect(spent(SET, [3])).toBeLessThan(spent(SET, [1]));
 });
 
 it("charges a delivery that is added again, but not one that is newer than the restore", async () => {

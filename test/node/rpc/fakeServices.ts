@@ -410,6 +410,14 @@ export function fakeServices(): Fakes {
 		tuning: fake(),
 		recovery: {
 			show: async () => ({ stage: "none", frozen: [], members: [], jobs: [], unregistered: [], schemas: [] }),
+			attribute: async () => ({
+				stage: "none",
+				frozen: [],
+				members: [],
+				jobs: [],
+				unregistered: [],
+				schemas: [],
+			}),
 		},
 		budgets: fake({
 			show: async ({ dataset: name }) => {

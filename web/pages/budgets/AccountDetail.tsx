@@ -44,12 +44,19 @@ export function AccountDetail({
 		epsilonSpent = Number.POSITIVE_INFINITY,
 		frozen,
 		frozenBy,
+		unattributed,
 	} = balance;
 	const notes = unitNotes(balance, formatNumber);
 	const shown = useQuery("budget.show", { dataset: account }, WHEN_CHARGED);
 	return (
 		<>
 			{frozen && <Notice tone="warning">Frozen: {frozen}</Notice>}
+			{unattributed && (
+				<Notice tone="warning">
+					Since a restore, the jobs on {unattributed.join(", ")} count against every budget.{" "}
+					<code>althing budget missed</code> shows them, and how to attribute them.
+				</Notice>
+			)}
 			{frozenBy && (
 				<Notice tone="warning">
 					Frozen by <AccountLink name={frozenBy.account} />
