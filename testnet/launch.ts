@@ -15,6 +15,7 @@ import { addDataset } from "../node/cli/data/addDataset.ts";
 import type { MockRun } from "../node/cli/jobs/mockRun.ts";
 import { resolveSpecification } from "../src/catalog/specification.ts";
 import { codeAt, FeatureEncoder } from "../src/data/features/featureEncoder.ts";
+import { quoteForShell } from "../src/shell.ts";
 import { isTreeJob } from "../src/techniques/trees/job/treeKinds.ts";
 import { answered } from "./answers.ts";
 import { attackingModule } from "./attacks/attackingModule.ts";
@@ -42,7 +43,6 @@ import {
 	type Stage,
 	scriptedScenario,
 } from "./scenario.ts";
-import { shellWord } from "./shellWord.ts";
 import { type FoundedFor, mayBeDown } from "./sizing.ts";
 import { concluded, saySummary } from "./summary.ts";
 import { OwnTrainer } from "./trainer/ownTrainer.ts";
@@ -480,7 +480,7 @@ class Testnet {
 			"testnet.kept",
 			[
 				`\nTo act as ${first!.organization} with the CLI, althing dashboard, Python or R, run this in another terminal:`,
-				`\n  export ALTHING_DATA_DIR=${shellWord(first!.dataDirectory)}\n`,
+				`\n  export ALTHING_DATA_DIR=${quoteForShell(first!.dataDirectory)}\n`,
 				`To stop all nodes, press Ctrl-C here or run althing stop there. The files in ${this.#root} ${this.#keepsDirectories ? "stay" : "are then removed"}.`,
 			].join("\n"),
 			{ nodes },

@@ -17,6 +17,7 @@ import {
 	sealWithPassphrase,
 } from "../../crypto/primitives/passphraseEncryption.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { quotePath } from "../../src/shell.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import { hasRunBefore } from "../lifecycle/dataDirectory.ts";
 import { asOwnerOf } from "../lifecycle/directoryOwner.ts";
@@ -92,7 +93,7 @@ export async function openKeystore(options: { directory: string; passphrase: str
 		if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw unreadable(path, cause);
 		const remedy = (await hasRunBefore(options.directory))
 			? 'This node has run before, so put back your copy of the keystore. Without a copy, the organization\'s identity is lost: follow "Restore after losing a disk" in docs/how-to/backup-and-upgrade.md.'
-			: `Create one with: althing init --data-dir ${options.directory}`;
+			: `Create one with: althing init --data-dir ${quotePath(options.directory)}`;
 		throw new AlthingError(
 			"keystore.missing",
 			`There is no keystore in ${options.directory}. ${remedy}`,

@@ -2,6 +2,7 @@
 import type { Stats } from "node:fs";
 import { stat } from "node:fs/promises";
 import { AlthingError } from "../../crypto/error.ts";
+import { quotePath } from "../../src/shell.ts";
 
 /**
  * Rejects a path that another user owns or can access. Files that satisfy {@link isGrantedByRoot} are
@@ -17,7 +18,7 @@ export async function refuseOpenToOthers(path: string): Promise<void> {
 	if ((mode & 0o077) !== 0) {
 		throw new AlthingError(
 			"keystore.permissions",
-			`${path} has mode ${octal(mode)}, so other users can access it. Run: chmod ${octal(expected)} ${path}`,
+			`${path} has mode ${octal(mode)}, so other users can access it. Run: chmod ${octal(expected)} ${quotePath(path)}`,
 			{ path, mode: octal(mode), expected: octal(expected) },
 		);
 	}

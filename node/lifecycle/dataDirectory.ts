@@ -2,6 +2,7 @@
 import { access, chmod, constants, mkdir, readdir, rm, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
+import { quotePath } from "../../src/shell.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
 import { defineDataFile, ruleOfDataFile } from "../api/restoreRules.ts";
 import { createFolder } from "../store/durableFiles.ts";
@@ -58,7 +59,7 @@ export async function claimDataDirectory(path: string): Promise<string> {
 	if (await exists(join(directory, BACKUP_FILE))) {
 		throw new AlthingError(
 			"lifecycle.data_directory",
-			`${directory} is a backup. A node cannot run on it, because it lacks the votes and privacy charges made since. Restore it into a new directory: althing --data-dir NEW restore ${directory}`,
+			`${directory} is a backup. A node cannot run on it, because it lacks the votes and privacy charges made since. Restore it into a new directory: althing --data-dir NEW restore ${quotePath(directory)}`,
 			{ directory },
 		);
 	}

@@ -12,6 +12,7 @@ import { createServer, type RequestListener, type Server, type ServerOptions } f
 import { type AddressInfo, connect, isIPv4, isIPv6 } from "node:net";
 import { dirname } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
+import { quotePath } from "../../src/shell.ts";
 import type { Clock } from "../api/clock.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import { checkSocketPath } from "../api/paths.ts";
@@ -228,7 +229,7 @@ async function prepareSocketPath(path: string): Promise<void> {
 	if (((await stat(directory)).mode & 0o077) !== 0) {
 		throw new AlthingError(
 			"rpc.socket_directory_open",
-			`Other users can access ${directory}, the directory of the admin socket. Run: chmod 700 ${directory}`,
+			`Other users can access ${directory}, the directory of the admin socket. Run: chmod 700 ${quotePath(directory)}`,
 			{ directory },
 		);
 	}

@@ -8,6 +8,7 @@ import { type DerivationKeys, derivationKeys } from "../../src/data/features/der
 import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { caseless, normalText } from "../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { formatOption } from "../../src/shell.ts";
 import { checkValue } from "../../src/yaml/issues.ts";
 import { looksMeasured, withLabelAsFeature } from "../data/measuring/measuredSchema.ts";
 import { badDeclaration } from "./declarations.ts";
@@ -120,7 +121,7 @@ function derivedColumns(from: DatasetSchema, { derive }: CohortFlags): readonly 
 			return derivedFeature(column, type);
 		throw badDeclaration(
 			column.name,
-			`a derived ${type.kind} needs public bounds. Write --derive "${column.name}:MIN..MAX=${column.expression}"`,
+			`a derived ${type.kind} needs public bounds. Write ${formatOption("--derive", `${column.name}:MIN..MAX=${column.expression}`)}`,
 		);
 	});
 }

@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -11,7 +11,6 @@ import { allowedLicense, storedText } from "../../scripts/package/licenses.ts";
 import { NOTICES_FILE, noticesText } from "../../scripts/package/notices.ts";
 import { checkSchema, reviewInstallation } from "../../scripts/package/review.ts";
 import { SBOM_FILE, sbomText } from "../../scripts/package/sbom.ts";
-import { shellWord } from "../../testnet/shellWord.ts";
 
 const checkout = join(import.meta.dirname, "../..");
 
@@ -214,9 +213,4 @@ it("on an old Node.js, the command explains a bundled one that cannot run", () =
 	const command = [`--import=${old}`, join(root, "bin/althing.mjs"), "--version"];
 	const { status, stderr } = spawnSync(process.execPath, command, { encoding: "utf8" });
 	expect([status, stderr]).toEqual([1, expect.stringMatching(/^althing cannot start .*EACCES.*\n$/)]);
-});
-
-it("a shell reads a printed path as one word", () => {
-	const path = "l'Hôpital $HOME/a b";
-	expect(execFileSync("sh", ["-c", `printf %s ${shellWord(path)}`]).toString()).toBe(path);
 });

@@ -10,6 +10,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import type { RayConfig } from "../../node/config/ray.ts";
+import { quoteForShell } from "../../src/shell.ts";
 import { canRunIsolated, ISOLATED, processFile, withDescendants } from "./isolation.ts";
 
 const HEAD = "127.0.0.1:6379";
@@ -109,7 +110,7 @@ export class LocalRay {
 }
 
 function writeScript(path: string, command: readonly string[]): Promise<void> {
-	const words = command.map((word) => `'${word.replaceAll("'", "'\\''")}'`);
+	const words = command.map(quoteForShell);
 	return writeFile(path, `#!/bin/sh\nexec ${words.join(" ")} "$@"\n`, { mode: 0o700 });
 }
 

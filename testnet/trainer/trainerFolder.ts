@@ -3,6 +3,7 @@ import { readdir, readFile, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
 import { AlthingError } from "../../crypto/error.ts";
+import { quotePath } from "../../src/shell.ts";
 
 /** The script names to look for, in order of preference. */
 const SCRIPTS = ["train.py", "main.py"];
@@ -40,7 +41,7 @@ export async function readTrainerFolder(given: string, command: readonly string[
 	const script = found.isDirectory() ? (has(SCRIPTS) ?? only) : basename(given);
 	if (script === undefined && command.length === 0)
 		throw invalid(
-			`${given} has no ${SCRIPTS[0]}: name the script, --trainer ${join(given, scripts[0] ?? "fit.py")}, or give the command that starts it after --: -- Rscript fit.R`,
+			`${given} has no ${SCRIPTS[0]}: name the script, --trainer ${quotePath(join(given, scripts[0] ?? "fit.py"))}, or give the command that starts it after --: -- Rscript fit.R`,
 		);
 	const jobFile = has(JOB_FILES);
 	const tables = files.filter((name) => TABLE.test(name));

@@ -26,6 +26,7 @@ import { tuneFor } from "../../../src/analysis/sweeps/target.ts";
 import { tunedFile } from "../../../src/analysis/sweeps/tunedFile.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import { SERIES } from "../../../src/charts/colors.ts";
+import { quotePath } from "../../../src/shell.ts";
 import { TrialLog } from "../../analysis/sweeps/trialLog.ts";
 import { createTrialPool } from "../../analysis/sweeps/trialPool.ts";
 import { exitCodes } from "../common/exitCodes.ts";
@@ -103,7 +104,7 @@ export async function target(out: Output, paths: string[], options: TargetOption
 	const stem = join(folderOf(study, options), "tuned");
 	await publish(out, stem, { target: aim, ...found }, report, yaml);
 	if (!found.isConfirmed) return exitCodes.failed;
-	out.note(`Next: althing job plan ${printable(stem)}.yaml`);
+	out.note(`Next: althing job plan ${quotePath(`${stem}.yaml`)}`);
 }
 
 function levelsIn({ epsilon, noise }: LevelOptions): Space {

@@ -1,6 +1,7 @@
 /** `althing audit export|prove|policy|checkpoint|witnesses`: audit log evidence for external auditors. */
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
+import { quotePath } from "../../../src/shell.ts";
 import type { CheckpointView, WitnessingView } from "../../api/compliance/auditProofs.ts";
 import { progressOf } from "../analyze/progress.ts";
 import { parseInteger } from "../common/arguments.ts";
@@ -137,7 +138,7 @@ function writtenText(
 	const next =
 		cosignatures < required
 			? "The federation's policy requires more cosignatures. Run `althing audit witnesses` to see how much of the log is cosigned."
-			: `Verify it with \`althing audit verify ${file} --policy POLICY${flags}\`. \`althing audit policy\` prints a policy.`;
+			: `Verify it with \`althing audit verify ${quotePath(path)} --policy POLICY${flags}\`. \`althing audit policy\` prints a policy.`;
 	return `${file} contains ${what} of ${size}, ${signed}.\n${next}`;
 }
 

@@ -8,6 +8,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { BudgetProof } from "../../../src/privacy/budget/proof/proof.ts";
 import { unitNotes } from "../../../src/privacy/budget/unitText.ts";
+import { quotePath } from "../../../src/shell.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { readObjectFile } from "../common/inputFile.ts";
@@ -57,7 +58,7 @@ export function registerBudgetProof(budget: Command, bind: Bind): void {
 			);
 			out.result({ file: output, statement: stated.statement }, () =>
 				printable(
-					`Wrote the proof to ${output}. Verify it with \`althing budget verify ${output}\`, which needs no node.`,
+					`Wrote the proof to ${output}. Verify it with \`althing budget verify ${quotePath(output)}\`, which needs no node.`,
 				),
 			);
 		},

@@ -1,13 +1,13 @@
 /** Terminal formatting: escaped cells, aligned tables and short numbers. */
 import { type CsvValue, csvLine } from "../../../src/csv.ts";
+import { UNPRINTABLE } from "../../../src/shell.ts";
 
 /**
  * Replaces control characters with `?`. Names come from other organizations, and an escape sequence in one
  * must not reach the operator's terminal.
  */
 export function printable(text: string): string {
-	// biome-ignore lint/suspicious/noControlCharactersInRegex: these are the ones to catch
-	return text.replace(/[\u0000-\u001f\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g, "?");
+	return text.replace(UNPRINTABLE, "?");
 }
 
 export type Cell = string | number | boolean | null | undefined;
@@ -111,8 +111,4 @@ export function shortId(id: string): string {
 }
 
 export { shortPeer } from "../../../src/audit/memberNames.ts";
-
-/** Quotes an argument for a POSIX shell, if it needs that. */
-export function quoted(arg: string): string {
-	return /^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`;
-}
+export { quoteForShell as quoted } from "../../../src/shell.ts";

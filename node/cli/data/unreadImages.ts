@@ -1,4 +1,5 @@
 /** Names the formats of images that are not read, by a file's ending, and says how to convert them. */
+import { quotePath } from "../../../src/shell.ts";
 
 interface UnreadFormat {
 	readonly name: string;
@@ -43,10 +44,9 @@ export function unreadFormatOf(name: string): UnreadFormat | undefined {
  * @param path the folder that holds them, or the only file
  */
 export function unreadText(path: string, names: readonly string[]): string {
-	const quoted = /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 	const byEnding = Map.groupBy(names, (name) => unreadFormatOf(name)!.ending.exec(name)![0].toLowerCase());
 	const texts = [...byEnding].map(([ending, { length }]) => {
-		const command = `find ${quoted} -iname '*${ending}' -exec mogrify -format png {} +`;
+		const command = `find ${quotePath(path)} -iname '*${ending}' -exec mogrify -format png {} +`;
 		const { name, advice = `Convert with ImageMagick: \`${command}\`.` } = unreadFormatOf(ending)!;
 		return `${name} files: ${length}. ${advice}`;
 	});

@@ -2,12 +2,13 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { federationName, organizationName } from "../../../protocols/federation/charter/declaration.ts";
 import type { Rules } from "../../../protocols/federation/charter/rules.ts";
+import { quoteForShell } from "../../../src/shell.ts";
 import { PRESET_NAMES, PRESETS, type PresetName } from "../../federation/rules/presets.ts";
 import { amendedRules, foundingRules } from "../../federation/rules/rulesFile.ts";
 import { readObjectFile } from "../common/inputFile.ts";
 import { askingOnTerminal, isAttended, until } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
-import { printable, quoted, timeText } from "../common/text.ts";
+import { printable, timeText } from "../common/text.ts";
 import { type StartFlags, startIfAsked } from "../operations/background.ts";
 import { federationText } from "./federationText.ts";
 import { invitationFiles, type WrittenInvitation, writeInvitations } from "./invitation.ts";
@@ -48,13 +49,15 @@ export async function createFederation(session: Session, name: string, flags: Cr
 }
 
 export function invitationsText(invitations: readonly WrittenInvitation[]): string {
-	const names = invitations.map(({ organization }) => quoted(organization)).join(" ");
+	const names = invitations.map(({ organization }) => quoteForShell(organization)).join(" ");
+	const mayBeOption = invitations.some(({ organization }) => organization.startsWith("-"));
+	const args = mayBeOption ? `--wait 600 -- ${names}` : `${names} --wait 600`;
 	return [
 		...invitations.map(
 			({ organization, file, expiresAt }) =>
 				`Send ${file} to ${organization} over a private channel. It works once, until ${timeText(expiresAt)}.`,
 		),
-		`Then admit ${invitations.length === 1 ? "it" : "them together"}: althing federation approve ${names} --wait 600`,
+		`Then admit ${invitations.length === 1 ? "it" : "them together"}: althing federation approve ${args}`,
 	]
 		.map(printable)
 		.join("\n");

@@ -3,6 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { lstat, readdir, readFile } from "node:fs/promises";
 import { join, normalize, sep } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
+import { formatOption } from "../../../src/shell.ts";
 import type { BundleFile } from "../../api/jobs/trainers.ts";
 import { type Bundle, badBundle, bundleOf, notText, requireRoom, SCRIPT } from "../../trainers/bundle.ts";
 import { printable, table } from "../common/text.ts";
@@ -100,7 +101,10 @@ async function readFiles(folder: string, { sent }: Listing, named: readonly stri
 
 function refuseRecords(paths: readonly string[]): void {
 	if (paths.length === 0) return;
-	const [list, flags] = [paths.join(", "), paths.map((path) => `--include ${path}`).join(" ")].map(printable);
+	const [list, flags] = [
+		paths.join(", "),
+		paths.map((path) => formatOption("--include", path)).join(" "),
+	].map(printable);
 	throw badBundle(
 		`every member could read what looks like records in ${list}. Move records out of the folder, or list them in .gitignore. To send public data, add ${flags}`,
 	);

@@ -88,9 +88,11 @@ function onlyOne<T>(dimensions: readonly T[]): T | undefined {
 	);
 }
 
-/** Parses `column=a,b,c` as categories, or `column:0,10,20` as bin edges. */
+/** Parses `column=a,b,c` as categories, or `column:0,10,20` as bin edges. A column with `=` or `:` is quoted as in CSV. */
 export function dimensionOf(text: string, holdsClasses: HoldsClasses): Record<string, unknown> {
-	const [, column = "", sign, list = ""] = /^([^=:]+)([=:])(.+)$/.exec(text) ?? [];
+	const [, quoted, plain = "", sign, list = ""] =
+		/^(?:"((?:[^"]|"")+)"|([^=:]+))([=:])(.+)$/.exec(text) ?? [];
+	const column = quoted?.replaceAll('""', '"') ?? plain;
 	if (sign === ":") return { column, edges: numbersOf(list, "--by") };
 	if (sign === "=")
 		return { column, categories: list.split(",").map((one) => categoryOf(one, column, holdsClasses)) };

@@ -1,8 +1,10 @@
 /** What a restored node has learned of the time after its backup, as text. */
+
+import { quoteForShell } from "../../../src/shell.ts";
 import type { MissedJob, RecoveryView } from "../../api/data/recovery.ts";
 import { describeJob, explainUnattributed } from "../../recovery/unattributedText.ts";
 import type { Output } from "../common/output.ts";
-import { printable, quoted, shortId, table, timeText } from "../common/text.ts";
+import { printable, shortId, table, timeText } from "../common/text.ts";
 
 const NO_SUCCESSOR = "This node has not taken a former seat after a restore, so no member reports to it.";
 
@@ -55,7 +57,7 @@ export function beforeUnfreezingText({ schemas }: RecoveryView): string {
 }
 
 export function unfreezeCommands(frozen: readonly string[]): string {
-	return frozen.map((account) => `althing budget unfreeze ${printable(quoted(account))}`).join("; ");
+	return frozen.map((account) => `althing budget unfreeze ${quoteForShell(account)}`).join("; ");
 }
 
 /** Returns {@link missedText} with the next step, if one is due. */

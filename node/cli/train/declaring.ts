@@ -4,10 +4,11 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { formatOption, quoteForShell } from "../../../src/shell.ts";
 import { FILL } from "../../data/describing/proposal.ts";
 import { parseBounds, parseCategories } from "../../training/declarations.ts";
 import type { Undeclared } from "../../training/smallTable.ts";
-import { printable, quoted } from "../common/text.ts";
+import { printable } from "../common/text.ts";
 
 /** Answers in the form of the flags that declare columns. */
 type Declared = Record<"bounds" | "categories" | "ignore", string[]>;
@@ -72,11 +73,13 @@ export async function withTemplate(
 	const command = commandWith(process.argv.slice(2), schemaFile);
 	const flags = open.map(({ name: column, kind }) =>
 		kind === "number" || kind === "date"
-			? `--bounds ${quoted(`${column}=MIN,MAX`)}`
-			: `--categories ${quoted(`${column}=${kind === "yes-no" ? "yes,no" : "A,B"}`)}`,
+			? formatOption("--bounds", `${column}=MIN,MAX`)
+			: formatOption("--categories", `${column}=${kind === "yes-no" ? "yes,no" : "A,B"}`),
 	);
 	const asQuantity = open.some((column) => column.name === label && column.kind === "category")
-		? [`If the label is a quantity, pass --bounds ${quoted(`${label}=MIN,MAX`)} instead of its classes.`]
+		? [
+				`If the label is a quantity, pass ${formatOption("--bounds", `${label}=MIN,MAX`)} instead of its classes.`,
+			]
 		: [];
 	return new AlthingError(
 		"train.too_few_records",
@@ -125,5 +128,5 @@ export function commandWith(args: readonly string[], schemaFile: string): string
 	const kept = args.filter((arg, i) => !isFlag(arg.split("=")[0]) && !isFlag(args[i - 1]));
 	const end = kept.includes("--") ? kept.indexOf("--") : kept.length;
 	const program = process.env.npm_command === "exec" ? "npx althing" : "althing";
-	return [program, ...kept.toSpliced(end, 0, "--description", schemaFile).map(quoted)].join(" ");
+	return [program, ...kept.toSpliced(end, 0, "--description", schemaFile).map(quoteForShell)].join(" ");
 }

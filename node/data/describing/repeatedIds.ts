@@ -10,6 +10,7 @@ import { textHashes } from "../../../src/data/hashing/textHash.ts";
 import { matchesNobody } from "../../../src/data/keys/fields.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { RepeatScreen } from "../../../src/data/survey/repeatScreen.ts";
+import { formatOption } from "../../../src/shell.ts";
 import { BottomK, type SamplePart } from "../overlap/bottomK.ts";
 import { textsUntil } from "../sources/sourceFormats.ts";
 
@@ -102,13 +103,13 @@ export function isRepeatedId(name: string, texts: ReadonlyMap<string, number>): 
 /** Says why a repeated id matters, and what to write. */
 export function personAdvice(column: string): string {
 	const written = /^[A-Za-z_]\w*$/.test(column) ? column : JSON.stringify(column);
-	return `Epsilon covers one row, not one person, and the guarantee for a person weakens quickly with their number of rows. To protect persons, write \`person: ${written}\` in the schema, or pass --person ${written}.`;
+	return `Epsilon covers one row, not one person, and the guarantee for a person weakens quickly with their number of rows. To protect persons, write \`person: ${written}\` in the schema, or pass ${formatOption("--person", column)}.`;
 }
 
 /** Replaces the steps that {@link personAdvice} gives, for a user who cannot edit the schema. Other warnings stay. */
 export function withPersonSteps(warning: string, steps: (column: string) => string): string {
 	return warning.replace(
-		/To protect persons, write `person: (.+)` in the schema, or pass --person \1\.$/,
+		/To protect persons, write `person: (.+)` in the schema, or pass --person[ =].+\.$/,
 		(_, column: string) => steps(column),
 	);
 }

@@ -1,5 +1,6 @@
 /** Formats that the node recognizes but does not read, each with a way to convert it. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { quotePath } from "../../../src/shell.ts";
 
 export interface OtherFormat {
 	readonly what: string;
@@ -109,15 +110,11 @@ export function otherFormatOf(start: string): OtherFormat | undefined {
 	return SIGNATURES.find((one) => start.startsWith(one.start ?? "") && (one.has?.test(start) ?? true));
 }
 
-/** Quotes a path for a shell. */
-export function shellWord(path: string): string {
-	return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
-}
-
 export function wrongFormat(path: string, { what, advice }: OtherFormat): AlthingError {
 	return new AlthingError(
 		"data.wrong_format",
-		`Data file ${path} is ${what}, which Althing does not read. ${advice(shellWord(path))}`,
+		`Data file ${path} is ${what}, which Althing does not read. ${advice(quotePath(path))}`,
 		{ path },
 	);
 }
+export { quotePath as shellWord };

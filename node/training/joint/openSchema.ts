@@ -17,6 +17,7 @@ import { isCodeName, isIdentifierName } from "../../../src/data/identifierNames.
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { shortList } from "../../../src/data/shortList.ts";
+import { formatOption } from "../../../src/shell.ts";
 import type { OutlineRequest } from "../../api/jobs/jointTraining.ts";
 import type { ColumnLook } from "../../data/describing/columnLook.ts";
 import { missingCodesBeside, valuesAmong } from "../../data/describing/distinctValues.ts";
@@ -214,7 +215,7 @@ function openLabel(
 				: `has ${rare === 1 ? "a value" : `${rare} values`} in fewer than ${MIN_NAMED_ROWS} ${request.person === undefined ? "records" : "persons"}, which publishing would reveal`;
 	throw new AlthingError(
 		"train.bad_declaration",
-		`Label "${name}" ${why}. List the classes to predict with --categories "${name}=A,B", or give a number's range with --bounds.`,
+		`Label "${name}" ${why}. List the classes to predict with ${formatOption("--categories", `${name}=A,B`)}, or give a number's range with --bounds.`,
 		{ column: name },
 	);
 }

@@ -4,6 +4,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { fileNamer, type Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { formatOption } from "../../../src/shell.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { NameFileRequest } from "../../api/jobs/jointTraining.ts";
 import { mappingFrom, type NewDataset } from "../../data/declarations.ts";
@@ -111,10 +112,10 @@ function refusalByPersons(
 	const other = others.find((one) => header.some((name) => name !== person && name === personColumnOf(one)));
 	if (other === undefined) return undefined;
 
-	const column = personColumnOf(other);
+	const column = personColumnOf(other)!;
 	return new AlthingError(
 		"budget.unit",
-		`The file shares its budget with dataset ${other.name}, which takes the persons from column "${column}" and not "${person}". A budget cannot add up charges for two kinds of person. Map the proposal's person to "${column}" with --mapping, or use a proposal with --person "${column}". If the registration is wrong, run \`althing data rm ${other.name}\`. Nothing was sent.`,
+		`The file shares its budget with dataset ${other.name}, which takes the persons from column "${column}" and not "${person}". A budget cannot add up charges for two kinds of person. Map the proposal's person to "${column}" with --mapping, or use a proposal with ${formatOption("--person", column)}. If the registration is wrong, run \`althing data rm ${other.name}\`. Nothing was sent.`,
 		{ dataset: other.name, column },
 	);
 }

@@ -8,6 +8,7 @@ import { normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { DEFAULT_SAMPLED_ROWS } from "../../../src/jobs/keys/personLimits.ts";
+import { formatOption } from "../../../src/shell.ts";
 import { type Measuring, measuredColumnsOf } from "../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
 import type { CallContext } from "../../api/call.ts";
@@ -163,7 +164,7 @@ function requireFindableLabel(
 	if (!isOpen(label) || units >= UNITS_PER_SIGMA * sigma) return;
 	throw new AlthingError(
 		"train.too_few_records",
-		`The members probably have too few records to find the range of label "${label.name}" at this epsilon. State it with --bounds "${label.name}=MIN,MAX". Loose bounds will do.`,
+		`The members probably have too few records to find the range of label "${label.name}" at this epsilon. State it with ${formatOption("--bounds", `${label.name}=MIN,MAX`)}. Loose bounds will do.`,
 		{ column: label.name },
 	);
 }

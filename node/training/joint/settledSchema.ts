@@ -15,6 +15,7 @@ import {
 } from "../../../src/data/features/featureColumns.ts";
 import { keepsNa } from "../../../src/data/features/valueWords.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { formatOption } from "../../../src/shell.ts";
 import type { ColumnCounts, ColumnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
 import type { TrainingTerms } from "../../../src/techniques/queries/followedBy.ts";
 import { codeColumnsAmong, cyclesFor, REPEATED_SHARE } from "../../data/describing/richColumns.ts";
@@ -151,7 +152,7 @@ function settledLabel({ spacing: _, ...column }: NumberColumn, cells: NoisyCells
 	if (bulk === undefined)
 		throw new AlthingError(
 			"train.too_few_records",
-			`The members have too few records to find the range of label "${column.name}" at this epsilon. Propose the training again with --bounds "${column.name}=MIN,MAX".`,
+			`The members have too few records to find the range of label "${column.name}" at this epsilon. Propose the training again with ${formatOption("--bounds", `${column.name}=MIN,MAX`)}.`,
 			{ column: column.name },
 		);
 

@@ -8,6 +8,7 @@ from althing_node.testnet import _with_arguments
 class Advice(unittest.TestCase):
     def test_names_arguments_instead_of_flags(self):
         self.assertEqual(_with_arguments("If so, pass --person member."), 'If so, pass person="member".')
+        self.assertEqual(_with_arguments("Pass --person 'Ann'\\''s id'."), 'Pass person="Ann\'s id".')
         self.assertEqual(_with_arguments("Then pass --site-column."), "Then pass `site_column`.")
 
     def test_converts_a_column_instead_of_stating_its_format(self):

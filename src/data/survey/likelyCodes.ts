@@ -1,4 +1,5 @@
 /** Finds the numbers of nines, such as -99 and 999, that lie so far from a column's others that they may mean "missing". */
+import { formatOption } from "../../shell.ts";
 
 const NINES = new Set(
 	Array.from({ length: 14 }, (_, digits) => [1 - 10 ** (digits + 1), 10 ** (digits + 2) - 1]).flat(),
@@ -49,5 +50,5 @@ export class CodeSearch {
 
 /** @param remedy the words before the flag */
 export function codeNotice(name: string, codes: string, remedy = "pass"): string {
-	return `Column "${name}" has ${codes.replaceAll(",", " and ")} far from its other values. If that stands for a missing value, ${remedy} --missing-values ${JSON.stringify(`${name}=${codes}`)}.`;
+	return `Column "${name}" has ${codes.replaceAll(",", " and ")} far from its other values. If that stands for a missing value, ${remedy} ${formatOption("--missing-values", `${name}=${codes}`)}.`;
 }

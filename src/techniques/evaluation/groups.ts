@@ -8,6 +8,7 @@ import type { Dataset, Floats } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { labelNamesOf } from "../../data/schema.ts";
+import { formatOption } from "../../shell.ts";
 import { cellOf, listedValues, outerCodes, type QueryRecords } from "../queries/records.ts";
 import { cellCount, type Dimension, dimensionSchema } from "../queries/spec.ts";
 
@@ -69,9 +70,11 @@ export function checkedGroups(by: Dimension | string, set: DescribedColumns): Di
 		categories: listedValues(queried(set, NO_RECORDS), by),
 	});
 	if (listed.success) return listed.data;
+
+	const written = /^"|[=:]/.test(by) ? `"${by.replaceAll('"', '""')}"` : by;
 	throw new AlthingError(
 		"evaluation.bad_groups",
-		`Column "${by}" has no public list of 2 to ${MAX_GROUPS} values. Name the groups: --by ${by}:edge,edge,... or --by ${by}=value,value,...`,
+		`Column "${by}" has no public list of 2 to ${MAX_GROUPS} values. Name the groups: ${formatOption("--by", `${written}:edge,edge,...`)} or ${formatOption("--by", `${written}=value,value,...`)}`,
 		{ column: by },
 	);
 }

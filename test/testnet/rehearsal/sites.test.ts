@@ -354,6 +354,6 @@ describe("a given schema", () => {
 
 	it("points out a code within the bounds", async () => {
 		const { notices } = await readRows("-99;0 -99;1 3;0 4;1", "");
-		expect(notices.join()).toContain('--missing-values "mg=-99"');
+		expect(notices.join()).toContain("--missing-values mg=-99");
 	});
 });

@@ -3,12 +3,13 @@
 import { setTimeout } from "node:timers/promises";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { coveredMembers } from "../../../../src/jobs/results/coverage.ts";
+import { quotePath } from "../../../../src/shell.ts";
 import type { PlannedTraining } from "../../../api/jobs/trainings.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
 import { balanceOf } from "../../../training/balance.ts";
 import { charging, nothingSpent, withCost } from "../../../training/spending.ts";
 import type { Session } from "../../common/session.ts";
-import { printable, quoted, shortId } from "../../common/text.ts";
+import { printable, shortId } from "../../common/text.ts";
 import { planText } from "../../jobs/planText.ts";
 import { waitForKey } from "../../jobs/waitForOption.ts";
 import { qualityWarnings } from "../baseline.ts";
@@ -69,7 +70,7 @@ async function submitAndFollow(run: DatasetRun, plan: PlannedTraining): Promise<
 
 function interruption(job: string, { format, output, force }: DatasetOptions): AlthingError {
 	const id = shortId(job);
-	const flags = `--format ${format} --output ${quoted(output)}${force ? " --force" : ""}`;
+	const flags = `--format ${format} --output ${quotePath(output)}${force ? " --force" : ""}`;
 	return new AlthingError(
 		"train.interrupted",
 		[

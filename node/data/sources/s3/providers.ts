@@ -8,6 +8,7 @@ import { fromIni } from "@aws-sdk/credential-provider-ini";
 import { fromTokenFile } from "@aws-sdk/credential-provider-web-identity";
 import { parseKnownFiles } from "@smithy/core/config";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { formatOption, quotePath } from "../../../../src/shell.ts";
 import { type BucketCredentials, badCredentials } from "../credentials.ts";
 import { DEFAULT_REGION, stsUrl } from "./endpoint.ts";
 import { HOST_ROLE_KEY, hostRoleProvider, isMetadataDisabled, METADATA_OPTIONS } from "./hostRole.ts";
@@ -94,7 +95,7 @@ async function checkedProfile(
 		if (found?.isFile() && ((found.mode & 0o022) !== 0 || ![0, process.geteuid?.()].includes(found.uid)))
 			throw badCredentials(
 				file,
-				`leads to ${path}, which another user can change. Give it to the node's user or root, and run: chmod go-w ${path}`,
+				`leads to ${path}, which another user can change. Give it to the node's user or root, and run: chmod go-w ${quotePath(path)}`,
 			);
 	}
 
@@ -131,7 +132,7 @@ function problemOf(
 			? `${name}, whose source_profile leads back to it`
 			: problemOf([...chain, source], profiles, files, allowHostRole);
 	if (hasKeys || keys.credential_process || (keys.role_arn && keys.web_identity_token_file)) return undefined;
-	return `${name}, which has no keys, role or credential_process. To use single sign-on, name another profile with credential_process = aws configure export-credentials --profile ${name}`;
+	return `${name}, which has no keys, role or credential_process. To use single sign-on, name another profile with credential_process = aws configure export-credentials ${formatOption("--profile", name)}`;
 }
 
 /** @param isNamed whether the credentials file names the profile, and not another profile */

@@ -183,7 +183,7 @@ class _Process:
 
 def _with_arguments(message: str) -> str:
     """Restates a message's advice in the arguments of `start_testnet`, because a notebook cannot pass flags."""
-    message = re.sub(r"--person (.+)\.$", r'person="\1".', message)
+    message = re.sub(r"--person[ =]'?(.+?)'?\.$", r'person="\1".', message.replace("'\\''", "'"))
     message = re.sub(r"--(site-column|nodes|label|person|ignore|schema|mapping)\b( N\b)?", _argument, message)
     if re.search(r"--(decimal|date-format|missing-values)\b", message):
         return f"{message} In a data frame, convert the column instead, with pandas' to_numeric or to_datetime."

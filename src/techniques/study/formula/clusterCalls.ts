@@ -1,4 +1,6 @@
 /** The parts of a formula that name clusters within organizations: `cluster()`, and a cluster column in `strata()`. */
+
+import { formatOption } from "../../../shell.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { choicesFor, findClusterColumn, findColumn, SITE } from "./columns.ts";
 import { argumentsOf, invalid, isCall, type Syntax, textOf } from "./syntax.ts";
@@ -33,7 +35,7 @@ export function requireClusterColumn(node: Syntax, setting: StudySetting, otherw
 	const mayStay = column === undefined || (column.kind === "category" && !column.hashed && !column.codes);
 	throw invalid(
 		node,
-		`The groups of ${textOf(node)} may span organizations. ${otherwise} If each lies within one, add \`clusters: [${node.name}]\` to the schema${mayStay ? "" : ", remove the column from `features`,"} and register the dataset again. A testnet takes --cluster ${node.name}, or \`clusters\` in a notebook.`,
+		`The groups of ${textOf(node)} may span organizations. ${otherwise} If each lies within one, add \`clusters: [${node.name}]\` to the schema${mayStay ? "" : ", remove the column from `features`,"} and register the dataset again. A testnet takes ${formatOption("--cluster", node.name)}, or \`clusters\` in a notebook.`,
 	);
 }
 

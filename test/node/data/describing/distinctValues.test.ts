@@ -158,7 +158,7 @@ describe("every inference", () => {
 	it.each([
 		["categories", ["0", "1", "2", "3+"], "--categories"],
 		["a limit", [...ages, "> 89"], "--mapping"],
-		["a code", [...ages, "-99"], '--missing-values "finding=-99"'],
+		["a code", [...ages, "-99"], "--missing-values finding=-99"],
 	])("warns of %s among numbers before a training pays", async (_, cells, advice) => {
 		expect((await measured(cells)).doubts).toEqual([expect.stringContaining(advice)]);
 	});
@@ -174,7 +174,7 @@ describe("every inference", () => {
 
 	it("points out a code of nines, but no 99 among ages", async () => {
 		for (const infer of [rehearsed, described]) {
-			expect((await infer([...ages, "-99"])).said).toContain('--missing-values "finding=-99"');
+			expect((await infer([...ages, "-99"])).said).toContain("--missing-values finding=-99");
 			expect((await infer([...ages, "99"])).said).not.toContain("--missing-values");
 		}
 	});

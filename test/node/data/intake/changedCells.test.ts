@@ -145,7 +145,7 @@ describe("cells made missing, merged and converted", { tags: "slow" }, () => {
 				path: saved(csv(["-99", "3", "-99", "4"])),
 				description,
 			});
-			expect(warnings.join().includes('--missing-values "x=-99"')).toBe(missingValues === undefined);
+			expect(warnings.join().includes("--missing-values x=-99")).toBe(missingValues === undefined);
 		},
 	);
 

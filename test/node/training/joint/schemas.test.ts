@@ -235,7 +235,7 @@ describe("the measured schema", () => {
 		const settled = (sigma: number) =>
 			settledSchema(schema, { ...TERMS, label: "weight" }, measured(files, sigma, schema).pooled);
 		expect(columnsOf(settled(20).features).at(-1)).not.toHaveProperty("spacing");
-		expect(() => settled(2000)).toThrow('--bounds "weight=MIN,MAX"');
+		expect(() => settled(2000)).toThrow("--bounds weight=MIN,MAX");
 	});
 });
 
