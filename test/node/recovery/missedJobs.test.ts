@@ -458,11 +458,12 @@ describe("spending that nobody has attributed", () => {
 				code: "budget.exceeded",
 				reason: expect.stringContaining("budget missed"),
 			});
-			await expect(query(dataset)).rejects.toMatchObject({ code: "budget.exceeded" });
 			expect(budgets.ledger.totals.lifetimeEpsilon(dataset)).toBe(cost);
 			expect(budgets.ledger.totals.periodCharges(dataset).length).toBeGreaterThan(0);
+			await expect(query(dataset)).rejects.toMatchObject({ code: "budget.exceeded" });
 		}
 
+		await start();
 		await attribute({ missed: SET, to: "older" });
 		const snapshot = BudgetLedger.fromState(structuredClone(budgets.ledger.state));
 		await start();
