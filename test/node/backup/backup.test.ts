@@ -115,7 +115,7 @@ describe("a backup", () => {
 		const quotaIn = (one: Store) =>
 			new KeyQuota({
 				store: one,
-				budgets: { ledger: { account: () => undefined } },
+				budgets: { ledger: { account: () => undefined, isUnattributed: () => false } },
 				policy: { exactResultsPerYear: 100 },
 			});
 		const meter = await quotaIn(store).meter({ jobId: "a", spec: { data: { set: "patients" } } }, () => {});

@@ -340,6 +340,7 @@ export function fakeServices(): Fakes {
 			},
 		}),
 		models: fake({
+			computeCost: async () => undefined,
 			list: async () => [],
 			show: async ({ job }) => {
 				if (!"job-0001".startsWith(job)) throw notFound("model", job);
@@ -358,6 +359,7 @@ export function fakeServices(): Fakes {
 						features: { count: 2, bounds: [0, 10], scale: "unit" },
 					},
 					card: "# digits",
+					cost: { status: "not_private" as const, parts: [], notProtected: [] },
 					formats: ["onnx", "tfjs"],
 				};
 			},

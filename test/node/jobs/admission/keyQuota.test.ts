@@ -44,7 +44,7 @@ it("counts the keys that a restored node may have answered, once for each job an
 			missed("elsewhere", "other", 500),
 		],
 	};
-	const ledger = { account: () => undefined };
+	const ledger = { account: () => undefined, isUnattributed: () => false };
 	quota = new KeyQuota({ store, budgets: { ledger }, policy: { exactResultsPerYear: 1 }, former });
 	expect(await quota.keysThisYear("registry")).toBe(90);
 });
