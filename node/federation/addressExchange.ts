@@ -20,9 +20,9 @@ const MAX_ADDRESS_LENGTH = 512;
 const MAX_BYTES = 2 * MAX_WANTED * MAX_ADDRESSES * MAX_ADDRESS_LENGTH;
 
 const addressesSchema = z.array(z.string().max(MAX_ADDRESS_LENGTH)).max(MAX_ADDRESSES);
-const questionSchema = z.object({ own: addressesSchema, wanted: z.array(peerId).max(MAX_WANTED) });
+export const questionSchema = z.object({ own: addressesSchema, wanted: z.array(peerId).max(MAX_WANTED) });
 /** The addresses of each wanted member, in order. */
-const answerSchema = z.array(addressesSchema).max(MAX_WANTED);
+export const answerSchema = z.array(addressesSchema).max(MAX_WANTED);
 
 type Links = Pick<Libp2pNetwork, "addresses" | "learn" | "onPeerChange" | "onRequest" | "peers" | "request">;
 

@@ -3,10 +3,10 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { digitsJob, type Fleet } from "../../test/daemon/fleet.ts";
-import { addSlices } from "../../test/daemon/rollingUpgrade.ts";
+import { addSlices, STUDY } from "../../test/daemon/rollingUpgrade.ts";
 import { ROOT } from "./earlierBuild.ts";
 
-export const POLICY = { techniques: ["federated_learning", "secure_mpc", "psi"] };
+export const POLICY = { techniques: ["federated_learning", "secure_mpc", "psi", "study"] };
 
 const RULES = {
 	minimumCohort: 2,
@@ -35,16 +35,20 @@ export async function exercise(fleet: Fleet): Promise<string> {
 	const [first, second] = [fleet.node(0), fleet.node(1)];
 	await fleet.found(RULES);
 	await Promise.all([fleet.addDigits(), addSlices(fleet, "breast-cancer"), addKeys(fleet)]);
+	await addSlices(fleet, STUDY.data.set);
 	await first.call("data.publish", { name: "breast-cancer", accept: true });
 	const psi = { name: "psi", technique: "psi", privacy: { mechanism: "none" } };
 	const names = ["digits-norm-bound", "digits-gossip", "mpc-mean"];
 	const robustness = { mode: "secret_sharing", rule: "coordinate_median", attackers: 1 };
+	const study = { ...(await shipped("study")), data: STUDY.data };
 	const jobs = [
 		digitsJob({ rounds: 2, phaseTimeoutMs: 20_000 }),
 		...(await Promise.all(names.map(shipped))),
 		{ ...(await shipped("digits-secret-sharing")), robustness },
 		{ ...psi, data: { set: "keys", from: [first.peer, second.peer] } },
 		{ ...psi, protocol: "multi_party", data: { set: "keys", from: fleet.nodes.map(({ peer }) => peer) } },
+		{ ...study, name: "exact-study" },
+		{ ...study, name: "private-study", privacy: { mechanism: "distributed_gaussian", epsilon: 1 } },
 	];
 	for (const spec of jobs) {
 		const { id, name } = await first.call("job.submit", { spec });

@@ -5,6 +5,8 @@ import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import * as addresses from "../../node/federation/addressExchange.ts";
+import * as absences from "../../node/jobs/runtime/absences.ts";
 import { readHello } from "../../node/network/libp2p/links/hello.ts";
 import { decodeFrame, FRAME } from "../../node/network/libp2p/wire/frames.ts";
 import { federationNames } from "../../node/network/libp2p/wire/names.ts";
@@ -59,6 +61,8 @@ const reencoded =
 	(body) =>
 		encodeCanonical(decode(body) as never);
 
+const parsedBy = (schema: z.ZodType) => reencoded((body) => schema.parse(decodeCanonical(body)));
+
 const READERS: Readonly<Record<string, Reader>> = {
 	"message federation": reencoded(decodeFederationMessage),
 	"request federation/join": reencoded(decodeFederationMessage),
@@ -81,6 +85,10 @@ const READERS: Readonly<Record<string, Reader>> = {
 		for (const { leaf } of answer.statements) expect(decodeEntry(leaf).type).toBe("messages.sent");
 		return answer;
 	}),
+	"request addresses": parsedBy(addresses.questionSchema),
+	"response addresses": parsedBy(addresses.answerSchema),
+	"request job-absences": parsedBy(absences.questionSchema),
+	"response job-absences": parsedBy(absences.answerSchema),
 	"message offers": reencoded((body) => {
 		const message = decodeOfferMessage(body);
 		if (message.kind === "answer" && message.list) decodeOffers(message.list);
@@ -96,6 +104,9 @@ const HINTS = [
 	"request clock",
 	"response clock",
 ];
+
+/** The routes that are newer than a recording. */
+const LATER_ROUTES: Readonly<Record<string, RegExp>> = { e4e9ce67: / (addresses|job-absences)$/ };
 
 const routeOf = ({ way, name }: Recorded) => `${way} ${name.replace(/[0-9a-f]{32}$/, "")}`;
 
@@ -152,7 +163,8 @@ describe.each(commits)("the messages of %s", (commit) => {
 
 	it("are read without a change, in every protocol", () => {
 		const messages = recording.samples.filter((one) => one.way !== "frame" && !HINTS.includes(routeOf(one)));
-		expect(new Set(messages.map(routeOf))).toEqual(new Set(Object.keys(READERS)));
+		const routes = Object.keys(READERS).filter((route) => !LATER_ROUTES[commit]?.test(route));
+		expect(new Set(messages.map(routeOf))).toEqual(new Set(routes));
 		for (const message of messages) {
 			const read = READERS[routeOf(message)]!(fromBase64(message.body));
 			expect(Buffer.from(read).toString("base64"), routeOf(message)).toBe(message.body);
@@ -190,4 +202,19 @@ describe.each(commits)("the messages of %s", (commit) => {
 		for (const { signed, ...hashes } of recording.jobs)
 			expect(await jobHashes(ROOT, fromBase64(signed), chain.head)).toEqual(hashes);
 	});
+});
+
+it("the recording of 0.4.0 has an exact and a private study", () => {
+	const jobs = readRecording("d6ae07fd").jobs.map(({ signed }) => decodeCanonical(fromBase64(signed)));
+	for (const [mechanism, revision] of [
+		["none", 4],
+		["distributed_gaussian", 2],
+	])
+		expect(jobs).toContainEqual(
+			expect.objectContaining({
+				technique: "study",
+				revision,
+				privacy: expect.objectContaining({ mechanism }),
+			}),
+		);
 });
