@@ -41,6 +41,7 @@ import { treeJobSchema } from "../src/techniques/trees/job/treeJob.ts";
 import { verticalTreesSchema } from "../src/techniques/vertical/trees/specification.ts";
 import { verticalJobSchema } from "../src/techniques/vertical/verticalSpec.ts";
 import { sdkNames } from "./releases/sdkNames.ts";
+import { listSdkSignatures } from "./releases/sdkSignatures.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
@@ -101,6 +102,8 @@ export interface Surface {
 	readonly names: readonly string[];
 	/** What the JavaScript, Python and R packages export. The first two releases did not record it. */
 	readonly sdkNames?: readonly string[];
+	/** Their members and parameters. Releases before 0.4.0 have them only for R, or not at all. */
+	readonly sdkSignatures?: readonly string[];
 }
 
 /** Returns the public surface of the current code. */
@@ -129,6 +132,7 @@ export function surface(): Surface {
 		errors: Object.fromEntries(errors.sort().map((code) => [code, exitCodeOf(new AlthingError(code, ""))])),
 		names: [...new Set([...marked, ...events, ...[...dotted].filter(isFile)])].sort(),
 		sdkNames: sdkNames(),
+		sdkSignatures: listSdkSignatures(),
 	};
 }
 

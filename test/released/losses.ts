@@ -23,11 +23,17 @@ export function losses(before: Surface, now: Surface): string[] {
 			each(old, current, sameCode, `${name} exit `),
 		),
 		...each(before.errors, now.errors, sameCode, "error "),
-		...before.names.filter((name) => !now.names.includes(name)).map((name) => `${name} is gone`),
-		...(before.sdkNames ?? [])
-			.filter((name) => !now.sdkNames?.includes(name))
-			.map((name) => `${name} is gone`),
+		...findGone(before.names, now.names),
+		...new Set([
+			...findGone(before.sdkNames, now.sdkNames),
+			...findGone(before.sdkSignatures, now.sdkSignatures),
+		]),
 	];
+}
+
+function findGone(before: readonly string[] = [], now: readonly string[] = []): string[] {
+	const current = new Set(now);
+	return before.filter((name) => !current.has(name)).map((name) => `${name} is gone`);
 }
 
 function each<Value>(

@@ -77,7 +77,7 @@ function valueLosses(before: Schema, now: Schema, direction: Direction): string[
 
 function limitLosses(before: Schema, now: Schema): string[] {
 	const losses = LIMITS.filter(({ keyword, exclusive, sign }) => {
-		const [old, current] = [before, now].map(withPatternLengths).map((schema) => {
+		const [old, current] = [before, now].map(withImpliedLengths).map((schema) => {
 			const inclusive = schema[keyword] as number | undefined;
 			const beyond = exclusive === undefined ? undefined : (schema[exclusive] as number | undefined);
 			// An exclusive limit is a hair tighter than the same one inclusive; for whole numbers it is one.
@@ -94,8 +94,11 @@ function limitLosses(before: Schema, now: Schema): string[] {
 	return losses;
 }
 
-/** A pattern of the form `^[a][b]{0,63}$` limits a text's length as well. */
-function withPatternLengths(schema: Schema): Schema {
+/** A constant, or a pattern of the form `^[a][b]{0,63}$`, limits a text's length as well. */
+function withImpliedLengths(schema: Schema): Schema {
+	if (typeof schema.const === "string")
+		return { minLength: schema.const.length, maxLength: schema.const.length, ...schema };
+
 	const more = /^\^\[[^\]]+\]\[[^\]]+\]\{0,(\d+)\}\$$/.exec(schema.pattern ?? "")?.[1];
 	return more === undefined ? schema : { minLength: 1, maxLength: 1 + Number(more), ...schema };
 }

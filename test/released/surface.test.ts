@@ -11,19 +11,23 @@ import {
 	specificationHash,
 } from "../../src/catalog/specification.ts";
 import { planJob } from "../src/catalog/jobPlan.ts";
-import released from "./03bc768/surface.json" with { type: "json" };
-import second from "./39eec549/surface.json" with { type: "json" };
-import third from "./9350ca2f/surface.json" with { type: "json" };
+import { RELEASED_COMMITS } from "./commits.ts";
 import { losses } from "./losses.ts";
 
-const before = released as unknown as Surface;
 const TWO_PARTIES = { participants: 2, corruption: 0, minimumSurvivors: 2 };
 const TEN_PARTIES = { participants: 10, corruption: 1, minimumSurvivors: 6 };
 
+const readRecord = (commit: string, file: string) =>
+	readFileSync(new URL(`./${commit}/${file}`, import.meta.url), "utf8");
+const readSurface = (commit: string): Surface => JSON.parse(readRecord(commit, "surface.json"));
+
+it("the surface of every release is all there, new things aside", { tags: ["core"] }, () => {
+	const now = surface();
+	for (const commit of RELEASED_COMMITS) expect.soft(losses(readSurface(commit), now), commit).toEqual([]);
+});
+
 describe("the surface of 03bc768", () => {
-	it("is all there, new things aside", () => {
-		expect(losses(before, surface())).toEqual([]);
-	});
+	const before = readSurface("03bc768");
 
 	// biome-ignore lint/suspicious/noExplicitAny: changes reach into JSON of any shape
 	it.each<[string, (now: any) => void]>([
@@ -69,43 +73,43 @@ describe("the surface of 03bc768", () => {
 			},
 		],
 	])("is not when %s", (loss, change) => {
-		const now = structuredClone(released);
+		const now = structuredClone(before);
 		change(now);
-		expect(losses(before, now as unknown as Surface)).toContain(loss);
+		expect(losses(before, now)).toContain(loss);
 	});
 });
 
-describe("the surface of 39eec549", () => {
-	it("is all there, new things aside", () => {
-		expect(losses(second as unknown as Surface, surface())).toEqual([]);
+describe("the surface of d6ae07fd", () => {
+	const recorded = readSurface("d6ae07fd");
+
+	it("is not without the method train.plan", () => {
+		const { "train.plan": _, ...methods } = recorded.methods;
+		expect(losses(recorded, { ...recorded, methods })).toEqual(["train.plan is gone"]);
+	});
+
+	it.each([
+		"JavaScript startDaemon",
+		"JavaScript createRpcClient(onWarning)",
+		"Python althing_node.connect",
+		"Python Node.call",
+		"Python connect(directory at 1)",
+		"Python torch.train(epoch)",
+		"R export(study_coxph)",
+		"R study_glm(weights at 5)",
+	])("is not without %s", (name) => {
+		const without = (names: readonly string[] = []) => names.filter((other) => other !== name);
+		const now = { sdkNames: without(recorded.sdkNames), sdkSignatures: without(recorded.sdkSignatures) };
+		expect(losses(recorded, { ...recorded, ...now })).toEqual([`${name} is gone`]);
 	});
 });
 
-describe("the surface of 9350ca2f", () => {
-	const recorded = third as unknown as Surface;
-
-	it("is all there, new things aside", () => {
-		expect(losses(recorded, surface())).toEqual([]);
-	});
-
-	it.each(["JavaScript startDaemon", "Python althing_node.connect", "R export(study_coxph)"])(
-		"is not without %s",
-		(name) => {
-			const sdkNames = third.sdkNames.filter((other) => other !== name);
-			expect(losses(recorded, { ...recorded, sdkNames })).toEqual([`${name} is gone`]);
-		},
-	);
-});
-
-describe.each(["03bc768", "39eec549", "9350ca2f"])("the example files of %s", (commit) => {
-	const examples: Example[] = parse(
-		readFileSync(new URL(`./${commit}/examples.yaml`, import.meta.url), "utf8"),
-	);
+describe.each(RELEASED_COMMITS)("the example files of %s", (commit) => {
+	const examples: Example[] = parse(readRecord(commit, "examples.yaml"));
 	const jobs = examples.filter(({ specificationHash }) => specificationHash !== undefined);
 
 	/** Adds the defaults that the first two releases wrote into the jobs they signed, and that have since been corrected. */
 	const asSigned = (job: { query?: object; keys?: { fields: object[] } }) => {
-		if (commit === "9350ca2f") return job;
+		if (!["03bc768", "39eec549"].includes(commit)) return job;
 		if (job.query !== undefined) job.query = { maximumRecordsPerSite: 1_000_000, ...job.query };
 		if (job.keys !== undefined)
 			job.keys.fields = job.keys.fields.map((field) => ({
