@@ -28,5 +28,3 @@ compression:
   rotation: hadamard
   coordinates: random # chosen from public randomness in each round
   share: 0.5
-aggregation:
-  phaseTimeoutMs: 5000

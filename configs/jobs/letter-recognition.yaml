@@ -27,5 +27,3 @@ privacy:
   delta: 1.0e-6
   clippingNorm: 2 # L2 bound on each per-example gradient
   samplingRate: 0.3 # probability that a record is sampled in a round
-aggregation:
-  phaseTimeoutMs: 5000 # how long each phase waits for unresponsive participants

@@ -22,5 +22,3 @@ query:
     epsilon: 1 # each record falls in one cell, so the table costs the same as one count
     delta: 1.0e-6
   maximumRecordsPerSite: 100000 # public upper bound on each participant's record count
-aggregation:
-  phaseTimeoutMs: 5000 # how long each phase waits for unresponsive participants

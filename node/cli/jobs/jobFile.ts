@@ -6,6 +6,7 @@
 import { withLink } from "../../../src/audit/memberNames.ts";
 import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
+import { omitUnwrittenDefaults } from "../../../src/catalog/unsetValues.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import { columnOrderWarning, type DatasetSchema } from "../../../src/data/schema.ts";
 import { readSpecification } from "../../../src/jobs/specification.ts";
@@ -27,7 +28,7 @@ export async function readOpenJobFile(
 	const roster = async () => (await (await client()).call("federation.show", {})).members.map(withLink);
 	// Without a federation no name resolves, and the file's own error is the useful one.
 	const text = await textWithPeerIds(await readInput(path), () => roster().catch(() => []));
-	return { ...parseOpenJob(text, path) };
+	return omitUnwrittenDefaults({ ...parseOpenJob(text, path) }, text);
 }
 
 /**

@@ -6,6 +6,7 @@ import type { Charter } from "../../../protocols/federation/index.ts";
 import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { derivationOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { noteUnsetValues } from "../../../src/catalog/unsetValues.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
@@ -73,6 +74,8 @@ export async function checkJobFile(
 	try {
 		spec = { ...parseOpenJob(text, FILE) };
 		found = await judge(spec);
+		const notes = [...(found.notes ?? []), ...noteUnsetValues(text)];
+		if (notes.length > 0) found = { ...found, notes };
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
 		found = { problems: problemsOf(error) };

@@ -16,7 +16,7 @@ const SUBJECTS: Record<Loop, string> = {
 /** A round of an `epoch=` loop is a pass over all records, so few are needed. */
 const EPOCH_ROUNDS = 10;
 
-const USUAL_NORM_BOUND = 10;
+export const USUAL_NORM_BOUND = 10;
 
 /** The keys of the node's own local steps, with the defaults that every signed job has. */
 const LOCAL_STEPS = {
