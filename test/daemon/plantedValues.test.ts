@@ -120,16 +120,13 @@ async function callEverything(role: Role) {
 	for (const { method, params } of all) {
 		if (answers.length % CALLS_PER_TOKEN === CALLS_PER_TOKEN - 1) client = await clientFor(role);
 		const { name } = method;
-		try {
-			answers.push({ name, answer: await client.call(name as never, params as never), isError: false });
-			expect(permits(method, role), name).toBe(true);
-		} catch (error) {
-			const { code, message, facts } = error as AlthingError;
-			if (permits(method, role))
-				expect(code, `${name}: ${message}`).toMatch(/^(?!rpc\.)\w+\.|^rpc\.forbidden/);
-			else expect(code, name).toBe("rpc.forbidden");
-			answers.push({ name, answer: { message, facts }, isError: true });
-		}
+		const [outcome] = await Promise.allSettled([client.call(name as never, params as never)]);
+		const error = outcome.status === "rejected" ? (outcome.reason as AlthingError) : undefined;
+		if (!permits(method, role)) expect(error?.code, name).toBe("rpc.forbidden");
+		// Any other error of the RPC layer means that the call did not reach its method.
+		else expect(error?.code ?? "", `${name}: ${error?.message}`).not.toMatch(/^rpc\.(?!forbidden)/);
+		const answer = outcome.status === "fulfilled" ? outcome.value : [error?.message, error?.facts];
+		answers.push({ name, answer, isError: error !== undefined });
 	}
 	return answers;
 }

@@ -91,7 +91,15 @@ export function callsFor(jobs: { trained: string; gossip: string; waiting: strin
 			},
 			{ dataset, query: { kind: "mean", column: "name", privacy: { epsilon: 1 } } },
 		],
-		"query.release": [{ dataset, release: { epsilon: 1, queries: [{ kind: "median", column: "dose" }] } }],
+		"query.release": [
+			{
+				dataset,
+				release: {
+					epsilon: 1,
+					queries: [{ kind: "count", answers: { least: 0, largest: 20_000, step: 1000 } }],
+				},
+			},
+		],
 		"tuning.start": [{ spec: {}, tuning: {} }],
 		"tuning.show": [{ tuning: absent }],
 
@@ -115,6 +123,7 @@ export function callsFor(jobs: { trained: string; gossip: string; waiting: strin
 		"budget.expire": [{ account, expiresAt: future }],
 		"budget.renew": [{ account }],
 		"budget.limit": [{ account, analyst: "ann", epsilon: 1 }],
+		"budget.attribute": [{ missed: "absent", gone: true }],
 		"budget.state": [{ account }],
 
 		"audit.entries": [{ from: 0, limit: 1000 }],

@@ -36,7 +36,7 @@ const TRAINER =
 const ACCOUNT = `account kind parent ${COST} composition children unit sitesPerPerson requiredUnit
 	byUnit{ unit epsilon } epsilonSpent method epsilonDelegated epsilonRemaining epsilonLifetime exactResults
 	period{ number startedAt endsAt } delegated frozen expiresAt analysts{ analyst name epsilon epsilonSpent }
-	frozenBy{ account reason } openedAt deliveries{ account epsilonSpent epsilonRemaining }`;
+	frozenBy{ account reason } unattributed openedAt deliveries{ account epsilonSpent epsilonRemaining }`;
 const OPERATING_POINT = "samplingProbability rounds clippingNorm noiseMultiplier noiseToSignal";
 
 const HELD = "held{ analyses message part partState }";
@@ -64,8 +64,9 @@ const PRESENTATION = `subject method settings{ label value{ ${CELL} } } derivati
 		sections{ title warnings{ ${MESSAGE} } summary tables{ title columns rows indented } notes *shown } earlier methods }`;
 const SCHEDULE = `name *spec every owner nextAt yearlyLimit{ ${COST} } committed{ ${COST} } yearEndsAt
 	problem{ ${MESSAGE} } missed runs{ ${COST} submittedAt job state }`;
+const MODEL_COST = `status ${COST} counted{ ${COST} method } parts{ kind id ${COST} gap } notProtected`;
 const MODEL = `id job name round parameterCount hash createdAt ${METRICS} evaluatedRounds ${COST} unit sitesPerPerson
-	erasureWarning`;
+	cost{ ${MODEL_COST} } erasureWarning`;
 const TUNING = `id dataset state charged{ ${COST} } ${RANGE} toldAt chosen{ index *settings } measure score scoreInterval reason`;
 
 const ESTIMATE = "{ value interval }";
@@ -77,6 +78,7 @@ const APPROVAL = `id purpose state members{ ${MEMBER} } dataset columns techniqu
 /** An entry is hashed, so it cannot be filtered. src/audit/entryTypes keeps exact values out of its facts. */
 const ENTRY = "index time type actor job dataset *facts salt";
 const CHECKPOINT = "size note cosignatures required";
+const MISSED_JOB = `id name createdAt submitter columns ${COST} exact`;
 const AFFECTED_JOB = "job name state how through model heldBy exportedFiles retraining{ job state } entries";
 
 /** The methods that auditors may call, and data scientists may not. */
@@ -111,7 +113,8 @@ const AUDITOR_FIELDS: Readonly<Record<string, string>> = {
 	"approval.list": `approvals{ ${APPROVAL} }`,
 	"approval.show": `${APPROVAL} jobs{ id name submitter state share{ ${SHARE} } } notices`,
 	"budget.missed": `stage request{ id state detail remedy } takenAt frozen members{ ${MEMBER} reported remark }
-		jobs{ id createdAt name dataset ${COST} begunBeforeBackup exact keysQueried charged problem } unregistered schemas`,
+		jobs{ id createdAt name dataset ${COST} begunBeforeBackup exact keysQueried charged problem } unregistered schemas
+		unattributed{ dataset account reused jobs{ ${MISSED_JOB} } } withoutToken{ ${MISSED_JOB} }`,
 	"budget.audit": `charges{ total released refunded wasted open } releases deadAttempts executions
 		differences{ ${MESSAGE} jobId round chargeId } overdrawn notices`,
 
@@ -203,7 +206,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 			maskedNeighbours windowSurvivors }
 		coverage{ summary warnings{ ${MESSAGE} } members{ ${MEMBER} extent gap rounds } rounds isPartlySeen
 			fewestContributors }
-		model *answer ${HELD} *partialAnswer presentation{ ${PRESENTATION} }`,
+		model modelCost{ ${MODEL_COST} } *answer ${HELD} *partialAnswer presentation{ ${PRESENTATION} }`,
 	// Both are made from what `job.show` gives the caller.
 	"job.figures": "figures{ title caption svg section }",
 	"job.report": "name mediaType base64 warning",

@@ -31,9 +31,9 @@ export const METHOD_REVIEWS: readonly Review[] = [
 		methods: `federation.confirm federation.approve federation.reject keys.refresh keys.recover keys.approve
 			data.publish data.unpublish trainer.approve trainer.reject opening.approve opening.reject approval.choices
 			budget.set budget.open budget.place budget.delegate budget.transfer budget.freeze budget.unfreeze budget.expire
-			budget.renew budget.limit budget.state budget.confirmClock compliance.attest compliance.withdraw
-			compliance.profile compliance.applicability compliance.agreement compliance.review processing.state
-			request.open request.extend request.close erasure.order alert.resolve alert.test alert.retry`,
+			budget.renew budget.limit budget.state budget.confirmClock budget.attribute compliance.attest
+			compliance.withdraw compliance.profile compliance.applicability compliance.agreement compliance.review
+			processing.state request.open request.extend request.close erasure.order alert.resolve alert.test alert.retry`,
 		reveals: { admin: "public", privacy_officer: "public" },
 	},
 	{ methods: "token.list session.list", reveals: { admin: "public", auditor: "public" } },
