@@ -113,6 +113,11 @@ it("measures and trains after one approval each, across restarts, and only once"
 	for (const node of fleet.nodes) {
 		expect(await spentAt(node, dataset)).toBeGreaterThan(1.9);
 		expect(await spentAt(node, dataset)).toBeLessThanOrEqual(2);
+
+		const { epsilon, cost } = await node.call("model.show", { job: training });
+		expect(epsilon).toBe(2);
+		expect(cost.parts).toMatchObject([{ id: training }, { kind: "schema", id: job, epsilon: 0.6 }]);
+		expect(cost.notProtected).toContain("the names and kinds of the columns");
 	}
 
 	// A node's own names are on its screen, and in nothing that is shared.

@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { formatEpsilon } from "../../../src/learning/formats/modelCost.ts";
+import { quotePath } from "../../../src/shell.ts";
 import {
 	metricsText,
 	modelCaveat,
@@ -145,7 +146,7 @@ export function registerModel(program: Command, bind: Bind): void {
 			out.result(
 				sealed,
 				({ path, sizeBytes, threshold, holders }) =>
-					`${path}  ${bytesText(sizeBytes)}\nDecryption requires ${threshold} of ${holders} organizations: \`althing model decrypt ${path}\``,
+					`${path}  ${bytesText(sizeBytes)}\nDecryption requires ${threshold} of ${holders} organizations: \`althing model decrypt ${quotePath(path)}\``,
 			);
 			const { unconfirmed } = await (await client()).call("federation.show", {});
 			if (unconfirmed)

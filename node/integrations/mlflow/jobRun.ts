@@ -9,7 +9,7 @@ import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { MLFLOW_ACTOR } from "../../../src/audit/actor.ts";
 import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
 import { datasetSchemaShape } from "../../../src/data/schema.ts";
-import { describePart, describeTotal } from "../../../src/learning/formats/modelCost.ts";
+import { describeTotal } from "../../../src/learning/formats/modelCost.ts";
 import type { JobDetail, JobState } from "../../api/jobs/jobs.ts";
 import type { ModelDetail, ModelFile } from "../../api/jobs/models.ts";
 import type { LocalRpc } from "../../api/localRpc.ts";
@@ -18,6 +18,7 @@ import type { MlflowConfig } from "../../config/mlflow.ts";
 import { signatureFiles } from "../../threshold/signatureFiles.ts";
 import type { EgressLog } from "../outbound/egressLog.ts";
 import { artifactFolder, batches, type MlflowApi, type Run, type RunStatus } from "./api.ts";
+import { listCostTags } from "./costTags.ts";
 import { finalMetricsOf, hasGlobalModel, metricsOf, parametersOf } from "./disclosure.ts";
 import { MODEL_FOLDER, packageFiles, versionDescription } from "./modelPackage.ts";
 
@@ -52,8 +53,6 @@ const ROUNDS_TAG = "althing.rounds";
 const EVALUATED_TAG = "althing.evaluated";
 const TOTAL_TAG = "model_privacy_cost";
 const MODEL_TAG = "althing.model";
-/** MLflow's limit on a tag's value. */
-const LONGEST_TAG = 5000;
 /** MLflow accepts 1,000 metrics and tags per request. */
 const METRICS_PER_BATCH = 999;
 
@@ -137,7 +136,7 @@ async function sendModel(
 			tags: {
 				"althing.job": job.id,
 				"althing.hash": model.hash,
-				...listCostTags(model),
+				...listCostTags(model.cost),
 				privacy_unit: model.unit ?? "record",
 				...(model.sitesPerPerson !== undefined && { sites_per_person: `${model.sitesPerPerson}` }),
 			},
@@ -146,27 +145,6 @@ async function sendModel(
 	const uri = `models:/${name}/${version}`;
 	if (!run.tags.has(MODEL_TAG)) await api.setTags(run, { [MODEL_TAG]: uri });
 	return { model: uri };
-}
-
-/**
- * Returns the tags that state a model's whole cost. Only the descendants of private models and of those that the operator
- * has declared public are sent (disclosure.ts), so an uncounted starting model costs nothing.
- */
-function listCostTags({ cost }: ModelDetail): Record<string, string> {
-	const isCounted = cost.parts.every(
-		({ kind, gap }) => gap === undefined || (kind === "starting_model" && gap !== "other_unit"),
-	);
-	const total = isCounted ? cost.counted : undefined;
-	return {
-		epsilon: `${total?.epsilon ?? "unknown"}`,
-		delta: `${total?.delta ?? "unknown"}`,
-		privacy_parts: shorten(cost.parts.map((part) => describePart(part).join(": ")).join("; ")),
-		not_protected: shorten(cost.notProtected.join("; ")),
-	};
-}
-
-function shorten(text: string): string {
-	return text.length <= LONGEST_TAG ? text : `${text.slice(0, LONGEST_TAG - 30)}... (see the model card)`;
 }
 
 /** @returns the files, and a reason if MLflow could not load them */

@@ -58,9 +58,13 @@ export function personalCardFacts(
 	// A cluster's model is released like any global model.
 	const isCovered = isCommon || hasNoisedLayers(spec);
 	const exact = exactItem(spec, evaluation);
+	const { cost } = facts;
 	return {
 		...facts,
 		...(!isCovered && { privacy: [], cost: withoutNoise(facts) }),
+		...(isCovered &&
+			cost &&
+			exact && { cost: { ...cost, notProtected: [...cost.notProtected, exact.what] } }),
 		...(facts.disclosure && exact && { disclosure: withExactItem(facts.disclosure, exact) }),
 		metrics: evaluation === undefined ? {} : listOwnMetrics(evaluation),
 		limits: [

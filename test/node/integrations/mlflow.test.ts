@@ -3,8 +3,10 @@ import { expect, it } from "vitest";
 import { mlflowConfig } from "../../../node/config/mlflow.ts";
 import { artifactFolder } from "../../../node/integrations/mlflow/api.ts";
 import { Backlog } from "../../../node/integrations/mlflow/backlog.ts";
+import { listCostTags } from "../../../node/integrations/mlflow/costTags.ts";
 import { parametersOf } from "../../../node/integrations/mlflow/disclosure.ts";
 import { versionDescription } from "../../../node/integrations/mlflow/modelPackage.ts";
+import type { CostPart } from "../../../src/learning/formats/modelCost.ts";
 
 it("backs off for one job up to five minutes, whatever it does meanwhile, and serves the others", () => {
 	const backlog = new Backlog();
@@ -32,6 +34,30 @@ it("takes settings as parameters, in names and lengths that MLflow accepts, and 
 		"model.layout": expect.stringMatching(/^.{5997}\.\.\.$/),
 		"training.rounds": "3",
 	});
+});
+
+it("tags a version with the composed cost, or says that it is unknown", () => {
+	const tagsWith = (part: CostPart) =>
+		listCostTags({
+			status: part.gap === undefined ? "known" : "unknown",
+			counted: { epsilon: 2, delta: 1e-6, method: "rdp-filter" },
+			parts: [{ kind: "training", epsilon: 1.6, delta: 1e-6 }, part],
+			notProtected: ["the column names", "the size"],
+		});
+
+	expect(tagsWith({ kind: "schema", epsilon: 0.6, delta: 1e-7 })).toEqual({
+		epsilon: "2",
+		delta: "0.000001",
+		privacy_parts:
+			"training: epsilon 1.6 at delta 0.000001; measurement of the schema: epsilon 0.6 at delta 1e-7",
+		not_protected: "the column names; the size",
+	});
+	expect(tagsWith({ kind: "schema", gap: "unknown" })).toMatchObject({
+		epsilon: "unknown",
+		delta: "unknown",
+	});
+	// Such a model is sent only if the operator has declared its starting model public.
+	expect(tagsWith({ kind: "starting_model", gap: "unknown" })).toMatchObject({ epsilon: "2" });
 });
 
 it("shortens a card by its longest sections", () => {

@@ -54,7 +54,8 @@ def train_model(
 
     Returns:
         `job`, `dataset`, the `plan` with its `hash`, `reasons` and `cost`, the parts of epsilon as `spent`, and after
-        waiting the `model` with its test metrics. Each warning is issued as an `AnswerWarning`.
+        waiting the `model` with its test metrics. The model's `cost` also counts earlier releases that it contains,
+        and lists what is not protected. Each warning is issued as an `AnswerWarning`.
 
     Raises:
         AlthingError: the node's refusal, or `train.failed` if the job did not complete.

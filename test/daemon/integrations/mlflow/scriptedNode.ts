@@ -129,6 +129,7 @@ export class ScriptedNode {
 		const jobs = [...this.jobs.values()].reverse();
 		const common = {
 			card: "# Card",
+			cost: { status: "known", counted: { epsilon: 3, delta: 1e-6 }, parts: [], notProtected: [] },
 			records: catalog.get("digits-8x8")!.description,
 			signature: this.signature,
 		};
