@@ -96,7 +96,9 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 				`small counts, ${isWide ? "" : "totals of coarsely rounded parts, "}the magnitude of sums that overflow and, by subtraction, sums that can cover a single organization or record`,
 				[
 					...INDIRECT,
-					...(setting.hasCentresRevision && analyses.some(isSurvivalModel) ? [MANY_TIMES] : []),
+					...(setting.behaviors.containsStreamingLimits && analyses.some(isSurvivalModel)
+						? [MANY_TIMES]
+						: []),
 					isWide ? LAST_DIGITS : COARSE_TOTALS,
 				],
 			),

@@ -11,6 +11,7 @@ import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
 import type { OlderGuards, Technique } from "../../jobs/technique.ts";
 import { guaranteeOf, type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { exp } from "../../statistics/elementary.ts";
+import { chooseRevision, findBehaviors, listCapabilities } from "./contract/revisions.ts";
 import { studyDisclosure } from "./disclosure.ts";
 import { OUTDATED } from "./imputation/outdated.ts";
 import { kindOf, studyContradiction, studyOf } from "./job/analyses.ts";
@@ -18,11 +19,8 @@ import { analysisTitle } from "./job/analysisText.ts";
 import { clustersErrors, isReleased } from "./job/released.ts";
 import {
 	boundsOf,
-	CENTRES_REVISION,
 	hasFixedSweeps,
-	IMPUTING_REVISION,
 	imputingAnalyses,
-	REVISION,
 	type ResolvedStudyJob,
 	type StudyJob,
 	studyJobSchema,
@@ -56,16 +54,15 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	hash: studyHash,
 	traits: traitsOf,
 	proposed,
-	olderGuards: ({ privacy, revision }) =>
-		privacy.mechanism === "none" && revision !== CENTRES_REVISION ? OLDER_GUARDS : undefined,
-	capabilities: ({ revision, aggregation: { sumBits, contributionTimeoutMs } }) =>
-		capabilitiesWhere({
+	olderGuards: (spec) =>
+		spec.privacy.mechanism === "none" && !findBehaviors(spec).hidesFewMissing ? OLDER_GUARDS : undefined,
+	capabilities: ({ revision, aggregation: { sumBits, contributionTimeoutMs } }) => [
+		...capabilitiesWhere({
 			studies: true,
 			"large-studies": (sumBits ?? contributionTimeoutMs) !== undefined,
-			"revised-studies": revision !== undefined,
-			"settled-imputation": revision === IMPUTING_REVISION,
-			"true-centres": revision === CENTRES_REVISION,
 		}),
+		...listCapabilities(revision),
+	],
 	disclosure: studyDisclosure,
 	present: presentStudy,
 	reporting: async () => ({
@@ -86,28 +83,18 @@ function proposed(
 ): StudyJob {
 	const takesCell = smallestCell !== undefined && written.privacy.mechanism === "none";
 	const spec = takesCell ? { ...written, smallestCell: written.smallestCell ?? smallestCell } : written;
-	const revision = chooseRevision(spec, allSupport);
+	const uses = {
+		clusteredErrors: clustersErrors(spec),
+		imputation: imputingAnalyses(spec) > 0,
+		newerKeys: !isReleased(spec),
+	};
+	const revision = chooseRevision(spec, uses, allSupport);
 	return {
 		...spec,
 		...(revision && { revision }),
 		// An exact study declares no sizes to plan by, and in 32 bits its precise sums reveal a second total.
 		...(spec.privacy.mechanism === "none" && { aggregation: { ...spec.aggregation, sumBits: WIDE_BITS } }),
 	};
-}
-
-/**
- * Returns the newest revision that all members run, or else the oldest that has what the study uses.
- * Earlier revisions hide fewer small counts, and any member can claim to be old. So a job file can insist on the newest.
- */
-function chooseRevision(
-	spec: StudyJob,
-	allSupport: (capability: JobCapability) => boolean,
-): StudyJob["revision"] {
-	const insists = spec.revision === CENTRES_REVISION;
-	if (spec.privacy.mechanism === "none" && (allSupport("true-centres") || insists || clustersErrors(spec)))
-		return CENTRES_REVISION;
-	if (imputingAnalyses(spec) > 0) return IMPUTING_REVISION;
-	return allSupport("revised-studies") || !isReleased(spec) ? REVISION : undefined;
 }
 
 function studyHash(spec: ResolvedStudyJob): Uint8Array {

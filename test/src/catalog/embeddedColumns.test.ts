@@ -5,6 +5,7 @@ import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specific
 import { capabilitiesOf } from "../../../src/catalog/techniques.ts";
 import { datasetSchemaShape, prepare } from "../../../src/data/schema.ts";
 import { placeInRecord } from "../../../src/techniques/study/rounds/studyTable.ts";
+import { exactBehaviors } from "../techniques/study/harness.ts";
 
 const schemaOf = (columns: object) =>
 	datasetSchemaShape.parse({
@@ -45,7 +46,7 @@ it("finds a study's columns behind the text", () => {
 		recordColumns: ["note", "age", "urgent"],
 		hasPersons: false,
 		smallestCell: 10,
-		isRevised: true,
+		behaviors: exactBehaviors(2),
 		organizations: [],
 	};
 	expect(placeInRecord(setting, "age")).toBe(1);

@@ -83,7 +83,7 @@ export function readFlow(
 		(group) => ({
 			reasons: group.map(({ index }) => reasons[index]!),
 			records: recordsIn(group),
-			...(setting.hasCentresRevision &&
+			...(setting.behaviors.hidesFewPersons &&
 				setting.hasPersons &&
 				isFew(group, setting) && { hasFewPersons: true as const }),
 		}),

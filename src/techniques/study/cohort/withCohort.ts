@@ -59,8 +59,8 @@ export function withCohort(kind: AnalysisKind): KindWithCohort {
 }
 
 /** A modified submitter can leave out `revision`. The rows must still be those that approvers and the local trial saw. */
-function hasCohort({ where, onePerPerson }: AnalysisSpec, { isRevised }: StudySetting): boolean {
-	return isRevised || where !== undefined || onePerPerson !== undefined;
+function hasCohort({ where, onePerPerson }: AnalysisSpec, { behaviors }: StudySetting): boolean {
+	return behaviors.countsFlow || where !== undefined || onePerPerson !== undefined;
 }
 
 /** Approvers read the canonical text, in which layout cannot hide anything. */
@@ -96,7 +96,7 @@ function exactOver<Result extends AnalysisResult>(
 	});
 	// The flow of an analysis that excludes sites depends on its result. Room for it would lengthen an imputation's many sums.
 	const sharesRound =
-		cohort.setting.hasCentresRevision &&
+		cohort.setting.behaviors.sharesRounds &&
 		!["meta_analysis", "validation"].includes(spec.kind) &&
 		!("impute" in spec && spec.impute);
 	const length = flowLength(weightedBy(() => new Float64Array()));
@@ -114,7 +114,7 @@ function exactOver<Result extends AnalysisResult>(
 			// An analysis that excludes sites counts its own contributors.
 			const contributors = result.contributors ?? counted.contributors;
 			const whole = { ...result, ...counted, contributors, warnings: [...warnings, ...result.warnings] };
-			return cohort.setting.hasCentresRevision ? hideSmallCounts(whole, cohort.setting) : whole;
+			return cohort.setting.behaviors.hidesFewPersons ? hideSmallCounts(whole, cohort.setting) : whole;
 		},
 	};
 }

@@ -1,4 +1,5 @@
 /** The columns of a study: what every participant knows about them, and one participant's values. */
+import type { Behaviors } from "./revisions.ts";
 
 /** A feature or the label, as the public schema describes it. */
 export type StudyColumn = { readonly name: string } & (
@@ -59,10 +60,8 @@ export interface StudySetting {
 	readonly organizations: readonly string[];
 	/** The fewest records or persons that a revealed sum may single out. */
 	readonly smallestCell: number;
-	/** False if the job has no `revision`. It must then take the sums of release 0.3, which may be running it too. */
-	readonly isRevised: boolean;
-	/** True from revision 4. Without it, the sums and the answer must be those of earlier builds, bit for bit. */
-	readonly hasCentresRevision?: boolean;
+	/** Those of the job's revision and mode. */
+	readonly behaviors: Behaviors;
 	/** True if the job imputes and was signed before revision 3. It keeps its plan and statement, but cannot run. */
 	readonly hasFixedSweeps?: boolean;
 	/** The number of the study's analyses that impute. They share the room in its state. The default is 1. */

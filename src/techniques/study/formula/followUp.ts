@@ -47,8 +47,8 @@ export const NO_FAULTS: TimeFaults = {
  * Each row's values depend on that row alone, so a private analysis keeps its sensitivity. A study without a revision
  * clamps its times, as its participants that run release 0.3 do.
  */
-export function followUpOf(time: Time, event: Values, { isRevised }: StudySetting): FollowUp {
-	if (!isRevised) return { time: time.values, event, faults: NO_FAULTS };
+export function followUpOf(time: Time, event: Values, { behaviors }: StudySetting): FollowUp {
+	if (!behaviors.readsRecordedTimes) return { time: time.values, event, faults: NO_FAULTS };
 
 	const [, upper] = time.bounds;
 	const recorded: Values = (table) => time.values({ ...table, values: table.codes });

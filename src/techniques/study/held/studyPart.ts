@@ -3,7 +3,8 @@
 import { listText } from "../../../jobs/results/methods.ts";
 import type { Specification } from "../../../jobs/specification.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
-import { CENTRES_REVISION, type ResolvedStudyJob } from "../job/studyJob.ts";
+import { findBehaviors } from "../contract/revisions.ts";
+import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { labeledWarnings } from "../rounds/studyRun.ts";
 import { isExactStudy } from "../trial/question.ts";
 
@@ -17,7 +18,7 @@ export function partOf(spec: Specification): ResolvedStudyJob["partOf"] {
 
 export function isDivisible(spec: Specification): spec is ResolvedStudyJob {
 	if (!isExactStudy(spec)) return false;
-	return spec.revision === CENTRES_REVISION && spec.partOf === undefined && spec.analyses.length > 1;
+	return findBehaviors(spec).runsInParts && spec.partOf === undefined && spec.analyses.length > 1;
 }
 
 /** Returns the ascending indices that are not among `some`. */

@@ -13,6 +13,7 @@ import { type KindWithCohort, requireWithin } from "../cohort/withCohort.ts";
 import type { ExactAnalysis, PrivateAnalysis } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec, WithWeights } from "../contract/kind.ts";
+import { findBehaviors, type RevisedJob } from "../contract/revisions.ts";
 import type { StudyColumn, StudySetting } from "../contract/table.ts";
 import { choicesFor, columnOf, findClusterColumn, findColumn, withListedLevels } from "../formula/columns.ts";
 import { analysisLabel } from "./analysisText.ts";
@@ -20,7 +21,6 @@ import { KINDS } from "./kinds.ts";
 import { labelsOf } from "./labels.ts";
 import {
 	boundsOf,
-	CENTRES_REVISION,
 	hasFixedSweeps,
 	imputingAnalyses,
 	type ResolvedStudyJob,
@@ -132,7 +132,8 @@ function weightSource(
 /** Lists the features in the order of the records' codes, then the unlisted clusters, and the label if there is one. */
 export function settingOf(
 	job: Pick<ResolvedStudyJob, "analyses"> &
-		Partial<Pick<ResolvedStudyJob, "levels" | "smallestCell" | "revision">> & {
+		RevisedJob &
+		Partial<Pick<ResolvedStudyJob, "levels" | "smallestCell">> & {
 			readonly data: Pick<ResolvedStudyJob["data"], "description">;
 		},
 	organizations: readonly string[] = PLACEHOLDERS,
@@ -144,6 +145,7 @@ export function settingOf(
 			`A trainer holds the records of "${schema.name}", so a study cannot read them. Register the table with the node.`,
 			{ key: "data.set" },
 		);
+	const behaviors = findBehaviors(job);
 	const all = readableColumns(withClusterColumns(schema));
 	const plain = all.flatMap((column) => (isEmbedded(column) ? [] : studyColumn(column)));
 	const columns = withListedLevels(plain, job.levels);
@@ -155,8 +157,7 @@ export function settingOf(
 		clusterColumns: registeredSchemaOf(schema).clusters,
 		organizations,
 		smallestCell: job.smallestCell ?? DEFAULT_SMALLEST_CELL,
-		isRevised: job.revision !== undefined,
-		hasCentresRevision: job.revision === CENTRES_REVISION,
+		behaviors,
 		hasFixedSweeps: hasFixedSweeps(job),
 		imputingAnalyses: imputingAnalyses(job),
 	};

@@ -19,16 +19,11 @@ import { sumBits } from "../../../jobs/keys/sumBits.ts";
 import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
+import { findBehaviors, REVISIONS, type RevisedJob } from "../contract/revisions.ts";
 import { MAX_LEVELS } from "../formula/columns.ts";
 import { KINDS } from "./kinds.ts";
 import { labelsKey } from "./labels.ts";
 import { MAX_ANALYSES } from "./limits.ts";
-
-export const REVISION = 2;
-/** It changed only how values are imputed, so no other study gets it. */
-export const IMPUTING_REVISION = 3;
-/** It takes fewer rounds, keeps more small sites and hides more small cells. Only exact studies get it. */
-export const CENTRES_REVISION = 4;
 
 const exact = z.strictObject({
 	mechanism: z
@@ -82,10 +77,10 @@ export const studyJobSchema = z.strictObject({
 			"The fewest records or persons that a group, level or cell of an exact study may have. The default, and the least that members accept, is the charter's, or 10 if it has none.",
 		),
 	revision: z
-		.literal([REVISION, IMPUTING_REVISION, CENTRES_REVISION])
+		.literal(REVISIONS)
 		.optional()
 		.describe(
-			"The revision of the study's sums. The node fills it in, unless a member runs a build without the capability `revised-studies`. A study that imputes gets 3, which needs the capability `settled-imputation`. An exact study gets 4, which hides more small counts, if all members have `true-centres`. Write 4 to require it.",
+			"The revision of the study's sums. The node fills in the newest that all members run. Revision 5 needs the capability `edition-5`; in an exact study, it checks counts for overdispersion and does not clamp values to their bounds. Revision 4 needs `true-centres`, is only for exact studies, and hides more small counts than earlier ones. Revision 3 is the oldest that imputes, and needs `settled-imputation`. Revision 2 needs `revised-studies`. Write 4 or 5 to require at least that revision.",
 		),
 	partOf: z
 		.strictObject({
@@ -129,8 +124,8 @@ export function imputingAnalyses({ analyses }: Pick<StudyJob, "analyses">): numb
 }
 
 /** Whether an earlier build signed the job, and would impute in five sweeps by copying donors' values. */
-export function hasFixedSweeps(job: Pick<StudyJob, "analyses" | "revision">): boolean {
-	return imputingAnalyses(job) > 0 && (job.revision ?? 0) < IMPUTING_REVISION;
+export function hasFixedSweeps(job: Pick<StudyJob, "analyses"> & RevisedJob): boolean {
+	return imputingAnalyses(job) > 0 && !findBehaviors(job).settlesImputation;
 }
 
 /** Returns undefined unless the unit of privacy is the person. */

@@ -31,7 +31,9 @@ function reveals(spec: CoxSpec, setting: StudySetting): string[] {
 	return [
 		...guardsReveal(spec, setting),
 		`the numbers of events and of persons with one${weighted}`,
-		...(setting.isRevised ? ["the numbers of times that are negative or above their bound"] : []),
+		...(setting.behaviors.readsRecordedTimes
+			? ["the numbers of times that are negative or above their bound"]
+			: []),
 		...(hasStart(parseFormula(spec.formula).response)
 			? ["the number of starts that are negative, above their bound or not before their stop"]
 			: []),
@@ -54,7 +56,7 @@ function reveals(spec: CoxSpec, setting: StudySetting): string[] {
 					"the number of pairs of records whose order of events is known, and of those that the model orders correctly",
 					"how many participants stream their records, in which case the numbers of pairs cover only the others, possibly one organization",
 					// Since revision 4 it goes on contributing, and ../disclosure.ts states what that shows.
-					...(setting.hasCentresRevision
+					...(setting.behaviors.containsStreamingLimits
 						? []
 						: [
 								"whether a participant that streams has too many distinct event times, because it then stops contributing",

@@ -36,7 +36,7 @@ export function curveNeeds({ columns: [time], faults, status, by, weights }: Sur
  */
 export function curvesReveal(
 	{ time, by, step, horizon, weights }: CurveKeys,
-	{ isRevised }: StudySetting,
+	{ behaviors }: StudySetting,
 	status: string,
 ): string[] {
 	const group = by === undefined ? "" : ` and its group of ${by}`;
@@ -54,6 +54,6 @@ export function curvesReveal(
 					"the mean and the variance of each group's weights, even if they are so uneven that the curves are refused",
 					"the sum of the weights, and of their squares, over the records with the same time, status and group. Where these are one or two, as is usual, that is each one's weight, and a propensity weight can give away the values that it was computed from",
 				]),
-		`the numbers of persons, of incomplete records, of times off the grid${isRevised ? ", of negative times" : ""} and of values outside each column's bounds`,
+		`the numbers of persons, of incomplete records, of times off the grid${behaviors.readsRecordedTimes ? ", of negative times" : ""} and of values outside each column's bounds`,
 	];
 }

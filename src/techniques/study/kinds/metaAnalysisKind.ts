@@ -14,12 +14,12 @@ export const metaAnalysisKind: AnalysisKind<MetaAnalysisSpec, MetaAnalysis> = {
 	columns: (spec, setting) => siteModelOf(spec, setting).design.columns,
 	needs: modelNeeds,
 	exact: exactMetaAnalysis,
-	reveals: (_, { smallestCell, hasCentresRevision }) => [
+	reveals: (_, { smallestCell, behaviors }) => [
 		`how many organizations have at least ${smallestCell} records or persons with each level, how many have values outside the schema in each column, and a Cox model's numbers of negative times and of times above their bound`,
 		"for each organization by name, whether its own fit passes the disclosure guards and has an estimate, and if not, why and for which term",
 		"for each organization that passes, its numbers of complete and dropped records, of persons and of a Cox model's events, which levels it lacks, and its own coefficients and standard errors with all digits",
 		"what follows from those, such as an organization's table of a yes-no outcome by a factor, however small its cells, or the values of a record that dominates its fit",
-		...(hasCentresRevision
+		...(behaviors.keepsSmallSites
 			? [
 					`for each organization by name, every term that it omits in order to pass, and so that the term is constant there or has a level or value with fewer than ${smallestCell} records or persons, but not which level or how many. Its coefficients are then those of the model without these terms`,
 				]

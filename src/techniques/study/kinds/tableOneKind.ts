@@ -55,10 +55,10 @@ function reveals({ by, columns }: TableOneSpec, setting: StudySetting): string[]
 		"for each numeric column, how many organizations have more than two distinct values; if none has, its overall mean and the counts on each side of it, even if the column is then withheld",
 		`for each numeric column that is not withheld${where}: the mean, the variance, the one or two values that define each quartile, and the numbers of values up to or below at most 550 thresholds that close in on those values`,
 		"from those thresholds, which lie within two standard deviations of the mean, the approximate or exact values near each quartile; no sum asks for a minimum or a maximum, but one that lies in this range can be bounded or found",
-		...(setting.hasCentresRevision && setting.hasPersons
+		...(setting.behaviors.hidesFewMissing && setting.hasPersons
 			? [`the number of persons who lack a value in each column${where}, however small`]
 			: []),
-		...(setting.hasCentresRevision && by === SITE
+		...(setting.behaviors.keepsSmallSites && by === SITE
 			? [
 					`of an organization with fewer than ${setting.smallestCell} records or persons, their number and how many have a value in each column; the values themselves are added to those of the next larger organizations, which can find them if those with values all collude`,
 				]

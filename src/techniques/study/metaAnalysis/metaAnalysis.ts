@@ -94,7 +94,7 @@ function* stepsOf(
 		});
 		return effects.length === 0 ? [] : [poolTerm(name, effects, options)];
 	});
-	const advice = setting.hasCentresRevision
+	const advice = setting.behaviors.advisesAlternatives
 		? pooledAdvice(
 				spec,
 				model,
@@ -128,7 +128,7 @@ function* stepsOf(
  * is its first level that any site can use.
  */
 function* surveySites(design: Design, setting: StudySetting, weights: RowWeights | undefined) {
-	const { smallestCell, hasCentresRevision } = setting;
+	const { smallestCell, behaviors } = setting;
 	const { columns, factors } = design;
 	const partitions = factorPartitions(design).slice(0, factors.length);
 	const faults = design.time?.faults ?? NO_FAULTS;
@@ -167,7 +167,7 @@ function* surveySites(design: Design, setting: StudySetting, weights: RowWeights
 	// A factor that every site omits must not keep the others from finding their references.
 	const all = usable.map((sites) => sites.map(() => 1));
 	const counts = usable.map((sites, f) =>
-		!hasCentresRevision || referencesUnder(design, all.with(f, sites)) ? sites : all[f]!,
+		!behaviors.keepsSmallSites || referencesUnder(design, all.with(f, sites)) ? sites : all[f]!,
 	);
 	return { references: referencesUnder(design, counts) ?? design.references, warnings };
 }
@@ -203,11 +203,11 @@ function* ownValues(model: OwnModel): Steps<ExactSum, number[]> {
 	}
 }
 
-function omissionsIn(values: Float64Array, { terms }: Design, { hasCentresRevision }: StudySetting) {
+function omissionsIn(values: Float64Array, { terms }: Design, { behaviors }: StudySetting) {
 	const labels = terms.flatMap(({ label }, j) =>
 		values[FIRST_ESTIMATE + 2 * j + 1] === OMITTED ? label : [],
 	);
-	return hasCentresRevision && labels.length > 0 ? { notAdjustedFor: [...new Set(labels)] } : {};
+	return behaviors.keepsSmallSites && labels.length > 0 ? { notAdjustedFor: [...new Set(labels)] } : {};
 }
 
 function omissionWarnings(sites: readonly FittedSite[], advice = ""): AnswerWarning[] {

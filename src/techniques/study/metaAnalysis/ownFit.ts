@@ -32,7 +32,7 @@ export interface OwnFit {
 export function* fitOwnRecords(model: OwnModel): Steps<ExactSum, OwnFit> {
 	const { design, setting, type } = model;
 	// Without an intercept, removing a term changes how the other factors are coded.
-	if (!setting.hasCentresRevision || !(design.hasIntercept || type === "cox"))
+	if (!setting.behaviors.keepsSmallSites || !(design.hasIntercept || type === "cox"))
 		return yield* fitAllTerms(model);
 
 	const units = yield* countLevels(design, model.weights);

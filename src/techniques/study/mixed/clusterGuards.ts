@@ -53,7 +53,7 @@ export function* countRandomClusters(model: GlmModel, cluster: Cluster): Steps<E
 	]);
 	const reason = `(1 | site) can reveal each organization's own totals, and an organization has fewer than ${smallestCell} complete records or persons.`;
 	if (small > 0)
-		throw data.hasCentresRevision
+		throw data.behaviors.advisesAlternatives
 			? refuseTerm("random", reason)
 			: disclosive(`${reason} Write strata(site()) instead.`);
 	if (sites >= 2) return sites;

@@ -86,7 +86,7 @@ export function contextsOf(
 
 /** A stored answer cannot change, so one from before revision 4 loses its small counts when it is shown. */
 export function revisedTable(table: TableOne, { isPrivate, setting }: Rules): TableOne {
-	return isPrivate || setting.hasCentresRevision ? table : withoutStoredMissing(table, setting);
+	return isPrivate || setting.behaviors.hidesFewMissing ? table : withoutStoredMissing(table, setting);
 }
 
 /** Returns a column's label, or else its name. */

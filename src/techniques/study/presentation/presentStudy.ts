@@ -158,7 +158,7 @@ function sectionOf(
 
 /** An exact study counts its clamped times, and warns itself. */
 function clampsUnnoticed({ kind }: AnalysisResult, { isPrivate, setting }: Context): boolean {
-	return isPrivate && !setting.isRevised && (kind === "cox" || kind === "kaplan_meier");
+	return isPrivate && !setting.behaviors.readsRecordedTimes && (kind === "cox" || kind === "kaplan_meier");
 }
 
 function bodyOf(result: AnalysisResult, context: Context): SectionBody {

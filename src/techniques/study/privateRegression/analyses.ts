@@ -118,13 +118,13 @@ function refuse(what: string, remedy: string): never {
 function sampleOf(
 	keys: Keys,
 	design: Design,
-	{ hasPersons, isRevised }: StudySetting,
+	{ hasPersons, behaviors }: StudySetting,
 	bounds?: PersonBounds,
 ): Sample {
 	if (design.usesSite) refuse("`site()`", "Remove it");
 	if (design.strata.length > 0) refuse("`strata()`", "Make the column an ordinary term");
 	if (keys.errors === "model") refuse("`errors: model`, because its errors are always robust", "Remove it");
-	const sample = { design, hasPersons, isRevised, rowsPerUnit: bounds?.rowsPerPerson ?? 1 };
+	const sample = { design, hasPersons, behaviors, rowsPerUnit: bounds?.rowsPerPerson ?? 1 };
 	if (!(maxWeight(sample) > 0)) refuse("weights that are always 0", "Change their bounds in the schema");
 	return sample;
 }

@@ -71,7 +71,7 @@ export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonl
 		{ hasRatio: isRatio, withheld },
 	);
 	// The answer is part of the state, on which a participant that runs release 0.3 must agree.
-	const skewed = problem.sample.isRevised ? skewedTerms(findings) : [];
+	const skewed = problem.sample.behaviors.marksSkewedTerms ? skewedTerms(findings) : [];
 	return {
 		formula: design.formula,
 		records: Math.round(problem.counts.records),

@@ -1,6 +1,7 @@
 /** The units of privacy in a design's frame: their rows, their weights and their noisy counts. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { NoisedSum } from "../contract/analysis.ts";
+import type { Behaviors } from "../contract/revisions.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import { clamp, type Meter, type Noised } from "./meter.ts";
@@ -14,7 +15,7 @@ export type UnitWriter = (from: number, to: number, vector: Float64Array) => voi
 export interface Sample {
 	readonly design: Design;
 	readonly hasPersons: boolean;
-	readonly isRevised: boolean;
+	readonly behaviors: Behaviors;
 	/** 1 if the unit is the record. */
 	readonly rowsPerUnit: number;
 }

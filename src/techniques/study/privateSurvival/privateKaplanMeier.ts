@@ -21,7 +21,7 @@ import { noisyCurve, noisyLogRank } from "./noisyCurves.ts";
 interface Plan {
 	readonly spec: KaplanMeierSpec;
 	readonly records: SurvivalRecords;
-	readonly isRevised: boolean;
+	readonly dropsNegativeTimes: boolean;
 	/** Present if the job gives both `step` and `horizon`. */
 	readonly grid: TimeGrid | undefined;
 	/** The share of mu² of each sum. A sum that is not taken has none. */
@@ -51,7 +51,7 @@ function planOf(spec: KaplanMeierSpec, setting: StudySetting, hasPersons: boolea
 	return {
 		spec,
 		records,
-		isRevised: setting.isRevised,
+		dropsNegativeTimes: setting.behaviors.readsRecordedTimes,
 		grid,
 		shares: { grid: choice, counts: 1 - choice - persons, persons },
 	};
@@ -103,12 +103,14 @@ function* countsOn(grid: TimeGrid, summing: Summing, { records, shares }: Plan) 
 }
 
 function warningsOf(
-	{ records, isRevised }: Plan,
+	{ records, dropsNegativeTimes }: Plan,
 	grid: TimeGrid,
 	noise: number,
 	hidden: readonly string[],
 ): AnswerWarning[] {
-	const rule = isRevised ? " Records with a negative time are dropped." : " Negative times count as 0.";
+	const rule = dropsNegativeTimes
+		? " Records with a negative time are dropped."
+		: " Negative times count as 0.";
 	const negative = records.bounds[0] < 0 ? rule : "";
 	const noisy = {
 		code: "study.noisy_curves",

@@ -27,7 +27,7 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 	const spec = withFamily(stated, setting);
 	const design = glmDesign(spec, setting);
 	// The plan of an imputation reserves its longest sum for each copy and sweep.
-	const sharesRounds = setting.hasCentresRevision === true && !("impute" in spec && spec.impute);
+	const sharesRounds = setting.behaviors.sharesRounds && !("impute" in spec && spec.impute);
 	return {
 		maxSums:
 			MAX_FIT_SUMS +
@@ -56,14 +56,14 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 /** An organization without events has no finite intercept, which only `strata(site())` can do without. */
 function* advisingStrata(
 	steps: Steps<ExactSum, FittedGlm>,
-	{ isRevised, hasCentresRevision }: StudySetting,
+	{ behaviors }: StudySetting,
 ): Steps<ExactSum, FittedGlm> {
 	try {
 		return yield* steps;
 	} catch (error) {
-		if (!isRevised || !hasCode(error, "study.separation")) throw error;
+		if (!behaviors.advisesNewerKeys || !hasCode(error, "study.separation")) throw error;
 		if (!(error.facts.terms as string[]).some((term) => term.startsWith("site()"))) throw error;
-		if (hasCentresRevision)
+		if (behaviors.advisesAlternatives)
 			throw new AlthingError(error.code, `${error.message} An organization may have no events.`, {
 				...error.facts,
 				refusedTerm: "site",

@@ -65,7 +65,11 @@ export function* guardGlm(
 		return glmModel(yield* guardErrorClusters(data, { design, setting, weights }, range), family, spec.ridge);
 	} catch (error) {
 		const { name } = design.response;
-		if (!setting.isRevised || !hasCode(error, "study.disclosive") || error.facts.subject !== name)
+		if (
+			!setting.behaviors.advisesNewerKeys ||
+			!hasCode(error, "study.disclosive") ||
+			error.facts.subject !== name
+		)
 			throw error;
 		// The usual advice is to leave the column out.
 		throw disclosive(

@@ -154,7 +154,7 @@ export function* solve(model: GlmModel): Steps<ExactSum, Solution> {
 		size: lossSize(model),
 		penalty: model.penalty,
 		isQuadratic: !family,
-		mayEndAtOnce: !family && data.hasCentresRevision === true,
+		mayEndAtOnce: !family && data.behaviors.sharesRounds,
 		standardError: (logLikelihood) => errorUnit(model, logLikelihood),
 		derivatives: (point) => derivativesAt(model, point),
 	};

@@ -7,6 +7,7 @@ import { hasCode } from "../../../../crypto/error.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { ClusterCount } from "../contract/fits.ts";
+import type { Behaviors } from "../contract/revisions.ts";
 import { type Scans, scansOf, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { NO_FAULTS } from "../formula/followUp.ts";
@@ -54,7 +55,7 @@ export interface Guarded extends Pool {
 	/** Persons, or records if the schema names no person. */
 	readonly units: number;
 	readonly dropped: number;
-	readonly hasCentresRevision?: boolean | undefined;
+	readonly behaviors: Behaviors;
 	/** Present once the guards of `cluster()` have passed. */
 	readonly errorClusters?: ClusterCount;
 	readonly extra: Float64Array;
@@ -111,7 +112,7 @@ function* applyRules(
 		...counts,
 		units,
 		...pool,
-		hasCentresRevision: options.setting.hasCentresRevision,
+		behaviors: options.setting.behaviors,
 		design,
 		terms: measured.slice(0, design.terms.length),
 		response: of(variables.response) ?? ZERO,
@@ -180,7 +181,7 @@ function* count(options: GuardOptions) {
 
 /** @param units for each partition, the units in each part. Those of the design's factors come first. */
 function refuseSmallParts(
-	{ design, setting: { smallestCell, isRevised } }: GuardOptions,
+	{ design, setting: { smallestCell, behaviors } }: GuardOptions,
 	partitions: readonly Partition[],
 	units: readonly Float64Array[],
 ): void {
@@ -189,7 +190,8 @@ function refuseSmallParts(
 
 	const { subject, reason } = partitions[failed]!;
 	const factor = design.factors[failed];
-	if (isRevised && factor) throw disclosive(rareLevelsReason(factor, units[failed]!, smallestCell), subject);
+	if (behaviors.advisesNewerKeys && factor)
+		throw disclosive(rareLevelsReason(factor, units[failed]!, smallestCell), subject);
 	throw disclosive(reason(smallestCell), subject);
 }
 
@@ -225,10 +227,10 @@ export function* guardEachOrganization(options: GuardOptions): Steps<ExactSum, v
 			? "has too few records or persons for this model"
 			: `has a level or value of "${subjects[first - 1]}" that singles out fewer than ${options.setting.smallestCell} records or persons`;
 	const reason = `With site(), each organization's own totals are revealed, and an organization ${fault}.`;
-	if (options.setting.hasCentresRevision) throw refuseTerm("site", reason);
+	if (options.setting.behaviors.advisesAlternatives) throw refuseTerm("site", reason);
 
 	const advice =
-		options.setting.isRevised && options.design.time === undefined
+		options.setting.behaviors.advisesNewerKeys && options.design.time === undefined
 			? "In a glm, write strata(site()) instead, which adjusts for organizations without reporting their intercepts. Otherwise, remove"
 			: "Remove";
 	throw disclosive(`${reason} ${advice} site(), or simplify the model.`);
@@ -258,7 +260,7 @@ function listOf({ terms, response, offset, weight }: ReturnType<typeof variables
 
 /** Returns a warning for each column that has values outside the schema. */
 export function outsideWarnings(columns: readonly string[], setting?: StudySetting): AnswerWarning[] {
-	const advice = setting?.hasCentresRevision
+	const advice = setting?.behaviors.advisesAlternatives
 		? "If they are codes for a missing value, such as -99, list them under `missingValues`. If they are real values, widen the schema."
 		: "Widen the schema to use them as they are.";
 	return columns.map((column) => ({

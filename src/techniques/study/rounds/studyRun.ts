@@ -79,7 +79,7 @@ export class StudyRun {
 
 	/** Returns the scans of each exact sum of the next round, by the index of its analysis. */
 	scans(): Map<number, Scans<Float64Array>> {
-		const isContained = this.#study.setting.hasCentresRevision;
+		const isContained = this.#study.setting.behaviors.containsStreamingLimits;
 		return new Map(
 			this.#exact().map(({ index, request }) => [
 				index,
@@ -185,7 +185,9 @@ export class StudyRun {
 	#refuse(index: number, { code, message }: AlthingError): void {
 		const { spec } = this.#study.analyses[index]!;
 		const mayBeLimit =
-			this.#study.setting.hasCentresRevision && code === "study.overflow" && isSurvivalModel(spec);
+			this.#study.setting.behaviors.containsStreamingLimits &&
+			code === "study.overflow" &&
+			isSurvivalModel(spec);
 		const reason = mayBeLimit ? `${message} ${TOO_MANY_TIMES}` : message;
 		this.#progress[index] = { stage: "done", result: { kind: spec.kind, refused: { code, reason } } };
 	}

@@ -36,13 +36,13 @@ export function commonLength(cells: number, terms: number): number {
 export function* commonBaseline(
 	pool: Guarded,
 	grid: TimeGrid,
-	isRevised: boolean,
+	advisesNewerKeys: boolean,
 ): Steps<ExactSum, Baselines> {
 	const { design, frameOf, terms, offset, organizations } = pool;
 	const strata = Math.max(1, design.strata.length);
 	const cellOf = (frame: Frame, row: number) =>
 		frame.stratum[row]! * grid.cells + grid.cellOf(frame.time[row]!);
-	const advice = isRevised
+	const advice = advisesNewerKeys
 		? "Remove `step`, and the study chooses intervals that are long enough."
 		: "Use a coarser step, an earlier horizon or `baseline: per_site`.";
 	const { rows, rounded } = yield* guardCells(pool, grid, strata * grid.cells, cellOf, advice);

@@ -80,7 +80,7 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 function commonOf(
 	{ baseline, step, horizon }: CoxSpec,
 	{ time, terms, strata }: Design,
-	{ isRevised }: StudySetting,
+	{ behaviors }: StudySetting,
 ): CommonBaseline | undefined {
 	if (baseline !== "common") {
 		if (step === undefined) return undefined;
@@ -94,7 +94,7 @@ function commonOf(
 		return {
 			maxSums: 2,
 			maxLength: commonLength(grid.cells * count, p),
-			prepare: (pool) => commonBaseline(pool, grid, isRevised),
+			prepare: (pool) => commonBaseline(pool, grid, behaviors.advisesNewerKeys),
 		};
 	}
 

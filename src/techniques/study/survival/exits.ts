@@ -145,8 +145,10 @@ function summaryOf({ spec, records, grid, setting }: Plan, rows: number, tail: F
 	};
 }
 
-function repeatedPersons({ isRevised }: StudySetting): AnswerWarning {
-	const [tests, key] = isRevised ? ["tests", "`onePerPerson`"] : ["log-rank test", "data.where"];
+function repeatedPersons({ behaviors }: StudySetting): AnswerWarning {
+	const [tests, key] = behaviors.advisesNewerKeys
+		? ["tests", "`onePerPerson`"]
+		: ["log-rank test", "data.where"];
 	return {
 		code: "study.repeated_persons",
 		message: `Some persons have several records, which the bands and the ${tests} treat as independent. Select one record per person with ${key}, or use a Cox model, which clusters its errors by person.`,
@@ -161,11 +163,11 @@ function unitsByGroup({ records, read }: Plan, table: StudyTable): Float64Array 
 }
 
 function guardGroups(
-	{ spec, records, setting: { hasPersons, smallestCell, hasCentresRevision } }: Plan,
+	{ spec, records, setting: { hasPersons, smallestCell, behaviors } }: Plan,
 	sizes: Float64Array,
 ): void {
 	const few = `fewer than ${smallestCell} ${hasPersons ? "persons" : "records"} with a time and an event status`;
-	if (hasCentresRevision && spec.by === SITE && sizes.some((size) => isSmall(size, smallestCell)))
+	if (behaviors.advisesAlternatives && spec.by === SITE && sizes.some((size) => isSmall(size, smallestCell)))
 		throw disclosive(
 			`With \`by: site()\`, each organization's own records are listed, and an organization has ${few}. The nearest analysis that is allowed is the pooled curve: remove \`by\`, or name a column there.`,
 		);

@@ -97,7 +97,7 @@ interface Analysis {
 }
 
 export function settingFor(description: DatasetSchema): StudySetting {
-	return settingOf({ data: { description }, analyses: [] });
+	return settingOf({ data: { description }, analyses: [], privacy: { mechanism: "none" } });
 }
 
 /** @throws AlthingError if the study does not fit the schema */

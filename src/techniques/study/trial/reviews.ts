@@ -1,5 +1,5 @@
 /** Finds the units that persons have accepted, by repeating the trials that they read. So no record is ever stored. */
-import { CENTRES_REVISION, type ResolvedStudyJob } from "../job/studyJob.ts";
+import { findBehaviors } from "../contract/revisions.ts";
 import { checkStudy, type TriedDataset } from "./checks.ts";
 import { digestOf } from "./digest.ts";
 import type { Exposure, Finding } from "./findings.ts";
@@ -16,11 +16,6 @@ export function findingKeys(findings: readonly Finding[]): string[] {
 
 function keyOf({ text }: Finding): string {
 	return digestOf([text]).slice(0, 22);
-}
-
-/** The approvers of an earlier revision were told that one more column would be flagged again. */
-export function hasLastingAcceptance({ revision }: ResolvedStudyJob): boolean {
-	return (revision ?? 0) >= CENTRES_REVISION;
 }
 
 /**
@@ -40,7 +35,7 @@ export async function replayReviews(
 	for (const { key, other, tried } of jobs) {
 		if (!other.isAccepted || tried === undefined) continue;
 		history = digestOf([history, key]);
-		if (other.isReviewed && "study" in other && hasLastingAcceptance(other.study)) {
+		if (other.isReviewed && "study" in other && findBehaviors(other.study).hasLastingAcceptance) {
 			if (!unused.delete(history)) {
 				const study = triedStudy(underSchema(other.study, schema));
 				const { findings } = await checkStudy(study, earlier, dataset, async () => accepted);

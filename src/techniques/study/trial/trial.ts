@@ -2,6 +2,7 @@
 import { hasCode } from "../../../../crypto/error.ts";
 import type { RecordSource } from "../../../data/columns.ts";
 import { registeredSchemaOf } from "../../../data/derivation/effectiveSchema.ts";
+import { findBehaviors } from "../contract/revisions.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { blocksOf, type Reading } from "../passes/blocks.ts";
 import { findWaiting } from "./attribution.ts";
@@ -12,7 +13,7 @@ import { TrialMemory } from "./memory.ts";
 import { settingFor, triedStudy } from "./parts.ts";
 import type { TrialOutcome, TrialQuestion } from "./question.ts";
 import type { Reader } from "./records.ts";
-import { findingKeys, hasLastingAcceptance, replayReviews } from "./reviews.ts";
+import { findingKeys, replayReviews } from "./reviews.ts";
 
 /** Opens the records under the registered schema, for one pass. */
 type Open = (signal: AbortSignal) => Promise<RecordSource>;
@@ -71,7 +72,7 @@ async function tryWith(
 	);
 
 	// An approval covers what a replay finds, so a job that still waits must not hide any of that.
-	const isLasting = findings.length > 0 && hasLastingAcceptance(question.study);
+	const isLasting = findings.length > 0 && findBehaviors(question.study).hasLastingAcceptance;
 	const settled = compared.flatMap(({ other, tried }) => (other.isAccepted && tried) || []);
 	const hidden =
 		isLasting && settled.length < others.length

@@ -33,7 +33,7 @@ export function exactValidation(spec: ValidationSpec, setting: StudySetting): Ex
 	// Only their coefficients are used, so these fits save the sums of robust errors.
 	const foldFitter = siteModelOf({ ...spec, errors: "model" }, setting).analysis;
 	const folds = spec.crossValidation === false ? 0 : setting.organizations.length;
-	const advice = setting.hasCentresRevision
+	const advice = setting.behaviors.advisesAlternatives
 		? `This analysis fits the model to every site, without measuring its performance: ${pooledFitText(spec, model.type)}`
 		: undefined;
 	const limits = performanceLimits(scoring);

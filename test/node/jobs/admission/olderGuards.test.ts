@@ -29,13 +29,20 @@ function propose(lacked: readonly string[], keys: object = {}, privacyFloor: obj
 
 it("tells the submitter what is lost, and whose claim caused it", () => {
 	const notices = [LOSS, expect.stringContaining("which West did not announce")];
-	expect(propose([])).toEqual([4, []]);
+	expect(propose([])).toEqual([5, []]);
+	expect(propose(["edition-5"])).toEqual([4, []]);
 	expect(propose(["true-centres"])).toEqual([2, notices]);
 	expect(propose(["true-centres", "revised-studies"])).toEqual([undefined, notices]);
 });
 
 it("keeps the revision that a job file requires", () => {
 	expect(propose(["true-centres"], { revision: 4 })).toEqual([4, []]);
+	expect(propose(["edition-5"], { revision: 4 })).toEqual([4, []]);
+	expect(propose(["edition-5"], { revision: 5 })).toEqual([5, []]);
+});
+
+it("takes a job file's revision as a minimum", () => {
+	expect(propose([], { revision: 4 })).toEqual([5, []]);
 });
 
 it("keeps old members in a study under a charter's smallest cell", () => {
@@ -45,6 +52,8 @@ it("keeps old members in a study under a charter's smallest cell", () => {
 it("says nothing of a private study", () => {
 	const privacy = { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6 };
 	expect(propose(["true-centres"], { privacy })).toEqual([2, []]);
+	expect(propose(["edition-5"], { privacy })).toEqual([2, []]);
+	expect(propose([], { privacy })).toEqual([5, []]);
 });
 
 it("tells every member, whoever chose the revision", () => {

@@ -54,7 +54,7 @@ function propose(chartersCell: number | undefined, keys: object = {}, descriptio
 const PRIVATE = { privacy: { mechanism: "distributed_gaussian", epsilon: 1 } };
 
 it("an exact study takes the charter's smallest cell", () => {
-	expect(propose(5)).toMatchObject({ smallestCell: 5, revision: 4 });
+	expect(propose(5)).toMatchObject({ smallestCell: 5, revision: 5 });
 	expect(propose(5, { smallestCell: 20 })).toMatchObject({ smallestCell: 20 });
 	expect(propose(undefined)).not.toHaveProperty("smallestCell");
 	expect(propose(5, PRIVATE)).not.toHaveProperty("smallestCell");

@@ -13,6 +13,11 @@ import type {
 	RowWeights,
 	Steps,
 } from "../../../../src/techniques/study/contract/analysis.ts";
+import {
+	type Behaviors,
+	findBehaviors,
+	type Revision,
+} from "../../../../src/techniques/study/contract/revisions.ts";
 import { emptyTally, findingsOf, type Scans } from "../../../../src/techniques/study/contract/scan.ts";
 import type {
 	StudyColumn,
@@ -34,8 +39,9 @@ import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 /** A column with one code per row: a number, 0 or 1, or the index of a level. NaN is a missing value. */
 export type FilledColumn = StudyColumn & { readonly values: ArrayLike<number> };
 
-export interface Split
-	extends Partial<Pick<StudySetting, "smallestCell" | "isRevised" | "hasCentresRevision">> {
+export interface Split extends Partial<Pick<StudySetting, "smallestCell">> {
+	/** The revision of an exact study. The default is 4, whose clamped tables also suit a private analysis. */
+	readonly revision?: 1 | Revision;
 	/** The number of participants. The default is 3. */
 	readonly sites?: number;
 	/** Returns a row's participant. By default, rows or persons are dealt out in turn. */
@@ -44,18 +50,22 @@ export interface Split
 	readonly persons?: ArrayLike<number>;
 }
 
+export function exactBehaviors(revision: 1 | Revision): Behaviors {
+	return findBehaviors({ revision: revision === 1 ? undefined : revision, privacy: { mechanism: "none" } });
+}
+
 /** Splits pooled columns among participants. Values are clamped to their bounds, as at a node. */
 export function splitStudy(
 	filled: readonly FilledColumn[],
 	{
 		sites = 3,
 		smallestCell = 10,
-		isRevised = true,
-		hasCentresRevision = isRevised,
+		revision = 4,
 		persons,
 		siteOf = (row) => (persons?.[row] ?? row) % sites,
 	}: Split = {},
 ): { readonly setting: StudySetting; readonly tables: StudyTable[] } {
+	const behaviors = exactBehaviors(revision);
 	const columns = filled.map(({ values: _, ...column }) => column as StudyColumn);
 	const rowsAt = Array.from({ length: sites }, (): number[] => []);
 	for (let row = 0; row < (filled[0]?.values.length ?? 0); row++) rowsAt[siteOf(row)]!.push(row);
@@ -75,8 +85,7 @@ export function splitStudy(
 			hasPersons: persons !== undefined,
 			organizations,
 			smallestCell,
-			isRevised,
-			hasCentresRevision,
+			behaviors,
 		},
 		tables,
 	};

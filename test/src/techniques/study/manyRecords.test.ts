@@ -80,8 +80,8 @@ describe("an exact study of 40 billion records", { tags: "slow" }, () => {
 		const spec = jobOf([TABLE]);
 		const narrow = { ...spec, aggregation: { phaseTimeoutMs: 5000 } };
 		expect([spec, narrow].map(studies.capabilities!)).toEqual([
-			["studies", "large-studies", "revised-studies", "true-centres"],
-			["studies", "revised-studies", "true-centres"],
+			["studies", "large-studies", "revised-studies", "true-centres", "edition-5"],
+			["studies", "revised-studies", "true-centres", "edition-5"],
 		]);
 		expect(await answersTo(narrow)).toMatchObject([{ refused: { code: "study.overflow" } }]);
 	});

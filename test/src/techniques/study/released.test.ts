@@ -27,7 +27,7 @@ test.each([
 	["repeated persons in Table 1", TABLE, "exact", "31b48e491f1e7095"],
 ])("answers as release 0.3 does: %s", (_, spec, mode, digest) => {
 	const persons = ROWS.map((row) => row >> 1);
-	const { setting, tables } = splitStudy(COLUMNS, { isRevised: false, persons });
+	const { setting, tables } = splitStudy(COLUMNS, { revision: 1, persons });
 	const kind = KINDS[spec.kind];
 	const bounds = { rowsPerPerson: 2, sitesPerPerson: 1 };
 	const result =

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { expect, it } from "vitest";
 import { checkAnyJob } from "../../../../src/catalog/specification.ts";
 import { asProposed } from "../../../../src/catalog/techniques.ts";
+import { findBehaviors } from "../../../../src/techniques/study/contract/revisions.ts";
 import { CURVES, GLMS, jobOf, planOf, recordsOfSites, TERMS } from "./pooledTable.ts";
 import { runStudy } from "./wholeStudy.ts";
 
@@ -22,9 +23,18 @@ function revisionOf(keys: object, allSupport: boolean) {
 }
 
 it("revises a study unless that would shut out a member", () => {
-	expect(revisionOf({}, true)).toBe(4);
+	expect(revisionOf({}, true)).toBe(5);
 	expect(revisionOf({}, false)).toBeUndefined();
 	expect(revisionOf({ smallestCell: 20 }, false)).toBe(2);
+});
+
+it("gives an exact study of revision 5 every behavior, and a private one only those that it had", () => {
+	const [exact, noised] = [{ mechanism: "none" }, { mechanism: "distributed_gaussian" }];
+	expect(Object.values(findBehaviors({ revision: 5, privacy: exact }))).not.toContain(false);
+	expect(Object.values(findBehaviors({ privacy: exact }))).not.toContain(true);
+	expect(findBehaviors({ revision: 5, privacy: noised })).toEqual(
+		findBehaviors({ revision: 3, privacy: noised }),
+	);
 });
 
 it("keeps the plan and the sums of a study without a revision", async () => {

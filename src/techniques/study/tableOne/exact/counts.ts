@@ -1,6 +1,7 @@
 /** The first sums of an exact Table 1. They count, and apply the disclosure guards before any group's values are added. */
 import { addTerms } from "../../../../statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
+import type { Behaviors } from "../../contract/revisions.ts";
 import { addToSet, type Scans, type Tally, valuesFrom } from "../../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../../contract/table.ts";
 import { SITE } from "../../formula/columns.ts";
@@ -157,8 +158,8 @@ function countUnlisted(layout: Layout, table: StudyTable, column: string): numbe
 }
 
 /** Withholds a column if no group is left, or, as release 0.3 does, if any has few values. */
-function withFew(counts: ColumnCounts, reason: string, isRevised: boolean): ColumnCounts {
-	const isWithheld = counts.hasFew.includes(true) && (!isRevised || openValues(counts) === 0);
+function withFew(counts: ColumnCounts, reason: string, { hidesSingleCells }: Behaviors): ColumnCounts {
+	const isWithheld = counts.hasFew.includes(true) && (!hidesSingleCells || openValues(counts) === 0);
 	return isWithheld ? { ...counts, withheld: reason } : counts;
 }
 
@@ -167,10 +168,10 @@ function openValues({ values, hasFew }: ColumnCounts): number {
 }
 
 /** Counts each group's records and values, and refuses a small group before anything else is known of it. */
-function* countValues(layout: Layout, { isRevised, hasCentresRevision, hasPersons }: StudySetting) {
+function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
 	const { columns, by, names, smallestCell } = layout;
 	// A person can both have a value and lack one, so subtraction does not count those who lack one.
-	const gaps = hasCentresRevision && hasPersons ? columns.map((column) => gapsOf(layout, column)) : [];
+	const gaps = behaviors.hidesFewMissing && hasPersons ? columns.map((column) => gapsOf(layout, column)) : [];
 	const everyone: Division = { parts: 1, partsOf: () => () => 0 };
 	const unitsOf = (table: StudyTable) => {
 		const groups = layout.groupsOf(table);
@@ -202,7 +203,7 @@ function* countValues(layout: Layout, { isRevised, hasCentresRevision, hasPerson
 			`A group of "${by}" has ${fewText(layout)}. Merge groups in a derived column, or exclude the small ones with \`where\`.`,
 			by,
 		);
-	const reason = `In a group, only ${fewText(layout)} have a value${hasCentresRevision ? ", or lack one" : ""}. Use fewer groups, or widen the cohort.`;
+	const reason = `In a group, only ${fewText(layout)} have a value${behaviors.hidesFewMissing ? ", or lack one" : ""}. Use fewer groups, or widen the cohort.`;
 	const sizes = tallies[0]!.rows.flat();
 	const counted = columns.map(({ name }, c) => {
 		const { rows, hasSmall } = tallies[1 + c]!;
@@ -210,13 +211,13 @@ function* countValues(layout: Layout, { isRevised, hasCentresRevision, hasPerson
 		const missing =
 			tallies[1 + columns.length + c]?.units.flat() ?? values.map((count, g) => sizes[g]! - count);
 		const fewMissing = missing.map((count) =>
-			hasCentresRevision && isSmall(count, smallestCell) ? count : 0,
+			behaviors.hidesFewMissing && isSmall(count, smallestCell) ? count : 0,
 		);
 		const hasFew = hasSmall.map(
 			(isFew, g) => isFew || (fewMissing[g]! > 0 && leavesOneMissing(sizes[g]!, smallestCell)),
 		);
 		if (layout.exposed?.includes(name)) hasFew[hasFew.length - 1] = true;
-		return withFew({ values, hasFew, fewMissing }, reason, isRevised);
+		return withFew({ values, hasFew, fewMissing }, reason, behaviors);
 	});
 	const varied = layout.numbers.filter((_, n) => flags[names.length + n]! > 0);
 	const outside = names.filter((_, c) => flags[c]! > 0);
@@ -248,7 +249,7 @@ function* meansOf(
 
 /** @throws AlthingError `study.disclosive` if a group is small */
 export function* guardedCounts(layout: Layout, setting: StudySetting): Steps<ExactSum, Counts> {
-	const { organizations, isRevised } = setting;
+	const { organizations, behaviors } = setting;
 	const { varied, ...counts } = yield* countValues(layout, setting);
 	const countsOf = (column: Column) => counts.columns[layout.columns.indexOf(column)]!;
 	const isOpen = (column: Column) =>
@@ -271,7 +272,7 @@ export function* guardedCounts(layout: Layout, setting: StudySetting): Steps<Exa
 		const [before, own] = [countsOf(column), tallies[divided.indexOf(column)]];
 		if (own === undefined) return before;
 		if (column.kind === "category") {
-			const isWithheld = !isRevised && own.hasSmall.includes(true);
+			const isWithheld = !behaviors.hidesSingleCells && own.hasSmall.includes(true);
 			return {
 				...before,
 				cells: own.rows,
@@ -280,7 +281,7 @@ export function* guardedCounts(layout: Layout, setting: StudySetting): Steps<Exa
 			};
 		}
 		const hasFew = before.hasFew.map((isFew, group) => isFew || own.hasSmall[group]!);
-		return withFew({ ...before, hasFew }, rareValueReason(layout), isRevised);
+		return withFew({ ...before, hasFew }, rareValueReason(layout), behaviors);
 	});
 	return { ...counts, columns };
 }

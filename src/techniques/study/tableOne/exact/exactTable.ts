@@ -131,8 +131,8 @@ function withheldIfBlank(row: TableOneRow, reason: string): TableOneRow {
 	return isBlank ? { column: row.column, kind: "withheld", reason } : row;
 }
 
-function joinsSites({ by }: Layout, { hasCentresRevision = false }: StudySetting): boolean {
-	return hasCentresRevision && by === SITE;
+function joinsSites({ by }: Layout, { behaviors }: StudySetting): boolean {
+	return behaviors.keepsSmallSites && by === SITE;
 }
 
 function* steps(stated: Layout, setting: StudySetting): Steps<ExactSum, TableOne> {
@@ -185,16 +185,16 @@ function joinedSites({ smallestCell }: StudySetting): AnswerWarning {
 	};
 }
 
-function repeatedPersons({ isRevised }: StudySetting): AnswerWarning {
+function repeatedPersons({ behaviors }: StudySetting): AnswerWarning {
 	return {
 		code: "study.repeated_persons",
-		message: `Some persons have several records. The table counts records, and its tests treat them as independent, so p-values may be too small. Select one record per person with ${isRevised ? "`onePerPerson`" : "data.where"}.`,
+		message: `Some persons have several records. The table counts records, and its tests treat them as independent, so p-values may be too small. Select one record per person with ${behaviors.advisesNewerKeys ? "`onePerPerson`" : "data.where"}.`,
 	};
 }
 
 export function exactTable(layout: Layout, setting: StudySetting): ExactAnalysis<TableOne> {
 	const { groups, columns, numbers, categories } = layout;
-	const gaps = setting.hasCentresRevision && setting.hasPersons ? columns.length : 0;
+	const gaps = setting.behaviors.hidesFewMissing && setting.hasPersons ? columns.length : 0;
 	const parts = 1 + gaps + 2 * numbers.length + sumOf(categories.map(({ levels }) => levels.length));
 	return {
 		maxSums:

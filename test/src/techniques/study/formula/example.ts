@@ -5,6 +5,7 @@ import type {
 	StudySetting,
 	StudyTable,
 } from "../../../../../src/techniques/study/contract/table.ts";
+import { exactBehaviors } from "../harness.ts";
 
 type Cells = Readonly<Record<string, readonly (number | null)[]>>;
 
@@ -30,7 +31,13 @@ export function category(name: string, ...levels: string[]): StudyColumn {
 }
 
 export function settingOf(...columns: StudyColumn[]): StudySetting {
-	return { columns, hasPersons: false, organizations: ["A", "B", "C"], smallestCell: 10, isRevised: true };
+	return {
+		columns,
+		hasPersons: false,
+		organizations: ["A", "B", "C"],
+		smallestCell: 10,
+		behaviors: exactBehaviors(2),
+	};
 }
 
 export function tableOf(cells: Cells, unitStarts?: readonly number[]): StudyTable {

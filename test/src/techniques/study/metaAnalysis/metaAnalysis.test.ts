@@ -75,7 +75,7 @@ describe("a site", () => {
 	test.each([
 		["of its only term", { formula: "death ~ size" }, {}],
 		["without an intercept", { formula: "death ~ 0 + size + age" }, {}],
-		["before revision 4", BY_SIZE, { hasCentresRevision: false }],
+		["before revision 4", BY_SIZE, { revision: 2 as const }],
 	])("is excluded for a rare level %s, and reveals nothing but why", (_, keys, split) => {
 		const withLarge = (count: number) => {
 			let seen = 0;

@@ -14,9 +14,9 @@ describe("a refusal's advice", () => {
 		levels: [..."abcdefghi"],
 		values: column((row) => (row < rare ? 2 + row : row % 2)),
 	});
-	const refusal = (rare: number, isRevised = true) =>
+	const refusal = (rare: number, revision: 1 | 4 = 4) =>
 		refusalOf(() =>
-			fitted({ family: "gaussian", formula: "y ~ grade" }, [number("y", noise), grades(rare)], { isRevised }),
+			fitted({ family: "gaussian", formula: "y ~ grade" }, [number("y", noise), grades(rare)], { revision }),
 		)?.message;
 
 	it("names up to five rare levels", () => {
@@ -26,7 +26,7 @@ describe("a refusal's advice", () => {
 	});
 
 	it("keeps the text of release 0.3 in its studies", () => {
-		expect(refusal(1, false)).toMatch(/^A level of "grade" has fewer than 10/);
+		expect(refusal(1, 1)).toMatch(/^A level of "grade" has fewer than 10/);
 	});
 
 	it("does not propose leaving out the outcome", () => {
@@ -47,7 +47,7 @@ describe("a refusal's advice", () => {
 	])("offers strata(site()) for a site with %s events", (_, events, code) => {
 		const died = column((row) => Number(row < 200 ? row % 3 === 0 : row < 200 + events));
 		const columns = [number("x", noise), number("died", died)];
-		const split = { siteOf: (row: number) => Math.floor(row / 100), hasCentresRevision: false };
+		const split = { siteOf: (row: number) => Math.floor(row / 100), revision: 2 as const };
 		const error = refusalOf(() =>
 			fitted({ family: "binomial", formula: "died ~ x + site()" }, columns, split),
 		);

@@ -202,7 +202,7 @@ describe("exact Table 1", () => {
 			return tableOf(
 				isCategory ? yesNo("x", values) : numeric("x", 1e4, values),
 				sequence(80, (row) => row % 2),
-				{ isRevised: false },
+				{ revision: 1 },
 			);
 		};
 		expect(withRare(9).rows).toEqual([

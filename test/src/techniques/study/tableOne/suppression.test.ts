@@ -53,7 +53,7 @@ it("hides a small cell with three others, and the comparison", () => {
 });
 
 it("withholds the whole column in a study without a revision", () => {
-	expect(rowOf(STAGES, "category", { isRevised: false }).kind).toBe("withheld");
+	expect(rowOf(STAGES, "category", { revision: 1 }).kind).toBe("withheld");
 });
 
 it.each(["category", "number"] as const)(

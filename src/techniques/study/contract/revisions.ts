@@ -1,0 +1,112 @@
+/**
+ * What each revision of a study does. All participants must compute the same sums and the same answer, bit for bit, so a
+ * released revision never changes. Other code asks for a behavior by name, and never compares revision numbers.
+ */
+import type { JobCapability } from "../../../jobs/capabilities.ts";
+
+/** The values of a job's key `revision`. A job without the key has revision 1, which is that of release 0.3. */
+export const REVISIONS = [2, 3, 4, 5] as const;
+export type Revision = (typeof REVISIONS)[number];
+
+/** The first revision that has each behavior. */
+const FIRST_REVISIONS = {
+	/** Every analysis counts its cohort flow, even if it selects no rows. */
+	countsFlow: 2,
+	/** A survival time is computed from the values as recorded. It is censored at its bound, and dropped if negative. */
+	readsRecordedTimes: 2,
+	/** A fit describes its terms, and tests those that have several coefficients. */
+	describesTerms: 2,
+	/** A private fit marks the coefficients of skewed terms. */
+	marksSkewedTerms: 2,
+	/** Table 1 hides a small cell or group, instead of withholding the whole column. */
+	hidesSingleCells: 2,
+	/** Refusals and warnings name rare levels, and recommend keys and terms that release 0.3 lacks. */
+	advisesNewerKeys: 2,
+
+	/** An imputation sweeps until it settles, instead of five times. */
+	settlesImputation: 3,
+
+	/** Table 1 hides small counts of missing values. */
+	hidesFewMissing: 4,
+	/** The cohort flow and the warnings hide counts that may be those of a few persons. */
+	hidesFewPersons: 4,
+	/** A small organization is joined with others, omits terms or tests the others' model, instead of being left out. */
+	keepsSmallSites: 4,
+	/** The null model and the cohort flow share the rounds of the fit, and a linear model may end after one step. */
+	sharesRounds: 4,
+	/** A limit of streaming refuses one analysis, instead of stopping the participant. */
+	containsStreamingLimits: 4,
+	/** Refusals and warnings name the nearest analysis that is allowed, and the key `missingValues`. */
+	advisesAlternatives: 4,
+	/** The analyses that no member holds for a person can run ahead of the others. */
+	runsInParts: 4,
+	/** A person's approval also covers the same findings in later studies. */
+	hasLastingAcceptance: 4,
+
+	/** A model of counts sums its squared Pearson residuals. */
+	measuresDispersion: 5,
+	/** Numbers and dates outside their bounds are used as recorded, instead of being clamped. */
+	keepsOutsideValues: 5,
+} as const satisfies Record<string, Revision>;
+
+export type Behaviors = Readonly<Record<keyof typeof FIRST_REVISIONS, boolean>>;
+
+interface Row {
+	/** By mode, the revision up to which the study has every behavior. */
+	readonly exact: number;
+	readonly private: number;
+	/** What a member needs to take part. */
+	readonly capabilities: readonly JobCapability[];
+}
+
+/** No node proposes a private study of revision 4, but release 0.4.0 would run one as an exact study of that revision. */
+const TABLE: Readonly<Record<1 | Revision, Row>> = {
+	1: { exact: 1, private: 1, capabilities: [] },
+	2: { exact: 2, private: 2, capabilities: ["revised-studies"] },
+	3: { exact: 3, private: 3, capabilities: ["revised-studies", "settled-imputation"] },
+	4: { exact: 4, private: 4, capabilities: ["revised-studies", "true-centres"] },
+	// The privacy proof needs clamped values, and budgets no sum for the dispersion.
+	5: { exact: 5, private: 3, capabilities: ["revised-studies", "true-centres", "edition-5"] },
+};
+
+/** The keys of a job that decide its behaviors. */
+export interface RevisedJob {
+	readonly revision?: Revision | undefined;
+	readonly privacy: { readonly mechanism: string };
+}
+
+export function findBehaviors({ revision, privacy }: RevisedJob): Behaviors {
+	const last = TABLE[revision ?? 1][privacy.mechanism === "none" ? "exact" : "private"];
+	return Object.fromEntries(
+		Object.entries(FIRST_REVISIONS).map(([behavior, first]) => [behavior, first <= last]),
+	) as Behaviors;
+}
+
+export function listCapabilities(revision: Revision | undefined): readonly JobCapability[] {
+	return TABLE[revision ?? 1].capabilities;
+}
+
+/** What a study uses that not every revision can run. */
+interface Uses {
+	readonly clusteredErrors: boolean;
+	readonly imputation: boolean;
+	/** Keys or terms that release 0.3 does not read. */
+	readonly newerKeys: boolean;
+}
+
+/**
+ * Returns the newest revision that all members run, or else the oldest that has what the study uses.
+ * Earlier revisions hide fewer small counts, and any member can claim to be old. So a job file's 4 or 5 is a minimum.
+ */
+export function chooseRevision(
+	{ revision: written, privacy }: RevisedJob,
+	uses: Uses,
+	allSupport: (capability: JobCapability) => boolean,
+): Revision | undefined {
+	if (written === 5 || listCapabilities(5).every((capability) => allSupport(capability))) return 5;
+
+	const isExact = privacy.mechanism === "none";
+	if (isExact && (written === 4 || uses.clusteredErrors || allSupport("true-centres"))) return 4;
+	if (uses.imputation) return 3;
+	return uses.newerKeys || allSupport("revised-studies") ? 2 : undefined;
+}
