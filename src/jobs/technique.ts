@@ -88,6 +88,11 @@ export interface Technique<
 	/** States what the job reveals about records. Callers use `disclosureOf` in src/catalog/techniques.ts. */
 	disclosure(spec: Resolved): Disclosure;
 	/**
+	 * Returns the answer as clients get it, with the warnings that follow from its numbers. Those are not certified, so
+	 * their words may differ between builds. It must depend on its arguments only.
+	 */
+	showAnswer?(spec: Resolved, answer: object): object;
+	/**
 	 * Presents the job's main settings and its result to people. Without it, clients list every field of the answer.
 	 * Every role that may see the job sees this, so it must depend on its arguments only.
 	 */

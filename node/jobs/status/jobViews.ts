@@ -118,7 +118,9 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 /** Returns the details with the job's answer and its presentation. Throws whatever the technique does. */
 export function detailWithResult(job: JobRuntime, known: Known): Detail {
 	const answer = traitsOf(job.spec).answerFrom?.(known.history) as JsonObject | undefined;
-	const detail: Detail = { ...detailOf(job, known), ...(answer && { answer }), ...job.run?.view() };
+	const stored: Detail = { ...detailOf(job, known), ...(answer && { answer }), ...job.run?.view() };
+	const shown = stored.answer && techniqueOf(job.spec).showAnswer?.(job.spec, stored.answer);
+	const detail = shown ? { ...stored, answer: shown as JsonObject } : stored;
 
 	const { fewestContributors, ...presentation } = presentJob(job.spec, {
 		answer: detail.answer,

@@ -11,6 +11,7 @@ import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
 import type { OlderGuards, Technique } from "../../jobs/technique.ts";
 import { guaranteeOf, type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { exp } from "../../statistics/elementary.ts";
+import type { StudyAnswer } from "./contract/answer.ts";
 import { chooseRevision, findBehaviors, listCapabilities } from "./contract/revisions.ts";
 import { studyDisclosure } from "./disclosure.ts";
 import { OUTDATED } from "./imputation/outdated.ts";
@@ -26,6 +27,7 @@ import {
 	studyJobSchema,
 } from "./job/studyJob.ts";
 import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
+import { addDispersionWarnings } from "./presentation/dispersionText.ts";
 import { presentStudy } from "./presentation/presentStudy.ts";
 import { NOISE_TAIL } from "./rounds/noisePlan.ts";
 import { maxRounds, planStudy, roundCharges, type StudyPlan, totalCharges } from "./rounds/studyPlan.ts";
@@ -64,6 +66,7 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 		...listCapabilities(revision),
 	],
 	disclosure: studyDisclosure,
+	showAnswer: (spec, answer) => addDispersionWarnings(spec, answer as StudyAnswer),
 	present: presentStudy,
 	reporting: async () => ({
 		figures: (await import("./presentation/figures.ts")).studyFigures,

@@ -59,12 +59,27 @@ export interface Fit extends Counted, ModelTerms {
 	readonly imputation?: Imputation;
 }
 
+/** Pearson's estimate of the dispersion of counts. The numbers are null if there are too few degrees of freedom. */
+export interface Pearson {
+	/** The sum of the squared Pearson residuals. It may be a lower bound if the dispersion is above 10⁷. */
+	readonly statistic: number | null;
+	/** The complete records minus the parameters, as R's `df.residual`. */
+	readonly degreesOfFreedom: number;
+	/** The statistic divided by its degrees of freedom. */
+	readonly dispersion: number | null;
+	/** The approximate standard error of the estimate if the true dispersion is 1. */
+	readonly standardError: number | null;
+}
+
 export interface GlmFit extends Fit {
 	readonly kind: "glm";
 	readonly family: "gaussian" | "binomial" | "poisson";
 	/** The level of a two-level outcome that counts as 1. */
 	readonly eventLevel?: string;
+	/** The one that model errors use: the residual variance of a linear model, and otherwise 1. */
 	readonly dispersion?: number;
+	/** Present for counts, and for proportions with their numbers of trials, in an exact study from revision 5. */
+	readonly pearson?: Pearson;
 	readonly deviance?: number;
 	readonly nullDeviance?: number;
 	readonly aic?: number;

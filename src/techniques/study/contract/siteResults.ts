@@ -1,7 +1,7 @@
 /** The results that have a part for each site. */
 import type { Counted } from "./counts.ts";
 import type { Estimate } from "./estimates.ts";
-import type { Coefficient, CoxFit, Fit, GlmFit } from "./fits.ts";
+import type { Coefficient, CoxFit, Fit, GlmFit, Pearson } from "./fits.ts";
 import type { ModelTerms } from "./modelTerms.ts";
 
 export type ModelType = GlmFit["family"] | "cox";
@@ -34,12 +34,15 @@ export interface MetaAnalysis extends OverSites, Pick<Fit, "errors" | "ratio" | 
 	readonly sites: readonly (FittedSite | ExcludedSite)[];
 	/** The terms that any site estimates. */
 	readonly pooled: readonly PooledTerm[];
+	/** Of the sites' fits together. */
+	readonly pearson?: Pearson;
 }
 
 export interface FittedSite extends SiteCounts {
 	readonly site: string;
 	/** The terms of the formula that its fit omits, because they are rare or constant there. */
 	readonly notAdjustedFor?: readonly string[];
+	readonly pearson?: Pearson;
 }
 
 export interface PooledTerm {

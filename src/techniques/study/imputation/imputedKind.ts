@@ -12,6 +12,7 @@ import { columnOf, findColumn, groupingOf } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
 import type { Design, DesignOptions } from "../formula/types.ts";
+import { averageDispersions } from "../regression/dispersion.ts";
 import { type Completed, completedCopies } from "./chain.ts";
 import { DEFAULT_MAX_SWEEPS, type Imputing, imputeKey, imputingOf } from "./imputeKey.ts";
 import { chainLength, fixedLimits, limitsOf } from "./limits.ts";
@@ -204,6 +205,7 @@ function pooledFit<Result extends AnyFit>(
 	return {
 		...Object.fromEntries(Object.entries(first).filter(([field]) => SHARED_FIELDS.includes(field))),
 		...table,
+		...averageDispersions(fits.map((fit: AnyFit) => (fit.kind === "glm" ? fit.pearson : undefined))),
 		imputation: {
 			copies: fits.length,
 			sweeps: completed.sweeps,

@@ -23,6 +23,11 @@ export function usesSite(formula: string): boolean {
 	return tokens.some(({ value }, i) => value === "site" && tokens[i + 1]?.value === "(" && !isInCluster(i));
 }
 
+/** The sum of regression/dispersion.ts. */
+export function describeDispersionSum({ smallestCell }: StudySetting): string {
+	return `the sum of the squared Pearson residuals, from which the dispersion follows and which an extreme count can dominate (it is not summed with fewer than ${smallestCell} residual degrees of freedom)`;
+}
+
 /** The sums of regression/glmFit.ts. */
 export function glmReveals(keys: Keys, setting: StudySetting): string[] {
 	return [

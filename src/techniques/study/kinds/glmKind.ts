@@ -9,9 +9,10 @@ import { clusteredGlm, sharedPart } from "../mixed/clusteredGlm.ts";
 import { type ClusterTerm, clusterTermOf } from "../mixed/clusterTerm.ts";
 import { privateGlm } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
+import { countDispersionSums } from "../regression/dispersion.ts";
 import { exactGlm, glmDesign, withFamily } from "../regression/glm.ts";
 import { glmKeys, type StatedGlm } from "../regression/keys.ts";
-import { glmReveals } from "./fitDisclosures.ts";
+import { describeDispersionSum, glmReveals } from "./fitDisclosures.ts";
 
 export const glmKind: AnalysisKind<StatedGlm, GlmFit> = {
 	keys: glmKeys,
@@ -21,8 +22,11 @@ export const glmKind: AnalysisKind<StatedGlm, GlmFit> = {
 	needs: (spec, setting) => needsOf(glmDesign(sharedPart(spec), setting), setting, spec.offset),
 	reveals(spec, setting) {
 		const term = clusterTermOf(spec.formula, setting);
+		const shared = withFamily(sharedPart(spec), setting);
+		const hasDispersion = countDispersionSums(shared.family, glmDesign(shared, setting), setting) > 0;
 		return [
-			...glmReveals(sharedPart(spec), setting),
+			...glmReveals(shared, setting),
+			...(hasDispersion ? [describeDispersionSum(setting)] : []),
 			...(term ? clusterReveals(term, setting) : [NULL_MODEL]),
 		];
 	},

@@ -2,10 +2,13 @@
 
 import type { MetaAnalysis } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
+import type { StudySetting } from "../contract/table.ts";
 import { type MetaAnalysisSpec, metaAnalysisKeys } from "../metaAnalysis/keys.ts";
 import { exactMetaAnalysis } from "../metaAnalysis/metaAnalysis.ts";
+import { countDispersionSums } from "../regression/dispersion.ts";
 import { EXCLUDED_RECORDS } from "../siteFits/exclusions.ts";
 import { modelNeeds, siteModelOf, withModelFamily } from "../siteFits/siteModel.ts";
+import { describeDispersionSum } from "./fitDisclosures.ts";
 
 export const metaAnalysisKind: AnalysisKind<MetaAnalysisSpec, MetaAnalysis> = {
 	keys: metaAnalysisKeys,
@@ -14,7 +17,13 @@ export const metaAnalysisKind: AnalysisKind<MetaAnalysisSpec, MetaAnalysis> = {
 	columns: (spec, setting) => siteModelOf(spec, setting).design.columns,
 	needs: modelNeeds,
 	exact: exactMetaAnalysis,
-	reveals: (_, { smallestCell, behaviors }) => [
+	reveals: listRevealed,
+};
+
+function listRevealed(spec: MetaAnalysisSpec, setting: StudySetting): string[] {
+	const { smallestCell, behaviors } = setting;
+	const { type, design } = siteModelOf(spec, setting);
+	return [
 		`how many organizations have at least ${smallestCell} records or persons with each level, how many have values outside the schema in each column, and a Cox model's numbers of negative times and of times above their bound`,
 		"for each organization by name, whether its own fit passes the disclosure guards and has an estimate, and if not, why and for which term",
 		"for each organization that passes, its numbers of complete and dropped records, of persons and of a Cox model's events, which levels it lacks, and its own coefficients and standard errors with all digits",
@@ -24,6 +33,11 @@ export const metaAnalysisKind: AnalysisKind<MetaAnalysisSpec, MetaAnalysis> = {
 					`for each organization by name, every term that it omits in order to pass, and so that the term is constant there or has a level or value with fewer than ${smallestCell} records or persons, but not which level or how many. Its coefficients are then those of the model without these terms`,
 				]
 			: []),
+		...(countDispersionSums(type, design, setting) > 0
+			? [
+					`for each organization that passes, by name, its residual degrees of freedom, the variance that the family gives its mean outcome at its mean weight, and ${describeDispersionSum(setting)}`,
+				]
+			: []),
 		EXCLUDED_RECORDS,
-	],
-};
+	];
+}

@@ -3,12 +3,13 @@ import { hasCode } from "../../../../crypto/error.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { listText } from "../../../jobs/results/methods.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
-import type { FittedSite, MetaAnalysis, SiteCounts } from "../contract/answer.ts";
+import type { FittedSite, MetaAnalysis, Pearson, SiteCounts } from "../contract/answer.ts";
 import { sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { NO_FAULTS } from "../formula/followUp.ts";
 import type { Design } from "../formula/types.ts";
+import { countDispersionSums, poolDispersions } from "../regression/dispersion.ts";
 import { outsideWarnings } from "../regression/guards.ts";
 import { factorPartitions, unitsByPart } from "../regression/smallCounts.ts";
 import { pooledFitText } from "../siteFits/alternatives.ts";
@@ -25,9 +26,11 @@ import type { MetaAnalysisSpec } from "./keys.ts";
 import { fitOwnRecords, type OwnModel } from "./ownFit.ts";
 import { poolTerm } from "./pooling.ts";
 
-/** A site's values are its verdict, these counts, and each term's estimate and standard error. */
+/** A site's values are its verdict, these counts, each term's estimate and standard error, and any {@link PEARSON_VALUES}. */
 const COUNTS = ["records", "dropped", "persons", "events"] as const;
 const FIRST_ESTIMATE = VERDICT_VALUES + COUNTS.length;
+/** The residual degrees of freedom, Pearson's statistic and the dispersion's standard error. Absent ones are 0. */
+const PEARSON_VALUES = 3;
 /** In place of the standard error of a term that the site has omitted. */
 const OMITTED = -1;
 /** Keeps the pooling finite if a site's values are false. */
@@ -45,7 +48,7 @@ export function exactMetaAnalysis(
 	const { design } = model;
 	return {
 		maxSums: 2,
-		maxLength: Math.max(surveyLength(design), ownResultsLength(valuesPerSite(design), setting)),
+		maxLength: Math.max(surveyLength(design), ownResultsLength(valuesPerSite(model, setting), setting)),
 		steps: (weights) => stepsOf(spec, model, setting, weights),
 	};
 }
@@ -64,7 +67,10 @@ function* stepsOf(
 	const { design, type } = model;
 	const { references, warnings } = yield* surveySites(design, setting, weights);
 	const steps = () => ownValues({ ...model, keys: spec, setting, references, weights });
-	const results = yield* ownResults({ name: "site fits", length: valuesPerSite(design), steps }, setting);
+	const results = yield* ownResults(
+		{ name: "site fits", length: valuesPerSite(model, setting), steps },
+		setting,
+	);
 
 	const counted = COUNTS.filter(
 		(key) => (key !== "persons" || setting.hasPersons) && (key !== "events" || type === "cox"),
@@ -81,7 +87,12 @@ function* stepsOf(
 		const site = setting.organizations[at]!;
 		return excluded
 			? { site, excluded }
-			: { site, ...countsOf([values]), ...omissionsIn(values, design, setting) };
+			: {
+					site,
+					...countsOf([values]),
+					...omissionsIn(values, design, setting),
+					...readPearson(values, design),
+				};
 	});
 	const included = sites.flatMap((one, at) => ("excluded" in one ? [] : [{ ...one, values: results[at]! }]));
 
@@ -114,6 +125,7 @@ function* stepsOf(
 		references,
 		sites,
 		pooled,
+		...poolDispersions(included.map(({ pearson }) => pearson)),
 		warnings: [
 			...warnings,
 			...exclusionWarnings(sites, advice),
@@ -197,7 +209,8 @@ function* ownValues(model: OwnModel): Steps<ExactSum, number[]> {
 			return own?.standardError && comparable.includes(one) ? [own.estimate!, own.standardError] : [0, 0];
 		});
 		const counts: Partial<SiteCounts> = fit;
-		return [...INCLUDED, ...COUNTS.map((key) => counts[key] ?? 0), ...estimates];
+		const pearson = fit.kind === "glm" && fit.pearson ? writePearson(fit.pearson) : [];
+		return [...INCLUDED, ...COUNTS.map((key) => counts[key] ?? 0), ...estimates, ...pearson];
 	} catch (error) {
 		return verdictOf(error, design);
 	}
@@ -234,8 +247,26 @@ function pooledAdvice(
 	return `${advice} If a term is constant within each site, use this one, which does not adjust for sites: ${pooledFitText(unstratified, type)}`;
 }
 
-function valuesPerSite({ terms }: Design): number {
-	return FIRST_ESTIMATE + 2 * terms.length;
+function valuesPerSite({ type, design }: SiteModel, setting: StudySetting): number {
+	return (
+		FIRST_ESTIMATE + 2 * design.terms.length + PEARSON_VALUES * countDispersionSums(type, design, setting)
+	);
+}
+
+function writePearson({ degreesOfFreedom, statistic, standardError }: Pearson): number[] {
+	return [degreesOfFreedom, statistic ?? 0, standardError ?? 0];
+}
+
+function readPearson(values: Float64Array, { terms }: Design): { pearson?: Pearson } {
+	const [degreesOfFreedom = 0, statistic = 0, standardError = 0] = values.subarray(
+		FIRST_ESTIMATE + 2 * terms.length,
+	);
+	if (degreesOfFreedom === 0) return {};
+	if (standardError === 0)
+		return { pearson: { statistic: null, degreesOfFreedom, dispersion: null, standardError: null } };
+	return {
+		pearson: { statistic, degreesOfFreedom, dispersion: statistic / degreesOfFreedom, standardError },
+	};
 }
 
 function surveyLength({ columns, factors, time }: Design): number {

@@ -8,6 +8,7 @@ import type { GlmFit } from "../contract/answer.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import type { Design, DesignOptions } from "../formula/types.ts";
+import { countDispersionSums, findResiduals, measureDispersion } from "../regression/dispersion.ts";
 import { glmDesign, withFamily } from "../regression/glm.ts";
 import { fitLength, fitModel, guardGlm, MAX_FIT_SUMS, uncentering } from "../regression/glmFit.ts";
 import { type GlmModel, lossSize, solve } from "../regression/glmModel.ts";
@@ -17,6 +18,7 @@ import { preciseSum } from "../regression/preciseSum.ts";
 import { waldTable } from "../regression/wald.ts";
 import { countRandomClusters, countStrata, randomWarnings, strataWarnings } from "./clusterGuards.ts";
 import { type Cluster, type ClusterTerm, groupingName, sharedFormula } from "./clusterTerm.ts";
+import { findConditionalResiduals } from "./conditionalResiduals.ts";
 import { fitCounts } from "./countIntercepts.ts";
 import { MAX_SEARCH_SUMS } from "./deviationSearch.ts";
 import { fitLinear, linearLength } from "./linearIntercepts.ts";
@@ -42,7 +44,12 @@ export function clusteredGlm(
 	const isLinear = term.isRandom && spec.family === "gaussian";
 	const terms = design.terms.length;
 	return {
-		maxSums: MAX_FIT_SUMS + MAX_SEARCH_SUMS + 2 + clusterGuardSums(design),
+		maxSums:
+			MAX_FIT_SUMS +
+			MAX_SEARCH_SUMS +
+			2 +
+			clusterGuardSums(design) +
+			countDispersionSums(spec.family, design, setting),
 		// A precise sum may take two words for each value.
 		maxLength: Math.max(fitLength(design) + 2 * (terms + 3), isLinear ? 2 * linearLength(terms) : 0),
 		*steps(weights) {
@@ -94,10 +101,11 @@ function* fitStrata(
 	const { family, weightUnit, data } = pooled;
 	const clusters = yield* countStrata(pooled);
 	const column = design.grouping;
-	const { fit, solution, dispersion, hasLikelihood } = yield* withinStrata(
+	const fitted = yield* withinStrata(
 		fitModel(stratifiedModel(pooled, clusters), spec, setting, weights),
 		column,
 	);
+	const { fit, solution, dispersion, hasLikelihood } = fitted;
 
 	const deviance = 2 * weightUnit * Math.abs(solution.logLikelihood);
 	const measured = {
@@ -105,6 +113,7 @@ function* fitStrata(
 		warnings: [...fit.warnings, ...strataWarnings(pooled, clusters)],
 		...(column === undefined ? { siteStrata: clusters } : { clusterStrata: { column, clusters } }),
 		dispersion: family ? 1 : dispersion,
+		...(yield* measureDispersion(fitted.model, findResiduals(fitted))),
 		deviance,
 	};
 	if (!hasLikelihood || weights !== undefined || spec.ridge) return measured;
@@ -151,6 +160,12 @@ function* fitRandom(
 	// A linear fit has measured its likelihood with weights of mean 1.
 	const constant = (yield* sumConstant(model)) - (family ? 0 : (data.records * log(model.weightUnit)) / 2);
 
+	const pooledDeviance = 2 * model.weightUnit * Math.abs(pooled.logLikelihood);
+	const pearson = yield* measureDispersion(
+		model,
+		findConditionalResiduals(model, fit, cluster, pooledDeviance),
+	);
+
 	const toOwnScale = uncentering(model);
 	const estimates = multiplyVector(toOwnScale, fit.beta);
 	estimates[0]! += model.shift;
@@ -179,6 +194,7 @@ function* fitRandom(
 		warnings: [...data.warnings, ...randomWarnings(randomIntercepts, data)],
 		randomIntercepts,
 		dispersion: residualVariance ?? 1,
+		...pearson,
 		logLikelihood,
 		aic: 2 * (terms.length + (family ? 1 : 2) - logLikelihood),
 	};

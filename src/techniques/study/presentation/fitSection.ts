@@ -5,6 +5,7 @@ import { capitalized, type PrintedTable } from "../../../jobs/results/presentati
 import type { Coefficient, CoxFit, Propensity } from "../contract/answer.ts";
 import { clusterNotes, clusterTables, countedText } from "./clusterSection.ts";
 import { type Context, levelClause, levelLabel, type SectionBody } from "./context.ts";
+import { describeDispersion } from "./dispersionText.ts";
 import { imputationNotes } from "./imputationText.ts";
 import { countText, decimalsOf, estimateText, fixed, pText, testText } from "./numbers.ts";
 import { hidesDegrees, partText } from "./sizes.ts";
@@ -66,6 +67,7 @@ export function fitSection(fit: AnyFit, context: Context): SectionBody {
 		notes: [
 			...cautionNotes(fit),
 			...measuresOf(fit),
+			...(fit.kind === "glm" ? describeDispersion(fit, context) : []),
 			inferenceNote(fit, context),
 			...(fit.kind === "glm" ? clusterNotes(fit) : []),
 			...imputationNotes(fit, context),

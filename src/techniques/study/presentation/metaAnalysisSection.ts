@@ -5,6 +5,7 @@ import { listText } from "../../../jobs/results/methods.ts";
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Coefficient, Estimate, FittedSite, MetaAnalysis, PooledTerm } from "../contract/answer.ts";
 import { type Context, groupText, labelOf, type SectionBody } from "./context.ts";
+import { describeDispersion } from "./dispersionText.ts";
 import { ERRORS, effectName, effectText, INTERCEPT } from "./fitSection.ts";
 import { decimalsOf, estimateText, fixed, NO_VALUE, percentText, pStatement, pText } from "./numbers.ts";
 import { countCells, countTitles, forestPlace, modelSentence, modelText, siteRows } from "./siteTables.ts";
@@ -87,6 +88,7 @@ export function metaAnalysisSection(answer: MetaAnalysis, context: Context): Sec
 			...omissionNotes(result.sites, context),
 			...hiddenNotes(sites.rows, context),
 			...poolingNotes(result),
+			...describeDispersion(result, context),
 			...(result.ratio && pooled[0]?.term === INTERCEPT
 				? [`The intercept gives the baseline ${result.ratio}, not a ratio.`]
 				: []),

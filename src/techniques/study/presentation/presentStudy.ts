@@ -14,6 +14,7 @@ import { analysesText } from "../held/studyPart.ts";
 import { analysisText, analysisTitle } from "../job/analysisText.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, contextsOf, countsText, type SectionBody } from "./context.ts";
+import { addDispersionWarnings } from "./dispersionText.ts";
 import { fitSection } from "./fitSection.ts";
 import { flowTables, repeatedFlows, selectionSentences, selectionText } from "./flowSection.ts";
 import { storedImputationWarnings } from "./imputationText.ts";
@@ -67,7 +68,7 @@ export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presen
 				value: levels.join(", "),
 			})),
 		],
-		result: answer && readable(resultOf(job, answer, outcome), outcome),
+		result: answer && readable(resultOf(job, addDispersionWarnings(job, answer), outcome), outcome),
 		...(contributors.length > 0 && { fewestContributors: Math.min(...contributors) }),
 	};
 }

@@ -2,6 +2,7 @@
 import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
 import type { AnalysisResult, TableOne } from "../contract/answer.ts";
 import { type Context, countsText } from "./context.ts";
+import { hidePearsonSize } from "./dispersionText.ts";
 import { withoutSize } from "./sizes.ts";
 import { hasFewDropped, shownEvents, shownGroupEvents } from "./smallCells.ts";
 import { shownTable } from "./tableOneSection.ts";
@@ -23,6 +24,7 @@ export function shownFields(result: AnalysisResult, context: Context): Record<st
 		...hiddenTotals(result, context),
 		...(context.size && { records: null, persons: null }),
 		...(withoutSize(result, context) !== result && { deviance: null, nullDeviance: null }),
+		...(context.size && "pearson" in result && { pearson: hidePearsonSize(result.pearson!, context) }),
 		...(result.kind === "table_one" && shownRows(result, context)),
 		...(result.kind === "kaplan_meier" && {
 			groups: result.curves.map((curve) => ({

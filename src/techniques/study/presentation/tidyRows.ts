@@ -17,6 +17,7 @@ import type {
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { clusterRows } from "./clusterSection.ts";
 import { type Context, contextsOf } from "./context.ts";
+import { addDispersionWarnings, listDispersionRows } from "./dispersionText.ts";
 import { flowRows } from "./flowSection.ts";
 import { metaAnalysisRows } from "./metaAnalysisSection.ts";
 import { hiddenTotals } from "./shownCounts.ts";
@@ -70,7 +71,7 @@ const MEASURES = ["concordance", "logLikelihood", "deviance", "nullDeviance", "d
 export function tidyRows(job: ResolvedStudyJob, { answer, ...outcome }: Answered): CsvValue[][] {
 	const contexts = contextsOf(job, answer as StudyAnswer, outcome);
 	const named = (cell: Row["term"]) => (typeof cell === "string" ? namedTerm(cell, outcome) : cell);
-	const rows = (answer as StudyAnswer).analyses.flatMap((one, at) =>
+	const rows = addDispersionWarnings(job, answer as StudyAnswer).analyses.flatMap((one, at) =>
 		[
 			...rowsOf(withoutSize(one, contexts[at]!), contexts[at]!),
 			...termTidyRows(one),
@@ -119,12 +120,25 @@ function rowsOf(answer: AnalysisAnswer, context: Context): Row[] {
 	if (answer.kind === "cumulative_incidence")
 		return [...incidenceRows(answer, context), ...counts, ...warnings];
 	if (answer.kind === "table_one") return [...counts, ...tableRows(shownTable(answer, context)), ...warnings];
-	if (answer.kind === "meta_analysis") return [...metaAnalysisRows(answer, context), ...counts, ...warnings];
+	if (answer.kind === "meta_analysis")
+		return [
+			...metaAnalysisRows(answer, context),
+			...listDispersionRows(answer, context),
+			...counts,
+			...warnings,
+		];
 	if (answer.kind === "validation")
 		return [...fitRows(answer.fit), ...validationRows(answer), ...counts, ...warnings];
 	const results = answer.kind === "kaplan_meier" ? curveRows(answer, context) : fitRows(answer);
 	const level = answer.kind === "propensity" ? answer.groups[1]?.group : answer.eventLevel;
-	return [...results, ...(level === undefined ? [] : [{ quantity: "event", level }]), ...counts, ...warnings];
+	const dispersion = answer.kind === "glm" ? listDispersionRows(answer, context) : [];
+	return [
+		...results,
+		...dispersion,
+		...(level === undefined ? [] : [{ quantity: "event", level }]),
+		...counts,
+		...warnings,
+	];
 }
 
 /** Returns a row for each of these numeric fields that the object has. */

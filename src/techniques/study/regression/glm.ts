@@ -10,6 +10,7 @@ import { findColumn } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import { parseFormula } from "../formula/parse.ts";
 import type { Design, DesignOptions } from "../formula/types.ts";
+import { countDispersionSums, findResiduals, measureDispersion } from "./dispersion.ts";
 import { type FittedGlm, fitLength, fitModel, guardGlm, MAX_FIT_SUMS } from "./glmFit.ts";
 import { type GlmModel, lossSize, meanOnly, nullModel, rowReader, solve } from "./glmModel.ts";
 import type { GlmSpec, StatedGlm } from "./keys.ts";
@@ -34,7 +35,8 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 			MAX_START_SUMS +
 			MAX_NEWTON_SUMS +
 			(sharesRounds ? 1 + MAX_NULL_SUMS : 1) +
-			clusterGuardSums(design),
+			clusterGuardSums(design) +
+			countDispersionSums(spec.family, design, setting),
 		maxLength: fitLength(design) + (sharesRounds ? newtonLength(1) : 0),
 		*steps(weights) {
 			const model = yield* guardGlm(spec, design, setting, weights);
@@ -44,11 +46,21 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 				sharesRounds,
 			});
 
+			const pearson = yield* pastGuards(measureDispersion(model, findResiduals(fitted)));
+
 			const hasCriterion = fitted.hasLikelihood && weights === undefined && !spec.ridge;
 			const { logLikelihood, aic, ...measures } = measuresOf(fitted, nullSums);
 			const criterion = hasCriterion && { logLikelihood, aic };
 			const event = design.response.levels && { eventLevel: design.response.levels[1] };
-			return { kind: "glm", family: spec.family, ...event, ...fitted.fit, ...measures, ...criterion };
+			return {
+				kind: "glm",
+				family: spec.family,
+				...event,
+				...fitted.fit,
+				...measures,
+				...pearson,
+				...criterion,
+			};
 		},
 	};
 }

@@ -29,6 +29,8 @@ export interface FittedGlm {
 	readonly solution: Solution;
 	/** The residual variance of a gaussian model, for a record of weight 1. */
 	readonly dispersion: number;
+	/** The records minus the effective number of parameters. */
+	readonly residualDegrees: number;
 	/** Whether the outcomes are such that the family has a likelihood. */
 	readonly hasLikelihood: boolean;
 }
@@ -131,7 +133,7 @@ export function* fitModel(
 		warnings: [...data.warnings, ...warnings.filter((warning) => warning !== false)],
 	};
 	const hasLikelihood = data.extra[1] === 0 && !isPerfect;
-	return { fit, model, solution, dispersion: scatter * model.weightUnit, hasLikelihood };
+	return { fit, model, solution, dispersion: scatter * model.weightUnit, residualDegrees, hasLikelihood };
 }
 
 function errorsOf(

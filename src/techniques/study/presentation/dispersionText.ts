@@ -1,0 +1,153 @@
+/** What a result says about the dispersion of counts. The certified answer has only numbers, so any of this may change. */
+import { type AnswerWarning, warningsField } from "../../../jobs/results/answerWarnings.ts";
+import type { AnalysisAnswer, GlmFit, MetaAnalysis, Pearson, StudyAnswer } from "../contract/answer.ts";
+import { findBehaviors } from "../contract/revisions.ts";
+import { quotedName } from "../formula/syntax.ts";
+import { analysisLabel } from "../job/analysisText.ts";
+import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import type { Context } from "./context.ts";
+import { countText, fixed } from "./numbers.ts";
+
+type CountModel = GlmFit | MetaAnalysis;
+
+/** Below this dispersion, a 95% interval still covers in more than 92% of samples. */
+const MIN_OVERDISPERSION = 1.2;
+/** A dispersion must also be this many standard errors above 1. */
+const MIN_STANDARD_ERRORS = 3;
+/** A greater one may be a lower bound, because the sum limits each record's square. */
+const MAX_EXACT_DISPERSION = 1e7;
+
+const OVERDISPERSED = "study.overdispersed";
+const UNCHECKED = "study.dispersion_unchecked";
+
+/** Adds the warnings about dispersion to the analyses and to the whole answer, unless it has them already. */
+export function addDispersionWarnings(job: ResolvedStudyJob, answer: StudyAnswer): StudyAnswer {
+	const labeled: AnswerWarning[] = [];
+	const analyses = answer.analyses.map((one, index) => {
+		if (!isModel(one) || one.warnings.some(({ code }) => code === OVERDISPERSED || code === UNCHECKED))
+			return one;
+		const warning = checkDispersion(one, job, job.analyses[index]!.weights !== undefined);
+		if (warning === undefined) return one;
+
+		labeled.push({ ...warning, message: `${analysisLabel(one, index)}: ${warning.message}` });
+		return { ...one, warnings: [...one.warnings, warning] };
+	});
+	return { ...answer, analyses, ...warningsField([...(answer.warnings ?? []), ...labeled]) };
+}
+
+function isModel(answer: AnalysisAnswer): answer is AnalysisAnswer & CountModel {
+	return !("refused" in answer) && (answer.kind === "glm" || answer.kind === "meta_analysis");
+}
+
+function checkDispersion(
+	result: CountModel,
+	job: ResolvedStudyJob,
+	hasWeights: boolean,
+): AnswerWarning | undefined {
+	if (result.errors !== "model" || (result.kind === "meta_analysis" && result.pooled.length === 0))
+		return undefined;
+	const family = result.kind === "glm" ? result.family : result.model;
+	const unchecked = (reason: string) => ({
+		code: UNCHECKED,
+		message: `The dispersion was not checked, because ${reason}. The intervals and p-values assume that the counts vary no more than the ${family === "poisson" ? "Poisson" : "binomial"} distribution allows, and are too small otherwise. ${describeRemedy(result)}`,
+	});
+
+	if (!findBehaviors(job).measuresDispersion) {
+		const mayBeGrouped = family === "binomial" && hasWeights && result.eventLevel === undefined;
+		if (family !== "poisson" && !mayBeGrouped) return undefined;
+		return unchecked(
+			"the study ran with the sums of a version before 0.5.0, as it does until every member has upgraded",
+		);
+	}
+
+	const sites =
+		result.kind === "glm" ? [] : result.sites.flatMap((one) => ("pearson" in one ? [one.pearson!] : []));
+	const [worst] = sites.filter(isOverdispersed).sort((a, b) => b.dispersion! - a.dispersion!);
+	const found = result.pearson && isOverdispersed(result.pearson) ? result.pearson : worst;
+	if (found) {
+		const where = found === result.pearson ? "" : " at one site";
+		const dispersion = found.dispersion!;
+		const copies =
+			hasWeights && family === "poisson"
+				? " If each weight counts identical records, the weights inflate this estimate; divide it by their mean."
+				: "";
+		return {
+			code: OVERDISPERSED,
+			message: `The counts are overdispersed: Pearson's dispersion is ${formatDispersion(dispersion)}${where}, and the model assumes 1. The intervals and p-values are too small, because the standard errors${where && " there"} should be about ${fixed(Math.sqrt(dispersion), 1)} times as large. ${describeRemedy(result)}${copies}`,
+		};
+	}
+
+	if (result.pearson?.statistic === null) return unchecked("the fit has too few residual degrees of freedom");
+	if (sites.some(({ statistic }) => statistic === null))
+		return unchecked("a site's fit has too few residual degrees of freedom");
+	return undefined;
+}
+
+function isOverdispersed({ dispersion, standardError }: Pearson): boolean {
+	if (dispersion === null || standardError === null) return false;
+	return dispersion > Math.max(MIN_OVERDISPERSION, 1 + MIN_STANDARD_ERRORS * standardError);
+}
+
+/** Random intercepts have no robust errors, so their remedy is another model. */
+function describeRemedy(result: CountModel): string {
+	const random = result.kind === "glm" ? result.randomIntercepts : undefined;
+	const robust = 'set `errors: robust` (in R and Python, errors = "robust")';
+	const goal = "For intervals that allow for overdispersion,";
+	if (random === undefined) return `${goal} ${robust}.`;
+	if (random.cluster === "person")
+		return `${goal} remove the random term and ${robust}. The errors are then clustered by person.`;
+	if (random.column === undefined)
+		return `${goal} replace the random term with strata(site()), and ${robust}.`;
+
+	const column = quotedName(random.column);
+	return `${goal} replace the random term with cluster(${column}) or strata(${column}), and ${robust}.`;
+}
+
+function formatDispersion(dispersion: number): string {
+	return dispersion > MAX_EXACT_DISPERSION
+		? `more than ${countText(MAX_EXACT_DISPERSION)}`
+		: fixed(dispersion, 2);
+}
+
+/** Returns the notes under a model's tables. */
+export function describeDispersion(result: CountModel, { isPrivate, size, nameOf }: Context): string[] {
+	if (isPrivate && result.kind === "glm" && result.family === "poisson")
+		return [
+			"A private study does not measure the dispersion. The intervals assume that it is 1, except as far as the robust errors detect a greater one through the noise.",
+		];
+	const { pearson } = result;
+	if (pearson === undefined || pearson.dispersion === null) return [];
+
+	const estimate = `Pearson's dispersion is ${formatDispersion(pearson.dispersion)}`;
+	const allowance =
+		result.errors === "model" ? "The standard errors assume 1." : "The robust errors allow for it.";
+	if (result.kind === "meta_analysis") {
+		const sites = result.sites.flatMap((one) => {
+			const dispersion = "pearson" in one ? (one.pearson?.dispersion ?? null) : null;
+			return dispersion === null ? [] : [`${nameOf(one.site)} ${formatDispersion(dispersion)}`];
+		});
+		return [`${estimate} over all sites (${sites.join("; ")}). ${allowance}`];
+	}
+
+	// The degrees of freedom would restate a size for which a range stands.
+	const degrees = size ? "" : ` on ${countText(pearson.degreesOfFreedom)} residual degrees of freedom`;
+	const given = result.randomIntercepts ? ", given the random intercepts" : "";
+	const copies = result.imputation ? ", averaged over the imputed copies" : "";
+	return [`${estimate}${degrees}${given}${copies}. ${allowance}`];
+}
+
+/** Keeps only the dispersion itself if the other numbers would restate a size for which a range stands. */
+export function hidePearsonSize(pearson: Pearson, { size }: Context): Partial<Pearson> {
+	return size ? { dispersion: pearson.dispersion } : pearson;
+}
+
+/** Returns the tidy rows of a model and of its sites. */
+export function listDispersionRows(result: CountModel, context: Context) {
+	const sites = result.kind === "glm" ? [] : result.sites;
+	return [result, ...sites].flatMap((one) => {
+		if (!("pearson" in one) || one.pearson === undefined) return [];
+		const { dispersion: estimate, statistic, degreesOfFreedom } = hidePearsonSize(one.pearson, context);
+		const place = "site" in one && { group: one.site };
+		return [{ quantity: "pearsonDispersion", ...place, estimate, statistic, degreesOfFreedom }];
+	});
+}
