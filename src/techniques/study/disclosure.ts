@@ -30,6 +30,8 @@ const INDIRECT = [
 ];
 const MANY_TIMES =
 	"whether a participant that streams its records has more distinct event times than a Cox model can take";
+const OUTSIDE_VALUES =
+	"a number or date outside the schema's bounds, if it dominates a sum, because such values are summed as recorded";
 const LAST_DIGITS =
 	"in the last digits of each total, a trace of how it is split among the participants, because each rounds its own part";
 /** Only in the 32-bit ring. */
@@ -99,6 +101,7 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 					...(setting.behaviors.containsStreamingLimits && analyses.some(isSurvivalModel)
 						? [MANY_TIMES]
 						: []),
+					...(setting.behaviors.keepsOutsideValues ? [OUTSIDE_VALUES] : []),
 					isWide ? LAST_DIGITS : COARSE_TOTALS,
 				],
 			),

@@ -7,6 +7,8 @@ export type StudyColumn = { readonly name: string } & (
 			/** A date counts days since 1970-01-01. */
 			readonly kind: "number" | "date";
 			readonly bounds: readonly [number, number];
+			/** Present if values outside the bounds are used as recorded. The bounds then only set scales, levels and grids. */
+			readonly isUnclamped?: true;
 			readonly unit?: string | undefined;
 			/** The values that the job lists under `levels`. */
 			readonly listed?: readonly number[];
@@ -28,8 +30,8 @@ export type StudyColumn = { readonly name: string } & (
 export interface StudyTable {
 	readonly rows: number;
 	/**
-	 * Returns one value per row: a number within the column's bounds, 0 or 1, or the index of a level. NaN is a missing
-	 * value or an unlisted category.
+	 * Returns one value per row: a number, 0 or 1, or the index of a level. A number is within the column's bounds, unless
+	 * the column `isUnclamped`. NaN is a missing value or an unlisted category.
 	 */
 	values(column: string): Float64Array;
 	/**

@@ -90,8 +90,9 @@ export function withListedLevels(
 			throw invalid(`the schema has no such numeric column. ${choicesFor(name, numbers)}`);
 		}
 		const [least, largest] = column.bounds;
-		if (new Set(listed).size < listed.length || listed.some((value) => value < least || value > largest))
-			throw invalid(`list each level once, and within the bounds ${least} to ${largest}.`);
+		if (new Set(listed).size < listed.length) throw invalid("list each level once.");
+		if (!column.isUnclamped && listed.some((value) => value < least || value > largest))
+			throw invalid(`list each level within the bounds ${least} to ${largest}.`);
 		changed[columns.indexOf(column)] = { ...column, listed };
 	}
 	return changed;
@@ -143,10 +144,12 @@ export function groupingOf(column: StudyColumn): Grouping {
 			"job.invalid",
 			`"${name}" cannot form groups: it must be a category, a yes-no column, or a number whose bounds span at most ${MAX_LEVELS} integers. List its values under \`levels\`, or group them in a derived column.`,
 		);
+	const length = integersIn(column.bounds);
+	const isLevel = (value: number) => Number.isInteger(value) && value >= first && value < first + length;
 	return {
 		name,
-		levels: Array.from({ length: integersIn(column.bounds) }, (_, index) => String(first + index)),
-		values: (table) => values(table).map((value) => (Number.isInteger(value) ? value - first : Number.NaN)),
+		levels: Array.from({ length }, (_, index) => String(first + index)),
+		values: (table) => values(table).map((value) => (isLevel(value) ? value - first : Number.NaN)),
 	};
 }
 

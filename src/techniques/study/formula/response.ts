@@ -22,19 +22,24 @@ const SURV_USAGE = "Write Surv(time, event) or Surv(start, stop, event). Only ri
 
 /** @throws AlthingError `job.invalid` */
 export function outcomeOf(node: Syntax, setting: StudySetting, options: DesignOptions): Outcome {
-	const { survival, binary, horizon } = options;
+	const { survival, binary, horizon, hasTimeGrid = false } = options;
 	if (!survival) return { response: binary ? eventOf(node, setting) : responseOf(node, setting) };
 	if (!isCall(node, "Surv")) throw invalid(node, `A survival model needs a time and an event. ${SURV_USAGE}`);
 
 	const parameters = hasStart(node) ? ["time", "time2", "event"] : ["time", "event"];
 	const [event, stop, start] = argumentsOf(node, parameters, SURV_USAGE).reverse();
 	const [stated, response] = [timeOf(stop!, setting), eventOf(event!, setting)];
-	const followUp = followUpOf({ ...stated, columns: columnsIn(stop!, setting) }, response.values, setting);
+	const followUp = followUpOf(
+		{ ...stated, columns: columnsIn(stop!, setting) },
+		response.values,
+		setting,
+		hasTimeGrid,
+	);
 	const time = { ...stated, values: followUp.time, faults: followUp.faults };
 	return {
 		response: { ...response, values: followUp.event },
 		time,
-		...(start && withStart(start, time, setting, horizon)),
+		...(start && withStart(start, time, setting, horizon, followUp.isCensoredAtBound)),
 	};
 }
 
@@ -53,20 +58,21 @@ function timeOf(node: Syntax, setting: StudySetting): Computed<Response> {
  * As in R, a start that is not before the stop is missing. So is a negative one, and one above its bound: clamping it
  * would put the row at risk before it was. The stop's `faults` count these rows too. A start from the horizon on is
  * missing as well, but is no fault.
+ * @param isBounded if false, a start above its bound is used as recorded
  */
 function withStart(
 	node: Syntax,
 	stop: Stop,
 	setting: StudySetting,
 	horizon: number | undefined,
+	isBounded: boolean,
 ): Pick<Outcome, "time" | "start"> {
 	const start = timeOf(node, setting);
+	const lastStart = isBounded ? start.bounds[1] : Number.POSITIVE_INFINITY;
 	const recorded: Numeric["values"] = (table) => start.values({ ...table, values: table.codes });
 	const faulty: Numeric["values"] = (table) => {
 		const stops = stop.values(table);
-		return recorded(table).map((time, row) =>
-			Number(time < 0 || time > start.bounds[1] || time >= stops[row]!),
-		);
+		return recorded(table).map((time, row) => Number(time < 0 || time > lastStart || time >= stops[row]!));
 	};
 	const values: Numeric["values"] = (table) => {
 		const isFaulty = faulty(table);
@@ -78,7 +84,7 @@ function withStart(
 	const { columns, length, local, warnings } = stop.faults;
 	const warning = (count: number) => ({
 		code: "study.bad_starts",
-		message: `The start "${start.name}" is negative, above its upper bound or not before the stop in ${count === 1 ? "1 record" : `${count} records`}, which the analysis dropped. Correct the times or the bound, or exclude such records with \`where\`.`,
+		message: `The start "${start.name}" is negative${isBounded ? ", above its upper bound" : ""} or not before the stop in ${count === 1 ? "1 record" : `${count} records`}, which the analysis dropped. Correct the times${isBounded ? " or the bound" : ""}, or exclude such records with \`where\`.`,
 	});
 	const faults: Stop["faults"] = {
 		...stop.faults,
@@ -122,6 +128,6 @@ function twoLevelsOf(node: Syntax, setting: StudySetting): Omit<Grouping, "name"
 	if (type === "logical") return { levels: ["FALSE", "TRUE"], values };
 	return {
 		levels: bounds[0] === 0 && bounds[1] === 1 ? ["0", "1"] : [],
-		values: (table) => values(table).map((value) => (Number.isInteger(value) ? value : Number.NaN)),
+		values: (table) => values(table).map((value) => (value === 0 || value === 1 ? value : Number.NaN)),
 	};
 }

@@ -20,6 +20,8 @@ export interface DesignOptions {
 	readonly binary?: boolean | undefined;
 	/** The name in the term that was split off a GLM. If it is a cluster column, a row needs a value in it. */
 	readonly grouping?: string | undefined;
+	/** Whether the times are summed on a public grid, which ends at their upper bound. */
+	readonly hasTimeGrid?: boolean | undefined;
 	/** The end of follow-up. A row that starts there or later is dropped. */
 	readonly horizon?: number | undefined;
 }

@@ -29,6 +29,8 @@ export class GappyNumber {
 	/** The rows that have a value. Empty if the residuals are drawn from a normal distribution. */
 	readonly #donorRows: Uint32Array;
 	readonly #heaps: ReadonlySet<number>;
+	/** The column's bounds, widened to the known values. */
+	readonly #range: readonly [number, number];
 
 	/** @param values one for each row, with NaN in the gaps */
 	constructor(variable: Variable, values: Float64Array, isBlock: boolean) {
@@ -44,6 +46,11 @@ export class GappyNumber {
 		this.#values = values;
 		this.#donorRows = areEnough && !isNormal && !isSlice ? rows : new Uint32Array(0);
 		this.#heaps = variable.scale.isLinear ? new Set() : heapsIn(known);
+		const [least, largest] = "bounds" in variable.column ? variable.column.bounds : [0, 1];
+		this.#range = [
+			known.reduce((min, value) => Math.min(min, value), least),
+			known.reduce((max, value) => Math.max(max, value), largest),
+		];
 	}
 
 	/**
@@ -82,10 +89,10 @@ export class GappyNumber {
 	 * term takes any value, because rounding and truncation would bias its coefficient (von Hippel, 2013).
 	 */
 	#possible(drawn: number, draws: Draws): number | undefined {
-		const { column, scale, isWhole, isPositive } = this.#variable;
+		const { scale, isWhole, isPositive } = this.#variable;
 		if (scale.isLinear) return Number.isFinite(scale.to(drawn)) ? drawn : undefined;
 
-		const [least, largest] = "bounds" in column ? column.bounds : [0, 1];
+		const [least, largest] = this.#range;
 		const value = isWhole ? Math.floor(drawn + draws.uniform()) : drawn;
 		const isPossible = value >= least && value <= largest && (value > 0 || !isPositive);
 		return isPossible && Number.isFinite(scale.to(value)) ? value : undefined;

@@ -148,7 +148,7 @@ export function settingOf(
 	const behaviors = findBehaviors(job);
 	const all = readableColumns(withClusterColumns(schema));
 	const plain = all.flatMap((column) => (isEmbedded(column) ? [] : studyColumn(column)));
-	const columns = withListedLevels(plain, job.levels);
+	const columns = withListedLevels(behaviors.keepsOutsideValues ? plain.map(liftClamp) : plain, job.levels);
 	return {
 		columns,
 		...(columns.length < all.length && { recordColumns: all.map(({ name }) => name) }),
@@ -161,6 +161,11 @@ export function settingOf(
 		hasFixedSweeps: hasFixedSweeps(job),
 		imputingAnalyses: imputingAnalyses(job),
 	};
+}
+
+/** Every number needs bounds, so they may be only the usual range, as those of a REDCap dictionary are. */
+function liftClamp(column: StudyColumn): StudyColumn {
+	return "bounds" in column ? { ...column, isUnclamped: true } : column;
 }
 
 function studyColumn(column: PlainColumn): StudyColumn {

@@ -10,7 +10,8 @@ import type { ClusterCount } from "../contract/fits.ts";
 import type { Behaviors } from "../contract/revisions.ts";
 import { type Scans, scansOf, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
-import { NO_FAULTS } from "../formula/followUp.ts";
+import { findColumn, formsGroups } from "../formula/columns.ts";
+import { NO_FAULTS, OUTSIDE_ADVICE } from "../formula/followUp.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import type { Moments } from "./moments.ts";
 import { refuseTerm } from "./refusedTerm.ts";
@@ -259,12 +260,29 @@ function listOf({ terms, response, offset, weight }: ReturnType<typeof variables
 }
 
 /** Returns a warning for each column that has values outside the schema. */
-export function outsideWarnings(columns: readonly string[], setting?: StudySetting): AnswerWarning[] {
-	const advice = setting?.behaviors.advisesAlternatives
-		? "If they are codes for a missing value, such as -99, list them under `missingValues`. If they are real values, widen the schema."
-		: "Widen the schema to use them as they are.";
+export function outsideWarnings(columns: readonly string[], setting: StudySetting): AnswerWarning[] {
 	return columns.map((column) => ({
 		code: "study.outside_bounds",
-		message: `Some values of "${column}" are outside the schema. Numbers were clamped to their bounds, and unlisted categories count as missing. ${advice}`,
+		message: describeOutside(column, setting),
 	}));
+}
+
+function describeOutside(name: string, setting: StudySetting): string {
+	const { advisesAlternatives, keepsOutsideValues } = setting.behaviors;
+	const advice = advisesAlternatives
+		? "If they are codes for a missing value, such as -99, list them under `missingValues`. If they are real values, widen the schema."
+		: "Widen the schema to use them as they are.";
+	if (!keepsOutsideValues)
+		return `Some values of "${name}" are outside the schema. Numbers were clamped to their bounds, and unlisted categories count as missing. ${advice}`;
+
+	const column = findColumn(setting, name);
+	if (column === undefined || !("bounds" in column))
+		return `Some values of "${name}" are not among those that the schema lists, and count as missing. ${advice}`;
+	if (column.listed !== undefined)
+		return `Some values of "${name}" are outside its bounds or its \`levels\`. Where the column forms groups, a value that is not listed under \`levels\` counts as missing. Elsewhere it was used as recorded.`;
+
+	const asGroups = formsGroups(column)
+		? " Where the column forms groups or marks an event, they count as missing instead, unless the job lists them under `levels`."
+		: "";
+	return `Some values of "${name}" are outside its bounds, and were used as recorded. ${OUTSIDE_ADVICE}${asGroups}`;
 }

@@ -40,6 +40,8 @@ type Progress =
 			readonly rowWeights?: RowWeights | undefined;
 	  };
 
+const FAR_OUTSIDE =
+	"Or a value is far outside its column's bounds. Then list it under `missingValues`, exclude its record with `where`, or widen the bounds.";
 const TOO_MANY_TIMES =
 	"Or a participant streams its records, and has too many distinct event times. Then round the time in a derived column, or use `baseline: common`.";
 
@@ -184,11 +186,12 @@ export class StudyRun {
 
 	#refuse(index: number, { code, message }: AlthingError): void {
 		const { spec } = this.#study.analyses[index]!;
-		const mayBeLimit =
-			this.#study.setting.behaviors.containsStreamingLimits &&
-			code === "study.overflow" &&
-			isSurvivalModel(spec);
-		const reason = mayBeLimit ? `${message} ${TOO_MANY_TIMES}` : message;
+		const { keepsOutsideValues, containsStreamingLimits } = this.#study.setting.behaviors;
+		const otherCauses = [
+			...(keepsOutsideValues ? [FAR_OUTSIDE] : []),
+			...(containsStreamingLimits && isSurvivalModel(spec) ? [TOO_MANY_TIMES] : []),
+		];
+		const reason = code === "study.overflow" ? [message, ...otherCauses].join(" ") : message;
 		this.#progress[index] = { stage: "done", result: { kind: spec.kind, refused: { code, reason } } };
 	}
 }

@@ -76,11 +76,9 @@ function readColumn(
 		values[row] = inDomain(code);
 		if (values[row] !== code && !Number.isNaN(code)) outside++;
 	}
-	return {
-		values,
-		codes: outside === 0 && !hasHours ? values : values.map((_, row) => codeAt(row)),
-		outside,
-	};
+	const codes = outside === 0 && !hasHours ? values : values.map((_, row) => codeAt(row));
+	if (outside === 0 || !("isUnclamped" in column)) return { values, codes, outside };
+	return { values: hasHours ? codes.map(Math.floor) : codes, codes, outside };
 }
 
 /** Returns a function that clamps a number to its bounds, and turns an unlisted category into NaN. */

@@ -36,11 +36,17 @@ export interface CoxModel {
 
 /** @throws AlthingError `job.invalid` for a bad formula */
 export function coxDesignOf(
-	{ formula, reference, weights, horizon }: CoxSpec,
+	{ formula, reference, weights, horizon, baseline }: CoxSpec,
 	setting: StudySetting,
 ): Design {
 	const column = weights !== undefined && findColumn(setting, weights) !== undefined ? weights : undefined;
-	return designOf(formula, setting, { survival: true, reference, weights: column, horizon });
+	return designOf(formula, setting, {
+		survival: true,
+		reference,
+		weights: column,
+		horizon,
+		hasTimeGrid: baseline === "common",
+	});
 }
 
 function invalid(message: string): AlthingError {

@@ -51,7 +51,7 @@ export function survivalRecordsOf(
 		spec.weights && findColumn(setting, spec.weights) ? weightsOf(spec.weights, setting) : undefined;
 	const { name, bounds } = duration;
 	const time = { name, bounds, columns: [name], values: (table: StudyTable) => table.values(name) };
-	const followUp = followUpOf(time, outcome.values, setting);
+	const followUp = followUpOf(time, outcome.values, setting, true);
 	return {
 		columns: [...new Set([name, outcome.name, ...(by?.columns ?? []), ...(own ? [own.name] : [])])],
 		status: outcome,

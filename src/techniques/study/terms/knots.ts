@@ -3,6 +3,7 @@
  * records is split further, and a knot is the lower edge of its bin. A boundary knot in a wide bin is estimated.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
+import { clamp } from "../../../statistics/clamp.ts";
 import { log10 } from "../../../statistics/elementary.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
@@ -31,10 +32,20 @@ interface Bin {
  * Returns the ascending knots, with the boundary knots. Like R, it uses every value, even of an incomplete row.
  * @throws AlthingError `study.disclosive`, or `study.collinear` if the values are too few or too alike
  */
-export function* placeKnots(spline: Spline, { smallestCell }: StudySetting): Steps<ExactSum, number[]> {
+export function* placeKnots(
+	spline: Spline,
+	{ smallestCell, behaviors }: StudySetting,
+): Steps<ExactSum, number[]> {
 	const [low, high] = [spline.knots[0]!, spline.knots.at(-1)!];
 	const isUsed = (x: number) => (spline.states.boundary ? x > low && x < high : x >= low && x <= high);
-	const valuesOf = (table: StudyTable) => spline.x.values(table).map((x) => (isUsed(x) ? x : Number.NaN));
+	// The bins end at the bounds. A value beyond them still counts toward the quantiles.
+	const ranked = (x: number) =>
+		behaviors.keepsOutsideValues && Number.isFinite(x) ? clamp(x, low, high) : x;
+	const valuesOf = (table: StudyTable) =>
+		spline.x
+			.values(table)
+			.map(ranked)
+			.map((x) => (isUsed(x) ? x : Number.NaN));
 
 	const [rows = 0, units = 0] = yield countSum(valuesOf);
 	const least = SPLIT_CELLS * smallestCell;

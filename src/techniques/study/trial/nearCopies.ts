@@ -62,7 +62,7 @@ function comparedValues(census: Census, isWanted: (value: Value) => boolean): Va
 	return census.distinctValues(isWanted).filter(({ part }) => census.sizeOf(part).units > census.few);
 }
 
-/** Two registered columns are never compared. */
+/** Two registered columns are never compared, but one is compared with itself if only one of the jobs clamps it. */
 function* newPairs(census: Census): Generator<Pair> {
 	const own = comparedValues(census, ({ part }) => part.isNew);
 	const hasExpression = own.some(({ registered }) => !registered);
@@ -70,12 +70,23 @@ function* newPairs(census: Census): Generator<Pair> {
 		({ part }) => !part.isNew,
 	);
 	const expressions = others.filter(({ registered }) => !registered);
+	const keepsOutside = own.some(isUnclamped);
+	const twins = comparedValues(
+		census,
+		(value) =>
+			!value.part.isNew && "bounds" in (value.registered ?? {}) && isUnclamped(value) !== keepsOutside,
+	);
 
 	for (const [index, one] of own.entries()) {
 		if (census.isChosen(one)) yield pairOf(one, undefined);
 		for (const other of [...own.slice(index + 1), ...(one.registered ? expressions : others)])
 			if (other.key !== one.key && !(other.registered && one.registered)) yield pairOf(one, other);
+		for (const twin of one.registered ? twins : []) if (twin.name === one.name) yield pairOf(one, twin);
 	}
+}
+
+function isUnclamped({ registered }: Value): boolean {
+	return registered !== undefined && "isUnclamped" in registered;
 }
 
 function* acceptedPairs(census: Census, suspects: readonly ValueDifference[]): Generator<Pair> {

@@ -229,7 +229,9 @@ function partOf(
 	const part = { ...shared, label, isCurve, isFallback, values, sources: sourcesOf(columns), summarized };
 	for (const [index, { name, column, groups, listed, cut }] of quantities.entries()) {
 		const registered = column === undefined || isDerived(column) ? undefined : findColumn(setting, column);
-		const key = digestOf([name, column, groups, definitionsOf(column === undefined ? columns : [column])]);
+		const read = column === undefined ? columns : [column];
+		const isUnclamped = read.some((one) => "isUnclamped" in (findColumn(setting, one) ?? {}));
+		const key = digestOf([name, column, groups, definitionsOf(read), isUnclamped]);
 		values.push({ name, groups, listed, cut, part, index, key, registered });
 	}
 	return part;
