@@ -21,6 +21,13 @@ STUDY = quietly(JOB)
 
 @needs_pandas
 class TestFits(unittest.TestCase):
+    def test_reads_the_dispersion_of_counts(self) -> None:
+        job = copy.deepcopy(JOB)
+        job["answer"]["analyses"][0]["pearson"] = {"statistic": 2680, "degreesOfFreedom": 670, "dispersion": 4, "standardError": 0.06}
+        fit = quietly(job)["odds"]
+        self.assertEqual((fit.pearson_chi2, fit.df_resid, fit.pearson_dispersion), (2680, 670, 4))
+        assert_allclose(STUDY["odds"].pearson_dispersion, float("nan"))
+
     def test_predicts_as_r_does(self) -> None:
         for name, scale in [("odds", "response"), ("size", "response"), ("hazards", "link")]:
             found = STUDY[name].predict(NEW, scale, se_fit=True)

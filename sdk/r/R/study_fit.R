@@ -20,6 +20,9 @@
 #'   `NA` for what the node does not report. `logLik` and `AIC` are errors of class `study.no_likelihood` for a fit that
 #'   has none, such as a private fit. As in the package survival, `nobs` of a Cox model is the number of events.
 #'
+#'   A GLM and its summary have `df.residual`. For counts, an exact study also gives them `pearson`, a list with Pearson's
+#'   `dispersion` and `statistic`. If the dispersion is clearly above 1, the fit warns; then use `errors = "robust"`.
+#'
 #'   A propensity model also has the data frames `balance` and `groups`. A Cox model with `proportional_hazards_test` has
 #'   `proportional_hazards`, the table of `cox.zph`.
 #' @name study_fit
@@ -61,9 +64,19 @@ study_fit_of <- function(answer, spec, sites, shown = answer) {
   }
   copied <- c(
     "formula", "family", "method", "errors", "ratio", "estimand", "events", "concordance", "tests", "dispersion", "deviance",
-    "nullDeviance", "logLikelihood"
+    "nullDeviance", "logLikelihood", "pearson"
   )
+  fit$df.residual <- count_residual_degrees(answer, fit$penalized)
   c(fit, answer[intersect(copied, names(answer))])
+}
+
+# As in glm() and lme4. NULL for a Cox model, and for a ridge fit unless the node reports its effective degrees of freedom.
+count_residual_degrees <- function(answer, penalized) {
+  if (!is.null(answer[["pearson"]])) return(answer$pearson$degreesOfFreedom)
+  if (answer$kind == "cox" || penalized) return(NULL)
+  variances <- if (is.null(answer[["randomIntercepts"]])) 0 else 1 + identical(answer$family, "gaussian")
+  strata <- answer[["siteStrata"]] %||% answer[["clusterStrata"]][["clusters"]] %||% 0
+  answer$records - length(answer$coefficients) - strata - variances
 }
 
 #' @rdname study_fit
@@ -146,7 +159,8 @@ summary.althing_fit <- function(object, conf.level = 0.95, ...) {
   ratios <- if (!is.null(object$ratio)) exp(cbind(object$coefficients, confint(object, level = conf.level)))
   if (!is.null(ratios)) colnames(ratios)[1] <- paste(object$ratio, "ratio")
   table <- by_site(wald_table(object$coefficients, object$vcov, object$df), object$site_names)
-  structure(list(fit = object, coefficients = table, ratios = by_site(ratios, object$site_names)), class = "summary.althing_fit")
+  parts <- list(fit = object, coefficients = table, ratios = by_site(ratios, object$site_names))
+  structure(c(parts, object[intersect(c("df.residual", "dispersion", "pearson"), names(object))]), class = "summary.althing_fit")
 }
 
 #' @export
@@ -184,7 +198,20 @@ model_notes <- function(fit) {
       "Random intercepts by %s (%s): %s clusters, standard deviation %.4g.", random$cluster, toupper(random$method),
       random$clusters, random$standardDeviation
     ),
-    sprintf("Pooled from %s imputed copies.", fit$answer[["imputation"]]$copies)
+    sprintf("Pooled from %s imputed copies.", fit$answer[["imputation"]]$copies),
+    if (identical(fit$family, "poisson") && !is.null(fit[["promise"]])) {
+      "A private study does not measure the dispersion. The intervals assume that it is 1, except as far as the robust errors detect a greater one through the noise."
+    }
+  )
+}
+
+# pearson: as the node's tables show it, so without its degrees of freedom if those would restate a hidden count.
+describe_dispersion <- function(pearson, digits) {
+  if (is.null(pearson[["dispersion"]])) return(NULL)
+  degrees <- pearson[["degreesOfFreedom"]]
+  paste0(
+    "Pearson's dispersion is ", format(pearson[["dispersion"]], digits = digits),
+    if (!is.null(degrees)) paste(" on", format(round(degrees, 1), scientific = FALSE), "residual degrees of freedom"), "."
   )
 }
 
@@ -203,6 +230,7 @@ measure_notes <- function(fit, digits) {
   errors <- c(model = "model-based", robust = "robust", clustered = "clustered by person")[[fit$errors]]
   c(
     paste0(paste(c(paste("Standard errors are", errors), texts), collapse = "; "), "."),
+    describe_dispersion(shown[["pearson"]], digits),
     if (nrow(fit$references) > 0) paste0("Reference levels: ", toString(paste(fit$references$column, "=", fit$references$level)), "."),
     vapply(fit$tests, test_text, "", digits)
   )

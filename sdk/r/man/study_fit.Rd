@@ -54,6 +54,9 @@ the log scale.}
 \code{NA} for what the node does not report. \code{logLik} and \code{AIC} are errors of class \code{study.no_likelihood} for a fit that
 has none, such as a private fit. As in the package survival, \code{nobs} of a Cox model is the number of events.
 
+A GLM and its summary have \code{df.residual}. For counts, an exact study also gives them \code{pearson}, a list with Pearson's
+\code{dispersion} and \code{statistic}. If the dispersion is clearly above 1, the fit warns; then use \code{errors = "robust"}.
+
 A propensity model also has the data frames \code{balance} and \code{groups}. A Cox model with \code{proportional_hazards_test} has
 \code{proportional_hazards}, the table of \code{cox.zph}.
 }

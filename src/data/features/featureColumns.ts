@@ -55,7 +55,7 @@ const numberColumn = z.strictObject({
 	kind: z.literal("number").describe("A numeric column."),
 	description: descriptionKey,
 	bounds: boundsSchema.describe(
-		"Public minimum and maximum, in the column's unit. Values outside them are clamped.",
+		"Public minimum and maximum, in the column's unit. Values outside them are clamped, except in an exact study.",
 	),
 	unit: z
 		.string()
@@ -117,7 +117,7 @@ const dateColumn = z.strictObject({
 		.tuple([isoDate, isoDate])
 		.refine(([first, last]) => first < last, "the first date must be before the last one")
 		.describe(
-			"Public first and last date, such as [1920-01-01, 2030-12-31]. Dates outside them are clamped.",
+			"Public first and last date, such as [1920-01-01, 2030-12-31]. Dates outside them are clamped, except in an exact study.",
 		),
 	dateFormat: dateFormatSchema.optional(),
 	missing: isoDate.optional().describe(MISSING),

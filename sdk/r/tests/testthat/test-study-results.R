@@ -5,7 +5,7 @@ known <- list(odds = glm(case ~ age + induced, binomial, women, epsilon = 1e-14)
 
 test_that("a fit answers as glm() and lm() do", {
   for (name in names(known)) {
-    for (method in c(coef, vcov, nobs, AIC, BIC, function(fit) coef(summary(fit)))) {
+    for (method in c(coef, vcov, nobs, df.residual, AIC, BIC, function(fit) coef(summary(fit)))) {
       expect_equal(method(study[[name]]), method(known[[name]]), tolerance = 1e-6)
     }
   }
@@ -16,6 +16,18 @@ test_that("a fit answers as glm() and lm() do", {
   expect_equal(unname(c(coef(study$cox), sqrt(vcov(study$cox)))), c(0.276738545, 0.087918178), tolerance = 1e-6)
   expect_equal(c(AIC(study$cox), BIC(study$cox), nobs(study$cox)), c(570.655603, 573.074444, 83), tolerance = 1e-8)
   expect_error(AIC(study$cox_1), class = "study.no_likelihood")
+})
+
+test_that("a fit of counts has Pearson's dispersion and the node's warning", {
+  job <- stored_job("exact")
+  at <- match("odds", names(study))
+  job$answer$analyses[[at]]$pearson <- list(statistic = 928, degreesOfFreedom = 232, dispersion = 4, standardError = 0.1)
+  job$presentation$result$sections[[at]]$shown$warnings <- list(list(code = "study.overdispersed", message = "Use robust errors."))
+  expect_true(any(grepl("Use robust errors", capture_warnings(counts <- study_of(job)))))
+  expect_equal(summary(counts$odds)$pearson$dispersion, 4)
+  expect_equal(summary(counts$odds)$df.residual, 232)
+  expect_output(print(summary(counts$odds)), "Pearson's dispersion is 4 on 232 residual degrees of freedom")
+  expect_null(df.residual(counts$cox))
 })
 
 test_that("estimates keep all digits, and intervals and p-values are the node's", {

@@ -65,7 +65,7 @@ const TABLE: Readonly<Record<1 | Revision, Row>> = {
 	2: { exact: 2, private: 2, capabilities: ["revised-studies"] },
 	3: { exact: 3, private: 3, capabilities: ["revised-studies", "settled-imputation"] },
 	4: { exact: 4, private: 4, capabilities: ["revised-studies", "true-centres"] },
-	// The privacy proof needs clamped values, and budgets no sum for the dispersion.
+	// A private study scales its sums by the bounds, so it keeps clamping. It budgets no sum for the dispersion.
 	5: { exact: 5, private: 3, capabilities: ["revised-studies", "true-centres", "edition-5"] },
 };
 

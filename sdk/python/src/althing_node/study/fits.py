@@ -181,6 +181,21 @@ class GlmFit(Fit):
         return number(self.answer.get("nullDeviance"))
 
     @property
+    def pearson_chi2(self) -> float:
+        """The sum of the squared Pearson residuals. Only an exact fit of counts or grouped proportions has one."""
+        return number(self.answer.get("pearson", {}).get("statistic"))
+
+    @property
+    def pearson_dispersion(self) -> float:
+        """`pearson_chi2` divided by `df_resid`. If it is clearly above 1, fit the model with `errors="robust"`."""
+        return number(self.answer.get("pearson", {}).get("dispersion"))
+
+    @property
+    def df_resid(self) -> float:
+        """The residual degrees of freedom of `pearson_chi2`, as R's `df.residual`."""
+        return number(self.answer.get("pearson", {}).get("degreesOfFreedom"))
+
+    @property
     def aic(self) -> float:
         """Akaike's criterion as R defines it: in the gaussian family, the variance counts as a parameter."""
         return number(self.answer.get("aic"))

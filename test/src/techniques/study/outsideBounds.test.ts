@@ -1,0 +1,159 @@
+/** An exact study of a REDCap export whose values exceed the dictionary's validation ranges. */
+import { describe, expect, it } from "vitest";
+import { readSchemaFile } from "../../../../node/cli/data/schemaFile.ts";
+import type { CoxFit, StudyAnswer } from "../../../../src/techniques/study/contract/answer.ts";
+import { studyOf } from "../../../../src/techniques/study/job/analyses.ts";
+import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
+import { studyTable } from "../../../../src/techniques/study/rounds/studyTable.ts";
+import { scratch } from "../../../node/data/files/tables.ts";
+import { planOf, recordsOfSites } from "./pooledTable.ts";
+import { jobOf, type Study, schemaOf, tryOn } from "./trial/trying.ts";
+import { runStudy } from "./wholeStudy.ts";
+
+const { saved } = scratch();
+
+const fraction = (row: number, step: number) => ((row + 1) * step) % 1;
+const RECORDS = Array.from({ length: 400 }, (_, row) => {
+	const creatinine = Number((0.4 + 7 * fraction(row, Math.SQRT2) ** 4).toFixed(2));
+	const survived = (-Math.log(fraction(row, Math.E)) * 900) / Math.exp(0.3 * creatinine);
+	const followed = 3000 * fraction(row, Math.PI);
+	return {
+		record_id: row + 1,
+		creatinine,
+		days: Math.ceil(Math.min(survived, followed)),
+		died: Number(survived <= followed),
+		grade: row % 4,
+		seen: `${2018 + (row % 5)}-03-01`,
+		form_complete: 2,
+	};
+});
+type Records = readonly Record<string, string | number>[];
+
+const SOFT = { creatinine: "0.5,2", days: "0,1000", grade: "0,2", seen: "2020-01-01,2021-12-31" };
+const WIDE = { creatinine: "0,20", days: "0,5000", grade: "0,3", seen: "2000-01-01,2030-12-31" };
+
+async function study(ranges: typeof SOFT, keys: Study, revision = 5, records: Records = RECORDS) {
+	const dictionary = saved(`field_name,form_name,section,type,label,choices,note,check,min,max,identifier
+record_id,form,,text,ID,,,,,,
+creatinine,form,,text,Creatinine,,,number,${ranges.creatinine},
+days,form,,text,Days,,,integer,${ranges.days},
+died,form,,yesno,Died,,,,,,
+grade,form,,text,Grade,,,integer,${ranges.grade},
+seen,form,,text,Seen,,,date_ymd,${ranges.seen},`);
+	const { description } = await readSchemaFile(dictionary);
+	const spec = { ...jobOf(description, keys), revision } as ResolvedStudyJob;
+	const lines = [Object.keys(records[0]!), ...records.map(Object.values)].map((cells) => cells.join());
+	return runStudy(spec, planOf(spec), await recordsOfSites(spec, lines));
+}
+
+const COX = { kind: "cox", formula: "Surv(days, died) ~ creatinine" };
+const hazardRatio = ({ analyses }: StudyAnswer) => (analyses[0] as CoxFit).coefficients[0]!.ratio!.estimate!;
+const messagesOf = ({ warnings = [] }: StudyAnswer) => warnings.map(({ message }) => message).join("\n");
+
+/** Returns every estimate, standard error, mean, median and count of records, in order. */
+function listNumbers({ analyses }: StudyAnswer): number[] {
+	const numbers: number[] = [];
+	JSON.stringify(analyses, (key, value) => {
+		if (key === "refused") throw new Error(value.reason);
+		if (["estimate", "standardError", "mean", "median", "records"].includes(key)) numbers.push(value);
+		return value;
+	});
+	return numbers;
+}
+
+function expectSameNumbers(found: StudyAnswer, wanted: StudyAnswer): void {
+	const expected = listNumbers(wanted).map((value) => (value === null ? null : expect.closeTo(value, 5)));
+	expect(listNumbers(found)).toEqual(expected);
+}
+
+describe("values outside the bounds", () => {
+	it("give the hazard ratio of the recorded values, which revision 4 overstates", async () => {
+		const keys = { analyses: [COX] };
+		const [kept, clamped] = [await study(SOFT, keys), await study(SOFT, keys, 4)];
+
+		expect(hazardRatio(kept)).toBeCloseTo(hazardRatio(await study(WIDE, keys, 4)), 6);
+		expect(hazardRatio(kept)).toBeCloseTo(Math.exp(0.3), 1);
+		expect(hazardRatio(clamped)).toBeGreaterThan(2);
+		expect(messagesOf(kept)).toMatch(/"creatinine" are outside its bounds, and were used as recorded/);
+		expect(messagesOf(kept)).toMatch(/"days" are above its upper bound, and were used as recorded/);
+		expect(messagesOf(clamped)).toContain("Numbers were clamped");
+	});
+
+	it("change no result of a summary, a model or a derived column", async () => {
+		const analyses = [
+			{ kind: "table_one", by: "died", columns: ["creatinine", "seen", "doubled"] },
+			{ kind: "glm", formula: "log(creatinine) ~ days + grade" },
+			{ kind: "glm", family: "poisson", formula: "grade ~ doubled", offset: "log(days)" },
+			{ kind: "propensity", formula: "died ~ creatinine", name: "ipw" },
+			{ ...COX, kind: "meta_analysis" },
+		];
+		const keysWith = (bounds: number[]) => ({
+			analyses,
+			derive: { doubled: { expression: "2 * creatinine", bounds } },
+		});
+		expectSameNumbers(await study(SOFT, keysWith([1, 4])), await study(WIDE, keysWith([0, 40]), 4));
+	});
+
+	it("are missing as levels, with a remedy that keeps them", async () => {
+		const analyses = [{ kind: "glm", formula: "died ~ factor(grade)" }];
+		const dropped = await study(SOFT, { analyses });
+		expect(dropped.analyses[0]).toMatchObject({ records: 300, dropped: 100 });
+		expect(messagesOf(dropped)).toContain("unless the job lists them under `levels`");
+
+		const listed = await study(SOFT, { analyses, levels: { grade: [0, 1, 2, 3] } });
+		expectSameNumbers(listed, await study(WIDE, { analyses }, 4));
+	});
+
+	it("are censored with a warning where times are summed on a grid", async () => {
+		const analyses = [
+			{ kind: "kaplan_meier", time: "days", event: "died" },
+			{ ...COX, baseline: "common" },
+		];
+		const { warnings } = await study(SOFT, { analyses });
+		expect(warnings!.filter(({ code }) => code === "study.late_times")).toHaveLength(2);
+	});
+
+	it("are summed up to thousands of times the bounds, and refuse the analysis beyond", async () => {
+		const keys = { analyses: [{ kind: "table_one", columns: ["creatinine"] }] };
+		const withOutlier = (creatinine: number) => RECORDS.with(0, { ...RECORDS[0]!, creatinine });
+		const mean = withOutlier(99_999).reduce((sum, one) => sum + one.creatinine, 0) / RECORDS.length;
+
+		expect((await study(SOFT, keys, 5, withOutlier(99_999))).analyses[0]).toMatchObject({
+			rows: [{ overall: { mean: expect.closeTo(mean, 4) } }],
+		});
+		expect((await study(SOFT, keys, 5, withOutlier(1e12))).analyses[0]).toMatchObject({
+			refused: { code: "study.overflow", reason: expect.stringContaining("far outside") },
+		});
+	});
+});
+
+describe("the trial", () => {
+	const within = {
+		y: RECORDS.map(({ died }) => died),
+		x: RECORDS.map((_, row) => 100 * fraction(row, Math.E)),
+	};
+	const schema = schemaOf(within);
+	const job = jobOf(schema, { analyses: [{ kind: "glm", formula: "y ~ x" }] });
+	const earlier = [{ title: "earlier", isAccepted: true, study: { ...job, revision: 4 as const } }];
+
+	it("flags a few values that an earlier study clamped, because the difference reveals them", async () => {
+		const { findings } = await tryOn({ ...within, x: within.x.with(7, 130) }, job, earlier);
+		expect(findings.join()).toContain("differ for only 1 record");
+	});
+
+	it("passes the same study if no value is outside", async () => {
+		expect((await tryOn(within, job, earlier)).findings).toEqual([]);
+	});
+});
+
+it("clamps values in a private study, which scales its sums by the bounds", () => {
+	const privacy = { mechanism: "distributed_gaussian", epsilon: 1 };
+	const job = jobOf(schemaOf({ x: [0, 5] }), {
+		analyses: [{ kind: "table_one", columns: ["x"] }],
+		privacy,
+	} as Study);
+	const records = { rows: 1, codesOf: () => () => 9 };
+
+	expect(job.revision).toBe(5);
+	expect([...studyTable(records, studyOf(job).columns, 0).values("x")]).toEqual([5]);
+});
