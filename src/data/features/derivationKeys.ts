@@ -23,7 +23,9 @@ const derivedColumn = z.strictObject(
 			.union([z.tuple([number, number]), z.tuple([date, date])])
 			.refine(([least, largest]) => least < largest, "the lower bound must be below the upper one")
 			.optional()
-			.describe("Public minimum and maximum, required for a number or a date. Values outside them are clamped, except in an exact study."),
+			.describe(
+				"Public minimum and maximum, required for a number or a date. Values outside them are clamped, except in an exact study.",
+			),
 		missing: z
 			.union([number, z.boolean(), z.enum(["yes", "no"]), date])
 			.optional()

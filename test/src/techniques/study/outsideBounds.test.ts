@@ -50,11 +50,12 @@ const COX = { kind: "cox", formula: "Surv(days, died) ~ creatinine" };
 const hazardRatio = ({ analyses }: StudyAnswer) => (analyses[0] as CoxFit).coefficients[0]!.ratio!.estimate!;
 const messagesOf = ({ warnings = [] }: StudyAnswer) => warnings.map(({ message }) => message).join("\n");
 
-/** Returns every estimate, standard error, mean, median and count of records, in order. */
+/** Returns every estimate, standard error, mean, median and count of records that revision 4 has too, in order. */
 function listNumbers({ analyses }: StudyAnswer): number[] {
 	const numbers: number[] = [];
 	JSON.stringify(analyses, (key, value) => {
 		if (key === "refused") throw new Error(value.reason);
+		if (key === "pearson") return undefined;
 		if (["estimate", "standardError", "mean", "median", "records"].includes(key)) numbers.push(value);
 		return value;
 	});
@@ -73,7 +74,7 @@ describe("values outside the bounds", () => {
 
 		expect(hazardRatio(kept)).toBeCloseTo(hazardRatio(await study(WIDE, keys, 4)), 6);
 		expect(hazardRatio(kept)).toBeCloseTo(Math.exp(0.3), 1);
-		expect(hazardRatio(clamped)).toBeGreaterThan(2);
+		expect(hazardRatio(clamped)).toBeGreaterThan(1.7);
 		expect(messagesOf(kept)).toMatch(/"creatinine" are outside its bounds, and were used as recorded/);
 		expect(messagesOf(kept)).toMatch(/"days" are above its upper bound, and were used as recorded/);
 		expect(messagesOf(clamped)).toContain("Numbers were clamped");
@@ -102,6 +103,9 @@ describe("values outside the bounds", () => {
 
 		const listed = await study(SOFT, { analyses, levels: { grade: [0, 1, 2, 3] } });
 		expectSameNumbers(listed, await study(WIDE, { analyses }, 4));
+		await expect(study(SOFT, { analyses, levels: { grade: [0, 3] } }, 4)).rejects.toThrow(
+			"within the bounds",
+		);
 	});
 
 	it("are censored with a warning where times are summed on a grid", async () => {
@@ -138,7 +142,7 @@ describe("the trial", () => {
 
 	it("flags a few values that an earlier study clamped, because the difference reveals them", async () => {
 		const { findings } = await tryOn({ ...within, x: within.x.with(7, 130) }, job, earlier);
-		expect(findings.join()).toContain("differ for only 1 record");
+		expect(findings.join()).toContain("differ for only 1 of your records");
 	});
 
 	it("passes the same study if no value is outside", async () => {

@@ -121,7 +121,7 @@ describe("selecting rows", () => {
 			/estimated from other rows/,
 		],
 		[[LAST], { levels: { sex: [0, 1] } }, /levels.sex: .*no such numeric column/],
-		[[LAST], { levels: { edema: [0, 2] } }, /within the bounds 0 to 1/],
+		[[LAST], { levels: { edema: [0, 0] } }, /list each level once/],
 		[[LAST], { labels: { agee: "Age" } }, /Did you mean "age"/],
 		[[LAST], { labels: { sex: { levels: { x: "Other" } } } }, /no level "x"/],
 	])("refuses a bad key before approval, %#", (analyses, keys, message) => {
