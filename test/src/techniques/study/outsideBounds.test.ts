@@ -42,8 +42,12 @@ grade,form,,text,Grade,,,integer,${ranges.grade},
 seen,form,,text,Seen,,,date_ymd,${ranges.seen},`);
 	const { description } = await readSchemaFile(dictionary);
 	const spec = { ...jobOf(description, keys), revision } as ResolvedStudyJob;
-	const lines = [Object.keys(records[0]!), ...records.map(Object.values)].map((cells) => cells.join());
-	return runStudy(spec, planOf(spec), await recordsOfSites(spec, lines));
+	const lines = records.map((record) => Object.values(record).join());
+	return runStudy(
+		spec,
+		planOf(spec),
+		await recordsOfSites(spec, [Object.keys(records[0]!).join(), ...lines]),
+	);
 }
 
 const COX = { kind: "cox", formula: "Surv(days, died) ~ creatinine" };
