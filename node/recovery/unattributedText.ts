@@ -31,7 +31,7 @@ function explainDataset({
 			remedy: [
 				{ condition: "If they read its own records", command: `${attribute} --to ${name}` },
 				{
-					condition: "If they read another dataset's, add it if necessary. Then",
+					condition: "If another dataset here has the records that they read",
 					command: `${attribute} --to DATASET`,
 				},
 			],
@@ -42,7 +42,7 @@ function explainDataset({
 		jobs,
 		remedy: [
 			{
-				condition: "Add the records under any name, unless a dataset has them. Then",
+				condition: "Once a dataset here has these records, under any name",
 				command: `${attribute} --to DATASET`,
 			},
 			{ condition: "If they are in no dataset, and gone for good", command: `${attribute} --gone` },

@@ -89,7 +89,7 @@ async function althing(node: FleetNode, ...args: string[]): Promise<string> {
 }
 
 async function spentAtHarbor(): Promise<number> {
-	return (await harbor.call("budget.show", {})).budgets[0]!.epsilonSpent!;
+	return (await harbor.call("budget.show", { dataset: SET })).budgets[0]!.epsilonSpent!;
 }
 
 /** Returns the arguments that restore it. */
@@ -191,6 +191,13 @@ it("charges nothing twice after a second loss, and freezes again if it was unfro
 }) => {
 	await althing(harbor, "backup", join(fleet.base, "second"));
 	await completed(north, count("between"));
+	for (const [index, { client }] of fleet.nodes.entries())
+		await addDataset(client, {
+			name: "copy",
+			path: join(fleet.base, `trial-${index}.csv`),
+			description: SET,
+		});
+	await completed(north, { ...count("renamed"), data: { set: "copy" } });
 	const spent = await spentAtHarbor();
 	await althing(harbor, ...(await loseDisk("second")));
 	await harbor.start();
@@ -205,7 +212,17 @@ it("charges nothing twice after a second loss, and freezes again if it was unfro
 	};
 	const { jobs, frozen } = await until(collected, { what: "the reports", timeoutMs: 60_000, signal });
 	expect(frozen).toEqual(["organization"]);
-	expect(jobs.flatMap(({ name, epsilon }) => (epsilon ? name : []))).toEqual(["between"]);
-	expect(await spentAtHarbor()).toBeCloseTo(spent, 6);
+	expect(jobs.flatMap(({ name, epsilon }) => (epsilon ? name : []))).toEqual(["between", "renamed"]);
+	// The split of a job on an unknown name is unknown too, which costs a little more.
+	const counted = await spentAtHarbor();
+	expect(counted).toBeGreaterThan(spent - 1e-6);
+	expect(counted).toBeLessThan(spent + 0.1);
+
+	const listed = /Dataset copy is not in the backup.*\(renamed\), submitted by North Clinic/s;
+	expect(await althing(harbor, "budget", "show")).toMatch(listed);
+	expect(JSON.stringify(await doctor(harbor))).toMatch(listed);
+	await althing(harbor, "budget", "attribute", "copy", "--to", SET);
+	expect(await althing(harbor, "budget", "tree")).not.toMatch(listed);
+	expect(await spentAtHarbor()).toBeCloseTo(counted, 9);
 	expect(await harbor.call("budget.audit", {})).toMatchObject({ differences: [] });
 });

@@ -18,6 +18,7 @@ import { MissedJobs } from "../../../node/recovery/missedJobs.ts";
 import { Recovery } from "../../../node/recovery/recovery.ts";
 import { attributeSpending, describeUnattributed } from "../../../node/recovery/unattributed.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
+import { checkFile } from "../../../node/training/joint/ownFile.ts";
 import type { NewEntry } from "../../../src/audit/entry.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -663,6 +664,13 @@ describe("spending that nobody has attributed", () => {
 		expect(isCharged()).toEqual([true, false, false]);
 		await start();
 		expect([isCharged(), described().withoutToken]).toEqual([[true, false, false], undefined]);
+	});
+
+	it("is not taken by a file that a proposer's dataset name would register", async () => {
+		await report();
+		await expect(
+			checkFile({ ledger: budgets.ledger } as never, { path: "a.csv" }, { name: SET } as never, "y"),
+		).rejects.toMatchObject({ code: "data.budget_unclaimed" });
 	});
 
 	it("is named by the doctor, with the job's facts and the command", async () => {
