@@ -1,16 +1,18 @@
 /** `althing doctor` names the results of each released store that the advisories concern. */
 import { expect, it, onTestFinished } from "vitest";
 import type { AdvisoryView } from "../../node/api/operations/advisories.ts";
+import { affectedReleases } from "../../node/monitoring/advisories/list/advisory.ts";
+import { ADVISORIES } from "../../node/monitoring/advisories/list/index.ts";
+import type { ReleasedCommit } from "./commits.ts";
 import { waitFor } from "./expectations.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
 
 const NORTH = "north-clinic";
 const LONG = { timeout: 300_000 };
 
-async function open(commit: string): Promise<ReleasedOrganizations> {
+async function open(commit: ReleasedCommit): Promise<ReleasedOrganizations> {
 	const organizations = await ReleasedOrganizations.unpack(commit, [NORTH]);
 	onTestFinished(() => organizations.end());
-	if (commit === "50e6a5ce") organizations.setDate("2026-12-31T12:00:00Z");
 	await organizations.start();
 	return organizations;
 }
@@ -86,4 +88,11 @@ it("finds the results of store format 9, and no new one", LONG, async () => {
 	const later = await examine(organizations);
 	expect(later["ALT-046"]).toEqual(found["ALT-046"]);
 	expect(JSON.stringify(later)).not.toMatch(/job fresh|dataset admissions/);
+});
+
+it("finds no result of 0.4.0 for a fault that it had fixed", LONG, async () => {
+	const found = await examine(await open("d6ae07fd"));
+	const fixedBefore = ADVISORIES.filter((advisory) => !affectedReleases(advisory).includes("0.4.0"));
+
+	expect(fixedBefore.filter(({ id }) => id in found).map(({ id }) => [id, found[id]])).toEqual([]);
 });

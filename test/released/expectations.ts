@@ -1,7 +1,19 @@
 /** Helpers for comparing a released version's data with what the current daemons make of it. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
 import { expect } from "vitest";
+import type { JobDetail } from "../../node/index.ts";
 import { until } from "../../testnet/deadline.ts";
+import type { ReleasedCommit } from "./commits.ts";
 import type { ReleasedOrganizations } from "./organizations.ts";
+
+/** Returns what each command printed, by organization and command. A command that failed has `error` with its code. */
+export function readAnswers(commit: ReleasedCommit): Record<string, Record<string, unknown>> {
+	return JSON.parse(
+		gunzipSync(readFileSync(join(import.meta.dirname, commit, "answers.json.gz"))).toString(),
+	);
+}
 
 /** What is the same on every machine and at every moment: only the ends of absolute paths were kept. */
 function lasting(answer: unknown): object {
@@ -17,16 +29,100 @@ export async function waitFor(what: string, test: () => Promise<boolean>, why?: 
 	await until(async () => (await test()) || undefined, limits, why);
 }
 
+/** Waits for a node that was killed to apply its last round, which it does from its journal some time after its start. */
+export async function waitForRound(
+	organizations: ReleasedOrganizations,
+	slug: string,
+	job: string,
+	round: number,
+): Promise<void> {
+	const client = await organizations.client(slug);
+	await waitFor(`${slug} to apply round ${round}`, async () => {
+		const { models } = await client.call("model.list", {});
+		return models.some((model) => model.job === job && model.round === round);
+	});
+}
+
 /** Expects each command to print what the release printed, new fields aside. */
 export async function expectAnswers(
 	organizations: ReleasedOrganizations,
 	slug: string,
 	answers: Readonly<Record<string, unknown>>,
 ): Promise<void> {
-	for (const [command, answer] of Object.entries(answers))
-		expect
-			.soft(await organizations.answer(slug, command), `althing ${command}`)
-			.toMatchObject(lasting(answer));
+	for (const [command, answer] of Object.entries(answers)) {
+		const printed = await organizations.answer(slug, command).catch((error: unknown) => ({ error }));
+		expect.soft(printed, `althing ${command}`).toMatchObject(lasting(answer));
+	}
+}
+
+/** Expects the token `NAME.token` to list this many jobs, and to be refused an administrator's command. */
+export async function expectLimitedToken(
+	organizations: ReleasedOrganizations,
+	slug: string,
+	name: string,
+	jobCount: number,
+): Promise<void> {
+	const token = ["--token-file", organizations.path(slug, `${name}.token`)];
+	expect(await organizations.answer(slug, "job ls", token)).toHaveProperty("jobs.length", jobCount);
+	await expect(organizations.answer(slug, "token create other --role admin", token)).rejects.toMatchObject({
+		code: "rpc.forbidden",
+	});
+}
+
+/** Waits until a job has ended at this organization, and expects it to have completed. */
+export async function expectCompleted(
+	organizations: ReleasedOrganizations,
+	slug: string,
+	job: string,
+): Promise<JobDetail> {
+	const client = await organizations.client(slug);
+	await waitFor(`${slug} to end the job`, async () => {
+		const { state } = await client.call("job.status", { job });
+		return ["completed", "failed", "aborted", "rejected", "expired"].includes(state);
+	});
+
+	const detail = await client.call("job.show", { job });
+	expect(detail.state, detail.reason).toBe("completed");
+	return detail;
+}
+
+/**
+ * Expects all organizations to finish an interrupted job with the same model, and with ledgers that match their journals.
+ * @param before the job as `slug` showed it before the others were there
+ */
+export async function expectOneModel(
+	organizations: ReleasedOrganizations,
+	slug: string,
+	before: JobDetail,
+): Promise<void> {
+	const hashes = new Set<string>();
+	for (const other of organizations.slugs) {
+		const { round, history } = await expectCompleted(organizations, other, before.id);
+		expect(round).toBe(before.rounds);
+		if (other === slug) expect(history.slice(0, before.round)).toEqual(before.history);
+		expect(await organizations.answer(other, "budget audit")).toMatchObject({ differences: [] });
+
+		const { models } = await (await organizations.client(other)).call("model.list", {});
+		hashes.add(models.find((model) => model.job === before.id && model.round === round)!.hash);
+	}
+	expect(hashes.size).toBe(1);
+}
+
+/** Restarts the nodes alone at a date by which the token `NAME.token` has ended, and expects their logs to verify. */
+export async function expectOpensLater(
+	organizations: ReleasedOrganizations,
+	slug: string,
+	name: string,
+	date: string,
+): Promise<void> {
+	await organizations.stop();
+	organizations.setDate(date);
+	await organizations.start();
+
+	const token = ["--token-file", organizations.path(slug, `${name}.token`)];
+	await expect(organizations.answer(slug, "job ls", token)).rejects.toThrow(/expired/);
+	for (const other of organizations.slugs)
+		expect(await organizations.answer(other, "audit verify")).toMatchObject({ holds: true });
 }
 
 /** Expects a report of each completed job, and returns them. */

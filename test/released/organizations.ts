@@ -11,21 +11,23 @@ import { parseDocument } from "yaml";
 import { createOutput } from "../../node/cli/common/output.ts";
 import { createSession, type GlobalOptions } from "../../node/cli/common/session.ts";
 import { buildProgram } from "../../node/cli/main.ts";
+import { DATASETS } from "../../node/data/registered.ts";
+import { openKeystore } from "../../node/keystore/keystore.ts";
 import { freePort } from "../../node/network/freePort.ts";
 import { createRpcClient, type RpcClient } from "../../node/rpc/client.ts";
+import { openStore, STORE_FOLDER } from "../../node/store/store.ts";
+import { type ReleasedCommit, UNPACKED_AT } from "./commits.ts";
 
 const DAEMONS = fileURLToPath(new URL("./daemons.ts", import.meta.url));
 const FENCE = new URL("./onlyPorts.mjs", import.meta.url);
 const CLOCK = new URL("./shiftedClock.mjs", import.meta.url);
-/** Just after the newest archive was made. The daemons start then, so that no token, share or schedule falls due. */
-const UNPACKED_AT = "2026-12-28T16:00:00Z";
 
 export class ReleasedOrganizations {
 	readonly #home: string;
 	/** Folders of the archive, one an organization. */
 	readonly slugs: readonly string[];
 	#process: ChildProcess | undefined;
-	#clockOffsetMs = Date.parse(UNPACKED_AT) - Date.now();
+	#clockOffsetMs = 0;
 
 	private constructor(home: string, slugs: readonly string[]) {
 		this.#home = home;
@@ -33,12 +35,14 @@ export class ReleasedOrganizations {
 	}
 
 	/** Unpacks a fresh copy of `test/released/<commit>/organizations.tar.gz`, to run `slugs` or all of it. */
-	static async unpack(commit: string, slugs?: readonly string[]): Promise<ReleasedOrganizations> {
+	static async unpack(commit: ReleasedCommit, slugs?: readonly string[]): Promise<ReleasedOrganizations> {
 		const home = await mkdtemp(join(tmpdir(), "althing-released-"));
 		const archive = fileURLToPath(new URL(`./${commit}/organizations.tar.gz`, import.meta.url));
 		await promisify(execFile)("tar", ["-xzf", archive, "-C", home]);
 		// What lies beside them later is no organization.
-		return new ReleasedOrganizations(home, slugs ?? (await readdir(home)));
+		const organizations = new ReleasedOrganizations(home, slugs ?? (await readdir(home)));
+		organizations.setDate(UNPACKED_AT[commit]);
+		return organizations;
 	}
 
 	path(slug: string, ...rest: string[]): string {
@@ -104,6 +108,36 @@ export class ReleasedOrganizations {
 		return peers;
 	}
 
+	/**
+	 * Stops the nodes, and points each registration of a dataset at its unpacked file, as if the file had never moved.
+	 * Registering it again would end the standing approvals for it.
+	 * @returns peer ids by slug
+	 */
+	async stopAndRelocate(name: string): Promise<Record<string, string>> {
+		await this.stop();
+		const peers: Record<string, string> = {};
+		for (const slug of this.slugs) {
+			const directory = this.path(slug, "node");
+			const passphrase = (await readFile(this.path(slug, "passphrase"), "utf8")).trim();
+			const { storeKey, peer } = await openKeystore({ directory, passphrase });
+			peers[slug] = peer;
+
+			const store = await openStore({
+				directory: join(directory, STORE_FOLDER),
+				key: storeKey,
+				mustExist: true,
+			});
+			try {
+				const datasets = store.collection(DATASETS);
+				const [dataset, path] = [(await datasets.get(name))!, this.path(slug, `${name}.csv`)];
+				await datasets.put(name, { ...dataset, path, inMemory: { ...dataset.inMemory!, path } });
+			} finally {
+				await store.close();
+			}
+		}
+		return peers;
+	}
+
 	/** SIGTERM; resolves when all have stopped. */
 	async stop(): Promise<void> {
 		await this.#end("SIGTERM");
@@ -128,7 +162,7 @@ export class ReleasedOrganizations {
 	async answer(slug: string, command: string, options: readonly string[] = []): Promise<unknown> {
 		const printed: string[] = [];
 		const stdout = { write: (text: string) => printed.push(text) };
-		const out = createOutput(true, { stdout, stderr: stdout });
+		const out = createOutput(true, { stdout, stderr: { write: () => true } });
 		const program = buildProgram((bound, handler) => {
 			bound.action(async () => {
 				const session = createSession(bound.optsWithGlobals<GlobalOptions>(), out);

@@ -1,0 +1,94 @@
+/** Data directories written by commit 50e6a5ce open whole. Their interrupted job, approvals, tokens and key keep working. */
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import type { JobDetail, KeyStatus } from "../../node/index.ts";
+import {
+	expectAnswers,
+	expectCompleted,
+	expectLimitedToken,
+	expectOneModel,
+	expectOpensLater,
+	expectRenewal,
+	expectReports,
+	readAnswers,
+	waitForRound,
+} from "./expectations.ts";
+import { ReleasedOrganizations } from "./organizations.ts";
+
+/** Stopped after 14 of 60 rounds. */
+const INTERRUPTED = "9eed838f8f0cbe4ec9fbce8e80c08694";
+const [NORTH, HARBOR] = ["north-clinic", "harbor-hospital"];
+const JOBS = join(import.meta.dirname, "50e6a5ce/jobs");
+const TEST_MS = 600_000;
+
+const answers = readAnswers("50e6a5ce");
+let organizations: ReleasedOrganizations;
+
+beforeAll(async () => {
+	organizations = await ReleasedOrganizations.unpack("50e6a5ce");
+	await organizations.start();
+	await waitForRound(organizations, "eastgate", INTERRUPTED, 14);
+}, TEST_MS);
+
+afterAll(() => organizations?.end());
+
+describe("each organization alone", { timeout: TEST_MS }, () => {
+	it.each(Object.keys(answers))("%s answers as it did, new fields aside", async (slug) => {
+		await expectAnswers(organizations, slug, answers[slug]!);
+	});
+
+	it("reports each completed job", async () => {
+		expect(await expectReports(organizations, NORTH)).toHaveLength(4);
+	});
+
+	it.each([
+		["analyst", NORTH],
+		["officer", HARBOR],
+	])("keeps the %s's token within its role", async (name, slug) => {
+		await expectLimitedToken(organizations, slug, name, 6);
+	});
+});
+
+describe("all three together", { timeout: TEST_MS }, () => {
+	let before: JobDetail;
+
+	beforeAll(async () => {
+		before = await (await organizations.client(NORTH)).call("job.show", { job: INTERRUPTED });
+		await organizations.registerMoved("admissions");
+		await organizations.start(await organizations.stopAndRelocate("visits"));
+	}, TEST_MS);
+
+	it("finish the interrupted job with one model", async () => {
+		expect(before).toMatchObject({ round: 14, rounds: 60 });
+		await expectOneModel(organizations, NORTH, before);
+	});
+
+	it.each(["expired-count", "interrupted", "mixed-study", "site-study"])("still plan %s", async (name) => {
+		const plan = await organizations.answer(NORTH, `job check ${join(JOBS, `${name}.yaml`)}`);
+		expect(plan).toMatchObject({ problems: [], cost: expect.anything() });
+	});
+
+	it("run a new job under their standing approvals", async () => {
+		const client = await organizations.client(NORTH);
+		const spec = {
+			name: "ages",
+			description: "Readmission project: ages",
+			technique: "study",
+			data: { set: "visits" },
+			privacy: { mechanism: "distributed_gaussian", epsilon: 0.5, unit: "person" },
+			analyses: [{ kind: "table_one", columns: ["age"] }],
+		};
+		const { id } = await client.call("job.submit", { spec });
+
+		await expectCompleted(organizations, NORTH, id);
+		expect((await expectCompleted(organizations, HARBOR, id)).decidedBy).toContain("standing approval");
+	});
+
+	it("renew their shares of the same key", async () => {
+		await expectRenewal(organizations, NORTH, (answers[NORTH]!["keys show"] as KeyStatus).key!);
+	});
+});
+
+it("opens years later, when the tokens have ended", { timeout: TEST_MS }, async () => {
+	await expectOpensLater(organizations, NORTH, "analyst", "2032-01-01");
+});
