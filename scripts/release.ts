@@ -10,15 +10,17 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { sourceCommit } from "../node/build.ts";
+import { RELEASES } from "../node/monitoring/advisories/list/releases.ts";
 import { VERSION } from "../node/version.ts";
 import { buildArtifacts, TARBALL, trySdks } from "./releases/artifacts.ts";
 import { verifyChecksums } from "./releases/checksums.ts";
 import { ROOT } from "./releases/earlierBuild.ts";
+import { requirePreviousRelease, requireRecords } from "./releases/records.ts";
 import { runSteps, type Step } from "./releases/runSteps.ts";
 import { requireChangelogEntry, requireCleanTree, requireOneVersion } from "./releases/sources.ts";
 
 /** The release that operators upgrade from. */
-const PREVIOUS_RELEASE = "50e6a5ce";
+const PREVIOUS_RELEASE = "d6ae07fd2";
 const CANDIDATE = join(ROOT, "reports/release/candidate");
 const RELEASE = join(ROOT, `reports/release/althing-${VERSION}`);
 
@@ -49,6 +51,13 @@ const STEPS: Record<string, Step> = {
 	changelog: {
 		purpose: `its first entry is ${VERSION}`,
 		run: () => requireChangelogEntry(readFileSync(join(ROOT, "CHANGELOG.md"), "utf8"), VERSION),
+	},
+	records: {
+		purpose: `${PREVIOUS_RELEASE} is the previous release, and the compatibility tests have its records`,
+		run() {
+			requirePreviousRelease(ROOT, PREVIOUS_RELEASE, RELEASES.at(-2)!);
+			requireRecords(ROOT, PREVIOUS_RELEASE);
+		},
 	},
 	docs: {
 		purpose: "npm run docs changes nothing, and the site builds",

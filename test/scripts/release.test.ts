@@ -8,6 +8,7 @@ import { VERSION } from "../../node/version.ts";
 import { isInstalled } from "../../scripts/containers/programs.ts";
 import { stampBundle } from "../../scripts/package/stamp.ts";
 import { verifyChecksums, writeChecksums } from "../../scripts/releases/checksums.ts";
+import { requirePreviousRelease, requireRecords } from "../../scripts/releases/records.ts";
 import { runSteps } from "../../scripts/releases/runSteps.ts";
 import { requireChangelogEntry, requireCleanTree } from "../../scripts/releases/sources.ts";
 import {
@@ -131,6 +132,29 @@ describe.skipIf(!isInstalled("git"))("the commit", () => {
 		expect(requireCleanTree(root)).toBe(hash);
 		writeFileSync(join(root, file), "");
 		expect(() => requireCleanTree(root)).toThrow(file);
+	});
+});
+
+describe("the previous release", () => {
+	it("needs its records", () => {
+		expect(() => requireRecords(ROOT, "d6ae07fd2")).not.toThrow();
+		expect(() => requireRecords(ROOT, "0123abcd9")).toThrow(/0123abcd\/surface.json.*commits.ts/s);
+	});
+
+	it("needs every one of them", () => {
+		const missing = () => requireRecords(ROOT, "50e6a5ce");
+		expect(missing).toThrow(/50e6a5ce\/studies.json.br.*wire\/50e6a5ce.json.br/s);
+		expect(missing).not.toThrow(/surface|commits/);
+	});
+
+	it.skipIf(!isInstalled("git"))("must be a commit of the version before this one", () => {
+		const { root } = makeClone();
+		writeFileSync(join(root, "package.json"), JSON.stringify({ version: "1.1.0" }));
+		git(root, "add", ".");
+		git(root, "commit", "--quiet", "--message=Release");
+
+		expect(() => requirePreviousRelease(root, "HEAD", "1.1.0")).not.toThrow();
+		expect(() => requirePreviousRelease(root, "HEAD", "1.2.0")).toThrow("Set PREVIOUS_RELEASE");
 	});
 });
 
