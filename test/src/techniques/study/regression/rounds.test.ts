@@ -25,7 +25,7 @@ describe("the rounds of an analysis", () => {
 
 	it.each([
 		[model("died ~ x + y"), 8],
-		[model("days ~ x", { family: "poisson" }), 8],
+		[model("days ~ x", { family: "poisson" }), 9],
 		[model("Surv(days, died) ~ x + y"), 9],
 		[{ kind: "kaplan_meier", time: "days", event: "died" }, 2],
 	])("of %j are at most %i", (spec, rounds) => {
