@@ -148,6 +148,7 @@ methods_of <- function(call) {
       freeze = function(account, reason = NULL) call("budget.freeze", list(account = account, reason = reason)),
       unfreeze = function(account, force = NULL) call("budget.unfreeze", list(account = account, force = force)),
       missed = function() call("budget.missed", list()),
+      attribute = function(missed, to = NULL, gone = NULL, token = NULL) call("budget.attribute", list(missed = missed, to = to, gone = gone, token = token)),
       expire = function(account, expiresAt) call("budget.expire", list(account = account, expiresAt = expiresAt)),
       renew = function(account) call("budget.renew", list(account = account)),
       limit = function(account, analyst, epsilon = NULL) call("budget.limit", list(account = account, analyst = analyst, epsilon = epsilon)),

@@ -271,11 +271,11 @@ error of the class that is named here.
     \code{job}: text.
     Roles: admin, privacy_officer.
     Errors: \code{job.not_found}, \code{job.not_waiting}.}
-  \item{\code{node$job$curve(job, first = NULL)}}{Show a job's figures on this organization's own records and its script's scalars, beside the federation's, from round `first` (zero-based).
+  \item{\code{node$job$curve(job, first = NULL)}}{Show a job's figures on this organization's own records and its script's scalars, beside the federation's, from round `first` (zero-based); an auditor gets only the federation's.
     \code{job}: text.
     \code{first}: whole number.
     Roles: admin, privacy_officer, auditor.
-    Errors: \code{job.not_found}, \code{job.not_disclosed}.}
+    Errors: \code{job.not_found}.}
   \item{\code{node$job$file(job, path, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, mapping = NULL, review = NULL)}}{Name this organization's file for a job that asks for one; job.approve then accepts the job.
     \code{job}: text.
     \code{path}: text.
@@ -341,7 +341,7 @@ error of the class that is named here.
     \code{personal}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.removed}, \code{model.bad_input}, \code{model.not_finite}, \code{model.no_personal}, \code{model.clustered}, \code{job.not_disclosed}.}
-  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, againstColumn = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged.
+  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, againstColumn = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead.
     \code{job}: text.
     \code{dataset}: text.
     \code{by}: text or named list.
@@ -667,6 +667,13 @@ error of the class that is named here.
     Errors: \code{budget.not_found}, \code{budget.reports_missing}.}
   \item{\code{node$budget$missed()}}{After a restore, show who has reported the jobs since the backup, and what was charged for them.
     Roles: admin, privacy_officer, auditor.}
+  \item{\code{node$budget$attribute(missed, to = NULL, gone = NULL, token = NULL)}}{After a restore, say whose records some missed jobs read, or which access token submitted one.
+    \code{missed}: text.
+    \code{to}: text.
+    \code{gone}: TRUE or FALSE.
+    \code{token}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{budget.not_found}, \code{budget.analyst_not_found}.}
   \item{\code{node$budget$expire(account, expiresAt)}}{Set the time after which an account cannot be charged.
     \code{account}: text.
     \code{expiresAt}: text.

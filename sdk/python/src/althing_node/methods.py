@@ -1070,6 +1070,29 @@ class JobDetailSecureSum(TypedDict):
     windowSurvivors: NotRequired[int]
 
 
+class JobDetailModelCostCounted(TypedDict):
+    epsilon: float
+    delta: float
+    method: str
+
+
+class JobDetailModelCostParts(TypedDict):
+    kind: Literal["training", "starting_model", "schema", "count", "tuning"]
+    id: NotRequired[str]
+    epsilon: NotRequired[float]
+    delta: NotRequired[float]
+    gap: NotRequired[Literal["unknown", "no_noise", "other_unit"]]
+
+
+class JobDetailModelCost(TypedDict):
+    status: Literal["known", "unknown", "unbounded", "not_private"]
+    epsilon: NotRequired[float]
+    delta: NotRequired[float]
+    counted: NotRequired[JobDetailModelCostCounted]
+    parts: List[JobDetailModelCostParts]
+    notProtected: List[str]
+
+
 class JobDetailHeld(TypedDict):
     analyses: List[int]
     message: str
@@ -1194,6 +1217,7 @@ class JobDetail(TypedDict):
     forecast: NotRequired[JobDetailForecast]
     secureSum: NotRequired[JobDetailSecureSum]
     model: NotRequired[str]
+    modelCost: NotRequired[JobDetailModelCost]
     answer: NotRequired[dict[str, Any]]
     held: NotRequired[JobDetailHeld]
     partialAnswer: NotRequired[dict[str, Any]]
@@ -1332,6 +1356,7 @@ class JobCurveResult(TypedDict):
     job: str
     name: str
     rounds: List[JobCurveResultRounds]
+    ownFiguresWithheld: NotRequired[Literal[True]]
     notes: List[str]
 
 
@@ -1434,6 +1459,7 @@ class ModelSummary(TypedDict):
     delta: NotRequired[float]
     unit: NotRequired[Literal["record", "person", "organization"]]
     sitesPerPerson: NotRequired[int]
+    cost: JobDetailModelCost
     erasureWarning: NotRequired[str]
 
 
@@ -1483,8 +1509,8 @@ class ModelDetailCheckpoints(TypedDict):
 
 
 class ModelDetailPersonalPersonal(TypedDict):
-    loss: float
-    accuracy: float
+    loss: NotRequired[float]
+    accuracy: NotRequired[float]
     error: NotRequired[float]
 
 
@@ -1543,6 +1569,7 @@ class ModelDetail(TypedDict):
     delta: NotRequired[float]
     unit: NotRequired[Literal["record", "person", "organization"]]
     sitesPerPerson: NotRequired[int]
+    cost: JobDetailModelCost
     erasureWarning: NotRequired[str]
     checkpoints: NotRequired[List[ModelDetailCheckpoints]]
     architecture: dict[str, Any]
@@ -1686,6 +1713,7 @@ class ModelEvaluateResult(TypedDict):
     dataset: str
     unit: NotRequired[Literal["person"]]
     records: int
+    released: NotRequired[Literal[True]]
     measures: ModelEvaluateResultMeasures
     groups: NotRequired[ModelEvaluateResultGroups]
     distance: NotRequired[ModelEvaluateResultDistance]
@@ -2285,6 +2313,7 @@ class Budget(TypedDict):
     delegated: bool
     frozen: NotRequired[str]
     frozenBy: NotRequired[BudgetFrozenBy]
+    unattributed: NotRequired[List[str]]
     expiresAt: NotRequired[str]
     analysts: List[BudgetAnalysts]
     openedAt: str
@@ -2324,6 +2353,7 @@ class BudgetAccount(TypedDict):
     delegated: bool
     frozen: NotRequired[str]
     frozenBy: NotRequired[BudgetFrozenBy]
+    unattributed: NotRequired[List[str]]
     expiresAt: NotRequired[str]
     analysts: List[BudgetAnalysts]
     openedAt: str
@@ -2367,6 +2397,24 @@ class UnfrozenAccountMissedJobs(TypedDict):
     problem: NotRequired[str]
 
 
+class UnfrozenAccountMissedUnattributedJobs(TypedDict):
+    id: str
+    createdAt: str
+    epsilon: NotRequired[float]
+    delta: NotRequired[float]
+    exact: NotRequired[bool]
+    name: str
+    submitter: str
+    columns: List[str]
+
+
+class UnfrozenAccountMissedUnattributed(TypedDict):
+    dataset: str
+    account: str
+    reused: bool
+    jobs: List[UnfrozenAccountMissedUnattributedJobs]
+
+
 class UnfrozenAccountMissed(TypedDict):
     stage: Literal["none", "awaiting_seat", "collecting", "collected"]
     request: NotRequired[UnfrozenAccountMissedRequest]
@@ -2376,6 +2424,8 @@ class UnfrozenAccountMissed(TypedDict):
     jobs: List[UnfrozenAccountMissedJobs]
     unregistered: List[str]
     schemas: List[str]
+    unattributed: NotRequired[List[UnfrozenAccountMissedUnattributed]]
+    withoutToken: NotRequired[List[UnfrozenAccountMissedUnattributedJobs]]
 
 
 class UnfrozenAccount(TypedDict):
@@ -2400,6 +2450,7 @@ class UnfrozenAccount(TypedDict):
     delegated: bool
     frozen: NotRequired[str]
     frozenBy: NotRequired[BudgetFrozenBy]
+    unattributed: NotRequired[List[str]]
     expiresAt: NotRequired[str]
     analysts: List[BudgetAnalysts]
     openedAt: str
@@ -3524,10 +3575,10 @@ class JobMethods(Group):
         return self._call("job.continue", {"job": job})
 
     def curve(self, *, job: str, first: int | None = None) -> JobCurveResult:
-        """Show a job's figures on this organization's own records and its script's scalars, beside the federation's, from round `first` (zero-based).
+        """Show a job's figures on this organization's own records and its script's scalars, beside the federation's, from round `first` (zero-based); an auditor gets only the federation's.
 
         Roles: admin, privacy_officer, auditor.
-        Errors: job.not_found, job.not_disclosed.
+        Errors: job.not_found.
         """
         return self._call("job.curve", {"job": job, "first": first})
 
@@ -3614,7 +3665,7 @@ class ModelMethods(Group):
         return self._call("model.predict", {"job": job, "rows": rows, "personal": personal})
 
     def evaluate(self, *, job: str, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, againstColumn: str | None = None, personal: bool | None = None) -> ModelEvaluateResult:
-        """Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged.
+        """Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead.
 
         Roles: admin, privacy_officer, auditor.
         Errors: model.not_found, model.clustered, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.no_personal, model.not_finite, evaluation.no_records, evaluation.bad_column, evaluation.other_split, evaluation.too_large.
@@ -3997,6 +4048,14 @@ class BudgetMethods(Group):
         Roles: admin, privacy_officer, auditor.
         """
         return self._call("budget.missed", {})
+
+    def attribute(self, *, missed: str, to: str | None = None, gone: bool | None = None, token: str | None = None) -> UnfrozenAccountMissed:
+        """After a restore, say whose records some missed jobs read, or which access token submitted one.
+
+        Roles: admin, privacy_officer.
+        Errors: budget.not_found, budget.analyst_not_found.
+        """
+        return self._call("budget.attribute", {"missed": missed, "to": to, "gone": gone, "token": token})
 
     def expire(self, *, account: str, expiresAt: str) -> BudgetAccount:
         """Set the time after which an account cannot be charged.
