@@ -65,7 +65,7 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 	for (const { path } of trained.files)
 		expect(await readFile(path, "latin1")).not.toMatch(/ISOLATION|1000 in "/);
 	expect(await readFile(join(`${file}.model`, "model-card.md"), "utf8")).toMatch(
-		/epsilon 4 per person.*its number of persons rounded/,
+		/epsilon 4 per person.*its number of persons rounded/s,
 	);
 
 	const flags = ["--derive", "old:0..1=case when age > 30 then age / 100 end", "--label", "old"];
