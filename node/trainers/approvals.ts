@@ -16,7 +16,7 @@ import { createFolder, removeDurably, replaceFile } from "../store/durableFiles.
 import type { Collection, Store } from "../store/index.ts";
 import { hashCode, removeCompiled } from "./codeFolder.ts";
 
-/** The folder in the data directory for tokens and the logs of managed processes. */
+/** The folder in the data directory for tokens, the paths of approved folders, and the logs of managed processes. */
 export const TRAINERS_FOLDER = defineDataFile("trainers", "discard");
 const TOKEN = /^[0-9a-f]{64}$/;
 
@@ -61,8 +61,10 @@ export class Approvals {
 
 	static async open(options: ApprovalOptions): Promise<Approvals> {
 		const approvals = new Approvals(options);
-		for (const trainer of await approvals.#collection.list())
+		for (const trainer of await approvals.#collection.list()) {
 			approvals.#take(trainer, await approvals.#tokenOf(trainer.name));
+			await approvals.#recordFolder(trainer);
+		}
 		return approvals;
 	}
 
@@ -105,6 +107,7 @@ export class Approvals {
 			...(start === undefined ? {} : { start }),
 		};
 		const token = await this.#newToken(name);
+		await this.#recordFolder(trainer);
 		await this.#collection.put(name, trainer);
 		this.#take(trainer, token);
 	}
@@ -114,6 +117,7 @@ export class Approvals {
 		this.require(name);
 		await this.#collection.delete(name);
 		await removeDurably(this.#tokenPath(name));
+		await removeDurably(this.#folderNotePath(name));
 		this.#known.delete(name);
 		this.#tokens.delete(name);
 	}
@@ -164,6 +168,16 @@ export class Approvals {
 		await createFolder(join(this.#options.directory, TRAINERS_FOLDER));
 		await replaceFile(this.#tokenPath(name), `${token}\n`);
 		return token;
+	}
+
+	/** A FLARE script's process looks for the definition of its job in the whole folder, before it attaches. */
+	async #recordFolder({ name, folder }: ApprovedTrainer): Promise<void> {
+		const path = this.#folderNotePath(name);
+		if ((await readFile(path, "utf8").catch(() => undefined)) !== folder) await replaceFile(path, folder);
+	}
+
+	#folderNotePath(name: string): string {
+		return join(this.#options.directory, TRAINERS_FOLDER, `${name}.folder`);
 	}
 
 	#tokenPath(name: string): string {

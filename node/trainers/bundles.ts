@@ -22,6 +22,7 @@ import {
 	type VersionStore,
 	type WaitingVersion,
 } from "./bundleVersions.ts";
+import { listFlareFiles, requirePlainFlareJob } from "./flareJob.ts";
 import { type IsolationOptions, testedPython } from "./isolation.ts";
 import { SANDBOXES_FOLDER, Sandbox, type SandboxOptions, unpack } from "./sandbox.ts";
 import { type Asker, StartQueue } from "./startQueue.ts";
@@ -100,7 +101,7 @@ export class Bundles {
 
 	/**
 	 * Keeps a new version for review, if this node could run it. Runs none of its code.
-	 * @throws AlthingError `policy.bundles`, `trainer.no_isolation`, `trainer.unmet_requirements`
+	 * @throws AlthingError `policy.bundles`, `trainer.no_isolation`, `trainer.unmet_requirements`, `trainer.bad_bundle`
 	 */
 	async receive(name: string, bundle: Bundle, submitter: PeerId): Promise<WaitingVersion> {
 		await this.requireRunnable(name, bundle);
@@ -134,8 +135,13 @@ export class Bundles {
 		await this.#inTurn(async () => {
 			// Code that is not there cannot run, whatever the operator's environment puts on Python's path.
 			const files = bundle.files.filter(({ path }) => DECLARATIONS.includes(path));
-			const folder = await unpack(isolation.directory, { files });
-			await testedPython(isolation, name, folder).finally(() => rm(folder, { recursive: true, force: true }));
+			const folder = await unpack(isolation.directory, { files: [...files, ...listFlareFiles(bundle)] });
+			try {
+				const python = await testedPython(isolation, name, folder);
+				await requirePlainFlareJob(isolation.config, python, name, bundle);
+			} finally {
+				await rm(folder, { recursive: true, force: true });
+			}
 		});
 	}
 

@@ -21,7 +21,12 @@ export function entryOf(config: BundlesConfig, version: JobCode, bundle: Bundle)
 			return [`${folder}/${SCRIPT}`, ...options];
 		case "flare": {
 			const { script, model } = readManifest(bundle).flare!;
-			const adapter = [name, `${folder}/${script}`, `--model=${model}`, `--folder=${folder}`];
+			const adapter = [
+				name,
+				`${folder}/${script}`,
+				...(model ? [`--model=${model}`] : []),
+				`--folder=${folder}`,
+			];
 			return ["-m", "althing_node.flare", ...adapter, "--", ...options];
 		}
 		case "flower": {

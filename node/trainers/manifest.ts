@@ -33,7 +33,10 @@ const manifestSchema = z.strictObject({
 	flare: z
 		.strictObject({
 			script: z.string().regex(/^\w[\w./-]*\.py$/, "a Python file in the folder, such as client.py"),
-			model: z.string().regex(/^[A-Za-z_][\w.]*:[A-Za-z_]\w*$/, "a module and a class, such as model:Net"),
+			model: z
+				.string()
+				.regex(/^[A-Za-z_][\w.]*:[A-Za-z_]\w*$/, "a module and a class, such as model:Net")
+				.optional(),
 		})
 		.optional(),
 });

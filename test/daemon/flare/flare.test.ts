@@ -1,12 +1,14 @@
 /** Unchanged scripts for FLARE's Client API on three nodes, compared with FLARE's own FedAvg. */
 
 import { type ChildProcess, execFile } from "node:child_process";
+import { once } from "node:events";
 import { appendFile, cp, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { RoundView } from "../../../node/api/jobs/jobs.ts";
+import { describeAbortedTrainers } from "../../../node/cli/jobs/abortText.ts";
 import { readCodeFolder } from "../../../node/cli/jobs/codeFolder.ts";
 import { canRunIsolated, ISOLATED } from "../../../testnet/ray/isolation.ts";
 import { findPython } from "../../python.ts";
@@ -184,6 +186,40 @@ describe.skipIf(!canRun)("a FLARE script on three nodes", { timeout: TEST_MS }, 
 		const { rounds } = await fleet.node(1).call("job.curve", { job });
 		expect(rounds[0]?.scalars).toMatchObject([{ tag: "train_loss", count: 22 }]);
 		await annotate(JSON.stringify({ largest, althing: history.map(named), flare: flare.metrics }));
+	});
+
+	it("interrupts a script when its job is aborted, and gives it exactly the rounds of the next job", async () => {
+		const folder = join(TESTS, "endless");
+		const processes = [];
+		for (const node of fleet.nodes) {
+			await node.call("trainer.add", { name: "endless", folder });
+			const adapter = ["-m", "althing_node.flare", "endless", join(folder, "client.py")];
+			processes.push(python(scratch, {}, ...adapter, "--data-dir", node.directory));
+		}
+		const ended = Promise.all(processes);
+		const training = Promise.all(processes.map(({ child }) => once(child.stdout!, "data")));
+		for (const node of fleet.nodes) await Promise.race([ended, register(node, "endless")]);
+
+		const node = fleet.node(0);
+		async function submit(settings: object): Promise<string> {
+			const { id } = await node.call("job.submit", { spec: jobOf("endless", settings) });
+			await approveFromInbox(fleet.nodes.slice(1), id);
+			return id;
+		}
+		const aborted = await submit({ rounds: 100 });
+		await training;
+		await node.call("job.abort", { job: aborted });
+		expect(describeAbortedTrainers((await node.call("job.show", { job: aborted })).spec)).toContain(
+			"interrupts its training",
+		);
+
+		const { history, finalEvaluation } = await node.untilCompleted(await submit({}));
+		expect(history.map(named)).toEqual([{ passes: 1 }, { passes: 2 }]);
+		expect(named(finalEvaluation!)).toEqual({});
+		for (const { stdout, stderr } of await ended) {
+			expect(stdout).toBe("waits\nhas trained 2 times\n");
+			expect(stderr).toContain(`Job ${aborted.slice(0, 12)} has ended (aborted)`);
+		}
 	});
 
 	it("continues after a script's exception, and stops early", async () => {

@@ -40,6 +40,12 @@ it("passes them to a Flower app and to a FLARE script", () => {
 	expect(entry({ lr: 1 }, { "althing.yaml": manifest, "train.py": "" }).join(" ")).toBe(
 		"-m althing_node.flare net /althing/code/train.py --model=model:Net --folder=/althing/code -- --lr=1",
 	);
+	const withoutModel = { "althing.yaml": "flare: { script: train.py }", "train.py": "" };
+	expect(entry(undefined, withoutModel).slice(-3)).toEqual([
+		"/althing/code/train.py",
+		"--folder=/althing/code",
+		"--",
+	]);
 	expect(() => entry({}, { "althing.yaml": manifest })).toThrow("names train.py, which it lacks");
 });
 

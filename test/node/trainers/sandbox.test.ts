@@ -471,6 +471,23 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		});
 	});
 
+	it("is refused before its review if its FLARE job has a filter that the operator has not waived", async () => {
+		const files = {
+			"althing.yaml": "flare: { script: train.py }",
+			"job.py": "raise SystemExit(1)\nfrom nvflare.app_common.filters import ExcludeVars",
+			"sitecustomize.py": "raise SystemExit(1)",
+		};
+		const waiving = (ALTHING_FLARE_WAIVE: string) =>
+			receive({ environment: { PYTHONPATH: `/althing/code:${SDK}`, ALTHING_FLARE_WAIVE } }, files);
+
+		await expect(waiving("lab:ExcludeVars")).rejects.toMatchObject({
+			code: "trainer.bad_bundle",
+			message: expect.stringMatching(/ExcludeVars \(job.py:2\).*"ward:ExcludeVars" to ALTHING_FLARE_WAIVE/s),
+		});
+		expect(bundles.versions.waiting({ name: "ward", code: bundleWith(files).code })).toBeUndefined();
+		await expect(waiving("ward:ExcludeVars")).resolves.toMatchObject({ name: "ward" });
+	});
+
 	it("has its requirements checked without being run", async () => {
 		const files = {
 			"requirements.txt": "numpy>=1.0  # met\nnumpy<1\nabsent; sys_platform == 'win32'\n-r more.txt\n",

@@ -251,6 +251,14 @@ def local_node(directory: str | os.PathLike[str] | None) -> str | None:
     return f"{status.st_ino}/{status.st_ctime_ns}"
 
 
+def read_approved_folder(name: str, directory: str | os.PathLike[str] | None) -> Path | None:
+    """Returns the folder that `althing trainer add` has approved. Nodes of release 0.4.0 and earlier do not record it here."""
+    try:
+        return Path((_data_directory(directory) / "trainers" / f"{name}.folder").read_text("utf-8"))
+    except OSError:
+        return None
+
+
 def _data_directory(directory: str | os.PathLike[str] | None) -> Path:
     return Path(directory or os.environ.get("ALTHING_DATA_DIR") or "~/.althing").expanduser()
 

@@ -353,6 +353,43 @@ class Names(Case):
         self.assertIn("'lr': 0.1", logs.output[0])
 
 
+class Jobs(Case):
+    RECIPE = """
+        import numpy
+        from model import Net
+        from nvflare.recipe import FedAvgRecipe
+        plan = FedAvgRecipe(model=Net(), num_rounds=3, train_script="client.py", train_args="--lr 0.5")
+        raise SystemExit("The job's definition has run.")
+    """
+    FILTER = "    from nvflare.app_common.filters import ExcludeVars"
+
+    def test_settings_come_from_the_jobs_definition(self):
+        node = self.run_script("seen += sys.argv[1:]\n" + LOOP, files={"job.py": self.RECIPE}, model=None)
+        self.assertEqual((node.client.flare["job"]["training"]["rounds"], self.seen), (3, ["--lr", "0.5"]))
+        self.assertEqual(node.parameters.tolist(), [3, 3])
+        for model in ("[[1, 2]]", "numpy.array([[1.0, 2.0]])"):
+            files = {"job.py": self.RECIPE.replace("Net()", model)}
+            node = self.run_script(LOOP.replace("'w'", "'numpy_key'").replace("[0]", "[0, 0]"), files=files, model=None)
+            self.assertEqual(node.parameters.tolist(), [4, 5])
+
+    def test_a_filter_is_refused_unless_it_is_waived(self):
+        files = {"job.py": self.RECIPE + self.FILTER}
+        self.assert_refused_at_start(r"ExcludeVars \(job.py:7\)", LOOP, files=files)
+        self.assertEqual(self.run_script(LOOP, files=files, waived=["ExcludeVars"]).parameters.tolist(), [3, 3])
+
+    def test_the_whole_approved_folder_is_read(self):
+        with tempfile.TemporaryDirectory() as name:
+            for path, text in {
+                "trainers/name.folder": f"{name}/project",
+                "project/jobs/private.py": self.FILTER.strip(),
+                "project/src/client.py": HEAD + LOOP,
+            }.items():
+                Path(name, path).parent.mkdir(parents=True)
+                Path(name, path).write_text(text)
+            with self.assertRaisesRegex(AlthingError, "ExcludeVars .jobs/private.py:1"):
+                LocalNode([]).run(Path(name, "project"), script_path="src/client.py", directory=name)
+
+
 class Metrics(Case):
     def test_names_come_from_the_source(self):
         own = """

@@ -24,11 +24,14 @@ class LocalNode:
         self.client = self.parameters = self.failure = self.interruption = None
         self.answers = []
 
-    def run(self, folder, arguments=(), model="model:Net", repeats=1):
+    def run(
+        self, folder, arguments=(), model="model:Net", repeats=1, waived=(), script_path="client.py", directory=None
+    ):
         """`repeats` is how often each request is sent."""
         self._repeats = repeats
         with mock.patch.object(script, "serve", self._serve):
-            script.serve_script("name", script.Script(folder / "client.py", folder, arguments, model, "site-2"))
+            path = folder / script_path
+            script.serve_script("name", script.Script(path, path.parent, arguments, model, "site-2", waived), directory)
         return self
 
     def _serve(self, name, client, digests, directory, answers):

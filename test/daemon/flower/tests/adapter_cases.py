@@ -50,8 +50,8 @@ def main(grid, context):
 START = "FedAvg().start(grid, initial, train_config=ConfigRecord({'lr': 1.0}))"
 
 
-def train(model: Any, job: str = "first") -> Any:
-    config = {"config": {"lr": 1, "server-round": 2}, "runConfig": {"share": 2, "nested.epochs": 4}}
+def train(model: Any, job: str = "first", number: int = 2) -> Any:
+    config = {"config": {"lr": 1, "server-round": number}, "runConfig": {"share": 2, "nested.epochs": 4}}
     facts = {"kind": "train", "job": job, "rounds": 3, "metrics": [{"name": "loss", "low": 0, "high": 9}], **config}
     return model.answer(facts, {"parameters": numpy.array([1, 2, 3.5], numpy.float32)})
 
@@ -77,7 +77,7 @@ class TestAdapter(unittest.TestCase):
             server.run_app("app", Path(folder), {}, overrides)
 
     def test_passes_the_jobs_configuration_and_keeps_state_for_each_job(self) -> None:
-        self.run_app(work=lambda model: [train(model, job) for job in ("first", "first", "second")])
+        self.run_app(work=lambda model: [train(model, *one) for one in [("first", 2), ("first", 3), ("second", 2)]])
         seen = self.seen
         self.assertEqual(repr(seen[0][:2]), repr(({"lr": 1.0, "server-round": 2}, {"share": 2.0, "nested.epochs": 4})))
         self.assertEqual([has_state for _, _, has_state in seen], [False, True, False])

@@ -108,6 +108,11 @@ class TestOlderApi(unittest.TestCase):
                 self.run_project(*project, node=node, **options)
             self.assertEqual(node.stated is None, at_start)
 
+    def test_trains_once_for_a_request_that_is_repeated(self):
+        node = self.run_project(node=Node(requests=[("train", 1), ("train", 1), ("train", 2), ("evaluate", 2)]))
+        self.assertEqual(len(self.seen.configs), 3)
+        self.assertEqual([arrays["values"].tolist() for _, arrays in node.answers[:3]], [[1, 1]] * 3)
+
     def test_runs_each_form_of_client(self):
         raw = """
 class Raw(Client):
@@ -166,6 +171,13 @@ def main(grid, context):
             self.assert_refused("LocalDpMod", "start()", noising)
         for name in ("secaggplus_mod", "fixedclipping_mod"):
             self.assert_refused(name, "start()", app % f"fl.client.mod.{name}")
+        # Flower's own examples have had both ways to start, and only the app has the mods.
+        both = f"{mod}{app % 'mod'}\n{CLIENT}"
+        self.assert_refused(r"start_client beside a ClientApp with the mods \[mod\]", "start()", both)
+        self.run_project(code=f"{app % ''}\n{CLIENT}")
+        for side in ("Server", "Client"):
+            wrapper = f"DifferentialPrivacy{side}SideFixedClipping"
+            self.assert_refused(wrapper, f"start({wrapper}(FedAvg(), 1.0, 1.0, 3))")
 
     @unittest.skipUnless(RUNS_MESSAGE_API, "the LocalDpMod of flwr 1.12 discards its noise")
     def test_the_servers_seed_does_not_fix_the_clients_noise(self):
@@ -421,7 +433,9 @@ print("after", file=file, flush=True)
         self.assert_refused("aggregated metrics", subclass(*reads, options="fit_metrics_aggregation_fn=lambda _: {}"))
 
         changes = (f"model, rest = {SUPER}", "model.tensors[0] = initial.tensors[0]", "return model, rest")
-        self.assert_refused("returns another model", subclass(*changes), at_start=False)
+        self.assert_refused("returns another model", subclass(*changes))
+        hidden = (changes[0], "model.tensors.append(initial.tensors[0])", changes[2])
+        self.assert_refused("returns another model", subclass(*hidden), at_start=False)
         self.assert_refused("its settings", subclass("self.fraction_fit /= 2", f"return {SUPER}"), at_start=False)
 
     def test_refuses_by_name_at_the_start(self):

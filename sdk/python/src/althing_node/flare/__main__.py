@@ -20,9 +20,16 @@ def main() -> None:
     parser.add_argument("script", type=Path, help="the script that calls flare.receive() and flare.send()")
     parser.add_argument(
         "--model",
-        required=True,
         metavar="MODULE:CLASS",
-        help="a class or function that returns the first model: a PyTorch module, or a dictionary of arrays",
+        help="a class or function that returns the first model: a PyTorch module, or a dictionary of arrays "
+        "(default: the model in the project's job.py or job configuration)",
+    )
+    parser.add_argument(
+        "--waive",
+        action="append",
+        default=[],
+        metavar="NAME",
+        help="train without this filter, aggregator or workflow of the project's job; can be repeated",
     )
     parser.add_argument("--folder", type=Path, help="the folder of the script's own modules (default: the script's)")
     parser.add_argument("--data-dir", help="the node's data directory (default: ALTHING_DATA_DIR or ~/.althing)")
@@ -37,9 +44,10 @@ def main() -> None:
     # The script may give the root logger a handler, which would repeat each line.
     log.propagate = False
 
-    path = args.script.absolute()
+    path = Path(os.path.abspath(args.script))
+    folder = Path(os.path.abspath(args.folder or path.parent))
     site = args.site_name or os.environ.get("ALTHING_SITE_NAME") or args.name
-    script = Script(path, (args.folder or path.parent).absolute(), given[end + 1 :], args.model, site)
+    script = Script(path, folder, given[end + 1 :], args.model, site, args.waive)
     try:
         serve_script(args.name, script, args.data_dir)
     except AlthingError as error:

@@ -15,7 +15,6 @@ from .fl_model import AppConstants
 from .tensors import ParamsLayout, Vector
 
 # As in FLARE's FedAvg controller.
-DEFAULT_ROUNDS = 5
 DEFAULT_WEIGHT = 1.0
 
 _log = logging.getLogger("althing_node")
@@ -29,6 +28,7 @@ class FlareClient(Answers):
         metrics: the names that a job reports by default.
         validates: whether the script tells a `validate` task from a `train` task.
         examples: the number of records, if the operator has stated it.
+        rounds: the rounds of a job that does not set them.
     """
 
     def __init__(
@@ -38,6 +38,7 @@ class FlareClient(Answers):
         metrics: Iterable[str],
         validates: bool,
         examples: int | None,
+        rounds: int,
     ):
         self._params, self._ask, self._validates = params, ask, validates
         self._examples = {} if examples is None else {"examples": examples}
@@ -48,7 +49,7 @@ class FlareClient(Answers):
 
         self.layout = list(params.shapes.items())
         self.base = digest(json.dumps(["flare", *map(str, params.types.values())]).encode()).hex()
-        training = {"algorithm": "fedavg", "optimizer": "sgd", "rounds": DEFAULT_ROUNDS}
+        training = {"algorithm": "fedavg", "optimizer": "sgd", "rounds": rounds}
         section = metrics_section(metrics)
         self.flare = {"job": {"training": {**training, "metrics": section} if section else training}}
 
@@ -72,16 +73,16 @@ class FlareClient(Answers):
         name = AppConstants.TASK_TRAIN if kind == "train" else AppConstants.TASK_VALIDATION
         task = Task(name, facts["job"], number, facts["rounds"], parameters, interruption)
         if task.is_training:
-            return self._last_round.train_once(facts, parameters, lambda: self._train(task, facts["metrics"]))
-        return self._validate(task, facts["metrics"]), {}
+            return self._last_round.train_once(facts, parameters, lambda: self._ask_to_train(task, facts["metrics"]))
+        return self._ask_to_validate(task, facts["metrics"]), {}
 
-    def _train(self, task: Task, named: list[Facts]) -> tuple[Facts, Arrays]:
+    def _ask_to_train(self, task: Task, named: list[Facts]) -> tuple[Facts, Arrays]:
         result = self._ask(task)
         assert result.change is not None
         weight = self._weights[task.job] = result.steps or DEFAULT_WEIGHT
         return self._describe(result, weight, named), {"values": result.change}
 
-    def _validate(self, task: Task, named: list[Facts]) -> Facts:
+    def _ask_to_validate(self, task: Task, named: list[Facts]) -> Facts:
         """A result without steps gets the weight of the rounds, so that the final metrics continue the curve."""
         if not named:
             return self._skip_evaluation()

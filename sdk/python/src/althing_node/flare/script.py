@@ -19,11 +19,15 @@ from typing import Any, cast
 from ..apps import seed_from_system
 from ..errors import AlthingError
 from ..interruption import Interrupted
-from ..trainer import Model, serve
+from ..trainer import Model, read_approved_folder, serve
 from . import api
 from .client import FlareClient
 from .exchange import NOT_EVALUATED, Exchange
 from .fl_model import FLModel
+from .job.project import review_project
+from .job.review import ModelCall
+from .job.settings import accept_review, choose_settings
+from .job.waivers import read_waivers
 from .metrics import metric_names
 from .refusal import unsupported
 from .run import ScriptRun
@@ -40,9 +44,12 @@ class Script:
     path: Path
     folder: Path
     arguments: Sequence[str]
-    model: str
-    """`module:Class`."""
+    """If there are none, the script gets those of the project's FLARE job."""
+    model: str | None
+    """`module:Class`, or None for that of the project's FLARE job."""
     site: str
+    waived: Sequence[str] = ()
+    """The parts of that job which the operator does without."""
 
     @property
     def roots(self) -> list[Path]:
@@ -61,21 +68,30 @@ def serve_script(name: str, script: Script, directory: str | None = None) -> Non
             ends without a result; and as :func:`althing_node.trainer.serve`.
         BaseException: whatever the script raises.
     """
-    source = _checked_source(script)
+    _require_startable(script)
+    review = review_project(script.path, _find_project(name, script, directory))
+    # The script's own refusals come first, because no waiver lifts them.
+    Source(script.path, script.roots, "").require_supported()
+    accept_review(review, {*script.waived, *read_waivers(name)})
+    settings = choose_settings(review, script.path.name, script.model, script.arguments)
+
+    roots = list(dict.fromkeys([*script.roots, settings.model.root or script.folder]))
+    source = Source(script.path, roots, settings.model.reference.partition(":")[0])
+    source.require_supported()
     examples = _record_count()
-    sys.path[:0] = map(str, [_STAND_IN, *script.roots])
-    own_modules = _OwnModules(script.roots)
-    params = _first_model(script.model)
+    sys.path[:0] = map(str, [_STAND_IN, *roots])
+    own_modules = _OwnModules(roots)
+    params = _first_model(settings.model)
 
     exchange = Exchange(lambda: serve(name, cast(Model, client), [], directory, answers=client))
-    client = FlareClient(params, exchange.ask, metric_names(source), source.validates, examples)
+    client = FlareClient(params, exchange.ask, metric_names(source), source.validates, examples, settings.rounds)
     try:
         while True:
             own_modules.forget()
             _reset_process()
             run = ScriptRun(exchange, params, script.site)
             with contextlib.suppress(Interrupted):
-                run.interruption.run(functools.partial(_execute, script, run))
+                run.interruption.run(functools.partial(_execute, script, settings.arguments, run))
             if not (run.has_sent or run.interruption.is_requested or exchange.has_finished):
                 message = f"{script.path.name} ended without calling flare.send(). It must answer each task."
                 raise AlthingError(message, code="trainer.failed")
@@ -90,15 +106,19 @@ def serve_script(name: str, script: Script, directory: str | None = None) -> Non
         raise
 
 
-def _checked_source(script: Script) -> Source:
+def _require_startable(script: Script) -> None:
     if script.path.suffix != ".py" or not script.path.is_file():
         raise _cannot_start(f"There is no Python file {script.path}.")
     if os.environ.get("WORLD_SIZE", "1") != "1":
         raise unsupported("Starting several ranks, as torchrun does,", api.ONE_PROCESS)
 
-    source = Source(script.path, script.roots, script.model.partition(":")[0])
-    source.require_supported()
-    return source
+
+def _find_project(name: str, script: Script, directory: str | None) -> list[Path]:
+    """Returns the folders that may define the script's job. The approved folder can be larger than the script's."""
+    approved = read_approved_folder(name, directory)
+    # The same folder may be reached through a link. In a container, it may not exist.
+    above = [one for one in script.path.parents if approved is not None and one.resolve() == approved.resolve()]
+    return [*script.roots, *above[:1]]
 
 
 def _record_count() -> int | None:
@@ -108,7 +128,8 @@ def _record_count() -> int | None:
     return None if text is None else int(text)
 
 
-def _first_model(reference: str) -> ParamsLayout:
+def _first_model(call: ModelCall) -> ParamsLayout:
+    reference = call.reference
     module, _, name = reference.partition(":")
     if not all(part.isidentifier() for part in [*module.split("."), name]):
         raise _cannot_start("--model must name a module and a class, such as model:Net.")
@@ -121,16 +142,19 @@ def _first_model(reference: str) -> ParamsLayout:
     if not callable(build):
         raise _cannot_start(f"--model names {name}, which is no class or function of {module}.")
     try:
-        inspect.signature(build).bind()
+        inspect.signature(build).bind(*call.arguments, **call.keywords)
+    except ValueError:
+        # A compiled function, such as `numpy.array`, may have no signature.
+        pass
     except TypeError as error:
         message = f"{reference} needs arguments. Let --model name a function that passes them and returns the model."
         raise _cannot_start(message) from error
-    return ParamsLayout(build())
+    return ParamsLayout(build(*call.arguments, **call.keywords))
 
 
-def _execute(script: Script, run: ScriptRun) -> None:
+def _execute(script: Script, arguments: Sequence[str], run: ScriptRun) -> None:
     api.begin(run)
-    sys.argv = [str(script.path), *script.arguments]
+    sys.argv = [str(script.path), *arguments]
     try:
         runpy.run_path(str(script.path), run_name="__main__")
     except SystemExit as ending:

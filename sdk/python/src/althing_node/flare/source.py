@@ -15,7 +15,7 @@ _KNOWN_META = {FLMetaKey.JOB_ID, FLMetaKey.SITE_NAME, FLMetaKey.CURRENT_ROUND, F
 
 
 class Source:
-    """The syntax of a script and of what it imports from `roots`. A `job.py` beside it is thus not read.
+    """The syntax of a script and of what it imports from `roots`.
 
     Args:
         roots: the folders in which its imports are found.

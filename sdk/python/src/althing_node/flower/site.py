@@ -52,6 +52,11 @@ class Site:
     server_sources: list[ast.Module]
 
     def __post_init__(self) -> None:
+        if not self.is_app and (mods := _find_app_mods(self.sources)):
+            raise unsupported(
+                f"start_client beside a ClientApp with the mods {mods}",
+                "They would not run. Remove the call of start_client, so that the ClientApp runs, or remove the mods.",
+            )
         handlers = [getattr(self.client, "_call", None), *self.handlers.values()] if self.is_app else []
         for mod in (mod for handler in handlers for mod in _mods_around(handler)):
             if (name := getattr(mod, "__name__", "")) in _REFUSED_MODS:
@@ -126,6 +131,14 @@ def _mods_around(handler: object) -> Iterator[object]:
     while inspect.isfunction(handler) and "_mod" in (held := inspect.getclosurevars(handler).nonlocals):
         yield held["_mod"]
         handler = held["_ffn"]
+
+
+def _find_app_mods(sources: list[ast.Module]) -> str | None:
+    """Returns the source of the first list of mods that the client's code gives to an app."""
+    calls = [node for source in sources for node in ast.walk(source) if isinstance(node, ast.Call)]
+    apps = [call for call in calls if ast.unparse(call.func).endswith("App")]
+    given = [one for app in apps for one in [*app.args[1:2], *(key.value for key in app.keywords if key.arg == "mods")]]
+    return next((text for text in map(ast.unparse, given) if text not in ("None", "[]")), None)
 
 
 def _discards_its_noise(mod: object) -> bool:

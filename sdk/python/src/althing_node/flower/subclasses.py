@@ -124,7 +124,10 @@ def _objections_to_returns(function: ast.FunctionDef, call: ast.Call, has_metric
     returned = [node.value for node in _own_nodes(function) if isinstance(node, ast.Return) and node.value]
     firsts = {ast.unparse(one.elts[0] if isinstance(one, ast.Tuple) else one) for one in returned} - {"None"}
     is_rebound = any(name.id in kept and isinstance(name.ctx, ast.Store) for name in names)
-    if is_rebound or not firsts or not firsts <= kept:
+    # Noise can also be added in place, as in `aggregated.tensors = ...`.
+    written = [node for node in ast.walk(function) if isinstance(getattr(node, "ctx", None), ast.Store)]
+    is_changed = any(ast.unparse(node).startswith(f"{model}.tensors") for node in written for model in kept)
+    if is_rebound or is_changed or not firsts or not firsts <= kept:
         yield "returns another model"
     # As `show_aggregate` calls it: with results and without failures.
     arguments = dict(zip((one.arg for one in function.args.args[2:]), (True, False), strict=False))
