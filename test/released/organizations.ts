@@ -12,6 +12,7 @@ import { createOutput } from "../../node/cli/common/output.ts";
 import { createSession, type GlobalOptions } from "../../node/cli/common/session.ts";
 import { buildProgram } from "../../node/cli/main.ts";
 import { DATASETS } from "../../node/data/registered.ts";
+import type { FileLocation } from "../../node/data/sources/location.ts";
 import { openKeystore } from "../../node/keystore/keystore.ts";
 import { freePort } from "../../node/network/freePort.ts";
 import { createRpcClient, type RpcClient } from "../../node/rpc/client.ts";
@@ -130,7 +131,11 @@ export class ReleasedOrganizations {
 			try {
 				const datasets = store.collection(DATASETS);
 				const [dataset, path] = [(await datasets.get(name))!, this.path(slug, `${name}.csv`)];
-				await datasets.put(name, { ...dataset, path, inMemory: { ...dataset.inMemory!, path } });
+				await datasets.put(name, {
+					...dataset,
+					path,
+					inMemory: { ...(dataset.inMemory as FileLocation), path },
+				});
 			} finally {
 				await store.close();
 			}

@@ -5,6 +5,7 @@ import { rulesOf } from "../../../src/data/features/embeddedColumns.ts";
 import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { hasSumsOfTwo } from "../../../src/jobs/smallSums.ts";
+import { findBehaviors, type RevisedJob } from "../../../src/techniques/study/contract/revisions.ts";
 import { locationOf, type RegisteredDataset } from "../../data/registered.ts";
 import { SOURCE_TAGS, type Tag } from "./list/advisory.ts";
 import { type Release, releasesWith } from "./list/releases.ts";
@@ -26,7 +27,7 @@ export interface JobProfile {
 	readonly selects: boolean;
 }
 
-/** Reads the specification by its keys, which released job files fix, so that it imports no technique. */
+/** Reads the specification by its keys, which released job files fix. */
 export function profileJob(spec: ResolvedSpecification): JobProfile {
 	const traits = traitsOf(spec);
 	const capabilities = capabilitiesOf(spec);
@@ -76,7 +77,7 @@ export function profileJob(spec: ResolvedSpecification): JobProfile {
 		query: has("query"),
 		study: has("analyses"),
 		unrevised: has("analyses") && !has("revision"),
-		beforeRevision4: has("analyses") && Number(valuesAt(spec, "revision")[0] ?? 1) < 4,
+		beforeRevision4: has("analyses") && !findBehaviors(spec as RevisedJob).hidesFewMissing,
 		beforeEdition5: !capabilities.includes("edition-5"),
 		imputed: has("analyses.impute"),
 		offset: has("analyses.offset") || calls(/offset\s*\(/),
