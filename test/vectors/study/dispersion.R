@@ -22,6 +22,7 @@ fits <- list(
   offset = counts(days ~ arm + offset(log(years))),
   weights = pearson(glm(days ~ arm, poisson, d, weights = w, control = tight)),
   strata = counts(days ~ arm + factor(site)),
+  clusterStrata = counts(days ~ arm + factor(id)),
   grouped = pearson(glm(share ~ arm, binomial, d, weights = trials, control = tight)),
   bySite = mixed(days ~ arm + (1 | site)),
   byPerson = mixed(days ~ arm + (1 | id))

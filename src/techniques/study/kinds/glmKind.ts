@@ -22,11 +22,10 @@ export const glmKind: AnalysisKind<StatedGlm, GlmFit> = {
 	needs: (spec, setting) => needsOf(glmDesign(sharedPart(spec), setting), setting, spec.offset),
 	reveals(spec, setting) {
 		const term = clusterTermOf(spec.formula, setting);
-		const shared = withFamily(sharedPart(spec), setting);
-		const hasDispersion = countDispersionSums(shared.family, glmDesign(shared, setting), setting) > 0;
+		const shared = sharedPart(spec);
 		return [
 			...glmReveals(shared, setting),
-			...(hasDispersion ? [describeDispersionSum(setting)] : []),
+			...(measuresDispersion(shared, setting) ? [describeDispersionSum(setting)] : []),
 			...(term ? clusterReveals(term, setting) : [NULL_MODEL]),
 		];
 	},
@@ -45,6 +44,11 @@ export const glmKind: AnalysisKind<StatedGlm, GlmFit> = {
 		return term ? clusteredGlm(spec, term, setting) : exactGlm(spec, setting);
 	},
 };
+
+function measuresDispersion(spec: StatedGlm, setting: StudySetting): boolean {
+	if (!setting.behaviors.measuresDispersion) return false;
+	return countDispersionSums(withFamily(spec, setting).family, glmDesign(spec, setting), setting) > 0;
+}
 
 const NULL_MODEL =
 	"the same sums for the model with only an intercept, and the part of the log likelihood that depends on the outcomes and weights alone";

@@ -11,6 +11,7 @@ import { contextsOf } from "../../../../../src/techniques/study/presentation/con
 import { describeDispersion } from "../../../../../src/techniques/study/presentation/dispersionText.ts";
 import { shownFields } from "../../../../../src/techniques/study/presentation/shownCounts.ts";
 import { studies } from "../../../../../src/techniques/study/technique.ts";
+import { fitOn, jobOn } from "../mixed/hospitals.ts";
 import { vector } from "../pooledTable.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
 import { jobOf, schemaOf, siteOf, tryOn } from "../trial/trying.ts";
@@ -76,6 +77,20 @@ describe("an overdispersed model", () => {
 		expect(errorOfArm(after)).toBeGreaterThan(1.5 * errorOfArm(before));
 		expect(after.text).not.toContain(WARNING);
 		expect(after.text).toContain("The robust errors allow for it");
+	});
+
+	it("has the same statistics with a column of clusters, and both of its remedies run", () => {
+		const hospitals = { ...COLUMNS, h: table.id, node: table.id.map((id: number) => id % 3) };
+		const random = fitOn(hospitals, poisson("days ~ arm + (1 | h)"));
+		expectPearson(random.pearson, fits.byPerson, 3);
+
+		const job = jobOn(hospitals, poisson(random.formula));
+		const { warnings } = studies.showAnswer!(job, { analyses: [random] }) as StudyAnswer;
+		expect(warnings!.at(-1)!.message).toContain("with cluster(h) or strata(h), and set `errors: robust`");
+		const remedied = (term: string) =>
+			fitOn(hospitals, poisson(`days ~ arm + ${term}`, { errors: "robust" }));
+		expect(remedied("cluster(h)").errors).toBe("clustered");
+		expectPearson(remedied("strata(h)").pearson, fits.clusterStrata);
 	});
 
 	it("averages the imputed copies", () => {
