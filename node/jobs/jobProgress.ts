@@ -191,7 +191,7 @@ export class JobProgress {
 			{ dataset: spec.data.set, jobId, round },
 			traitsOf(spec).promise,
 		);
-		await this.#options.onRound(job, model, spending?.epsilon ?? 0);
+		await this.#options.onRound(job, this.#selectCommonMetrics(job, model), spending?.epsilon ?? 0);
 
 		// Recovery has completed the history from the journal.
 		const view = await history.at(jobId, round);
@@ -296,7 +296,7 @@ export class JobProgress {
 
 		try {
 			const spending = await this.#parts.keeping.spendingOf(job);
-			await this.#options.onRound(job, model, spending?.epsilon ?? 0);
+			await this.#options.onRound(job, this.#selectCommonMetrics(job, model), spending?.epsilon ?? 0);
 		} catch (error) {
 			this.#options.log.error(
 				{ job: job.jobId, err: error },
@@ -464,11 +464,13 @@ export class JobProgress {
 
 	async #recordRound(
 		job: JobRuntime,
-		finished: FinishedRound,
+		certified: FinishedRound,
 		spending: JobSpending | undefined,
 	): Promise<void> {
 		const { self, onRound } = this.#options;
-		const { keeping, entries, history } = this.#parts;
+		const { keeping, entries, history, work } = this.#parts;
+		const metrics = work.selectMetrics(job, certified.metrics);
+		const finished = { ...this.#selectCommonMetrics(job, certified), metrics };
 		const { round, outcome, usage, stateHash } = finished;
 		const { promise, rounds: mostRounds } = traitsOf(job.spec);
 		const rounds = finished.endsJob ? round + 1 : mostRounds;
@@ -479,7 +481,7 @@ export class JobProgress {
 
 		// These records share their writes. The journal keeps the release first, and a restart completes the others.
 		await Promise.all([
-			entries.logRelease(job, finished, epsilonSpent),
+			entries.logRelease(job, certified, epsilonSpent),
 			isEvaluation
 				? keeping.recordRelease(job, { ...finished, seconds: usage.seconds }, finished.payment, spending)
 				: keeping.recordRound(job, finished, spending),
@@ -499,6 +501,10 @@ export class JobProgress {
 		this.#exceeding.add(job.jobId);
 		this.#options.log.warn({ job: job.jobId, epsilonSpent }, message);
 		this.#publish(job, { type: "job.epsilon_exceeded", data: { message, epsilonSpent } });
+	}
+
+	#selectCommonMetrics<Model extends RoundModel>(job: JobRuntime, model: Model): Model {
+		return { ...model, commonMetrics: this.#parts.work.selectMetrics(job, model.commonMetrics) };
 	}
 
 	/** Personalizes the model after the last round. A failure changes nothing, and the next startup retries. */

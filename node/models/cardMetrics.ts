@@ -1,8 +1,13 @@
 /** The test set metrics on a model card, and their caveats. */
 
+import { isEdition5 } from "../../src/jobs/edition.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import { type Interval, roundedInterval } from "../../src/statistics/presentation/digits.ts";
-import { lacksInterval, roundedEstimate } from "../../src/techniques/training/evaluation/metricText.ts";
+import {
+	lacksInterval,
+	listMetricCaveats,
+	roundedEstimate,
+} from "../../src/techniques/training/evaluation/metricText.ts";
 import {
 	intervalNote,
 	qualityRows,
@@ -20,9 +25,10 @@ const DIGITS = { exact: 4, noisy: 2 };
 
 /** Returns the metrics, rounded to the precision that their intervals support. */
 export function cardMetrics(
-	{ data, privacy }: ModelSpec,
+	spec: ModelSpec,
 	shown: ModelMetrics,
 ): Pick<ModelCardFacts, "metrics" | "intervals" | "quality"> {
+	const { data, privacy, model } = spec;
 	const metrics: Record<string, number> = {};
 	const intervals: Record<string, Interval> = {};
 	const add = (name: string, value: number | undefined, interval?: Interval): void => {
@@ -32,10 +38,18 @@ export function cardMetrics(
 		if (interval) intervals[name] = roundedInterval(interval);
 	};
 	const { label } = data.description;
-	if (label.kind === "number" && shown.meanError !== undefined) {
+	const hasError = label.kind === "number" && shown.meanError !== undefined;
+	if (hasError) {
 		add(`held-out ${label.column}: mean error`, shown.meanError, shown.meanErrorInterval);
 		add("standard error of it, by noise", shown.meanErrorMargin);
-	} else add("held-out loss", shown.evaluationLoss, shown.evaluationLossInterval);
+	}
+	// A built-in regression's loss is on scaled labels, and would mean nothing to a reader. Earlier versions did not mark a cap.
+	if (!hasError || (model.kind === "trainer" && (isEdition5(spec) || shown.lossCap !== undefined)))
+		add(
+			shown.lossAtCap ? "held-out loss, capped" : "held-out loss",
+			shown.evaluationLoss,
+			shown.evaluationLossInterval,
+		);
 	add("held-out accuracy", shown.accuracy, shown.accuracyInterval);
 	add("held-out AUC", shown.auc, shown.aucInterval);
 	add("held-out R squared", shown.r2, shown.r2Interval);
@@ -65,6 +79,10 @@ export function metricNotes(spec: ModelSpec, shown: ModelMetrics, rounds: number
 	if ("records" in training && usesAllRecords({ training }))
 		return ["This model has no metrics, because it was fitted to all records, including the test set."];
 	const { evaluatedRounds } = shown;
+	// `model evaluate` cannot run a trainer's model.
+	const isUnmeasurable = spec.model.kind === "trainer" && isEdition5(spec) && rounds >= training.rounds;
+	if (evaluatedRounds === undefined && isUnmeasurable)
+		return ["This model has no metrics, because its trainer reported none for it."];
 	if (evaluatedRounds === undefined)
 		return [
 			rounds < training.rounds
@@ -78,12 +96,14 @@ export function metricNotes(spec: ModelSpec, shown: ModelMetrics, rounds: number
 	const measured = `The metrics were measured on ${whoseRecords(spec)}, and belong to ${whoseMetrics(spec, evaluatedRounds, rounds)}.`;
 	const hasNoise = privacy.mechanism !== "none";
 	const covered = intervalNote(shown, { hasNoise, unit: "unit" in privacy ? privacy.unit : undefined });
-	if (!hasNoise) return covered === "" ? [measured] : [measured, covered];
+	const caveats = listMetricCaveats([shown], hasNoise);
+	if (!hasNoise) return [measured, ...(covered === "" ? [] : [covered]), ...caveats];
 	return [
 		measured,
 		lacksInterval(shown)
 			? "The metrics contain noise, and the version that trained this model recorded no interval: they may be far off. `althing model evaluate` measures the model again."
 			: covered,
+		...caveats,
 	];
 }
 

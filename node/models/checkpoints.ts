@@ -1,7 +1,12 @@
 /** A job's earlier models: those that `training.keep.every` keeps on this node, and the best one in its global state. */
+
 import { z } from "zod";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
 import { improvesOn, type Monitored, monitoredMetric } from "../../src/techniques/training/job/keepChoice.ts";
+import {
+	type ReportingJob,
+	selectReportable,
+} from "../../src/techniques/training/release/reportableMetrics.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import { defineCollection } from "../store/collection.ts";
 import type { Collection, Model, Store } from "../store/index.ts";
@@ -101,13 +106,14 @@ export class Checkpoints {
 		const monitored = monitoredBy(spec);
 		if (monitored === undefined) return undefined;
 
-		const earlier = await this.#bestInState(latest, read);
+		const earlier = await this.#bestInState(spec, latest, read);
 		const [value, record] = [latest, earlier].map((model) => model && monitoredValue(monitored, model));
 		if (value === undefined) return earlier;
 		return record === undefined || improvesOn(monitored, value, record) ? latest : earlier;
 	}
 
 	async #bestInState(
+		spec: ModelSpec,
 		latest: Model,
 		read: () => Promise<BestInState | undefined>,
 	): Promise<Model | undefined> {
@@ -122,7 +128,7 @@ export class Checkpoints {
 			id: modelId(jobId, found.rounds),
 			round: found.rounds,
 			metrics: recordedFacts({
-				...evaluationFacts(found.metrics, found.rounds),
+				...evaluationFacts(selectReportable(spec as ReportingJob, { ...found.metrics }), found.rounds),
 				...{ participants, parameterCount, resultHash, canonicalHash: found.hash },
 			}),
 		};

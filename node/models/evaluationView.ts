@@ -1,6 +1,6 @@
 /** Converts a round's metrics to their RPC field names. */
 import { MAX_CALIBRATION_POINTS, ROC_RATES } from "../../src/learning/measures/quality/scoreCurves.ts";
-import { namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
+import { listMarkedMetrics, namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
 import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 
 /** `RoundMetrics`, as they are certified and stored. */
@@ -11,6 +11,7 @@ export const CURVE_POINT = /^(roc|bin)\d/;
 
 export function evaluationView(metrics: Metrics): HeldOutMetrics {
 	const named = namedMetricsIn(metrics);
+	const { notFinite, notMeasured } = listMarkedMetrics(metrics);
 	const view: HeldOutMetrics = {
 		evaluationLoss: metrics.loss,
 		evaluationLossInterval: intervalOf(metrics.lossLow, metrics.lossHigh),
@@ -21,6 +22,11 @@ export function evaluationView(metrics: Metrics): HeldOutMetrics {
 		meanErrorMargin: metrics.errorMargin,
 		tooNoisy: metrics.tooNoisy === undefined ? undefined : true,
 		lossTooNoisy: metrics.lossTooNoisy === undefined ? undefined : true,
+		lossCap: metrics.lossCap,
+		lossAtCap: metrics.lossAtCap === undefined ? undefined : true,
+		notFinite: notFinite.length === 0 ? undefined : notFinite,
+		notMeasured: notMeasured.length === 0 ? undefined : notMeasured,
+		coversSampling: metrics.coversSampling === undefined ? undefined : true,
 		stoppedEarly: metrics.stoppedEarly === undefined ? undefined : true,
 		testRecords: metrics.records,
 		auc: metrics.auc,

@@ -2,7 +2,6 @@
 
 import { z } from "zod";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
-import { namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
 import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 import type { Model } from "../store/index.ts";
 import { evaluationView } from "./evaluationView.ts";
@@ -11,13 +10,14 @@ const hash = z.string().regex(/^[0-9a-f]{64}$/);
 const count = z.int().nonnegative();
 
 const metric = z.number().nonnegative().optional();
+const signed = z.number().optional();
 const share = z.number().min(0).max(1).optional();
 
 /** The fields of `RoundMetrics`, plus the number of rounds that produced the evaluated model. */
 export const evaluationFactsSchema = z.object({
-	loss: metric,
-	lossLow: metric,
-	lossHigh: metric,
+	loss: signed,
+	lossLow: signed,
+	lossHigh: signed,
 	accuracy: share,
 	accuracyLow: share,
 	accuracyHigh: share,
@@ -30,7 +30,7 @@ export const evaluationFactsSchema = z.object({
 	evaluatedRounds: count.optional(),
 	/** 1 if `training.patience` has ended the job with this model. */
 	stoppedEarly: metric,
-	/** All metrics of a final evaluation with `training.finalMetrics: full` or `training.metrics`. */
+	/** All metrics of an evaluation that has more than these, as with `training.finalMetrics: full` or `training.metrics`. */
 	full: z.record(z.string(), z.number()).optional(),
 });
 
@@ -83,7 +83,7 @@ export function evaluationFacts(
 	metrics: RoundMetrics,
 	rounds: number,
 ): z.infer<typeof evaluationFactsSchema> {
-	const full = (metrics.records !== undefined || namedMetricsIn(metrics).length > 0) && { full: metrics };
+	const full = Object.keys(metrics).some((key) => !(key in evaluationFactsSchema.shape)) && { full: metrics };
 	return evaluationFactsSchema.parse({ ...metrics, ...full, evaluatedRounds: rounds });
 }
 

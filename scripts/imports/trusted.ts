@@ -214,13 +214,13 @@ export const TRUSTED: readonly TrustedPart[] = [
 			...under(
 				"src/techniques/training/",
 				"local/attachedTrainer local/appMessages local/influence local/recordIndices local/trainerMessage",
-				"ownLoop/",
+				"local/uncappedAnswers evaluation/uncappedEvaluation ownLoop/",
 			),
 			"node/trainers/",
 			...under(
 				"sdk/python/src/althing_node/",
-				"answers.py apps.py dense.py generators.py isolation.py packed_digests.py persons.py sandbox.py",
-				"sklearn.py step_seeds.py trainer.py transformers.py xgboost.py torch/ flare/ flower/",
+				"answers.py apps.py dense.py generators.py interruption.py isolation.py packed_digests.py persons.py",
+				"sandbox.py sklearn.py step_seeds.py trainer.py transformers.py uncapped.py xgboost.py torch/ flare/ flower/",
 			),
 			...under(
 				"sdk/r/R/",

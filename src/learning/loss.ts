@@ -26,6 +26,18 @@ export function exampleLoss(task: Task, logits: Float32Array, label: number): nu
 	}
 }
 
+/** The loss bound of an evaluation that caps nothing. A value that is not finite counts as this, so sums stay numbers. */
+export const NO_LOSS_CAP = 2 ** 120;
+/** A sum of this size or more has such a term, even if it was divided by a person's number of rows. */
+export const NOT_FINITE_FROM = 2 ** 90;
+
+/** Like {@link exampleScore}, but a regression's score falls below 0 if its error exceeds the labels' range. */
+export function uncappedScore(task: Task, logits: Float32Array, label: number): number {
+	if (task !== "regression") return exampleScore(task, logits, label);
+	const distance = Math.abs(logits[0]! - label) / 2;
+	return distance < NO_LOSS_CAP ? 1 - distance : -NO_LOSS_CAP;
+}
+
 /**
  * Scores a prediction in [0, 1]. Classification scores 1 if correct. Regression scores closeness to the
  * label, where both are in [-1, 1]. The score has the same sensitivity as a count, and resolves small errors

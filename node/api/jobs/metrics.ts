@@ -2,8 +2,8 @@
 import { z } from "zod";
 
 /**
- * A 95% interval. With `testRecords`, it is for the population that the records come from, and covers noise and sampling
- * error. Otherwise it is for the exact value on the test set, covers only the noise, and is absent without noise.
+ * A 95% interval. With `testRecords` or `coversSampling`, it is for the population that the records come from, and covers
+ * noise and sampling error. Otherwise it is for the exact value on the test set, covers only the noise, and is absent without noise.
  */
 const bounds = z.tuple([z.number(), z.number()]);
 const interval = bounds.optional();
@@ -23,6 +23,16 @@ export const heldOutMetrics = z.object({
 	tooNoisy: z.boolean().optional(),
 	/** The loss is mostly noise and should not be shown. */
 	lossTooNoisy: z.boolean().optional(),
+	/** Each record's loss counts as 0 to this. A trainer's loss has a cap with noise, and in jobs of earlier editions. */
+	lossCap: z.number().optional(),
+	/** The loss is at or near `lossCap`, so the true loss may be far higher. Without noise, it is then left out. */
+	lossAtCap: z.boolean().optional(),
+	/** `loss` and the named metrics whose mean is not finite. They have no value. */
+	notFinite: z.array(z.string()).optional(),
+	/** `loss` and the named metrics that a trainer did not report, or may have clamped. They have no value. */
+	notMeasured: z.array(z.string()).optional(),
+	/** The intervals include sampling error, although the metrics are not full. */
+	coversSampling: z.boolean().optional(),
 	/** `training.patience` has ended the job with the model that these metrics describe. */
 	stoppedEarly: z.boolean().optional(),
 	/** The number of test records or persons, with noise. It and all below come from `training.finalMetrics: full`. */

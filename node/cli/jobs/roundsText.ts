@@ -1,12 +1,16 @@
 /** Formats a job's rounds and final evaluation for the terminal. */
+
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import {
 	accuracyText,
 	errorText,
-	informative,
+	hasInterval,
+	includesSampling,
 	lacksInterval,
+	listMetricCaveats,
 	lossText,
 	metricsText,
+	NOT_FINITE,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
 import {
 	intervalNote,
@@ -16,6 +20,7 @@ import {
 	verdictsOn,
 } from "../../../src/techniques/training/evaluation/qualityText.ts";
 import { smoothed, smoothingNote } from "../../../src/techniques/training/evaluation/smoothing.ts";
+import { monitoredMetric } from "../../../src/techniques/training/job/keepChoice.ts";
 import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
 import { bytesText, figure, peoplesRound, printable, shortId, shortPeer, table } from "../common/text.ts";
@@ -28,27 +33,15 @@ import { revealsExactly } from "./disclosureText.ts";
 export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, out: Output): string[] {
 	const { finalEvaluation } = job;
 	const history = smoothed(job.history);
-	const isRegression = [...history, finalEvaluation].some((one) => one?.meanError !== undefined);
-	const named = [
-		...new Set(history.flatMap(({ namedMetrics = [] }) => namedMetrics.map(({ name }) => name))),
-	].sort();
-	// An app has only its own metrics.
-	const isTested = named.length === 0 || history.some(({ evaluationLoss }) => evaluationLoss !== undefined);
-	const tested = isRegression ? ["MEAN ERROR"] : ["LOSS", "ACCURACY"];
-	const quality = [...(isTested ? tested : []), ...named.map(printable)];
-	const testedIn = (one: RoundView) =>
-		isRegression ? [errorText(one)] : [lossText(one) ?? figure(one.trainingLoss), accuracyText(one)];
-	const qualityOf = (one: RoundView) => [
-		...(isTested ? testedIn(one) : []),
-		...named.map((name) => figure(one.namedMetrics?.find((metric) => metric.name === name)?.value)),
-	];
+	const columns = listQualityColumns(job, history);
+	const quality = columns.map(({ title }) => title);
 	const rounds = table(
 		["ROUND", "COORDINATOR", "IN THE SUM", ...quality, "EPSILON", "SENT", "SECONDS"],
 		history.map((one) => [
 			peoplesRound(one),
 			one.coordinator === undefined ? undefined : (names.get(one.coordinator) ?? shortPeer(one.coordinator)),
 			`${one.survivors.length} of ${one.cohort.length}`,
-			...qualityOf(one),
+			...columns.map(({ textOf }) => textOf(one)),
 			one.epsilonSpent === 0 && revealsExactly(job) ? EXACT_TEXT : figure(one.epsilonSpent),
 			// A round that was rebuilt from the journal has zero for what was not kept.
 			one.bytesSent + one.bytesReceived === 0 ? undefined : bytesText(one.bytesSent),
@@ -65,7 +58,63 @@ export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, o
 	];
 }
 
-function curveNotes({ id, history, promise, localMetrics }: JobDetail): string[] {
+interface QualityColumn {
+	readonly title: string;
+	readonly textOf: (round: RoundView) => string | undefined;
+}
+
+/** A trainer's job has columns only for what the trainer measures. */
+function listQualityColumns(
+	{ spec, finalEvaluation }: JobDetail,
+	history: readonly RoundView[],
+): QualityColumn[] {
+	const evaluations = [...history, ...(finalEvaluation ? [finalEvaluation] : [])];
+	const has = (key: keyof RoundView) => evaluations.some((one) => one[key] !== undefined);
+	const loss = { title: "LOSS", textOf: (one: RoundView) => lossText(one) ?? figure(one.trainingLoss) };
+	const accuracy = { title: "ACCURACY", textOf: accuracyText };
+	const error = { title: "MEAN ERROR", textOf: errorText };
+	if (Object(spec?.model).kind !== "trainer") return has("meanError") ? [error] : [loss, accuracy];
+
+	const names = history.flatMap(({ namedMetrics = [], notFinite = [] }) => [
+		...namedMetrics.map(({ name }) => name),
+		...notFinite.filter((name) => name !== "loss"),
+	]);
+	const named = [...new Set(names)].sort().map((name) => ({
+		title: printable(name),
+		textOf: ({ namedMetrics, notFinite }: RoundView) =>
+			notFinite?.includes(name) ? NOT_FINITE : figure(namedMetrics?.find((one) => one.name === name)?.value),
+	}));
+	// An app has only its own metrics, of which one may be named `loss`.
+	const hasLoss = !names.includes("loss") && evaluations.some((one) => lossText(one) !== undefined);
+	return [
+		...(has("evaluationLoss") || hasLoss ? [loss] : []),
+		...(has("accuracy") ? [accuracy] : []),
+		...(has("meanError") ? [error] : []),
+		...named,
+	];
+}
+
+/** Says so if the metric that should choose the best model was never measured. */
+function describeUnmonitored({ spec, history }: JobDetail): string | undefined {
+	if (Object(spec?.model).kind !== "trainer" || history.length < 2) return undefined;
+	const monitored = monitoredMetric({ training: Object(spec.training) });
+	if (monitored === undefined) return undefined;
+
+	const { name, key } = monitored;
+	const isMeasuredIn = (one: RoundView) => {
+		const tested: Record<string, unknown> = {
+			loss: lossText(one) ?? one.evaluationLoss,
+			accuracy: one.accuracy,
+			error: one.meanError,
+		};
+		return tested[key] ?? one.namedMetrics?.find((metric) => metric.name === name);
+	};
+	if (history.some((one) => isMeasuredIn(one) !== undefined)) return undefined;
+	return `Warning: training.keep.best and training.patience follow the metric ${printable(name)}, which no round has measured. Choose one that the trainer reports.`;
+}
+
+function curveNotes(job: JobDetail): string[] {
+	const { id, history, finalEvaluation, promise, localMetrics } = job;
 	const hasNoise = promise !== undefined && !localMetrics;
 	const leftOut = history.filter(({ tooNoisy }) => tooNoisy).length;
 	const fast = history.filter((one) => one.fast).length;
@@ -83,10 +132,11 @@ function curveNotes({ id, history, promise, localMetrics }: JobDetail): string[]
 		hasNoise &&
 			history.some(lacksInterval) &&
 			"These metrics contain noise and may be far off. The version that started this job recorded no intervals.",
-		history.map(informative).some((one) => (one.accuracyInterval ?? one.meanErrorInterval) !== undefined) &&
-			"In parentheses: 95 % intervals for the noise.",
+		history.some(hasInterval) && "In parentheses: 95 % intervals for the noise.",
 		smoothingNote(history),
 		leftOut > 0 && `The metrics of ${leftOut} of ${history.length} rounds are mostly noise and are left out.`,
+		...listMetricCaveats([...history, finalEvaluation ?? {}], promise !== undefined).map(printable),
+		describeUnmonitored(job),
 	].filter((note) => typeof note === "string");
 }
 
@@ -112,10 +162,8 @@ export function qualityTable(rows: readonly QualityRow[]): string {
 
 export function finalEvaluationText(evaluation: RoundView): string {
 	const metrics = metricsText(evaluation);
-	if (metrics === undefined) return "final model: not evaluated; `althing model evaluate` measures it";
-	const { accuracyInterval, meanErrorInterval, testRecords } = informative(evaluation);
-	const covered = testRecords === undefined ? "the noise" : "sampling error and any noise";
-	const intervals =
-		(accuracyInterval ?? meanErrorInterval) === undefined ? "" : `, with 95 % intervals for ${covered}`;
+	if (metrics === undefined) return "final model: not evaluated";
+	const covered = includesSampling(evaluation) ? "sampling error and any noise" : "the noise";
+	const intervals = hasInterval(evaluation) ? `, with 95 % intervals for ${covered}` : "";
 	return `${finalHeading(evaluation)}${intervals}: ${metrics}`;
 }

@@ -52,8 +52,8 @@ export async function modelSumsOf(
 		}
 		await passOfJob(shard, { every: [every] });
 		if (total instanceof EvaluationTotal) {
-			const { lossSum, correct, examples } = total.rounded();
-			return Float64Array.of(lossSum, correct, examples);
+			const { lossSum, correct, examples, squares } = total.rounded();
+			return Float64Array.of(lossSum, correct, examples, ...(squares ? [squares.loss, squares.score] : []));
 		}
 		const sums = new Float64Array(1 + total.sum.length);
 		sums[0] = total.examples;

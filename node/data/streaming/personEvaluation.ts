@@ -6,6 +6,7 @@ import { personAt, personKey } from "../../../src/data/persons/personHash.ts";
 import { PERSON_WORDS } from "../../../src/data/persons/personIds.ts";
 import { takeRows } from "../../../src/learning/batch.ts";
 import { EvaluationTotal } from "../../../src/learning/engine/evaluationTotal.ts";
+import { NO_LOSS_CAP } from "../../../src/learning/loss.ts";
 import type { EngineTrainer, Evaluation } from "../../../src/learning/trainer.ts";
 import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 
@@ -52,8 +53,10 @@ export class PersonEvaluation {
 					sums.set(key, { loss: own.loss + loss, score: own.score + score, rows: own.rows + 1 });
 				});
 			});
-			for (const { loss, score, rows } of sums.values())
+			for (const { loss, score, rows } of sums.values()) {
 				total.add({ lossSum: loss / rows, correct: score / rows, examples: 1 });
+				if (lossBound === NO_LOSS_CAP) total.addSquares((loss / rows) ** 2, (score / rows) ** 2);
+			}
 		}
 		return total.rounded();
 	}

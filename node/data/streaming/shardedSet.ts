@@ -62,9 +62,10 @@ export class ShardedSet {
 	async losses(at: ModelAt, lossBound: number): Promise<Evaluation> {
 		const tasks = shardTasks({ kind: "losses", set: this.set, at, lossBound }, FIXED_SHARDS);
 		const total = new EvaluationTotal();
-		await eachAnswer(this.#mapper, tasks, "sums", ({ sums }) =>
-			total.add({ lossSum: sums[0]!, correct: sums[1]!, examples: sums[2]! }),
-		);
+		await eachAnswer(this.#mapper, tasks, "sums", ({ sums }) => {
+			total.add({ lossSum: sums[0]!, correct: sums[1]!, examples: sums[2]! });
+			if (sums.length > 3) total.addSquares(sums[3]!, sums[4]!);
+		});
 		return total.rounded();
 	}
 

@@ -2,7 +2,12 @@
  * The round history that `job show` displays. It is stored in the index, and is rebuilt from the
  * journal, as far as possible, if the index loses it.
  */
+
 import { z } from "zod";
+import {
+	type ReportingJob,
+	selectReportable,
+} from "../../../src/techniques/training/release/reportableMetrics.ts";
 import type { RoundView } from "../../api/jobs/jobs.ts";
 import { roundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
@@ -131,8 +136,11 @@ export class RoundHistory {
 		const executions = (await Array.fromAsync(this.#store.mechanismExecutions.entries(`${jobId}/`)))
 			.map(([, execution]) => execution)
 			.filter(({ budgetId }) => budgetId.endsWith(`/${jobId}`));
-		for (const content of missing)
-			await this.put(jobId, roundFromJournal(content, executions, job?.startedAt ?? job?.createdAt));
+		const reporting = { model: job?.modelConfig, data: job?.dataSet } as ReportingJob;
+		for (const content of missing) {
+			const proven = { ...content, metrics: selectReportable(reporting, content.metrics) };
+			await this.put(jobId, roundFromJournal(proven, executions, job?.startedAt ?? job?.createdAt));
+		}
 	}
 }
 

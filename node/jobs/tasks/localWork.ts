@@ -33,6 +33,10 @@ import type {
 	TrainingRequest,
 } from "../../../src/techniques/training/job/plannedJob.ts";
 import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
+import {
+	type ReportingJob,
+	selectReportable,
+} from "../../../src/techniques/training/release/reportableMetrics.ts";
 import { isHistogramPasses } from "../../../src/techniques/trees/job/opaque.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
@@ -397,6 +401,20 @@ export class LocalWork {
 	/** The public number of records to which the job's keys are padded. @throws AlthingError `job.no_data` */
 	publicRecords(job: Pick<ChargedJob, "jobId" | "spec">): number {
 		return listedRecords(withPublicSizes(this.#dataset(job)));
+	}
+
+	/** Returns those of a round's metrics that this node reports. */
+	selectMetrics(
+		{ jobId, spec }: Pick<ChargedJob, "jobId" | "spec">,
+		metrics: Readonly<Record<string, number>>,
+	): Readonly<Record<string, number>> {
+		const job = spec as ReportingJob;
+		const isTrainer = job.model?.kind === "trainer";
+		return selectReportable(
+			job,
+			metrics,
+			isTrainer ? this.#options.datasets.attachedJobs.scores.get(jobId) : undefined,
+		);
 	}
 
 	/** Releases an ended job's memory, here and in every worker, and deletes its working files. */

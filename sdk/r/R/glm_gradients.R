@@ -101,3 +101,14 @@ bounded_metrics <- function(terms, bound) {
   bounded <- function(values, max, missing) sum(ifelse(is.na(values), missing, clamp(values, 0, max)) * shares_of(terms))
   list(lossSum = bounded(terms$losses, bound, bound), correct = bounded(terms$accuracies, 1, 0))
 }
+
+# In a job without noise, the node asks with a bound of at least this. It then stands for a sum that is not finite.
+NO_LOSS_CAP <- 2^100
+
+# The sums of an evaluation that clamps nothing, with the squares from which the node estimates the sampling error.
+uncapped_metrics <- function(terms, bound) {
+  losses <- person_means(terms, terms$losses)
+  scores <- person_means(terms, as.numeric(terms$accuracies))
+  sums <- list(lossSum = sum(losses), lossSquares = sum(losses^2), correct = sum(scores), correctSquares = sum(scores^2))
+  c(lapply(sums, function(sum) if (is.finite(sum)) sum else bound), list(evaluated = length(losses)))
+}

@@ -67,7 +67,10 @@ glm_trainer <- function(model, data, version = GLM_VERSION) {
       }
       epochs * ceiling(length(chosen) / batch)
     },
-    evaluate = function(chosen, bound, tell) summed(chosen, tell, function(design) bounded_metrics(terms_of(design), bound))
+    evaluate = function(chosen, bound, tell) {
+      metrics <- if (bound >= NO_LOSS_CAP) uncapped_metrics else bounded_metrics
+      summed(chosen, tell, function(design) metrics(terms_of(design), bound))
+    }
   )
 }
 

@@ -12,7 +12,7 @@ import { type Batch, requireBatch } from "../batch.ts";
 import { type Clipping, clippingTargets, countWithin, type Summation } from "../clipping.ts";
 import { drawDropoutMasks } from "../dropout.ts";
 import { allFinite, requirePositive } from "../finite.ts";
-import { exampleLoss, exampleScore, predictionsFromLogits } from "../loss.ts";
+import { exampleLoss, exampleScore, NO_LOSS_CAP, predictionsFromLogits, uncappedScore } from "../loss.ts";
 import { type Model, outputUnits, parameterCount, requireParameterCount } from "../model.ts";
 import { addTo } from "../vectors/passes.ts";
 import { chunkSizes } from "./chunkSizes.ts";
@@ -86,11 +86,18 @@ export class BatchedTrainer implements EngineTrainer {
 	async evaluate(parameters: Float32Array, batch: Batch, lossBound: number): Promise<Evaluation> {
 		const { personStarts } = batch;
 		const total = new EvaluationTotal();
-		let [row, person] = [0, 0];
+		let [row, person, ownLoss, ownScore] = [0, 0, 0, 0];
 		await this.scoreRows(parameters, batch, lossBound, (loss, score) => {
 			if (row++ === personStarts?.[person + 1]) person += 1;
 			const rows = personStarts === undefined ? 1 : personStarts[person + 1]! - personStarts[person]!;
 			total.add({ lossSum: loss / rows, correct: score / rows, examples: 1 });
+			if (lossBound !== NO_LOSS_CAP) return;
+
+			ownLoss += loss / rows;
+			ownScore += score / rows;
+			if (personStarts !== undefined && row !== personStarts[person + 1]) return;
+			total.addSquares(ownLoss * ownLoss, ownScore * ownScore);
+			[ownLoss, ownScore] = [0, 0];
 		});
 		return { ...total.rounded(), examples: personCount(batch) };
 	}
@@ -99,10 +106,11 @@ export class BatchedTrainer implements EngineTrainer {
 		requirePositive("loss bound", lossBound);
 		this.#check(parameters, batch);
 		const { task } = this.#model;
+		const score = lossBound === NO_LOSS_CAP ? uncappedScore : exampleScore;
 		await this.#inChunks("logits", parameters, batch, UNCLIPPED, (_, chunk) => {
 			chunk.forEachRow((logits, label) => {
 				const loss = exampleLoss(task, logits, label);
-				take(Number.isNaN(loss) ? lossBound : Math.min(loss, lossBound), exampleScore(task, logits, label));
+				take(Number.isNaN(loss) ? lossBound : Math.min(loss, lossBound), score(task, logits, label));
 			});
 		});
 	}

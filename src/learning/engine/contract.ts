@@ -31,6 +31,8 @@ export interface Evaluation {
 	 */
 	readonly correct: number;
 	readonly examples: number;
+	/** With the bound `NO_LOSS_CAP`, the sums of the examples' squared losses and squared scores. */
+	readonly squares?: { readonly loss: number; readonly score: number };
 }
 
 /** Do not modify an argument array until the returned promise settles. */

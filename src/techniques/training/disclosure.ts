@@ -20,6 +20,7 @@ import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionCh
 import { MAX_RANKED_CLASSES } from "../../learning/measures/quality/qualityTally.ts";
 import { qualityShapeOf } from "./evaluation/finalEvaluation.ts";
 import { namedMetricsOf } from "./evaluation/namedMetrics.ts";
+import { describeUncappedSums, isUncapped } from "./evaluation/uncappedJobs.ts";
 import { cellsOf, isAdditive } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
@@ -223,7 +224,7 @@ function loopItems(spec: ResolvedJobSpec, loop: Loop): DisclosedItem[] {
 	if (loop === "epoch") {
 		const units = spec.data.description.person === undefined ? "records" : "persons";
 		const own = named === "" ? "" : `, and the sums of the trainer's own metrics ${named}`;
-		const metrics = `in each round, the loss, accuracy and number of held-out ${units}${own}, ${summed}${OWN_COUNT}`;
+		const metrics = `in each round, the loss, accuracy and number of held-out ${units}${own}, ${summed}${OWN_COUNT}${describeUncappedSums(spec)}`;
 		return [
 			aggregated("aggregate", update, privacy),
 			aggregated("held_out_metrics", metrics, privacy),
@@ -232,7 +233,7 @@ function loopItems(spec: ResolvedJobSpec, loop: Loop): DisclosedItem[] {
 	}
 
 	const weight = APP_WEIGHTS[loop];
-	const metrics = `the app's metrics ${named} in each round, weighted by ${weight} and ${summed}; if only one of them reports a metric, that organization's exact value and ${weight} are revealed`;
+	const metrics = `the app's metrics ${named} in each round, weighted by ${weight} and ${summed}; if only one of them reports a metric, that organization's exact value and ${weight} are revealed${describeUncappedSums(spec)}`;
 	const counts = `the ${weight} that the app reports for training and for each metric, ${summed}${OWN_COUNT}`;
 	return [
 		aggregated("aggregate", update, privacy),
@@ -270,7 +271,7 @@ function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
 			: [
 					aggregated(
 						"held_out_metrics",
-						`the loss, accuracy and number of held-out ${heldOut}, ${figures}${ownCount}${finalTotals(spec, namedText(spec) !== "")}${namedText(spec)}${carries}`,
+						`the loss, accuracy and number of held-out ${heldOut}, ${figures}${ownCount}${finalTotals(spec, namedText(spec) !== "" || isUncapped(spec))}${namedText(spec)}${carries}${describeUncappedSums(spec)}`,
 						privacy,
 					),
 				]),

@@ -46,7 +46,8 @@ import type { OwnModel, OwnModelTasks, TrainOwnTask } from "./local/ownModel.ts"
 import { type LocalSite, Rehearsal } from "./local/rehearsal.ts";
 import { statedMechanism } from "./local/statedUpdate.ts";
 import { appLoop, epochLoop } from "./ownLoop/localLoops.ts";
-import { applyLoopRound, loopContribution, loopMetrics } from "./ownLoop/loopRound.ts";
+import { loopMetrics } from "./ownLoop/loopMetrics.ts";
+import { applyLoopRound, loopContribution } from "./ownLoop/loopRound.ts";
 import { globalParameterCount } from "./plan/plan.ts";
 import { type TrainingPlan, widestFastSet } from "./plan/trainingPlan.ts";
 import { networkTally, publicCentre } from "./quality/networkTally.ts";
@@ -146,7 +147,7 @@ export function trainingWorkerTasks(
 			const ownsLoop = loopOf(spec) !== undefined;
 			if (isFinalEvaluation(spec.training, released.round)) {
 				const metrics = ownsLoop
-					? loopMetrics(job, released.sum)
+					? loopMetrics(job, released.sum, true)
 					: evaluated(job, before, released).result.metrics;
 				const transfer = inPlace ? [before.buffer as ArrayBuffer] : [];
 				return { result: withHashes(job, { state: before, metrics }), transfer };

@@ -4,6 +4,7 @@ import {
 	accuracyText,
 	errorText,
 	estimateText,
+	includesSampling,
 	informative,
 	lacksInterval,
 	lossText,
@@ -29,6 +30,8 @@ interface Measure {
 		readonly text: (round: Round) => string | undefined;
 	};
 }
+
+const LOSS_TITLE = "Test loss";
 
 const QUALITY: readonly Measure[] = [
 	{
@@ -62,7 +65,7 @@ const QUALITY: readonly Measure[] = [
 		noisy: { interval: (round) => round.meanErrorInterval, text: errorText },
 	},
 	{
-		title: "Test loss",
+		title: LOSS_TITLE,
 		of: (round) => informative(round).evaluationLoss,
 		format: formatNumber,
 		noisy: { interval: (round) => round.evaluationLossInterval, text: lossText },
@@ -133,7 +136,8 @@ export function caveat(measure: Measure, job: Job): string | undefined {
 	const last = evaluatedRounds(job).findLast((round) => measure.of(round) !== undefined);
 	if (last === undefined) return undefined;
 	const model = last === finalEvaluation ? "final model" : `before round ${last.round + 1}`;
-	if (last.testRecords !== undefined) return `${model}, 95 % interval`;
+	if (measure.title === LOSS_TITLE && last.lossAtCap) return `${model}, near its cap of ${last.lossCap}`;
+	if (includesSampling(last)) return measure.noisy?.interval(last) ? `${model}, 95 % interval` : model;
 	if (!promise || neighbours) return model;
 	return `${model}, ${lacksInterval(last) ? NO_INTERVAL : "95 % interval of the noise"}`;
 }

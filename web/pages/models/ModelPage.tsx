@@ -1,7 +1,10 @@
 /** The page of one model: its metrics, files and model card. */
 
-import { unitText } from "../../../src/privacy/budget/unitText.ts";
-import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
+import {
+	informative,
+	intervalLabel,
+	modelCaveat,
+} from "../../../src/techniques/training/evaluation/metricText.ts";
 import { labelIn } from "../../../src/techniques/training/evaluation/qualityText.ts";
 import { Figure, Folded } from "../../components/Figure.tsx";
 import {
@@ -16,11 +19,12 @@ import {
 	Table,
 	Time,
 } from "../../components/index.ts";
-import { counted, EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
+import { counted, formatCount } from "../../format.ts";
 import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may, seesExactValues } from "../../rpc/session.ts";
 import { Comparison } from "./Comparison.tsx";
+import { CostStat } from "./Cost.tsx";
 import { type Block, cardSections } from "./card.ts";
 import { Estimate } from "./Estimate.tsx";
 import { Files } from "./Files.tsx";
@@ -69,25 +73,23 @@ export function ModelPage({ job }: { readonly job: string }) {
 								value={<Estimate text={scoreOf(model)} />}
 								detail={
 									modelCaveat(model) ??
-									(!model.tooNoisy && (model.accuracyInterval ?? model.meanErrorInterval) && "95 % interval")
+									(!model.tooNoisy &&
+										(model.accuracyInterval ?? model.meanErrorInterval) &&
+										intervalLabel(model))
 								}
 							/>
 							<Stat
 								label="Test loss"
 								value={<Estimate text={lossOf(model)} />}
-								detail={informative(model).evaluationLossInterval && "95 % interval"}
+								detail={informative(model).evaluationLossInterval && intervalLabel(model)}
 							/>
-							<Stat
-								label="Epsilon spent"
-								value={formatNumber(model.epsilon)}
-								detail={model.epsilon === undefined ? EXACT_TEXT : unitText(model)}
-							/>
+							<CostStat model={model} />
 							<Stat label="Parameters" value={formatCount(model.parameterCount)} />
 						</div>
 						<Quality
 							metrics={model}
 							label={labelIn(model)}
-							guarantee={model.epsilon === undefined ? undefined : model}
+							guarantee={model.cost.status === "not_private" ? undefined : model}
 						/>
 						{seesExactValues() && model.records !== undefined && <Comparison job={model.job} />}
 						{may("model.export") && <Files model={model} />}

@@ -30,5 +30,6 @@ export function skillOf(model: Model): { readonly title: string; readonly text: 
 }
 
 export function lossOf(model: Model): string {
-	return (model.evaluationLossInterval && lossText(model)) ?? formatNumber(informative(model).evaluationLoss);
+	const isPlain = (model.evaluationLossInterval ?? model.lossAtCap ?? model.notFinite) === undefined;
+	return (isPlain ? undefined : lossText(model)) ?? formatNumber(informative(model).evaluationLoss);
 }

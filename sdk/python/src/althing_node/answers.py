@@ -15,6 +15,7 @@ from .generators import Generators
 from .isolation import FailedRecords, NotFinite, computable, describe
 from .persons import Persons
 from .step_seeds import StepSeeds, claim_thread
+from .uncapped import sum_uncapped
 
 if TYPE_CHECKING:
     from .trainer import Model
@@ -55,6 +56,8 @@ class Answers:
         self._has_failing_records = False
         # Whether the open request's job averages the buffers.
         self._has_buffers = False
+        # "none", "hits" or "graded", as in the node's scoreKind.ts. None if the model does not say.
+        self._score_kind: str | None = getattr(model, "score_kind", None)
         self._generators: Generators | None = None
         # The kinds of request in which the script has set a seed twice.
         self._repeats_seeds: set[str] = set()
@@ -87,6 +90,8 @@ class Answers:
         Raises:
             Exception: in a job without record-level privacy, an error that no particular record causes.
         """
+        # An interrupted request may have left failures behind.
+        self._failed.clear()
         records = arrays.pop("records", numpy.zeros(0, numpy.uint32)).astype(numpy.int64)
         said, values = self._compute(facts, arrays, records)
         error, working = self._failed.first_error, records[~numpy.isin(records, list(self._failed.indices))]
@@ -96,6 +101,8 @@ class Answers:
             self._failed.clear()
             raise error
         failed = self._failed.report(len(records), None if self._persons is None else self._persons.first_rows)
+        if facts["kind"] == "evaluate" and self._score_kind is not None:
+            said = {**said, "scoreKind": self._score_kind}
         return ({**said, "failed": failed} if failed else said), values
 
     def require_ready(self) -> None:
@@ -163,6 +170,9 @@ class Answers:
         """A clipped sum or an evaluation. If it is secret, no two records share random numbers."""
 
         def compute(chosen: numpy.ndarray) -> tuple[Facts, Arrays]:
+            if facts["kind"] == "evaluate" and facts.get("uncapped"):
+                names = [metric["name"] for metric in facts.get("metrics", [])]
+                return sum_uncapped(self._model, self._failed, chosen, facts["bound"], names), {}
             if facts["kind"] == "evaluate":
                 return self._evaluation(chosen, facts["bound"], facts.get("metrics", [])), {}
             values, within = self._clipped_sum(chosen, facts["norm"], facts.get("norms", {}))
@@ -198,7 +208,13 @@ class Answers:
             yield seeds
 
     def _evaluation(self, records: numpy.ndarray, bound: float, metrics: list[Facts]) -> Facts:
-        parts = list(self._failed.bisect(records, lambda part: _finite(self._model.evaluate(part, bound))))
+        def evaluate(part: numpy.ndarray) -> tuple[float, float]:
+            loss, score = self._model.evaluate(part, bound)
+            if score is None:
+                self._score_kind = "none"
+            return _finite((loss, score or 0.0))
+
+        parts = list(self._failed.bisect(records, evaluate))
         said = {"lossSum": sum(float(loss) for loss, _ in parts), "correct": sum(float(right) for _, right in parts)}
         return said | {f"sum:{metric['name']}": self._metric_sum(records, **metric) for metric in metrics}
 

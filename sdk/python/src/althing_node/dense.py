@@ -11,6 +11,7 @@ from typing import Any, Callable, Iterator, Literal, Sequence
 import numpy
 
 from .persons import Persons
+from .uncapped import EvaluationSums
 
 Loss = Literal["softmax", "logistic", "hinge", "squared_hinge", "squared"]
 Activation = Literal["identity", "logistic", "tanh", "relu"]
@@ -48,6 +49,7 @@ class DenseModel:
     """
 
     base = "00" * 32
+    score_kind = "graded"
 
     def __init__(
         self,
@@ -134,7 +136,7 @@ class DenseModel:
         scores, targets = self._scores(self._inputs[rows])[-1], self._targets[rows]
         if self._loss == "squared":
             # As the node counts how near an answer is.
-            right = numpy.maximum(0, 1 - numpy.abs(scores - targets).mean(1) / 2)
+            right = numpy.maximum(-numpy.inf if bound == numpy.inf else 0, 1 - numpy.abs(scores - targets).mean(1) / 2)
         elif scores.shape[1] == 1:
             right = ((scores > 0) == (targets > 0.5))[:, 0].astype(float)
         else:
@@ -145,7 +147,7 @@ class DenseModel:
             of_rows = _bounded(of_rows, bound) * self._persons.shares_of(rows)
         losses = numpy.bincount(owners, of_rows, len(lengths))
         rights = numpy.bincount(owners, numpy.nan_to_num(right), len(lengths)) / numpy.maximum(lengths, 1)
-        return float(_bounded(losses, bound).sum()), float(rights.sum())
+        return EvaluationSums.add_up(_bounded(losses, bound), rights)
 
     def rows_of(self, records: numpy.ndarray) -> tuple[numpy.ndarray, numpy.ndarray]:
         """The records' rows, one record's after the other's, and how many each has."""
@@ -204,7 +206,7 @@ def _factors(norms: numpy.ndarray, norm: float) -> numpy.ndarray:
 
 
 def _bounded(losses: numpy.ndarray, bound: float) -> numpy.ndarray:
-    return numpy.clip(numpy.nan_to_num(losses, nan=bound), 0, bound)
+    return losses if bound == numpy.inf else numpy.clip(numpy.nan_to_num(losses, nan=bound), 0, bound)
 
 
 def _margins(scores: numpy.ndarray, targets: numpy.ndarray) -> tuple[numpy.ndarray, numpy.ndarray]:

@@ -139,9 +139,9 @@ class _TrainerModel(TorchModel):
         args, everything = trainer.args, trainer.train_dataset
         _set_learning_rate(trainer, learning_rate)
         try:
-            _use(trainer, _for_round(args, epochs, batch, learning_rate), Subset(everything, self._items_of(records).tolist()))
             self._local.is_trained = True
-            with self._keeping_statistics():
+            with self._keeping_statistics(), self._guard.watching(self._items_of(records), batch, everything) as training_set:
+                _use(trainer, _for_round(args, epochs, batch, learning_rate), training_set)
                 steps = trainer.train().global_step
         finally:
             _use(trainer, args, everything)
@@ -149,11 +149,11 @@ class _TrainerModel(TorchModel):
         return steps
 
     def evaluate(self, records: numpy.ndarray, bound: float) -> tuple[float, float]:
-        loss, correct = super().evaluate(records, bound)
+        sums = loss, correct = super().evaluate(records, bound)
         if len(records) > 0:
-            figures = {"eval_loss": loss / len(records), "eval_accuracy": correct / len(records)}
-            self._history.append({**figures, "step": self._steps})
-        return loss, correct
+            accuracy = {} if self.score_kind == "none" else {"eval_accuracy": correct / len(records)}
+            self._history.append({"eval_loss": loss / len(records), **accuracy, "step": self._steps})
+        return sums
 
     @contextlib.contextmanager
     def as_one_call(self) -> Iterator[None]:

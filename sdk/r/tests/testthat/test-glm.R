@@ -100,6 +100,9 @@ test_that("the fit has the metrics that were evaluated", {
   ofLabels <- ifelse(as.integer(factor(patients$died)) == 2, chances, 1 - chances)
   evaluated <- trainer$evaluate(1:900, 99, silent)
   expect_equal(c(evaluated$lossSum, evaluated$correct), c(-sum(log(ofLabels)), sum(ofLabels > 0.5)))
+  uncapped <- trainer$evaluate(1:900, 2^120, silent)
+  expect_equal(uncapped[c("lossSum", "correct")], evaluated)
+  expect_equal(c(uncapped$lossSquares, uncapped$evaluated), c(sum(log(ofLabels)^2), 900))
 })
 
 test_that("a record with a rare level, or one that fails, changes no other record's gradient", {

@@ -2,6 +2,7 @@
  * One participant's noisy vector in the final evaluation (finalEvaluation.ts). The plan proposes only the grid and the size
  * of the noise.
  */
+
 import { toWide } from "../../../../crypto/masking/wideRing.ts";
 import { VALUE_STEPS } from "../../../privacy/kernel/cells.ts";
 import { misuse } from "../../../privacy/kernel/custody.ts";
@@ -15,6 +16,7 @@ import {
 	type Privacy,
 } from "./finalEvaluation.ts";
 import { LOSS_BOUND } from "./metrics.ts";
+import { collectSums, encodeUncapped } from "./uncappedEvaluation.ts";
 
 /** Rounding moves a coordinate by at most 1, and floating-point error by less than the rest. */
 const ROUNDING = 1.25;
@@ -42,16 +44,22 @@ export function tallyContribution(
 /**
  * Returns the vector of a plan with three sums, which the engine or a trainer has bounded. Where organizations are
  * protected, each sends its means.
- * @param evaluation of the final model on the test set
+ * @param evaluation of the final model on the test set; its sums are unbounded if the plan is uncapped
  * @param lossBound the cap on each unit's loss that was applied
  */
 export function finalContribution(
 	privacy: Privacy,
-	{ scale, isWide, named = [], sigmaLocal: sigma }: FinalEvaluationPlan,
-	{ lossSum, correct, examples, namedSums = [] }: NamedEvaluation,
+	{ scale, isWide, named = [], sigmaLocal: sigma, uncapped }: FinalEvaluationPlan,
+	evaluation: NamedEvaluation,
 	noise: Noise,
 	lossBound = LOSS_BOUND,
 ): Uint32Array {
+	if (uncapped !== undefined) {
+		if (isPrivate(privacy)) throw misuse("uncapped sums have no sensitivity");
+		return Uint32Array.from(encodeUncapped(collectSums(evaluation), uncapped));
+	}
+
+	const { lossSum, correct, examples, namedSums = [] } = evaluation;
 	const unit = isPrivate(privacy) && privacy.unit === "client" ? scale / Math.max(1, examples) : scale;
 	const centered = named.map((_, i) => (namedSums[i] ?? 0) - examples / 2);
 	const sums = [lossSum / lossBound, correct, examples - correct, ...centered].map((sum) => sum * unit);

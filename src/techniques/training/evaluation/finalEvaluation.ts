@@ -16,12 +16,16 @@
  *
  * Each of k `training.metrics` appends one sum modulo 2^64. A record adds its value's place between the bounds, from -1/2
  * to 1/2, so the L2 sensitivity is sqrt(2 + k / 4). The noise grows with it, and the charge stays the same.
+ *
+ * A network's job without noise sends the sums of uncappedEvaluation.ts in place of the three, unless it is of an earlier
+ * edition.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import { fromWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import type { RoundCharge } from "../../../jobs/charges.ts";
+import { isEdition5, type WithEdition } from "../../../jobs/edition.ts";
 import { knownShares, type Participation } from "../../../jobs/participation.ts";
 import { unitOf } from "../../../learning/formats/describedRecords.ts";
 import { type QualityShape, QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
@@ -35,6 +39,14 @@ import { MAX_TEST_RECORDS, STEPS, WIDE_MARGIN } from "./exactEvaluation.ts";
 import { metricsOf, namedMean, type RoundMetrics } from "./metrics.ts";
 import type { NamedMetric } from "./namedMetrics.ts";
 import { qualityMetrics } from "./qualityMetrics.ts";
+import { planLimbBits } from "./realSums.ts";
+import {
+	decodeUncapped,
+	type UncappedLayout,
+	type UncappedSums,
+	uncappedLength,
+	uncappedMetrics,
+} from "./uncappedEvaluation.ts";
 
 const SUMS = 3;
 /** The vector is [ three fine sums | the same three on the coarse grid ]. */
@@ -78,12 +90,18 @@ export interface FinalEvaluationPlan {
 	readonly quality?: QualityShape;
 	/** Present if sums of the trainer's own metrics follow the three sums. */
 	readonly named?: readonly NamedMetric[];
+	/** Present if the intervals from the three sums include sampling error. */
+	readonly coversSampling?: true;
+	/** Present if uncapped sums, modulo 2^32, take the place of the three. */
+	readonly uncapped?: UncappedLayout;
 }
 
 /** An evaluation that may include `training.metrics`. */
 export interface NamedEvaluation extends Evaluation {
 	/** For each metric, the sum of the records' places between its bounds, each from 0 to 1. */
 	readonly namedSums?: readonly number[];
+	/** A trainer's sums under the bound `NO_LOSS_CAP`, which say what it has measured. */
+	readonly uncapped?: UncappedSums;
 }
 
 /** The value of `training.testRecordsPerSite`. */
@@ -117,17 +135,20 @@ export function isTallyRound(
 }
 
 /** Returns the ring of a plan's sum. */
-export function finalRing({ isWide, quality, named = [] }: FinalEvaluationPlan): {
+export function finalRing({ isWide, quality, named = [], uncapped }: FinalEvaluationPlan): {
 	length: number;
 	modulusBits: number;
 } {
+	if (uncapped) return { length: uncappedLength(uncapped), modulusBits: FINAL_RING.modulusBits };
 	if (quality) return { length: new QualityTally(quality).sums.length, modulusBits: WIDE_BITS };
 	return isWide ? { length: SUMS + named.length, modulusBits: WIDE_BITS } : FINAL_RING;
 }
 
-/** Returns the size of a participant's quality tally on the wire, or 0 if there is none. */
+/** Returns the size of a participant's quality tally or uncapped sums on the wire, or 0 if there are none. */
 export function tallyBytes(plan: FinalEvaluationPlan | undefined): number {
-	return plan?.quality ? (finalRing(plan).length * WIDE_BITS) / 8 : 0;
+	if (plan === undefined || (plan.quality ?? plan.uncapped) === undefined) return 0;
+	const { length, modulusBits } = finalRing(plan);
+	return (length * modulusBits) / 8;
 }
 
 /** The keys of a job's `privacy` that the final evaluation depends on. */
@@ -218,6 +239,25 @@ export function planFinalEvaluation(
 	);
 }
 
+/** Plans the final evaluation of a network without noise and without a quality tally. */
+export function planUncappedEvaluation(
+	who: Participation,
+	named: readonly NamedMetric[],
+): FinalEvaluationPlan {
+	const limbBits = planLimbBits(FINAL_RING.modulusBits, who.participants);
+	const uncapped = { limbBits, named, hasSquares: true };
+	return { scale: 1, sensitivity: 0, noiseMultiplier: 0, sigmaLocal: 0, uncapped };
+}
+
+/** Adds sampling error to the intervals of a job's three sums. Organizations are too few to count as a sample. */
+export function addSamplingError(
+	spec: WithEdition & { readonly privacy: Privacy },
+	plan: FinalEvaluationPlan,
+): FinalEvaluationPlan {
+	const isSampled = isEdition5(spec) && plan.quality === undefined && !protectsOrganizations(spec.privacy);
+	return isSampled ? { ...plan, coversSampling: true } : plan;
+}
+
 /** Returns the L2 sensitivity of the three rounded sums, and those of `named` metrics, on a grid. */
 function reachAt(scale: number, named = 0): number {
 	return Math.sqrt(2 + named / 4) * scale + Math.sqrt(SUMS + named) * ROUNDING;
@@ -256,10 +296,12 @@ export function releasedMetrics(
  * @param largestError as for {@link metricsOf}
  */
 export function finalMetrics(
-	{ sigmaLocal, isWide, named = [] }: FinalEvaluationPlan,
+	{ scale, sigmaLocal, isWide, named = [], coversSampling, uncapped }: FinalEvaluationPlan,
 	{ sum, survivors }: Opened,
 	largestError: number | undefined,
 ): RoundMetrics {
+	if (uncapped) return uncappedMetrics(decodeUncapped(sum, uncapped), uncapped.named, largestError, true);
+
 	const signed = Int32Array.from(sum);
 	const unwrapped = (index: number): number => {
 		const [fine, coarse] = [signed[index]!, signed[SUMS + index]! * COARSE_STEP];
@@ -268,7 +310,15 @@ export function finalMetrics(
 	const [loss = 0, score = 0, rest = 0, ...centered] = isWide ? fromWide(sum) : [0, 1, 2].map(unwrapped);
 	const noiseVariance = survivors * sigmaLocal * sigmaLocal;
 	const margin = isWide ? WIDE_MARGIN : 0;
-	const sums = { loss, score, count: score + rest, noiseVariance, isCountDerived: true, margin };
+	const sums = {
+		loss,
+		score,
+		count: score + rest,
+		noiseVariance,
+		isCountDerived: true,
+		margin,
+		...(coversSampling && { recordUnit: scale }),
+	};
 	const entries = named.flatMap((metric, i) => namedMean(metric, centered[i]!, sums));
 	return { ...metricsOf(sums, largestError), ...Object.fromEntries(entries) };
 }
@@ -303,6 +353,8 @@ export function finalMechanism({
 	isWide: _isWide,
 	quality: _quality,
 	named: _named,
+	coversSampling: _coversSampling,
+	uncapped: _uncapped,
 	...mechanism
 }: FinalEvaluationPlan): object {
 	return { ...mechanism, finalEvaluation: true };

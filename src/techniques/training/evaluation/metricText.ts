@@ -18,6 +18,13 @@ export interface ShownMetrics {
 	readonly evaluationLossInterval?: Interval | undefined;
 	readonly tooNoisy?: boolean | undefined;
 	readonly lossTooNoisy?: boolean | undefined;
+	/** Present if each record's loss counts as 0 to this. */
+	readonly lossCap?: number | undefined;
+	readonly lossAtCap?: boolean | undefined;
+	readonly notFinite?: readonly string[] | undefined;
+	readonly notMeasured?: readonly string[] | undefined;
+	/** Present if the intervals of basic metrics include sampling error. */
+	readonly coversSampling?: boolean | undefined;
 	/** Present if the metrics are full, and their intervals include sampling error. */
 	readonly testRecords?: number | undefined;
 	readonly auc?: number | undefined;
@@ -63,6 +70,7 @@ export function informative<Metrics extends ShownMetrics>(metrics: Metrics): Met
 }
 
 export const TOO_NOISY = "too noisy to show";
+export const NOT_FINITE = "not finite";
 /** The label for jobs that were started before intervals were recorded. */
 export const NO_INTERVAL = "noisy, interval unknown";
 
@@ -118,8 +126,11 @@ export function roundedEstimate(value: number, interval: Interval): number {
 }
 
 export function lossText(metrics: ShownMetrics): string | undefined {
-	const { evaluationLoss, evaluationLossInterval } = informative(metrics);
-	return estimateText(evaluationLoss, evaluationLossInterval);
+	const { evaluationLoss, evaluationLossInterval, lossAtCap, notFinite } = informative(metrics);
+	if (evaluationLoss === undefined && notFinite?.includes("loss")) return NOT_FINITE;
+	const estimate = estimateText(evaluationLoss, evaluationLossInterval);
+	if (!lossAtCap) return estimate;
+	return estimate === undefined ? "at its cap" : `${estimate}, capped`;
 }
 
 export function errorText(metrics: ShownMetrics): string | undefined {
@@ -150,16 +161,69 @@ export function metricsText(metrics: ShownMetrics): string | undefined {
 
 /** A trainer's own metrics on one line; undefined where there are none. */
 export function namedText(metrics: ShownMetrics): string | undefined {
-	return informative(metrics)
-		.namedMetrics?.map(({ name, value, interval }) => `${name} ${estimateText(value, interval)}`)
-		.join("  ");
+	const { namedMetrics = [], notFinite = [] } = informative(metrics);
+	const texts = [
+		...namedMetrics.map(({ name, value, interval }) => `${name} ${estimateText(value, interval)}`),
+		...notFinite.filter((name) => name !== "loss").map((name) => `${name} ${NOT_FINITE}`),
+	];
+	return texts.join("  ") || undefined;
 }
 
 function lossAndScoreText(metrics: ShownMetrics): string | undefined {
 	if (metrics.meanError !== undefined) return scoreText(metrics);
-	if (metrics.accuracy === undefined) return undefined;
 	const loss = lossText(metrics);
+	if (metrics.accuracy === undefined) return loss && `loss ${loss}`;
 	return `${loss === undefined ? "" : `loss ${loss}  `}accuracy ${scoreText(metrics)}`;
+}
+
+/** Whether any metric is shown with an interval. */
+export function hasInterval(metrics: ShownMetrics): boolean {
+	const { accuracyInterval, meanErrorInterval, evaluationLossInterval, namedMetrics } = informative(metrics);
+	const named = namedMetrics?.find(({ interval }) => interval !== undefined);
+	return (accuracyInterval ?? meanErrorInterval ?? evaluationLossInterval ?? named) !== undefined;
+}
+
+/** Whether the intervals are for the metrics on new records, and not only for those on the test set. */
+export function includesSampling({ testRecords, coversSampling }: ShownMetrics): boolean {
+	return testRecords !== undefined || coversSampling === true;
+}
+
+export function intervalLabel(metrics: ShownMetrics): string {
+	return includesSampling(metrics) ? "95 % interval" : "95 % interval of the noise";
+}
+
+/** Says what the intervals of a final evaluation without full metrics cover. Empty if it has none. */
+export function basicIntervalNote(metrics: ShownMetrics, hasNoise: boolean): string {
+	if (!hasInterval(metrics)) return "";
+	if (!metrics.coversSampling)
+		return "The intervals cover the noise in the metrics. The sampling error of the test set is not included.";
+	return `The 95 % intervals cover ${hasNoise ? "the privacy noise and " : ""}the sampling error of the test set.`;
+}
+
+/** Explains the losses and metrics of some evaluations that are capped, not finite or left out. */
+export function listMetricCaveats(evaluations: readonly ShownMetrics[], hasNoise: boolean): string[] {
+	const list = (key: "notFinite" | "notMeasured") =>
+		[...new Set(evaluations.flatMap((metrics) => metrics[key] ?? []))].join(", ");
+	const [notFinite, notMeasured] = [list("notFinite"), list("notMeasured")];
+	return [
+		describeLossCap(evaluations, hasNoise),
+		notFinite && `Not finite for at least one test record: ${notFinite}. The training may have diverged.`,
+		notMeasured &&
+			`Left out where a trainer reported no value, or may have clamped one: ${notMeasured}. Earlier versions of the node and of its Python and R packages clamp values.`,
+	].filter((note) => note !== "");
+}
+
+function describeLossCap(evaluations: readonly ShownMetrics[], hasNoise: boolean): string {
+	const cap = evaluations.find(({ lossCap }) => lossCap !== undefined)?.lossCap;
+	if (cap === undefined) return "";
+	const reason = hasNoise ? "Differential privacy needs bounds" : "This job computes as version 0.4.0 does";
+	const rule = `${reason}, so each test record's loss counts as 0 to ${cap}, and each named metric is clamped to its bounds.`;
+	if (!evaluations.some(({ lossAtCap }) => lossAtCap)) return rule;
+
+	const remedy = hasNoise
+		? "Scale the labels or the loss so that a record's loss is about 1."
+		: "A best model or an early stop that was chosen by this loss is unreliable. Upgrade all nodes, and submit the job again.";
+	return `Warning: the loss is at or near its cap, and the true loss may be far higher. ${rule} ${remedy}`;
 }
 
 /** Whether a score is shown without an interval, which is right only if it has no noise. */

@@ -1,6 +1,6 @@
 /**
- * Converts an evaluation's sums to metrics with 95% intervals. The intervals cover the noise, so they are for the true
- * value on the held-out records, not for the population. Only +, -, *, / and square roots are used: the metrics are part
+ * Converts an evaluation's sums to metrics with 95% intervals. Unless the number of records is given, the intervals cover
+ * only the noise, so they are for the true value on the held-out records, not for the population. Only +, -, *, / and square roots are used: the metrics are part
  * of a round's certified result, and every node must compute the same bits.
  */
 import { LOSS_BOUND } from "../../../learning/measures/quality/qualityTally.ts";
@@ -8,7 +8,7 @@ import { Z_95 } from "../../../learning/measures/shares.ts";
 import { metricEntries, type NamedMetric } from "./namedMetrics.ts";
 
 /**
- * The evaluation metrics in a round's result. Interval bounds are absent without noise. A final evaluation with
+ * The evaluation metrics in a round's result. A curve's points have intervals only with noise. A final evaluation with
  * `training.finalMetrics: full` adds the measures of qualityMetrics.ts, and its intervals also cover sampling error.
  */
 export type RoundMetrics = {
@@ -36,6 +36,14 @@ export type RoundMetrics = {
 	readonly records?: number;
 	/** 1 if `training.patience` ends the job with the model that these metrics describe. */
 	readonly stoppedEarly?: number;
+	/** 1 if the intervals of basic metrics include sampling error. */
+	readonly coversSampling?: number;
+	/** 1 if no record's value was capped (uncappedEvaluation.ts). */
+	readonly uncapped?: number;
+	/** 1 in place of a loss that is not finite. */
+	readonly lossNotFinite?: number;
+	/** 1 in place of a loss that a trainer did not report, or may have clamped. */
+	readonly lossNotMeasured?: number;
 };
 
 export { LOSS_BOUND };
@@ -56,6 +64,8 @@ export interface EvaluationSums {
 	readonly isCountDerived?: boolean;
 	/** Added to each side of an interval, as a share of the metric's range. */
 	readonly margin?: number;
+	/** What one record or person adds to the count. If it is given, the intervals include sampling error. */
+	readonly recordUnit?: number;
 }
 
 /** A score is too noisy if its interval could be wider than this share of its range, whatever its value. */
@@ -64,26 +74,52 @@ export const MAX_SCORE_WIDTH = 0.5;
 export const MAX_LOSS_WIDTH = 1;
 
 type Estimate = readonly [value: number, low: number, high: number];
+type Variances = readonly [numerator: number, covariance: number, denominator: number];
 
 /**
  * The metrics of an evaluation, with marks on those that are mostly noise. There are none without a positive count.
  * @param largestError for regression, the error of a record that scores 0; undefined for classification
  */
 export function metricsOf(sums: EvaluationSums, largestError: number | undefined): RoundMetrics {
+	const metrics = measureTestSet(sums, largestError);
+	const { count, recordUnit, margin = 0 } = sums;
+	if (recordUnit === undefined || count <= 0) return metrics;
+
+	const records = count / recordUnit;
+	const [lossVariances, scoreVariances] = listVariances(sums);
+	const [, lossLow, lossHigh] = estimateShare(sums.loss, count, lossVariances, margin, records);
+	const [, low, high] = estimateShare(sums.score, count, scoreVariances, margin, records);
+	return {
+		...metrics,
+		lossLow: LOSS_BOUND * lossLow,
+		lossHigh: LOSS_BOUND * lossHigh,
+		...(largestError === undefined
+			? { accuracyLow: low, accuracyHigh: high }
+			: { errorLow: (1 - high) * largestError, errorHigh: (1 - low) * largestError }),
+		coversSampling: 1,
+	};
+}
+
+/** Returns the noise in the ratios of the loss and of the score to the count. */
+function listVariances({ noiseVariance, isCountDerived }: EvaluationSums): [Variances, Variances] {
+	const countVariance = (isCountDerived ? 2 : 1) * noiseVariance;
+	return [
+		[noiseVariance, 0, countVariance],
+		[noiseVariance, isCountDerived ? noiseVariance : 0, countVariance],
+	];
+}
+
+/** The metrics with intervals for the noise alone, which also decides whether they are mostly noise. */
+function measureTestSet(sums: EvaluationSums, largestError: number | undefined): RoundMetrics {
 	const { count, noiseVariance, isCountDerived, margin = 0 } = sums;
 	if (noiseVariance === 0) return count > 0 ? exactMetrics(sums, largestError) : {};
 	if (count <= 0) return { tooNoisy: 1 };
-	const countVariance = (isCountDerived ? 2 : 1) * noiseVariance;
+	const [lossVariances, scoreVariances] = listVariances(sums);
 	// The rule depends only on the count. A rule that used the score would show only the luckier draws.
 	const widestWidth = 2 * Z_95 * Math.sqrt((isCountDerived ? 1 : 2) * noiseVariance);
-	const score = ratio(
-		sums.score,
-		count,
-		[noiseVariance, isCountDerived ? noiseVariance : 0, countVariance],
-		margin,
-	);
+	const score = estimateShare(sums.score, count, scoreVariances, margin);
 	return {
-		...noisyLoss(ratio(sums.loss, count, [noiseVariance, 0, countVariance], margin)),
+		...noisyLoss(estimateShare(sums.loss, count, lossVariances, margin)),
 		...(largestError === undefined
 			? { accuracy: score[0], accuracyLow: score[1], accuracyHigh: score[2] }
 			: noisyError(score, largestError)),
@@ -99,10 +135,17 @@ export function metricsOf(sums: EvaluationSums, largestError: number | undefined
 export function namedMean(
 	{ name, low, high }: NamedMetric,
 	centered: number,
-	{ count, noiseVariance: variance, margin = 0 }: EvaluationSums,
+	{ count, noiseVariance: variance, margin = 0, recordUnit }: EvaluationSums,
 ): [string, number][] {
 	if (count <= 0) return [];
-	const places = ratio(centered + count / 2, count, [1.5 * variance, variance, 2 * variance], margin);
+	const variances: Variances = [1.5 * variance, variance, 2 * variance];
+	const places = estimateShare(
+		centered + count / 2,
+		count,
+		variances,
+		margin,
+		recordUnit && count / recordUnit,
+	);
 	const [value, from, to] = places.map((place) => low + place * (high - low)) as unknown as Estimate;
 	return metricEntries(name, value, variance === 0 ? undefined : [from, to]);
 }
@@ -138,19 +181,23 @@ function noisyError([score, low, high]: Estimate, largestError: number): RoundMe
  * `numerator - p * denominator` is within 1.96 of its standard deviations of 0. A numerator outside its range is clamped
  * first, which keeps the interval from shrinking to a point at 0 or 1.
  * @param denominator positive; within 1.96 of its standard deviations of 0, the interval is the whole range
+ * @param records adds the sampling error of this many. Values in [0, 1] with mean p have a variance of at most p (1 - p), so
+ *   the interval is Wilson's for values of 0 and 1, and wider than necessary for others.
  */
-function ratio(
+export function estimateShare(
 	numerator: number,
 	denominator: number,
-	[numeratorVariance, covariance, denominatorVariance]: readonly [number, number, number],
+	[numeratorVariance, covariance, denominatorVariance]: Variances,
 	margin: number,
+	records = Number.POSITIVE_INFINITY,
 ): Estimate {
 	const value = withinUnit(numerator / denominator);
 	const scale = (Z_95 * Z_95) / (denominator * denominator);
 	// a p^2 - 2 b p + c <= 0
-	const a = 1 - scale * denominatorVariance;
-	if (a <= 0) return [value, 0, 1];
-	const b = value - scale * covariance;
+	if (scale * denominatorVariance >= 1) return [value, 0, 1];
+	const sampling = (Z_95 * Z_95) / records;
+	const a = 1 - scale * denominatorVariance + sampling;
+	const b = value - scale * covariance + sampling / 2;
 	const c = value * value - scale * numeratorVariance;
 	const reach = Math.sqrt(Math.max(0, b * b - a * c));
 	return [value, withinUnit((b - reach) / a - margin), withinUnit((b + reach) / a + margin)];

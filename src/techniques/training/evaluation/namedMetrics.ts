@@ -24,7 +24,7 @@ export const namedMetrics = z
 	)
 	.optional()
 	.describe(
-		`Up to ${MAX_NAMED_METRICS} metrics that the trainer defines, each with public bounds, such as \`{brier: [0, 1]}\`. Values are clamped to the bounds. The final evaluation reports their means over the test set.`,
+		`Up to ${MAX_NAMED_METRICS} metrics that the trainer defines, each with public bounds, such as \`{brier: [0, 1]}\`. With noise, values are clamped to the bounds. The final evaluation reports their means over the test set.`,
 	);
 
 export interface NamedMetric {
@@ -61,6 +61,31 @@ const VALUE = "own:";
 /** Returns the key of a metric's value among a round's metrics. */
 export function namedMetricKey(name: string): string {
 	return VALUE + name;
+}
+
+/** Returns the key that marks a metric whose mean is not finite. */
+export function notFiniteKey(name: string): string {
+	return `nan:${name}`;
+}
+
+/** Returns the key that marks a metric that a trainer could not report unclamped. */
+export function notMeasuredKey(name: string): string {
+	return `none:${name}`;
+}
+
+/** Returns the names of the loss and the named metrics that have a mark in place of a value. */
+export function listMarkedMetrics(metrics: Readonly<Record<string, number | undefined>>): {
+	notFinite: string[];
+	notMeasured: string[];
+} {
+	const list = (lossKey: string, prefix: string) => {
+		const keys = Object.keys(metrics).filter((key) => key.startsWith(prefix));
+		return [...(lossKey in metrics ? ["loss"] : []), ...keys.sort().map((key) => key.slice(prefix.length))];
+	};
+	return {
+		notFinite: list("lossNotFinite", notFiniteKey("")),
+		notMeasured: list("lossNotMeasured", notMeasuredKey("")),
+	};
 }
 
 /** Returns the keys of one metric among a round's metrics. */

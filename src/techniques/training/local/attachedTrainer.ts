@@ -17,11 +17,13 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { Batch } from "../../../learning/batch.ts";
 import { type Clipping, contributionBound } from "../../../learning/clipping.ts";
 import { diverged, type LocalTrainingPlan, type LocalUpdate } from "../../../learning/localTraining.ts";
+import { NO_LOSS_CAP } from "../../../learning/loss.ts";
 import { layerNameOf, type Model, parameterCount, parameterLayout } from "../../../learning/model.ts";
 import type { ClippedGradientSum, GradientSum, Trainer } from "../../../learning/trainer.ts";
 import { normOf, valuesOf } from "../../../privacy/values.ts";
 import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
 import { type NamedMetric, namedMetricsOf } from "../evaluation/namedMetrics.ts";
+import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clipsExamples, personBounds } from "../job/privacyChoice.ts";
@@ -31,6 +33,7 @@ import type { AppReply, AppRequest } from "./appMessages.ts";
 import { type AskedClipping, measureInfluence, TESTED_RECORDS } from "./influence.ts";
 import { indicesOf } from "./recordIndices.ts";
 import type { Ask, TrainerMessage } from "./trainerMessage.ts";
+import { badAnswer, planProbe, readUncappedAnswer } from "./uncappedAnswers.ts";
 
 /** The connection to the process for one round, or for the work after the last round. */
 export interface Questioning {
@@ -93,7 +96,8 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	readonly #maxSumNorm: number | undefined;
 	/** The indices of the records that the clipping is tested with. */
 	readonly #records: Uint32Array;
-	readonly #named: readonly NamedMetric[];
+	/** The metrics that an app may report, with the bounds that apply to them. */
+	readonly #appMetrics: readonly NamedMetric[];
 	#questioning: Questioning | undefined;
 	/** Whether the process has received records since {@link begin}. */
 	#hasAsked = false;
@@ -101,14 +105,12 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	/** The latest sum or update, which is as large as the model. */
 	#latest: Float32Array | undefined;
 
-	constructor(
-		{ training, privacy, personalization, aggregation, model: choice }: ResolvedJobSpec,
-		{ model }: Pick<TrainingPlan, "model">,
-		trainingRecords: Batch,
-	) {
+	constructor(spec: ResolvedJobSpec, { model }: Pick<TrainingPlan, "model">, trainingRecords: Batch) {
+		const { training, privacy, personalization, aggregation, model: choice } = spec;
 		this.#name = choice.kind === "trainer" ? choice.name : "NAME";
 		this.#model = model;
-		this.#named = namedMetricsOf(training);
+		const unbounded = isUncapped(spec) && { low: -NO_LOSS_CAP, high: NO_LOSS_CAP };
+		this.#appMetrics = namedMetricsOf(training).map((metric) => ({ ...metric, ...unbounded }));
 		this.parameterCount = parameterCount(model);
 		this.#bufferCount = bufferCount({ model: choice });
 		this.#records = indicesOf({ features: trainingRecords.features.subarray(0, TESTED_RECORDS) });
@@ -224,13 +226,14 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		const examples = batch.rows;
 		if (examples === 0) return { lossSum: 0, correct: 0, examples };
 		const asked = named.length > 0 && { metrics: named };
+		const facts = { ...this.#evaluationFacts, bound: lossBound, ...asked, ...curve };
 		return await this.#guarded<NamedEvaluation>(
 			async () => {
 				const arrays = { parameters, records: indicesOf(batch) };
-				const answer = await this.#ask({
-					facts: { ...this.#evaluationFacts, bound: lossBound, ...asked, ...curve },
-					arrays,
-				});
+				if (lossBound === NO_LOSS_CAP)
+					return await this.#evaluateUncapped({ facts, arrays }, examples, named);
+
+				const answer = await this.#ask({ facts, arrays });
 				const lossSum = countIn(answer, "lossSum", examples * lossBound);
 				const sums = asked && {
 					namedSums: named.map(({ name }) => countIn(answer, `sum:${name}`, examples)),
@@ -241,12 +244,28 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		);
 	}
 
+	async #evaluateUncapped(
+		{ facts, arrays }: TrainerMessage,
+		examples: number,
+		named: readonly NamedMetric[],
+	): Promise<NamedEvaluation> {
+		const asked = { examples, named, isRegression: this.#model.task === "regression" };
+		const answer = (await this.#ask({ facts: { ...facts, uncapped: true }, arrays })).facts;
+		const probeFacts = planProbe(answer, asked);
+		const probe = probeFacts && (await this.#ask({ facts: probeFacts, arrays }));
+		const uncapped = readUncappedAnswer(answer, asked, probe?.facts);
+		return { lossSum: answer.lossSum as number, correct: answer.correct as number, examples, uncapped };
+	}
+
 	/** Sends one message to a Flower app or a FLARE script. @throws AlthingError as {@link gradientSum} */
 	async askApp(request: AppRequest, parameters: Float32Array): Promise<AppReply> {
 		const reply = async (): Promise<AppReply> => {
-			const answer = await this.#ask({ facts: { ...request, metrics: this.#named }, arrays: { parameters } });
+			const answer = await this.#ask({
+				facts: { ...request, metrics: this.#appMetrics },
+				arrays: { parameters },
+			});
 			const metrics = new Map<string, number>();
-			for (const { name } of this.#named) {
+			for (const { name } of this.#appMetrics) {
 				const value = answer.facts[`metric:${name}`];
 				if (typeof value === "number") metrics.set(name, value);
 				else if (value !== undefined) throw badAnswer(`metric ${name} must be a number`);
@@ -388,8 +407,4 @@ function countIn({ facts }: TrainerMessage, name: string, most = Number.MAX_SAFE
 	if (typeof count === "number" && count >= 0 && count <= most * (1 + METRIC_ROUNDING))
 		return Math.min(count, most);
 	throw badAnswer(`"${name}" must be a number from 0 to ${most}`);
-}
-
-function badAnswer(why: string): AlthingError {
-	return new AlthingError("trainer.bad_answer", `the trainer's answer is invalid: ${why}`);
 }

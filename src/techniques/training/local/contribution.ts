@@ -29,6 +29,7 @@ import { discard, forEachBlock, type Values, type Vector, valuesOf, whole } from
 import { isMeasuring } from "../automatic/automaticState.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
+import { collectSums, encodeUncapped } from "../evaluation/uncappedEvaluation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { isClientLevel, type SharedNoise } from "../job/privacyChoice.ts";
 import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
@@ -41,13 +42,13 @@ import { METRICS, type RoundNoise, splitShareOf } from "../plan/trainingPlan.ts"
 import { putBuffers } from "../release/bufferMeans.ts";
 import { encodePublicPart } from "../release/clearUpdate.ts";
 import type { GlobalState } from "../release/globalState.ts";
-import { errorOf } from "../release/labelUnit.ts";
 import { metricGrid, putMetrics } from "../release/metricPacking.ts";
 import { robustUpdate } from "../release/robustUpdate.ts";
 import { roundCompression } from "../release/roundCompression.ts";
 import { clearChoiceOf } from "../robustness/robustnessChoice.ts";
 import type { OwnLoop } from "./attachedTrainer.ts";
 import type { LocalData } from "./localData.ts";
+import { computeLocalMetrics } from "./localMetrics.ts";
 import { INITIAL_LOCAL_STATE, type LocalState } from "./localState.ts";
 import { type LocalContext, modelHere, plainSteps, runLocalSteps } from "./localSteps.ts";
 import { finishedPersonal, personalRound } from "./personalModel.ts";
@@ -212,7 +213,17 @@ export class LocalTrainer {
 		);
 		// A float32 vector comes from an attached trainer, which releases it itself.
 		for (const spent of computed) if (spent instanceof Float64Array) discard(spent);
-		putMetrics(plan, this.#encodeMetrics(evaluation, sizes, noise), weights, vector);
+		const { uncappedCurve } = plan;
+		putMetrics(
+			plan,
+			this.#encodeMetrics(uncappedCurve ? undefined : evaluation, sizes, noise),
+			weights,
+			vector,
+		);
+		if (uncappedCurve && evaluation) {
+			noise.noteExact();
+			vector.set(encodeUncapped(collectSums(evaluation), uncappedCurve), uncappedCurve.first);
+		}
 		if (buffers !== undefined) putBuffers(plan, buffers, vector);
 
 		const vectors =
@@ -247,7 +258,9 @@ export class LocalTrainer {
 
 		const { ownLoop, trainer } = this.#site;
 		const { lossBound, final } = this.#plan;
-		const named = isFinalEvaluation(this.#spec.training, round) ? final?.named : undefined;
+		const named = isFinalEvaluation(this.#spec.training, round)
+			? (final?.uncapped ?? final)?.named
+			: undefined;
 		const evaluate = async () => {
 			const { parameters } = await modelHere(this.#site, round, state, own);
 			if (ownLoop) return await ownLoop.evaluate(parameters, this.#data.heldOut, lossBound, named ?? []);
@@ -296,18 +309,8 @@ export class LocalTrainer {
 		});
 		if (buffers !== undefined) parameters.set(buffers.values, update.length);
 		if (round % training.evaluateEveryRounds !== 0) return { parameters, metrics: {} };
-		const { model } = this.#plan;
-		const { lossSum, correct, examples } = await this.evaluate(round, state, INITIAL_LOCAL_STATE, streamed);
-		if (examples === 0) return { parameters, metrics: {} };
-		const loss = lossSum / examples;
-		const score = correct / examples;
-		return {
-			parameters,
-			metrics:
-				model.task === "regression"
-					? { loss, error: errorOf(this.#spec.data.description, score) }
-					: { loss, accuracy: score },
-		};
+		const evaluation = await this.evaluate(round, state, INITIAL_LOCAL_STATE, streamed);
+		return { parameters, metrics: computeLocalMetrics(this.#spec, this.#plan, evaluation) };
 	}
 
 	/** For `trust_score`, appends the update that the root dataset gives. */

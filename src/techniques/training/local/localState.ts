@@ -19,10 +19,10 @@ import {
 
 /** Exact metrics on the participant's own test set, visible only to its organization. */
 interface LocalTestMetrics {
-	/** The mean loss, with each record's loss bounded as in the job's evaluations. */
-	readonly loss: number;
-	/** In [0, 1]; 0 for a regression. */
-	readonly accuracy: number;
+	/** The mean loss, with each record's loss bounded as in the job's evaluations. Absent if it is unknown. */
+	readonly loss?: number | undefined;
+	/** In [0, 1]; 0 beside a regression's `error`. Absent if a trainer does not measure it. */
+	readonly accuracy?: number | undefined;
 	/** For regression, the mean absolute error in the label's unit. */
 	readonly error?: number | undefined;
 }
@@ -65,8 +65,8 @@ export function encodeLocalState({ parameters, controlVariate, ...rest }: LocalS
 }
 
 const figures = z.strictObject({
-	loss: z.number().min(0),
-	accuracy: z.number().min(0).max(1),
+	loss: z.number().optional(),
+	accuracy: z.number().min(0).max(1).optional(),
 	error: z.number().min(0).optional(),
 });
 

@@ -10,7 +10,8 @@ import { unlessFailed } from "../../../privacy/kernel/failures.ts";
 import { keepsOwnLayers, type Personalization } from "../job/personalizationChoice.ts";
 import { type SharedParameters, withOwn } from "../job/sharedParameters.ts";
 import type { GlobalState } from "../release/globalState.ts";
-import { errorOf } from "../release/labelUnit.ts";
+import { selectReportable } from "../release/reportableMetrics.ts";
+import { computeLocalMetrics } from "./localMetrics.ts";
 import type { LocalState, PersonalEvaluation } from "./localState.ts";
 import { epochsFrom, globalModels, type LocalContext, type ModelCounts, modelHere } from "./localSteps.ts";
 
@@ -157,12 +158,13 @@ async function evaluated(
 	const personal = personalParameters(spec.personalization, plan, state, own);
 	if (personal === undefined || heldOut.rows === 0) return own;
 	const figures = async (parameters: Float32Array) => {
-		const { lossSum, correct, examples } = await trainer.evaluate(parameters, heldOut, plan.lossBound);
-		const loss = lossSum / examples;
-		const score = correct / examples;
-		return plan.model.task === "regression"
-			? { loss, accuracy: 0, error: errorOf(spec.data.description, score) }
-			: { loss, accuracy: score };
+		const evaluation = await trainer.evaluate(parameters, heldOut, plan.lossBound);
+		const { loss, accuracy, error } = selectReportable(spec, computeLocalMetrics(spec, plan, evaluation));
+		return {
+			...(loss !== undefined && { loss }),
+			...(accuracy !== undefined && { accuracy }),
+			...(error !== undefined && { accuracy: 0, error }),
+		};
 	};
 	// With personal layers or clusters, there is no single complete global model to compare with.
 	const whole = plan.whole.clusters === 1 && !keepsOwnLayers(spec.personalization);

@@ -1,16 +1,14 @@
 /**
  * A round of code that owns its training loop: FedAvg (McMahan et al. 2017), as one secure sum modulo 2^64.
  *
- * The vector is [ test set's sums | for each metric: weight x value, weight | weight | weight x update ], where a weight
- * is the number of examples or steps in the loop's reply. Only an `epoch=` loop has the node's test set. The final
- * evaluation ends after the first `weight`. Nothing is clipped or noised. A participant whose values could overflow the
- * sum sends nothing.
+ * The vector is [ metrics (loopMetrics.ts) | weight | weight x update ], where a weight is the number of examples or steps
+ * in the loop's reply. The final evaluation ends after `weight`. Nothing is clipped or noised. A participant whose values
+ * could overflow the sum sends nothing.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import { fromWide, toWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
 import { applyGradient, integerPower, type OptimizerSettings } from "../../../learning/optimizer.ts";
-import type { Evaluation } from "../../../learning/trainer.ts";
 import {
 	concatenated,
 	divided,
@@ -23,32 +21,28 @@ import {
 	whole,
 } from "../../../privacy/values.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
-import { metricsOf } from "../evaluation/metrics.ts";
-import { metricEntries, namedMetricsOf } from "../evaluation/namedMetrics.ts";
+import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { rateFactorsOf } from "../job/learningRateFactors.ts";
 import { loopOf } from "../job/loopChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
-import type { AppReply } from "../local/appMessages.ts";
 import { evaluatesCurve } from "../plan/plan.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import type { GlobalState } from "../release/globalState.ts";
-import { maxErrorOf } from "../release/labelUnit.ts";
 import { bestAfter, stopsEarly } from "./earlyStopping.ts";
+import {
+	countMetricSums,
+	encodeLoopSums,
+	type LoopReply,
+	listCappedSums,
+	loopMetrics,
+} from "./loopMetrics.ts";
 
 /** Integer units for a value of 1. Rounding moves a mean by at most 2^-25 x participants / the total weight. */
 const SCALE = 2 ** 24;
 /** Half of the ring's positive range. */
 const MAX_SUM = 2 ** 62;
-/** The loss, the score and the number of the records in the node's test set. */
-const TEST_SUMS = 3;
-
-/** A loop's answer after training or evaluating. */
-export interface LoopReply extends AppReply {
-	/** The sums over the node's test set, after an `epoch=` loop's evaluation. */
-	readonly tested?: Evaluation;
-}
 
 /** One participant's loop. Rounds count from 0, and both methods get the model that the round starts from. */
 export interface LocalLoop {
@@ -61,16 +55,7 @@ type Job = { readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan };
 
 /** @param parameters 0 for the final evaluation */
 export function loopRing(spec: ResolvedJobSpec, parameters: number) {
-	return { length: metricSums(spec) + 1 + parameters, modulusBits: WIDE_BITS };
-}
-
-/** Returns the number of coordinates before the update's weight. */
-function metricSums(spec: ResolvedJobSpec): number {
-	return testSums(spec) + 2 * namedMetricsOf(spec.training).length;
-}
-
-function testSums(spec: ResolvedJobSpec): number {
-	return loopOf(spec) === "epoch" ? TEST_SUMS : 0;
+	return { length: countMetricSums(spec) + 1 + parameters, modulusBits: WIDE_BITS };
 }
 
 /**
@@ -88,22 +73,21 @@ export async function loopContribution(
 	const evaluated = evaluates ? await loop.evaluate(round, parameters) : undefined;
 	const trained = isFinal ? undefined : await loop.train(round, parameters);
 
-	const { lossSum = 0, correct = 0, examples = 0 } = evaluated?.tested ?? {};
-	const tested = [lossSum / plan.lossBound, correct, examples].slice(0, testSums(spec));
-	const named = namedMetricsOf(spec.training).flatMap(({ name, low, high }) => {
-		const reply = [evaluated, trained].find((one) => one?.metrics.has(name));
-		if (reply === undefined) return [0, 0];
-		return [reply.weight * Math.min(high, Math.max(low, reply.metrics.get(name)!)), reply.weight];
-	});
-
 	const { weight = 0, delta = new Float32Array() } = trained ?? {};
-	const sums = valuesOf(Float64Array.of(...tested, ...named, weight));
-	return encoded(concatenated([sums, scaled(valuesOf(delta), weight)]), plan.participants);
+	const update = concatenated([valuesOf(Float64Array.of(weight)), scaled(valuesOf(delta), weight)]);
+	const replies = [evaluated, trained].filter((reply) => reply !== undefined);
+	const words = new Uint32Array(2 * (countMetricSums(spec) + update.length));
+	if (isUncapped(spec)) {
+		const sums = encodeLoopSums(spec, replies, isFinal);
+		toWide(sums, words);
+		encode(update, plan.participants, words.subarray(2 * sums.length));
+	} else
+		encode(concatenated([valuesOf(listCappedSums(spec, plan, replies)), update]), plan.participants, words);
+	return words;
 }
 
-function encoded(values: Values, participants: number): Uint32Array {
+function encode(values: Values, participants: number, words: Uint32Array): void {
 	const largest = Math.floor(MAX_SUM / SCALE / participants);
-	const words = new Uint32Array(2 * values.length);
 	forEachBlock(values, (block, from) => {
 		if (!roundWithin(block, largest))
 			throw new AlthingError(
@@ -112,7 +96,6 @@ function encoded(values: Values, participants: number): Uint32Array {
 			);
 		toWide(block, words.subarray(2 * from));
 	});
-	return words;
 }
 
 /** Rounds to integer units in place, as `Math.round` does. @returns false if a value exceeds `largest` or is NaN */
@@ -125,20 +108,6 @@ function roundWithin(block: Float64Array, largest: number): boolean {
 		block[i] = below + Number(units - below >= 0.5);
 	}
 	return true;
-}
-
-/** Returns the test set's metrics, and the weighted means of the named metrics that any participant reported. */
-export function loopMetrics({ spec, plan }: Job, sum: Uint32Array): Record<string, number> {
-	const sums = fromWide(sum.subarray(0, 2 * metricSums(spec)));
-	const [loss = 0, score = 0, count = 0] = sums.subarray(0, testSums(spec));
-	const largestError = maxErrorOf(plan.model.task, spec.data.description);
-	const tested = metricsOf({ loss, score, count, noiseVariance: 0 }, largestError);
-
-	const named = namedMetricsOf(spec.training).flatMap(({ name }, i) => {
-		const [total = 0, weight = 0] = sums.subarray(testSums(spec) + 2 * i);
-		return weight > 0 ? metricEntries(name, total / weight) : [];
-	});
-	return { ...tested, ...Object.fromEntries(named) };
 }
 
 /**
@@ -162,7 +131,7 @@ export function applyLoopRound(
 
 /** Steps the global model by the weighted mean update. It stays as it is if no participant had examples. */
 function stepped(spec: ResolvedJobSpec, state: GlobalState, sum: Uint32Array, inPlace: boolean): GlobalState {
-	const words = sum.subarray(2 * metricSums(spec));
+	const words = sum.subarray(2 * countMetricSums(spec));
 	const sums: Values = {
 		length: words.length / 2,
 		read: (from, into) => fromWide(words.subarray(2 * from, 2 * (from + into.length)), into),

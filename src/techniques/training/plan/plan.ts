@@ -8,6 +8,7 @@ import { encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { hashedParticipation, knownShares, type Participation } from "../../../jobs/participation.ts";
+import { NO_LOSS_CAP } from "../../../learning/loss.ts";
 import { type Model, parameterCount } from "../../../learning/model.ts";
 import {
 	type CorrelationStrategy,
@@ -17,6 +18,9 @@ import {
 import { planAdditive } from "../additive/additiveRound.ts";
 import { columnsOfSchema } from "../automatic/columns.ts";
 import { LOSS_BOUND } from "../evaluation/metrics.ts";
+import { planLimbBits } from "../evaluation/realSums.ts";
+import { uncappedLength } from "../evaluation/uncappedEvaluation.ts";
+import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import { isAdditive } from "../job/additiveChoice.ts";
 import { isAutomatic } from "../job/automaticChoice.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
@@ -92,7 +96,7 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 		update,
 		compression,
 		publicValues,
-		lossBound: LOSS_BOUND,
+		lossBound: isUncapped(spec) ? NO_LOSS_CAP : LOSS_BOUND,
 		correlation: privacy.mechanism === "distributed_gaussian" ? correlationOf(privacy, update) : undefined,
 		evaluations: Math.ceil(training.rounds / training.evaluateEveryRounds),
 		report: planReports(spec),
@@ -102,9 +106,20 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	};
 	requireValidatable(spec, who);
 	requireReputable(spec, who);
-	const plan = { ...planNoise(outline, spec, who), ...(usesAllRecords(spec) ? { evaluations: 0 } : {}) };
-	// Gossip mixes whole models, with their buffers.
-	return buffers > 0 && training.schedule !== "gossip" ? withBufferSection(plan, buffers) : plan;
+	const noised = { ...planNoise(outline, spec, who), ...(usesAllRecords(spec) ? { evaluations: 0 } : {}) };
+	// Gossip mixes whole models, with their buffers, and sums no metrics.
+	if (training.schedule === "gossip") return noised;
+
+	const plan = isUncapped(spec) && noised.evaluations > 0 ? addUncappedCurve(noised) : noised;
+	return buffers > 0 ? withBufferSection(plan, buffers) : plan;
+}
+
+function addUncappedCurve(plan: TrainingPlan): TrainingPlan {
+	const { encoding, participants, length: first } = plan;
+	const limbBits = planLimbBits(encoding.modulusBits, participants);
+	const uncappedCurve = { first, limbBits, named: [], hasSquares: false };
+	const length = first + uncappedLength(uncappedCurve);
+	return { ...plan, uncappedCurve, length, encoding: { ...encoding, length } };
 }
 
 function planNoise(outline: PlanOutline, spec: ResolvedJobSpec, who: Participation): TrainingPlan {

@@ -11,11 +11,15 @@ import type { AdditivePlan } from "../additive/additiveState.ts";
 import type { Columns } from "../automatic/columns.ts";
 import type { EvaluationBudget } from "../evaluation/evaluationBudget.ts";
 import {
+	addSamplingError,
 	type FinalEvaluationPlan,
 	planFinalEvaluation,
+	planUncappedEvaluation,
 	qualityShapeOf,
 } from "../evaluation/finalEvaluation.ts";
 import { namedMetricsOf } from "../evaluation/namedMetrics.ts";
+import type { UncappedLayout } from "../evaluation/uncappedEvaluation.ts";
+import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { SharedParameters } from "../job/sharedParameters.ts";
 import type { NoiseAllocation } from "./adaptiveNoise.ts";
@@ -26,7 +30,7 @@ import type { UpdateLayout } from "./updateLayout.ts";
 
 /**
  * The aggregated vector: [ update, possibly compressed | count of unclipped gradients (adaptive clipping
- * only) | test loss, correct predictions, test records | weights | buffers ].
+ * only) | test loss, correct predictions, test records | weights | uncapped test sums | buffers ].
  */
 interface VectorLayout {
 	/**
@@ -86,6 +90,8 @@ export interface TrainingPlan extends PlannedBatch {
 	/** The layout of an update before compression. */
 	readonly whole: UpdateLayout;
 	readonly layout: VectorLayout;
+	/** Present if the curve's metrics are uncapped sums, from the coordinate `first` on. The usual three are then zero. */
+	readonly uncappedCurve?: UncappedLayout & { readonly first: number };
 	/** Present if the vector carries a trainer's buffers. */
 	readonly buffers?: BufferPlan;
 	/**
@@ -112,7 +118,7 @@ export interface TrainingPlan extends PlannedBatch {
 	readonly summation?: Summation;
 	/** The noise multiplier of the first round. */
 	readonly noiseMultiplier: number;
-	/** The cap on each example's loss in the evaluation. */
+	/** The cap on each example's loss in the evaluation, or `NO_LOSS_CAP`. */
 	readonly lossBound: number;
 	/**
 	 * With adaptive clipping, each example adds or subtracts half of this in the count's coordinate, and the
@@ -195,14 +201,14 @@ export function plannedEvaluations(
 ): Pick<TrainingPlan, "evaluations" | "final"> {
 	if (finalMultiplier === undefined) return { evaluations };
 	const { privacy, training } = spec;
-	const final = planFinalEvaluation(
-		privacy,
-		who,
-		finalMultiplier,
-		training.testRecordsPerSite,
-		qualityShapeOf(spec),
-		namedMetricsOf(training),
-	);
+	const [quality, named] = [qualityShapeOf(spec), namedMetricsOf(training)];
+	const final =
+		isUncapped(spec) && quality === undefined
+			? planUncappedEvaluation(who, named)
+			: addSamplingError(
+					spec,
+					planFinalEvaluation(privacy, who, finalMultiplier, training.testRecordsPerSite, quality, named),
+				);
 	return { evaluations: hasCurve ? evaluations : 0, final };
 }
 

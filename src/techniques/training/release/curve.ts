@@ -1,6 +1,7 @@
 /** The points of a network's learning curve, from the metrics that are summed with each round's update. */
 
 import { metricsOf, type RoundMetrics } from "../evaluation/metrics.ts";
+import { decodeUncapped, uncappedMetrics } from "../evaluation/uncappedEvaluation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { evaluatesCurve } from "../plan/plan.ts";
 import type { RoundNoise, TrainingPlan } from "../plan/trainingPlan.ts";
@@ -11,6 +12,8 @@ interface SummedMetrics {
 	readonly round: number;
 	/** Loss, score and count, as `takeMetrics` returns them. */
 	readonly figures: Float64Array;
+	/** The round's whole sum. */
+	readonly sum: Uint32Array;
 	readonly survivors: number;
 }
 
@@ -25,12 +28,18 @@ export function curvePoint(
 	summed: SummedMetrics,
 ): { readonly metrics: RoundMetrics; readonly loss?: number | undefined } {
 	if (!evaluatesCurve(spec, plan, summed.round)) return { metrics: {} };
+	const largestError = maxErrorOf(plan.model.task, spec.data.description);
+	const { uncappedCurve } = plan;
+	if (uncappedCurve !== undefined) {
+		const sums = decodeUncapped(summed.sum.subarray(uncappedCurve.first), uncappedCurve);
+		return { metrics: uncappedMetrics(sums, [], largestError) };
+	}
+
 	const bare = bareMetrics(spec, plan, noise, summed);
 	// Metrics are part of certified results, so a job that an older version started keeps their format.
 	if (plan.final === undefined) return { metrics: bare, loss: bare.loss };
 	const [loss = 0, score = 0, count = 0] = summed.figures;
 	const noiseVariance = summed.survivors * metricVariance(plan, noise.metricSigma);
-	const largestError = maxErrorOf(plan.model.task, spec.data.description);
 	return { metrics: metricsOf({ loss, score, count, noiseVariance }, largestError), loss: bare.loss };
 }
 

@@ -89,7 +89,7 @@ export function applyRelease(input: Release): {
 	setBufferMeans(plan, sum, stepped.parameters, phase === "joint");
 	const { rounds } = spec.training;
 	const noise = plan.noise[noiseLevelOf(plan, round, rounds, state)]!;
-	const { metrics, loss } = curvePoint(spec, plan, noise, { round, figures, survivors });
+	const { metrics, loss } = curvePoint(spec, plan, noise, { round, figures, sum, survivors });
 	return {
 		state: {
 			...stepped,

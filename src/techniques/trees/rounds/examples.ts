@@ -12,6 +12,7 @@ import type { Task } from "../../../learning/model.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
 import { addExactly } from "../../training/evaluation/exactEvaluation.ts";
 import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
+import { isUncapped } from "../../training/evaluation/uncappedJobs.ts";
 import { binned } from "../bins/binnedRecords.ts";
 import type { Table } from "../job/table.ts";
 import { treeRecordCap } from "../job/treeJob.ts";
@@ -19,6 +20,9 @@ import { addScores, applyLink } from "../model/treeModel.ts";
 import { type Example, gridFor, NEWTON_FACTOR, onGrid, type Step, sumOfSquares } from "../state/step.ts";
 import { decodeTree, type TreeState } from "../state/treeState.ts";
 import { forEachUnit } from "./units.ts";
+
+/** The log loss of a probability that is 0 in double precision. The sums have room for a mean of {@link LOSS_BOUND}. */
+const MAX_UNCAPPED_LOSS = 745;
 
 /** Caches the bins and scores of a participant's records between rounds. */
 export class Examples {
@@ -78,7 +82,8 @@ export class Examples {
 	/** A person counts as one example, with the mean loss and score of their rows. */
 	evaluate(step: Step, state: TreeState): Evaluation {
 		this.#follow(step, state);
-		const { task, outputs, person } = this.#table;
+		const { task, outputs, person, spec } = this.#table;
+		const cap = isUncapped(spec) ? MAX_UNCAPPED_LOSS : LOSS_BOUND;
 		const { labels } = this.#records;
 		const { centre, spread } = state.output;
 		const logits = new Float32Array(outputs);
@@ -88,7 +93,7 @@ export class Examples {
 			for (const row of rows) {
 				for (let k = 0; k < outputs; k++) logits[k] = centre + spread * this.#scores[row * outputs + k]!;
 				const loss = exampleLoss(task, logits, labels[row]!);
-				losses += loss < LOSS_BOUND ? onGrid(loss) : LOSS_BOUND;
+				losses += loss < cap ? onGrid(loss) : cap;
 				scores += onGrid(exampleScore(task, logits, labels[row]!));
 			}
 			addExactly(sums, losses / rows.length, scores / rows.length);

@@ -36,6 +36,7 @@ import {
 } from "../../training/evaluation/evaluationBudget.ts";
 import { MAX_TEST_RECORDS } from "../../training/evaluation/exactEvaluation.ts";
 import {
+	addSamplingError,
 	type FinalEvaluationPlan,
 	finalCharges,
 	planFinalEvaluation,
@@ -97,12 +98,15 @@ export function planTrees(spec: ResolvedTreeJob, who: Participation): TreePlan {
 			step,
 			evaluation,
 			...(finalMultiplier !== undefined && {
-				final: planFinalEvaluation(
-					spec.privacy,
-					who,
-					finalMultiplier,
-					testRecordsOf(spec, isWide),
-					qualityShapeOf(spec),
+				final: addSamplingError(
+					spec,
+					planFinalEvaluation(
+						spec.privacy,
+						who,
+						finalMultiplier,
+						testRecordsOf(spec, isWide),
+						qualityShapeOf(spec),
+					),
 				),
 			}),
 			coordinateBound: Math.floor(stepRoom.sumBound / who.participants),

@@ -67,7 +67,7 @@ async function run(spec: ReturnType<typeof job>): Promise<LocalState[]> {
 }
 
 const worst = (own: readonly LocalState[]) =>
-	Math.min(...own.map(({ evaluation }) => evaluation!.personal.accuracy));
+	Math.min(...own.map(({ evaluation }) => evaluation!.personal.accuracy!));
 
 describe("organizations that disagree", () => {
 	it.each([

@@ -1,4 +1,4 @@
-"""Sums of losses and correct answers, to which each record adds at most the loss bound and one."""
+"""Sums of losses and correct answers, to which each record adds at most the loss bound and one, or without bounds."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import torch
 from torch import Tensor, nn
 
 from ..isolation import computable
+from ..uncapped import EvaluationSums
 from .batches import Batches, PersonBatches
 from .clipping import TRIED, Losses, one_loss_each
 from .independence import ROUNDING, differing, is_independent, is_independent_in_samples, off_zero, rounding_of
@@ -38,6 +39,7 @@ class Evaluation:
         self._model, self._losses, self._batches, self._written = model, losses, batches, written
         self._correct = correct
         self._is_batched = needs_batches
+        self._has_hits = False
         state = ModelState(model, written)
 
         def try_record(part: numpy.ndarray) -> None:
@@ -56,6 +58,8 @@ class Evaluation:
                     computable(len(tried), 1, lambda part: try_record(numpy.array(tried)[part]))
                 except Exception:
                     self._correct = None
+            self.score_kind = "none" if self._correct is None else "hits" if self._has_hits else "graded"
+            """What `correct` measures, as in the node's scoreKind.ts."""
             if tried and not needs_batches:
                 with off_zero([one for one in model.parameters() if one.requires_grad]):
                     self._is_batched = self._can_batch(batches.fitting(tried), records, ModelState(model, written))
@@ -69,6 +73,28 @@ class Evaluation:
                 loss += losses.nan_to_num(bound).clamp(0, bound).sum().item()
                 correct += shares.sum().item()
         return loss, correct
+
+    def sum_uncapped(self, records: numpy.ndarray, size: int, by_person: PersonBatches | None) -> EvaluationSums:
+        """Like `sums` or `means`, but losses have no bounds, and scores no lower one. Failing records are left out."""
+        state = ModelState(self._model, self._written)
+        size = size if self._is_batched else 1
+
+        def measure(rows: numpy.ndarray, batch: Any) -> Tensor:
+            return self._figures(batch, len(rows), state, least_share=-torch.inf)
+
+        with torch.no_grad():
+            if by_person is None:
+                parts = list(self._batches.map(records, size, measure))
+            else:
+
+                def weigh(rows: numpy.ndarray, batch: Any) -> list[Tensor]:
+                    figures = measure(rows, batch)
+                    return [figures @ by_person.shares_of(rows, figures)]
+
+                # The squares are those of each person's means, so persons share no batch.
+                persons = (sums for person in records[:, None] for sums, in by_person.map(person, size, weigh))
+                parts = [sums[:, None] for sums in persons if sums is not None]
+        return EvaluationSums.add_up(*torch.cat([torch.zeros(2, 0, dtype=torch.float64), *parts], 1).numpy())
 
     def means(self, batches: PersonBatches, persons: numpy.ndarray, bound: float, size: int) -> tuple[float, float]:
         """Like `sums`, but each person adds the means over their rows."""
@@ -95,7 +121,7 @@ class Evaluation:
                 state.restore()
         return sum(values) / len(values)
 
-    def _figures(self, batch: Any, records: int, state: ModelState) -> Tensor:
+    def _figures(self, batch: Any, records: int, state: ModelState, least_share: float = 0) -> Tensor:
         """Losses and shares of correct answers, [2, records].
 
         Raises:
@@ -108,7 +134,8 @@ class Evaluation:
             state.restore()
         if records > 1 and shares.numel() != records:
             raise TypeError("`correct` must return one value per record.")
-        shares = shares.cpu().double().nan_to_num(0).clamp(0, 1).reshape(records, -1).mean(1).nan_to_num(0)
+        self._has_hits = not shares.is_floating_point()
+        shares = shares.cpu().double().nan_to_num(0).clamp(least_share, 1).reshape(records, -1).mean(1).nan_to_num(0)
         return torch.stack([losses, shares])
 
     def _can_batch(self, items: list[Any], count: int, state: ModelState) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import hashlib
+import math
 import os
 import warnings
 import weakref
@@ -13,7 +14,7 @@ from typing import Any, Callable, Iterable, Iterator, Mapping, Sequence
 import numpy
 import torch
 from torch import nn
-from torch.utils.data import ConcatDataset, DataLoader, Dataset, Subset
+from torch.utils.data import ConcatDataset, Dataset, Subset
 
 from ..isolation import computable
 from ..persons import Persons, persons_in
@@ -27,6 +28,8 @@ from .digests import record_hashes, state_bytes_of
 from .evaluation import Evaluation, Metric
 from .fine_tuning import learning_rate_factors
 from .independence import RecordsMix
+from .loaders import build_loader, require_dataset, require_sampler
+from .loop_guard import LoopGuard
 from .persons import ClippedMeans
 from .proximal import pulled_toward_start
 from .ranks import Ranks
@@ -49,6 +52,7 @@ def train(
     *,
     persons: Any = None,
     epoch: Callable[[nn.Module, Iterable[Any]], None] | None = None,
+    sampler: Iterable[Any] | None = None,
     correct: Callable[[nn.Module, Any], torch.Tensor] | None = None,
     metrics: Mapping[str, Metric] | None = None,
     batch: int = RECORDS_AT_ONCE,
@@ -72,10 +76,14 @@ def train(
         persons: the ID of each item's person, or the name of the column that holds it. Epsilon then protects all items
             of a person together. The schema must name a `person`.
         epoch: `epoch(model, loader)`, your own training loop, optimizer included. A job without noise runs it in each
-            round, and averages the results as FedAvg. `job submit` says so if a job does not run it.
+            round, and averages the results as FedAvg. `job submit` says so if a job does not run it. It must train
+            only on `loader` or `loader.dataset`, which leave out the test set.
+        sampler: a sampler or batch sampler over all of `records`, such as a `WeightedRandomSampler`. The loader of
+            `epoch` follows it, and skips the test records that it draws. Steps that the node takes do not use it.
         correct: `correct(model, batch)` returns each record's accuracy from 0 to 1. Several values for one record
             are averaged. It is optional if a batch is inputs and class indices and the model returns one score per
-            class. Otherwise, accuracy is reported as 0 without it.
+            class. Otherwise, no accuracy is reported without it. For a numeric label, return
+            `1 - abs(error) / (high - low)` with the schema's bounds, which the node reports as the mean error.
         metrics: more metrics by name, for jobs that list them in `training.metrics`. `metric(model, batch)` is given a
             batch of one item and returns its value. Several values, or those of a person's items, are averaged.
         batch: the number of records to process together, unless the job sets it. Larger batches use more memory.
@@ -89,18 +97,22 @@ def train(
 
     Raises:
         AlthingError: the node refused this process, or ranks differ or failed. The message says what to do.
-        TypeError: `losses` does not return one loss per record.
+        TypeError: `records` is not a sized dataset, or `losses` does not return one loss per record.
+        RuntimeError: `epoch` trains on test records, or does not read its loader.
         ValueError: a person ID is missing or invalid.
         Exception: the error from the dataset, the model, `losses` or `correct`, if it fails for every record tested
             before attaching. In a job without record-level privacy, also any error that no particular record causes.
             Otherwise, a failing record counts as zero and is logged.
     """
 
+    require_dataset(records)
+
     def adapt() -> tuple[TorchModel, Persons | None]:
         grouped = persons_in(records, persons)
         with unrecorded():
             trained = TorchModel(
-                model, records, losses, persons=grouped, epoch=epoch, correct=correct, metrics=metrics, batch=batch, collate=collate, pretrained=pretrained
+                model, records, losses, persons=grouped, epoch=epoch, sampler=sampler, correct=correct, metrics=metrics, batch=batch, collate=collate,
+                pretrained=pretrained,
             )
         return trained, grouped
 
@@ -145,12 +157,15 @@ class TorchModel:
         *,
         persons: Persons | None = None,
         epoch: Callable[[nn.Module, Iterable[Any]], None] | None = None,
+        sampler: Iterable[Any] | None = None,
         correct: Callable[[nn.Module, Any], torch.Tensor] | None = None,
         metrics: Mapping[str, Metric] | None = None,
         batch: int = RECORDS_AT_ONCE,
         collate: Collate | None = None,
         pretrained: Iterable[nn.Module] | None = None,
     ):
+        require_sampler(sampler, epoch is not None)
+        self._sampler, self._guard = sampler, LoopGuard(model, records)
         self._model, self._records, self._losses = model, records, losses
         self._epoch, self._batch, self._collate = epoch, batch, collate
         self.epoch = epoch is not None
@@ -195,6 +210,7 @@ class TorchModel:
             with torch.no_grad():
                 computable(count, 1, lambda part: one_loss_each(losses, model, trial.of(part.repeat(2)), 2))
         self._evaluation = Evaluation(model, losses, correct, trial, count, written, self.unclipped is not None)
+        self.score_kind = self._evaluation.score_kind
         initial.restore()
         self._set_mode(training=True)
         self._buffers = LearnedBuffers(model, losses, trial, count)
@@ -291,8 +307,8 @@ class TorchModel:
             if self._epoch is None:
                 self._descend(numpy.random.default_rng().permutation(records), batch, learning_rate)
             else:
-                with self._keeping_statistics():
-                    self._epoch(self._model, self._batches(records, batch, shuffle=True))
+                with self._keeping_statistics(), self._guard.watching(records, batch) as training_set:
+                    self._epoch(self._model, build_loader(training_set, records, batch, self._collate, self._sampler))
                 self._local.require_frozen()
         return epochs * -(-len(records) // batch)
 
@@ -302,6 +318,8 @@ class TorchModel:
 
     def evaluate(self, records: numpy.ndarray, bound: float) -> tuple[float, float]:
         self._set_mode(training=False)
+        if bound == math.inf:
+            return self._evaluation.sum_uncapped(records, self._batch, self._person_batches)
         if self._person_batches is None:
             return self._evaluation.sums(records, bound, self._batch)
         return self._evaluation.means(self._person_batches, records, bound, self._batch)
@@ -335,16 +353,6 @@ class TorchModel:
                     for gradient in gradients:
                         if gradient is not None:
                             one.sub_(gradient, alpha=learning_rate / len(chosen))
-
-    def _batches(self, records: numpy.ndarray, size: int, shuffle: bool = False) -> Iterable[Any]:
-        """For a loop over the records that is not ours."""
-        # A loader over nothing is an error, and a round without records is none.
-        if len(records) == 0:
-            return []
-        # Batch normalization fails for a record alone.
-        without_last = shuffle and size > 1 and len(records) > size and len(records) % size == 1
-        chosen = Subset(self._records, records.tolist())
-        return DataLoader(chosen, size, shuffle=shuffle, collate_fn=self._collate, drop_last=without_last)
 
     def _set_mode(self, training: bool) -> None:
         self._model.train(training)

@@ -1,4 +1,5 @@
 /** The rounds of a Flower job at three sites, without a network. */
+
 import { addWide } from "../../../../../crypto/masking/wideRing.ts";
 import {
 	checkJobSpec,
@@ -7,9 +8,9 @@ import {
 } from "../../../../../src/techniques/training/job/jobSpec.ts";
 import type { AppRequest } from "../../../../../src/techniques/training/local/appMessages.ts";
 import { appLoop } from "../../../../../src/techniques/training/ownLoop/localLoops.ts";
+import type { LoopReply } from "../../../../../src/techniques/training/ownLoop/loopMetrics.ts";
 import {
 	applyLoopRound,
-	type LoopReply,
 	loopContribution,
 } from "../../../../../src/techniques/training/ownLoop/loopRound.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";

@@ -1,0 +1,114 @@
+/**
+ * The metrics at the start of a loop's vector (loopRound.ts). They are the sums of uncappedEvaluation.ts.
+ *
+ * In a job of an earlier edition, they are [ test set's sums | for each metric: weight x value, weight ], and all values are
+ * clamped to their bounds. Only an `epoch=` loop has the node's test set.
+ */
+import { fromWide } from "../../../../crypto/masking/wideRing.ts";
+import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
+import { metricsOf } from "../evaluation/metrics.ts";
+import { metricEntries, namedMetricsOf } from "../evaluation/namedMetrics.ts";
+import {
+	collectSums,
+	decodeUncapped,
+	encodeUncapped,
+	type Moments,
+	markNotFinite,
+	NO_RECORDS,
+	type UncappedLayout,
+	uncappedLength,
+	uncappedMetrics,
+} from "../evaluation/uncappedEvaluation.ts";
+import { isUncapped } from "../evaluation/uncappedJobs.ts";
+import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { loopOf } from "../job/loopChoice.ts";
+import type { AppReply } from "../local/appMessages.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
+import { maxErrorOf } from "../release/labelUnit.ts";
+
+/** A loop's answer after training or evaluating. */
+export interface LoopReply extends AppReply {
+	/** The sums over the node's test set, after an `epoch=` loop's evaluation. */
+	readonly tested?: NamedEvaluation;
+}
+
+/** The loss, the score and the number of the records in the node's test set. */
+const TEST_SUMS = 3;
+/** The sums of such limbs are exact in doubles for 2^21 participants. */
+const LIMB_BITS = 32;
+
+/** Returns the number of coordinates before the update's weight. */
+export function countMetricSums(spec: ResolvedJobSpec): number {
+	if (isUncapped(spec)) return uncappedLength(layOutSums(spec));
+	return countTestSums(spec) + 2 * namedMetricsOf(spec.training).length;
+}
+
+function countTestSums(spec: ResolvedJobSpec): number {
+	return loopOf(spec) === "epoch" ? TEST_SUMS : 0;
+}
+
+function layOutSums({ training }: ResolvedJobSpec): UncappedLayout {
+	return { limbBits: LIMB_BITS, named: namedMetricsOf(training), hasSquares: true };
+}
+
+/**
+ * Returns a participant's coordinates in an uncapped job. Only the final evaluation reveals squares.
+ * @param replies the round's evaluation and training; a metric of both comes from the first
+ */
+export function encodeLoopSums(
+	spec: ResolvedJobSpec,
+	replies: readonly LoopReply[],
+	isFinal: boolean,
+): Float64Array {
+	const layout = layOutSums(spec);
+	const reported = layout.named.map(({ name }): Moments => {
+		const reply = replies.find(({ metrics }) => metrics.has(name));
+		if (reply === undefined || reply.weight === 0) return NO_RECORDS;
+		return { count: reply.weight, sum: reply.weight * markNotFinite(reply.metrics.get(name)!) };
+	});
+	const tested = replies[0]?.tested;
+	const { loss, score, named } = tested
+		? collectSums(tested)
+		: { loss: NO_RECORDS, score: NO_RECORDS, named: reported };
+
+	const reveal = (moments: Moments) => (isFinal ? moments : { ...moments, squares: 0 });
+	return encodeUncapped({ loss: reveal(loss), score: reveal(score), named: named.map(reveal) }, layout);
+}
+
+/** Returns a participant's sums in a job of an earlier edition, in real units. */
+export function listCappedSums(
+	spec: ResolvedJobSpec,
+	{ lossBound }: TrainingPlan,
+	replies: readonly LoopReply[],
+): Float64Array {
+	const { lossSum = 0, correct = 0, examples = 0 } = replies[0]?.tested ?? {};
+	const tested = [lossSum / lossBound, correct, examples].slice(0, countTestSums(spec));
+	const named = namedMetricsOf(spec.training).flatMap(({ name, low, high }) => {
+		const reply = replies.find(({ metrics }) => metrics.has(name));
+		if (reply === undefined) return [0, 0];
+		return [reply.weight * Math.min(high, Math.max(low, reply.metrics.get(name)!)), reply.weight];
+	});
+	return Float64Array.of(...tested, ...named);
+}
+
+/** Returns the test set's metrics, and the weighted means of the named metrics that any participant reported. */
+export function loopMetrics(
+	{ spec, plan }: { readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan },
+	sum: Uint32Array,
+	isFinal = false,
+): Record<string, number> {
+	const sums = fromWide(sum.subarray(0, 2 * countMetricSums(spec)));
+	const largestError = maxErrorOf(plan.model.task, spec.data.description);
+	if (isUncapped(spec)) {
+		const layout = layOutSums(spec);
+		return uncappedMetrics(decodeUncapped(sums, layout), layout.named, largestError, isFinal);
+	}
+
+	const [loss = 0, score = 0, count = 0] = sums.subarray(0, countTestSums(spec));
+	const tested = metricsOf({ loss, score, count, noiseVariance: 0 }, largestError);
+	const named = namedMetricsOf(spec.training).flatMap(({ name }, i) => {
+		const [total = 0, weight = 0] = sums.subarray(countTestSums(spec) + 2 * i);
+		return weight > 0 ? metricEntries(name, total / weight) : [];
+	});
+	return { ...tested, ...Object.fromEntries(named) };
+}
