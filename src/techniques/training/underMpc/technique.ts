@@ -1,6 +1,6 @@
 /** Extends training with `robustness.mode: secret_sharing`, whose rounds run under MPC. */
 import type { Participation } from "../../../jobs/participation.ts";
-import { finalRing } from "../evaluation/finalEvaluation.ts";
+import { FINAL_RING, finalRing } from "../evaluation/finalEvaluation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { planSharedRounds, type SharedPlan, type SharedTrainingPlan } from "../plan/sharedRounds.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
@@ -32,7 +32,8 @@ function withCircuits(plan: TrainingPlan, choice: SharedChoice, who: Participati
 	if (known !== undefined) return known;
 
 	// One circuit serves all rounds, so it needs room for the final evaluation's vector too.
-	const figures = Math.max(plan.length, plan.final === undefined ? 0 : finalRing(plan.final).length);
+	const ring = plan.final?.uncapped ? finalRing(plan.final) : FINAL_RING;
+	const figures = Math.max(plan.length, plan.final === undefined ? 0 : ring.length);
 	const extended = { ...plan, onShares: planSharedRounds(choice, plan.whole.length, figures, who) };
 	extendedPlans.set(plan, extended);
 	return extended;
