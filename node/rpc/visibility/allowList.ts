@@ -52,7 +52,8 @@ const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval
 	meanErrorMargin tooNoisy lossTooNoisy testRecords auc aucInterval majorityAccuracy baselineLoss meanPredicted
 	meanPredictedInterval observedRate observedRateInterval roc calibration{ predicted observed interval } r2 r2Interval
 	baselineError errorCap gainCap extremeError bias biasInterval meanPrediction meanPredictionInterval meanLabel
-	meanLabelInterval namedMetrics{ name value interval } stoppedEarly`;
+	meanLabelInterval namedMetrics{ name value interval } stoppedEarly coversSampling lossCap lossAtCap notFinite
+	notMeasured`;
 const ROUND = `round attempt term coordinator cohort survivors excluded leftOut fast trainingLoss ${METRICS} epsilonSpent
 	bytesSent bytesReceived seconds finishedAt`;
 const ROUNDS = `history{ ${ROUND} } finalEvaluation{ ${ROUND} }`;
