@@ -239,22 +239,32 @@ export function planFinalEvaluation(
 	);
 }
 
+type SampledJob = WithEdition &
+	Described & { readonly privacy: Privacy; readonly model: { readonly kind: string } };
+
+/**
+ * Whether the sums count units that are a sample of new ones. Organizations are too few. Without noise, a built-in model
+ * counts rows, and those of one person are not independent.
+ */
+function countsIndependentUnits({ privacy, model, data }: SampledJob): boolean {
+	if (privacy.mechanism !== "none") return !protectsOrganizations(privacy);
+	return model.kind === "trainer" || data.description.person === undefined;
+}
+
 /** Plans the final evaluation of a network without noise and without a quality tally. */
 export function planUncappedEvaluation(
+	spec: SampledJob,
 	who: Participation,
 	named: readonly NamedMetric[],
 ): FinalEvaluationPlan {
 	const limbBits = planLimbBits(FINAL_RING.modulusBits, who.participants);
-	const uncapped = { limbBits, named, hasSquares: true };
+	const uncapped = { limbBits, named, hasSquares: countsIndependentUnits(spec) };
 	return { scale: 1, sensitivity: 0, noiseMultiplier: 0, sigmaLocal: 0, uncapped };
 }
 
-/** Adds sampling error to the intervals of a job's three sums. Organizations are too few to count as a sample. */
-export function addSamplingError(
-	spec: WithEdition & { readonly privacy: Privacy },
-	plan: FinalEvaluationPlan,
-): FinalEvaluationPlan {
-	const isSampled = isEdition5(spec) && plan.quality === undefined && !protectsOrganizations(spec.privacy);
+/** Adds sampling error to the intervals of a job's three sums, where it can be estimated. */
+export function addSamplingError(spec: SampledJob, plan: FinalEvaluationPlan): FinalEvaluationPlan {
+	const isSampled = isEdition5(spec) && plan.quality === undefined && countsIndependentUnits(spec);
 	return isSampled ? { ...plan, coversSampling: true } : plan;
 }
 
@@ -300,7 +310,8 @@ export function finalMetrics(
 	{ sum, survivors }: Opened,
 	largestError: number | undefined,
 ): RoundMetrics {
-	if (uncapped) return uncappedMetrics(decodeUncapped(sum, uncapped), uncapped.named, largestError, true);
+	if (uncapped)
+		return uncappedMetrics(decodeUncapped(sum, uncapped), uncapped.named, largestError, uncapped.hasSquares);
 
 	const signed = Int32Array.from(sum);
 	const unwrapped = (index: number): number => {

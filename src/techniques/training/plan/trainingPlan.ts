@@ -204,7 +204,7 @@ export function plannedEvaluations(
 	const [quality, named] = [qualityShapeOf(spec), namedMetricsOf(training)];
 	const final =
 		isUncapped(spec) && quality === undefined
-			? planUncappedEvaluation(who, named)
+			? planUncappedEvaluation(spec, who, named)
 			: addSamplingError(
 					spec,
 					planFinalEvaluation(privacy, who, finalMultiplier, training.testRecordsPerSite, quality, named),

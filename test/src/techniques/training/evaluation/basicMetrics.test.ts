@@ -117,12 +117,20 @@ describe("the intervals of a final evaluation", () => {
 		expect(covered / RUNS).toBeLessThan(0.99);
 	});
 
-	it("cover only the noise in an earlier job and for organizations, and say so", () => {
+	it("cover only the noise in an earlier job, for organizations and for a person's rows, and say so", () => {
 		const privacy = { mechanism: "distributed_gaussian", epsilon: 2, unit: "record" };
 		const plan = planFinalEvaluation(privacy, { participants: 3, corruption: 0, minimumSurvivors: 3 }, 2);
-		expect(addSamplingError({ edition: 5, privacy }, plan).coversSampling).toBe(true);
-		expect(addSamplingError({ privacy }, plan)).toBe(plan);
-		expect(addSamplingError({ edition: 5, privacy: { ...privacy, unit: "client" } }, plan)).toBe(plan);
+		const covers = (keys: object) => {
+			const job = { edition: 5, privacy, model: { kind: "mlp" }, data: { description: {} }, ...keys };
+			return addSamplingError(job as never, plan).coversSampling === true;
+		};
+		const exactPersons = {
+			privacy: { mechanism: "none" },
+			data: { description: { person: { column: "id" } } },
+		};
+		expect([{}, { ...exactPersons, model: { kind: "trainer" } }].map(covers)).toEqual([true, true]);
+		const uncovered = [{ edition: undefined }, { privacy: { ...privacy, unit: "client" } }, exactPersons];
+		expect(uncovered.map(covers)).toEqual([false, false, false]);
 		expect(basicIntervalNote({ accuracyInterval: [0, 1] }, true)).toContain("not included");
 		expect(basicIntervalNote({ accuracyInterval: [0, 1], coversSampling: true }, true)).toContain(
 			"noise and the sampling",
