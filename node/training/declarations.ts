@@ -1,9 +1,11 @@
 /** Parses the flags that declare public knowledge about columns, for `train` and `data describe`. */
 import { AlthingError } from "../../crypto/error.ts";
 import { isPositionalName } from "../../src/data/columnOrder.ts";
+import { ANY_NUMBER } from "../../src/data/features/cellCodes.ts";
 import type { EmbeddedColumn } from "../../src/data/features/embeddedColumns.ts";
-import { featuresSchema } from "../../src/data/features/featureColumns.ts";
+import { type FeatureColumn, featuresSchema } from "../../src/data/features/featureColumns.ts";
 import { normalText } from "../../src/data/features/text.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { rowsOf } from "../data/files/separator.ts";
 import { NAME_THE_HEADER } from "../data/files/textLayout.ts";
 import type { Declaration } from "../data/measuring/measuringPlan.ts";
@@ -29,8 +31,9 @@ export function declarationsOf(
 	header: readonly string[],
 ): Map<string, Declaration> {
 	const declared = new Map<string, Declaration>();
+	const names = new Set(header);
 	const declare = (column: string, declaration: Declaration): void => {
-		if (!header.includes(column)) throw noColumn(column, header);
+		if (!names.has(column)) throw noColumn(column, header);
 		if (declared.has(column)) throw badDeclaration(column, "it is declared twice");
 		if (column === label && declaration.kind === "ignored") throw badDeclaration(column, "it is the label");
 		if (column === person && declaration.kind !== "ignored")
@@ -57,6 +60,25 @@ export function declarationsOf(
 	}
 	for (const column of ignore) declare(normalText(column), { kind: "ignored" });
 	return declared;
+}
+
+/**
+ * Returns the columns of `--bounds` and `--categories` as a schema, which chooses between the labels and the codes of an
+ * SPSS, Stata or SAS file. Names in those files have no `=`. {@link declarationsOf} reports a faulty flag.
+ */
+export function sketchDeclaredSchema({
+	bounds = [],
+	categories = [],
+}: Omit<Declaring, "label">): DatasetSchema {
+	const split = (text: string) => {
+		const [name = "", ...rest] = normalText(text).split("=");
+		return { name, values: rowsOf(rest.join("="), ",", true).flat().map(normalText) };
+	};
+	const columns = [
+		...categories.map((text): FeatureColumn => ({ kind: "category", ...split(text) })),
+		...bounds.map((text): FeatureColumn => ({ ...ANY_NUMBER, name: split(text).name })),
+	];
+	return { name: "declared", label: { kind: "none" }, features: { scale: "none", columns } };
 }
 
 /** Reads `0,110` or `1920-01-01,2030-12-31`. @throws AlthingError `train.bad_declaration` */

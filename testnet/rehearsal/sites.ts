@@ -19,6 +19,7 @@ import { sameName, sharedSchema } from "../../src/data/formats/statedFormats.ts"
 import { fileNamer, ignoredBy } from "../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
+import { formatOption } from "../../src/shell.ts";
 import { organizationName } from "../names.ts";
 import { DEFAULT_NODES, MAX_NODES, MIN_NODES, type OwnDataOptions } from "../options.ts";
 import { readCategories } from "./declaredCategories.ts";
@@ -151,7 +152,7 @@ async function readFiles(
 		const mappingFile = options.mappings?.get(path) ?? dictionary;
 		const mapping =
 			given && mappingFile
-				? await readMappingFile(mappingFile, given, { path, sheet, warn: notify })
+				? await readMappingFile(mappingFile, given, { path, sheet, stated: flags, warn: notify })
 				: undefined;
 		const stated = statedForFile(flags, given, mapping);
 		const source = { path, sheet, stated, given: header, labelsFor: given, mapping, unitOf };
@@ -205,7 +206,9 @@ async function readFiles(
 	});
 	for (const { name, isRepeatedId } of looks)
 		if (isRepeatedId && person === undefined)
-			notify(`Column "${name}" seems to identify persons with several rows. If so, pass --person ${name}.`);
+			notify(
+				`Column "${name}" seems to identify persons with several rows. If so, pass ${formatOption("--person", name)}.`,
+			);
 	const typed = given
 		? inputColumns(withClusterColumns(given))
 		: looks.flatMap((look) => anyValueOf(look) ?? []);

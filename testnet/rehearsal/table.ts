@@ -17,7 +17,6 @@ import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT, secondsIn, type TimeUnit } from "../../src/data/features/durations.ts";
 import { normalText } from "../../src/data/features/text.ts";
 import { sameName } from "../../src/data/formats/statedFormats.ts";
-import { fileSchema } from "../../src/data/mapping/fileSchema.ts";
 import { entriesOf, fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 
@@ -66,7 +65,7 @@ export async function readTable(source: Source, maxCells: number, notify: Notify
 			path: resolve(path),
 			sheet,
 			stated,
-			labelsFor: labelsFor && fileSchema(labelsFor, source.mapping),
+			labelsFor: labelsFor && { schema: labelsFor, mapping: source.mapping },
 			...(given && { given }),
 		},
 		UNDESCRIBED_READING,

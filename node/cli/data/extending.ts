@@ -58,6 +58,7 @@ export function registerExtending(data: Command, bind: Bind): void {
 			const mapped = await mappingOf(node, name, options.mapping, {
 				path,
 				sheet,
+				stated,
 				warn: (warning) => out.note(`warning: ${warning}`),
 			});
 			const params = { name, ...source, ...mapped, capacity, disjoint, replace, reason, accept };
@@ -78,11 +79,14 @@ async function mappingOf(
 ): Promise<Pick<Extension, "mapping">> {
 	if (typeof flag !== "string") return flag === false ? { mapping: {} } : {};
 	const { mappingParam } = await import("./mappingFile.ts");
-	const { records = {}, path } = await node.call("data.show", { name });
+	const { records = {}, path, stated: earlier = {} } = await node.call("data.show", { name });
+	const { overriding } = await import("../../../src/data/formats/statedFormats.ts");
+	// The dataset's missing-value codes carry over.
+	const stated = overriding(earlier, table.stated ?? {});
 	// Without the key, the files would inherit the latest delivery's mapping.
 	return {
 		mapping: {},
-		...(await mappingParam({ mapping: flag }, records, { ...table, path: table.path ?? path })),
+		...(await mappingParam({ mapping: flag }, records, { ...table, path: table.path ?? path, stated })),
 	};
 }
 

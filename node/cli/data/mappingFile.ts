@@ -6,7 +6,7 @@ import { readYaml } from "../../../src/yaml/read.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { mappingFrom, schemaFrom } from "../../data/declarations.ts";
 import { readInput } from "../common/inputFile.ts";
-import { dictionaryMapping, isDictionary, type MappedTable } from "./redcap.ts";
+import { dictionaryDraft, dictionaryMapping, isDictionary, type MappedTable } from "./redcap.ts";
 
 /**
  * @param path of a mapping, or of a REDCap dictionary
@@ -34,8 +34,12 @@ export async function mappingParam(
 	description: string | JsonObject,
 	table: MappedTable,
 ): Promise<{ readonly mapping?: JsonObject }> {
-	const path = flags.mapping ?? ((await isDictionary(flags.description)) ? flags.description : undefined);
+	const dictionary = (await isDictionary(flags.description)) ? flags.description : undefined;
+	const path = flags.mapping ?? dictionary;
 	if (path === undefined) return {};
+	// A dictionary that is the mapping reports its unclear fields itself.
+	if (dictionary !== undefined && !(await isDictionary(path)))
+		await dictionaryDraft(dictionary, {}, table.warn);
 	const mapping = await readMappingFile(path, schemaFrom(description), table);
 	return mapping === undefined ? {} : { mapping: mapping as JsonObject };
 }

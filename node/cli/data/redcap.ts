@@ -4,28 +4,39 @@ import { readFile, stat } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
+import { columnsNamed } from "../../../src/data/columnOrder.ts";
 import { isCodePage } from "../../../src/data/encodingNames.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { MIDDLE } from "../../../src/data/features/middles.ts";
 import { CYCLES } from "../../../src/data/features/timestamps.ts";
 import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { decodedText, encodingOf } from "../../../src/data/textEncoding.ts";
+import { formatOption, quotePath } from "../../../src/shell.ts";
 import {
 	type ColumnChoice,
+	FILL,
 	labelChoice,
 	openIn,
 	openText,
 	proposalText,
 } from "../../data/describing/proposal.ts";
-import { shellWord } from "../../data/files/otherFormats.ts";
-import { type DictionaryColumn, dictionaryColumns, startsDictionary } from "../../data/redcap/dictionary.ts";
+import { NamedCodes } from "../../data/files/statistics/namedCodes.ts";
+import {
+	type Dictionary,
+	type DictionaryColumn,
+	parseDictionary,
+	startsDictionary,
+} from "../../data/redcap/dictionary.ts";
 import { exportMapping, formOf } from "../../data/redcap/exportMapping.ts";
 import { isAddress } from "../../data/sources/address.ts";
 import { badDeclaration, declarationsOf, noColumn } from "../../training/declarations.ts";
 import { unreadableFile } from "../common/inputFile.ts";
+import type { Output } from "../common/output.ts";
 import { printable } from "../common/text.ts";
 import { defaultBoundsOf } from "./declaredColumns.ts";
 import type { DescribeOptions, describeFile } from "./describeFile.ts";
+import { statedByFlags } from "./formatOptions.ts";
 import { unitInLabel } from "./variableLabels.ts";
 
 /** Enough for the first two names of the header, also in UTF-16. */
@@ -38,6 +49,8 @@ const SCHEMA_NAME = "redcap";
 export interface MappedTable {
 	readonly path: string;
 	readonly sheet?: string | undefined;
+	/** The formats of the flags. Their missing-value codes also match a choice's other spelling. */
+	readonly stated?: StatedFormats | undefined;
 	readonly warn: (warning: string) => void;
 }
 
@@ -49,7 +62,7 @@ export async function isDictionary(path: string | undefined): Promise<boolean> {
 }
 
 /** @throws AlthingError `usage.unreadable_file`, `usage.file_too_large`, `data.bad_description` */
-async function readDictionary(path: string): Promise<DictionaryColumn[]> {
+async function readDictionary(path: string): Promise<Dictionary> {
 	const fail = (cause: unknown) => Promise.reject(unreadableFile(path, cause));
 	if ((await stat(path).catch(fail)).size > MAX_DICTIONARY_BYTES)
 		throw new AlthingError("usage.file_too_large", `${path} is larger than 16 MiB.`, { path });
@@ -61,15 +74,21 @@ async function readDictionary(path: string): Promise<DictionaryColumn[]> {
 			`The REDCap dictionary ${path} is not in UTF-8. Download it again, or save it as "CSV UTF-8".`,
 			{ path },
 		);
-	return dictionaryColumns(decodedText(bytes), path);
+	return parseDictionary(decodedText(bytes), path);
 }
 
 /**
  * Returns a dictionary's schema as YAML, with a placeholder for each bound that it lacks.
+ * @param warn receives what is unclear about the fields that the options select
  * @throws AlthingError as {@link readDictionary}, `train.no_column`, `train.bad_declaration`, `usage.invalid`
  */
-export async function dictionaryDraft(path: string, options: DescribeOptions = {}): Promise<string> {
-	const fields = await readDictionary(path);
+export async function dictionaryDraft(
+	path: string,
+	options: DescribeOptions = {},
+	warn: (warning: string) => void = () => {},
+): Promise<string> {
+	const dictionary = await readDictionary(path);
+	const fields = dictionary.columns;
 	const names = fields.map(({ name }) => name);
 	const { name = SCHEMA_NAME, label, person = names[0]!, columns: wanted } = options;
 	const absent = [label, person, ...(wanted ?? [])].find((one) => one !== undefined && !names.includes(one));
@@ -79,12 +98,16 @@ export async function dictionaryDraft(path: string, options: DescribeOptions = {
 
 	const declared = declarationsOf({ ...options, label, person }, names);
 	const loose = defaultBoundsOf(options);
+	const stated = await statedByFlags(options);
+	const isSelected = (field: string) => wanted === undefined || field === label || wanted.includes(field);
+	warnOfFields(dictionary, (field) => isSelected(field.name) && !declared.has(field.name), warn);
+
 	const columns = fields.flatMap((field): ColumnChoice | [] => {
 		const own = declared.get(field.name);
 		if (own?.kind === "text" || own?.kind === "image") return [];
-		const isLeftOut = own ? own.kind === "ignored" : wanted && ![label, ...wanted].includes(field.name);
+		const isLeftOut = own ? own.kind === "ignored" : !isSelected(field.name);
 		if (isLeftOut) return { name: field.name, kind: "names", hasGaps: true };
-		const choice = { ...choiceOf(field, loose), ...(own as Partial<ColumnChoice> | undefined) };
+		const choice = { ...choiceOf(field, loose, stated), ...(own as Partial<ColumnChoice> | undefined) };
 		return { ...choice, missing: choice.kind === "yes-no" ? "no" : MIDDLE };
 	});
 
@@ -108,16 +131,46 @@ export async function dictionaryDraft(path: string, options: DescribeOptions = {
 export async function describeDictionary(
 	path: string,
 	options: DescribeOptions,
+	out: Pick<Output, "note">,
 ): ReturnType<typeof describeFile> {
-	const text = await dictionaryDraft(path, options);
+	const text = await dictionaryDraft(path, options, (warning) => out.note(`warning: ${warning}`));
 	await (await import("./describeFile.ts")).writeDraft(text, options);
+	const codes = (options.missingValues ?? []).map((value) => ` ${formatOption("--missing-values", value)}`);
 	const name = options.name ?? SCHEMA_NAME;
-	return { text, open: openIn(parse(text)), name, addFlags: ` --mapping ${shellWord(path)}` };
+	return {
+		text,
+		open: openIn(parse(text)),
+		name,
+		addFlags: ` --mapping ${quotePath(path)}${codes.join("")}`,
+	};
 }
 
-function choiceOf(field: DictionaryColumn, loose: ColumnChoice["bounds"]): ColumnChoice {
-	const { name, kind, bounds, choices, heading, note } = field;
-	const column = { name, hasGaps: true, values: choices && [...new Set(choices.map(({ value }) => value))] };
+function warnOfFields(
+	{ columns, warnings }: Dictionary,
+	isConcerned: (column: DictionaryColumn) => boolean,
+	warn: (warning: string) => void,
+): void {
+	const ofFields = columns.filter(isConcerned).flatMap(({ warning }) => warning ?? []);
+	for (const warning of new Set([...warnings, ...ofFields])) warn(printable(warning));
+}
+
+/** Lists a field's categories, without the choices that the flags declare missing. */
+function listValues({ name, kind, choices }: DictionaryColumn, stated: StatedFormats): string[] | undefined {
+	if (choices === undefined) return undefined;
+	const named = new NamedCodes(name, { stated });
+	const kept = choices.filter(({ code, shown }) => kind !== "category" || !named.isMissing([code, shown]));
+	// Categories match in any case, and the placeholder does not.
+	const values = (kept.length > 0 ? kept : choices).map(({ value }) => (value === FILL ? "Fill" : value));
+	return [...new Set(values)];
+}
+
+function choiceOf(
+	field: DictionaryColumn,
+	loose: ColumnChoice["bounds"],
+	stated: StatedFormats,
+): ColumnChoice {
+	const { name, kind, bounds, heading, note } = field;
+	const column = { name, hasGaps: true, values: listValues(field, stated) };
 	if (kind === "ignored") return { ...column, kind: "names" };
 	if (kind === "timestamp") return { ...column, kind: "date", cycles: CYCLES, bounds };
 	if (kind !== "number") return { ...column, kind, bounds };
@@ -132,7 +185,7 @@ export async function dictionarySchema(path: string): Promise<string> {
 	const text = await dictionaryDraft(path);
 	const open = openIn(parse(text));
 	if (open.length === 0) return text;
-	const file = shellWord(path);
+	const file = quotePath(path);
 	throw new AlthingError(
 		"usage.open_description",
 		`The REDCap dictionary ${path} lacks a minimum or a maximum:\n${openText(open.map(printable))}\nWrite its schema with \`althing data describe ${file} --output schema.yaml\`, and give the bounds with these flags or in that file. Then pass --schema schema.yaml --mapping ${file}.`,
@@ -147,9 +200,14 @@ export async function dictionarySchema(path: string): Promise<string> {
 export async function dictionaryMapping(
 	path: string,
 	schema: DatasetSchema,
-	{ path: table, sheet, warn }: MappedTable,
+	{ path: table, sheet, stated, warn }: MappedTable,
 ): Promise<Mapping | undefined> {
-	const columns = await readDictionary(path);
+	const dictionary = await readDictionary(path);
+	const { columns } = dictionary;
+	const used = new Set(columnsNamed(schema));
+	// A doubt concerns a field that the schema reads, and an omission one that it does not.
+	warnOfFields(dictionary, ({ name, kind }) => used.has(name) === (kind !== "ignored"), warn);
+
 	const readForm = async () => {
 		const { UNDESCRIBED_READING, undescribed, withTexts } = await import(
 			"../../data/describing/undescribed.ts"
@@ -160,7 +218,8 @@ export async function dictionaryMapping(
 	};
 	const raw = { header: columns.map(({ name }) => name), hasLabelledHeader: false, hasLabelledCells: false };
 
-	const { mapping, warnings } = exportMapping(columns, schema, isAddress(table) ? raw : await readForm());
+	const form = isAddress(table) ? raw : await readForm();
+	const { mapping, warnings } = exportMapping(columns, schema, form, stated);
 	for (const warning of warnings) warn(printable(warning));
 	return mapping;
 }

@@ -35,7 +35,7 @@ export async function predictionFormats(
 	// A dataset that was registered again after the job may be read in other units than the model knows.
 	const trainedOn = dataset?.durations && dataset.addedAt <= createdAt ? dataset.durations : [];
 	if (typeof flags.mapping === "string") {
-		const mapping = await readMappingFile(flags.mapping, registered, { path, warn });
+		const mapping = await readMappingFile(flags.mapping, registered, { path, stated: given, warn });
 		return { stated: withFileNames(given, mapping), trainedOn, mapping };
 	}
 	// The formats of a mapped dataset describe files in the organization's own terms.

@@ -84,7 +84,7 @@ async function mappingText(
 	if (!(await isDictionary(file ?? description))) return file && readInput(file);
 	const { mappingParam } = await import("../data/mappingFile.ts");
 	const warn = (warning: string) => out.note(`warning: ${warning}`);
-	const { mapping } = await mappingParam(options, schema, { path, sheet, warn });
+	const { mapping } = await mappingParam(options, schema, { path, sheet, stated: options, warn });
 	return mapping && JSON.stringify(mapping);
 }
 

@@ -288,6 +288,7 @@ export class RecordIndex {
 						stated: format && statedAs(format),
 						sheet: format?.sheet?.name,
 						mapping: location.mapping,
+						convertedAs: format?.sheet?.statistics && format.sheet,
 					} as const)
 				: location;
 		// The raw code of a cell such as `inf` depends on whether its column is read as numbers or as texts.

@@ -1,9 +1,12 @@
 /** Turns a REDCap data dictionary into the columns of the project's exports. A dictionary holds no records. */
+import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { asDescription } from "../../../src/data/features/descriptions.ts";
 import { numberIn } from "../../../src/data/features/numberTexts.ts";
+import { normalText } from "../../../src/data/features/text.ts";
 import { columnName, isBlank } from "../files/header.ts";
 import { rowsOf } from "../files/separator.ts";
+import { parseChoices } from "./choices.ts";
 
 export interface Choice {
 	/** The cell in a raw export, and in a labelled one. */
@@ -24,6 +27,14 @@ export interface DictionaryColumn {
 	readonly bounds?: readonly [number, number] | readonly [string, string] | undefined;
 	readonly hasDecimalComma?: boolean;
 	readonly choices?: readonly Choice[];
+	/** Says why its field is ignored, or how its doubtful choices are read. */
+	readonly warning?: string | undefined;
+}
+
+export interface Dictionary {
+	readonly columns: readonly DictionaryColumn[];
+	/** About rows that give no column. */
+	readonly warnings: readonly string[];
 }
 
 /** As the website and the API write it. The user's settings choose the separator. */
@@ -41,9 +52,11 @@ const PLACES = {
 	max: 9,
 	identifier: 10,
 };
-type Field = Readonly<Record<keyof typeof PLACES, string>>;
+type Field = Readonly<Record<keyof typeof PLACES, string>> & { readonly isComplete: boolean };
 
 const IGNORED_TYPES = ["notes", "file", "sql"];
+const QUANTITY_TYPES = ["text", "calc", "slider"];
+const CHOICE_TYPES = ["radio", "dropdown", "checkbox"];
 const SLIDER_BOUNDS = { min: "0", max: "100" };
 const FORM_STATES = ["Incomplete", "Unverified", "Complete"];
 
@@ -53,57 +66,88 @@ export function startsDictionary(start: string): boolean {
 }
 
 /**
- * Returns the columns in the order of an export. The first identifies the person.
+ * Returns the columns in the order of an export. The first identifies the person. A field that cannot be read is
+ * ignored, and has a warning.
  * @param file its name in errors
- * @throws AlthingError `data.bad_description`
+ * @throws AlthingError `data.bad_description` if it has no first field
  */
-export function dictionaryColumns(text: string, file: string): DictionaryColumn[] {
-	const invalid = (why: string) =>
-		new AlthingError("data.bad_description", `The REDCap dictionary ${file} ${why}. Download it again.`, {
-			path: file,
-		});
+export function parseDictionary(text: string, file: string): Dictionary {
 	const [, ...rows] = rowsOf(text, HEADER.exec(text)?.[1] ?? ",", true).filter((row) => !isBlank(row));
-	if (rows.length === 0) throw invalid("has no fields");
-	const fields = rows.map((row, index) => {
-		const field = Object.fromEntries(Object.entries(PLACES).map(([key, at]) => [key, row[at]?.trim()]));
-		if (row.length <= PLACES.identifier || !field.name) throw invalid(`is incomplete in field ${index + 1}`);
-		return field as Field;
-	});
+	const fields = rows.map(parseField);
+	if (!fields[0]?.name)
+		throw new AlthingError(
+			"data.bad_description",
+			`The REDCap dictionary ${file} does not begin with a named field, which identifies the records. Download it again.`,
+			{ path: file },
+		);
 
-	const columns = fields.flatMap((field, index) => {
-		const own = columnsOf(field);
-		if (own === undefined) throw invalid(`has an unknown type or malformed choices in field "${field.name}"`);
+	const named = fields.filter(({ name }) => name !== "");
+	const lastOfForm = new Map(named.map((field) => [field.form, field]));
+	const all = named.flatMap((field, index) => {
 		const isIgnored = index === 0 || /^y/i.test(field.identifier);
-		return [
-			...own.map((column) => (isIgnored ? { ...column, kind: "ignored" as const } : column)),
-			...(fields[index + 1]?.form === field.form ? [] : [stateOf(field.form)]),
-		];
+		const own = columnsOf(field).map(
+			(column): DictionaryColumn => (isIgnored ? { ...column, kind: "ignored", warning: undefined } : column),
+		);
+		return lastOfForm.get(field.form) === field && field.form !== "" ? [...own, stateOf(field.form)] : own;
 	});
-	const [twice] = [...Map.groupBy(columns, ({ name }) => name)].find(([, same]) => same.length > 1) ?? [];
-	if (twice !== undefined) throw invalid(`has the column "${twice}" twice`);
-	return columns;
+	const columns = [...Map.groupBy(all, ({ name }) => name).values()].map((same) => {
+		const isClear = same.length === 1 || same.every(({ kind }) => kind === "ignored");
+		return isClear ? same[0]! : leaveOut(same[0]!, "the dictionary has two columns of that name");
+	});
+	const unnamed = fields.flatMap(({ name }, index) => (name === "" ? index + 1 : []));
+	const warnings = unnamed.map((number) => `Field ${number} of the dictionary has no name, and is left out.`);
+	return { columns, warnings };
 }
 
-/** Returns undefined for a field that REDCap would not write. */
-function columnsOf(field: Field): DictionaryColumn[] | undefined {
-	const { name, type } = field;
+function parseField(row: readonly string[]): Field {
+	const cells = Object.entries(PLACES).map(([key, at]) => [key, row[at]?.trim() ?? ""]);
+	return { ...Object.fromEntries(cells), isComplete: row.length > PLACES.identifier };
+}
+
+function columnsOf(field: Field): DictionaryColumn[] {
+	const { name } = field;
+	const type = field.type.toLowerCase();
 	const heading = plain(field.label);
 	const column = { name, heading, description: asDescription(heading), note: plain(field.note) };
 	if (type === "descriptive") return [];
+	// The cell that it lacks may mark it as an identifier.
+	if (!field.isComplete)
+		return [leaveOut(column, "its row is incomplete, so the dictionary may be cut short")];
 	if (IGNORED_TYPES.includes(type)) return [{ ...column, kind: "ignored" }];
 	if (type === "yesno") return [{ ...column, ...answers("Yes", "No") }];
 	if (type === "truefalse") return [{ ...column, ...answers("True", "False") }];
-	if (type === "text" || type === "calc" || type === "slider") return [{ ...column, ...quantityOf(field) }];
+	if (QUANTITY_TYPES.includes(type)) return [{ ...column, ...quantityOf({ ...field, type }) }];
+	if (!CHOICE_TYPES.includes(type)) return [leaveOut(column, `its type "${field.type}" is unknown`)];
 
-	const choices = choicesIn(field.choices);
-	if (type === "radio" || type === "dropdown") return choices && [{ ...column, kind: "category", choices }];
-	if (type !== "checkbox") return undefined;
-	return choices?.map(({ code, shown }) => ({
+	const list = parseChoices(field.choices);
+	if (list === undefined)
+		return [leaveOut(column, "its choices are not a list such as `1, Left | 2, Right` with distinct codes")];
+	const choices = list.pairs.map(([code, label]) => {
+		const shown = plain(label) || code;
+		return { code: normalText(code), shown, value: shown };
+	});
+	const warning = list.isDoubtful ? describeDoubt(name, choices) : undefined;
+	if (type !== "checkbox") return [{ ...column, kind: "category", choices, warning }];
+	return choices.map(({ code, shown }) => ({
 		name: `${name}___${code.toLowerCase().replace(/\W/g, "_")}`,
 		heading: `${heading} (choice=${shown})`,
 		description: asDescription(heading === "" ? shown : `${heading.replace(/:$/, "")}: ${shown}`),
+		warning,
 		...answers("Checked", "Unchecked"),
 	}));
+}
+
+function leaveOut(
+	{ name, heading }: Pick<DictionaryColumn, "name" | "heading">,
+	why: string,
+): DictionaryColumn {
+	const warning = `Field "${name}" is left out, because ${why}. To use it, correct it in the dictionary.`;
+	return { name, heading, kind: "ignored", warning };
+}
+
+function describeDoubt(name: string, choices: readonly Choice[]): string {
+	const read = choices.map(({ code, shown }) => `${code} = "${shown}"`);
+	return `In field "${name}", a bar may separate choices or belong to a label. The choices are read as ${read.join(", ")}. If that is wrong, give each choice a code in the dictionary, and remove the bars from its label.`;
 }
 
 function answers(yes: string, no: string): Pick<DictionaryColumn, "kind" | "choices"> {
@@ -114,20 +158,6 @@ function answers(yes: string, no: string): Pick<DictionaryColumn, "kind" | "choi
 	return { kind: "yes-no", choices };
 }
 
-/** Reads `1, surgery | 2, medicine`. A label may contain commas. */
-function choicesIn(text: string): Choice[] | undefined {
-	const pairs = text
-		.split(/\||\r?\n/)
-		.filter((one) => one.trim() !== "")
-		.map((one) => /^\s*([^,\s]+)\s*,(.*)$/s.exec(one));
-	if (pairs.length === 0 || pairs.includes(null)) return undefined;
-	return pairs.map((pair) => {
-		const [, code = "", label = ""] = pair!;
-		const shown = plain(label) || code;
-		return { code, shown, value: shown };
-	});
-}
-
 /** A limit may also be `today` or another field, which is no public bound. */
 function quantityOf({
 	type,
@@ -136,7 +166,9 @@ function quantityOf({
 	max,
 }: Field): Pick<DictionaryColumn, "kind" | "bounds" | "hasDecimalComma"> {
 	if (type === "text" && /^date(?:time)?_/.test(check)) {
-		const [first, last] = [min, max].map((limit) => /^\d{4}-\d\d-\d\d\b/.exec(limit)?.[0]);
+		const [first, last] = [min, max].map(
+			(limit) => z.iso.date().safeParse(/^[\d-]{10}\b/.exec(limit)?.[0]).data,
+		);
 		const bounds = first && last && first < last ? ([first, last] as const) : undefined;
 		return { kind: check.startsWith("datetime") ? "timestamp" : "date", bounds };
 	}

@@ -6,15 +6,21 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { columnsNamed } from "../../../src/data/columnOrder.ts";
 import type { SourceTexts } from "../../../src/data/columns.ts";
 import { valueReader } from "../../../src/data/features/cellCodes.ts";
-import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type {
+	CategoryColumn,
+	FeatureColumn,
+	YesNoColumn,
+} from "../../../src/data/features/featureColumns.ts";
 import { numberIn } from "../../../src/data/features/numberTexts.ts";
 import { caseless } from "../../../src/data/features/text.ts";
+import { overriding, sameName } from "../../../src/data/formats/statedFormats.ts";
 import type { ColumnMapping, Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import { columnName } from "../files/header.ts";
-import { typedColumn } from "../files/schemaFit.ts";
-import { holdNumbers, renumbers } from "../files/statistics/labelChoice.ts";
+import { findColumn, holdNumbers, renumbers } from "../files/statistics/labelChoice.ts";
+import { NamedCodes } from "../files/statistics/namedCodes.ts";
 import type { Choice, DictionaryColumn } from "./dictionary.ts";
 
 export interface ExportForm {
@@ -59,6 +65,7 @@ export async function formOf(texts: SourceTexts, columns: readonly DictionaryCol
 
 /**
  * @param schema any schema whose columns have the names of the dictionary's fields
+ * @param stated the missing-value codes of the flags, by the schema's or the export's column names
  * @returns no mapping if the export needs none, and warnings for the operator
  * @throws AlthingError `data.bad_mapping` if the export does not tell two fields or two numbers apart
  */
@@ -66,6 +73,7 @@ export function exportMapping(
 	columns: readonly DictionaryColumn[],
 	schema: DatasetSchema,
 	{ header, hasLabelledHeader, hasLabelledCells }: ExportForm,
+	stated: StatedFormats = {},
 ): { readonly mapping: Mapping | undefined; readonly warnings: string[] } {
 	const fields = new Map(columns.map((column) => [caseless(column.name), column]));
 	const inHeader = Map.groupBy(header, comparable);
@@ -73,6 +81,7 @@ export function exportMapping(
 	const headingOf = (field: DictionaryColumn) => comparable(hasLabelledHeader ? field.heading : field.name);
 
 	const read = new Set<string>();
+	const withGaps: string[] = [];
 	const entries = columnsNamed(schema).flatMap((name): [string, ColumnMapping][] => {
 		const field = fields.get(caseless(name));
 		const key = field ? headingOf(field) : comparable(name);
@@ -80,9 +89,11 @@ export function exportMapping(
 		if (hasLabelledHeader && column !== undefined && (headings.get(key)?.length ?? 0) > 1)
 			throw sameLabel(name);
 		read.add(key);
+		const named = new NamedCodes(name, { schema, stated: withSchemaName(stated, column ?? name, name) });
+		if (field?.choices?.some(({ code, shown }) => named.isMissing([code, shown]))) withGaps.push(name);
 		const entry = {
 			...(column !== undefined && column !== name && { column }),
-			...(field && cellsOf(field, columnIn(schema, name), hasLabelledCells)),
+			...(field && cellsOf(field, findColumn(schema, name), named, hasLabelledCells)),
 		};
 		return Object.keys(entry).length === 0 ? [] : [[name, entry]];
 	});
@@ -94,6 +105,8 @@ export function exportMapping(
 	const known = new Set(columns.map(headingOf));
 	const unknown = ignore.filter((name) => !known.has(comparable(name)));
 	const warnings = [
+		withGaps.length > 0 &&
+			`Choices that are named as missing-value codes are missing in these fields: ${shortList(withGaps)}.`,
 		unknown.length > 0 &&
 			`The dictionary lacks these columns, so no job can use them: ${shortList(unknown)}.`,
 		header.some((name) => SEVERAL_ROWS.test(name)) &&
@@ -103,35 +116,68 @@ export function exportMapping(
 	return { mapping: Object.keys(mapping).length === 0 ? undefined : mapping, warnings };
 }
 
-function columnIn(schema: DatasetSchema, name: string): FeatureColumn | undefined {
-	return typedColumn(schema, name) ?? columnsOf(schema.features).find((one) => one.name === name);
+/** Moves the format that is stated under a column's heading to its name in the schema. */
+function withSchemaName(stated: StatedFormats, heading: string, name: string): StatedFormats {
+	const { formats = {} } = stated;
+	const key = sameName(Object.keys(formats), heading);
+	return key === undefined ? stated : overriding(stated, { formats: { [name]: formats[key]! } });
 }
 
-/** The schema may list a field's labels or its codes. */
+/** Translates a field's cells. A choice that is declared missing, by its code or its label, gets no value. */
 function cellsOf(
 	field: DictionaryColumn,
 	column: FeatureColumn | undefined,
+	named: NamedCodes,
 	hasLabelledCells: boolean,
 ): ColumnMapping {
-	const { choices = [], hasDecimalComma } = field;
-	if (column?.kind === "number")
-		return hasDecimalComma ? { decimal: "comma" } : numbersOf(field, hasLabelledCells);
-	if (column?.kind !== "category" && column?.kind !== "yes-no") return {};
+	if (column?.kind === "number" && field.hasDecimalComma) return { decimal: "comma" };
+	if (column?.kind !== "number" && column?.kind !== "category" && column?.kind !== "yes-no") return {};
 
+	const { gaps = [], choices = [] } = Object.groupBy(field.choices ?? [], ({ code, shown }) =>
+		named.isMissing([code, shown]) ? "gaps" : "choices",
+	);
+	const cellOf = ({ code, shown }: Choice) => (hasLabelledCells ? shown : code);
+	const gapCells = new Set(gaps.map(cellOf));
+	if (choices.some((one) => gapCells.has(cellOf(one)))) throw sameChoiceLabel(field.name);
+
+	const { values = {}, missingValues: omitted = [] } =
+		column.kind === "number"
+			? numbersOf({ ...field, choices }, hasLabelledCells)
+			: categoriesOf(choices, column, cellOf);
+	const missingValues = [...gapCells, ...omitted];
+	return {
+		...(Object.keys(values).length > 0 && { values }),
+		...(missingValues.length > 0 && { missingValues }),
+	};
+}
+
+/** The schema may list a field's labels, its codes, or some of each. */
+function categoriesOf(
+	choices: readonly Choice[],
+	column: CategoryColumn | YesNoColumn,
+	cellOf: (choice: Choice) => string,
+): ColumnMapping {
 	const read = valueReader(column.kind === "category" ? { ...column, codes: undefined } : column, {});
 	const listed = (key: keyof Choice) => choices.filter((one) => read(one[key]) !== undefined).length;
-	const target = (["value", "shown", "code"] as const).reduce((best, key) =>
+	const usual = (["value", "shown", "code"] as const).reduce((best, key) =>
 		listed(key) > listed(best) ? key : best,
 	);
+	const targetOf = (choice: Choice) => {
+		const { code, shown, [usual]: target } = choice;
+		// Unrelated texts can share a bucket, and every yes-no column accepts the codes 0 and 1.
+		const isOpen = column.kind === "category" && !column.hashed && !renumbers([code, shown]);
+		const isTaken = (text: string) => choices.some((other) => other !== choice && other[usual] === text);
+		const others = isOpen && read(target) === undefined ? [shown, code] : [];
+		return others.find((text) => read(text) !== undefined && !isTaken(text)) ?? target;
+	};
 	const pairs = choices
-		.map((one) => [hasLabelledCells ? one.shown : one.code, one[target]] as const)
+		.map((one) => [cellOf(one), targetOf(one)] as const)
 		.filter(([cell, value]) => read(cell) !== read(value) || ("codes" in column && cell !== value));
 	const isKept = ([, value]: (typeof pairs)[number]) => read(value) !== undefined || "codes" in column;
-	// Left alone, the code of a choice that the schema omits would be taken for a value that is spelled like it.
-	const missingValues = pairs.filter((pair) => !isKept(pair)).map(([cell]) => cell);
 	return {
-		...(pairs.some(isKept) && { values: Object.fromEntries(pairs.filter(isKept)) }),
-		...(missingValues.length > 0 && { missingValues }),
+		values: Object.fromEntries(pairs.filter(isKept)),
+		// Left alone, the code of a choice that the schema omits would be taken for a value that is spelled like it.
+		missingValues: pairs.filter((pair) => !isKept(pair)).map(([cell]) => cell),
 	};
 }
 
@@ -154,13 +200,16 @@ function numbersOf({ name, choices = [] }: DictionaryColumn, hasLabelledCells: b
 		([code, shown]) => numberIn(shown) === undefined && numberIn(code) !== undefined,
 	);
 	const values = Object.fromEntries(words.map(([code, shown]) => [shown, code]));
-	if (Object.keys(values).length < words.length)
-		throw new AlthingError(
-			"data.bad_mapping",
-			`Field "${name}" has choices with the same label. Export the records as raw data.`,
-			{ column: name },
-		);
+	if (Object.keys(values).length < words.length) throw sameChoiceLabel(name);
 	return { values };
+}
+
+function sameChoiceLabel(name: string): AlthingError {
+	return new AlthingError(
+		"data.bad_mapping",
+		`Field "${name}" has choices with the same label. Export the records as raw data.`,
+		{ column: name },
+	);
 }
 
 function sameLabel(name: string): AlthingError {

@@ -9,8 +9,9 @@ import { type Mapping, mappingShape } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed } from "../../../src/data/split/split.ts";
 import { stat } from "../files/fileCalls.ts";
-import { fileKind } from "../files/fileKind.ts";
+import { type FileKind, fileKind } from "../files/fileKind.ts";
 import { countJsonRecords } from "../files/jsonScan.ts";
+import type { StatisticsTable } from "../files/statistics/statisticsTable.ts";
 import { type TextExpectation, type TextFormat, textFormat, textFormatSchema } from "../files/textFormat.ts";
 import { storedEmbeddingsSchema } from "./embeddingFile.ts";
 import { commonColumnSchema } from "./engine/alignment.ts";
@@ -151,7 +152,9 @@ export interface UnreadFile {
 	/** The worksheet to read. Required if several may hold the table. */
 	readonly sheet?: string | undefined;
 	/** Chooses between the labels and the codes of an SPSS, Stata or SAS file that is opened without its schema. */
-	readonly labelsFor?: DatasetSchema | undefined;
+	readonly labelsFor?: { readonly schema: DatasetSchema; readonly mapping?: Mapping | undefined } | undefined;
+	/** The stored conversion of such a file. Its choice of labels and codes is kept. */
+	readonly convertedAs?: StatisticsTable | undefined;
 	/** Identifies the header of a file without a schema. */
 	readonly given?: TextExpectation["given"];
 	/** The format of the dataset's earlier text files. */
@@ -165,6 +168,8 @@ export interface StreamSettings {
 	/** The limits of one DuckDB instance. */
 	readonly engineMemoryMiB: number;
 	readonly engineThreads: number;
+	/** Set if these are not from node.yaml. The engine may then use half of the machine's memory. */
+	readonly isUnconfigured?: boolean | undefined;
 	/** The number of files of a folder that are read at once. Defaults to the number of cores. */
 	readonly parallelFiles?: number | undefined;
 	/** The certificates of `outbound.certificateAuthorities`, as PEM. Postgres needs them without `remote`. */
@@ -183,9 +188,10 @@ export interface StreamSettings {
  * @throws AlthingError `data.*`: see fileKind, findSheet, surveyTable, textFormat and countJsonRecords
  */
 export async function recognized(
-	{ path, decimal, sheet: name, mapping, given, stated, inherited, labelsFor }: Omit<UnreadFile, "kind">,
+	unread: Omit<UnreadFile, "kind">,
 	shared?: DatasetSchema,
 ): Promise<FileLocation> {
+	const { path, decimal, sheet: name, mapping, given, stated, inherited } = unread;
 	const { kind, gzip, statistics } = await fileKind(path);
 	if (name !== undefined && kind !== "zip")
 		throw new AlthingError("data.choose_sheet", `Data file ${path} is not an Excel workbook. Omit --sheet.`, {
@@ -209,10 +215,7 @@ export async function recognized(
 	const sheet =
 		kind === "zip"
 			? await (await import("../files/workbook/sheetText.ts")).findSheet(path, name, description)
-			: statistics &&
-				(await (
-					await import("../files/statistics/statisticsText.ts")
-				).surveyTable(path, statistics, description ?? labelsFor, stated?.encoding));
+			: statistics && (await planConversion(unread, statistics, shared));
 	const format = await textFormat(
 		{ path, gzip, sheet },
 		statistics
@@ -226,6 +229,24 @@ export async function recognized(
 			{ path },
 		);
 	return { kind: "csv", ...file, format };
+}
+
+/** Decides how an SPSS, Stata or SAS file becomes text. */
+async function planConversion(
+	{ path, stated, mapping: own, labelsFor, convertedAs }: Omit<UnreadFile, "kind">,
+	statistics: NonNullable<FileKind["statistics"]>,
+	shared: DatasetSchema | undefined,
+): Promise<StatisticsTable> {
+	const { surveyTable } = await import("../files/statistics/statisticsText.ts");
+	const { schema, mapping } =
+		shared === undefined && labelsFor ? labelsFor : { schema: shared, mapping: own };
+	const found = await surveyTable(path, statistics, {
+		schema: schema && fileSchema(schema, mapping),
+		mapping,
+		stated,
+	});
+	if (convertedAs === undefined) return found;
+	return { ...found, labelled: convertedAs.labelled, respelled: convertedAs.respelled };
 }
 
 /** Of this thread. A job's thread keeps its first location, so it meets files that are replaced while it runs. */

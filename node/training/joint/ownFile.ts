@@ -2,6 +2,7 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { withFileNames } from "../../../src/data/mapping/fileFormats.ts";
 import { fileNamer, type Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { formatOption } from "../../../src/shell.ts";
@@ -153,10 +154,11 @@ function givenFileOf(dataset: RegisteredDataset): GivenFile {
 }
 
 function namedFile(
-	{ path, sheet, encoding, layout }: GivenFile,
+	{ path, sheet, missingValues, formats, encoding, layout }: GivenFile,
 	schema: DatasetSchema,
 	mapping?: Mapping,
 ): NamedFile {
 	const columns = columnsOf(schema.features).map(({ name }) => fileNamer(mapping)(name));
-	return { path, sheet, stated: { encoding, layout }, given: { columns } };
+	const stated = withFileNames({ missingValues, formats, encoding, layout }, mapping);
+	return { path, sheet, stated, labelsFor: { schema, mapping }, given: { columns } };
 }

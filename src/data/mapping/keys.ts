@@ -6,7 +6,8 @@ import { z } from "zod";
 import { dateFormatSchema, decimalSchema, missingValuesSchema } from "../features/columnFormat.ts";
 import { normalizedText, normalText } from "../features/text.ts";
 
-const MAX_MAPPED_TEXT_LENGTH = 256;
+/** A labelled REDCap export has a whole question as a column's name, and REDCap stores labels of up to this length. */
+const MAX_MAPPED_TEXT_LENGTH = 65_535;
 
 const text = normalizedText.refine(
 	({ length }) => length <= MAX_MAPPED_TEXT_LENGTH,

@@ -2,13 +2,16 @@
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { namedSchema } from "../../../node/cli/data/addDataset.ts";
+import type { DescribeOptions } from "../../../node/cli/data/describeFile.ts";
 import { readMappingFile } from "../../../node/cli/data/mappingFile.ts";
 import { dictionaryDraft, isDictionary } from "../../../node/cli/data/redcap.ts";
 import { readSchemaFile } from "../../../node/cli/data/schemaFile.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { withFileNames } from "../../../src/data/mapping/fileFormats.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { OwnDataOptions } from "../../../testnet/options.ts";
 import { readSites } from "../../../testnet/rehearsal/sites.ts";
-import { refusal, schemaOf, scratch } from "./files/tables.ts";
+import { NUMBER, refusal, schemaOf, scratch } from "./files/tables.ts";
 import { recordsIn } from "./reading.ts";
 
 const { saved } = scratch();
@@ -35,11 +38,16 @@ const CODES = `1,1980-04-03,"70,5",1,1,1,2,1,0,2020-01-02,10,Ann,2\n2,,81,2,2,0,
 const LABELS = `1,1980-04-03,"70,5","surgery, general",0,Yes,Complete,Checked,Unchecked,2020-01-02,10,Ann,Complete
 2,,81,medicine,1,No,Complete,Unchecked,Checked,2020-01-03,,,Incomplete`;
 
-async function read(dictionary: string, text: string, given?: DatasetSchema) {
+async function read(dictionary: string, text: string, given?: DatasetSchema, stated?: StatedFormats) {
 	const schema = given ?? (await readSchemaFile(dictionary)).description;
 	const [path, warnings] = [saved(text), [] as string[]];
-	const mapping = await readMappingFile(dictionary, schema, { path, warn: (one) => warnings.push(one) });
-	const { features } = await recordsIn({ kind: "file", path, mapping }, schema);
+	const mapping = await readMappingFile(dictionary, schema, {
+		path,
+		stated,
+		warn: (one) => warnings.push(one),
+	});
+	const file = { kind: "file", path, mapping, stated: withFileNames(stated ?? {}, mapping) } as const;
+	const { features } = await recordsIn(file, schema);
 	return { codes: [...features], warnings };
 }
 
@@ -122,14 +130,151 @@ describe("a dictionary", () => {
 		);
 	});
 
+	it("is refused without a first field", async () => {
+		for (const text of [HEADER, `${HEADER}\n,a,,text,Id,,,,,,\n${FIELDS}`])
+			await expect(readSchemaFile(saved(text))).rejects.toMatchObject(
+				refusal("data.bad_description", /does not begin with a named field/),
+			);
+	});
+});
+
+describe("an unusual field", () => {
+	const dropdown = (choices: string, identifier = "") => `x,visit,,dropdown,X,"${choices}",,,,,${identifier}`;
+	async function draftWith(field: string, options: DescribeOptions = {}) {
+		const warnings: string[] = [];
+		const text = await dictionaryDraft(dictionaryWith(field), options, (one) => warnings.push(one));
+		const { written } = await readSchemaFile(saved(text));
+		const { columns } = written.features as { columns: Record<string, { values?: string[] }> };
+		return { columns, ignore: written.ignore, warnings };
+	}
+
 	it.each([
-		["x,visit,,radio,X,surgery | medicine,,,,,", /malformed choices in field "x"/],
-		["x,visit,,wheel,X,,,,,,", /unknown type/],
-		["pain,visit,,yesno,X,,,,,,", /"pain" twice/],
-		["x,visit,,te", /incomplete in field 12/],
-	])("is refused with the field %s", async (field, message) => {
-		await expect(readSchemaFile(dictionaryWith(field))).rejects.toMatchObject(
-			refusal("data.bad_description", message),
+		["1, Colon | 2, Head |or| neck | 3, Lung", ["Colon", "Head |or| neck", "Lung"]],
+		["1, Grade 1|2 | 2, Grade 3|4", ["Grade 1|2", "Grade 3|4"]],
+		["Left | Right arm | Both", ["Left", "Right arm", "Both"]],
+		["Left | Right | 9, Unknown", ["Left", "Right", "Unknown"]],
+		["1,a|2,b|", ["a", "b"]],
+		["1, a\r\n2, b|c", ["a", "b|c"]],
+		["left, Left | right, Right", ["Left", "Right"]],
+		["1, FILL | 2, REFILL", ["Fill", "REFILL"]],
+	])("has clear choices: %j", async (choices, values) => {
+		expect(await draftWith(dropdown(choices))).toMatchObject({ columns: { x: { values } }, warnings: [] });
+	});
+
+	it.each([
+		["1, Head | neck | 2, Lung", ["Head | neck", "Lung"]],
+		["1, Head |or| neck, throat | 2, Lung", ["Head |or| neck, throat", "Lung"]],
+		["1, Head | neck, throat | 2, Lung", ["Head", "throat", "Lung"]],
+		["1, 120|80, sitting | 2, other", ["120", "sitting", "other"]],
+		["0, none | 1 | 2, worst", ["none", "1", "worst"]],
+		["1, Yes | 0, No | UNK, Unknown", ["Yes", "No", "Unknown"]],
+	])("says how it reads doubtful choices: %j", async (choices, values) => {
+		expect(await draftWith(dropdown(choices))).toMatchObject({
+			columns: { x: { values } },
+			warnings: [expect.stringMatching(/field "x".*are read as/)],
+		});
+	});
+
+	it.each([
+		[dropdown(""), "x", /choices are not a list/],
+		[dropdown("1, a | 1, b"), "x", /distinct codes/],
+		[dropdown("Left | Right, upper"), "x", /choices are not a list/],
+		["x,visit,,wheel,X,,,,,,", "x", /type "wheel" is unknown/],
+		["x,visit,,yesno,X", "x", /incomplete/],
+		["pain,visit,,yesno,X,,,,,,", "pain", /two columns/],
+		['x,visit,,checkbox,X,"a, one | A, two",,,,,', "x___a", /two columns/],
+	])("is left out with a warning: %s", async (field, name, why) => {
+		const { columns, ignore, warnings } = await draftWith(field);
+		expect([name in columns, "weight" in columns]).toEqual([false, true]);
+		expect(ignore).toContain(name);
+		expect(warnings).toEqual([expect.stringMatching(why)]);
+	});
+
+	it("needs no warning if it is not wanted, or is declared", async () => {
+		const drafts = await Promise.all([
+			draftWith(dropdown("", "y")),
+			draftWith(dropdown(""), { ignore: ["x"] }),
+			draftWith(dropdown(""), { columns: ["weight"] }),
+			draftWith(dropdown(""), { categories: ["x=1,2"] }),
+		]);
+		expect(drafts.flatMap(({ warnings }) => warnings)).toEqual([]);
+		expect(drafts.map(({ columns }) => columns.x?.values)).toEqual([
+			undefined,
+			undefined,
+			undefined,
+			["1", "2"],
+		]);
+	});
+
+	it("may lack a name, return to an earlier form, or have an impossible date as its limit", async () => {
+		expect((await draftWith(",visit,,yesno,X,,,,,,")).warnings).toEqual([
+			expect.stringMatching(/12 .* no name/),
+		]);
+		expect(await draftWith("x,baseline,,yesno,X,,,,,,")).toMatchObject({ columns: { x: {} }, warnings: [] });
+		await expect(
+			readSchemaFile(dictionaryWith("x,visit,,text,X,,,date_ymd,2020-01-01,2021-02-30,")),
+		).rejects.toMatchObject(refusal("usage.open_description", /bounds of x/));
+	});
+
+	it("is read from a raw and from a labelled export, however long its texts are", async () => {
+		const [question, answer] = ["q".repeat(300), "a".repeat(300)];
+		const dictionary = saved(`${HEADER}
+id,a,,text,Id,,,,,,
+x,a,,radio,${question},"1, Head |or| neck | 2, ${answer}",,,,,
+side,a,,radio,Side,Left | Right,,,,,
+odd,a,,wheel,${question}?,,,,,,`);
+		for (const text of [
+			"id,x,side,odd\n1,1,Right,7\n2,2,Left,8",
+			`Id,${question},Side,${question}?\n1,Head |or| neck,Right,7\n2,${answer},Left,8`,
+		])
+			expect(await read(dictionary, text)).toEqual({
+				codes: [0, 1, 1, 0],
+				warnings: [expect.stringMatching(/"odd" is left out/)],
+			});
+	});
+});
+
+describe("a choice that is named as missing", () => {
+	const dictionary = () =>
+		saved(`${HEADER}
+id,a,,text,Id,,,,,,
+x,a,,radio,Smoking,"1, often | 2, never | -9, Refused",,,,,
+ill,a,,yesno,Ill,,,,,,`);
+	const EXPORTS = ["id,x,ill\n1,1,0\n2,-9,1", "Id,Smoking,Ill\n1,often,No\n2,Refused,Yes"];
+
+	it.each([
+		{ missingValues: ["-9", "0"] },
+		{ missingValues: ["-9.0"] },
+		{ formats: { x: { missingValues: ["-9"] } } },
+		{ formats: { x: { missingValues: ["refused"] } } },
+	])("is missing in both kinds of export: %j", async (stated) => {
+		for (const text of EXPORTS)
+			expect(await read(dictionary(), text, undefined, stated)).toEqual({
+				codes: [0, 0, Number.NaN, 1],
+				warnings: [expect.stringMatching(/are missing in these fields: x\.$/)],
+			});
+	});
+
+	it.each([
+		[{ kind: "category", values: ["never", "often"], missingValues: [-9] }, [1, Number.NaN]],
+		[{ kind: "category", values: [2, 1], missingValues: ["Refused"] }, [1, Number.NaN]],
+		[{ ...NUMBER, missingValues: ["Refused"] }, [1, Number.NaN]],
+		[{ ...NUMBER, missingValues: [-9] }, [1, Number.NaN]],
+		[{ kind: "category", values: ["never", "often", -9] }, [1, 2]],
+	])("follows the schema's column %j", async (x, codes) => {
+		for (const text of EXPORTS)
+			expect((await read(dictionary(), text, schemaOf({ x }))).codes).toEqual(codes);
+	});
+
+	it("is not drafted as a category", async () => {
+		const draft = parse(await dictionaryDraft(dictionary(), { missingValues: ["-9"] }));
+		expect(draft.features.columns.x.values).toEqual(["often", "never"]);
+	});
+
+	it("is refused if a labelled export does not tell it from another choice", async () => {
+		const path = saved(`${HEADER}\nid,a,,text,Id,,,,,,\nx,a,,radio,X,"1, a | 2, other | 9, other",,,,,`);
+		await expect(read(path, "id,x\n1,other", undefined, { missingValues: ["9"] })).rejects.toMatchObject(
+			refusal("data.bad_mapping", /same label.*raw data/),
 		);
 	});
 });

@@ -20,12 +20,13 @@ export async function nameFile({ client, out }: Session, job: string, file: stri
 	const statement = givenGrounds(flags);
 	const { spec } = await node.call("job.show", { job });
 	const schema = datasetSchemaShape.safeParse((spec.data as JsonObject).description).data;
-	const table = { path: file, sheet, warn: (warning: string) => out.note(`warning: ${warning}`) };
+	const stated = await statedByFlags(flags);
+	const table = { path: file, sheet, stated, warn: (warning: string) => out.note(`warning: ${warning}`) };
 	const mapping =
 		flags.mapping && schema && (await readMappingFile(flags.mapping, registeredSchemaOf(schema), table));
 
 	const reading = {
-		...(await statedByFlags(flags)),
+		...stated,
 		sheet,
 		stream,
 		mapping: (mapping || undefined) as JsonObject | undefined,

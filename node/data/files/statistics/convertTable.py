@@ -1,7 +1,7 @@
 """Reads an SPSS, Stata or SAS file with pyreadstat. converter.ts starts it, and names the exit codes.
 
-Standard input is a JSON request with `task`, `path` and `format`, and optionally `catalog`, `encoding` and `labelled`.
-The tasks `variables` and `survey` print JSON, and `text` prints the table as CSV.
+Standard input is a JSON request with `task`, `path` and `format`, and optionally `catalog`, `encoding`, `labelled`
+and `respelled`. The tasks `variables` and `survey` print JSON, and `text` prints the table as CSV.
 """
 
 import csv
@@ -93,6 +93,8 @@ class Variable:
     as_date: Callable[[float], str] | None
     missing_ranges: list[dict[str, Any]]
     labels: dict[Any, str]
+    # The labels of a date's values, or else of the values that are declared missing.
+    special_labels: dict[Any, str]
 
     def is_missing_code(self, value: Any) -> bool:
         """Whether a value is declared missing. Among numbers, a letter stands for Stata's .a or SAS's .A."""
@@ -101,24 +103,29 @@ class Variable:
         return any(one["lo"] <= value <= one["hi"] for one in self.missing_ranges)
 
     def code(self, value: Any) -> str:
-        """Returns a value as text, without its label."""
+        """Returns a stored value as text, without its label or its date format."""
         if isinstance(value, str):
-            return value
-        if self.as_date is not None:
-            try:
-                return self.as_date(value)
-            except (OverflowError, ValueError):
-                # No date looks like this, so the node reports the cell.
-                return f"{value:e}"
+            return value if self.is_text else f".{value}"
         if float(value).is_integer() and abs(value) < 2**53:
             return str(int(value))
         text = str(numpy.float32(value)) if self.is_float32 else repr(value)
         # Under a stated decimal comma, 1.234 would be read as 1234.
         return f"{text}0" if re.fullmatch(r"-?[1-9]\d{0,2}\.\d{3}", text) else text
 
-    def cell(self, value: Any, is_labelled: bool) -> str:
-        if is_empty(value) or self.is_missing_code(value):
+    def cell(self, value: Any, is_labelled: bool, respelled: dict[str, str] | None = None) -> str:
+        """Returns a value's text in the table. `respelled` overrides that of some codes."""
+        if is_empty(value):
             return ""
+        if respelled and self.code(value) in respelled:
+            return respelled[self.code(value)]
+        if self.is_missing_code(value):
+            return ""
+        if self.as_date is not None:
+            try:
+                return self.as_date(value)
+            except (OverflowError, ValueError):
+                # No date looks like this, so the node reports the cell.
+                return f"{value:e}"
         return self.labels[value] if is_labelled and value in self.labels else self.code(value)
 
 
@@ -216,12 +223,19 @@ def variable_of(name: str, meta: Any, program: str, catalog: dict[str, dict[Any,
         as_date=dates[0] if dates else None,
         missing_ranges=meta.missing_ranges.get(name, []),
         labels={},
+        special_labels={},
     )
-    labels = {} if dates else catalog.get(display) or meta.variable_value_labels.get(name, {})
-    variable.labels = {
-        value: label.strip()
-        for value, label in labels.items()
-        if label.strip() and not is_empty(value) and not variable.is_missing_code(value)
+    given = catalog.get(display) or meta.variable_value_labels.get(name, {})
+    labels = {value: label.strip() for value, label in given.items() if label.strip() and not is_empty(value)}
+    valid = {value: label for value, label in labels.items() if not variable.is_missing_code(value)}
+    if dates:
+        variable.special_labels = valid
+        return variable
+
+    variable.labels = valid
+    single = [one["lo"] for one in variable.missing_ranges if one["lo"] == one["hi"]]
+    variable.special_labels = {
+        value: labels.get(value, variable.code(value)) for value in [*labels, *single] if value not in valid
     }
     return variable
 
@@ -236,12 +250,16 @@ class Tally:
         # The values that have a label, or are spelled like one.
         self.cells: Counter[Any] = Counter()
         self.unlabelled: set[Any] = set()
+        # The values that have a special label, and those like Stata's .a.
+        self.special: Counter[Any] = Counter()
 
     def add(self, values: list[Any]) -> None:
         variable, labels = self.variable, self.variable.labels
         for value, count in Counter(values).items():
             if is_empty(value):
                 continue
+            if value in variable.special_labels or isinstance(value, str) != variable.is_text:
+                self.special[value] += count
             if variable.is_missing_code(value):
                 self.missing += count
                 continue
@@ -259,10 +277,13 @@ class Tally:
             "isDate": variable.as_date is not None,
             "isSeconds": variable.is_seconds,
             "lacksLabels": variable.lacks_labels,
-            "labels": [[variable.code(value), label] for value, label in labels.items()],
+            "labels": [[variable.code(value), label, self.cells[value]] for value, label in labels.items()],
+            "specialValues": [
+                [variable.code(value), variable.special_labels.get(value, variable.code(value)), count]
+                for value, count in self.special.items()
+            ],
             "missingCodes": self.missing,
             "filled": self.filled,
-            "withLabel": sum(count for value, count in self.cells.items() if value in labels),
             "unlabelledValues": len(self.unlabelled),
             "merged": sum(count for value, count in self.cells.items() if spellings[variable.cell(value, True)] > 1),
         }
@@ -283,13 +304,13 @@ def print_survey(table: Table) -> None:
     json.dump({"records": records, "variables": [tally.result() for tally in tallies]}, sys.stdout)
 
 
-def print_text(table: Table, labelled: set[int]) -> None:
+def print_text(table: Table, labelled: set[int], respelled: dict[int, dict[str, str]]) -> None:
     with open(sys.stdout.fileno(), "w", encoding="utf-8", newline="", closefd=False) as output:
         writer = csv.writer(output)
         writer.writerow(variable.name for variable in table.variables)
         for columns in table.chunks():
             for place, (variable, values) in enumerate(zip(table.variables, columns, strict=True)):
-                cells = {value: variable.cell(value, place in labelled) for value in set(values)}
+                cells = {value: variable.cell(value, place in labelled, respelled.get(place)) for value in set(values)}
                 values[:] = map(cells.__getitem__, values)
             writer.writerows(zip(*columns, strict=True))
 
@@ -299,7 +320,8 @@ def main() -> None:
     try:
         table = Table(request)
         if request["task"] == "text":
-            print_text(table, set(request["labelled"]))
+            respelled = {place: dict(texts) for place, texts in request.get("respelled", [])}
+            print_text(table, set(request["labelled"]), respelled)
         elif request["task"] == "survey":
             print_survey(table)
         else:

@@ -6,9 +6,9 @@ import { json } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import type { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { quotePath } from "../../../../src/shell.ts";
 import { type StatisticsFormat, unreadable } from "../fileKind.ts";
-import { shellWord } from "../otherFormats.ts";
-import { PROGRAMS } from "./statisticsTable.ts";
+import { PROGRAMS, type StatisticsTable } from "./statisticsTable.ts";
 
 export interface Conversion {
 	readonly task: "variables" | "survey" | "text";
@@ -17,6 +17,7 @@ export interface Conversion {
 	readonly catalog?: string | undefined;
 	readonly encoding?: string | null | undefined;
 	readonly labelled?: readonly number[];
+	readonly respelled?: StatisticsTable["respelled"];
 }
 
 /** The Python package, relative to this file or, in a build, to dist/. */
@@ -95,6 +96,6 @@ function failure({ path, format, catalog }: Conversion, code: number | null): Al
 
 function installCommand(): string {
 	const chosen = process.env.ALTHING_PYTHON;
-	const install = `${shellWord(chosen || OWN_PYTHON)} -m pip install ${shellWord(`${SDK}[statistics]`)}`;
-	return chosen ? install : `python3 -m venv ${shellWord(ENVIRONMENT)} && ${install}`;
+	const install = `${quotePath(chosen || OWN_PYTHON)} -m pip install ${quotePath(`${SDK}[statistics]`)}`;
+	return chosen ? install : `python3 -m venv ${quotePath(ENVIRONMENT)} && ${install}`;
 }

@@ -9,10 +9,13 @@ import { caseless, normalText } from "../../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { typedColumn } from "../schemaFit.ts";
 
-export interface LabelledVariable {
+/** A stored code and its label. */
+export type CodedValue = readonly [code: string, label: string];
+
+interface LabelledVariable {
 	readonly name: string;
 	/** Each code and its label, without the codes for missing values. */
-	readonly labels: readonly (readonly [string, string])[];
+	readonly labels: readonly CodedValue[];
 	/** The numbers of cells with a value, and of those with a label. */
 	readonly filled: number;
 	readonly withLabel: number;
@@ -39,7 +42,7 @@ export function takesLabels(variable: LabelledVariable, schema: DatasetSchema | 
 
 	const areNumbers = holdNumbers(labels);
 	const isCategory = withLabel >= MIN_LABELLED_SHARE * filled && unlabelledValues < labels.length;
-	const column = schema && columnIn(schema, name);
+	const column = schema && findColumn(schema, name);
 	if (column === undefined) return isCategory || areNumbers;
 	if (column.kind === "number") return areNumbers;
 	if (column.kind === "text" || column.kind === "image") return true;
@@ -68,11 +71,12 @@ export function holdNumbers(labels: LabelledVariable["labels"]): boolean {
 }
 
 /** Whether a label is another number than its code. */
-export function renumbers([code, label]: readonly [string, string]): boolean {
+export function renumbers([code, label]: CodedValue): boolean {
 	return numberIn(label) !== undefined && numberIn(label) !== numberIn(code);
 }
 
-function columnIn(schema: DatasetSchema, name: string): FeatureColumn | undefined {
+/** Returns the schema's feature or label of a name. */
+export function findColumn(schema: DatasetSchema, name: string): FeatureColumn | undefined {
 	const isNamed = (column: FeatureColumn) => caseless(column.name) === caseless(name);
 	return typedColumn(schema, name) ?? columnsOf(schema.features).find(isNamed);
 }

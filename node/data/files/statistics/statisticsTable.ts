@@ -11,6 +11,11 @@ export const statisticsTableSchema = z.strictObject({
 	statistics: z.enum(STATISTICS_FORMATS),
 	/** The columns, from 0, whose codes are replaced by their labels. */
 	labelled: z.array(z.int()),
+	/**
+	 * By column, the codes that get another text than that rule gives them, because a flag, the schema or the mapping
+	 * names them so. Absent if there are none, or if release 0.4.0 registered the file.
+	 */
+	respelled: z.array(z.tuple([z.int(), z.array(z.tuple([z.string(), z.string()]))])).optional(),
 	/** The SAS catalog with the labels, and its SHA-256 in hex. */
 	catalog: z.strictObject({ path: z.string(), digest: z.string() }).optional(),
 	/** For a format that stores no encoding: the operator's, or null for the reader's default. */
@@ -18,6 +23,7 @@ export const statisticsTableSchema = z.strictObject({
 	records: z.int(),
 	changes: z.strictObject({
 		missing: cellCounts,
+		namedMissing: cellCounts.optional(),
 		labels: cellCounts,
 		withoutLabel: cellCounts,
 		merged: cellCounts,
@@ -31,6 +37,8 @@ export type StatisticsTable = z.infer<typeof statisticsTableSchema>;
 
 const CHANGES: Readonly<Record<keyof StatisticsTable["changes"], string>> = {
 	missing: "Cells with a missing-value code are missing",
+	namedMissing:
+		"Labelled values that a flag, the schema or the mapping names as missing-value codes are missing",
 	labels: "Codes are replaced by their labels",
 	withoutLabel: "Codes that have no label are read as they are",
 	merged: "Different codes have the same label, and become one value",
@@ -54,7 +62,9 @@ const STATA_CHANGES: typeof CHANGES = {
 export function conversionNotices(table: StatisticsTable, records: number): string[] {
 	const { statistics, changes, encoding } = table;
 	const ofCells = Object.entries(statistics === "dta" ? STATA_CHANGES : CHANGES).flatMap(([change, text]) => {
-		const counts = changes[change as keyof typeof CHANGES].map(([name, cells]) => `"${name}" ${cells}`);
+		const counts = (changes[change as keyof typeof CHANGES] ?? []).map(
+			([name, cells]) => `"${name}" ${cells}`,
+		);
 		return counts.length === 0 ? [] : `${text}: ${counts.join(", ")}.`;
 	});
 	return [

@@ -4,74 +4,60 @@ import { readdir, readFile } from "node:fs/promises";
 import { dirname, join, parse } from "node:path";
 import { z } from "zod";
 import { asDescription } from "../../../../src/data/features/descriptions.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { changed } from "../../../../src/data/split/split.ts";
 import { empty, type FileKind, unreadable } from "../fileKind.ts";
 import { answerTo, converted } from "./converter.ts";
-import { takesLabels } from "./labelChoice.ts";
+import type { Naming } from "./namedCodes.ts";
 import type { StatisticsTable } from "./statisticsTable.ts";
+import { planReading, surveyedVariableSchema, type VariableReading } from "./variableReading.ts";
 
 type StatisticsFile = NonNullable<FileKind["statistics"]>;
 
-const count = z.int().gte(0);
-const surveySchema = z.object({
-	records: count,
-	variables: z.array(
-		z.object({
-			name: z.string(),
-			isDate: z.boolean(),
-			isSeconds: z.boolean(),
-			lacksLabels: z.boolean(),
-			labels: z.array(z.tuple([z.string(), z.string()])),
-			missingCodes: count,
-			filled: count,
-			withLabel: count,
-			unlabelledValues: count,
-			merged: count,
-		}),
-	),
-});
-type Variable = z.infer<typeof surveySchema>["variables"][number];
+const surveySchema = z.object({ records: z.int().gte(0), variables: z.array(surveyedVariableSchema) });
 
 /**
  * Reads a file once, to decide how it is converted and to count what that changes.
- * @param schema in the file's terms
- * @param stated the operator's encoding. A file that names its own is read in that
+ * @param naming with the operator's encoding. A file that names its own is read in that
  * @throws AlthingError `data.empty`, and as {@link converted}
  */
 export async function surveyTable(
 	path: string,
 	{ format, namesEncoding }: StatisticsFile,
-	schema: DatasetSchema | undefined,
-	stated: string | undefined,
+	naming: Naming,
 ): Promise<StatisticsTable> {
 	const catalog = format === "sas7bdat" || format === "xport" ? await catalogBeside(path) : undefined;
-	const encoding = namesEncoding ? undefined : (stated ?? null);
+	const encoding = namesEncoding ? undefined : (naming.stated?.encoding ?? null);
 	const survey = { task: "survey", path, format, catalog: catalog?.path, encoding } as const;
 	const { records, variables } = await answerTo(survey, surveySchema);
 	if (records === 0) throw empty(path);
 
-	const labelled = new Set(variables.filter((variable) => takesLabels(variable, schema)));
-	const cells = (countIn: (variable: Variable, isLabelled: boolean) => number | false) =>
-		variables.flatMap((variable): [string, number][] => {
-			const found = countIn(variable, labelled.has(variable));
-			return found ? [[variable.name, found]] : [];
-		});
+	const readings = variables.map((variable) => planReading(variable, naming));
+	const respelled = readings.flatMap(
+		(one, place): NonNullable<StatisticsTable["respelled"]> =>
+			one.respelled.length === 0 ? [] : [[place, one.respelled]],
+	);
+	const cells = (change: keyof VariableReading["changes"]) =>
+		readings.flatMap(({ changes }, place): [string, number][] =>
+			changes[change] === 0 ? [] : [[variables[place]!.name, changes[change]]],
+		);
+	const namedMissing = cells("namedMissing");
 	return {
 		statistics: format,
-		labelled: variables.flatMap((variable, place) => (labelled.has(variable) ? place : [])),
+		labelled: readings.flatMap(({ isLabelled }, place) => (isLabelled ? place : [])),
+		...(respelled.length > 0 && { respelled }),
 		...(catalog && { catalog }),
 		...(encoding !== undefined && { encoding }),
 		records,
 		changes: {
-			missing: cells(({ missingCodes }) => missingCodes),
-			labels: cells(({ withLabel }, isLabelled) => isLabelled && withLabel),
-			withoutLabel: cells(({ filled, withLabel }, isLabelled) => isLabelled && filled - withLabel),
-			merged: cells(({ merged }, isLabelled) => isLabelled && merged),
-			codes: cells(({ withLabel }, isLabelled) => !isLabelled && withLabel),
-			withoutCatalog: cells(({ lacksLabels, filled }) => lacksLabels && filled),
-			dates: cells(({ isDate, filled }) => isDate && filled),
-			seconds: cells(({ isSeconds, filled }) => isSeconds && filled),
+			missing: cells("missing"),
+			...(namedMissing.length > 0 && { namedMissing }),
+			labels: cells("labels"),
+			withoutLabel: cells("withoutLabel"),
+			merged: cells("merged"),
+			codes: cells("codes"),
+			withoutCatalog: cells("withoutCatalog"),
+			dates: cells("dates"),
+			seconds: cells("seconds"),
 		},
 	};
 }
@@ -81,10 +67,10 @@ export async function surveyTable(
  * @throws AlthingError `data.changed` if its catalog is not the registered one, and as {@link converted}
  */
 export async function* statisticsText(path: string, table: StatisticsTable): AsyncGenerator<Buffer> {
-	const { statistics: format, labelled, catalog, encoding } = table;
+	const { statistics: format, labelled, respelled, catalog, encoding } = table;
 	if (catalog && (await digestOf(catalog.path)) !== catalog.digest)
 		throw changed(`The catalog ${catalog.path}`);
-	yield* converted({ task: "text", path, format, labelled, catalog: catalog?.path, encoding });
+	yield* converted({ task: "text", path, format, labelled, respelled, catalog: catalog?.path, encoding });
 }
 
 /**

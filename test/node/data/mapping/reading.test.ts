@@ -244,7 +244,6 @@ describe("a mapping file", () => {
 		['sex: {values: {w: F, " w": M}}', /listed twice/],
 		["ignore: [Tag]", /is read as "seen", so it cannot be ignored/],
 		["ignore: Notiz", /must be a list/],
-		[`height: ${"x".repeat(257)}`, /2:\d+: height: .*256/],
 	])("is refused for %s", (line, message) => {
 		expect(() => parsed(`seen: Tag\n${line}`)).toThrow(message);
 	});
@@ -252,11 +251,12 @@ describe("a mapping file", () => {
 	it("has limits, and is not empty", { tags: "slow" }, () => {
 		const shape = mappingShapeFor(datasetSchemaShape.parse(WRITTEN));
 		const withCodes = (length: number) => ({
-			height: "x".repeat(256),
+			height: "x".repeat(65_535),
 			sex: { values: Object.fromEntries(Array.from({ length }, (_, i) => [i, "F"])) },
 		});
 		expect(shape.safeParse(withCodes(100_000)).success).toBe(true);
 		expect(shape.safeParse(withCodes(100_001)).error?.message).toMatch(/limit is 100000/);
+		expect(() => parsed(`height: ${"x".repeat(65_536)}`)).toThrow(/1:\d+: height: .*65535/);
 		expect(() => parsed("")).toThrow(/is empty/);
 	});
 });
