@@ -304,7 +304,7 @@ const streaming = z
 			.max(1_048_576)
 			.default(512)
 			.describe(
-				"DuckDB's memory limit for one pass, in MiB. It never spills to disk. Files with thousands of columns may need more.",
+				"DuckDB's memory limit for one pass, in MiB. It never spills to disk. A table with more than 256 columns gets an allowance for each in addition.",
 			),
 		engineThreads: z.int().min(1).max(256).default(1).describe("The number of DuckDB threads for one pass."),
 		parallelFiles: z

@@ -6,6 +6,7 @@ import { caseless } from "../../src/data/features/text.ts";
 import { isIdentifierName } from "../../src/data/identifierNames.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { networkFormats } from "../api/jobs/modelFormats.ts";
+import { MAX_DESCRIBED_COLUMNS, tooManyToDescribe } from "../data/files/limits.ts";
 import type { FileTallies, UndescribedFile } from "../data/measuring/fileTallies.ts";
 import { rehearseColumns } from "../data/measuring/findings.ts";
 import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../data/measuring/measuredSchema.ts";
@@ -70,7 +71,8 @@ export async function planFile(options: TrainOptions, name: string, file: Undesc
 	const hidden = file.rare.filter(
 		(key) => !declared.has(key) && !named.has(key) && key !== label && key !== person,
 	);
-	const header = file.header.filter((column) => !hidden.includes(column));
+	const omitted = new Set(hidden);
+	const header = file.header.filter((column) => !omitted.has(column));
 	requireFeatures(
 		header.filter((column) => column !== person),
 		label,
@@ -91,6 +93,9 @@ export async function planFile(options: TrainOptions, name: string, file: Undesc
 	// If anything of a large table is measured, all of it is, so that later runs can reuse it with other features.
 	if (options.features !== undefined && (unused.length === undeclared.length || planned().size !== "large"))
 		for (const column of unused) declared.set(column, { kind: "ignored" });
+
+	const toMeasure = undeclaredFeatures(columns).length;
+	if (toMeasure > MAX_DESCRIBED_COLUMNS) throw tooManyToDescribe("The file", toMeasure);
 
 	const plan = planned();
 	const tallies = await file.tally(plan);
@@ -167,7 +172,7 @@ function requireFeatures(
 			name === label ||
 			(declared.has(name) ? declared.get(name)?.kind !== "ignored" : !isIdentifierName(name)),
 	);
-	const twice = used.find((name, place) => used.indexOf(name) !== place);
+	const twice = [...Map.groupBy(used, (name) => name).values()].find((same) => same.length > 1)?.[0];
 	if (twice !== undefined)
 		throw new AlthingError("data.duplicate_column", `The header names column "${twice}" twice. Rename one.`, {
 			column: twice,

@@ -6,6 +6,7 @@
 import type { ColumnFormat } from "../../src/data/features/columnFormat.ts";
 import { isEmbedded } from "../../src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
+import { MAX_DRAFTED_IGNORED_COLUMNS } from "../../src/data/features/sourceColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { isFraction } from "../../src/techniques/training/job/additiveChoice.ts";
 import type { JsonObject } from "../api/common.ts";
@@ -24,6 +25,7 @@ import { addDataset } from "../rpc/addDataset.ts";
 import type { ParamsOf } from "../rpc/methods/index.ts";
 import { fileLabel, isCohortError, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
+import { sketchDeclaredSchema } from "./declarations.ts";
 import {
 	confirmHeader,
 	hiddenKeysWarning,
@@ -63,8 +65,16 @@ export async function addMeasured(
 	const { client, path, options } = run;
 	const { person, decimal, sheet, headerLine } = options;
 	const columns = [fileLabel(options), person].filter((column) => column !== undefined);
+	const labelsFor = { schema: sketchDeclaredSchema(options) };
 	const { plan, tallies, isLabelOptional, hidden, doubts, fileFormats } = await withUndescribedFile(
-		{ path, sheet, person, given: { columns, line: headerLine }, ...inheritanceFrom(registration) },
+		{
+			path,
+			sheet,
+			person,
+			labelsFor,
+			given: { columns, line: headerLine },
+			...inheritanceFrom(registration),
+		},
 		options,
 		async (file) => {
 			await confirmHeader(run, file);
@@ -111,9 +121,8 @@ export async function addMeasured(
 					open: undeclaredColumns(plan, tallies),
 					isLabelOptional,
 				});
-			const registered = withDurationUnit(
-				isLabelOptional ? withLabelAsFeature(measured) : measured,
-				tallies.durations,
+			const { schema: registered, unlisted } = detachLongIgnore(
+				withDurationUnit(isLabelOptional ? withLabelAsFeature(measured) : measured, tallies.durations),
 			);
 			const trained = withCohort(registered, options, refusal);
 			const schema = before.measurement === undefined ? trained : anonymous(trained);
@@ -124,7 +133,7 @@ export async function addMeasured(
 			for (const stream of options.stream ? [true] : [false, true]) {
 				try {
 					await check(run, sized, { ...request, stream, ...before });
-					return { measured, registered, prepared: { ...sized, stream }, limit };
+					return { measured, registered, unlisted, prepared: { ...sized, stream }, limit };
 				} catch (error) {
 					if (!isBySize(error)) throw error;
 					if (!stream || options.stream) refusal = error;
@@ -143,7 +152,7 @@ export async function addMeasured(
 		const charge = () => paying(run, step, () => client.call("train.charge", { dataset: name, measurement }));
 		findings = await measureColumns(plan, tallies, charge);
 	}
-	const { measured, registered: schema, prepared, limit } = await fitted(findings, {});
+	const { measured, registered: schema, unlisted, prepared, limit } = await fitted(findings, {});
 	const description = schema as unknown as JsonObject;
 	const added = await addDataset(client, {
 		name,
@@ -152,6 +161,7 @@ export async function addMeasured(
 		stream: prepared.stream,
 		accept: true,
 		...reading,
+		...(unlisted.length > 0 && { mapping: { ignore: [...hidden, ...unlisted] } }),
 		formats: formatsFor(schema, tallies, measured.label),
 	});
 	await confirmRows(run, added);
@@ -170,6 +180,14 @@ export async function addMeasured(
 			`Only the ${limit} most frequent categories of each column get their own model input${hasCodes ? "" : ", and no column has codes"}.`,
 		);
 	return prepared;
+}
+
+/** A job holds its schema, so the names of a wide table's unused columns go into a mapping, which stays at this node. */
+function detachLongIgnore(whole: DatasetSchema): { schema: DatasetSchema; unlisted: readonly string[] } {
+	const { ignore = [], ...schema } = whole;
+	return ignore.length > MAX_DRAFTED_IGNORED_COLUMNS
+		? { schema, unlisted: ignore }
+		: { schema: whole, unlisted: [] };
 }
 
 /** @param refusal why the schema was cut to fewer categories, which may have removed one that the flags name */

@@ -238,5 +238,5 @@ function templateOf(
 	);
 	const note =
 		"# Check each kind, and the list under `ignore`: they are suggested by what most cells of a column hold.\n";
-	return `${note}${proposalText({ name, label, person: plan.person, columns, embedded })}`;
+	return `${note}${proposalText({ name, label, person: plan.person, columns, embedded, omitsLongIgnore: true })}`;
 }

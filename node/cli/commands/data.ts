@@ -2,6 +2,7 @@
 
 import { basename, resolve } from "node:path";
 import { type Command, Option } from "commander";
+import { quoteForShell, quotePath } from "../../../src/shell.ts";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
 import { headerLineOption, parseInteger, repeated } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
@@ -100,7 +101,8 @@ export function registerData(program: Command, bind: Bind): void {
 					: await publishedSchema(session, name, options.schemaFrom, options.wait);
 			const { mappingParam } = await import("../data/mappingFile.ts");
 			const warn = (warning: string) => out.note(`warning: ${warning}`);
-			const mapped = await mappingParam(options, description, { path, sheet: options.sheet, warn });
+			const stated = await statedByFlags(options);
+			const mapped = await mappingParam(options, description, { path, sheet: options.sheet, stated, warn });
 			const node = await client();
 			const stream = options.stream ?? false;
 			const isAddress = /^[a-z][a-z0-9]*:\/\//.test(path);
@@ -108,7 +110,7 @@ export function registerData(program: Command, bind: Bind): void {
 				path: isAddress ? path : resolve((await writeImageTable(path, out))?.path ?? path),
 				...(options.table === undefined ? {} : { table: options.table }),
 				...(options.credentials === undefined ? {} : { credentials: resolve(options.credentials) }),
-				...(await statedByFlags(options)),
+				...stated,
 				...(options.sheet === undefined ? {} : { sheet: options.sheet }),
 				...(options.accept === undefined ? {} : { accept: options.accept }),
 				...(options.capacity === undefined ? {} : { capacity: options.capacity }),
@@ -181,19 +183,19 @@ export function registerData(program: Command, bind: Bind): void {
 			const { embeddedColumns } = await import("../data/encoders.ts");
 			const { CLASS_COLUMN, IMAGE_COLUMN, writeImageTable } = await import("../data/imageFolder.ts");
 			const { openText } = await import("../../data/describing/proposal.ts");
-			const { allowsHostRole, describeFile } = await import("../data/describeFile.ts");
+			const { describeFile, loadRemoteSettings } = await import("../data/describeFile.ts");
 			const table = options.image ? undefined : await writeImageTable(file, out);
 			const ofImages = table && { name: basename(resolve(file)), label: CLASS_COLUMN, image: [IMAGE_COLUMN] };
 			const flags = { ...ofImages, ...(table?.person && { person: table.person }), ...options };
 			const embedded = await embeddedColumns(session, flags);
-			const allowHostRole = file.startsWith("s3://") && (await allowsHostRole(session.dataDirectory));
+			const remote = file.startsWith("s3://") ? await loadRemoteSettings(session.dataDirectory) : undefined;
 			const { describeDictionary, isDictionary } = await import("../data/redcap.ts");
 			const [describe, records] = (await isDictionary(file))
 				? [describeDictionary, "EXPORT.csv"]
 				: [describeFile, file];
 			const { text, open, name, addFlags } = await describe(
 				table?.path ?? file,
-				{ ...flags, embedded, allowHostRole },
+				{ ...flags, embedded, remote },
 				out,
 			);
 			if (options.output === undefined)
@@ -202,7 +204,7 @@ export function registerData(program: Command, bind: Bind): void {
 				out.result(
 					{ output: options.output },
 					({ output }) =>
-						`Wrote ${output}. ${open.length === 0 ? "Next" : `Left to fill in:\n${openText(open.map(printable))}\nThen run`}: althing data add ${name} ${records} --schema ${output}${addFlags}`,
+						`Wrote ${output}. ${open.length === 0 ? "Next" : `Left to fill in:\n${openText(open.map(printable))}\nThen run`}: althing data add ${quoteForShell(name)} ${quotePath(records)} --schema ${quotePath(output)}${addFlags}`,
 				);
 		},
 	);

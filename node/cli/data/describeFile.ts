@@ -7,6 +7,7 @@ import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
 import { DEFAULT_TIME_UNIT, timeUnitIn } from "../../../src/data/features/durations.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
+import { quoteForShell } from "../../../src/shell.ts";
 import { CONFIG_FILE } from "../../api/paths.ts";
 import { lookNotices } from "../../data/describing/columnLook.ts";
 import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
@@ -22,9 +23,11 @@ import { repeatedIdWarning } from "../../data/describing/repeatedIds.ts";
 import { NAME_THE_HEADER } from "../../data/files/textLayout.ts";
 import { durationNotice } from "../../data/sources/durationUnits.ts";
 import { locate } from "../../data/sources/locate.ts";
+import type { RemoteSettings } from "../../data/sources/remoteSettings.ts";
+import { sketchDeclaredSchema } from "../../training/declarations.ts";
 import type { Output } from "../common/output.ts";
 import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
-import { printable, quoted } from "../common/text.ts";
+import { printable } from "../common/text.ts";
 import {
 	copiedColumns,
 	type DeclaringFlags,
@@ -40,8 +43,8 @@ import { askGrounds } from "./statement/questions.ts";
 import { withVariableLabels } from "./variableLabels.ts";
 
 export interface DescribeOptions extends DeclaringFlags, FormatFlags {
-	/** See `data.streaming.remote.allowHostRole`. */
-	readonly allowHostRole?: boolean | undefined;
+	/** The limits and permissions for a folder on S3. */
+	readonly remote?: RemoteSettings | undefined;
 	readonly name?: string;
 	/** The columns to describe, besides the label and the person. */
 	readonly columns?: readonly string[];
@@ -119,9 +122,8 @@ export async function describeFile(
 		);
 	const name = options.name ?? nameFrom(path);
 	const isTerminal = isInteractive(out);
-	const unlisted = looks
-		.map((look) => look.name)
-		.filter((one) => columns && ![label, person, ...clusters, ...columns].includes(one));
+	const listed = columns && new Set([label, person, ...clusters, ...columns]);
+	const unlisted = looks.map((look) => look.name).filter((one) => listed?.has(one) === false);
 	const ignore = [...new Set([...(options.ignore ?? []), ...unlisted])];
 	const declaredFor = (column: string | undefined) =>
 		declaredColumns({ ...options, ignore }, looks, cells, column);
@@ -151,12 +153,17 @@ export async function describeFile(
 		clusters,
 		embedded,
 		copied,
+		omitsLongIgnore: true,
 		columnOrder: hasHeader ? undefined : all.map((look) => look.name),
 	});
 	await writeDraft(text, options);
 	const mapping = output === undefined ? undefined : limitMapping(choice, cells, output);
 	if (mapping?.text) await writeDraft(mapping.text, { output: mapping.path });
-	const open = [...openIn(parse(text)), ...(mapping?.text ? [`the numbers in ${mapping.path}`] : [])];
+	// The check for repeated keys takes time by the square of their number.
+	const open = [
+		...openIn(parse(text, { uniqueKeys: false })),
+		...(mapping?.text ? [`the numbers in ${mapping.path}`] : []),
+	];
 
 	const grounds =
 		isTerminal && output !== undefined ? await askingOnTerminal((ask) => askGrounds(ask, {}), "skip") : {};
@@ -165,7 +172,7 @@ export async function describeFile(
 		...(mapping ? ["--mapping", mapping.path] : []),
 		...groundsArguments(grounds),
 	]
-		.map((word) => ` ${quoted(word)}`)
+		.map((word) => ` ${quoteForShell(word)}`)
 		.join("");
 	return { text, open, name, addFlags };
 
@@ -219,20 +226,27 @@ async function lookAt(path: string, options: DescribeOptions): Promise<FileLook>
 	const columns = [label, person].filter((column) => column !== undefined);
 	const stated = await statedByFlags(options);
 	// No node takes part: the user's own process reads, with the user's own credentials.
-	const named = { ...file, stated, given: { columns, line: headerLine } };
+	const labelsFor = { schema: sketchDeclaredSchema(options) };
+	const named = { ...file, stated, labelsFor, given: { columns, line: headerLine } };
 	return lookInto(
 		named,
 		stated.decimal,
-		{ remote: { allowHostRole: options.allowHostRole } },
+		{ remote: options.remote ?? {} },
 		copiedColumns(options),
+		options.columns && [
+			...columns,
+			...options.columns,
+			...(options.cluster ?? []),
+			...copiedColumns(options),
+		],
 	);
 }
 
-/** Whether the node.yaml of this data directory, if it has one, lets S3 use the host's role. */
-export async function allowsHostRole(dataDirectory: string): Promise<boolean> {
-	if (!existsSync(join(dataDirectory, CONFIG_FILE))) return false;
+/** Returns `data.streaming.remote` from the node.yaml of this data directory, if it has one. */
+export async function loadRemoteSettings(dataDirectory: string): Promise<RemoteSettings | undefined> {
+	if (!existsSync(join(dataDirectory, CONFIG_FILE))) return undefined;
 	const { loadOwnersConfig } = await import("../../lifecycle/ownersConfig.ts");
-	return (await loadOwnersConfig(dataDirectory)).data.streaming.remote?.allowHostRole === true;
+	return (await loadOwnersConfig(dataDirectory)).data.streaming.remote;
 }
 
 /** Derives a valid schema name from a file name. */

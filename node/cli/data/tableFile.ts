@@ -4,10 +4,9 @@ import type { RecordSource } from "../../../src/data/columns.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { UNDESCRIBED_READING } from "../../data/describing/undescribed.ts";
 import type { DurationReading } from "../../data/sources/durationUnits.ts";
 import { examined, openLocation } from "../../data/sources/openLocation.ts";
-
-const READING = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 8 };
 
 export interface RowsOptions {
 	/** The sheet to read, if the file is a workbook. */
@@ -35,7 +34,7 @@ export async function tableOpener(
 	{ sheet, stated, mapping, isRegistered, trainedOn, warn }: RowsOptions,
 	readAs = description,
 ): Promise<() => Promise<RecordSource>> {
-	const settings = { ...READING, copiesFolder: folder };
+	const settings = { ...UNDESCRIBED_READING, copiesFolder: folder };
 	const { location, warnings } = await examined(
 		{ kind: "file", path, sheet, stated, mapping },
 		description,

@@ -4,8 +4,9 @@
  */
 import type { SourceTexts } from "../../../src/data/columns.ts";
 import type { DecimalMark } from "../../../src/data/features/numberTexts.ts";
-import { normalText } from "../../../src/data/features/text.ts";
+import { caseless, normalText } from "../../../src/data/features/text.ts";
 import { codeNotice } from "../../../src/data/survey/likelyCodes.ts";
+import { MAX_DESCRIBED_COLUMNS, MAX_NARROW_COLUMNS, tooManyToDescribe } from "../files/limits.ts";
 import { rowNamesWarning } from "../sources/engine/rowNames.ts";
 import type { ListedFile } from "../sources/folders/listing.ts";
 import { type Examined, examinedFiles } from "../sources/folders/manifest.ts";
@@ -38,13 +39,15 @@ const MAX_COPIED_CELLS = 100_000;
 /**
  * Infers each column's kind from the first records of a file, or of several files of a folder.
  * @param copied the columns to count in all records, because a sorted table shows only some values at its start
- * @throws AlthingError as {@link undescribed}
+ * @param wanted the only columns to inspect in a wide table. Its others get the kind `names`
+ * @throws AlthingError `data.past_limit` for too many columns, and as {@link undescribed}
  */
 export async function lookInto(
 	file: NamedFile,
 	decimal?: DecimalMark,
 	access: FileAccess = {},
 	copied: readonly string[] = [],
+	wanted?: readonly string[],
 ): Promise<FileLook> {
 	const settings = { ...UNDESCRIBED_READING, ...access };
 	let partitions: Partition = [];
@@ -56,10 +59,14 @@ export async function lookInto(
 	const { location, columns, partial } = found;
 	const parts =
 		location.kind === "folder" ? location.files.map((one) => ({ ...location, files: [one] })) : [location];
-	const rows = Math.ceil(Math.min(SAMPLE_ROWS, SAMPLE_CELLS / columns.length / parts.length));
+	const only = wanted && columns.length > MAX_NARROW_COLUMNS ? new Set(wanted.map(caseless)) : undefined;
+	const isSkipped = (name: string) => only?.has(caseless(name)) === false;
+	const places = columns.flatMap(({ name }, place) => (isSkipped(name) ? [] : place));
+	if (places.length > MAX_DESCRIBED_COLUMNS) throw tooManyToDescribe(`Data file ${file.path}`, places.length);
+	const rows = Math.ceil(Math.min(SAMPLE_ROWS, SAMPLE_CELLS / places.length / parts.length));
 	const cells = columns.map(() => new Map<string, number>());
 	for (const part of parts)
-		await withTexts({ location: part, columns }, settings, (texts) => countCells(texts, rows, cells));
+		await withTexts({ location: part, columns }, settings, (texts) => countCells(texts, places, rows, cells));
 
 	const byName = new Map(
 		columns.map(({ name }, place) => {
@@ -71,13 +78,16 @@ export async function lookInto(
 	for (const [name, counts] of whole) byName.set(name, counts);
 	for (const [name, counts] of byName)
 		byName.set(name, withoutCodes(counts, statedCodeTest(name, file.stated)));
+	const lacking = new Set(partial);
 	const looks = columns.flatMap(({ name, isRowNames, storedUnit }): ColumnLook | [] => {
 		if (isRowNames) return [];
+		if (isSkipped(name) || lacking.has(name))
+			return { name, kind: "names", hasGaps: true, isMeasured: false };
 		const counts = byName.get(name)!;
 		const look = storedUnit
 			? durationLook(name, counts.has(""))
 			: lookOf(name, counts, file.stated?.formats?.[name]?.decimal ?? decimal);
-		const isUnusable = partial.includes(name) || counts.size > MAX_COPIED_CELLS;
+		const isUnusable = counts.size > MAX_COPIED_CELLS;
 		return isUnusable ? { name, kind: "names", hasGaps: true, isMeasured: false } : look;
 	});
 	const ofColumns = columns.flatMap(({ name, isRowNames, warning }) =>
@@ -156,15 +166,17 @@ async function sampledFiles(
 	return [...sampled.values()];
 }
 
-/** Counts each distinct text in the first `rows` records of each column. */
+/** Counts each distinct text in the first `rows` records of some columns. */
 async function countCells(
 	texts: SourceTexts,
+	places: readonly number[],
 	rows: number,
 	counts: readonly Map<string, number>[],
 ): Promise<void> {
+	if (places.length === 0) return;
 	let left = rows;
-	for await (const chunk of texts.chunks([...counts.keys()])) {
-		for (const [place, own] of counts.entries()) addTexts(own, chunk[place]!.slice(0, left));
+	for await (const chunk of texts.chunks(places)) {
+		for (const [i, place] of places.entries()) addTexts(counts[place]!, chunk[i]!.slice(0, left));
 		left -= chunk[0]!.length;
 		if (left <= 0) return;
 	}

@@ -4,6 +4,7 @@ import { Document, isMap, isPair, isScalar, isSeq, visit } from "yaml";
 import { DEFAULT_TIME_UNIT, timeUnitIn } from "../../../src/data/features/durations.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import { MIDDLE } from "../../../src/data/features/middles.ts";
+import { MAX_DRAFTED_IGNORED_COLUMNS } from "../../../src/data/features/sourceColumns.ts";
 import type { ColumnLook } from "./columnLook.ts";
 import { missingCodesBeside } from "./distinctValues.ts";
 import { MAX_CATEGORIES } from "./richLooks.ts";
@@ -48,6 +49,8 @@ export interface SchemaChoice {
 	readonly columnOrder?: readonly string[] | undefined;
 	/** The columns whose values the operator declared public and had copied from a file. */
 	readonly copied?: readonly string[];
+	/** Whether `ignore` is left out if it would be too long for a job. */
+	readonly omitsLongIgnore?: boolean;
 	/** By the column's name. */
 	readonly descriptions?: ReadonlyMap<string, string | undefined>;
 }
@@ -73,6 +76,7 @@ export function proposalText({
 	embedded = [],
 	columnOrder,
 	copied = [],
+	omitsLongIgnore = false,
 	descriptions,
 }: SchemaChoice): string {
 	const about = (column: string) => ({ description: descriptions?.get(column) });
@@ -81,6 +85,7 @@ export function proposalText({
 		.filter(({ name: column, values }) => values !== undefined || !clusters.includes(column));
 	const features = others.filter(({ kind }) => kind !== "names");
 	const ignored = others.filter(({ kind }) => kind === "names");
+	const isTooLong = omitsLongIgnore && ignored.length > MAX_DRAFTED_IGNORED_COLUMNS;
 	const schema = {
 		name,
 		...(label.kind === "number" && {
@@ -106,7 +111,7 @@ export function proposalText({
 				...embedded.map(({ name, ...entry }) => [name, { ...entry, ...about(name) }]),
 			]),
 		},
-		...(ignored.length === 0 ? {} : { ignore: ignored.map((column) => column.name) }),
+		...(ignored.length === 0 || isTooLong ? {} : { ignore: ignored.map((column) => column.name) }),
 		...(columnOrder === undefined ? {} : { columnOrder }),
 	};
 	// With YAML aliases, editing one column's bounds would change those of the others.
@@ -115,6 +120,9 @@ export function proposalText({
 	const notes = [
 		ABOUT,
 		...(hasCodes ? [ABOUT_CODES] : []),
+		...(isTooLong
+			? [` The file's ${ignored.length} other columns are ignored. That many need not be listed.`]
+			: []),
 		...(copied.length > 0 ? [` ${copiedNote(copied)}`] : []),
 	];
 	document.commentBefore = notes.join("\n");

@@ -30,10 +30,12 @@ export interface Undescribed<Location = FileLocation | FolderLocation> {
 	readonly warnings: readonly string[];
 }
 
+/** For readers to which node.yaml does not apply. */
 export const UNDESCRIBED_READING: StreamSettings = {
 	engineThreads: 1,
 	engineMemoryMiB: 512,
 	batchMemoryMiB: 8,
+	isUnconfigured: true,
 };
 
 /**

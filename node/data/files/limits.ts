@@ -4,6 +4,10 @@ import { AlthingError } from "../../../crypto/error.ts";
 /** The longest line of a delimited text, including the line breaks in its quoted cells. */
 export const MAX_LINE_BYTES = 2 ** 21;
 export const MAX_COLUMNS = 65_536;
+/** A table with more columns is wide. It is read alike, but with less work and memory for each column. */
+export const MAX_NARROW_COLUMNS = 256;
+/** The most columns that are inspected to draft or measure a schema. A schema file of 1 MiB has no room for more. */
+export const MAX_DESCRIBED_COLUMNS = 10_000;
 export const MAX_JSON_RECORD_BYTES = 2 ** 24;
 /** Levels of arrays and objects, counting the record itself. */
 export const MAX_JSON_DEPTH = 1000;
@@ -21,6 +25,16 @@ export function tooManyColumns(path: string): AlthingError {
 		path,
 		`it has more than the limit of ${MAX_COLUMNS.toLocaleString("en")} columns. Check that each record is on a line of its own, or export fewer columns`,
 		{ limit: MAX_COLUMNS },
+	);
+}
+
+/** @param source such as `Data file genes.csv` */
+export function tooManyToDescribe(source: string, columns: number): AlthingError {
+	const [count, limit] = [columns, MAX_DESCRIBED_COLUMNS].map((number) => number.toLocaleString("en"));
+	return new AlthingError(
+		"data.past_limit",
+		`${source} has ${count} columns to describe, and the limit is ${limit}. Name those that you need, with --columns for \`althing data describe\` or --features for \`althing train\`.`,
+		{ limit: MAX_DESCRIBED_COLUMNS },
 	);
 }
 

@@ -15,6 +15,8 @@ export function textWarnings(format: TextFormat): string[] {
 		sheet?.isFound &&
 			`The workbook has several sheets with data. Only "${sheet.name}" has the schema's columns, so it is the one read. Choose another with --sheet NAME.`,
 		sheet?.totalRows !== undefined && totalsWarning(sheet.totalRows),
+		sheet?.strayCells !== undefined &&
+			`Cells far beside the table are left out: ${shortList(sheet.strayCells, MAX_NAMED)}. If they belong to it, delete the empty columns in between.`,
 		header === "none" && headerlessWarning(format),
 		recordsAbove !== undefined &&
 			`The header is in line ${headerRow + 1}, and the lines above it are skipped. Records they may hold: ${recordsAbove}. Move the header above them to read them.`,

@@ -146,11 +146,14 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 				"data.no_person",
 				"The file and its measuring plan name different person columns.",
 			);
+		const planned = new Set(plan.header);
 		const { formats, toRestate, warnings } = await decideFormats({
 			source,
 			texts,
 			earlier: file.earlier,
-			columns: texts.columns.flatMap(({ name }, place) => formatColumn(plan, name, place) ?? []),
+			columns: texts.columns.flatMap(
+				({ name }, place) => (planned.has(name) && formatColumn(plan, name, place)) || [],
+			),
 			stated,
 			pointConvention: pointConventionOf(location),
 		});
@@ -265,11 +268,10 @@ function requireOneSpelling(source: string, label: string | undefined, cells: Re
 
 /** Returns undefined for an omitted column. */
 function formatColumn(
-	{ header, declared, label }: MeasuringPlan,
+	{ declared, label }: MeasuringPlan,
 	name: string,
 	place: number,
 ): FormatColumn | undefined {
-	if (!header.includes(name)) return undefined;
 	const known = declared.get(name);
 	if (known === undefined)
 		return name !== label && isIdentifierName(name) ? undefined : { place, name, as: undefined };

@@ -9,18 +9,23 @@ export class BottomK<Item> {
 	threshold: number;
 	readonly #k: number;
 	/** By slot. A free slot has the hash Infinity. */
-	readonly #hashes: Float64Array;
-	readonly #counts: Float64Array;
+	#hashes = new Float64Array(0);
+	#counts = new Float64Array(0);
 	readonly #items: Item[] = [];
 	readonly #free: number[] = [];
 	/** Open addressing by a hash's low bits: its slot plus one, or 0. A Map is several times slower with such keys. */
-	readonly #index: Int32Array;
+	#index = new Int32Array(0);
 	#size = 0;
 
 	/** @param range hashes are uniform integers in [0, range) */
 	constructor(k: number, range: number) {
 		this.#k = k;
 		this.threshold = range;
+	}
+
+	/** A wide table has a sample for each column, and most stay empty. */
+	#allocate(): void {
+		const k = this.#k;
 		this.#hashes = new Float64Array(2 * k).fill(Number.POSITIVE_INFINITY);
 		this.#counts = new Float64Array(2 * k);
 		this.#index = new Int32Array(2 ** Math.ceil(Math.log2(4 * k)));
@@ -29,6 +34,7 @@ export class BottomK<Item> {
 	/** @param item called only for a hash that enters the sample, with a number below 2k that no other item has */
 	add(hash: number, item: (slot: number) => Item, count = 1): void {
 		if (hash >= this.threshold) return;
+		if (this.#index.length === 0) this.#allocate();
 		const place = this.#placeOf(hash);
 		if (this.#index[place] !== 0) {
 			this.#counts[this.#index[place]! - 1]! += count;

@@ -6,11 +6,12 @@ import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts
 import { writtenOf } from "../../../src/data/features/writtenCells.ts";
 import { canonicalNumber, canonicalText } from "../files/canonicalCell.ts";
 import { legacyRawCodeOf } from "../files/legacyRawCode.ts";
+import { MAX_NARROW_COLUMNS } from "../files/limits.ts";
 import { booleanCodeOf } from "./columns/booleanCells.ts";
 import type { ColumnCodes } from "./columns/columnCodes.ts";
 import { CANONICAL, type FrozenCode, RAW } from "./columns/idCodes.ts";
 import { canonicalFloat32, legacyRawNumber, type NumberCode, NumberColumn } from "./columns/numberColumn.ts";
-import { ofShortened, shortenedSql } from "./columns/shortenedTexts.ts";
+import { ofShortened, shortenedSql, shortenText } from "./columns/shortenedTexts.ts";
 import { TextColumn } from "./columns/textColumn.ts";
 import { withTimestamps } from "./columns/timestampCodes.ts";
 import { sqlName } from "./engine/sql.ts";
@@ -38,6 +39,8 @@ export class ColumnPlan {
 	/** The decoders of numeric and of text columns, by SQL expression. */
 	readonly #numbers = new Map<string, { readonly codes: NumberCode[]; readonly rooms: number[] }>();
 	readonly #texts = new Map<string, WantedText>();
+	/** By their frozen codes. */
+	readonly #sharedReaders = new Map<string, TextColumn>();
 	readonly #codes: ColumnCodes;
 	rooms = 0;
 
@@ -93,6 +96,7 @@ export class ColumnPlan {
 	}
 
 	asked(): Asked[] {
+		const isWide = this.#table.columns.length > MAX_NARROW_COLUMNS;
 		return [
 			...[...this.#numbers].map(([cell, { codes, rooms }]) => ({
 				sql: `coalesce(CAST(${cell} AS DOUBLE), 'NaN'::DOUBLE)`,
@@ -103,9 +107,19 @@ export class ColumnPlan {
 				const { size } = this.#texts;
 				if (frozen.length < codes.length) return { sql: text, reader: new TextColumn(codes, size), into };
 				const shortened = codes.map((code, i) => ofShortened(code, frozen[i]!));
+				if (isWide) return { sql: text, reader: this.#shareReader(shortened, frozen), into };
 				return { sql: shortenedSql(text), reader: new TextColumn(shortened, size, frozen), into };
 			}),
 		];
+	}
+
+	/** The columns outside a wide table's schema share one decoder, and with it one dictionary. */
+	#shareReader(codes: readonly CellCode[], frozen: readonly FrozenCode[]): TextColumn {
+		const key = frozen.join();
+		const ofWholeTexts = codes.map((code) => (text: string) => code(shortenText(text)));
+		const reader = this.#sharedReaders.get(key) ?? new TextColumn(ofWholeTexts, 1, frozen);
+		this.#sharedReaders.set(key, reader);
+		return reader;
 	}
 
 	#isNumeric(place: number): boolean {

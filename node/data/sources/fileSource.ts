@@ -91,6 +91,7 @@ export async function inspected(file: OpenedFile, options: Omit<FileOptions, "ra
 	const { table, engine } = await openTable(file, options);
 	try {
 		const count = async () => {
+			await engine.allowColumns(table.columns.length);
 			const result = await engine.connection
 				.runAndReadAll(`SELECT count(*) FROM ${table.from}`)
 				// The engine's own errors may quote a record.

@@ -259,8 +259,8 @@ export function examiningOptions(settings: StreamSettings, signal: AbortSignal |
 	return { ...settings, limits: limitsOf(settings), signal };
 }
 
-export function limitsOf({ engineThreads, engineMemoryMiB }: StreamSettings) {
-	return { threads: engineThreads, memoryMiB: engineMemoryMiB };
+export function limitsOf({ engineThreads, engineMemoryMiB, isUnconfigured }: StreamSettings) {
+	return { threads: engineThreads, memoryMiB: engineMemoryMiB, isUnconfigured };
 }
 
 function statedOf(unread: StreamedLocation | UnreadFile): StatedFormats {

@@ -56,7 +56,7 @@ export async function withFormats(
 	const { name, texts } = source;
 	if (texts === undefined) return { location: given, warnings: [] };
 	const header = texts.columns.map((column) => column.name);
-	const { features, label, ignoredRowNames } = describedColumns(
+	const { features, label, ignoredRowNames, unlistedCount } = describedColumns(
 		withClusterColumns(description),
 		texts.columns,
 		name,
@@ -111,6 +111,7 @@ export async function withFormats(
 	const absent = (("columns" in given && given.columns) || []).filter(({ isAbsent }) => isAbsent);
 	const warnings = [
 		...(texts.warnings ?? []),
+		...(unlistedCount ? [`Columns that the schema does not name are ignored: ${unlistedCount}.`] : []),
 		...ignoredRowNames.filter((one) => !absent.some(({ name }) => name === one)).map(rowNamesWarning),
 		...described.flatMap(({ place }) => texts.columns[place]!.warning ?? []),
 		...decided.warnings,

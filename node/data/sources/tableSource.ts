@@ -20,6 +20,7 @@ import { noHashes } from "../../../src/data/hashing/textHash.ts";
 import { type PersonColumn, personHashesOfBytes } from "../../../src/data/persons/personIds.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { hashKeyBytes } from "../../../src/data/survey/repeatedKeys.ts";
+import { MAX_NARROW_COLUMNS } from "../files/limits.ts";
 import { type Asked, ColumnPlan } from "./columnPlan.ts";
 import type { CellCounts } from "./columns/cellCounts.ts";
 import { columnCodes } from "./columns/columnCodes.ts";
@@ -132,8 +133,11 @@ export class TableSource implements RecordSource {
 	async *chunks(parts?: readonly SourcePart[], hints: PassHints = {}): AsyncIterable<ColumnChunk> {
 		const { seekable } = this.#table;
 		const raw = new Set(this.#raw);
+		// A wide table often has few records.
+		const records = this.#rooms > MAX_NARROW_COLUMNS ? this.records : undefined;
+		const length = Math.min(ENGINE_CHUNK_ROWS, records ?? ENGINE_CHUNK_ROWS);
 		const room = Array.from({ length: this.#rooms }, (_, place) =>
-			raw.has(place) ? new Float32Array(ENGINE_CHUNK_ROWS) : new Float64Array(ENGINE_CHUNK_ROWS),
+			raw.has(place) ? new Float32Array(length) : new Float64Array(length),
 		);
 		if (parts === undefined || seekable === undefined) {
 			yield* this.#chunksOf(this.#table, room, hints);
@@ -198,9 +202,10 @@ export class TableSource implements RecordSource {
 
 	/** Leaves out the expressions that only serve other features. One always remains, to count the rows. */
 	#askedFor(features: readonly number[], raw: readonly number[] | undefined): readonly Asked[] {
+		const [readFeatures, readRaw] = [new Set(features), raw && new Set(raw)];
 		const unread = new Set([
-			...this.#features.filter((_, i) => !features.includes(i)),
-			...this.#raw.filter((_, i) => raw?.includes(i) === false),
+			...this.#features.filter((_, i) => !readFeatures.has(i)),
+			...this.#raw.filter((_, i) => readRaw?.has(i) === false),
 		]);
 		const asked = this.#asked.filter(({ into }) => into.some((room) => !unread.has(room)));
 		return asked.length > 0 ? asked : this.#asked.slice(0, 1);

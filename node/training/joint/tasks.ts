@@ -13,28 +13,31 @@ import {
 } from "../../data/describing/undescribed.ts";
 import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { oneRowOfEach } from "../../data/measuring/personRows.ts";
+import { sketchDeclaredSchema } from "../declarations.ts";
 import type { SeenFile } from "./fileFit.ts";
 import { MIN_NAMED_ROWS, openSchemaOf } from "./openSchema.ts";
 
 export const TASKS = {
 	/** @throws AlthingError `data.*`, and as {@link openSchemaOf} */
 	async outline(given: OutlineRequest): Promise<{ schema: DatasetSchema; warnings: string[] }> {
-		const { path, sheet, headerLine, decimal, encoding, layout } = given;
+		const { path, sheet, headerLine, decimal, missingValues, formats, encoding, layout } = given;
 		const request = {
 			...given,
 			label: normalText(given.label),
 			person: given.person && normalText(given.person),
 		};
 		const named = [request.label, ...(request.person ? [request.person] : [])];
-		const stated = { encoding, layout };
-		const file = { path, sheet, stated, given: { columns: named, line: headerLine } };
+		const stated = { missingValues, formats, encoding, layout };
+		const labelsFor = { schema: sketchDeclaredSchema(given) };
+		const file = { path, sheet, stated, labelsFor, given: { columns: named, line: headerLine } };
 
 		const header = await withUndescribedFile({ ...file, person: request.person }, stated, async (opened) => {
 			if (opened.isHeaderDoubtful) throw doubtfulHeader(path, opened.fileFormats[0]?.headerLine);
 			// The name of a rare JSON key could reveal a record.
 			return opened.header.filter((name) => !opened.rare.includes(name) || named.includes(name));
 		});
-		const look = await lookInto(file, decimal, {}, [request.label]);
+		const wanted = request.features && [...named, ...request.features.map(normalText)];
+		const look = await lookInto(file, decimal, {}, [request.label], wanted);
 		const { label, person } = request;
 		const labels = look.cells.get(label);
 		if (person === undefined || labels === undefined) return openSchemaOf(request, header, look);
@@ -50,7 +53,9 @@ export const TASKS = {
 
 	/** @param label its name in the file */
 	async cells({ file, label }: { file: NamedFile; label?: string }): Promise<SeenFile["cells"]> {
-		return (await lookInto(file, undefined, {}, label === undefined ? [] : [label])).cells;
+		const labels = label === undefined ? [] : [label];
+		const wanted = file.given?.columns && [...labels, ...file.given.columns];
+		return (await lookInto(file, undefined, {}, labels, wanted)).cells;
 	},
 };
 

@@ -10,6 +10,14 @@ import { caseless, normalText } from "./text.ts";
 /** The maximum number of columns of each kind that an error lists. */
 const MAX_LISTED = 100;
 
+/**
+ * If a file has more columns than this outside its schema, they need not be listed under `ignore`. A job holds its
+ * schema, and has no room for the names of 20,000 genes.
+ */
+export const MAX_STRICT_EXTRA_COLUMNS = 1000;
+/** A generated schema lists no more under `ignore`. The margin is for files that have fewer columns than the first. */
+export const MAX_DRAFTED_IGNORED_COLUMNS = 2 * MAX_STRICT_EXTRA_COLUMNS;
+
 /** The parts of a dataset schema that select columns. */
 interface SchemaColumns {
 	readonly name: string;
@@ -35,6 +43,8 @@ export interface SourceColumns {
 	/** The key columns in schema order; empty if the schema has no key. */
 	readonly keys: readonly IndexedColumn[];
 	readonly person: IndexedColumn | undefined;
+	/** The number of a wide table's columns that are ignored although the schema does not list them. */
+	readonly unlistedCount?: number;
 }
 
 /**
@@ -81,8 +91,11 @@ export function sourceColumns(
 			wanted.has(name) || ignored.has(name) ? [] : [header[place]!],
 		);
 		if (missing.length === wanted.size) throw noColumns(source, description.name);
-		if (missing.length + extra.length > 0) throw wrongColumns(source, description.name, missing, extra);
+		const isWide = extra.length > MAX_STRICT_EXTRA_COLUMNS;
+		const refused = isWide ? [] : extra;
+		if (missing.length + refused.length > 0) throw wrongColumns(source, description.name, missing, refused);
 		return {
+			...(isWide && { unlistedCount: extra.length }),
 			features: features.columns.map((column) => ({
 				...placed(column.name)!,
 				name: column.name,

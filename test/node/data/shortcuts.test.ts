@@ -7,9 +7,10 @@ import { canonicalText } from "../../../node/data/files/canonicalCell.ts";
 import { BLANKS, legacyRawCodeOf } from "../../../node/data/files/legacyRawCode.ts";
 import { TextScan } from "../../../node/data/files/textScan.ts";
 import { CANONICAL, RAW, readId } from "../../../node/data/sources/columns/idCodes.ts";
-import { ofShortened, shortenedSql } from "../../../node/data/sources/columns/shortenedTexts.ts";
+import { ofShortened, shortenedSql, shortenText } from "../../../node/data/sources/columns/shortenedTexts.ts";
 import { TextColumn } from "../../../node/data/sources/columns/textColumn.ts";
 import { withTimestamps } from "../../../node/data/sources/columns/timestampCodes.ts";
+import { textsOf } from "../../../node/data/sources/engine/chunkTexts.ts";
 import { sqlText } from "../../../node/data/sources/engine/sql.ts";
 import { viewOf } from "../../../src/data/features/cellBytes.ts";
 import { regularRunsIn } from "../../../src/data/regularRows/regularRows.ts";
@@ -135,6 +136,10 @@ it("decodes a column as stored datasets were, within the schema and outside it",
 		const at = (place: number) => chunk.getColumnValues(place) as string[];
 		expect(decoded(within, 0)).toEqual([at(0).map(rawCode), at(0).map(canonicalText)]);
 		expect(decoded(outside, 1)).toEqual([at(2).map(rawCode), at(3).map(canonicalText)]);
+		// The engine's own strings lose a leading byte order mark.
+		const exact = (place: number) =>
+			textsOf(bindings.data_chunk_get_vector(chunk.chunk, place), chunk.rowCount);
+		expect(exact(0).map(shortenText)).toEqual(exact(1));
 		rows += chunk.rowCount;
 	}
 	expect(rows).toBe(listed.length);

@@ -13,6 +13,8 @@ const worksheetSchema = z.strictObject({
 	commaColumns: z.array(z.int()).optional(),
 	/** The rows, from 1, that the workbook marks as totals and that are left out. Earlier releases kept them. */
 	totalRows: z.array(z.int()).optional(),
+	/** The cells far beside the table, such as XFD1048576, that are left out. Earlier releases kept them. */
+	strayCells: z.array(z.string()).optional(),
 });
 export type Worksheet = z.infer<typeof worksheetSchema>;
 

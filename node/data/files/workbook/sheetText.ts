@@ -9,6 +9,7 @@ import { pastLimit } from "../limits.ts";
 import { CommaColumns, withoutDecimalMark } from "./commaColumns.ts";
 import type { Sheet, Worksheet } from "./sheet.ts";
 import { sheetRows } from "./sheetRows.ts";
+import { UsedColumns } from "./usedColumns.ts";
 import { openWorkbook, type Workbook } from "./workbook.ts";
 
 /** Shared strings and empty cells let a small workbook expand to a huge table. */
@@ -79,8 +80,7 @@ async function extentOf(
 	description: DatasetSchema | undefined,
 ): Promise<Worksheet> {
 	const { path } = workbook.archive;
-	let firstColumn = Number.POSITIVE_INFINITY;
-	let lastColumn = -1;
+	const used = new UsedColumns();
 	let rows = 0;
 	let textLength = 0;
 	const commas = new CommaColumns(description);
@@ -91,25 +91,19 @@ async function extentOf(
 				totalRows.push(row.number);
 				continue;
 			}
-			firstColumn = Math.min(firstColumn, row.cells[0]!.column);
-			lastColumn = Math.max(lastColumn, row.cells.at(-1)!.column);
+			used.add(row);
 			for (const { text } of row.cells) textLength += text.length;
 			commas.add(row);
 		}
 		rows += batch.length;
-		if (textLength + rows * (lastColumn - firstColumn + 1) > MAX_TEXT_LENGTH)
-			throw pastLimit(
-				path,
-				`sheet "${name}" is larger than the limit of ${MAX_TEXT_LENGTH / 2 ** 30} GiB as text. Delete stray cells to the right of the table, or save it as Parquet`,
-				{ limit: MAX_TEXT_LENGTH },
-			);
+		if (textLength > MAX_TEXT_LENGTH) throw tooLarge(path, name);
 	}
 	if (rows === totalRows.length) throw empty(path);
-	const columns = lastColumn - firstColumn + 1;
+	const range = used.findRange();
+	if (textLength + rows * range.columns > MAX_TEXT_LENGTH) throw tooLarge(path, name);
 	return {
 		name,
-		firstColumn,
-		columns,
+		...range,
 		commaColumns: commas.found(),
 		...(totalRows.length > 0 && { totalRows }),
 	};
@@ -127,8 +121,9 @@ export async function* sheetText(path: string, sheet: Sheet): AsyncGenerator<Buf
 		const totals = new Set(totalRows);
 		let written = 0;
 		for await (const batch of sheetRows(workbook, name)) {
-			const lines = batch.map(({ number, cells }) => {
-				if (totals.has(number)) return "";
+			const lines = batch.map(({ number, cells: all }) => {
+				const cells = all.filter(({ column }) => column >= firstColumn && column < firstColumn + columns);
+				if (totals.has(number) || cells.length === 0) return "";
 				const row = new Array<string>(columns).fill("");
 				for (const { column, text, isNumber } of cells)
 					row[column - firstColumn] =
@@ -147,6 +142,14 @@ export async function* sheetText(path: string, sheet: Sheet): AsyncGenerator<Buf
 /** Only the engine reads this text, so formulas need no neutralizing: that would change the cells. */
 function quoted(text: string): string {
 	return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+}
+
+function tooLarge(path: string, sheet: string): AlthingError {
+	return pastLimit(
+		path,
+		`sheet "${sheet}" is larger than the limit of ${MAX_TEXT_LENGTH / 2 ** 30} GiB as text. Delete stray cells to the right of the table, or save it as Parquet`,
+		{ limit: MAX_TEXT_LENGTH },
+	);
 }
 
 function chooseSheet(path: string, what: string, sheets: readonly string[]): AlthingError {

@@ -2,6 +2,7 @@
 import { type DuckDBResult, ResultReturnType } from "@duckdb/node-api";
 import type { DataChunk } from "@duckdb/node-bindings";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { describeShortage, explainOutOfMemory, requireRoom } from "./engineMemory.ts";
 import type { LockedEngine } from "./lockedEngine.ts";
 import type { Table } from "./table.ts";
 
@@ -10,16 +11,19 @@ import type { Table } from "./table.ts";
  * few minor garbage collections stays until a full one, and keeps half a megabyte alive.
  * @param select SQL expressions
  * @param table its `records` is compared with the number of records read
- * @throws AlthingError `data.unreadable`, `data.malformed`, and the engine's errors as the table translates
- *   them
+ * @throws AlthingError `data.unreadable`, `data.malformed`, `data.streaming_memory`, and the engine's errors as the
+ *   table translates them
  */
 export async function* engineChunks<T>(
-	{ connection }: LockedEngine,
-	table: Pick<Table, "name" | "from" | "records" | "explain">,
+	{ connection, limits, allowColumns }: LockedEngine,
+	table: Pick<Table, "name" | "from" | "columns" | "records" | "explain">,
 	select: readonly string[],
 	copy: (chunk: DataChunk, rows: number) => T,
 ): AsyncGenerator<T> {
-	const explained = (error: unknown) => Promise.reject(table.explain(error));
+	requireRoom(table.name, select.length, table.records);
+	await allowColumns(table.columns.length);
+	const explained = (error: unknown) =>
+		Promise.reject(explainOutOfMemory(table.name, limits, error) ?? table.explain(error));
 	const result = await connection.stream(`SELECT ${select.join(", ")} FROM ${table.from}`).catch(explained);
 	let read = 0;
 	const next = async () => {
@@ -32,7 +36,7 @@ export async function* engineChunks<T>(
 	if (hasFailed(result))
 		throw new AlthingError(
 			"data.unreadable",
-			`${table.name} cannot be read to its end: reading failed after ${read} records. It is damaged, or needs more memory than data.streaming.engineMemoryMiB allows. Restore it or export it again.`,
+			`${table.name} cannot be read to its end: reading failed after ${read} records. If it is damaged, restore it or export it again. Otherwise it ${describeShortage(limits)}.`,
 			{ source: table.name },
 		);
 	if (table.records !== undefined && read !== table.records)

@@ -1,20 +1,20 @@
 /**
  * A sandboxed DuckDB instance, called the engine in this folder. It can read only one dataset's paths, loads
- * only extensions that the operator installed, writes nothing, and has its configuration locked. It runs only
+ * only extensions that the operator installed, writes nothing, and has its configuration locked, but for its memory limit. It runs only
  * the statements built in node/data, never text from a job or a peer, so the sandbox is defense in depth.
  */
 import { type DuckDBConnection, DuckDBInstance } from "@duckdb/node-api";
 import { isOnS3 } from "../s3/endpoint.ts";
+import { computeLimitMiB, type EngineLimits } from "./engineMemory.ts";
 import { sqlList } from "./sql.ts";
 
-export interface EngineLimits {
-	readonly threads: number;
-	/** The limit on DuckDB's buffers. Spilling to disk is disabled, so exceeding it is an error. */
-	readonly memoryMiB: number;
-}
+export type { EngineLimits };
 
 export interface LockedEngine {
 	readonly connection: DuckDBConnection;
+	readonly limits: EngineLimits;
+	/** Raises the memory limit by what a table of this many columns reserves. */
+	allowColumns(columns: number): Promise<void>;
 	close(): void;
 }
 
@@ -27,9 +27,10 @@ export async function openLockedEngine(
 	limits: EngineLimits,
 	options: { readonly extensionDirectory?: string; readonly beforeLock?: readonly string[] } = {},
 ): Promise<LockedEngine & { connect(): Promise<DuckDBConnection> }> {
+	let limitMiB = computeLimitMiB(limits);
 	const instance = await DuckDBInstance.create(":memory:", {
 		threads: String(limits.threads),
-		memory_limit: `${limits.memoryMiB}MiB`,
+		memory_limit: `${limitMiB}MiB`,
 		temp_directory: "",
 		// A pass reads every byte once, so caching the file is useless.
 		enable_external_file_cache: "false",
@@ -44,9 +45,17 @@ export async function openLockedEngine(
 		for (const statement of options.beforeLock ?? []) await connection.run(statement);
 		await connection.run(`SET allowed_paths = ${sqlList(paths)}`);
 		await connection.run("SET enable_external_access = false");
+		await connection.run("SET allowed_configs = ['memory_limit']");
 		await connection.run("SET lock_configuration = true");
 		return {
 			connection,
+			limits,
+			async allowColumns(columns) {
+				const neededMiB = computeLimitMiB(limits, columns);
+				if (neededMiB <= limitMiB) return;
+				await connection.run(`SET memory_limit = '${neededMiB}MiB'`);
+				limitMiB = neededMiB;
+			},
 			connect: () => instance.connect(),
 			close: () => {
 				connection.closeSync();
@@ -74,8 +83,9 @@ export class SharedEngine {
 	async open(path: string): Promise<LockedEngine> {
 		if (!this.#paths.has(path)) return openLockedEngine([path], this.#limits);
 		this.#engine ??= openLockedEngine([...this.#paths], this.#limits);
-		const connection = await (await this.#engine).connect();
-		return { connection, close: () => connection.closeSync() };
+		const { connect, limits, allowColumns } = await this.#engine;
+		const connection = await connect();
+		return { connection, limits, allowColumns, close: () => connection.closeSync() };
 	}
 
 	/** Asks about several listed files at once. After any failure it returns undefined, so that each is asked alone. */

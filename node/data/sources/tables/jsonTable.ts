@@ -3,7 +3,13 @@
  * cell.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
-import { MAX_JSON_RECORD_BYTES } from "../../files/limits.ts";
+import {
+	MAX_COLUMNS,
+	MAX_JSON_RECORD_BYTES,
+	MAX_NARROW_COLUMNS,
+	tooManyColumns,
+} from "../../files/limits.ts";
+import { explainOutOfMemory } from "../engine/engineMemory.ts";
 import type { LockedEngine } from "../engine/lockedEngine.ts";
 import { markingRowNames } from "../engine/rowNames.ts";
 import { sqlText } from "../engine/sql.ts";
@@ -17,7 +23,7 @@ const ALL_KEYS =
 /**
  * @param records the record count obtained without the engine, or undefined for a file that an earlier
  *   release registered
- * @throws AlthingError `data.malformed`
+ * @throws AlthingError `data.malformed`, `data.past_limit`, `data.streaming_memory`
  */
 export async function jsonTable(
 	engine: LockedEngine,
@@ -31,12 +37,13 @@ export async function jsonTable(
 			`Data file ${path} cannot be read as JSON Lines: it must have one object per line, each with the same keys. Correct it or export it again.`,
 			{ path },
 		);
-	const read = (options: string) =>
-		`read_json(${sqlText(path)}, format = 'auto', ${NO_PATH_COLUMNS}, maximum_object_size = ${MAX_JSON_RECORD_BYTES}, compression = '${gzip ? "gzip" : "uncompressed"}', ${options})`;
-	const found = await columnsOf(engine, read(ALL_KEYS)).catch(() => {
-		throw explain();
+	const file = `${sqlText(path)}, format = 'auto', ${NO_PATH_COLUMNS}, maximum_object_size = ${MAX_JSON_RECORD_BYTES}, compression = '${gzip ? "gzip" : "uncompressed"}'`;
+	const read = (options: string) => `read_json(${file}, ${options})`;
+	const names = await findKeys(engine, file).catch((error: unknown) => {
+		throw explainOutOfMemory(`Data file ${path}`, engine.limits, error) ?? explain();
 	});
-	const columns = found.map(({ name }) => markingRowNames({ name, sqlName: name, type: "VARCHAR" }));
+	if (names.length > MAX_COLUMNS) throw tooManyColumns(path);
+	const columns = names.map((name) => markingRowNames({ name, sqlName: name, type: "VARCHAR" }));
 	const types = columns.map(({ name }) => `${sqlText(name)}: 'VARCHAR'`).join(", ");
 	const from = read(`columns = {${types}}`);
 	const hasTypedFractions = async (place: number) => {
@@ -56,4 +63,28 @@ export async function jsonTable(
 		hasTypedFractions,
 		explain,
 	};
+}
+
+/**
+ * Returns the keys of all records, in the order in which they first appear.
+ * @param file the arguments of the engine's reader
+ */
+async function findKeys(engine: LockedEngine, file: string): Promise<string[]> {
+	const lists = `SELECT json_keys(json) AS keys FROM read_json_objects(${file})`;
+	const first = await engine.connection.runAndReadAll(`SELECT len(keys) FROM (${lists} LIMIT 1)`);
+	const width = Number(first.getRows()[0]?.[0] ?? 0);
+
+	// The engine's own detection takes time by the square of the number of keys.
+	if (width > MAX_NARROW_COLUMNS) {
+		await engine.allowColumns(width);
+		const places = `SELECT unnest(keys) AS key, row, generate_subscripts(keys, 1) AS place FROM (SELECT keys, row_number() OVER () AS row FROM (${lists}))`;
+		const found = await engine.connection.runAndReadAll(
+			`SELECT key FROM (${places}) GROUP BY key ORDER BY min(row * ${2 * MAX_COLUMNS} + place)`,
+		);
+		const keys = found.getRows().map(([key]) => String(key));
+		// It renames keys that are empty, or differ only in case.
+		const distinct = new Set(keys.map((key) => key.toLowerCase()));
+		if (keys.length > MAX_COLUMNS || (distinct.size === keys.length && !distinct.has(""))) return keys;
+	}
+	return (await columnsOf(engine, `read_json(${file}, ${ALL_KEYS})`)).map(({ name }) => name);
 }

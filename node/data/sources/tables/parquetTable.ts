@@ -1,5 +1,7 @@
 /** Opens a local or remote Parquet file as a DuckDB table. */
 import { AlthingError } from "../../../../crypto/error.ts";
+import { MAX_COLUMNS, tooManyColumns } from "../../files/limits.ts";
+import { explainOutOfMemory } from "../engine/engineMemory.ts";
 import type { LockedEngine } from "../engine/lockedEngine.ts";
 import { markingRowNames } from "../engine/rowNames.ts";
 import { sqlList, sqlText } from "../engine/sql.ts";
@@ -55,15 +57,18 @@ export async function parquetTable(
 /**
  * Reads and checks the footers of several files at once.
  * @param name the files' name in errors
- * @throws AlthingError `data.unreadable`, or `data.wrong_format` for encryption or a codec that the engine lacks
+ * @throws AlthingError `data.unreadable`, `data.past_limit`, or `data.wrong_format` for encryption or a codec that the engine lacks
  */
 export async function footersOf(
 	engine: LockedEngine,
 	locations: readonly string[],
 	name: string,
 ): Promise<Footer[]> {
-	const fail = (error: Error) =>
-		Promise.reject(error.message.includes("' is encrypted, but") ? encrypted(name) : damaged(name));
+	const fail = (error: Error) => {
+		if (error instanceof AlthingError) throw error;
+		if (error.message.includes("' is encrypted, but")) throw encrypted(name);
+		throw explainOutOfMemory(name, engine.limits, error) ?? damaged(name);
+	};
 	const layouts = await layoutsOf(engine, locations).catch(fail);
 
 	// The footer may be plain although columns are encrypted. The engine then takes the cipher's bytes for text.
@@ -87,7 +92,7 @@ export async function footersOf(
 
 /**
  * Returns each file's columns. Files with the same schema, time zones and units of durations get the same array.
- * @throws the engine's own errors
+ * @throws the engine's own errors, and AlthingError `data.past_limit`
  */
 export async function layoutsOf(
 	engine: LockedEngine,
@@ -109,6 +114,9 @@ export async function layoutsOf(
 	for (const [i, location] of locations.entries()) {
 		const [int96, names, schema] = schemas[i]![0] as [string[] | null, string[], string];
 		const stored = new Set(names);
+		// The first name is that of the schema's root.
+		if (names.length > MAX_COLUMNS + 1) throw tooManyColumns(location);
+		await engine.allowColumns(names.length);
 		const mayHaveZones = int96 !== null || schema.includes("WITH TIME ZONE");
 		const notes = await notesIn(new Map(metadata[i] as [string, string][]));
 		const zones = new Map(mayHaveZones ? [...notes].map(([name, { zone }]) => [name, zone]) : []);

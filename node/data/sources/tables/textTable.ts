@@ -1,7 +1,7 @@
 /** Opens a delimited text file with a known dialect as a DuckDB table. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { unreadable } from "../../files/fileKind.ts";
-import { lineTooLong, MAX_LINE_BYTES } from "../../files/limits.ts";
+import { lineTooLong, MAX_LINE_BYTES, MAX_NARROW_COLUMNS } from "../../files/limits.ts";
 import { conversionNotices } from "../../files/statistics/statisticsTable.ts";
 import type { TextFormat } from "../../files/textFormat.ts";
 import { linesOfRecords } from "../../files/textStructure.ts";
@@ -51,12 +51,10 @@ export function textTable(format: TextFormat, { path, copy, plain = new Set() }:
 		`read_csv(${sqlText(copy ?? path)}, auto_detect = false, ${NO_PATH_COLUMNS}, strict_mode = ${format.oneLineEnd}, ` +
 		`buffer_size = ${BUFFER_BYTES}, max_line_size = ${MAX_LINE_BYTES + LINE_END_BYTES}, header = ${format.header !== "none"}, skip = ${format.headerRow}, delim = ${sqlText(format.separator)}, quote = ${quote}, escape = ${quote}, comment = '', nullstr = '', decimal_separator = '${format.decimal}', ` +
 		`${padding}compression = '${format.gzip && copy === undefined ? "gzip" : "none"}', columns = {${types.join(", ")}})`;
-	const blank = columns.map(({ sqlName: name, type }) =>
-		type === "VARCHAR" ? `coalesce(trim(${sqlName(name)}, ' \t'), '') = ''` : `${sqlName(name)} IS NULL`,
-	);
 	return {
 		name: `Data file ${path}`,
-		from: format.blankRows === "none" ? read : `(SELECT * FROM ${read} WHERE NOT (${blank.join(" AND ")}))`,
+		from:
+			format.blankRows === "none" ? read : `(SELECT * FROM ${read} WHERE NOT (${buildBlankTest(columns)}))`,
 		columns,
 		// Release 0.1 did not scan its texts.
 		records: format.bytes === 0 ? undefined : format.records,
@@ -69,6 +67,17 @@ export function textTable(format: TextFormat, { path, copy, plain = new Set() }:
 		],
 		explain: (error) => explained(path, error),
 	};
+}
+
+/** Returns the SQL condition for a row without a value. */
+function buildBlankTest(columns: readonly TableColumn[]): string {
+	// A test for each column ends early, but has its own buffers.
+	if (columns.length > MAX_NARROW_COLUMNS)
+		return `trim(concat(${columns.map((column) => sqlName(column.sqlName)).join()}), ' \t') = ''`;
+	const tests = columns.map(({ sqlName: name, type }) =>
+		type === "VARCHAR" ? `coalesce(trim(${sqlName(name)}, ' \t'), '') = ''` : `${sqlName(name)} IS NULL`,
+	);
+	return tests.join(" AND ");
 }
 
 function asCopied(format: TextFormat): TextFormat & { readonly linesAreRows: boolean } {
@@ -86,12 +95,6 @@ function asCopied(format: TextFormat): TextFormat & { readonly linesAreRows: boo
 /** DuckDB's messages quote lines of the file, so only the kind of error is kept. */
 function explained(path: string, error: unknown): AlthingError {
 	const said = error instanceof Error ? error.message : "";
-	if (said.startsWith("Out of Memory Error"))
-		return new AlthingError(
-			"data.streaming_memory",
-			`Data file ${path} needs more memory than the limit of the reading engine, data.streaming.engineMemoryMiB. Raise it, or export fewer columns.`,
-			{ path },
-		);
 	if (/^(?:IO|HTTP) Error/.test(said)) return unreadable(path, "it cannot be read to its end");
 	const line = /^.*CSV Error on Line: (\d+)$/m.exec(said)?.[1];
 	// The characters of a code page can take more bytes in UTF-8.

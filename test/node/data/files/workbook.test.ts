@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { crc32, deflateRawSync } from "node:zlib";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { MAX_LINE_BYTES } from "../../../../node/data/files/limits.ts";
 import { RATIO_FROM_BYTES } from "../../../../node/data/files/workbook/archive.ts";
 import type { FileLocation } from "../../../../node/data/sources/location.ts";
@@ -250,4 +250,34 @@ it("keeps the total row of a dataset that was stored with it", async () => {
 	const { totalRows, ...sheet } = location.format!.sheet!;
 	const stored = { ...location, format: { ...location.format!, sheet, records: 4 } };
 	expect([totalRows, ...(await recordsIn(stored, schema)).features]).toEqual([[5], 10, 25, 40, 75]);
+});
+
+describe("a cell beside the table", () => {
+	const cell = (place: string, text: string | number) => `<c r="${place}" t="str"><v>${text}</v></c>`;
+	const row = (number: number, ...cells: string[]) => `<row r="${number}">${cells.join("")}</row>`;
+	const table = (...beside: string[]) =>
+		row(1, cell("A1", "age"), cell("B1", "dose")) + row(2, cell("A2", 54), cell("B2", 3), ...beside);
+
+	it("is left out with a warning if it is far away", async () => {
+		const sheet = table(cell("CY2", "note")) + row(1_048_576, cell("XFD1048576", "stray"));
+		expect(await tableIn(saved(workbook(sheet)))).toEqual({
+			names: ["age", "dose"],
+			rows: [["54", "3"]],
+			warnings: [expect.stringMatching(/left out: CY2, XFD1048576\./)],
+		});
+	});
+
+	it("is a column after 99 empty ones, or among more than 20 such cells", async () => {
+		const description = schemaOf({ age: NUMBER, dose: NUMBER });
+		const measure = async (sheet: string) =>
+			(await tableIn(saved(workbook(sheet)), { description })).names.length;
+		expect(await measure(table(cell("CX2", "note")))).toBe(102);
+
+		const long = (strays: number) =>
+			Array.from({ length: 30 }, (_, i) => i + 3).map((at) =>
+				row(at, cell(`A${at}`, 1), cell(`B${at}`, 2), at - 3 < strays ? cell(`DA${at}`, 3) : ""),
+			);
+		const width = (strays: number) => measure(table() + long(strays).join(""));
+		expect([await width(20), await width(21)]).toEqual([2, 105]);
+	});
 });
