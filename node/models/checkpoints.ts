@@ -3,6 +3,7 @@
 import { z } from "zod";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
 import { improvesOn, type Monitored, monitoredMetric } from "../../src/techniques/training/job/keepChoice.ts";
+import { selectModelMetrics } from "../../src/techniques/training/ownLoop/trainingMetrics.ts";
 import {
 	type ReportingJob,
 	selectReportable,
@@ -61,7 +62,8 @@ export class Checkpoints {
 	}
 
 	/** Adds a round's metrics to the checkpoint that it started from, if this node has that. */
-	async addEvaluation(spec: ModelSpec, jobId: string, round: number, metrics: RoundMetrics): Promise<void> {
+	async addEvaluation(spec: ModelSpec, jobId: string, round: number, all: RoundMetrics): Promise<void> {
+		const metrics: RoundMetrics = selectModelMetrics({ ...all });
 		const key = roundKey(jobId, round);
 		const kept = isDue(spec, round) && Object.keys(metrics).length > 0 && (await this.#kept.get(key));
 		if (!kept) return;

@@ -1,5 +1,6 @@
 /**
- * The metrics at the start of a loop's vector (loopRound.ts). They are the sums of uncappedEvaluation.ts.
+ * The metrics at the start of a loop's vector (loopRound.ts). They are the sums of uncappedEvaluation.ts. For a
+ * Flower app, one more coordinate for each metric counts the participants that have it from training (trainingMetrics.ts).
  *
  * In a job of an earlier edition, they are [ test set's sums | for each metric: weight x value, weight ], and all values are
  * clamped to their bounds. Only an `epoch=` loop has the node's test set.
@@ -25,6 +26,7 @@ import { loopOf } from "../job/loopChoice.ts";
 import type { AppReply } from "../local/appMessages.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { maxErrorOf } from "../release/labelUnit.ts";
+import { markTrainingMetric } from "./trainingMetrics.ts";
 
 /** A loop's answer after training or evaluating. */
 export interface LoopReply extends AppReply {
@@ -39,8 +41,12 @@ const LIMB_BITS = 32;
 
 /** Returns the number of coordinates before the update's weight. */
 export function countMetricSums(spec: ResolvedJobSpec): number {
-	if (isUncapped(spec)) return uncappedLength(layOutSums(spec));
+	if (isUncapped(spec)) return uncappedLength(layOutSums(spec)) + listFlowerMetrics(spec).length;
 	return countTestSums(spec) + 2 * namedMetricsOf(spec.training).length;
+}
+
+function listFlowerMetrics(spec: ResolvedJobSpec): string[] {
+	return loopOf(spec) === "flower" ? namedMetricsOf(spec.training).map(({ name }) => name) : [];
 }
 
 function countTestSums(spec: ResolvedJobSpec): number {
@@ -72,7 +78,12 @@ export function encodeLoopSums(
 		: { loss: NO_RECORDS, score: NO_RECORDS, named: reported };
 
 	const reveal = (moments: Moments) => (isFinal ? moments : { ...moments, squares: 0 });
-	return encodeUncapped({ loss: reveal(loss), score: reveal(score), named: named.map(reveal) }, layout);
+	const sums = encodeUncapped({ loss: reveal(loss), score: reveal(score), named: named.map(reveal) }, layout);
+	const fromTraining = listFlowerMetrics(spec).map((name) => {
+		const reply = replies.find(({ metrics }) => metrics.has(name));
+		return Number(reply?.delta !== undefined && reply.weight > 0);
+	});
+	return Float64Array.of(...sums, ...fromTraining);
 }
 
 /** Returns a participant's sums in a job of an earlier edition, in real units. */
@@ -101,7 +112,11 @@ export function loopMetrics(
 	const largestError = maxErrorOf(plan.model.task, spec.data.description);
 	if (isUncapped(spec)) {
 		const layout = layOutSums(spec);
-		return uncappedMetrics(decodeUncapped(sums, layout), layout.named, largestError, isFinal);
+		const fromTraining = listFlowerMetrics(spec).filter((_, i) => sums[uncappedLength(layout) + i]! > 0);
+		return {
+			...uncappedMetrics(decodeUncapped(sums, layout), layout.named, largestError, isFinal),
+			...Object.fromEntries(fromTraining.map((name) => [markTrainingMetric(name), 1])),
+		};
 	}
 
 	const [loss = 0, score = 0, count = 0] = sums.subarray(0, countTestSums(spec));

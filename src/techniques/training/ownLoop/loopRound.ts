@@ -24,6 +24,7 @@ import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { monitoredMetric } from "../job/keepChoice.ts";
 import { rateFactorsOf } from "../job/learningRateFactors.ts";
 import { loopOf } from "../job/loopChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
@@ -38,6 +39,7 @@ import {
 	listCappedSums,
 	loopMetrics,
 } from "./loopMetrics.ts";
+import { selectModelMetrics } from "./trainingMetrics.ts";
 
 /** Integer units for a value of 1. Rounding moves a mean by at most 2^-25 x participants / the total weight. */
 const SCALE = 2 ** 24;
@@ -123,8 +125,10 @@ export function applyLoopRound(
 	inPlace = false,
 ): { state: GlobalState; metrics: Record<string, number>; finished?: true } {
 	const metrics = loopMetrics(job, sum);
-	const best = bestAfter(job.spec, state, round, metrics);
-	if (stopsEarly(job.spec, best)) return { state, metrics: { ...metrics, stoppedEarly: 1 }, finished: true };
+	const evaluated = selectModelMetrics(metrics, monitoredMetric(job.spec)?.name);
+	const best = bestAfter(job.spec, state, round, evaluated);
+	if (stopsEarly(job.spec, best))
+		return { state, metrics: { ...evaluated, stoppedEarly: 1 }, finished: true };
 
 	return { state: { ...stepped(job.spec, state, sum, inPlace), ...(best && { best }) }, metrics };
 }
