@@ -34,7 +34,7 @@ export const UNTRUSTED: readonly UntrustedClass[] = [
 		paths: [
 			...under(
 				"src/",
-				"charts/ documents/ jobs/results/ learning/formats/ statistics/presentation/",
+				"charts/ documents/ jobs/results/ learning/formats/ shell statistics/presentation/",
 				"techniques/trees/explanation/ techniques/trees/formats/",
 			),
 			...under("node/", "jobs/reporting/"),
