@@ -111,4 +111,3 @@ export function shortId(id: string): string {
 }
 
 export { shortPeer } from "../../../src/audit/memberNames.ts";
-export { quoteForShell as quoted } from "../../../src/shell.ts";

@@ -117,4 +117,3 @@ export function wrongFormat(path: string, { what, advice }: OtherFormat): Althin
 		{ path },
 	);
 }
-export { quotePath as shellWord };
