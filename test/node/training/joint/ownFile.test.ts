@@ -23,7 +23,12 @@ let datasets: Datasets;
 /** @param isMeasured whether the dataset's measurement has run */
 async function named(name: string, person: string, file: object, isMeasured = false) {
 	const run = (task: keyof typeof TASKS, input: never) => TASKS[task](input);
-	const parts = { datasets, run, runs: { get: () => ({ isMeasured }) } } as never;
+	const parts = {
+		datasets,
+		run,
+		ledger: { unattributed: [] },
+		runs: { get: () => ({ isMeasured }) },
+	} as never;
 	const schema = datasetSchemaShape.parse({ name, person, features: { scale: "symmetric", columns } });
 	await registerFile(parts, await checkFile(parts, { path, ...file }, schema, "ill"), undefined as never);
 }
