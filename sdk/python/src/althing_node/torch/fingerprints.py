@@ -32,7 +32,7 @@ def fingerprint_rows(rows: Tensor) -> numpy.ndarray:
 
 
 class RowFingerprints:
-    """The fingerprints of a dataset's tensors. It has none unless the dataset is a `TensorDataset` or a list of tuples."""
+    """The fingerprints of the tensors in a `TensorDataset` or in a list of tuples. Other datasets have none."""
 
     def __init__(self, records: Any):
         columns = _fingerprint_columns(records)

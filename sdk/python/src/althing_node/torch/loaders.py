@@ -62,7 +62,7 @@ def build_loader(
     if sampler is None:
         return DataLoader(training_set, size, shuffle=True, collate_fn=collate, drop_last=_ends_alone(len(items), size))
 
-    places = numpy.full(len(training_set.dataset), -1)  # type: ignore[arg-type]
+    places = numpy.full(len(training_set.dataset), -1)
     places[items] = numpy.arange(len(items))
     drawn = list(sampler)
     if drawn and numpy.ndim(drawn[0]) > 0:

@@ -76,7 +76,7 @@ class _TrainingSet(Subset[Any]):  # type: ignore[misc]
     def __getitems__(self, indices: list[int]) -> list[Any]:
         self._reads.add(len(indices))
         read_all = getattr(self._plain, "__getitems__", None)
-        return read_all(indices) if read_all else [self._plain[index] for index in indices]  # type: ignore[no-any-return]
+        return read_all(indices) if read_all else [self._plain[index] for index in indices]
 
     def __reduce__(self) -> tuple[Any, ...]:
         return Subset, (self.dataset, self.indices)
