@@ -94,5 +94,5 @@ it("finds no result of 0.4.0 for a fault that it had fixed", LONG, async () => {
 	const found = await examine(await open("d6ae07fd"));
 	const fixedBefore = ADVISORIES.filter((advisory) => !affectedReleases(advisory).includes("0.4.0"));
 
-	expect(fixedBefore.filter(({ id }) => id in found).map(({ id }) => [id, found[id]])).toEqual([]);
+	expect(fixedBefore.flatMap(({ id }) => (found[id] ?? []).map((line) => `${id} ${line}`))).toEqual([]);
 });

@@ -9,6 +9,11 @@ import { RELEASED_COMMITS } from "./commits.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
 
 const NORTH = "north-clinic";
+/** The answers that may change if `restore` names this loss. */
+const LOST_FIELDS: Readonly<Record<string, RegExp>> = {
+	"Own curves": /^job\.curve \.(rounds\.\d+\.site|notes\.0):/,
+	"Approvals with a file": /^job\.show \.bucketNames:/,
+};
 
 it.each(RELEASED_COMMITS)("restores a backup of %s", { timeout: 600_000 }, async (commit) => {
 	const organizations = await ReleasedOrganizations.unpack(commit, [NORTH]);
@@ -37,11 +42,14 @@ it.each(RELEASED_COMMITS)("restores a backup of %s", { timeout: 600_000 }, async
 	await organizations.start();
 
 	expect(asked.job.length).toBeGreaterThan(1);
-	const changed = differences(before, await answers()).filter((line) => !ROUND_STATISTICS.test(line));
+	const lost = Object.fromEntries(losses.map(({ subject, advice }) => [subject, advice]));
+	const announced = [ROUND_STATISTICS, ...Object.keys(lost).flatMap((subject) => LOST_FIELDS[subject] ?? [])];
+	const changed = differences(before, await answers()).filter(
+		(line) => !announced.some((one) => one.test(line)),
+	);
 	// As `restore` says, the first round of the vertical job shows the epsilon of the second.
 	const bounded = expect.stringMatching(/history\.0\.epsilonSpent: 2\.716\d* -> 3\.99/);
 	expect(changed).toEqual(commit === "39eec549" ? [bounded, bounded] : []);
-	const lost = Object.fromEntries(losses.map(({ subject, advice }) => [subject, advice]));
 	expect(Object.keys(lost).filter((subject) => /^(Unknown|Unreadable)/.test(subject))).toEqual([]);
 	const [interrupted = ""] = idsIn("running", "waiting");
 	expect(lost["Unfinished jobs"]).toContain(interrupted.slice(0, 12));
