@@ -29,6 +29,7 @@ export function evaluationView(metrics: Metrics): HeldOutMetrics {
 		coversSampling: metrics.coversSampling === undefined ? undefined : true,
 		stoppedEarly: metrics.stoppedEarly === undefined ? undefined : true,
 		testRecords: metrics.records,
+		countsPersons: metrics.countsPersons === undefined ? undefined : true,
 		auc: metrics.auc,
 		aucInterval: intervalOf(metrics.aucLow, metrics.aucHigh),
 		majorityAccuracy: metrics.baselineAccuracy,

@@ -31,12 +31,14 @@ export const heldOutMetrics = z.object({
 	notFinite: z.array(z.string()).optional(),
 	/** `loss` and the named metrics that a trainer did not report, or may have clamped. They have no value. */
 	notMeasured: z.array(z.string()).optional(),
-	/** The intervals include sampling error, although the metrics are not full. */
+	/** The intervals include sampling error. With `testRecords`, they do so even without this field. */
 	coversSampling: z.boolean().optional(),
 	/** `training.patience` has ended the job with the model that these metrics describe. */
 	stoppedEarly: z.boolean().optional(),
 	/** The number of test records or persons, with noise. It and all below come from `training.finalMetrics: full`. */
 	testRecords: z.number().optional(),
+	/** Each person counts once, with the mean of their rows. Jobs of earlier editions do not say so. */
+	countsPersons: z.boolean().optional(),
 	/** With more than two classes, the mean one-vs-rest area. */
 	auc: share.optional(),
 	aucInterval: interval,
@@ -54,23 +56,24 @@ export const heldOutMetrics = z.object({
 	roc: z.array(bounds).optional(),
 	/** `meanPredicted` and `observedRate` in groups of records with similar predictions. */
 	calibration: z.array(z.object({ predicted: share, observed: share, interval: bounds })).optional(),
+	/** With noise, it is absent if the few largest errors decide it. With `errorCap`, it can be far too high. */
 	r2: z.number().max(1).optional(),
 	r2Interval: interval,
 	/** The mean error of predicting a typical label for every record. */
 	baselineError: z.number().nonnegative().optional(),
-	/** With noise, a regression's metrics count each record's error as at most this. */
+	/** With noise, the regression metrics of version 0.4.0 count each record's error as at most this. */
 	errorCap: z.number().nonnegative().optional(),
 	/**
 	 * R² counts the squared error that a record saves over a typical label as at most the square of this. The smaller of the
 	 * two caps holds for a loss, and the larger for a label's distance from the typical one.
 	 */
 	gainCap: z.number().nonnegative().optional(),
-	/** Present if some errors seem to be about this large, and would lower R² by a third or more without the cap. */
+	/** Present if some errors seem to be about this large, and would lower R² by a third or more. */
 	extremeError: z.number().nonnegative().optional(),
 	/** A regression's mean of the prediction less the label. */
 	bias: z.number().optional(),
 	biasInterval: interval,
-	/** `meanLabel` plus `bias`. Both means are absent for a network whose training did not measure the label. */
+	/** `meanLabel` plus `bias`. Both means are absent for a network whose training did not measure the label, and if the noise hides them. */
 	meanPrediction: z.number().optional(),
 	meanPredictionInterval: interval,
 	meanLabel: z.number().optional(),

@@ -11,6 +11,7 @@ import { type Table, tableOf } from "../../../src/techniques/trees/job/table.ts"
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import { Examples } from "../../../src/techniques/trees/rounds/examples.ts";
 import { RoundSums } from "../../../src/techniques/trees/rounds/roundSums.ts";
+import type { PersonRows } from "../../../src/techniques/trees/rounds/units.ts";
 import { decodeTreeState } from "../../../src/techniques/trees/state/treeState.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
@@ -55,13 +56,18 @@ export class HistogramStream {
 		}
 		if (parts.length === 0) return sums;
 		const { spec } = table;
-		if (this.#shards) sums.addTotals(await this.#shards.histogramTotals({ spec, round, state }, parts));
-		else await this.#read(parts.map((part) => consumerOf(part, sums, table, spec.privacy.samplingRate)));
+		// A person's rows may lie in several shards.
+		const shards = sums.testPersons === undefined ? this.#shards : undefined;
+		if (shards) sums.addTotals(await shards.histogramTotals({ spec, round, state }, parts));
+		else
+			await this.#read(
+				parts.map((part) => consumerOf(part, sums, table, spec.privacy.samplingRate)),
+				sums.testPersons,
+			);
 		return sums;
 	}
 
-	async #read(every: readonly EveryRecord[]): Promise<void> {
-		const { person } = this.#table;
+	async #read(every: readonly EveryRecord[], person: PersonRows | undefined): Promise<void> {
 		if (person === undefined) {
 			await passOfJob(this.#records, { every });
 			return;

@@ -49,7 +49,7 @@ const FORECAST =
 	"measure value band basis restsOn trials participants trainingRecords simulatedRecords madeAt";
 /** The statement's `held_out_metrics`. localMetrics.ts has already removed those of this organization alone. */
 const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval meanError meanErrorInterval
-	meanErrorMargin tooNoisy lossTooNoisy testRecords auc aucInterval majorityAccuracy baselineLoss meanPredicted
+	meanErrorMargin tooNoisy lossTooNoisy testRecords countsPersons auc aucInterval majorityAccuracy baselineLoss meanPredicted
 	meanPredictedInterval observedRate observedRateInterval roc calibration{ predicted observed interval } r2 r2Interval
 	baselineError errorCap gainCap extremeError bias biasInterval meanPrediction meanPredictionInterval meanLabel
 	meanLabelInterval namedMetrics{ name value interval } stoppedEarly coversSampling lossCap lossAtCap notFinite

@@ -4,7 +4,15 @@
  */
 
 export function sum(values: readonly number[]): number {
-	return values.reduce((total, value) => total + value, 0);
+	let total = 0;
+	for (let i = 0; i < values.length; i++) total += values[i]!;
+	return total;
+}
+
+export function dot(one: readonly number[], other: readonly number[]): number {
+	let total = 0;
+	for (let i = 0; i < one.length; i++) total += one[i]! * other[i]!;
+	return total;
 }
 
 export function squared(value: number): number {

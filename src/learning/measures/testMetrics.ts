@@ -18,6 +18,7 @@ import {
 	meanOverClasses,
 	pooled,
 	type Share,
+	standsOut,
 	withinUnit,
 	Z_95,
 } from "./shares.ts";
@@ -202,9 +203,33 @@ function errorsOf(tally: Tally, noiseVariance: number): Measures<Estimated> {
 	const squared = estimated(squares);
 	return {
 		meanAbsoluteError: mapped(estimated(absolute), (share) => share * tally.width),
-		rootMeanSquaredError: mapped(squared, (share) => Math.sqrt(share) * tally.width),
+		rootMeanSquaredError: mapped(
+			squared && allowForTail(squared, squares),
+			(share) => Math.sqrt(share) * tally.width,
+		),
 		r2: squared && explained(squared, labels),
 	};
+}
+
+/** The kurtosis of a normal error. */
+const NORMAL_KURTOSIS = 3;
+
+/**
+ * Raises the upper end of an exact mean squared error if the errors have a heavy tail. A test set then usually lacks the
+ * largest errors, and its standard error is too low by about the root of its kurtosis over the normal one.
+ */
+function allowForTail(meanSquare: Estimated, { yes, no, between, noiseVariance }: Share): Estimated {
+	if (noiseVariance > 0 || yes === 0) return meanSquare;
+
+	const {
+		value,
+		interval: [low, high],
+	} = meanSquare;
+	const records = yes + no;
+	const kurtosis = (records * (yes - between)) / yes ** 2;
+	const reach = (Z_95 * kurtosis) / Math.sqrt(NORMAL_KURTOSIS * records);
+	const excess = Math.max(0, 1 - NORMAL_KURTOSIS / kurtosis);
+	return withinUnit(value, low, Math.max(high, value * (1 + excess * reach)));
 }
 
 /** A variance below this is the rounding error of constant labels. */
@@ -225,7 +250,9 @@ function varianceOf(labels: Share): Variance | undefined {
 	const reach =
 		(Z_95 * Math.sqrt(2 * records * variance ** 2 + 2 * labels.noiseVariance)) / records +
 		(labels.rounding ?? 0);
-	return variance - reach < NO_VARIANCE ? undefined : { variance, reach };
+	// A variance that only just clears its noise has usually done so by luck, and R² would then be far off.
+	const isClear = standsOut(records * variance, 2 * labels.noiseVariance);
+	return variance - reach < NO_VARIANCE || !isClear ? undefined : { variance, reach };
 }
 
 /** Estimates R^2 from the interval endpoints of the error and the variance. */

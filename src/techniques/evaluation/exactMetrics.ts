@@ -15,7 +15,7 @@ import { type EvaluationRequest, shapeOf } from "./request.ts";
  * computed from a fine histogram.
  */
 const MAX_SORTED = 2 ** 23;
-const FINE_SCORE_BINS = 2048;
+export const FINE_SCORE_BINS = 2048;
 
 type TestSet = Pick<HeldOutRecords, "description" | "heldOutRows">;
 

@@ -18,7 +18,7 @@ export function qualityQuery(
 		by: undefined,
 		quality: plan.final!.quality!,
 		centre: publicCentre(spec, state),
-		isByPerson: personBounds(spec.privacy) !== undefined,
+		isByPerson: plan.final!.quality!.isByPerson ?? personBounds(spec.privacy) !== undefined,
 		paddedRows,
 	};
 }

@@ -44,7 +44,7 @@ import { evaluationPrivacySchema, shapeOf } from "./request.ts";
 const MAX_PARTICIPANTS = 256;
 const MAX_CLASSES = 1000;
 /** Fewer bins lose more of the scores' order, and more bins accumulate more noise. */
-const SCORE_BINS = 16;
+export const SCORE_BINS = 16;
 
 const modelName = z.strictObject({
 	job: z

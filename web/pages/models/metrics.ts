@@ -1,7 +1,6 @@
 /** Formats a model's test metrics with their confidence intervals. */
 import {
 	accuracyText,
-	capText,
 	errorText,
 	estimateText,
 	informative,
@@ -25,8 +24,7 @@ export function scoreOf(model: Model): string {
 export function skillOf(model: Model): { readonly title: string; readonly text: string } | undefined {
 	const { auc, aucInterval, r2, r2Interval } = informative(model);
 	if (auc !== undefined) return { title: "AUC", text: estimateText(auc, aucInterval)! };
-	const title = `R²${capText(model)}`;
-	return r2 === undefined ? undefined : { title, text: estimateText(r2, r2Interval)! };
+	return r2 === undefined ? undefined : { title: "R²", text: estimateText(r2, r2Interval)! };
 }
 
 export function lossOf(model: Model): string {

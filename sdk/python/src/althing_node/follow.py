@@ -106,7 +106,9 @@ def _metrics_text(one: Mapping[str, Any]) -> str:
     known = [name for name in CURVES if _shows(one, name)]
     figures = [f"{CURVES[name]} {_estimate_text(one[name], one.get(f'{name}Interval'))}" for name in known]
     for name, title in SKILLS.items():
-        if _shows(one, name):
+        # Version 0.4.0 capped the errors, which overstates R² for a skewed label.
+        low, high = one.get("aucInterval", (0.5, 0.5))
+        if _shows(one, name) and "errorCap" not in one and not (low < 0.2 and high > 0.9):
             figures.append(f"{title} {_estimate_text(one[name], one.get(f'{name}Interval'))}")
     if "errorCap" in one and not one.get("tooNoisy"):
         figures.append(f"errors capped at {one['errorCap']:.3g}")

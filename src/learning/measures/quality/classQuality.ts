@@ -2,10 +2,19 @@
 
 import { logOf, sum } from "../arithmetic.ts";
 import { rankedClasses } from "../ranking.ts";
-import { type Estimated, estimated, mapped, meanOverClasses, withBias } from "../shares.ts";
-import { SCORE_KNOTS } from "./knots.ts";
+import { type Estimated, estimated, mapped, meanOverClasses, withBias, withinUnit } from "../shares.ts";
+import { SCORE_KNOTS, SCORE_WAVES } from "./knots.ts";
 import { LOSS_BOUND, negativeWeight, type QualityTally } from "./qualityTally.ts";
-import { type CalibrationPoint, ROC_RATES, rising, ScoreCurves } from "./scoreCurves.ts";
+import { rankAsReleased } from "./released/binnedArea.ts";
+import { estimateRanking } from "./scoreArea.ts";
+import {
+	type CalibrationPoint,
+	type Ranking,
+	ROC_RATES,
+	rising,
+	ScoreCurves,
+	type Waves,
+} from "./scoreCurves.ts";
 import type { Noisy, NoisySums } from "./scoreHistogram.ts";
 
 /** A measure is absent if its records are too few for the noise. */
@@ -30,6 +39,8 @@ export interface ClassQuality {
 
 /** The half width of the noise above which a class's AUC is as good as unknown. */
 const MAX_CLASS_NOISE = 0.35;
+/** What one unseen record adds to the sum of the log losses, and to that of the probabilities. */
+const UNSEEN = { loss: 8, probability: 0.5 };
 
 /** Returns the wrong and the correct predictions. @param noiseVariance as for {@link QualityTally.parts} */
 export function outcomesOf(tally: QualityTally, noiseVariance: number): [wrong: Noisy, correct: Noisy] {
@@ -62,16 +73,38 @@ export function classQualityOf(tally: QualityTally, noiseVariance: number): Clas
 	const confidence = tally.parts("confidence", SCORE_KNOTS.length, noiseVariance) as [NoisySums, NoisySums];
 	const stated = isBinary ? curves[0]! : new ScoreCurves(confidence, outcomes);
 	const observedRate = isBinary ? stated.rate() : accuracy;
+	const rank = tally.shape.edition === undefined ? rankAsReleased : estimateRanking;
 	const shares = sizes.map(({ value }) => value / (wrong.value + correct.value));
 
-	return {
+	const quality = {
 		accuracy,
 		logLoss: isBinary && noiseVariance > 0 ? stated.logLoss() : summedLoss(tally, noiseVariance),
-		...rankingOf(curves, noiseVariance > 0),
+		...averageRankings(curves.map(rank), noiseVariance > 0),
 		meanPredicted: stated.meanScore(),
 		observedRate,
 		calibration: stated.calibration(),
 		...baselinesOf(isBinary && observedRate ? [1 - observedRate.value, observedRate.value] : shares),
+	};
+	return tally.shape.edition === undefined
+		? quality
+		: allowForFewRecords(quality, wrong.value + correct.value);
+}
+
+/**
+ * Widens the intervals of skewed means by one record that the test set may lack. A small test set of a rare outcome often
+ * has no confident error and no high risk, and then also understates their variance.
+ */
+function allowForFewRecords(quality: ClassQuality, records: number): ClassQuality {
+	const { logLoss, meanPredicted } = quality;
+	const [low, high] = meanPredicted.interval;
+	const reach = UNSEEN.probability / records;
+	return {
+		...quality,
+		logLoss: logLoss && {
+			...logLoss,
+			interval: [logLoss.interval[0], logLoss.interval[1] + UNSEEN.loss / records],
+		},
+		meanPredicted: withinUnit(meanPredicted.value, low - reach, high + reach),
 	};
 }
 
@@ -84,6 +117,7 @@ function curvesOf(
 	const { classes } = tally.shape;
 	const histograms = tally.parts("scores", SCORE_KNOTS.length, noiseVariance);
 	if (histograms.length === 0) return [];
+	const waves = readWaves(tally, noiseVariance);
 	const weight = negativeWeight(classes);
 	return rankedClasses(classes).map((label, i) => {
 		const [weighted, positives, own] = [histograms[2 * i]!, histograms[2 * i + 1]!, sizes[label]!];
@@ -95,18 +129,30 @@ function curvesOf(
 			value: wrong.value + correct.value - own.value,
 			variance: wrong.variance + correct.variance + own.variance,
 		};
-		return new ScoreCurves([negatives, positives], [classes === 2 ? sizes[0]! : rest, own]);
+		return new ScoreCurves([negatives, positives], [classes === 2 ? sizes[0]! : rest, own], waves);
 	});
 }
 
-function rankingOf(curves: readonly ScoreCurves[], isNoised: boolean): Pick<ClassQuality, "auc" | "roc"> {
-	const all = curves.map((one) => (one.isRanked ? one.area() : undefined));
+/** Returns the sums of both waves for the negatives and the positives, or none if the tally has no such section. */
+function readWaves(tally: QualityTally, variance: number): Waves {
+	const [negatives = [], positives = []] = tally
+		.parts("waves", SCORE_WAVES.length, variance)
+		.map(({ sums, noiseVariance }) =>
+			SCORE_WAVES.map((terms, wave) => ({ terms, value: sums[wave]!, variance: noiseVariance })),
+		);
+	return [negatives, positives];
+}
+
+function averageRankings(
+	all: readonly (Ranking | undefined)[],
+	isNoised: boolean,
+): Pick<ClassQuality, "auc" | "roc"> {
 	// One rare class would swamp the mean with its noise. Without it, the interval allows it any AUC.
 	const precise = all.map((area) => (area && area.noiseReach <= MAX_CLASS_NOISE ? area : undefined));
-	const areas = 2 * precise.filter(Boolean).length > curves.length ? precise : all;
+	const areas = 2 * precise.filter(Boolean).length > all.length ? precise : all;
 	const mean = meanOverClasses(areas, isNoised);
 	if (mean === undefined) return { auc: undefined, roc: undefined };
-	const rocs = curves.filter((_, i) => areas[i] !== undefined).map((one) => one.roc());
+	const rocs = areas.flatMap((area) => (area ? [area.roc] : []));
 	// Unlike noise, this error can have the same sign in every class.
 	const unresolved = sum(areas.map((area) => area?.unresolved ?? 0)) / rocs.length;
 	return {
@@ -118,7 +164,10 @@ function rankingOf(curves: readonly ScoreCurves[], isNoised: boolean): Pick<Clas
 function summedLoss(tally: QualityTally, variance: number): Estimated | undefined {
 	const { sums, noiseVariance } = tally.parts("loss", 3, variance)[0]!;
 	const [yes = 0, no = 0, between = 0] = sums;
-	return mapped(estimated({ yes, no, between, noiseVariance }), (share) => LOSS_BOUND * share);
+	return mapped(
+		estimated({ yes, no, between, noiseVariance }),
+		(share) => (tally.shape.maxLogLoss ?? LOSS_BOUND) * share,
+	);
 }
 
 /** @param shares of the classes. With noise, they may be negative and need not add up to 1 */

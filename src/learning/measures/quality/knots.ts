@@ -23,6 +23,27 @@ export const SCORE_KNOTS: readonly number[] = [
 	1,
 ];
 
+/** The cosine and the sine of 0.05, the angle by which the waves turn from one score knot to the next. */
+const TURN = { cosine: 0.9987502603949663, sine: 0.04997916927067833 };
+/** Rounding errors must not lengthen the wave beyond 1. */
+const WAVE_AMPLITUDE = 1 - 2 ** -20;
+
+/**
+ * A cosine and a sine over the score knots, with a period of about 16 in log-odds. Their sums locate the bulk of a few
+ * scores with far less noise than a histogram does, wherever that bulk lies.
+ */
+export const SCORE_WAVES: readonly [cosine: readonly number[], sine: readonly number[]] = traceWaves();
+
+function traceWaves(): [number[], number[]] {
+	const [cosines, sines] = [[WAVE_AMPLITUDE], [0]];
+	while (cosines.length < SCORE_KNOTS.length) {
+		const [cosine, sine] = [cosines.at(-1)!, sines.at(-1)!];
+		cosines.push(cosine * TURN.cosine - sine * TURN.sine);
+		sines.push(sine * TURN.cosine + cosine * TURN.sine);
+	}
+	return [cosines, sines];
+}
+
 /** 0, and powers of two up to 1, in widths of the label's bounds. Loose bounds only shift the occupied knots. */
 export const SIZE_KNOTS: readonly number[] = [0, ...geometric(0.5, 21).reverse()];
 

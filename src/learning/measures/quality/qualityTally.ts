@@ -3,7 +3,7 @@
  * ../tally.ts, it has no groups, and spends its sensitivity on small test sets, rare classes and loose bounds.
  *
  * Caps. In each section, a record adds 1 to one sum, or ±(v, 1 - v) to two, or (v, 1 - v, v (1 - v)) to three, with v
- * in [0, 1]. Each has a squared norm of at most 1. With K > 2 classes it adds to K score histograms, to K - 1 of them with
+ * in [0, 1], or a point within the unit circle to two. Each has a squared norm of at most 1. With K > 2 classes it adds to K score histograms, to K - 1 of them with
  * weight 1 / sqrt(K - 1), which makes 2. Before noise is added, a section is multiplied by its weight, and a score histogram
  * becomes running sums (scoreHistogram.ts). They map each knot to a unit vector, so (v, 1 - v) keeps a norm of at most 1. A
  * person adds the mean of their records' vectors, which is no longer than the longest of them.
@@ -14,7 +14,7 @@ import { sum } from "../arithmetic.ts";
 import { type Predictions, predictedClass, probabilityOf } from "../predictions.ts";
 import { rankedClasses } from "../ranking.ts";
 import { type PredictedRecords, RecordSums } from "../recordSums.ts";
-import { placeAmong, SCORE_KNOTS, SIZE_KNOTS } from "./knots.ts";
+import { placeAmong, SCORE_KNOTS, SCORE_WAVES, SIZE_KNOTS } from "./knots.ts";
 import type { NoisySums } from "./scoreHistogram.ts";
 
 /** The public parameters of a quality tally. */
@@ -23,6 +23,14 @@ export interface QualityShape {
 	readonly classes: number;
 	/** The width of a regression's label bounds, which caps an error. 1 for classification. */
 	readonly width: number;
+	/** The job's edition. Without it, the metrics are derived as in version 0.4.0, and the fields below are absent. */
+	readonly edition?: 5 | undefined;
+	/** The lower bound of a regression's labels. */
+	readonly lowestLabel?: number;
+	/** The cap on a record's log loss, if it is not {@link LOSS_BOUND}. */
+	readonly maxLogLoss?: number;
+	/** Present if each person counts once, with the mean of their rows. */
+	readonly isByPerson?: true;
 }
 
 export interface QualityRecords extends PredictedRecords {
@@ -46,14 +54,15 @@ interface Section {
 	readonly squaredNorm: number;
 }
 
-function sectionsOf({ classes }: QualityShape) {
+function sectionsOf({ classes, edition }: QualityShape) {
 	const section = (isUsed: boolean, length: number, weight: number, squaredNorm = 1): Section =>
 		isUsed ? { length, weight, squaredNorm } : { length: 0, weight: 1, squaredNorm: 0 };
 	const [isValue, isBinary, isMany] = [classes === 0, classes === 2, classes > 2];
+	const isCurrent = edition !== undefined;
 	const histograms = 2 * SCORE_KNOTS.length;
 	return {
 		/** Wrong and correct predictions; with two classes, for each label. */
-		outcomes: isBinary ? section(true, 4, 0.75) : section(isMany, 2, 1),
+		outcomes: isBinary ? section(true, 4, isCurrent ? 0.625 : 0.75) : section(isMany, 2, 1),
 		/** The records of each class. */
 		labels: section(isMany, classes, 0.5),
 		/** The share of the loss in its cap. With two classes and noise, the scores tell the loss better. */
@@ -72,6 +81,10 @@ function sectionsOf({ classes }: QualityShape) {
 		gains: section(isValue, 2 * SIZE_SUMS, 1),
 		/** The distances of the labels from the centre: below it, and above it. */
 		deviations: section(isValue, 2 * SIZE_SUMS, 0.5),
+		/** For each label, the sums of {@link SCORE_WAVES} at the scores. */
+		waves: section(isCurrent && isBinary, 2 * SCORE_WAVES.length, 1),
+		/** The absolute error that the model saves over the centre: where it loses, and where it saves. */
+		savings: section(isCurrent && isValue, 2 * SIZE_KNOTS.length, 0.5),
 	};
 }
 
@@ -145,7 +158,7 @@ export class QualityTally extends RecordSums<QualityRecords> {
 	}
 
 	#addValue({ outputs, labels }: Predictions, row: number, centre: number): void {
-		const { errors, signs, gains, deviations } = this.#sections;
+		const { errors, signs, gains, deviations, savings } = this.#sections;
 		const distance = Math.abs(outputs[row]! - labels[row]!) / this.shape.width;
 		const error = Number.isNaN(distance) ? 1 : Math.min(1, distance);
 		const deviation = (labels[row]! - centre) / this.shape.width;
@@ -154,6 +167,10 @@ export class QualityTally extends RecordSums<QualityRecords> {
 		this.#addSigned(signs.first, error, outputs[row]! > labels[row]! ? 1 : -1);
 		this.#addSize(gains.first + Number(gain > 0) * SIZE_SUMS, Math.sqrt(Math.abs(gain)));
 		this.#addSize(deviations.first + Number(deviation > 0) * SIZE_SUMS, Math.abs(deviation));
+		if (savings.length === 0) return;
+
+		const saved = Math.abs(deviation) - error;
+		this.#addSigned(savings.first + Number(saved > 0) * SIZE_KNOTS.length, Math.abs(saved), 1);
 	}
 
 	#addSize(first: number, size: number): void {
@@ -169,24 +186,33 @@ export class QualityTally extends RecordSums<QualityRecords> {
 	}
 
 	#addClass(predictions: Predictions, row: number): void {
-		const { classes } = this.shape;
-		const { outcomes, labels, loss, scores, confidence } = this.#sections;
+		const { classes, maxLogLoss = LOSS_BOUND } = this.shape;
+		const { outcomes, labels, loss, scores, confidence, waves } = this.#sections;
 		const label = predictions.labels[row]!;
 		const answer = predictedClass(predictions, row);
 		const isCorrect = Number(answer === label);
 		const probability = (of: number) => probabilityOf(predictions, row, of);
 
 		this.addTerm(outcomes.first + (classes === 2 ? 2 * label : 0) + isCorrect, 1);
-		this.addSplit(-Math.log(probability(label)) / LOSS_BOUND, loss.first, loss.first + 1, loss.first + 2);
+		this.addSplit(-Math.log(probability(label)) / maxLogLoss, loss.first, loss.first + 1, loss.first + 2);
 		if (classes > 2) {
 			this.addTerm(labels.first + label, 1);
 			this.#addScore(confidence.first, isCorrect, probability(answer), 1);
 		}
+		if (waves.length > 0) this.#addWaves(waves.first + SCORE_WAVES.length * label, probability(1));
 		if (scores.length === 0) return;
 		for (let i = 0; i < this.#ranked.length; i++) {
 			const ranked = this.#ranked[i]!;
 			const weight = ranked === label ? 1 : negativeWeight(classes);
 			this.#addScore(scores.first, 2 * i + Number(ranked === label), probability(ranked), weight);
+		}
+	}
+
+	#addWaves(first: number, probability: number): void {
+		const { knot, share } = placeAmong(SCORE_KNOTS, probability);
+		for (let wave = 0; wave < SCORE_WAVES.length; wave++) {
+			const terms = SCORE_WAVES[wave]!;
+			this.addTerm(first + wave, this.onGrid((1 - share) * terms[knot]! + share * terms[knot + 1]!));
 		}
 	}
 

@@ -1,79 +1,193 @@
-/** The AUC of one class against the rest, from two noisy histograms of its score over the same knots. */
-
-import { inQuadrature, squared, sum } from "../arithmetic.ts";
-import { type Estimated, estimated, reachAbove, reachBelow, Z_95 } from "../shares.ts";
-import type { ScoreHistogram } from "./scoreHistogram.ts";
-
-export type Pair = readonly [negatives: ScoreHistogram, positives: ScoreHistogram];
-
 /**
- * Filters that cancel a histogram's smooth part. Records of one score leave an energy of at least `least`, which is the
- * case halfway between two knots. The first lets less noise through, and the second also cancels slopes.
+ * Estimates the AUC of one class against the rest, from two noisy histograms of its score.
+ *
+ * The AUC is the mean rank of the positives among the negatives, and so one weighted sum over the histogram of the rarer
+ * outcome (rankWeights.ts). The noise in such a sum grows with the roughness of its weights, so the ranks are smoothed. The
+ * interval is Fieller's (1954): it holds every AUC that lies within 1.96 standard deviations of the estimate, where the
+ * weights and the deviation are those for that AUC.
  */
-const PEAK_FILTERS = [
-	{ taps: [1, 0, -1], least: 1 },
-	{ taps: [-1, 1, 1, -1], least: 1.5 },
-];
+import { GAIN } from "../../../privacy/kernel/cells.ts";
+import { clamp } from "../../../statistics/clamp.ts";
+import { dot, squared } from "../arithmetic.ts";
+import { Z_95 } from "../shares.ts";
+import { boundUnresolvedPairs, productAt } from "./closeScores.ts";
+import { findIntervalEnd } from "./intervalEnd.ts";
+import { SCORE_KNOTS } from "./knots.ts";
+import { chooseRankWeights, toMidRanks, toShares } from "./rankWeights.ts";
+import { type Ranking, type ScoreCurves, traceRoc } from "./scoreCurves.ts";
+import type { Measurement, ScoreHistogram } from "./scoreHistogram.ts";
 
-/** Returns the AUC with DeLong's sampling error, and the half width of its noise. */
-export function areaOf([downs, ups]: Pair): Estimated & { readonly noiseReach: number } {
-	const [negatives, positives] = [downs.total.value, ups.total.value];
-	const [beaten, beating] = [downs.midRanks(), ups.midRanks().map((rank) => 1 - rank)];
-	const pairsApart = (knots: number) => productAt(knots, ups.counts, downs.counts) / (positives * negatives);
+/** The records of one outcome. All arrays follow {@link SCORE_KNOTS}. */
+interface Outcome {
+	readonly histogram: ScoreHistogram;
+	readonly records: number;
+	readonly noiseVariance: number;
+	/** The smoothed share of the records below each knot, followed by 1. */
+	readonly cumulative: readonly number[];
+	readonly shares: readonly number[];
+	readonly midRanks: readonly number[];
+	readonly measurements: readonly Measurement[];
+}
+
+/** Smoothing moves a cumulative share by at most this many standard deviations of its noise. */
+const SMOOTHING_DEVIATIONS = 1.5;
+const SMOOTHING_SWEEPS = 100;
+/** The variance of a record's rank, as a share of AUC (1 - AUC). It is about a third for smooth scores, and at most 1. */
+const USUAL_DISPERSION = { mean: 0.4, deviation: 0.15 };
+/** The weights depend on the estimate. It moves by these shares of its remaining error, so that it does not oscillate. */
+const ESTIMATE_PASSES = [0.6, 0.6, 0.6, 1];
+/** The weights are chosen to tell an AUC from one that is at least this far away. */
+const RIVAL_DISTANCE = 0.15;
+/**
+ * An outcome's count must exceed this many standard deviations of its noise. With waves, the interval does not rely on a
+ * precise count.
+ */
+const MIN_COUNT_DEVIATIONS = { withWaves: 1.5, without: 3 };
+/** With this many standard deviations of noise in its count, an outcome needs no smoothing and no special weights. */
+const PRECISE_COUNT_DEVIATIONS = 300;
+
+/** Returns undefined if the class or the rest has too few records for the noise. */
+export function estimateRanking(curves: ScoreCurves): Ranking | undefined {
+	const deviations = MIN_COUNT_DEVIATIONS[curves.waves[0].length > 0 ? "withWaves" : "without"];
+	if (curves.occupied.some(({ total }) => total.value <= deviations * Math.sqrt(total.variance)))
+		return undefined;
+
+	const [negatives, positives] = [describeOutcome(curves, 0), describeOutcome(curves, 1)];
+	const isMirrored = positives.records > negatives.records;
+	const { value, interval, noiseReach } = isMirrored
+		? estimateMeanRank(negatives, positives)
+		: estimateMeanRank(positives, negatives);
+
+	const exceeding = ({ cumulative }: Outcome) => cumulative.map((share) => 1 - share).reverse();
+	return {
+		value: isMirrored ? 1 - value : value,
+		interval: isMirrored ? [1 - interval[1], 1 - interval[0]] : interval,
+		noiseReach,
+		unresolved: boundUnresolvedPairs(findPeaks(positives), findPeaks(negatives)) / 2,
+		roc: traceRoc(exceeding(negatives), exceeding(positives)),
+	};
+}
+
+/** Returns the probability that a record of `rare` outscores one of `common`. */
+function estimateMeanRank(rare: Outcome, common: Outcome): Omit<Ranking, "unresolved" | "roc"> {
+	const beating = rare.midRanks.map((rank) => 1 - rank);
+	const smoothed = dot(rare.shares, common.midRanks);
 	// Linear binning blurs a difference of two scores by a variance of step^2 / 3. This undoes it to second order.
-	const value = ups.over(beaten) / positives + (pairsApart(1) - pairsApart(-1)) / 12;
+	const unblurring =
+		(productAt(1, rare.shares, common.shares) - productAt(-1, rare.shares, common.shares)) / 12;
+	const unsmoothing = weighAround(common, beating, smoothed);
 
-	const spread = (own: ScoreHistogram, ranks: readonly number[]) => {
-		const centred = ranks.map((rank) => rank - value);
-		const records = squared(own.total.value);
+	const measureNear = (area: number, rival: number) => {
+		const { weights, biasVariance } = isPrecise(rare)
+			? { weights: common.midRanks, biasVariance: 0 }
+			: chooseRankWeights({ ...rare, others: common.cumulative }, area, rival);
+		const mean = weighAround(rare, weights, area);
 		return {
-			sampling: Math.max(0, own.over(centred.map(squared))) / records,
-			noise: own.noiseIn(centred) / records,
+			excess: mean.excess + unsmoothing.excess + unblurring,
+			noise: mean.noise + unsmoothing.noise,
+			biasVariance,
 		};
 	};
-	const [ofUps, ofDowns] = [spread(ups, beaten), spread(downs, beating)];
-	const sampled = withVariance(value, ofUps.sampling + ofDowns.sampling, Math.min(positives, negatives));
-	const noise = Z_95 * Math.sqrt(ofUps.noise + ofDowns.noise);
+	const findRival = (area: number) => (area > 0.5 ? area - RIVAL_DISTANCE : area + RIVAL_DISTANCE);
+	let value = smoothed;
+	for (const damping of ESTIMATE_PASSES) {
+		const near = clamp(value, 0, 1);
+		value = near + damping * measureNear(near, findRival(near)).excess;
+	}
 
+	const centre = clamp(value, 0, 1);
+	const sampling =
+		findSamplingFactor(rare, common.midRanks, centre) + findSamplingFactor(common, beating, centre);
+	const overshoot = value - centre;
+	const isPlausible = (area: number) => {
+		const rival =
+			area < centre ? Math.max(centre, area + RIVAL_DISTANCE) : Math.min(centre, area - RIVAL_DISTANCE);
+		const { excess, noise, biasVariance } = measureNear(area, rival);
+		return (
+			squared(excess - overshoot) <= squared(Z_95) * (noise + biasVariance + sampling * area * (1 - area))
+		);
+	};
 	return {
 		value,
-		noiseReach: noise,
 		interval: [
-			Math.min(value, sampled.value) - inQuadrature(reachBelow(sampled), noise),
-			Math.max(value, sampled.value) + inQuadrature(reachAbove(sampled), noise),
+			Math.min(value, findIntervalEnd(centre, 0, isPlausible)),
+			Math.max(value, findIntervalEnd(centre, 1, isPlausible)),
 		],
+		noiseReach: Z_95 * Math.sqrt(measureNear(centre, findRival(centre)).noise),
+	};
+}
+
+/** Returns the shares in which to look for peaks. Smoothing lowers them, and noise adds false ones. */
+function findPeaks(outcome: Outcome): readonly number[] {
+	return isPrecise(outcome)
+		? outcome.histogram.counts.map((count) => count / outcome.records)
+		: outcome.shares;
+}
+
+function isPrecise({ records, noiseVariance }: Outcome): boolean {
+	return records > PRECISE_COUNT_DEVIATIONS * Math.sqrt(noiseVariance);
+}
+
+/** @param side 0 for the negatives, 1 for the positives */
+function describeOutcome(
+	{ histograms, totals, waves, range, occupied, whole }: ScoreCurves,
+	side: 0 | 1,
+): Outcome {
+	const { noiseVariance } = histograms[side];
+	const cumulative = [
+		...Array<number>(range[0]).fill(0),
+		...smoothCumulative(occupied[side], noiseVariance),
+		...Array<number>(SCORE_KNOTS.length - range[1]).fill(1),
+	];
+	return {
+		histogram: whole[side],
+		records: occupied[side].total.value,
+		noiseVariance,
+		cumulative,
+		shares: toShares(cumulative),
+		midRanks: toMidRanks(cumulative),
+		measurements: [{ ...totals[side], terms: SCORE_KNOTS.map(() => 1) }, ...waves[side]],
 	};
 }
 
 /**
- * Returns how far the AUC may be off because the knots hide the order of close scores. Such a pair of a positive and a
- * negative counts as half right, so it errs by at most a half. Where the histograms are smooth, these errors cancel, so
- * only the pairs within a peak count.
+ * Returns the straightest cumulative distribution that the noise allows, the taut string of Davies and Kovac (2001). It
+ * keeps every peak that stands out from the noise.
  */
-export function unresolvedArea([downs, ups]: Pair): number {
-	const close = sum([-1, 0, 1].map((knots) => productAt(knots, ups.counts, downs.counts)));
-	const inPeaks = PEAK_FILTERS.map(({ taps, least }) => {
-		const [up, down] = [filtered(ups.counts, taps), filtered(downs.counts, taps)];
-		// Peaks of the two outcomes that lie side by side can cancel at one offset.
-		return inQuadrature(...[-2, -1, 0, 1, 2].map((knots) => productAt(knots, up, down))) / least;
-	});
-	return Math.max(0, Math.min(close, ...inPeaks)) / (2 * ups.total.value * downs.total.value);
+function smoothCumulative({ counts, total }: ScoreHistogram, noiseVariance: number): number[] {
+	const measured = [0];
+	for (const count of counts) measured.push(measured.at(-1)! + count / total.value);
+	if (noiseVariance === 0) return measured;
+
+	const slack = (SMOOTHING_DEVIATIONS * Math.sqrt(noiseVariance)) / GAIN / total.value;
+	const smooth = measured.map((share) => clamp(share, 0, 1));
+	for (let sweep = 0; sweep < SMOOTHING_SWEEPS; sweep++)
+		for (let knot = 1; knot < counts.length; knot++) {
+			const between = (smooth[knot - 1]! + smooth[knot + 1]!) / 2;
+			smooth[knot] = clamp(clamp(between, measured[knot]! - slack, measured[knot]! + slack), 0, 1);
+		}
+	return smooth;
 }
 
-/** Returns the sum of the products of each value of `one` with the value of `other` that lies this many knots lower. */
-function productAt(knots: number, one: readonly number[], other: readonly number[]): number {
-	return sum(one.map((value, knot) => value * (other[knot - knots] ?? 0)));
+/** Returns how far the records' mean weight exceeds `mean`, and the variance of the noise in that. */
+function weighAround({ histogram, records }: Outcome, weights: readonly number[], mean: number) {
+	const centred = weights.map((weight) => weight - mean);
+	return { excess: histogram.over(centred) / records, noise: histogram.noiseIn(centred) / squared(records) };
 }
 
-function filtered(counts: readonly number[], taps: readonly number[]): number[] {
-	return Array.from({ length: counts.length + taps.length - 1 }, (_, knot) =>
-		sum(taps.map((tap, back) => tap * (counts[knot - back] ?? 0))),
-	);
-}
+/**
+ * Returns the outcome's part of DeLong's variance, divided by AUC (1 - AUC). The measured dispersion of the ranks is
+ * combined with the usual one, each weighted by its precision.
+ */
+function findSamplingFactor(outcome: Outcome, ranks: readonly number[], area: number): number {
+	const { records } = outcome;
+	const largest = area * (1 - area);
+	if (largest === 0) return 1 / records;
 
-/** Returns Wilson's interval for a mean in [0, 1] with this variance, which stays wide near 0 and 1. */
-function withVariance(mean: number, variance: number, records: number): Estimated {
-	const value = Math.min(1, Math.max(0, mean));
-	const between = records * Math.max(0, value * (1 - value) - records * variance);
-	return estimated({ yes: value * records, no: (1 - value) * records, between, noiseVariance: 0 })!;
+	const dispersions = ranks.map((rank) => squared(rank - area) / largest);
+	const { excess, noise } = weighAround(outcome, dispersions, USUAL_DISPERSION.mean);
+	const weight = squared(USUAL_DISPERSION.deviation) / (squared(USUAL_DISPERSION.deviation) + noise);
+	const dispersion = clamp(USUAL_DISPERSION.mean + weight * excess, 0, 1);
+	// One more record at the extremes, because a few ranks may agree by chance.
+	return (records * dispersion + 1) / (records + 1) / records;
 }

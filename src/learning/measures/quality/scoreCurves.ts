@@ -1,20 +1,24 @@
-/** The AUC, ROC curve, calibration and log loss of one class against the rest, from two noisy histograms of its score. */
+/** The calibration and the log loss of one class against the rest, from two noisy histograms of its score. */
 
 import { logOf, squared, sum } from "../arithmetic.ts";
-import {
-	type Estimated,
-	estimated,
-	ONE_SIDED,
-	reachAbove,
-	reachBelow,
-	standsOut,
-	withinUnit,
-	Z_95,
-} from "../shares.ts";
+import { type Estimated, estimated, ONE_SIDED, withinUnit, Z_95 } from "../shares.ts";
 import { SCORE_KNOTS, SCORE_STEP } from "./knots.ts";
 import { LOSS_BOUND } from "./qualityTally.ts";
-import { areaOf, type Pair, unresolvedArea } from "./scoreArea.ts";
-import { type Noisy, type NoisySums, ScoreHistogram } from "./scoreHistogram.ts";
+import { type Measurement, type Noisy, type NoisySums, ScoreHistogram } from "./scoreHistogram.ts";
+
+export type Pair = readonly [negatives: ScoreHistogram, positives: ScoreHistogram];
+
+export type Waves = readonly [negatives: readonly Measurement[], positives: readonly Measurement[]];
+
+/** The AUC of one class. The value is not clamped, which would bias a mean over classes. */
+export interface Ranking extends Estimated {
+	/** The half width of the part of the interval that is due to noise. */
+	readonly noiseReach: number;
+	/** A possible bias in either direction, which the interval does not include. */
+	readonly unresolved: number;
+	/** The true-positive rates at {@link ROC_RATES}, which noise may move out of order. */
+	readonly roc: readonly number[];
+}
 
 export interface CalibrationPoint {
 	readonly predicted: number;
@@ -36,65 +40,47 @@ const GROUP_SHOWS = 2;
 const MIN_EXPECTED = { records: 8, deviations: 5 };
 
 export class ScoreCurves {
+	/** The histograms as they were released, and their totals. */
+	readonly histograms: readonly [NoisySums, NoisySums];
+	readonly totals: readonly [Noisy, Noisy];
+	readonly waves: Waves;
+	/** The knots that hold records. */
+	readonly range: readonly [first: number, end: number];
 	readonly #knots: readonly number[];
 	readonly #negatives: ScoreHistogram;
 	readonly #positives: ScoreHistogram;
 	/** Both histograms over all knots. They have more noise, but also hold the small groups that do not stand out. */
-	readonly #whole: Pair;
+	readonly whole: Pair;
 	/** The standard deviation of the noise in a released sum of the class's own records. */
 	readonly #deviation: number;
 
 	/**
 	 * @param histograms of the other records and of the class's own, over {@link SCORE_KNOTS}
 	 * @param totals of both, with noise that is independent of the histograms'
+	 * @param waves further measurements of both, also with independent noise
 	 */
-	constructor(histograms: readonly [NoisySums, NoisySums], totals: readonly [Noisy, Noisy]) {
+	constructor(
+		histograms: readonly [NoisySums, NoisySums],
+		totals: readonly [Noisy, Noisy],
+		waves: Waves = [[], []],
+	) {
 		const range = occupiedKnots(histograms);
+		this.histograms = histograms;
+		this.totals = totals;
+		this.waves = waves;
+		this.range = range;
 		this.#knots = SCORE_KNOTS.slice(...range);
-		this.#negatives = new ScoreHistogram(histograms[0], range, totals[0]);
-		this.#positives = new ScoreHistogram(histograms[1], range, totals[1]);
+		this.#negatives = new ScoreHistogram(histograms[0], range, totals[0], waves[0]);
+		this.#positives = new ScoreHistogram(histograms[1], range, totals[1], waves[1]);
 		const whole = (side: 0 | 1) =>
-			new ScoreHistogram(histograms[side], [0, SCORE_KNOTS.length], totals[side]);
-		this.#whole = [whole(0), whole(1)];
+			new ScoreHistogram(histograms[side], [0, SCORE_KNOTS.length], totals[side], waves[side]);
+		this.whole = [whole(0), whole(1)];
 		this.#deviation = Math.sqrt(histograms[1].noiseVariance);
 	}
 
-	/** Whether both the class and the rest have enough records for the noise. */
-	get isRanked(): boolean {
-		return [this.#negatives, this.#positives].every(({ total }) => standsOut(total.value, total.variance));
-	}
-
-	/**
-	 * The AUC. The value is not clamped, which would bias a mean over classes. Requires {@link isRanked}.
-	 * @returns `unresolved` is a possible bias in either direction, which the interval does not include
-	 */
-	area(): Estimated & { readonly noiseReach: number; readonly unresolved: number } {
-		const pair = [this.#negatives, this.#positives] as const;
-		const occupied = { ...areaOf(pair), unresolved: unresolvedArea(pair) };
-		if (this.#whole.some(({ total }) => total.value <= 0)) return { ...occupied, interval: [0, 1] };
-
-		const whole = areaOf(this.#whole);
-		const [low, high] = occupied.interval;
-		return {
-			...occupied,
-			interval: [
-				Math.min(low, whole.value - ONE_SIDED * reachBelow(whole)),
-				Math.max(high, whole.value + ONE_SIDED * reachAbove(whole)),
-			],
-		};
-	}
-
-	/** The true-positive rates at {@link ROC_RATES}, which noise may move out of order. Requires {@link isRanked}. */
-	roc(): number[] {
-		const [falseRates, trueRates] = [
-			[0, ...rising(this.#negatives.exceeding().slice(1, -1)), 1],
-			this.#positives.exceeding(),
-		];
-		return ROC_RATES.map((rate) => {
-			const next = falseRates.findIndex((one) => one >= rate);
-			const share = (rate - falseRates[next - 1]!) / (falseRates[next]! - falseRates[next - 1]!);
-			return trueRates[next - 1]! + share * (trueRates[next]! - trueRates[next - 1]!);
-		});
+	/** Both histograms over {@link range}. */
+	get occupied(): Pair {
+		return [this.#negatives, this.#positives];
 	}
 
 	/** The share of the records that are of the class. */
@@ -106,8 +92,8 @@ export class ScoreCurves {
 
 	/** A small group at high risk can carry much of a small mean, so the interval is that of all knots. */
 	meanScore(): Estimated {
-		const occupied = meanOver([this.#negatives, this.#positives], this.#knots, this.#knots);
-		const { value, reach } = meanOver(this.#whole, SCORE_KNOTS, SCORE_KNOTS);
+		const occupied = meanOver(this.occupied, this.#knots, this.#knots);
+		const { value, reach } = meanOver(this.whole, SCORE_KNOTS, SCORE_KNOTS);
 		const best = Math.abs(occupied.value - value) < reach / 2 ? occupied.value : value;
 		return withinUnit(best, value - reach, value + reach);
 	}
@@ -124,12 +110,12 @@ export class ScoreCurves {
 				knots.map(term),
 			);
 		const corrected = (own: number) => loss(own) - excess(own);
-		const occupied = [this.#negatives, this.#positives] as const;
+		const { occupied } = this;
 		const { value, reach } = byLabel(occupied, this.#knots, corrected);
 		const binning = Math.abs(byLabel(occupied, this.#knots, excess).value);
 
 		// A few confident errors can raise the loss by much, but as many other records can hardly lower it.
-		const whole = byLabel(this.#whole, SCORE_KNOTS, corrected);
+		const whole = byLabel(this.whole, SCORE_KNOTS, corrected);
 		const high = Math.max(Math.max(0, value) + reach, whole.value + ONE_SIDED * whole.reach);
 		return { value, interval: [Math.max(0, value - reach - binning), high + binning] };
 	}
@@ -190,6 +176,20 @@ function meanOver(
 	};
 	const total = variance(negatives, ofNegatives) + variance(positives, ofPositives);
 	return { value, reach: (Z_95 * Math.sqrt(total)) / records };
+}
+
+/**
+ * Returns the true-positive rates at {@link ROC_RATES}.
+ * @param falseRates the shares of the negatives at or above each knot, from the highest knot down
+ * @param trueRates the same for the positives
+ */
+export function traceRoc(falseRates: readonly number[], trueRates: readonly number[]): number[] {
+	const ordered = [0, ...rising(falseRates.slice(1, -1)), 1];
+	return ROC_RATES.map((rate) => {
+		const next = ordered.findIndex((one) => one >= rate);
+		const share = (rate - ordered[next - 1]!) / (ordered[next]! - ordered[next - 1]!);
+		return trueRates[next - 1]! + share * (trueRates[next]! - trueRates[next - 1]!);
+	});
 }
 
 /** Returns shares in [0, 1], halfway between the lowest rising curve above the given one and the highest below it. */

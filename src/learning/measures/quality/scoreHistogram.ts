@@ -6,7 +6,7 @@
  */
 
 import { GAIN, RHO } from "../../../privacy/kernel/cells.ts";
-import { sum } from "../arithmetic.ts";
+import { dot, squared, sum } from "../arithmetic.ts";
 
 /** Sums in records, each with independent noise of one variance. */
 export interface NoisySums {
@@ -17,6 +17,20 @@ export interface NoisySums {
 /** A number with Gaussian noise. */
 export interface Noisy {
 	readonly value: number;
+	readonly variance: number;
+}
+
+/** A noisy sum over the records of a function of the knot. */
+export interface Measurement extends Noisy {
+	/** The function's values at all knots. */
+	readonly terms: readonly number[];
+}
+
+/** What a measurement has taken from the noise of the running sums. */
+interface Correction {
+	/** Its covariance with each running sum. */
+	readonly covariances: readonly number[];
+	/** The variance of its difference from the earlier estimate. */
 	readonly variance: number;
 }
 
@@ -31,12 +45,19 @@ export class ScoreHistogram {
 	readonly #inTotal: readonly number[];
 	/** The variance of the difference between that total and the known one. */
 	readonly #disagreement: number;
+	readonly #corrections: Correction[] = [];
 
 	/**
 	 * @param released running sums or, without noise, counts
 	 * @param known a measurement of the total, with independent noise
+	 * @param further other measurements with independent noise. They require `known`
 	 */
-	constructor(released: NoisySums, [first, end]: readonly [number, number], known?: Noisy) {
+	constructor(
+		released: NoisySums,
+		[first, end]: readonly [number, number],
+		known?: Noisy,
+		further: readonly Measurement[] = [],
+	) {
 		const { sums, noiseVariance } = released;
 		const running = [
 			...sums.slice(first, end - 1).map((value) => value / GAIN),
@@ -50,6 +71,8 @@ export class ScoreHistogram {
 		const fitted = running.map(
 			(value, i) => value + (this.#variances[i]! * this.#inTotal[i]! * excess) / this.#disagreement,
 		);
+		for (const one of noiseVariance === 0 ? [] : further)
+			this.#correct(fitted, { ...one, terms: one.terms.slice(first, end) });
 		this.counts =
 			noiseVariance === 0
 				? sums.slice(first, end)
@@ -59,17 +82,18 @@ export class ScoreHistogram {
 
 	/** Returns the sum over the records of a function of the knot. */
 	over(terms: readonly number[]): number {
-		return sum(this.counts.map((count, knot) => count * terms[knot]!));
+		return dot(this.counts, terms);
 	}
 
 	/** Returns the variance of the noise in {@link over}. */
 	noiseIn(terms: readonly number[]): number {
 		const own = coefficientsOf(terms);
 		const shared = this.#covariance(own, this.#inTotal);
-		return Math.max(
-			0,
-			this.#covariance(own, own) - (shared === 0 ? 0 : (shared * shared) / this.#disagreement),
+		const ofTotal = shared === 0 ? 0 : (shared * shared) / this.#disagreement;
+		const ofFurther = this.#corrections.map(
+			({ covariances, variance }) => squared(dot(own, covariances)) / variance,
 		);
+		return Math.max(0, this.#covariance(own, own) - ofTotal - sum(ofFurther));
 	}
 
 	/** Returns the share of the records below each knot, with half of those at it. */
@@ -88,14 +112,33 @@ export class ScoreHistogram {
 		return shares;
 	}
 
+	/** Updates the running sums with one more measurement, as a Kalman filter does. */
+	#correct(running: number[], { terms, value, variance }: Measurement): void {
+		const own = coefficientsOf(terms);
+		const ofTotal = this.#covariance(own, this.#inTotal) / this.#disagreement;
+		const covariances = this.#corrections.reduce(
+			(left, earlier) => {
+				const factor = dot(own, earlier.covariances) / earlier.variance;
+				return left.map((covariance, i) => covariance - factor * earlier.covariances[i]!);
+			},
+			this.#variances.map((noise, i) => noise * (own[i]! - ofTotal * this.#inTotal[i]!)),
+		);
+		const correction = { covariances, variance: dot(own, covariances) + variance };
+		const step = (value - dot(own, running)) / correction.variance;
+		for (const [i, covariance] of covariances.entries()) running[i]! += step * covariance;
+		this.#corrections.push(correction);
+	}
+
 	#covariance(a: readonly number[], b: readonly number[]): number {
-		return sum(this.#variances.map((variance, i) => variance * a[i]! * b[i]!));
+		let total = 0;
+		for (let i = 0; i < this.#variances.length; i++) total += this.#variances[i]! * a[i]! * b[i]!;
+		return total;
 	}
 }
 
 /** Returns the coefficients of the running sums in a sum over the counts. */
 function coefficientsOf(terms: readonly number[]): number[] {
-	return terms.map((term, i) => term - RHO * (terms[i + 1] ?? 0));
+	return terms.map((term, i) => term - RHO * (i + 1 < terms.length ? terms[i + 1]! : 0));
 }
 
 /** Estimates a running sum from the released ones at and above its knot, in which it only fades. */

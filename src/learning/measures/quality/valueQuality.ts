@@ -1,70 +1,80 @@
 /**
- * Derives a regression's quality from an exact or noisy tally. The intervals cover noise and sampling error.
- *
- * With E the sum of squared errors and G the squared error that the model saves over the mean label, R² = G / (G + E). Noise
- * in G matters little to a strong model, and noise in E little to a weak one.
- *
- * A few records that hide in the noise can give R² any value, so no useful interval covers it. With noise, every measure is
- * therefore that of capped records ({@link Caps}), and the caps are reported with it. They lie where the histograms no
- * longer stand out from the noise.
+ * Derives a regression's quality from an exact or noisy tally. The intervals cover the noise, the sampling error and the
+ * uncertainty about the largest errors and labels (sizeTail.ts).
  */
 
-import { clamp } from "../../../statistics/clamp.ts";
-import { squared, sum } from "../arithmetic.ts";
-import { type Estimated, standsOut, Z_95 } from "../shares.ts";
+import { dot, squared, sum } from "../arithmetic.ts";
+import type { Estimated } from "../shares.ts";
+import { estimateSignedSum, findSkew } from "./errorSigns.ts";
+import { decidesR2, estimateR2, findOpposedSampling, gainOverMean } from "./explainedVariance.ts";
 import { faintTail } from "./faintTail.ts";
 import { SIZE_KNOTS } from "./knots.ts";
 import { type QualityTally, SIZE_SUMS } from "./qualityTally.ts";
 import type { Noisy, NoisySums } from "./scoreHistogram.ts";
-
-/** In the label's unit. A label's distance from the centre counts up to the larger of the two. */
-export interface Caps {
-	/** The most that a record's error counts. */
-	readonly error: number;
-	/** The root of the most squared error that a record saves over predicting the centre. Both caps hold for a loss. */
-	readonly gain: number;
-}
+import {
+	addSums,
+	estimateSizeSums,
+	findHighestKnot,
+	findReaches,
+	findSamplingVariance,
+	type Sides,
+	type SizeSum,
+	type SizeSums,
+	subtractSums,
+} from "./sizeSums.ts";
+import type { TailLimits } from "./sizeTail.ts";
 
 /** Errors and labels are in the label's unit. */
 export interface ValueQuality {
-	/** Absent without noise, where nothing is capped. */
-	readonly caps: Caps | undefined;
+	/** Only version 0.4.0's method has caps: on a record's error, and on the root of the squared error that it saves. */
+	readonly caps?: { readonly error: number; readonly gain: number } | undefined;
 	readonly meanAbsoluteError: Estimated;
 	/** The standard error of it that is due to noise. */
 	readonly errorNoise: number;
 	readonly meanSquaredError: Estimated;
-	/** Absent if the labels' variance does not stand out from the noise. */
+	/** Whether records that the noise hides decide the sums of squares. */
+	readonly isTailDecisive?: boolean;
+	/** Absent if the tail is decisive, or if the labels' variance does not stand out from the noise. */
 	readonly r2: Estimated | undefined;
-	/** The size of errors far beyond the cap, if some seem to exist and would lower a positive R² by a third or more. */
+	/** The size of errors far beyond all others, if some seem to exist and would lower a positive R² by a third or more. */
 	readonly extremeError: number | undefined;
-	/** The mean absolute error of predicting the centre. Absent if the centre is too far from the mean to be a fair rival. */
+	/** The mean absolute error of predicting a constant near the median label. */
 	readonly baselineError: number | undefined;
 	/** The mean of the prediction less the label. */
 	readonly bias: Estimated;
 	/** The mean label less the centre. */
-	readonly labelOffset: Estimated;
+	readonly labelOffset: Estimated | undefined;
 	/** The sum of the two. */
-	readonly predictionOffset: Estimated;
+	readonly predictionOffset: Estimated | undefined;
 }
 
-/** The sums of the powers of capped sizes, in widths of the bounds. The variances are those of the noise. */
-interface Moments {
-	readonly first: Noisy;
-	readonly second: Noisy;
-	readonly fourth: number;
+/** The sections of a regression's tally. */
+interface SizeHistograms {
+	readonly errors: NoisySums;
+	readonly signs: NoisySums;
+	readonly gains: Sides<NoisySums>;
+	readonly labels: Sides<NoisySums>;
+	readonly savings: Sides<NoisySums>;
 }
 
-/** The moments of signed sizes. Only `first` and `second` carry the sign. */
-interface SignedMoments extends Moments {
-	readonly squares: number;
-	readonly sides: readonly [below: Moments, above: Moments];
-}
-
-/** A sum of squares below this many squared widths for each record is the rounding error of constant labels. */
-const NO_VARIANCE = 1e-12;
-
+/**
+ * The standard deviations of noise by which outliers must show, from the nearest size that matters outward. Set by
+ * simulation, so that noise alone passes about once in twelve runs.
+ */
+const SHOWS = { wild: [2, 2.2, 2.5, 2.8, 3.2, 3.7], missed: [2.8, 3, 3.3, 3.7], predicted: [2.8, 3, 3.3] };
+/** Outliers that only just show number at most this many standard deviations of the noise. */
+const OUTLIER_DEVIATIONS = 5;
+/**
+ * A group of records can hide in a histogram's noise. Its means are given only if the records are this many standard
+ * deviations of that noise, so that such a group is small.
+ */
+const MIN_RECORD_DEVIATIONS = { errors: 30, usual: 50, skewedLabels: 100 };
+/** The mean of n skewed values is not quite normal. Its standard error is raised by this share, divided by sqrt(n). */
+const SKEW_ALLOWANCE = 1.5;
+/** A constant must beat the centre by this many standard deviations of noise, because the lowest of many noisy values is too low. */
+const LUCK_DEVIATIONS = 2;
 /** Returns the number of records. @param noiseVariance as for {@link QualityTally.parts} */
-export function valueRecordsOf(tally: QualityTally, noiseVariance: number): Noisy {
+export function countValueRecords(tally: QualityTally, noiseVariance: number): Noisy {
 	const errors = tally.parts("errors", SIZE_SUMS, noiseVariance)[0]!;
 	const counts = errors.sums.slice(0, SIZE_KNOTS.length);
 	return { value: sum(counts), variance: counts.length * errors.noiseVariance };
@@ -74,264 +84,159 @@ export function valueRecordsOf(tally: QualityTally, noiseVariance: number): Nois
  * @param noiseVariance as for {@link QualityTally.parts}
  * @returns undefined if there are too few records for the noise
  */
-export function valueQualityOf(tally: QualityTally, noiseVariance: number): ValueQuality | undefined {
+export function estimateValueQuality(tally: QualityTally, noiseVariance: number): ValueQuality | undefined {
 	const { width } = tally.shape;
-	const records = valueRecordsOf(tally, noiseVariance);
-	const sizes = (name: "errors" | "gains" | "deviations") => tally.parts(name, SIZE_SUMS, noiseVariance);
-	const [errorSizes, gainSizes, labelSizes] = [sizes("errors")[0]!, sizes("gains"), sizes("deviations")];
-	const signs = tally.parts("signs", SIZE_KNOTS.length, noiseVariance)[0]!;
-	const highestError = highestKnot(errorSizes);
-	if (highestError === undefined || !standsOut(records.value, records.variance)) return undefined;
+	const records = countValueRecords(tally, noiseVariance);
+	const sizes = readSizes(tally, noiseVariance);
+	const isResolved = (histogram: NoisySums, deviations = MIN_RECORD_DEVIATIONS.usual) =>
+		records.value > deviations * Math.sqrt(histogram.noiseVariance);
+	const highestError = findHighestKnot(sizes.errors);
+	if (highestError === undefined || !isResolved(sizes.errors, MIN_RECORD_DEVIATIONS.errors)) return undefined;
 
-	const highestGain = Math.max(...gainSizes.map((side) => highestKnot(side) ?? 0)) || highestError;
-	const ceiling = ceilingOf(errorSizes, gainSizes, [highestError, highestGain]);
-	const [errorKnot, gainKnot] = [Math.min(highestError, ceiling), Math.min(highestGain, ceiling)];
-	const errors = momentsOf(errorSizes, errorKnot);
-	const labels = signedMoments(labelSizes, Math.max(errorKnot, gainKnot));
-	const { r2, total } = explained(errors, gainMoments(gainSizes, errorKnot, gainKnot), labels, records);
+	const skew = findSkew(sizes.signs, highestError, records.value);
+	const isSkewed = skew !== undefined;
+	const errors = estimateSizeSums(sizes.errors, highestError, { isSkewed });
+	const bias = estimateSignedSum(sizes.errors, sizes.signs, errors, skew);
+	// A label lies about as far from the centre as the larger of its error and the root of its gain.
+	const labelKnot = Math.max(highestError, findHighestKnot(sizes.gains[1]) ?? 0);
+	const labels = estimateSides(sizes.labels, labelKnot, [{ isSkewed }, { isSkewed }]);
+	const offset = subtractSums(labels[1].first, labels[0].first);
+	// A record loses no more than its error, and gains no more than its label's distance from the centre.
+	const limits: Sides<TailLimits> = [
+		{ maxKnot: errors.lastKnot + 1 },
+		{
+			maxKnot:
+				Math.max(labelKnot, labels[0].lastKnot, labels[1].lastKnot) + (isSkewed ? SIZE_KNOTS.length : 2),
+		},
+	];
+	const [losses, gains] = estimateSides(sizes.gains, highestError, limits);
+	const gained = gainOverMean(subtractSums(gains.second, losses.second), offset, records);
 
-	const signedErrors = cappedSum(signs, errorKnot, 1);
-	const mean = (terms: Noisy, squares: number) => meanOf(terms, squares, records, width);
-	const absolute = mean(errors.first, errors.second.value);
-	const predictions = {
-		value: labels.first.value + signedErrors.value,
-		variance: labels.first.variance + signedErrors.variance,
-	};
-	// A prediction's square is not tallied, and is at most this by the triangle inequality.
-	const predictionSquares = squared(rootOf(labels.squares) + rootOf(errors.second.value));
-	const extreme = r2 && extremeSize([errorSizes, gainSizes[0]!, signs], errorKnot, total);
+	const total = gained.value + errors.second.value;
+	const extremeSize = findExtremeSize(sizes, errors.lastKnot, total);
+	const outliers = OUTLIER_DEVIATIONS * Math.sqrt(sizes.errors.noiseVariance) * (extremeSize ?? 0);
+	const averageSigned = (terms: SizeSum) => estimateMean(widen(terms, outliers, outliers), records, width);
+	const absolute = estimateMean(widen(errors.first, 0, outliers), records, width);
+	const squares = widen(errors.second, 0, outliers * (extremeSize ?? 0));
+
+	const isTailDecisive =
+		noiseVariance > 0 &&
+		(extremeSize !== undefined ||
+			hasExtremeGains(sizes, gains.lastKnot, total) ||
+			decidesR2(gained, errors.second, isSkewed));
+	const covariance = findOpposedSampling(gained, errors.second, labels, records.value);
+	const hasMeanLabel = isResolved(sizes.labels[0], isSkewed ? MIN_RECORD_DEVIATIONS.skewedLabels : undefined);
+	const saved = estimateSavings(sizes, labels, highestError, records.value);
 	return {
-		caps:
-			noiseVariance > 0
-				? { error: width * SIZE_KNOTS[errorKnot]!, gain: width * SIZE_KNOTS[gainKnot]! }
-				: undefined,
-		meanAbsoluteError: nonNegative(absolute),
+		meanAbsoluteError: keepPositive(absolute),
 		errorNoise: absolute.noise,
-		meanSquaredError: nonNegative(meanOf(errors.second, errors.fourth, records, squared(width))),
-		r2,
-		extremeError: extreme && width * extreme,
-		baselineError: constantError(labels, width / records.value),
-		bias: mean(signedErrors, errors.second.value),
-		labelOffset: mean(labels.first, labels.squares),
-		predictionOffset: mean(predictions, predictionSquares),
+		meanSquaredError: keepPositive(estimateMean(squares, records, squared(width))),
+		isTailDecisive,
+		r2: isTailDecisive ? undefined : estimateR2(gained, errors.second, covariance, records),
+		extremeError: extremeSize && width * extremeSize,
+		baselineError: isResolved(sizes.savings[0]) ? Math.max(0, absolute.value + width * saved) : undefined,
+		bias: averageSigned(bias),
+		labelOffset: hasMeanLabel ? averageSigned(offset) : undefined,
+		predictionOffset: hasMeanLabel ? averageSigned(addSums(offset, bias)) : undefined,
 	};
 }
 
-/** The labels' sum of squares should be this many standard deviations of its noise. */
-const CLEAR_TOTAL = 4.5;
-
-/**
- * Returns the highest knot at which caps leave R² well above the noise. Each knot less quarters the noise, and takes
- * little from a thin tail.
- */
-function ceilingOf(
-	errors: NoisySums,
-	gains: readonly NoisySums[],
-	[highestError, highestGain]: readonly [number, number],
-): number {
-	const highest = Math.max(highestError, highestGain);
-	for (let knot = highest; knot > 0; knot--) {
-		const lost = momentsOf(errors, Math.min(knot, highestError)).second;
-		const gained = gainMoments(gains, Math.min(knot, highestError), Math.min(knot, highestGain)).second;
-		if (lost.value + gained.value >= CLEAR_TOTAL * Math.sqrt(lost.variance + gained.variance)) return knot;
-	}
-	return highest;
+function readSizes(tally: QualityTally, noiseVariance: number): SizeHistograms {
+	const read = (name: "errors" | "signs" | "gains" | "deviations" | "savings", length: number) =>
+		tally.parts(name, length, noiseVariance) as [NoisySums, NoisySums];
+	return {
+		errors: read("errors", SIZE_SUMS)[0],
+		signs: read("signs", SIZE_KNOTS.length)[0],
+		gains: read("gains", SIZE_SUMS),
+		labels: read("deviations", SIZE_SUMS),
+		savings: read("savings", SIZE_KNOTS.length),
+	};
 }
 
-/**
- * Returns the size of the errors that show faintly beyond the cap, if their squares add up to half of the total.
- * @param total the capped labels' sum of squares
- */
-function extremeSize(
-	[errors, losses, signs]: readonly [NoisySums, NoisySums, NoisySums],
-	capKnot: number,
+/** A side with too few records to show is counted as far as the other side, or else as far as `usualKnot`. */
+function estimateSides(
+	histograms: Sides<NoisySums>,
+	usualKnot: number,
+	limits: Sides<TailLimits> = [{}, {}],
+): Sides<SizeSums> {
+	const knot = Math.max(...histograms.map((side) => findHighestKnot(side) ?? 0)) || usualKnot;
+	return [estimateSizeSums(histograms[0], knot, limits[0]), estimateSizeSums(histograms[1], knot, limits[1])];
+}
+
+function widen(terms: SizeSum, tailBelow: number, tailAbove: number): SizeSum {
+	return addSums(terms, { value: 0, noiseVariance: 0, squares: 0, tailBelow, tailAbove });
+}
+
+/** Returns the size of the errors that show faintly far beyond the last measured knot, if they matter to R². */
+function findExtremeSize(
+	{ errors, gains: [losses], savings: [costs], signs }: SizeHistograms,
+	lastKnot: number,
 	total: number,
 ): number | undefined {
 	if (errors.noiseVariance === 0) return undefined;
 	const sides = [signs, { ...signs, sums: signs.sums.map((count) => -count) }];
-	const tail = { minSize: 3 * SIZE_KNOTS[capKnot]!, minSquares: total / 2 };
+	const tail = { minSize: 4 * SIZE_KNOTS[lastKnot]!, minSquares: total / 2 };
 	// An extreme label that the model missed is no loss against the centre.
-	return (
-		faintTail(
-			sides.map((side) => [errors, losses, side]),
-			tail,
-			SHOWS.wild,
-		) ??
-		faintTail(
-			sides.map((side) => [errors, side]),
-			tail,
-			SHOWS.missed,
-		)
-	);
+	const wild = sides.map((side) => [errors, losses, costs, side]);
+	const missed = sides.map((side) => [errors, side]);
+	return faintTail(wild, tail, SHOWS.wild) ?? faintTail(missed, tail, SHOWS.missed);
 }
 
-/**
- * The standard deviations of noise by which a tail must show, from the nearest size that matters outward. Set by simulation,
- * so that noise alone passes about once in ten runs.
- */
-const SHOWS = { wild: [1.6, 2.2, 2.8, 3.2, 3.7], missed: [2.8, 3, 3.3, 3.7] };
-
-/** @param unit converts a sum of sizes to their mean in the label's unit */
-function constantError({ sides }: SignedMoments, unit: number): number | undefined {
-	const [below, above] = [sides[0].first.value, sides[1].first.value];
-	return Math.min(below, above) > Math.max(below, above) / MAX_IMBALANCE ? unit * (below + above) : undefined;
-}
-
-/**
- * Returns R², and the labels' sum of squares by which it divides. The interval is Fieller's, or the delta method's for
- * exact sums of so few or skewed labels that Fieller's may be unbounded.
- */
-function explained(errors: Moments, gains: SignedMoments, labels: SignedMoments, records: Noisy) {
-	// The mean label beats the centre by n times their squared distance.
-	const distance = labels.first.value / records.value;
-	const offCentre = records.value * squared(distance);
-	const ofDistance =
-		4 * squared(distance) * labels.first.variance + squared(squared(distance)) * records.variance;
-	const gained = {
-		value: gains.second.value - offCentre,
-		variance: withSampling(gains.second, gains.fourth, records.value).variance + ofDistance,
-	};
-	const lost = withSampling(errors.second, errors.fourth, records.value);
-	const total = gained.value + lost.value;
-
-	// A total that only just clears its noise has often done so by luck, and the intervals of such runs miss.
-	const isClear = standsOut(total, gained.variance + lost.variance);
-	if (total <= NO_VARIANCE * records.value || (!isClear && records.variance > 0))
-		return { r2: undefined, total };
-
-	const value = Math.min(1, gained.value / total);
-	const [ofGained, ofLost] = [squared(Z_95) * gained.variance, squared(Z_95) * lost.variance];
-	const ofBoth = squared(Z_95) * opposedSampling(errors, gains, labels, records.value);
-	const within = (middle: number, reach: number) => {
-		const r2: Estimated = { value, interval: [Math.min(1, middle - reach), Math.min(1, middle + reach)] };
-		return { r2, total };
-	};
-	if (!isClear) {
-		const variance =
-			squared(1 - value) * ofGained + squared(value) * ofLost - 2 * value * (1 - value) * ofBoth;
-		return within(value, rootOf(variance) / total);
-	}
-
-	// (gained - r total)^2 <= z^2 var((1 - r) gained - r lost), as a r^2 - 2 b r + c <= 0.
-	const a = squared(total) - ofGained - ofLost - 2 * ofBoth;
-	const b = gained.value * total - ofGained - ofBoth;
-	return within(b / a, rootOf(b * b - a * (squared(gained.value) - ofGained)) / a);
-}
-
-/**
- * Returns the sampling covariance of G and E if it is negative, as for an overconfident model, whose large errors are
- * losses. A record's terms add up to its label's squared distance. A positive covariance is left out, which is cautious.
- */
-function opposedSampling(
-	errors: Moments,
-	gains: SignedMoments,
-	labels: SignedMoments,
-	records: number,
-): number {
-	const varianceOf = (value: number, squares: number) =>
-		withSampling({ value, variance: 0 }, squares, records).variance;
-	const ofGains = varianceOf(gains.second.value, gains.fourth);
-	const ofErrors = varianceOf(errors.second.value, errors.fourth);
-	const covariance = (varianceOf(labels.squares, labels.fourth) - ofGains - ofErrors) / 2;
-	return clamp(covariance, -Math.sqrt(ofGains * ofErrors), 0);
-}
-
-/** Adds the sampling variance of a sum, from the sum of its terms' squares. */
-function withSampling({ value, variance }: Noisy, squares: number, records: number): Noisy {
-	return { value, variance: variance + Math.max(0, squares - squared(value) / records) };
+/** Whether a few extreme labels that the model predicts well show faintly, and would raise R² by much. */
+function hasExtremeGains(
+	{ gains, savings, labels }: SizeHistograms,
+	lastKnot: number,
+	total: number,
+): boolean {
+	const witnesses = labels.map((side) => [gains[1], savings[1], side]);
+	const tail = { minSize: 4 * SIZE_KNOTS[Math.max(1, lastKnot)]!, minSquares: total / 2 };
+	return faintTail(witnesses, tail, SHOWS.predicted) !== undefined;
 }
 
 /** Returns a mean in the given unit, and the standard error of its noise. */
-function meanOf(total: Noisy, squares: number, records: Noisy, unit: number): Estimated & { noise: number } {
-	const mean = total.value / records.value;
-	const noisy = { value: total.value, variance: total.variance + squared(mean) * records.variance };
-	const reach = (Z_95 * Math.sqrt(withSampling(noisy, squares, records.value).variance)) / records.value;
+function estimateMean(terms: SizeSum, records: Noisy, unit: number): Estimated & { readonly noise: number } {
+	const noiseVariance = terms.noiseVariance + squared(terms.value / records.value) * records.variance;
+	const widening = squared(1 + SKEW_ALLOWANCE / Math.sqrt(records.value)) - 1;
+	const squares = terms.squares + widening * findSamplingVariance(terms, records.value);
+	const [below, above] = findReaches({ ...terms, noiseVariance, squares }, records.value);
+	const factor = unit / records.value;
 	return {
-		value: unit * mean,
-		interval: [unit * (mean - reach), unit * (mean + reach)],
-		noise: (unit * Math.sqrt(noisy.variance)) / records.value,
+		value: factor * terms.value,
+		interval: [factor * (terms.value - below), factor * (terms.value + above)],
+		noise: factor * Math.sqrt(noiseVariance),
 	};
 }
 
-function nonNegative({ value, interval: [low, high] }: Estimated): Estimated {
+function keepPositive({ value, interval: [low, high] }: Estimated): Estimated {
 	return { value: Math.max(0, value), interval: [Math.max(0, low), high - Math.min(0, value)] };
 }
 
-/** Noise can make a sum of squares negative. */
-function rootOf(squares: number): number {
-	return Math.sqrt(Math.max(0, squares));
+/**
+ * Returns the mean absolute error that the model saves over a constant near the median label. Large labels add about as much
+ * to the errors of both, so the difference is known better than either.
+ */
+function estimateSavings(
+	sizes: SizeHistograms,
+	labels: Sides<SizeSums>,
+	usualKnot: number,
+	records: number,
+): number {
+	const [lost, saved] = estimateSides(sizes.savings, usualKnot);
+	return (saved.first.value - lost.first.value + findBestShift(sizes.labels, labels, records)) / records;
 }
-
-/** A record loses no more than its squared error, so the error's cap holds for losses too. */
-function gainMoments(sides: readonly NoisySums[], errorKnot: number, gainKnot: number): SignedMoments {
-	return signedMoments(sides, gainKnot, Math.min(errorKnot, gainKnot));
-}
-
-function signedMoments(sides: readonly NoisySums[], capKnot: number, capKnotBelow = capKnot): SignedMoments {
-	const [below, above] = [momentsOf(sides[0]!, capKnotBelow), momentsOf(sides[1]!, capKnot)];
-	const difference = (power: "first" | "second") => ({
-		value: above[power].value - below[power].value,
-		variance: above[power].variance + below[power].variance,
-	});
-	return {
-		first: difference("first"),
-		second: difference("second"),
-		fourth: above.fourth + below.fourth,
-		squares: above.second.value + below.second.value,
-		sides: [below, above],
-	};
-}
-
-/** Returns the sum of a power of the knots over a histogram, where every knot above the cap counts as the cap. */
-function cappedSum({ sums, noiseVariance }: NoisySums, capKnot: number, power: 1 | 2 | 4): Noisy {
-	const raised = (size: number) =>
-		power === 1 ? size : power === 2 ? squared(size) : squared(squared(size));
-	const terms = SIZE_KNOTS.map((_, knot) => raised(SIZE_KNOTS[Math.min(knot, capKnot)]!));
-	return {
-		value: sum(terms.map((term, knot) => term * sums[knot]!)),
-		variance: noiseVariance * sum(terms.map(squared)),
-	};
-}
-
-/** Returns the moments of sizes that are capped at a knot. The first two are unbiased, whatever lies beyond it. */
-function momentsOf(histogram: NoisySums, capKnot: number): Moments {
-	// The sums of v (1 - v) give back what linear binning adds to a square.
-	const gaps = SIZE_KNOTS.slice(1, capKnot + 1).map((knot, below) => ({
-		between: histogram.sums[SIZE_KNOTS.length + below]!,
-		square: squared(knot - SIZE_KNOTS[below]!),
-		middle: (knot + SIZE_KNOTS[below]!) / 2,
-	}));
-	const binned = cappedSum(histogram, capKnot, 2);
-	return {
-		first: cappedSum(histogram, capKnot, 1),
-		second: {
-			value: binned.value - sum(gaps.map(({ between, square }) => between * square)),
-			variance: binned.variance + histogram.noiseVariance * sum(gaps.map(({ square }) => squared(square))),
-		},
-		fourth:
-			cappedSum(histogram, capKnot, 4).value -
-			sum(gaps.map(({ between, square, middle }) => 6 * between * square * squared(middle))),
-	};
-}
-
-/** The labels may deviate this much more to one side of a fair centre, as skewed ones do from their median. */
-const MAX_IMBALANCE = 8;
-/** In standard deviations of the noise. A false knot far above the records would ruin the sums, so this is strict. */
-const CERTAIN = 4.5;
-const LIKELY = 2;
-const WINDOW_KNOTS = 3;
 
 /**
- * Returns the highest knot that likely holds records, within a run of knots that certainly does.
- * @returns undefined if no run stands out from the noise
+ * Returns by how much the best constant that lies a knot away from the centre changes the sum of absolute errors. Moving a
+ * constant by c to one side adds c to every distance, and then takes twice min(size, c) from those on that side.
  */
-function highestKnot({ sums, noiseVariance }: NoisySums): number | undefined {
-	const counts = sums.slice(0, SIZE_KNOTS.length);
-	const deviation = Math.sqrt(noiseVariance);
-	const knot = counts.findLastIndex((count, knot) => {
-		const run = counts.slice(Math.max(0, knot + 1 - WINDOW_KNOTS), knot + 1);
-		const isCertain = count > CERTAIN * deviation || sum(run) > CERTAIN * deviation * Math.sqrt(run.length);
-		return isCertain && count > LIKELY * deviation;
+function findBestShift(histograms: Sides<NoisySums>, sides: Sides<SizeSums>, records: number): number {
+	const changes = histograms.flatMap(({ sums, noiseVariance }, side) => {
+		const knots = SIZE_KNOTS.slice(0, noiseVariance === 0 ? undefined : sides[side]!.lastKnot + 4);
+		return knots.map((shift) => {
+			const terms = knots.map((size) => 2 * Math.min(size, shift));
+			const change = records * shift - dot(terms, sums);
+			return change + LUCK_DEVIATIONS * Math.sqrt(noiseVariance * dot(terms, terms)) < 0 ? change : 0;
+		});
 	});
-	return knot < 0 ? undefined : knot;
+	return Math.min(...changes);
 }

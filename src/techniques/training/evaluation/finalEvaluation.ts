@@ -34,6 +34,7 @@ import { organizationCosts } from "../../../privacy/budget/units.ts";
 import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
 import { releaseEvent, releasesPerPerson, type SitesChoice } from "../../../privacy/planning/severalSites.ts";
 import { slackEpsilon } from "../../../privacy/slack.ts";
+import { describeEdition } from "./editionShape.ts";
 import { type EvaluationKeys, hasFullMetrics, isFinalEvaluation, MAXIMUM_ROOM } from "./evaluationBudget.ts";
 import { MAX_TEST_RECORDS, STEPS, WIDE_MARGIN } from "./exactEvaluation.ts";
 import { metricsOf, namedMean, type RoundMetrics } from "./metrics.ts";
@@ -115,9 +116,11 @@ export function qualityShapeOf(
 ): QualityShape | undefined {
 	const { label } = spec.data.description;
 	if (!hasFullMetrics(spec) || label.kind === "none") return undefined;
-	return label.kind === "class"
-		? { classes: label.classes.length, width: 1 }
-		: { classes: 0, width: label.bounds[1] - label.bounds[0] };
+	const shape =
+		label.kind === "class"
+			? { classes: label.classes.length, width: 1 }
+			: { classes: 0, width: label.bounds[1] - label.bounds[0] };
+	return { ...shape, ...describeEdition(spec) };
 }
 
 /** Whether a round sums a quality tally. */

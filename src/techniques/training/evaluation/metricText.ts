@@ -23,10 +23,12 @@ export interface ShownMetrics {
 	readonly lossAtCap?: boolean | undefined;
 	readonly notFinite?: readonly string[] | undefined;
 	readonly notMeasured?: readonly string[] | undefined;
-	/** Present if the intervals of basic metrics include sampling error. */
+	/** Present if the intervals include sampling error. Full metrics of earlier editions include it too. */
 	readonly coversSampling?: boolean | undefined;
 	/** Present if the metrics are full, and their intervals include sampling error. */
 	readonly testRecords?: number | undefined;
+	/** Present if each person counts once, with the mean of their rows. */
+	readonly countsPersons?: boolean | undefined;
 	readonly auc?: number | undefined;
 	readonly aucInterval?: Interval | undefined;
 	readonly majorityAccuracy?: number | undefined;
@@ -42,7 +44,7 @@ export interface ShownMetrics {
 	readonly r2?: number | undefined;
 	readonly r2Interval?: Interval | undefined;
 	readonly baselineError?: number | undefined;
-	/** Present if a regression's full metrics have noise, and so are those of capped records. */
+	/** Present if a regression's metrics are those of capped records, as version 0.4.0 measures them with noise. */
 	readonly errorCap?: number | undefined;
 	readonly gainCap?: number | undefined;
 	readonly extremeError?: number | undefined;
@@ -57,15 +59,31 @@ export interface ShownMetrics {
 		| undefined;
 }
 
-const LOSS_FIELDS = ["evaluationLoss", "evaluationLossInterval"];
+const LOSS_FIELDS = /^evaluationLoss/;
 const SCORE_FIELDS =
 	/^(accuracy|mean|auc|majorityAccuracy|baseline|observedRate|roc|calibration|r2|bias|extremeError|namedMetrics)/;
 
-/** Removes the metrics that are marked as mostly noise. The RPC returns them, because programs rely on the fields. */
+/** Caps on the errors distort these by an unknown amount. */
+const DISTORTED_FIELDS = /^(r2|bias|meanPrediction|meanLabel|baselineError|extremeError|evaluationLoss)/;
+const RANKING_FIELDS = /^(auc|roc)/;
+/** An AUC whose interval reaches beyond both of these says nothing. */
+const EMPTY_AUC = { low: 0.2, high: 0.9 };
+
+/**
+ * Removes the metrics that are mostly noise, or that do not estimate what their names say. The RPC returns them, because
+ * programs rely on the fields.
+ */
 export function informative<Metrics extends ShownMetrics>(metrics: Metrics): Metrics {
-	const { tooNoisy, lossTooNoisy } = metrics;
-	if (!tooNoisy && !lossTooNoisy) return metrics;
-	const isHidden = (name: string) => LOSS_FIELDS.includes(name) || (tooNoisy && SCORE_FIELDS.test(name));
+	const { tooNoisy, lossTooNoisy, errorCap, aucInterval } = metrics;
+	const hidden = [
+		(tooNoisy || lossTooNoisy) && LOSS_FIELDS,
+		tooNoisy && SCORE_FIELDS,
+		errorCap !== undefined && DISTORTED_FIELDS,
+		aucInterval && aucInterval[0] < EMPTY_AUC.low && aucInterval[1] > EMPTY_AUC.high && RANKING_FIELDS,
+	].filter((fields) => fields instanceof RegExp);
+	if (hidden.length === 0) return metrics;
+
+	const isHidden = (name: string) => hidden.some((fields) => fields.test(name));
 	return Object.fromEntries(Object.entries(metrics).filter(([name]) => !isHidden(name))) as Metrics;
 }
 
@@ -147,10 +165,9 @@ export function scoreText(metrics: ShownMetrics): string | undefined {
 
 /** The AUC or R² of a final evaluation, to follow its score. */
 function skillText(metrics: ShownMetrics): string {
-	const { auc, aucInterval, r2, r2Interval } = metrics;
+	const { auc, aucInterval, r2, r2Interval } = informative(metrics);
 	if (auc !== undefined) return `  AUC ${estimateText(auc, aucInterval)}`;
-	const scope = capText(metrics);
-	return r2 === undefined ? scope : `  R² ${estimateText(r2, r2Interval)}${scope}`;
+	return r2 === undefined ? capText(metrics) : `  R² ${estimateText(r2, r2Interval)}`;
 }
 
 /** All metrics on one line; undefined where there are none. */

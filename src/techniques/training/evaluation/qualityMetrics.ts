@@ -1,11 +1,13 @@
 /**
  * Converts the summed quality tally of a final evaluation to a round's metrics. They are certified, so a change to these
- * numbers needs a new value of `training.finalMetrics`.
+ * numbers needs a new edition (src/jobs/edition.ts).
  */
 import { classQualityOf, outcomesOf } from "../../../learning/measures/quality/classQuality.ts";
 import type { QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
-import { valueQualityOf, valueRecordsOf } from "../../../learning/measures/quality/valueQuality.ts";
+import { deriveCappedQuality } from "../../../learning/measures/quality/released/cappedQuality.ts";
+import { countValueRecords, estimateValueQuality } from "../../../learning/measures/quality/valueQuality.ts";
 import { type Estimated, mapped, Z_95 } from "../../../learning/measures/shares.ts";
+import { clamp } from "../../../statistics/clamp.ts";
 import { MAX_LOSS_WIDTH, MAX_SCORE_WIDTH, type RoundMetrics } from "./metrics.ts";
 
 type Metrics = Record<string, number | undefined>;
@@ -26,6 +28,8 @@ export function qualityMetrics(
 			? valueMetrics(tally, noiseVariance, labelUnit, centre)
 			: classMetrics(tally, noiseVariance);
 	if (metrics === undefined) return noiseVariance > 0 ? { tooNoisy: 1 } : {};
+	if (tally.shape.edition !== undefined) metrics.coversSampling = 1;
+	if (tally.shape.isByPerson) metrics.countsPersons = 1;
 	// Adding 0 turns -0 into 0, which has one encoding.
 	return Object.fromEntries(
 		Object.entries(metrics).flatMap(([name, value]) => (Number.isFinite(value) ? [[name, value! + 0]] : [])),
@@ -67,16 +71,21 @@ function valueMetrics(
 	labelUnit: number,
 	centre: number | undefined,
 ): Metrics | undefined {
-	const quality = valueQualityOf(tally, noiseVariance);
+	const derive = tally.shape.edition === undefined ? deriveCappedQuality : estimateValueQuality;
+	const quality = derive(tally, noiseVariance);
 	if (quality === undefined) return undefined;
 
 	const { meanSquaredError, baselineError } = quality;
 	const loss = mapped(meanSquaredError, (error) => error / (labelUnit * labelUnit));
+	const { lowestLabel, width } = tally.shape;
+	const toLabel = (offset: number) =>
+		lowestLabel === undefined ? centre! + offset : clamp(centre! + offset, lowestLabel, lowestLabel + width);
 	return {
-		records: Math.round(valueRecordsOf(tally, noiseVariance).value),
+		records: Math.round(countValueRecords(tally, noiseVariance).value),
 		...withBounds("error", quality.meanAbsoluteError),
 		...(noiseVariance > 0 && { errorMargin: quality.errorNoise }),
 		...lossMetrics(loss, noiseVariance > 0),
+		...(quality.isTailDecisive && { lossTooNoisy: 1 }),
 		...withBounds("r2", quality.r2),
 		baselineError,
 		errorCap: quality.caps?.error,
@@ -84,14 +93,8 @@ function valueMetrics(
 		extremeError: quality.extremeError,
 		...withBounds("bias", quality.bias),
 		...(centre !== undefined && {
-			...withBounds(
-				"meanPrediction",
-				mapped(quality.predictionOffset, (offset) => centre + offset),
-			),
-			...withBounds(
-				"meanLabel",
-				mapped(quality.labelOffset, (offset) => centre + offset),
-			),
+			...withBounds("meanPrediction", mapped(quality.predictionOffset, toLabel)),
+			...withBounds("meanLabel", mapped(quality.labelOffset, toLabel)),
 		}),
 	};
 }

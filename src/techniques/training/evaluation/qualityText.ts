@@ -2,6 +2,7 @@
 import type { Interval } from "../../../statistics/presentation/digits.ts";
 import {
 	accuracyText,
+	basicIntervalNote,
 	capText,
 	errorText,
 	estimateText,
@@ -51,23 +52,27 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 	): QualityRow[] =>
 		model === undefined ? [] : [{ measure, model, baseline: baseline && `${baseline}, ${source}` }];
 	const rounded = (value: number | undefined) => (value === undefined ? undefined : threeDigits(value));
-	const scope = capText(metrics);
 	if (metrics.meanError !== undefined)
 		return [
-			...row(`R²${scope}`, estimateText(r2, r2Interval), "0", "the mean label"),
-			...row(`mean absolute error${scope}`, errorText(metrics), rounded(baselineError), "a typical label"),
+			...row("R²", estimateText(r2, r2Interval), "0", "the mean label"),
+			...row(
+				`mean absolute error${capText(metrics)}`,
+				errorText(metrics),
+				rounded(baselineError),
+				"predicting a typical label",
+			),
 			...(metrics.meanLabel === undefined
 				? row(
-						`mean of prediction less label${scope}`,
+						"mean of prediction less label",
 						estimateText(metrics.bias, metrics.biasInterval),
 						"0",
 						"no bias",
 					)
 				: row(
-						`mean prediction${scope && ", extremes capped"}`,
+						"mean prediction",
 						estimateText(metrics.meanPrediction, metrics.meanPredictionInterval),
 						estimateText(metrics.meanLabel, metrics.meanLabelInterval),
-						`the mean label${scope && ", capped alike"}`,
+						"the mean label",
 					)),
 		];
 	const risk = ofRarerClass(metrics, label);
@@ -139,23 +144,28 @@ export function intervalNote(
 	metrics: ShownMetrics,
 	{ hasNoise, unit = "record" }: { readonly hasNoise: boolean; readonly unit?: string | undefined },
 ): string {
-	const { testRecords, accuracyInterval, meanErrorInterval, meanError } = informative(metrics);
+	const { testRecords, accuracyInterval, meanErrorInterval, meanError, countsPersons, coversSampling } =
+		informative(metrics);
+	if (testRecords === undefined) return basicIntervalNote(metrics, hasNoise);
 	if ((accuracyInterval ?? meanErrorInterval) === undefined) return "";
-	if (testRecords === undefined)
-		return "The intervals cover the noise in the metrics. The sampling error of the test set is not included.";
-	const tested = `test ${unit === "person" ? "persons" : "records"}`;
-	const cap = meanError === undefined ? " A record adds at most 8 to the log loss." : "";
+
+	const tested = `test ${countsPersons || unit === "person" ? "persons" : "records"}`;
+	const isLossCapped = meanError === undefined && (hasNoise || !coversSampling);
+	const cap = isLossCapped ? " A record adds at most 8 to the log loss." : "";
 	if (!hasNoise)
 		return `The 95 % intervals cover the sampling error of ${testRecords.toLocaleString("en")} ${tested}.${cap}`;
 	const count = Number(testRecords.toPrecision(2)).toLocaleString("en");
-	return `The 95 % intervals cover the privacy noise and the sampling error of about ${count} ${tested}.${cap}${capNote(metrics)}`;
+	return `The 95 % intervals cover the privacy noise and the sampling error of about ${count} ${tested}.${cap}${describeTail(metrics)}`;
 }
 
-function capNote({ errorCap }: ShownMetrics): string {
-	if (errorCap === undefined) return "";
-	return ` Rare extremes hide in the noise, so an error counts as at most ${threeDigits(errorCap)}, and extreme labels are capped too. Without these caps, R² could be much lower or higher.`;
+/** Says how the metrics of a regression with noise treat its largest errors. */
+function describeTail({ meanError, errorCap }: ShownMetrics): string {
+	if (meanError === undefined) return "";
+	if (errorCap !== undefined) return ` Each error counts as at most ${threeDigits(errorCap)}.`;
+	return " The noise hides the few largest errors, so they are estimated from the others. A few outliers far beyond all other errors can go unnoticed.";
 }
 
+const EXACT_R2 = "`althing model evaluate` measures it exactly on this node's test records.";
 const ADVICE = "More records, fewer columns, tighter bounds or a larger epsilon may help.";
 /** A model whose interval ends below this lead over its baseline is of no use. */
 const USEFUL_LEAD = { auc: 0.1, r2: 0.05, accuracy: 0.05 };
@@ -168,7 +178,7 @@ const MAJORITY_REACH = 1.5;
 const MAX_LOSS_FACTOR = 1.1;
 /** The mean predicted risk may be off by this factor before a warning. */
 const MAX_RISK_FACTOR = 1.15;
-/** A regression may be off in one direction by this share of its mean error. Capping a skewed error shifts it by less. */
+/** A regression may be off in one direction by this share of its mean error. */
 const MAX_BIAS = 0.25;
 
 /** Returns warnings unless the model clearly beats its baseline, and if its predictions are clearly off. */
@@ -178,7 +188,7 @@ export function verdictsOn(given: ShownMetrics, label?: ShownLabel): string[] {
 	const verdicts =
 		metrics.meanError === undefined
 			? [skillVerdict(metrics, label), lossVerdict(metrics), calibrationVerdict(metrics, label)]
-			: [regressionVerdict(metrics), extremeVerdict(metrics), biasVerdict(metrics)];
+			: [regressionVerdict(metrics), biasVerdict(metrics)];
 	return verdicts.filter((one) => one !== undefined);
 }
 
@@ -223,22 +233,33 @@ function widened([low, high]: Interval): Interval {
 }
 
 function regressionVerdict(metrics: ShownMetrics): string | undefined {
-	const { r2, r2Interval } = metrics;
-	if (r2Interval === undefined)
-		return "R² is unknown: the test set is too small for the noise, a few extreme labels or predictions may outweigh all others, or the label is constant.";
-	const standing = standingOf(r2Interval, 0, USEFUL_LEAD.r2);
-	const [rival, figure] = [
-		"predicting the mean label",
-		`R² ${estimateText(r2, r2Interval)}${capText(metrics)}`,
-	];
-	if (metrics.errorCap !== undefined && (standing === "no better" || standing === "barely better"))
-		return `On ordinary records, the model gains little or nothing over ${rival}: ${figure}. The noise hides whether it predicts rare extreme labels. ${ADVICE}`;
-	return verdict(standing, rival, figure);
+	const { r2, r2Interval, errorCap, extremeError } = metrics;
+	if (r2Interval !== undefined) {
+		const standing = standingOf(r2Interval, 0, USEFUL_LEAD.r2);
+		const [rival, figure] = ["predicting the mean label", `R² ${estimateText(r2, r2Interval)}`];
+		if (metrics.meanErrorMargin !== undefined && (standing === "no better" || standing === "barely better"))
+			return `On ordinary records, the model gains little or nothing over ${rival}: ${figure}. The noise hides whether it predicts rare extreme labels. ${ADVICE}`;
+		return verdict(standing, rival, figure);
+	}
+
+	const comparison = (errorCap ?? extremeError) === undefined ? compareErrors(metrics) : "";
+	return `R² is not shown, because ${explainMissingR2(metrics)}.${comparison} ${EXACT_R2}`;
 }
 
-function extremeVerdict({ extremeError }: ShownMetrics): string | undefined {
-	if (extremeError === undefined) return undefined;
-	return `A few predictions seem to be off by about ${Number(extremeError.toPrecision(1))}, though noise can also look like this. Without the cap, they would lower R² by a third or more. \`althing model evaluate\` measures it exactly on this node's test records.`;
+function explainMissingR2({ errorCap, extremeError, lossTooNoisy }: ShownMetrics): string {
+	if (errorCap !== undefined)
+		return "this job measured it as version 0.4.0 does, which overstates it for a skewed label";
+	if (extremeError !== undefined)
+		return `a few predictions seem to be off by about ${Number(extremeError.toPrecision(1))}, although noise can also look like this`;
+	if (lossTooNoisy) return "it depends on the few largest errors and labels, which the noise hides";
+	return "the labels vary too little to be told from the noise or from a constant";
+}
+
+/** The baseline has no interval, but it shares most of the error's uncertainty. */
+function compareErrors({ meanError = 0, baselineError }: ShownMetrics): string {
+	if (baselineError === undefined) return "";
+	if (meanError < baselineError) return " Compare the mean absolute error with its baseline instead.";
+	return " The mean absolute error is no lower than its baseline, which can also happen to a useful model of a skewed label's mean.";
 }
 
 function biasVerdict({ bias, biasInterval, meanError }: ShownMetrics): string | undefined {

@@ -30,7 +30,9 @@ export async function networkTally(
 ): Promise<CellSum> {
 	const { spec, plan, trainer } = site;
 	const shape = plan.final!.quality!;
-	const { train, heldOut } = inUnitOf(spec, site.data);
+	const inUnit = inUnitOf(spec, site.data);
+	const { train } = inUnit;
+	const { heldOut } = shape.isByPerson ? site.data : inUnit;
 	const shared = globalModels(plan, state)[0]!;
 	// Only a personal model may depend on the training set.
 	const parameters =
@@ -59,7 +61,11 @@ export async function networkTally(
 		heldOut.labels.subarray(0, heldOut.rows),
 		(label) => factor * label + offset,
 	);
-	const sum = startQualitySum(shape, centre, "unit" in spec.privacy && spec.privacy.unit === "person");
+	const sum = startQualitySum(
+		shape,
+		centre,
+		shape.isByPerson ?? ("unit" in spec.privacy && spec.privacy.unit === "person"),
+	);
 	sum.add({ rows: heldOut.rows, personStarts: heldOut.personStarts, fields: { outputs, labels } });
 	return sum.result();
 }

@@ -19,7 +19,7 @@ import { treeRecordCap } from "../job/treeJob.ts";
 import { addScores, applyLink } from "../model/treeModel.ts";
 import { type Example, gridFor, NEWTON_FACTOR, onGrid, type Step, sumOfSquares } from "../state/step.ts";
 import { decodeTree, type TreeState } from "../state/treeState.ts";
-import { forEachUnit } from "./units.ts";
+import { forEachUnit, type PersonRows } from "./units.ts";
 
 /** The log loss of a probability that is 0 in double precision. The sums have room for a mean of {@link LOSS_BOUND}. */
 const MAX_UNCAPPED_LOSS = 745;
@@ -102,9 +102,9 @@ export class Examples {
 	}
 
 	/** Returns the predictions for all records, or for the rows drawn of each person, in the label's unit. */
-	predicted(step: Step, state: TreeState): QualityRecords {
+	predicted(step: Step, state: TreeState, person: PersonRows | undefined): QualityRecords {
 		this.#follow(step, state);
-		const { task, outputs: width, person, spec } = this.#table;
+		const { task, outputs: width, spec } = this.#table;
 		const { centre, spread } = state.output;
 		const { factor, offset } = unitOf(spec.data.description) ?? { factor: 1, offset: 0 };
 		const inUnit = (value: number) => factor * value + offset;

@@ -2,6 +2,7 @@
  * A participant's exact sums for one round, collected in memory or block by block. They never leave the node.
  */
 
+import { MAX_ROWS_PER_PERSON } from "../../../jobs/keys/personLimits.ts";
 import { reportsLosses } from "../../../jobs/keys/selectionChoice.ts";
 import { type QualityShape, QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
 import { VALUE_STEPS } from "../../../privacy/kernel/cells.ts";
@@ -15,12 +16,15 @@ import type { TreeState } from "../state/treeState.ts";
 import type { Examples } from "./examples.ts";
 import { evaluates, stepOf } from "./schedule.ts";
 import { METRIC_COUNT } from "./treePlan.ts";
+import type { PersonRows } from "./units.ts";
 
 export class RoundSums {
 	/** Whether the round uses the training records. Every round does except the final evaluation. */
 	readonly needsTraining: boolean;
 	/** Whether the round uses the test set. */
 	readonly needsHeldOut: boolean;
+	/** Present if the test set must be grouped by person. */
+	readonly testPersons: PersonRows | undefined;
 	readonly #state: TreeState;
 	readonly #step: Step;
 	readonly #histograms: Float64Array;
@@ -35,6 +39,7 @@ export class RoundSums {
 		this.needsHeldOut = !this.needsTraining || evaluates(training, round) || reportsLosses(selection);
 		const quality = this.needsTraining ? undefined : qualityShapeOf(table.spec);
 		this.#quality = quality;
+		this.testPersons = table.person ?? (quality?.isByPerson && { rowsPerPerson: MAX_ROWS_PER_PERSON });
 		this.#figures = quality ? new QualityTally(quality).sums : new Float64Array(METRIC_COUNT);
 		this.#state = state;
 		this.#step = stepOf(table, state);
@@ -51,7 +56,11 @@ export class RoundSums {
 
 	addHeldOut(examples: Examples): void {
 		if (this.#quality !== undefined) {
-			const { predictions, personStarts, centre } = examples.predicted(this.#step, this.#state);
+			const { predictions, personStarts, centre } = examples.predicted(
+				this.#step,
+				this.#state,
+				this.testPersons,
+			);
 			const sum = startQualitySum(this.#quality, centre, personStarts !== undefined);
 			sum.add({ rows: predictions.labels.length, personStarts, fields: predictions });
 			for (const [i, total] of sum.result().totals.entries()) this.#figures[i]! += total / VALUE_STEPS;

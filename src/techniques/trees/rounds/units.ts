@@ -4,6 +4,8 @@ import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import { drawRows, noPerson, personCount } from "../../../data/persons/drawRows.ts";
 import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
 
+export type PersonRows = Pick<PersonBounds, "rowsPerPerson">;
+
 /**
  * Visits a fresh Poisson sample of the units.
  * @param person undefined if each record is a unit
@@ -12,7 +14,7 @@ import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
  */
 export function forEachUnit(
 	records: Rows,
-	person: PersonBounds | undefined,
+	person: PersonRows | undefined,
 	samplingRate: number,
 	visit: (rows: Int32Array) => void,
 ): void {

@@ -12,7 +12,7 @@ import {
 	QualityTally,
 } from "../../../../src/learning/measures/quality/qualityTally.ts";
 import { ROC_RATES } from "../../../../src/learning/measures/quality/scoreCurves.ts";
-import { valueQualityOf } from "../../../../src/learning/measures/quality/valueQuality.ts";
+import { estimateValueQuality } from "../../../../src/learning/measures/quality/valueQuality.ts";
 import type { Estimated } from "../../../../src/learning/measures/shares.ts";
 import { mapTotals } from "../../../../src/privacy/kernel/encodeCells.ts";
 import { normalQuantile } from "../../../../src/statistics/normal.ts";
@@ -34,7 +34,7 @@ const sigmoid = (logOdds: number) => 1 / (1 + Math.exp(-logOdds));
 const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
 function tallied(predictions: Predictions, width = 1, centre = 0): QualityTally {
-	const tally = new QualityTally({ classes: predictions.classes, width }, STEPS);
+	const tally = new QualityTally({ classes: predictions.classes, width, edition: 5 }, STEPS);
 	tally.add({ predictions, centre });
 	return tally;
 }
@@ -78,7 +78,7 @@ it("takes logarithms with arithmetic alone", () => {
 it.each(cases)("gives scikit-learn's measures with $classes classes", (predictions) => {
 	const { measures } = predictions;
 	if (predictions.classes === 0) {
-		const { r2, meanAbsoluteError } = valueQualityOf(tallied(predictions, 1600, 20), 0)!;
+		const { r2, meanAbsoluteError } = estimateValueQuality(tallied(predictions, 1600, 20), 0)!;
 		expect(r2!.value).toBeCloseTo(measures.r2!, 4);
 		expect(meanAbsoluteError.value).toBeCloseTo(measures.meanAbsoluteError!, 3);
 		return;
@@ -138,9 +138,11 @@ it("has no AUC for one class, or for more classes than it ranks", () => {
 
 it("has no R² for a constant label, and no measure for records that the noise hides", () => {
 	expect(
-		valueQualityOf(tallied({ classes: 0, outputs: [1, 3], labels: [2, 2] }, 10, 2), 0)!.r2,
+		estimateValueQuality(tallied({ classes: 0, outputs: [1, 3], labels: [2, 2] }, 10, 2), 0)!.r2,
 	).toBeUndefined();
-	expect(valueQualityOf(tallied({ classes: 0, outputs: [1, 3], labels: [2, 5] }, 10), 9)).toBeUndefined();
+	expect(
+		estimateValueQuality(tallied({ classes: 0, outputs: [1, 3], labels: [2, 5] }, 10), 9),
+	).toBeUndefined();
 	expect(classQualityOf(tallied(risks(3, 0)), 9)).toBeUndefined();
 });
 
@@ -155,7 +157,7 @@ it("lets no record or person add more than the sensitivity, whatever the model p
 			(classes, rows, centre) => {
 				const outputs = rows.flatMap((one) => one.outputs.slice(0, widthOf({ classes })));
 				const labels = rows.map(({ label }) => label % (classes || 12));
-				const tally = new QualityTally({ classes, width: 11 }, STEPS);
+				const tally = new QualityTally({ classes, width: 11, edition: 5 }, STEPS);
 				tally.add({
 					predictions: { classes, outputs, labels },
 					personStarts: Uint32Array.of(0, rows.length),
@@ -274,19 +276,47 @@ it("keeps the AUC's interval narrow for smooth scores", () => {
 	expect(interval[1] - interval[0]).toBeLessThan(0.014);
 });
 
-it("keeps R² informative for a log-normal label whose bounds are 16 times too wide", { tags: "slow" }, () => {
-	const prices = (rows: number) =>
-		drawn(0, rows, () => {
-			const logPrice = 0.9 * normal();
-			return [Math.exp(logPrice + 0.045), Math.exp(logPrice + 0.3 * normal())];
-		});
-	const truth = measure(prices(300_000)).r2!;
+function drawPrices(rows: number) {
+	return drawn(0, rows, () => {
+		const logPrice = 0.9 * normal();
+		return [Math.exp(logPrice + 0.045), Math.exp(logPrice + 0.3 * normal())];
+	});
+}
+
+it("keeps the R² of a strong model of a log-normal label whose bounds are 16 times too wide", {
+	tags: "slow",
+}, () => {
+	const truth = measure(drawPrices(200_000)).r2!;
 	const runs = Array.from(
-		{ length: 200 },
-		() => valueQualityOf(...noised(tallied(prices(1000), 16 * 40, 1)))!.r2,
+		{ length: 40 },
+		() => estimateValueQuality(...noised(tallied(drawPrices(4000), 16 * 40, 1)))!.r2,
 	).filter((r2) => r2 !== undefined);
-	expect(runs.length).toBeGreaterThan(190);
-	// The caps take about 0.05 from this R². verdicts.test.ts checks the coverage of the capped one.
-	expect(mean(runs.map(({ value }) => Math.abs(value - truth)))).toBeLessThan(0.08);
-	expect(mean(runs.map(({ interval }) => Number(interval[0] > 0.55)))).toBeGreaterThan(0.75);
+	expect(runs.length).toBeGreaterThan(30);
+	expect(coverage(runs, truth)).toBeGreaterThan(0.9);
+	expect(mean(runs.map(({ value }) => Math.abs(value - truth)))).toBeLessThan(0.05);
+});
+
+it("gives a useful AUC from the test set of 2,000 patients with 5 % events", { tags: "slow" }, () => {
+	const drawPatients = (rows: number) => drawn(2, rows, () => calibrated(-4 + 1.65 * normal()));
+	const truth = measure(drawPatients(100_000)).auc!;
+	const runs = Array.from({ length: 100 }, () => classQualityOf(...noised(tallied(drawPatients(400))))!.auc);
+	const shown = runs.filter((auc) => auc !== undefined);
+	expect(shown.length).toBeGreaterThanOrEqual(95);
+	expect(coverage(shown, truth)).toBeGreaterThanOrEqual(0.9);
+	expect(mean(shown.map(({ interval }) => interval[1] - interval[0]))).toBeLessThan(0.4);
+});
+
+it.each<[string, Draw]>([
+	[
+		"an inverted model",
+		() => ((logOdds) => [sigmoid(-7 - logOdds), calibrated(logOdds)[1]])(1.3 * normal() - 3.6),
+	],
+	[
+		"a risk that rises at both ends",
+		() => ((x) => [sigmoid(x - 3), calibrated(Math.max(1.5 * x, -0.9 * x) - 3.9)[1]])(normal()),
+	],
+	["a rare first class", () => calibrated(4 + 1.6 * normal())],
+])("covers the AUC of few cases with %s", { tags: "slow" }, (_, draw) => {
+	const runs = Array.from({ length: 60 }, () => classQualityOf(...noised(tallied(drawn(2, 600, draw))))!.auc);
+	expect(coverage(runs, measure(drawn(2, 100_000, draw)).auc!)).toBeGreaterThan(0.86);
 });

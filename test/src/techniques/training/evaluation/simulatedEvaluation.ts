@@ -2,7 +2,10 @@
 import { evaluationView } from "../../../../../node/models/evaluationView.ts";
 import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
 import type { Predictions } from "../../../../../src/learning/measures/predictions.ts";
-import { QualityTally } from "../../../../../src/learning/measures/quality/qualityTally.ts";
+import {
+	type QualityShape,
+	QualityTally,
+} from "../../../../../src/learning/measures/quality/qualityTally.ts";
 import { mapTotals } from "../../../../../src/privacy/kernel/encodeCells.ts";
 import { qualityMetrics } from "../../../../../src/techniques/training/evaluation/qualityMetrics.ts";
 
@@ -25,44 +28,13 @@ export function drawn(classes: number, rows: number, draw: () => [output: number
 	};
 }
 
-/** Returns a function that computes a regression's measures on capped records from their definition. */
-export function cappedMeasures({ outputs, labels }: ReturnType<typeof drawn>, centre = 0) {
-	const within = (value: number, cap: number) => Math.max(-cap, Math.min(cap, value));
-	const measured = (errorCap: number, gainCap: number) => {
-		const [errors, offsets] = [labels.map((y, row) => outputs[row]! - y), labels.map((y) => y - centre)];
-		const capped = errors.map((error) => within(error, errorCap));
-		const offset = mean(offsets.map((one) => within(one, Math.max(errorCap, gainCap))));
-		const gain =
-			mean(
-				offsets.map((one, row) =>
-					within(Math.max(-(errorCap ** 2), one ** 2 - errors[row]! ** 2), gainCap ** 2),
-				),
-			) -
-			offset ** 2;
-		return {
-			r2: gain / (gain + mean(capped.map((error) => error ** 2))),
-			meanError: mean(capped.map(Math.abs)),
-			bias: mean(capped),
-			meanLabel: centre + offset,
-			meanPrediction: centre + offset + mean(capped),
-		};
-	};
-	const known = new Map<string, ReturnType<typeof measured>>();
-	return ({
-		errorCap = Infinity,
-		gainCap = Infinity,
-	}: {
-		errorCap?: number | undefined;
-		gainCap?: number | undefined;
-	}) => {
-		const key = `${errorCap} ${gainCap}`;
-		if (!known.has(key)) known.set(key, measured(errorCap, gainCap));
-		return known.get(key)!;
-	};
-}
+type Options = Partial<QualityShape> & { multiplier?: number; centre?: number };
 
-export function shown(predictions: Predictions, { multiplier = 2.2, width = 1, centre = 0 } = {}) {
-	const tally = new QualityTally({ classes: predictions.classes, width }, 2 ** 18);
+export function shown(
+	predictions: Predictions,
+	{ multiplier = 2.2, width = 1, centre = 0, ...more }: Options = {},
+) {
+	const tally = new QualityTally({ classes: predictions.classes, width, edition: 5, ...more }, 2 ** 18);
 	tally.add({ predictions, centre });
 	const deviation = multiplier * Math.sqrt(tally.squaredNorm);
 	if (deviation > 0)

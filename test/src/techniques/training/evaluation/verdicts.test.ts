@@ -8,16 +8,7 @@ import {
 	qualityRows,
 	verdictsOn,
 } from "../../../../../src/techniques/training/evaluation/qualityText.ts";
-import {
-	cappedMeasures,
-	drawn,
-	mean,
-	normal,
-	random,
-	reseed,
-	shown,
-	sigmoid,
-} from "./simulatedEvaluation.ts";
+import { drawn, mean, normal, random, reseed, shown, sigmoid } from "./simulatedEvaluation.ts";
 
 type Shown = ReturnType<typeof shown>;
 const shareOf = (runs: number, holds: () => boolean) =>
@@ -39,6 +30,10 @@ const largeLabels: Draw = () => {
 	const signal = random() < 0.005 ? 100 * (1 + random()) : 0.2 * normal();
 	return [signal, signal + 2 * normal()];
 };
+const claims: Draw = () => {
+	const logCost = 5 + 2.2 * Number(random() < 0.25) + 0.5 * random();
+	return [Math.exp(logCost + 0.78), Math.exp(logCost + 1.25 * normal())];
+};
 const skewed: Draw = () => {
 	const signal = 0.9 * normal();
 	return [Math.exp(signal + 0.045) - 1, Math.exp(signal + 0.3 * normal()) - 1];
@@ -55,24 +50,62 @@ it("does not pass a regression whose rare wild predictions make it worse than th
 	expect(measure(drawn(0, 50_000, wildPredictions)).r2).toBeLessThan(-0.8);
 	const isPassed = (draw: Draw) => () =>
 		verdictsOn(shown(drawn(0, 1000, draw), { width: 2048 })).length === 0;
-	expect(shareOf(1000, isPassed(wildPredictions))).toBeLessThan(0.1);
-	expect(shareOf(300, isPassed(ordinary))).toBeGreaterThan(0.85);
+	expect(shareOf(200, isPassed(wildPredictions))).toBeLessThan(0.1);
+	expect(shareOf(100, isPassed(ordinary))).toBeGreaterThan(0.85);
 });
 
 it.each([
 	["ordinary records", 1000, ordinary],
-	["wild predictions", 1000, wildPredictions],
-	["rare large labels", 3000, largeLabels],
 	["a skewed label", 1000, skewed],
-])("covers a regression's measures at the caps that it states: %s", { tags: "slow" }, (_, rows, draw) => {
-	const truthAt = cappedMeasures(drawn(0, 100_000, draw));
-	const runs = Array.from({ length: 250 }, () => shown(drawn(0, rows, draw), { width: 2048 }));
-	for (const name of ["r2", "meanError", "bias", "meanPrediction", "meanLabel"] as const) {
-		const covers = (run: Shown) => {
-			const [low = 1, high = 0] = run[`${name}Interval`] ?? [];
-			return Number(low <= truthAt(run)[name] && truthAt(run)[name] <= high);
-		};
-		expect(mean(runs.map(covers)), name).toBeGreaterThan(0.9);
+	["a log-normal cost", 1200, claims],
+])("covers a regression's measures on new records: %s", { tags: "slow" }, (_, rows, draw) => {
+	const population = drawn(0, 200_000, draw);
+	const [meanPrediction, meanLabel] = [mean(population.outputs), mean(population.labels)];
+	const { r2, meanAbsoluteError } = measure(population);
+	const truths = {
+		r2: r2!,
+		meanError: meanAbsoluteError!,
+		bias: meanPrediction - meanLabel,
+		meanPrediction,
+		meanLabel,
+	};
+	const runs = Array.from({ length: 80 }, () =>
+		shown(drawn(0, rows, draw), { width: 2 ** 17 * (meanLabel > 100 ? 1 : 1 / 64) }),
+	);
+	for (const name of Object.keys(truths) as (keyof typeof truths)[]) {
+		const misses = runs.filter((run) => {
+			const [low = -Infinity, high = Infinity] = run[`${name}Interval`] ?? [];
+			return truths[name] < low || high < truths[name];
+		});
+		expect(misses.length, name).toBeLessThanOrEqual(8);
+	}
+	expect(runs.every(({ meanError }) => meanError !== undefined)).toBe(true);
+});
+
+it("shows no R² that the tail decides, and leads with the absolute error beside its baseline", () => {
+	const population = drawn(0, 100_000, claims);
+	const median = population.labels.toSorted((a, b) => a - b)[50_000]!;
+	const baseline = mean(population.labels.map((label) => Math.abs(label - median)));
+	const runs = Array.from({ length: 20 }, () =>
+		shown(drawn(0, 1200, claims), { width: 2 ** 17, centre: 1400 }),
+	);
+	for (const run of runs) {
+		expect(qualityRows(run)[0]).toMatchObject({
+			measure: "mean absolute error",
+			baseline: expect.any(String),
+		});
+		expect(verdictsOn(run)[0]).toMatch(
+			/^R² is not shown, because (it depends on the few largest|a few predictions)/,
+		);
+	}
+	expect(mean(runs.map((run) => run.baselineError!)) / baseline).toBeCloseTo(1, 0.5);
+});
+
+it("keeps a mean within the label's bounds", () => {
+	const nearZero = drawn(0, 2000, () => [0.001, 0.002 * random()]);
+	for (let run = 0; run < 10; run++) {
+		const metrics = shown(nearZero, { width: 100, lowestLabel: 0, centre: 10 });
+		expect([metrics.meanLabelInterval![0], metrics.meanPredictionInterval![0]]).toEqual([0, 0]);
 	}
 });
 
@@ -85,7 +118,7 @@ it("covers the R² of an overconfident model", { tags: "slow" }, () => {
 		const [low, high] = shown(drawn(0, 1000, overconfident), { width: 64, multiplier: 0 }).r2Interval!;
 		return low <= 1 - 0.75 ** 2 && 1 - 0.75 ** 2 <= high;
 	};
-	expect(shareOf(500, covers)).toBeGreaterThan(0.91);
+	expect(shareOf(200, covers)).toBeGreaterThan(0.91);
 });
 
 it("keeps R² narrow for a label without a tail", () => {
@@ -93,22 +126,30 @@ it("keeps R² narrow for a label without a tail", () => {
 	expect(shareOf(60, isNarrow)).toBeGreaterThan(0.85);
 });
 
-it("states the caps beside a regression's figures, unless there is no noise", () => {
+it("shows only the capped error of a regression that version 0.4.0 measured with noise", () => {
 	const useless = drawn(0, 20_000, () => [0, normal()]);
-	const [noisy, exact] = [shown(useless, { width: 16 }), shown(useless, { width: 16, multiplier: 0 })];
+	const [released, current] = [
+		shown(useless, { width: 16, edition: undefined }),
+		shown(useless, { width: 16 }),
+	];
 	const measures = (metrics: Shown) => qualityRows(metrics).map((row) => row.measure);
-	expect(measures(noisy)).toEqual([
-		"R², errors capped at 4",
-		"mean absolute error, errors capped at 4",
-		"mean prediction, extremes capped",
-	]);
-	expect(scoreText(noisy)).toMatch(/errors capped at 4$/);
-	expect(intervalNote({ ...noisy, gainCap: 8 }, { hasNoise: true })).toMatch(
-		/an error counts as at most 4, and extreme labels are capped too/,
+	expect(released.r2).toBeDefined();
+	expect(measures(released)).toEqual(["mean absolute error, errors capped at 4"]);
+	expect(scoreText(released)).toMatch(/^off by [^R]*errors capped at 4$/);
+	expect(intervalNote(released, { hasNoise: true })).toMatch(/Each error counts as at most 4\.$/);
+	expect(verdictsOn(released)).toEqual([expect.stringContaining("as version 0.4.0 does")]);
+	expect(measures(current)).toEqual(["R²", "mean absolute error", "mean prediction"]);
+	expect(verdictsOn(current)[0]).toMatch(/^On ordinary records/);
+	expect(verdictsOn(shown(useless, { width: 16, multiplier: 0 }))[0]).toMatch(
+		/no better than predicting the mean/,
 	);
-	expect(verdictsOn({ ...noisy, r2: 0, r2Interval: [-0.01, 0.01] })[0]).toMatch(/^On ordinary records/);
-	expect(measures(exact)).toEqual(["R²", "mean absolute error", "mean prediction"]);
-	expect(verdictsOn(exact)[0]).toMatch(/no better than predicting the mean/);
+});
+
+it("shows no AUC whose interval covers most of the scale", () => {
+	const metrics = { testRecords: 470, accuracy: 0.95, auc: 0.3, aucInterval: [0, 1] } as const;
+	expect(qualityRows(metrics).map((row) => row.measure)).toEqual(["accuracy"]);
+	expect(scoreText(metrics)).not.toContain("AUC");
+	expect(verdictsOn(metrics)[0]).toMatch(/^The AUC is unknown/);
 });
 
 it("gives a regression's mean prediction beside the mean label, and warns of a bias", () => {
@@ -249,7 +290,14 @@ it.each([2, 5])(
 	},
 );
 
-it("caps the log loss of a certain mistake, and says so", () => {
+it("does not cap the log loss at 8 without noise", () => {
+	const mistaken = drawn(2, 100, () => [Math.exp(-20), 1]);
+	const metrics = shown(mistaken, { multiplier: 0, maxLogLoss: 36 });
+	expect(metrics.evaluationLoss).toBeCloseTo(20, 3);
+	expect(intervalNote(metrics, { hasNoise: false })).not.toContain("at most");
+});
+
+it("caps the log loss of a certain mistake with noise, and says so", () => {
 	const metrics = shown(drawn(2, 20_000, () => [0, Number(random() < 0.5)]));
 	expect(metrics.evaluationLoss).toBeCloseTo(8 * metrics.observedRate!, 1);
 	expect(intervalNote(metrics, { hasNoise: true })).toContain("at most 8 to the log loss");

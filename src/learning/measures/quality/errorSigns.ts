@@ -1,0 +1,60 @@
+/** Reads the histogram of the signs of a regression's errors: their skew, and their sum. */
+import { clamp } from "../../../statistics/clamp.ts";
+import { dot, squared, sum } from "../arithmetic.ts";
+import { Z_95 } from "../shares.ts";
+import { SIZE_KNOTS } from "./knots.ts";
+import type { NoisySums } from "./scoreHistogram.ts";
+import type { SizeSum, SizeSums } from "./sizeSums.ts";
+
+/** Errors are skewed if one sign leads by this share of the records, within this many knots of the highest. */
+const SKEW = { share: 0.2, knots: 9 };
+/** The mean sign of the tail is read from this many knots, and may differ from theirs by this much. */
+const [SIGN_KNOTS, SIGN_DRIFT] = [2, 0.3];
+
+/**
+ * Returns the likely sign of the errors' tail, which is the opposite of the usual error's.
+ * @returns 0 if that is unclear, and undefined if the signs are clearly balanced
+ */
+export function findSkew(
+	{ sums, noiseVariance }: NoisySums,
+	highestKnot: number,
+	records: number,
+): number | undefined {
+	const signed = sums.slice(Math.max(0, highestKnot - SKEW.knots), highestKnot + 1);
+	const [lead, deviation] = [sum(signed), Math.sqrt(signed.length * noiseVariance + records)];
+	if (Math.abs(lead) + deviation <= SKEW.share * records) return undefined;
+	return Math.abs(lead) > Z_95 * deviation ? -Math.sign(lead) : 0;
+}
+
+/**
+ * Returns the sum of the errors with their signs. The signs have more noise than the sizes, so the tail is that of the
+ * sizes, times its mean sign. That is the sign of the largest measured errors, unless the errors are skewed.
+ * @param skew from {@link findSkew}
+ */
+export function estimateSignedSum(
+	sizes: NoisySums,
+	signs: NoisySums,
+	{ first, lastKnot }: SizeSums,
+	skew: number | undefined,
+): SizeSum {
+	const isExact = signs.noiseVariance === 0;
+	const terms = SIZE_KNOTS.slice(0, isExact ? undefined : lastKnot + 1);
+	const tail = first.value - dot(terms, sizes.sums);
+
+	const countLargest = ({ sums }: NoisySums) =>
+		sum(sums.slice(lastKnot, Math.min(SIZE_KNOTS.length, lastKnot + SIGN_KNOTS)));
+	const largest = Math.max(1, countLargest(sizes));
+	const sign = skew ?? clamp(countLargest(signs) / largest, -1, 1);
+	const reach = SIGN_DRIFT + (Z_95 * Math.sqrt(largest + SIGN_KNOTS * signs.noiseVariance)) / largest;
+	const ends = skew === undefined ? [Math.max(-1, sign - reach), Math.min(1, sign + reach)] : [-1, 1];
+	const corners = ends.flatMap((end) =>
+		[tail - first.tailBelow, tail + first.tailAbove].map((size) => end * size - sign * tail),
+	);
+	return {
+		value: dot(terms, signs.sums) + sign * tail,
+		noiseVariance: signs.noiseVariance * sum(terms.map(squared)),
+		squares: first.squares,
+		tailBelow: Math.max(0, -Math.min(...corners)),
+		tailAbove: Math.max(0, ...corners),
+	};
+}

@@ -1,0 +1,107 @@
+/**
+ * Estimates R². With E the sum of squared errors and G the squared error that the model saves over the mean label,
+ * R² = G / (G + E). Noise in G matters little to a strong model, and noise in E little to a weak one.
+ */
+import { clamp } from "../../../statistics/clamp.ts";
+import { inQuadrature, squared, sum } from "../arithmetic.ts";
+import { type Estimated, standsOut, Z_95 } from "../shares.ts";
+import { findIntervalEnd } from "./intervalEnd.ts";
+import type { Noisy } from "./scoreHistogram.ts";
+import {
+	addSums,
+	findReaches,
+	findSamplingVariance,
+	type Sides,
+	type SizeSum,
+	type SizeSums,
+	subtractSums,
+} from "./sizeSums.ts";
+
+/** A sum of squares below this many squared widths for each record is the rounding error of constant labels. */
+export const NO_VARIANCE = 1e-12;
+/**
+ * The tail is decisive if it may add this multiple of the labels' sum of squares to the errors', or alone spans this much of
+ * R². Skewed errors get lower limits, because the runs in which their tail looks harmless are those that missed it.
+ */
+const DECISIVE = { usual: { multiple: 1.5, span: 0.8 }, skewed: { multiple: 0.8, span: 0.6 } };
+/** Without noise, an unseen tail raises both G and E, which mostly cancels in R². This share of each counts. */
+const EXACT_TAIL_SHARE = 0.4;
+/** The search for the lower end of R²'s interval ends this many times the distance from 1 below the estimate. */
+const MAX_R2_REACH = 100;
+
+/** Converts the gain over the centre to G. The mean label beats the centre by n times their squared distance. */
+export function gainOverMean(overCentre: SizeSum, offset: SizeSum, records: Noisy): SizeSum {
+	const distance = offset.value / records.value;
+	const tail = 2 * Math.abs(distance) * Math.max(offset.tailBelow, offset.tailAbove);
+	return subtractSums(overCentre, {
+		value: records.value * squared(distance),
+		noiseVariance:
+			4 * squared(distance) * offset.noiseVariance + squared(squared(distance)) * records.variance,
+		squares: 0,
+		tailBelow: records.variance === 0 ? 0 : tail,
+		tailAbove: records.variance === 0 ? 0 : tail,
+	});
+}
+
+/** Whether the tails of G and E, which the noise hides, leave R² open. */
+export function decidesR2(gained: SizeSum, lost: SizeSum, isSkewed: boolean): boolean {
+	const { multiple, span } = isSkewed ? DECISIVE.skewed : DECISIVE.usual;
+	if (lost.tailAbove > multiple * (Math.max(0, gained.value - gained.tailBelow) + lost.value)) return true;
+
+	const explain = (gain: number, loss: number) => gain / (Math.max(0, gain) + loss);
+	const low = explain(gained.value - gained.tailBelow, lost.value + lost.tailAbove);
+	const high = explain(gained.value + gained.tailAbove, lost.value - lost.tailBelow);
+	return high - low > span;
+}
+
+/**
+ * Returns the sampling covariance of G and E if it is negative, as for an overconfident model, whose large errors are
+ * losses. A record's terms add up to its label's squared distance. A positive covariance is left out, which is cautious.
+ */
+export function findOpposedSampling(
+	gained: SizeSum,
+	lost: SizeSum,
+	labels: Sides<SizeSums>,
+	records: number,
+): number {
+	const [ofGains, ofErrors, ofLabels] = [gained, lost, addSums(labels[0].second, labels[1].second)].map(
+		(terms) => findSamplingVariance(terms, records),
+	) as [number, number, number];
+	return clamp((ofLabels - ofGains - ofErrors) / 2, -Math.sqrt(ofGains * ofErrors), 0);
+}
+
+/** Returns all r for which the interval of (1 - r) G - r E includes 0, as in Fieller's method. */
+export function estimateR2(
+	gained: SizeSum,
+	lost: SizeSum,
+	covariance: number,
+	records: Noisy,
+): Estimated | undefined {
+	const total = gained.value + lost.value;
+	const isExact = records.variance === 0;
+	const variance = sum(
+		[gained, lost].map((one) => one.noiseVariance + findSamplingVariance(one, records.value)),
+	);
+	// A total that only just clears its noise has often done so by luck, and the intervals of such runs miss.
+	if (total <= NO_VARIANCE * records.value || !(isExact || standsOut(total, variance))) return undefined;
+
+	const value = Math.min(1, gained.value / total);
+	const share = isExact ? EXACT_TAIL_SHARE : 1;
+	const findSides = (terms: SizeSum) =>
+		findReaches(
+			{ ...terms, tailBelow: share * terms.tailBelow, tailAbove: share * terms.tailAbove },
+			records.value,
+		);
+	const [ofGained, ofLost] = [findSides(gained), findSides(lost)];
+	const findReach = (r2: number, side: 0 | 1) => {
+		const apart = inQuadrature((1 - r2) * ofGained[side], r2 * ofLost[r2 > 0 ? 1 - side : side]!);
+		return Math.sqrt(Math.max(0, squared(apart) - 2 * r2 * (1 - r2) * squared(Z_95) * covariance));
+	};
+	const isPlausible = (r2: number) => Math.abs(value - r2) * total <= findReach(r2, r2 < value ? 0 : 1);
+
+	const limit = value - MAX_R2_REACH * Math.max(1, 1 - value);
+	const [low, high] = [findIntervalEnd(value, limit, isPlausible), findIntervalEnd(value, 1, isPlausible)];
+	if (low > limit) return { value, interval: [low, high] };
+	// The exact value of the test set is still of use, so it gets the delta method's bound.
+	return isExact ? { value, interval: [value - findReach(value, 0) / total, high] } : undefined;
+}

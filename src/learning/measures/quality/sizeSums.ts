@@ -1,0 +1,149 @@
+/** Estimates the sums of sizes and of their squares from a histogram over {@link SIZE_KNOTS}, in widths of the label's bounds. */
+import { inQuadrature, squared, sum } from "../arithmetic.ts";
+import { Z_95 } from "../shares.ts";
+import { SIZE_KNOTS } from "./knots.ts";
+import type { NoisySums } from "./scoreHistogram.ts";
+import { sumOverTails, type TailLimits, weighTails } from "./sizeTail.ts";
+
+/** A sum over the test records, and the sources of its error as an estimate for the population. */
+export interface SizeSum {
+	readonly value: number;
+	readonly noiseVariance: number;
+	/** The sum of the squared terms, which gives the sampling error. */
+	readonly squares: number;
+	/** How far the sparse tail may lower and raise the sum. */
+	readonly tailBelow: number;
+	readonly tailAbove: number;
+}
+
+export type Sides<Value> = readonly [below: Value, above: Value];
+
+export interface SizeSums {
+	readonly first: SizeSum;
+	readonly second: SizeSum;
+	/** The last knot whose count is measured. */
+	readonly lastKnot: number;
+}
+
+/** In standard deviations of the noise. A false knot far above the records would ruin the sums, so this is strict. */
+const CERTAIN = 4.5;
+const LIKELY = 2;
+const WINDOW_KNOTS = 3;
+/** A knot with fewer records says too little about the tail's slope. */
+const MIN_MEASURED_RECORDS = 8;
+/** In a falling tail, the squares of the records are about this share of the squares of their knots. */
+const TAIL_SQUARES = 0.85;
+/** The heaviest tails of skewed data need a higher quantile for their intervals to cover 95%. Set by simulation. */
+const HIGH_QUANTILES = { usual: 0.975, skewed: 0.985 };
+
+/**
+ * Returns the highest knot that likely holds records, within a run of knots that certainly does.
+ * @returns undefined if no run stands out from the noise
+ */
+export function findHighestKnot({ sums, noiseVariance }: NoisySums): number | undefined {
+	const counts = sums.slice(0, SIZE_KNOTS.length);
+	const deviation = Math.sqrt(noiseVariance);
+	const knot = counts.findLastIndex((count, knot) => {
+		const run = counts.slice(Math.max(0, knot + 1 - WINDOW_KNOTS), knot + 1);
+		const isCertain = count > CERTAIN * deviation || sum(run) > CERTAIN * deviation * Math.sqrt(run.length);
+		return isCertain && count > LIKELY * deviation;
+	});
+	return knot < 0 ? undefined : knot;
+}
+
+/**
+ * Without noise, the values are those of the test records, and the tail only widens their intervals. With noise, the tail's
+ * estimate replaces the knots beyond the last measured one.
+ * @param histogram its gaps' sums may be left out if only the first sum is needed
+ * @param usualKnot the last knot to count if none stands out from the noise
+ */
+export function estimateSizeSums(histogram: NoisySums, usualKnot: number, limits: TailLimits = {}): SizeSums {
+	const measuredKnot = findMeasuredKnot(histogram);
+	const isExact = histogram.noiseVariance === 0;
+	const lastKnot = measuredKnot ?? usualKnot;
+	const tails = measuredKnot ? weighTails(histogram, measuredKnot, limits) : undefined;
+
+	const estimate = (power: 1 | 2): SizeSum => {
+		const head = sumPowers(histogram, lastKnot, power);
+		const seen = isExact ? sumPowers(histogram, SIZE_KNOTS.length - 1, power) : head;
+		if (tails === undefined) return { ...seen, tailBelow: 0, tailAbove: 0 };
+
+		const terms = SIZE_KNOTS.slice(lastKnot + 1).map((size) =>
+			power === 1 ? size : TAIL_SQUARES * squared(size),
+		);
+		const { median, low, high } = sumOverTails(
+			tails,
+			terms,
+			limits.isSkewed ? HIGH_QUANTILES.skewed : HIGH_QUANTILES.usual,
+		);
+		if (!isExact)
+			return { ...head, value: head.value + median, tailBelow: median - low, tailAbove: high - median };
+
+		// A test set that lacks its tail has both too low a sum and too low a variance, so that shortfall counts twice.
+		const findShortfall = (tail: number) => Math.max(0, head.value + tail - seen.value);
+		return { ...seen, tailBelow: 0, tailAbove: findShortfall(high) + findShortfall(median) };
+	};
+	return { first: estimate(1), second: estimate(2), lastKnot };
+}
+
+function findMeasuredKnot(histogram: NoisySums): number | undefined {
+	const { sums, noiseVariance } = histogram;
+	if (noiseVariance === 0) {
+		const knot = sums.slice(0, SIZE_KNOTS.length).findLastIndex((count) => count >= MIN_MEASURED_RECORDS);
+		return knot < 0 ? undefined : knot;
+	}
+	const highest = findHighestKnot(histogram);
+	if (highest === undefined) return undefined;
+	// A count that only just stands out has often done so by luck, so the tail's model takes it over.
+	const isFaint = sums[highest]! <= CERTAIN * Math.sqrt(noiseVariance);
+	return isFaint && sums[highest - 1]! > sums[highest]! ? highest - 1 : highest;
+}
+
+/** Sums a power of the sizes over the knots up to `last`. */
+function sumPowers({ sums, noiseVariance }: NoisySums, last: number, power: 1 | 2) {
+	const terms = SIZE_KNOTS.slice(0, last + 1).map((size) => (power === 1 ? size : squared(size)));
+	// The sums of v (1 - v) give back what linear binning adds to a square.
+	const gaps = SIZE_KNOTS.slice(1, last + 1).map((knot, below) => ({
+		excess: (sums[SIZE_KNOTS.length + below] ?? 0) * squared(knot - SIZE_KNOTS[below]!),
+		width: knot - SIZE_KNOTS[below]!,
+		middle: (knot + SIZE_KNOTS[below]!) / 2,
+	}));
+	const binned = sum(terms.map((term, knot) => term * sums[knot]!));
+	const binnedSquares = sum(terms.map((term, knot) => squared(term) * sums[knot]!));
+	const excess = sum(gaps.map((gap) => gap.excess));
+	const noise = noiseVariance * sum(terms.map(squared));
+	if (power === 1)
+		return { value: binned, noiseVariance: noise, squares: Math.max(0, binnedSquares - excess) };
+
+	return {
+		value: binned - excess,
+		noiseVariance: noise + noiseVariance * sum(gaps.map(({ width }) => squared(squared(width)))),
+		squares: Math.max(0, binnedSquares - sum(gaps.map((gap) => 6 * gap.excess * squared(gap.middle)))),
+	};
+}
+
+/** Returns the sum over two disjoint sets of records. */
+export function addSums(one: SizeSum, other: SizeSum): SizeSum {
+	return {
+		value: one.value + other.value,
+		noiseVariance: one.noiseVariance + other.noiseVariance,
+		squares: one.squares + other.squares,
+		tailBelow: inQuadrature(one.tailBelow, other.tailBelow),
+		tailAbove: inQuadrature(one.tailAbove, other.tailAbove),
+	};
+}
+
+export function subtractSums(one: SizeSum, other: SizeSum): SizeSum {
+	const { value, tailBelow, tailAbove } = other;
+	return addSums(one, { ...other, value: -value, tailBelow: tailAbove, tailAbove: tailBelow });
+}
+
+export function findSamplingVariance({ value, squares }: SizeSum, records: number): number {
+	return Math.max(0, squares - squared(value) / records);
+}
+
+/** Returns how far the 95% interval of a sum reaches below and above it. */
+export function findReaches(total: SizeSum, records: number): [below: number, above: number] {
+	const random = Z_95 * Math.sqrt(total.noiseVariance + findSamplingVariance(total, records));
+	return [inQuadrature(random, total.tailBelow), inQuadrature(random, total.tailAbove)];
+}
