@@ -51,7 +51,7 @@ export function cardFacts(
 ): ModelCardFacts {
 	const facts = factsOf(record);
 	const { description } = spec.data;
-	const shown = informative(shownMetrics(facts));
+	const shown = informative(shownMetrics(facts, spec));
 	const isSingleOrganization = facts.participants === 1;
 	const card: ModelCardFacts = {
 		job: { name: job.name, id: job.jobId },

@@ -34,7 +34,7 @@ import { noPersonalModel } from "./jobModel.ts";
 import { type KeptModel, KeptModels } from "./keptModels.ts";
 import { encoderArtifacts } from "./networks/embeddedInputs.ts";
 import { JobNetwork, type NetworkOptions } from "./networks/jobNetwork.ts";
-import { incompleteModelWarning } from "./networks/personal.ts";
+import { incompleteModelWarning, viewPersonalMetrics } from "./networks/personal.ts";
 import {
 	type FinishedRound,
 	isReleased,
@@ -352,7 +352,9 @@ async function personalView(
 	if (!showsMetrics && !mayDisclose(statement, "personal_model", caller.role)) return undefined;
 
 	const evaluation = await model.personalEvaluation();
-	return evaluation && { id: `${record.id}${PERSONAL}`, ...(showsMetrics && evaluation) };
+	return (
+		evaluation && { id: `${record.id}${PERSONAL}`, ...(showsMetrics && viewPersonalMetrics(evaluation)) }
+	);
 }
 
 function unfinishedWarningOf(record: LoadedModel["record"], job: KnownJob | undefined): string | undefined {
@@ -371,9 +373,9 @@ function keepsModels({ training }: LoadedModel["spec"]): boolean {
 	return "keep" in training || "patience" in training;
 }
 
-function checkpointOf({ record, isBest }: KeptModel): NonNullable<ModelDetail["checkpoints"]>[number] {
+function checkpointOf({ record, spec, isBest }: KeptModel): NonNullable<ModelDetail["checkpoints"]>[number] {
 	const facts = factsOf(record);
-	const { evaluatedRounds, ...metrics } = shownMetrics(facts);
+	const { evaluatedRounds, ...metrics } = shownMetrics(facts, spec);
 	return {
 		id: record.id,
 		round: record.round,
@@ -395,7 +397,7 @@ function summaryOf({ record, job, spec }: LoadedModel, cost: ModelCost): ModelSu
 		parameterCount: parameters,
 		hash: canonicalHash,
 		createdAt: record.createdAt,
-		...shownMetrics(facts),
+		...shownMetrics(facts, spec),
 		...(cost.status === "known" && { epsilon: cost.epsilon, delta: cost.delta }),
 		...(promise && unitOf(promise)),
 		cost,

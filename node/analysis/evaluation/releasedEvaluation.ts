@@ -32,7 +32,7 @@ export function releasedEvaluation(
 		);
 	}
 
-	const metrics = shownMetrics(factsOf(record));
+	const metrics = shownMetrics(factsOf(record), spec);
 	if (metrics.testRecords === undefined || metrics.tooNoisy) {
 		throw new AlthingError(
 			"rpc.forbidden",

@@ -46,11 +46,14 @@ export const modelSummary = z.object({
 
 /** Exact metrics on the organization's own records. */
 const ownFigures = z.object({
-	loss: z.number().optional(),
-	accuracy: z.number().min(0).max(1).optional(),
+	loss: z.number().nonnegative(),
+	accuracy: z.number().min(0).max(1),
 	/** For regression, in the label's unit. */
 	error: z.number().nonnegative().optional(),
 });
+
+/** A trainer may measure only some of them, and its loss may be negative. */
+const measuredFigures = ownFigures.extend({ loss: z.number() }).partial();
 
 /** A model that a job has kept. Its `id` names it in other calls. */
 const checkpoint = modelSummary
@@ -91,6 +94,12 @@ export const modelDetail = modelSummary.extend({
 			records: count.optional(),
 			personal: ownFigures.optional(),
 			common: ownFigures.optional(),
+			measured: z
+				.object({ personal: measuredFigures, common: measuredFigures.optional() })
+				.optional()
+				.describe(
+					"The metrics that were measured. `personal` and `common` beside it are absent if a trainer reports no score, no loss or a negative loss.",
+				),
 		})
 		.optional(),
 });

@@ -189,7 +189,13 @@ function filesText({ files }: { readonly files: readonly WrittenFile[] }): strin
 	return files.map((file) => `${file.path}  ${bytesText(file.sizeBytes)}  sha256 ${file.sha256}`).join("\n");
 }
 
-function personalText({ id, records, personal, common }: NonNullable<ModelDetail["personal"]>): string {
+function personalText({
+	id,
+	records,
+	measured: reported,
+	...complete
+}: NonNullable<ModelDetail["personal"]>): string {
+	const { personal, common } = reported ?? complete;
 	if (personal === undefined)
 		return `Personalized model: ${id}. It has no metrics yet, or your role may not see them.`;
 	function figures({ accuracy, loss, error }: NonNullable<typeof personal>): string {

@@ -4,10 +4,6 @@
  */
 
 import { z } from "zod";
-import {
-	type ReportingJob,
-	selectReportable,
-} from "../../../src/techniques/training/release/reportableMetrics.ts";
 import type { RoundView } from "../../api/jobs/jobs.ts";
 import { roundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
@@ -136,11 +132,8 @@ export class RoundHistory {
 		const executions = (await Array.fromAsync(this.#store.mechanismExecutions.entries(`${jobId}/`)))
 			.map(([, execution]) => execution)
 			.filter(({ budgetId }) => budgetId.endsWith(`/${jobId}`));
-		const reporting = { model: job?.modelConfig, data: job?.dataSet } as ReportingJob;
-		for (const content of missing) {
-			const proven = { ...content, metrics: selectReportable(reporting, content.metrics) };
-			await this.put(jobId, roundFromJournal(proven, executions, job?.startedAt ?? job?.createdAt));
-		}
+		for (const content of missing)
+			await this.put(jobId, roundFromJournal(content, executions, job?.startedAt ?? job?.createdAt));
 	}
 }
 

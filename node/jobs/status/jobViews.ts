@@ -15,6 +15,7 @@ import { partOf } from "../../../src/techniques/study/held/studyPart.ts";
 import type { JsonObject, Role } from "../../api/common.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
+import { selectStoredRound } from "../../models/storedMetrics.ts";
 import type { PeerState } from "../../network/port.ts";
 import { cohortSecurityOf } from "../admission/cohortSecurity.ts";
 import { WITHOUT_SPENT } from "../admission/deliveries.ts";
@@ -197,9 +198,10 @@ function withCoverageShown(detail: Detail): Detail {
 /** Separates the training rounds from the one after them, which only evaluates the final model. */
 export function splitRounds(
 	spec: ResolvedSpecification,
-	all: readonly RoundView[],
+	stored: readonly RoundView[],
 ): Pick<JobDetail, "history" | "finalEvaluation"> {
 	const { rounds } = traitsOf(spec);
+	const all = stored.map((round) => selectStoredRound(spec, round));
 	const finalEvaluation = all.find(({ round, stoppedEarly }) => round === rounds || stoppedEarly);
 	return { history: all.filter(({ round }) => round < rounds), ...(finalEvaluation && { finalEvaluation }) };
 }

@@ -1,4 +1,5 @@
 /** Reads an organization's personal model from its local job state. */
+
 import { withExactItem } from "../../../src/catalog/disclosureText.ts";
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import type { ModelCost } from "../../../src/learning/formats/modelCost.ts";
@@ -15,6 +16,7 @@ import {
 } from "../../../src/techniques/training/local/localState.ts";
 import { personalParameters } from "../../../src/techniques/training/local/personalModel.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
+import type { ModelDetail } from "../../api/jobs/models.ts";
 
 export interface PersonalModel {
 	readonly trained: TrainedModel;
@@ -77,6 +79,34 @@ export function personalCardFacts(
 			...facts.limits,
 		],
 	};
+}
+
+type PersonalView = Omit<NonNullable<ModelDetail["personal"]>, "id">;
+type OwnMetrics = PersonalEvaluation["personal"];
+
+/** Returns a personal model's metrics as `model.show` answers them. */
+export function viewPersonalMetrics({
+	personal,
+	common,
+	...sizes
+}: Partial<PersonalEvaluation>): PersonalView {
+	if (personal === undefined) return sizes;
+	return {
+		...sizes,
+		...(isComplete(personal) && { personal }),
+		...(common && isComplete(common) && { common }),
+		measured: { personal: selectMeasured(personal), ...(common && { common: selectMeasured(common) }) },
+	};
+}
+
+function isComplete(metrics: OwnMetrics): metrics is OwnMetrics & { loss: number; accuracy: number } {
+	return metrics.loss !== undefined && metrics.loss >= 0 && metrics.accuracy !== undefined;
+}
+
+/** Drops the accuracy of 0 that is stored beside a regression's error. */
+function selectMeasured(metrics: OwnMetrics): OwnMetrics {
+	const { accuracy: _, ...ofRegression } = metrics;
+	return metrics.error === undefined ? metrics : ofRegression;
 }
 
 /** Leaves out what a trainer did not measure. */

@@ -257,7 +257,7 @@ it("stores a negative loss and the marks with a model", () => {
 		...evaluationFacts({ loss: -3, ...{ "nan:value": 1 } }, 2),
 		...{ participants: 3, parameterCount: 3, canonicalHash: hash, resultHash: hash },
 	});
-	expect(shownMetrics(facts as never)).toEqual({
+	expect(shownMetrics(facts as never, regressionJob())).toEqual({
 		evaluationLoss: -3,
 		notFinite: ["value"],
 		evaluatedRounds: 2,
