@@ -65,7 +65,8 @@ export function storedCaller({ tokenId, tokenName, person, role }: Caller): Join
 // A run is a permission, which may have been used since a backup.
 const RUNS = defineCollection("joint-trainings", runSchema, {
 	subject: "Approvals with a file",
-	advice: "They no longer cover a training. Approve that training by itself.",
+	advice:
+		"They no longer cover a training. Approve that training by itself. Their jobs no longer name the categories in hashed buckets (`bucketNames`).",
 });
 
 export class JointRuns {

@@ -19,7 +19,7 @@ const FINDINGS: readonly Finding[] = [
 	{
 		count: "outside",
 		appliesTo: ({ kind }) => kind !== "category",
-		what: "are out of bounds, and are clamped",
+		what: "are out of bounds, and are clamped except in exact studies",
 		advice: "Check the unit; --mapping can convert it",
 	},
 	{

@@ -94,7 +94,7 @@ describe("a file with many doubtful cells", () => {
 		Object.fromEntries(numbers(1, 12).map((i) => [`${100 + i}.csv`, i === 12 ? last : other()]));
 
 	it.each([
-		["50,clear", 'are out of bounds, and are clamped: "humidity" in 112.csv (100%).'],
+		["50,clear", 'are out of bounds, and are clamped except in exact studies: "humidity" in 112.csv (100%).'],
 		["0.5,1", 'are not listed categories: "sky" in 112.csv (100%).'],
 		[",clear", 'are empty: "humidity" in 112.csv (100%).'],
 	])("is named for rows of %s", async (row, text) => {
