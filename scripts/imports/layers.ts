@@ -51,6 +51,7 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 /** The dashboard imports types from any layer, and code from these files only. */
 export const SHARED_WITH_WEB: readonly string[] = [
 	"node/api/eventTypes.ts",
+	"node/api/roles.ts",
 	"node/network/diagnosis/failureText.ts",
 	"node/rpc/eventStreamReader.ts",
 	"src/audit/actor.ts",

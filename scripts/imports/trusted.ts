@@ -194,7 +194,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 	{
 		name: "Links and access",
 		isDefault: true,
-		duty: "Authenticates peers and callers, and shows a data scientist only the listed fields.",
+		duty: "Authenticates peers and callers, and shows data scientists and auditors only the listed fields.",
 		paths: under("node/", "network/ rpc/ api/call api/roles"),
 	},
 	{

@@ -77,7 +77,8 @@ export function profileJob(spec: ResolvedSpecification): JobProfile {
 		query: has("query"),
 		study: has("analyses"),
 		unrevised: has("analyses") && !has("revision"),
-		beforeRevision4: has("analyses") && !findBehaviors(spec as RevisedJob).hidesFewMissing,
+		beforeRevision4:
+			has("analyses") && !findBehaviors(spec as ResolvedSpecification & RevisedJob).hidesFewMissing,
 		beforeEdition5: !capabilities.includes("edition-5"),
 		imputed: has("analyses.impute"),
 		offset: has("analyses.offset") || calls(/offset\s*\(/),
