@@ -115,7 +115,7 @@ export const LONG_TESTS = [
 	"src/techniques/study/validation/validation",
 	"src/techniques/training/{clear,compression,drift,modes,personalization,persons,tightNoise}",
 	"src/techniques/training/additive/{cells,rounds,runawayWeights}",
-	"src/techniques/training/evaluation/{qualityMetrics,verdicts}",
+	"src/techniques/training/evaluation/{coverage,qualityMetrics,verdicts}",
 	"src/techniques/training/gossip/topology",
 	"src/techniques/training/job/retiredOptions",
 	"src/techniques/training/local/{attachedTrainer,divergence,rehearsal}",

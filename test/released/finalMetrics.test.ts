@@ -1,4 +1,8 @@
-/** Jobs without an edition certify their final metrics together with nodes of 0.4.0, so every bit must stay as it was. */
+/**
+ * Jobs without an edition certify their final metrics together with nodes of 0.4.0, so every bit must stay as it was.
+ *
+ * @module-tag core
+ */
 import { createHash } from "node:crypto";
 import { expect, it } from "vitest";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";

@@ -4,7 +4,7 @@ import type { Store } from "../../store/index.ts";
 
 export type ReleaseStore = Pick<Store, "jobs" | "mechanismExecutions">;
 
-export interface RecordedRelease {
+interface RecordedRelease {
 	/** The ID under which the ledger has its charges. */
 	readonly id: string;
 	readonly dataset: string;

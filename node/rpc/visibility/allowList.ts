@@ -224,7 +224,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	// A personal model has `rounds` only if the test set has a record.
 	"model.show": `${MODEL} *architecture *records card ${SIGNATURE} formats qualityWarnings unfinishedWarning
 		checkpoints{ id round hash best ${METRICS} }
-		personal{ id -rounds -records -personal -common }`,
+		personal{ id -rounds -records -personal -common -measured }`,
 	"model.export":
 		"model format files{ name mediaType sizeBytes sha256 path } erasureWarning unfinishedWarning",
 	"model.predict": `names outputs classes outsideCohort warning erasureWarning unfinishedWarning

@@ -14,7 +14,7 @@ const MAX_LISTED = 100;
  * If a file has more columns than this outside its schema, they need not be listed under `ignore`. A job holds its
  * schema, and has no room for the names of 20,000 genes.
  */
-export const MAX_STRICT_EXTRA_COLUMNS = 1000;
+const MAX_STRICT_EXTRA_COLUMNS = 1000;
 /** A generated schema lists no more under `ignore`. The margin is for files that have fewer columns than the first. */
 export const MAX_DRAFTED_IGNORED_COLUMNS = 2 * MAX_STRICT_EXTRA_COLUMNS;
 

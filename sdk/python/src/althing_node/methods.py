@@ -1004,8 +1004,14 @@ class RoundView(TypedDict):
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
     lossTooNoisy: NotRequired[bool]
+    lossCap: NotRequired[float]
+    lossAtCap: NotRequired[bool]
+    notFinite: NotRequired[List[str]]
+    notMeasured: NotRequired[List[str]]
+    coversSampling: NotRequired[bool]
     stoppedEarly: NotRequired[bool]
     testRecords: NotRequired[float]
+    countsPersons: NotRequired[bool]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
     majorityAccuracy: NotRequired[float]
@@ -1301,8 +1307,14 @@ class JobCurveResultRoundsFederation(TypedDict):
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
     lossTooNoisy: NotRequired[bool]
+    lossCap: NotRequired[float]
+    lossAtCap: NotRequired[bool]
+    notFinite: NotRequired[List[str]]
+    notMeasured: NotRequired[List[str]]
+    coversSampling: NotRequired[bool]
     stoppedEarly: NotRequired[bool]
     testRecords: NotRequired[float]
+    countsPersons: NotRequired[bool]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
     majorityAccuracy: NotRequired[float]
@@ -1429,8 +1441,14 @@ class ModelSummary(TypedDict):
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
     lossTooNoisy: NotRequired[bool]
+    lossCap: NotRequired[float]
+    lossAtCap: NotRequired[bool]
+    notFinite: NotRequired[List[str]]
+    notMeasured: NotRequired[List[str]]
+    coversSampling: NotRequired[bool]
     stoppedEarly: NotRequired[bool]
     testRecords: NotRequired[float]
+    countsPersons: NotRequired[bool]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
     majorityAccuracy: NotRequired[float]
@@ -1480,8 +1498,14 @@ class ModelDetailCheckpoints(TypedDict):
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
     lossTooNoisy: NotRequired[bool]
+    lossCap: NotRequired[float]
+    lossAtCap: NotRequired[bool]
+    notFinite: NotRequired[List[str]]
+    notMeasured: NotRequired[List[str]]
+    coversSampling: NotRequired[bool]
     stoppedEarly: NotRequired[bool]
     testRecords: NotRequired[float]
+    countsPersons: NotRequired[bool]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
     majorityAccuracy: NotRequired[float]
@@ -1509,9 +1533,20 @@ class ModelDetailCheckpoints(TypedDict):
 
 
 class ModelDetailPersonalPersonal(TypedDict):
+    loss: float
+    accuracy: float
+    error: NotRequired[float]
+
+
+class ModelDetailPersonalMeasuredPersonal(TypedDict):
     loss: NotRequired[float]
     accuracy: NotRequired[float]
     error: NotRequired[float]
+
+
+class ModelDetailPersonalMeasured(TypedDict):
+    personal: ModelDetailPersonalMeasuredPersonal
+    common: NotRequired[ModelDetailPersonalMeasuredPersonal]
 
 
 class ModelDetailPersonal(TypedDict):
@@ -1520,6 +1555,7 @@ class ModelDetailPersonal(TypedDict):
     records: NotRequired[int]
     personal: NotRequired[ModelDetailPersonalPersonal]
     common: NotRequired[ModelDetailPersonalPersonal]
+    measured: NotRequired[ModelDetailPersonalMeasured]
 
 
 class ModelDetail(TypedDict):
@@ -1539,8 +1575,14 @@ class ModelDetail(TypedDict):
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
     lossTooNoisy: NotRequired[bool]
+    lossCap: NotRequired[float]
+    lossAtCap: NotRequired[bool]
+    notFinite: NotRequired[List[str]]
+    notMeasured: NotRequired[List[str]]
+    coversSampling: NotRequired[bool]
     stoppedEarly: NotRequired[bool]
     testRecords: NotRequired[float]
+    countsPersons: NotRequired[bool]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
     majorityAccuracy: NotRequired[float]
