@@ -536,4 +536,53 @@ export const LEAKS: readonly Advisory[] = [
 		concerns: [["correlated"]],
 		isLocal: true,
 	},
+	{
+		id: "ALT-130",
+		since: "0.4.0",
+		fixed: "0.5.0",
+		fixes: ["e11abab5"],
+		subject:
+			"a job after a restore, if a missed job used a dataset name that the backup lacked, as every `althing train FILE --federation` does",
+		fault: "more than the records' limit, because the missed spending was charged to no existing budget",
+		remedy:
+			"Run `althing budget missed`, [attribute the spending](../how-to/attribute-missed-spending.md), and check `althing budget audit`.",
+		unchecked:
+			"Only a person can tell whose records a missed dataset held. `althing doctor` lists unattributed spending separately.",
+	},
+	{
+		id: "ALT-131",
+		since: "0.2.0",
+		fixed: "0.5.0",
+		fixes: ["7d9f96dd"],
+		subject: "a node with auditors",
+		fault:
+			"single records' labels, through `althing model evaluate` by groups, and exact counts and local metrics",
+		remedy: "Review the auditors' calls of `model.evaluate` and `job.curve` in the audit log.",
+		concerns: [["evaluation"]],
+		isLocal: true,
+	},
+	{
+		id: "ALT-132",
+		since: "0.2.0",
+		fixed: "0.5.0",
+		fixes: ["ef91cfa3"],
+		subject: "`althing tune` on a node with auditors",
+		fault: "the number of trials, to an auditor who read the stored records during the run",
+		remedy:
+			"Look for calls of `compliance.records` during the run in the audit log. Treat its epsilon as understated toward that caller.",
+		concerns: [["tuning"]],
+		isLocal: true,
+	},
+	{
+		id: "ALT-133",
+		since: "0.4.0",
+		fixed: "0.5.0",
+		fixes: ["a5633d9d"],
+		subject: "a FLARE project with filters in its job, or a Flower client whose mods `start_client` bypasses",
+		fault: "tensors that a filter excludes or noises, because the filters were ignored",
+		remedy:
+			"Upgrade the node and the Python package, and start the script, which then names the filters. Treat those tensors as disclosed to the participants.",
+		concerns: [["flare"], ["flower"]],
+		unchecked: "The node does not record the version of the Python or R package.",
+	},
 ];
