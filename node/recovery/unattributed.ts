@@ -4,6 +4,7 @@ import { isPeerId } from "../../crypto/primitives/identity.ts";
 import { OWNER_TOKEN_NAME } from "../../src/audit/actor.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { readableColumns } from "../../src/data/derivation/compile.ts";
+import { markJob, missedChargeId, type Unattributed } from "../../src/privacy/budget/attribution.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import type { CallContext } from "../api/call.ts";
 import type { Attribution, RecognizedJob, RecoveryView } from "../api/data/recovery.ts";
@@ -73,12 +74,27 @@ export async function attributeSpending(
 		return budgets.recordSubmitter(jobId, token, by);
 	}
 
-	const marks = ledger.unattributed.filter(({ dataset }) => dataset === missed);
+	const open = ledger.unattributed.filter(({ dataset }) => dataset === missed);
+	const marks = open.length === 0 && to !== undefined ? listAttributed(ledger, jobs, missed) : open;
 	if (marks.length === 0)
 		throw nothingToAttribute(`No spending on a dataset named ${missed} is unattributed.`);
 
 	const account = to === undefined ? undefined : requireDatasetAccount(ledger, to);
 	for (const spending of marks) await budgets.missed.attribute(spending, account ?? spending.account, by);
+}
+
+/**
+ * Returns the spending on a name that a person, or a dataset that was added under it, has attributed already. A mistake
+ * can then be corrected. The wrong account keeps its charges, because the correction may be the mistake.
+ */
+function listAttributed(ledger: BudgetLedger, jobs: readonly PricedJob[], dataset: string): Unattributed[] {
+	return jobs.flatMap(({ jobId, spec, due }) => {
+		if (spec.data.set !== dataset || due.split !== "unknown") return [];
+
+		const first = missedChargeId(jobId, "0");
+		const account = ledger.hasCharge(first) ? ledger.charge(first).dataset : ledger.account(dataset)?.id;
+		return account === undefined ? [] : { mark: markJob(dataset, jobId), dataset, account, jobId };
+	});
 }
 
 function requireDatasetAccount(ledger: BudgetLedger, name: string): string {

@@ -565,6 +565,24 @@ describe("spending that nobody has attributed", () => {
 		expect([spent("other"), described()]).toEqual([0, {}]);
 	});
 
+	it.each([
+		["the wrong dataset was named", () => attribute({ missed: SET, to: "other" })],
+		["it was said to be gone", () => attribute({ missed: SET, gone: true })],
+		["other records were added under its name", () => budgets.openAccount(SET, { dealing: "split" })],
+	])("can be corrected if %s", async (_, mistake) => {
+		await report();
+		const cost = spent();
+		await mistake();
+		const wronglyCharged = spent();
+		expect(spent("older")).toBe(0);
+
+		for (let count = 0; count < 2; count++) await attribute({ missed: SET, to: "older" });
+		await start();
+		expect([spent("older"), spent(), described()]).toEqual([cost, wronglyCharged, {}]);
+		await expect(query("older")).rejects.toMatchObject({ code: "budget.exceeded" });
+		await expectNoDifference();
+	});
+
 	it("counts once if the node crashes while it is attributed", async () => {
 		await report();
 		const cost = spent();
