@@ -76,6 +76,26 @@ class PythonJobs(Case):
         ]:
             self.assert_named("", {"job.py": text})
 
+    def test_any_usual_model_passes(self):
+        for text in [
+            "import torchvision\njob.to_server(torchvision.models.resnet18())",
+            "from torchvision.models import ResNet\nclass Wide(ResNet): ...\njob.to_server(Wide())",
+            "class Wide(Net): ...\njob.to_server(Wide().to('cpu'))",
+            "net = Net()\nnet = net.cpu()\nnet = net.float()\njob.to_server(net)\npca = {'components': 3}",
+        ]:
+            self.assert_named("", {"job.py": JOB + text})
+        self.assert_named("Wide", {"job.py": JOB + "import x\nclass Wide(Net, x.Krum): ...\njob.to_server(Wide())"})
+
+    def test_jobs_that_commands_create_are_read(self):
+        def notebook(source):
+            return {"a.ipynb": {"cells": [{"cell_type": "code", "source": source}]}}
+
+        self.assert_named("cyclic_pt", {"run.sh": "nvflare job create -j job \\\n  -w templates/cyclic_pt/ -sd ."})
+        self.assert_named("sag_pt_he", notebook("! nvflare job create -force -w sag_pt_he"))
+        self.assert_named("", {"run.sh": "# nvflare job create -w cyclic_pt\nnvflare job create -w sag_pt"})
+        filters = f'task_result_filters = [{{ filters = [{{ path = "{EXCLUDE}" }}] }}]'
+        self.assert_named("ExcludeVars", notebook(f"%%writefile job/config_fed_client.conf\n{filters}"))
+
     def test_filters_are_named_however_they_are_added(self):
         for text, names in {
             "from nvflare.app_common.filters import ExcludeVars as E\nplan.add_client_output_filter(E('a'))": None,
@@ -105,6 +125,7 @@ class PythonJobs(Case):
             "from robust import Krum\nFedAvgRecipe(aggregator=Krum())": "Krum",
             "from robust import Rounds\nserver = FedAvg() if plain else Rounds()\njob.to(server, 'server')": "Rounds",
             "FedAvgRecipe(aggregation_weights={'site-1': 2})": "aggregation_weights",
+            "FedAvg.aggregate_fn = staticmethod(median)": "aggregate_fn",
             "FedAvg(fedprox_mu=0.1, start_round=4)": "fedprox_mu start_round",
             "from nvflare.recipe import add_cross_site_evaluation as add\nadd(plan)": "add_cross_site_evaluation",
         }.items():

@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence
 from importlib.util import decode_source
 from pathlib import Path
 
+from .commands import review_commands
 from .configuration import has_standard_name, review_configuration
 from .modules import Module
 from .python_job import review_modules
@@ -60,7 +61,7 @@ def _list_files(folder: Path) -> Iterator[Path]:
 
 
 def _is_relevant(name: str) -> bool:
-    return name.endswith(_CODE_SUFFIXES) or _CONFIGURATION.search(name) is not None
+    return name.endswith((*_CODE_SUFFIXES, ".sh")) or _CONFIGURATION.search(name) is not None
 
 
 def _find_neighbors(script: Path) -> Iterator[Path]:
@@ -92,11 +93,16 @@ def _read_file(review: Review, file: Path, path: str) -> ast.Module | None:
         return None
 
     content = file.read_bytes()
+    if path.endswith(".sh"):
+        review_commands(review, path, content.decode(errors="replace"))
+        return None
     if not is_code:
         review_configuration(review, path, content.decode("utf-8-sig", errors="replace"))
         return None
     try:
-        return _parse_notebook(content) if path.endswith(".ipynb") else _parse_python(decode_source(content))
+        if path.endswith(".ipynb"):
+            return _read_notebook(review, path, content)
+        return _parse_python(decode_source(content))
     except (SyntaxError, ValueError, LookupError, TypeError, RecursionError, MemoryError):
         if file.name == "job.py" or _MAY_DEFINE_JOB.search(content):
             review.findings.append(Finding(file.name, path, "It cannot be parsed by this version of Python."))
@@ -109,11 +115,12 @@ def _parse_python(text: str) -> ast.Module:
         return ast.parse(text)
 
 
-def _parse_notebook(content: bytes) -> ast.Module:
+def _read_notebook(review: Review, path: str, content: bytes) -> ast.Module:
     """Joins the code cells. One that is not Python, such as a shell script, is left out unless it imports FLARE."""
     body: list[ast.stmt] = []
     for cell in json.loads(content)["cells"]:
         text = "".join(cell["source"]) if cell["cell_type"] == "code" else ""
+        review_commands(review, path, text)
         try:
             body += _parse_python(_MAGIC.sub(r"\1pass", text)).body
         except SyntaxError:

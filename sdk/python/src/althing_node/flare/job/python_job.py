@@ -21,6 +21,11 @@ _FILTER_LIST = re.compile(r"task_(data|result)_filters")
 _CLASS_PATH = re.compile(r"nvflare(\.\w+)+\.?")
 _FOREIGN_PART = re.compile(r"flare|(Recipe|Job|Controller|Aggregator|Filter)$")
 _MODEL_BASE = re.compile(r"(Module|Model|Sequential)$")
+_MODEL_LIBRARY = re.compile(
+    r"(torch\.nn|torchvision\.models|timm|transformers|monai\.networks|keras|tensorflow\.keras|torch_geometric\.nn)\."
+)
+# These return the model that they are called on.
+_MODEL_METHODS = {"to", "cpu", "cuda", "float", "double", "half", "eval", "train"}
 _TENSOR_TYPE = re.compile(r"^torch\.|dtype$")
 _RUNS_CODE = {"exec", "eval", "__import__", "import_module", "spec_from_file_location", "run_path", "run_module"}
 _REFLECTION = {"getattr", "setattr", "vars"}
@@ -172,8 +177,10 @@ class _ModuleReview:
             self._review_option(key, Value(self._module, value))
         elif key == "scope" and read_literal(Value(self._module, value)) not in (None, ""):
             self._refuse(key, value, parts.SCOPE)
-        elif key in ("workflows", "executors", "components") and read_literal(Value(self._module, value)) != []:
-            self._refuse(key, value, parts.UNDETERMINED)
+        elif key in ("workflows", "executors", "components"):
+            section = read_literal(Value(self._module, value))
+            if section != [] and not isinstance(section, int):
+                self._refuse(key, value, parts.UNDETERMINED)
 
     def _review_store(self, target: ast.AST, value: ast.AST) -> None:
         if isinstance(target, ast.Subscript):
@@ -184,6 +191,8 @@ class _ModuleReview:
                 self._review_option(option, Value(self._module, value))
             elif self._is_instance(target.value, parts.CONFIGURED):
                 self._refuse(target.attr, target, "It changes a part of the job after that was built.")
+            elif self._trace_flare(target.value):
+                self._refuse(target.attr, target, "It replaces a part of FLARE.")
 
     def _review_call(self, call: ast.Call) -> None:
         called = last_name(call.func) or ""
@@ -281,13 +290,37 @@ class _ModuleReview:
 
 
 def _is_plain(origin: Value) -> bool:
-    if isinstance(origin.node, ast.Constant | ast.JoinedStr | ast.Dict):
-        return True
-    callees = origin.module.trace(origin.node.func) if isinstance(origin.node, ast.Call) else []
-    return bool(callees) and all(map(_is_model_class, callees))
+    return isinstance(origin.node, ast.Constant | ast.JoinedStr | ast.Dict) or _is_model(origin)
 
 
-def _is_model_class(origin: Origin) -> bool:
-    if not isinstance(origin, Value) or not isinstance(origin.node, ast.ClassDef):
+def _is_model(origin: Origin) -> bool:
+    if not isinstance(origin, Value) or not isinstance(origin.node, ast.Call):
         return False
-    return bool(origin.node.bases) and all(_MODEL_BASE.search(ast.unparse(base)) for base in origin.node.bases)
+    callee = origin.node.func
+    if isinstance(callee, ast.Attribute) and callee.attr in _MODEL_METHODS:
+        # A variable that is assigned its own result, as in `net = net.cpu()`, is judged by its other values.
+        owners = [one for one in origin.module.trace(callee.value) if not _converts_variable(one)]
+        return bool(owners) and all(map(_is_model, owners))
+    callees = origin.module.trace(callee)
+    return bool(callees) and all(map(_builds_model, callees))
+
+
+def _converts_variable(origin: Origin) -> bool:
+    """Whether it is the value in `net = net.cpu()`."""
+    if not isinstance(origin, Value) or not isinstance(origin.node, ast.Call):
+        return False
+    callee, parent = origin.node.func, origin.module.parents[origin.node]
+    if not isinstance(callee, ast.Attribute) or not isinstance(parent, ast.Assign):
+        return False
+    return callee.attr in _MODEL_METHODS and ast.unparse(callee.value) == ast.unparse(parent.targets[0])
+
+
+def _builds_model(origin: Origin) -> bool:
+    """Whether it is a class or function of a library of models, or a class that is derived only from models."""
+    if isinstance(origin, str):
+        return _MODEL_LIBRARY.match(origin) is not None
+    if not isinstance(origin.node, ast.ClassDef) or not origin.node.bases:
+        return False
+    others = [base for base in origin.node.bases if not _MODEL_BASE.search(ast.unparse(base))]
+    parents = [[one for one in origin.module.trace(base) if one != origin] for base in others]
+    return all(found and all(map(_builds_model, found)) for found in parents)
