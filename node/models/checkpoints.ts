@@ -3,7 +3,11 @@
 import { z } from "zod";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
 import { improvesOn, type Monitored, monitoredMetric } from "../../src/techniques/training/job/keepChoice.ts";
-import { selectModelMetrics } from "../../src/techniques/training/ownLoop/trainingMetrics.ts";
+import {
+	markTrainingMetric,
+	omitTrainingValues,
+	selectModelMetrics,
+} from "../../src/techniques/training/ownLoop/trainingMetrics.ts";
 import {
 	type ReportingJob,
 	selectReportable,
@@ -111,6 +115,8 @@ export class Checkpoints {
 		const earlier = await this.#bestInState(spec, latest, read);
 		const [value, record] = [latest, earlier].map((model) => model && monitoredValue(monitored, model));
 		if (value === undefined) return earlier;
+		// A metric of training cannot be compared with the final evaluation.
+		if (earlier && factsOf(earlier).full?.[markTrainingMetric(monitored.name)]) return earlier;
 		return record === undefined || improvesOn(monitored, value, record) ? latest : earlier;
 	}
 
@@ -130,7 +136,10 @@ export class Checkpoints {
 			id: modelId(jobId, found.rounds),
 			round: found.rounds,
 			metrics: recordedFacts({
-				...evaluationFacts(selectReportable(spec as ReportingJob, { ...found.metrics }), found.rounds),
+				...evaluationFacts(
+					selectReportable(spec as ReportingJob, omitTrainingValues({ ...found.metrics })),
+					found.rounds,
+				),
 				...{ participants, parameterCount, resultHash, canonicalHash: found.hash },
 			}),
 		};

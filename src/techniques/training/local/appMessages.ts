@@ -15,6 +15,8 @@ export interface AppReply {
 	readonly weight: number;
 	/** The means of the job's named metrics that it reported. */
 	readonly metrics: ReadonlyMap<string, number>;
+	/** Those of `metrics` that a FLARE script computed after it had begun to train. */
+	readonly lateMetrics?: readonly string[];
 	/** The change in the model, after training. */
 	readonly delta?: Vector;
 }

@@ -270,7 +270,11 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 				if (typeof value === "number") metrics.set(name, value);
 				else if (value !== undefined) throw badAnswer(`metric ${name} must be a number`);
 			}
-			const trained = request.kind === "train" && { delta: this.#vectorIn(answer) };
+			const lateMetrics = [...metrics.keys()].filter((name) => answer.facts[`fit:${name}`] === true);
+			const trained = request.kind === "train" && {
+				delta: this.#vectorIn(answer),
+				...(lateMetrics.length > 0 && { lateMetrics }),
+			};
 			return { weight: countIn(answer, "weight"), metrics, ...trained };
 		};
 		return await this.#guarded(reply, () => ({ weight: 0, metrics: new Map() }));

@@ -1,6 +1,6 @@
 /**
- * The metrics at the start of a loop's vector (loopRound.ts). They are the sums of uncappedEvaluation.ts. For a
- * Flower app, one more coordinate for each metric counts the participants that have it from training (trainingMetrics.ts).
+ * The metrics at the start of a loop's vector (loopRound.ts). They are the sums of uncappedEvaluation.ts. For an
+ * app, one more coordinate for each metric counts the participants that have it from training (trainingMetrics.ts).
  *
  * In a job of an earlier edition, they are [ test set's sums | for each metric: weight x value, weight ], and all values are
  * clamped to their bounds. Only an `epoch=` loop has the node's test set.
@@ -22,7 +22,7 @@ import {
 } from "../evaluation/uncappedEvaluation.ts";
 import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { loopOf } from "../job/loopChoice.ts";
+import { isForApp, loopOf } from "../job/loopChoice.ts";
 import type { AppReply } from "../local/appMessages.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { maxErrorOf } from "../release/labelUnit.ts";
@@ -41,12 +41,12 @@ const LIMB_BITS = 32;
 
 /** Returns the number of coordinates before the update's weight. */
 export function countMetricSums(spec: ResolvedJobSpec): number {
-	if (isUncapped(spec)) return uncappedLength(layOutSums(spec)) + listFlowerMetrics(spec).length;
+	if (isUncapped(spec)) return uncappedLength(layOutSums(spec)) + listAppMetrics(spec).length;
 	return countTestSums(spec) + 2 * namedMetricsOf(spec.training).length;
 }
 
-function listFlowerMetrics(spec: ResolvedJobSpec): string[] {
-	return loopOf(spec) === "flower" ? namedMetricsOf(spec.training).map(({ name }) => name) : [];
+function listAppMetrics(spec: ResolvedJobSpec): string[] {
+	return isForApp(spec) ? namedMetricsOf(spec.training).map(({ name }) => name) : [];
 }
 
 function countTestSums(spec: ResolvedJobSpec): number {
@@ -79,9 +79,10 @@ export function encodeLoopSums(
 
 	const reveal = (moments: Moments) => (isFinal ? moments : { ...moments, squares: 0 });
 	const sums = encodeUncapped({ loss: reveal(loss), score: reveal(score), named: named.map(reveal) }, layout);
-	const fromTraining = listFlowerMetrics(spec).map((name) => {
+	const fromTraining = listAppMetrics(spec).map((name) => {
 		const reply = replies.find(({ metrics }) => metrics.has(name));
-		return Number(reply?.delta !== undefined && reply.weight > 0);
+		if (reply?.delta === undefined || reply.weight === 0) return 0;
+		return Number(loopOf(spec) === "flower" || reply.lateMetrics?.includes(name) === true);
 	});
 	return Float64Array.of(...sums, ...fromTraining);
 }
@@ -112,7 +113,7 @@ export function loopMetrics(
 	const largestError = maxErrorOf(plan.model.task, spec.data.description);
 	if (isUncapped(spec)) {
 		const layout = layOutSums(spec);
-		const fromTraining = listFlowerMetrics(spec).filter((_, i) => sums[uncappedLength(layout) + i]! > 0);
+		const fromTraining = listAppMetrics(spec).filter((_, i) => sums[uncappedLength(layout) + i]! > 0);
 		return {
 			...uncappedMetrics(decodeUncapped(sums, layout), layout.named, largestError, isFinal),
 			...Object.fromEntries(fromTraining.map((name) => [markTrainingMetric(name), 1])),

@@ -125,10 +125,10 @@ export function applyLoopRound(
 	inPlace = false,
 ): { state: GlobalState; metrics: Record<string, number>; finished?: true } {
 	const metrics = loopMetrics(job, sum);
-	const evaluated = selectModelMetrics(metrics, monitoredMetric(job.spec)?.name);
-	const best = bestAfter(job.spec, state, round, evaluated);
+	const compared = selectModelMetrics(metrics, monitoredMetric(job.spec)?.name);
+	const best = bestAfter(job.spec, state, round, compared);
 	if (stopsEarly(job.spec, best))
-		return { state, metrics: { ...evaluated, stoppedEarly: 1 }, finished: true };
+		return { state, metrics: { ...selectModelMetrics(metrics), stoppedEarly: 1 }, finished: true };
 
 	return { state: { ...stepped(job.spec, state, sum, inPlace), ...(best && { best }) }, metrics };
 }

@@ -26,6 +26,7 @@ class FlareClient(Answers):
     Args:
         ask: returns the script's result for a task.
         metrics: the names that a job reports by default.
+        is_late: whether a metric of a `train` task describes the script's local model instead of the received one.
         validates: whether the script tells a `validate` task from a `train` task.
         examples: the number of records, if the operator has stated it.
         rounds: the rounds of a job that does not set them.
@@ -36,11 +37,13 @@ class FlareClient(Answers):
         params: ParamsLayout,
         ask: Callable[[Task], Result],
         metrics: Iterable[str],
+        is_late: Callable[[str], bool],
         validates: bool,
         examples: int | None,
         rounds: int,
     ):
         self._params, self._ask, self._validates = params, ask, validates
+        self._is_late = is_late
         self._examples = {} if examples is None else {"examples": examples}
         self._metric_filter = MetricFilter()
         self._last_round = LastRound()
@@ -80,7 +83,8 @@ class FlareClient(Answers):
         result = self._ask(task)
         assert result.change is not None
         weight = self._weights[task.job] = result.steps or DEFAULT_WEIGHT
-        return self._describe(result, weight, named), {"values": result.change}
+        late = {f"fit:{one['name']}": True for one in named if self._is_late(one["name"])}
+        return {**self._describe(result, weight, named), **late}, {"values": result.change}
 
     def _ask_to_validate(self, task: Task, named: list[Facts]) -> Facts:
         """A result without steps gets the weight of the rounds, so that the final metrics continue the curve."""

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from .source import Source, last_name, text_of
 
 # Its position among the arguments of `FLModel`.
-_METRICS_ARGUMENT = 3
+METRICS_ARGUMENT = 3
 
 
 def metric_names(source: Source) -> set[str]:
@@ -51,7 +51,7 @@ def _sent_metrics(node: ast.AST, uses_lightning: bool) -> Iterator[ast.expr]:
         return
     called = last_name(node.func)
     if called == "FLModel":
-        yield from node.args[_METRICS_ARGUMENT : _METRICS_ARGUMENT + 1]
+        yield from node.args[METRICS_ARGUMENT : METRICS_ARGUMENT + 1]
         yield from (keyword.value for keyword in node.keywords if keyword.arg == "metrics")
     elif uses_lightning and called == "log_dict":
         yield from node.args[:1]

@@ -28,6 +28,7 @@ from .job.project import review_project
 from .job.review import ModelCall
 from .job.settings import accept_review, choose_settings
 from .job.waivers import read_waivers
+from .metric_order import MetricOrder
 from .metrics import metric_names
 from .refusal import unsupported
 from .run import ScriptRun
@@ -84,7 +85,10 @@ def serve_script(name: str, script: Script, directory: str | None = None) -> Non
     params = _first_model(settings.model)
 
     exchange = Exchange(lambda: serve(name, cast(Model, client), [], directory, answers=client))
-    client = FlareClient(params, exchange.ask, metric_names(source), source.validates, examples, settings.rounds)
+    metrics, order = metric_names(source), MetricOrder(source.trees)
+    if late := sorted(filter(order.is_late, metrics)):
+        _log.info("No global model gets %s from a train task, where the script trains first.", ", ".join(late))
+    client = FlareClient(params, exchange.ask, metrics, order.is_late, source.validates, examples, settings.rounds)
     try:
         while True:
             own_modules.forget()
