@@ -157,7 +157,7 @@ export function metricsOf(job: MeasuredJob, rounds: readonly RoundView[]): Metri
 			contributors: view.survivors.length,
 			bytes_sent: view.bytesSent,
 			bytes_received: view.bytesReceived,
-			...evaluatedValues(job, informative(view)),
+			...evaluatedValues(job, view),
 		}),
 	);
 }
@@ -176,7 +176,7 @@ function evaluatedValues({ localMetrics, promise }: MeasuredJob, view: RoundView
 	// One organization's metrics without noise must not leave the node.
 	const isOwn = localMetrics || (isExact && view.survivors.length < 2);
 	// An exact round is charged nothing, which must not read as epsilon 0.
-	return { ...(!isExact && { epsilon: view.epsilonSpent }), ...(!isOwn && heldOutValues(view)) };
+	return { ...(!isExact && { epsilon: view.epsilonSpent }), ...(!isOwn && heldOutValues(informative(view))) };
 }
 
 function atStep({ round, finishedAt }: RoundView, values: Record<string, number | undefined>): Metric[] {

@@ -22,6 +22,14 @@ def curve(name: str, values: list[float], reach: float) -> list[dict[str, Any]]:
 
 
 class FollowTest(unittest.TestCase):
+    def test_leaves_out_the_loss_of_capped_errors(self) -> None:
+        final = {"round": 0, "survivors": ["a"], "epsilonSpent": 1, "evaluationLoss": 0.1, "meanError": 12}
+        job = {"id": "3f2a", "name": "costs", "state": "completed", "promise": {}, "history": []}
+        node = mock.Mock(**{"job.show.return_value": {**job, "finalEvaluation": {**final, "errorCap": 64}}})
+        with contextlib.redirect_stdout(io.StringIO()) as printed:
+            althing.follow(node, "3f2a")
+        self.assertIn("1 organizations, off by 12, epsilon 1, errors capped at 64", printed.getvalue())
+
     def test_shows_noisy_rounds_as_means_and_returns_their_own_figures(self) -> None:
         history = curve("accuracy", [0.68, 1, 0.84, 0.8], 0.2)
         job = {"id": "3f2a", "name": "visits", "state": "completed", "promise": {}, "history": history}

@@ -45,10 +45,10 @@ until_ended <- function(node, job, show = function(detail) NULL, isReady = funct
 # The names of a job's curves. A job without noise is charged nothing, which must not read as epsilon 0.
 curves_of <- function(job) setdiff(names(CURVES), if (is.null(job$promise)) "epsilonSpent")
 
-# The curves of which a round's values are mostly noise.
+# The curves of which a round's values are mostly noise, or distorted by a cap on errors.
 noisy_curves <- function(one) {
   if (isTRUE(one[["tooNoisy"]])) return(setdiff(names(CURVES), "epsilonSpent"))
-  if (isTRUE(one[["lossTooNoisy"]])) "evaluationLoss"
+  if (isTRUE(one[["lossTooNoisy"]]) || !is.null(one[["errorCap"]])) "evaluationLoss"
 }
 
 round_text <- function(one, job, title = sprintf("round %d", one$round + 1L)) {

@@ -1,10 +1,11 @@
 /** The parts of the integration with MLflow that need no server. */
 import { expect, it } from "vitest";
+import type { JobDetail, RoundView } from "../../../node/api/jobs/jobs.ts";
 import { mlflowConfig } from "../../../node/config/mlflow.ts";
 import { artifactFolder } from "../../../node/integrations/mlflow/api.ts";
 import { Backlog } from "../../../node/integrations/mlflow/backlog.ts";
 import { listCostTags } from "../../../node/integrations/mlflow/costTags.ts";
-import { parametersOf } from "../../../node/integrations/mlflow/disclosure.ts";
+import { finalMetricsOf, parametersOf } from "../../../node/integrations/mlflow/disclosure.ts";
 import { versionDescription } from "../../../node/integrations/mlflow/modelPackage.ts";
 import type { CostPart } from "../../../src/learning/formats/modelCost.ts";
 
@@ -18,6 +19,19 @@ it("backs off for one job up to five minutes, whatever it does meanwhile, and se
 	}
 	backlog.endPauses();
 	expect([backlog.take(0), backlog.take(0)]).toEqual([{ job: "a" }, { waitMs: Number.POSITIVE_INFINITY }]);
+});
+
+it.each([
+	[{}, ["epsilon", "loss", "mean_error"]],
+	[{ lossTooNoisy: true }, ["epsilon", "mean_error"]],
+	[{ errorCap: 64 }, ["epsilon", "mean_error"]],
+	[{ tooNoisy: true }, ["epsilon"]],
+])("sends only the final metrics that the node itself shows, given %j", (marks, keys) => {
+	const job = { promise: {}, history: [] } as unknown as JobDetail;
+	const round = { round: 3, finishedAt: "2026-01-01T00:00:00Z", survivors: ["a", "b"], epsilonSpent: 2 };
+	const evaluation = { ...round, evaluationLoss: 0.1, meanError: 12, ...marks } as RoundView;
+
+	expect(finalMetricsOf(job, evaluation).map(({ key }) => key)).toEqual(keys);
 });
 
 it("takes settings as parameters, in names and lengths that MLflow accepts, and nothing else", () => {

@@ -82,8 +82,8 @@ def _figures(one: Mapping[str, Any], job: Mapping[str, Any]) -> Mapping[str, Any
 
 
 def _shows(one: Mapping[str, Any], name: str) -> bool:
-    """Whether a round has a value of that curve which is not mostly noise."""
-    is_noise = one.get("tooNoisy") or (name == "evaluationLoss" and one.get("lossTooNoisy"))
+    """Whether a round has a value of that curve which is neither mostly noise nor distorted by a cap on errors."""
+    is_noise = one.get("tooNoisy") or (name == "evaluationLoss" and (one.get("lossTooNoisy") or "errorCap" in one))
     return name in one and (name == "epsilonSpent" or not is_noise)
 
 

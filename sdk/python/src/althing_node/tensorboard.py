@@ -164,13 +164,13 @@ class _JobWriter:
 
 
 def _metrics(view: Mapping[str, Any]) -> Iterator[tuple[str, float]]:
-    """Yields an evaluation's metrics and the ends of their intervals, unless they are mostly noise."""
+    """Yields an evaluation's metrics and the ends of their intervals, unless noise or a cap on errors distorts them."""
     if view.get("tooNoisy"):
         return
     usual = [
         (tag, view[name], view.get(f"{name}Interval"))
         for name, tag in TAGS.items()
-        if name in view and not (tag == "loss" and view.get("lossTooNoisy"))
+        if name in view and not (tag == "loss" and (view.get("lossTooNoisy") or "errorCap" in view))
     ]
     named = [(f"trainer_{one['name']}", one["value"], one.get("interval")) for one in view.get("namedMetrics", [])]
     for tag, value, interval in usual + named:

@@ -10,6 +10,11 @@ test_that("a noisy metric is printed with its interval, or left out", {
   expect_match(round_text(history[[2]], job), "accuracy 0.77 (0.70 to 0.84)", fixed = TRUE)
 })
 
+test_that("the loss of capped errors is left out", {
+  final <- list(round = 3L, survivors = list("a"), epsilonSpent = 3, evaluationLoss = 0.1, meanError = 12, errorCap = 64)
+  expect_match(round_text(final, list(promise = list(epsilon = 3))), "1 organizations, off by 12, epsilon 3, errors capped at 64$")
+})
+
 test_that("rounds that are mostly noise are shown as means, or without figures", {
   noisy <- Map(function(round, accuracy) {
     ends <- I(c(accuracy - 0.2, min(1, accuracy + 0.2)))
