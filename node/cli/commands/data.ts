@@ -147,9 +147,9 @@ export function registerData(program: Command, bind: Bind): void {
 			.option("--name <name>", "name of the schema (default: the file's name)")
 			.option("--credentials <file>", "YAML file with the credentials for a folder on S3 (mode 0600)")
 			.option("--label <column>", "column that models will predict (default: none, as for studies)")
-			.option("--columns <names>", "comma-separated columns to describe; the others are ignored", (text) =>
-				text.split(",").map((name) => name.trim()),
-			)
+			.option("--columns <names>", "comma-separated columns to describe; the others are ignored", (list) => [
+				list,
+			])
 			.option("--person <column>", "column that identifies persons")
 			.option(
 				"--cluster <column>",
@@ -186,7 +186,9 @@ export function registerData(program: Command, bind: Bind): void {
 			const { describeFile, loadRemoteSettings } = await import("../data/describeFile.ts");
 			const table = options.image ? undefined : await writeImageTable(file, out);
 			const ofImages = table && { name: basename(resolve(file)), label: CLASS_COLUMN, image: [IMAGE_COLUMN] };
-			const flags = { ...ofImages, ...(table?.person && { person: table.person }), ...options };
+			const { splitColumnNames } = await import("../data/declaredColumns.ts");
+			const listed = options.columns && { columns: splitColumnNames(options.columns) };
+			const flags = { ...ofImages, ...(table?.person && { person: table.person }), ...options, ...listed };
 			const embedded = await embeddedColumns(session, flags);
 			const remote = file.startsWith("s3://") ? await loadRemoteSettings(session.dataDirectory) : undefined;
 			const { describeDictionary, isDictionary } = await import("../data/redcap.ts");

@@ -26,9 +26,14 @@ export interface DeclaringFlags {
 /** A rarer category is more likely to point to a person, and too rare for a private model to learn. */
 export const MIN_COPIED_ROWS = 10;
 
-/** Returns the names in `--copy-categories`. A name with a comma is quoted as in CSV. */
+/** Returns the distinct names in comma-separated lists. A name with a comma is quoted as in CSV. */
+export function splitColumnNames(lists: readonly string[]): string[] {
+	return [...new Set(lists.flatMap((list) => rowsOf(list, ",", true).flat().map(normalText)))];
+}
+
+/** Returns the names in `--copy-categories`. */
 export function copiedColumns({ copyCategories = [] }: DeclaringFlags): string[] {
-	return [...new Set(copyCategories.flatMap((list) => rowsOf(list, ",", true).flat().map(normalText)))];
+	return splitColumnNames(copyCategories);
 }
 
 /**

@@ -4,6 +4,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { parse } from "yaml";
 import { exitCodes } from "../../../node/cli/common/exitCodes.ts";
 import { buildProgram } from "../../../node/cli/main.ts";
 import { loadConfig } from "../../../node/config/loadConfig.ts";
@@ -162,5 +163,18 @@ describe("completion", () => {
 
 	it("does not know other shells", async () => {
 		expect((await runCli(["completion", "tcsh"])).code).toBe(exitCodes.usage);
+	});
+});
+
+describe("data describe", () => {
+	it("takes a name with a comma in --columns, if it is quoted as in CSV", { tags: "slow" }, async () => {
+		const file = join(directory, "survey.csv");
+		const rows = Array.from({ length: 30 }, (_, row) => `${row + 0.5},${row + 20.5},${row + 0.25}`);
+		await writeFile(file, ['"Income, monthly",age,height', ...rows].join("\n"));
+		const flags = ["--columns", '"Income, monthly", age', "--default-bounds", "0,100", "--json"];
+
+		const run = await runCli(["data", "describe", file, ...flags, "--data-dir", directory], { env });
+		const { features } = parse(JSON.parse(run.stdout).description);
+		expect(Object.keys(features.columns)).toEqual(["Income, monthly", "age"]);
 	});
 });
