@@ -5,6 +5,7 @@ import type { TableOne } from "../contract/answer.ts";
 import { type AnalysisKind, analysisName } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { groupsBy, SITE } from "../formula/columns.ts";
+import { FAR_WIDTHS } from "../tableOne/exact/counts.ts";
 import { exactTable } from "../tableOne/exact/exactTable.ts";
 import { layoutOf } from "../tableOne/layout.ts";
 import { foreseeTable, privateTable } from "../tableOne/private/privateTable.ts";
@@ -57,6 +58,11 @@ function reveals({ by, columns }: TableOneSpec, setting: StudySetting): string[]
 		"from those thresholds, which lie within two standard deviations of the mean, the approximate or exact values near each quartile; no sum asks for a minimum or a maximum, but one that lies in this range can be bounded or found",
 		...(setting.behaviors.hidesFewMissing && setting.hasPersons
 			? [`the number of persons who lack a value in each column${where}, however small`]
+			: []),
+		...(setting.behaviors.keepsOutsideValues
+			? [
+					`for each numeric column${where}, the numbers of records and persons whose value is outside the bounds by more than ${FAR_WIDTHS} times their width, however small`,
+				]
 			: []),
 		...(setting.behaviors.keepsSmallSites && by === SITE
 			? [

@@ -70,7 +70,8 @@ export function* guardGlm(
 		if (
 			!setting.behaviors.advisesNewerKeys ||
 			!hasCode(error, "study.disclosive") ||
-			error.facts.subject !== name
+			error.facts.subject !== name ||
+			error.facts.isFarOutside
 		)
 			throw error;
 		// The usual advice is to leave the column out.

@@ -108,7 +108,7 @@ function* applyRules(
 	const of = (variable: Variable | undefined) => variable && measured[all.indexOf(variable)];
 	const weight = of(variables.weight);
 	if (weight) yield* refuseConcentratedWeights(weight, pool);
-	yield* refuseRareValues(measured, pool);
+	yield* refuseRareValues(measured, pool, options.setting.behaviors);
 	return {
 		...counts,
 		units,

@@ -2,8 +2,10 @@
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import type { Behaviors } from "../contract/revisions.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
+import { describeFarValues, isBeyondBounds } from "./farValues.ts";
 import { type Moments, momentsOf } from "./moments.ts";
 import { preciseSum } from "./preciseSum.ts";
 import { disclosive, isSmall, rareValueReason, unitsByPart, type Variable } from "./smallCounts.ts";
@@ -44,9 +46,14 @@ export function* measure(variables: readonly Variable[], pool: Pool): Steps<Exac
 
 /**
  * Refuses a number that has two values, of which one is rare. It counts the units on each side of the mean. If one side
- * is small, a second sum shows whether all of the variance lies between the sides.
+ * is small, a second sum shows whether all of the variance lies between the sides. A few values far outside the
+ * bounds have the same effect, and their error has the fact `isFarOutside`.
  */
-export function* refuseRareValues(variables: readonly Measured[], pool: Pool): Steps<ExactSum, void> {
+export function* refuseRareValues(
+	variables: readonly Measured[],
+	pool: Pool,
+	{ keepsOutsideValues }: Behaviors,
+): Steps<ExactSum, void> {
 	const numbers = variables.filter(({ isIndicator, spread }) => !isIndicator && spread > 0);
 	if (numbers.length === 0) return;
 	const sidesOf = (frame: Frame, { at, mean }: Measured) => [
@@ -67,10 +74,18 @@ export function* refuseRareValues(variables: readonly Measured[], pool: Pool): S
 		Float64Array.from(lopsided.flatMap((one) => upperSide(pool.frameOf(table), one)));
 	const sum = { name: "upper sides", length: 2 * lopsided.length, span: pool.records, local };
 	const { total } = yield* preciseSum(sum, pool.organizations);
-	for (const [j, { name }] of lopsided.entries()) {
+	for (const [j, { name, mean, spread, bounds }] of lopsided.entries()) {
 		const above = Math.round(total[2 * j]!);
 		const shareBetween = total[2 * j + 1]! ** 2 / (above * (pool.records - above));
-		if (shareBetween > 1 - 1e-4) throw disclosive(rareValueReason(name, pool.smallestCell), name);
+		if (!(shareBetween > 1 - 1e-4)) continue;
+
+		const sideMeans = [above, above - pool.records].map((rows) => mean + (spread * total[2 * j + 1]!) / rows);
+		if (keepsOutsideValues && sideMeans.some((value) => isBeyondBounds(value, bounds, 1)))
+			throw new AlthingError("study.disclosive", describeFarValues(name, pool.smallestCell), {
+				subject: name,
+				isFarOutside: true,
+			});
+		throw disclosive(rareValueReason(name, pool.smallestCell), name);
 	}
 }
 

@@ -84,6 +84,7 @@ function matricesOf(census: Census): Matrix[] {
 		const { values, leading } = columnsOf(
 			part,
 			parts.filter((other) => census.isCoveredBy(part, other)),
+			census,
 		);
 		const key = census.sizeOf(part).rowsPrint + keyOf(values);
 		if (values.length === leading || matrices.has(key)) continue;
@@ -97,7 +98,11 @@ function matricesOf(census: Census): Matrix[] {
 }
 
 /** Joins a part's values with the expressions of the parts that cover its rows, and with the columns that those read. */
-function columnsOf(part: Part, covering: readonly Part[]): Pick<Matrix, "values" | "leading"> {
+function columnsOf(
+	part: Part,
+	covering: readonly Part[],
+	census: Census,
+): Pick<Matrix, "values" | "leading"> {
 	const computing = covering.filter(({ values }) => values.some(({ registered }) => !registered));
 	const read = new Set(computing.flatMap(({ sources }) => [...sources]));
 	const related = covering.flatMap(({ values }) =>
@@ -106,7 +111,7 @@ function columnsOf(part: Part, covering: readonly Part[]): Pick<Matrix, "values"
 
 	// Beside the whole follow-up, a horizon would isolate a single late event. The near copies judge that.
 	const values = distinctBy([...part.values, ...related], ({ key }) => key).filter(({ cut }) => !cut);
-	const leading = values.filter((value) => !value.part.isNew || isRegisteredLevel(value));
+	const leading = values.filter((value) => !value.part.isNew || isRegisteredLevel(value, census));
 	return { values: [...new Set([...leading, ...values])], leading: leading.length };
 }
 
@@ -139,13 +144,11 @@ function keyOf(values: readonly Value[]): string {
 		.join();
 }
 
-function isRegisteredLevel({ registered, groups }: Value): boolean {
+function isRegisteredLevel({ registered, groups, part, index }: Value, census: Census): boolean {
 	if (registered === undefined) return false;
-	return (
-		groups.length > 0 ||
-		!("bounds" in registered) ||
-		registered.bounds[1] - registered.bounds[0] <= MAX_CODE_RANGE
-	);
+	if (groups.length > 0 || !("bounds" in registered)) return true;
+	const isNarrow = registered.bounds[1] - registered.bounds[0] <= MAX_CODE_RANGE;
+	return isNarrow && !census.sizeOf(part).values[index]!.isFarOutside;
 }
 
 /** Visits each unit's sums over its rows in the part, in one array that the next unit overwrites. */

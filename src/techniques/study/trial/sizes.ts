@@ -1,4 +1,5 @@
 /** Measures each part once for an edition of the dataset. Nothing here depends on the other jobs. */
+import { isBeyondBounds } from "../regression/farValues.ts";
 import type { Part, Value } from "./parts.ts";
 import type { Passes } from "./records.ts";
 import { addPrints, type Slice } from "./slice.ts";
@@ -26,6 +27,8 @@ interface ValueSize {
 	readonly groupUnits: number[];
 	/** If the study lists its column's levels, the units with another value. */
 	unlisted: number;
+	/** Whether some row has a registered number that is outside its bounds by more than their width. */
+	isFarOutside: boolean;
 	/** Boyer and Moore's vote, which finds the value of most rows if there is one. */
 	usual: number;
 	lead: number;
@@ -75,6 +78,7 @@ function emptySize({ values }: Part, required: ReadonlySet<string>): Size {
 		values: values.map(({ groups }) => ({
 			groupUnits: groups.map(() => 0),
 			unlisted: 0,
+			isFarOutside: false,
 			usual: Number.NaN,
 			lead: 0,
 		})),
@@ -106,6 +110,10 @@ function addValue(size: ValueSize, { part, index, groups, registered }: Value, s
 	for (const [at, level] of groups.entries()) size.groupUnits[at]! += slice.tally(isIn, own, level).units;
 
 	if (registered !== undefined) {
+		if ("isUnclamped" in registered)
+			size.isFarOutside ||= own.some(
+				(value, row) => isIn[row] === 1 && isBeyondBounds(value, registered.bounds, 1),
+			);
 		// Only what the submitter chose is compared with a constant.
 		if (!("listed" in registered)) return;
 		const [codes, listed] = [slice.codes.get(registered.name)!, new Set(registered.listed)];

@@ -121,15 +121,53 @@ describe("values outside the bounds", () => {
 		expect(warnings!.filter(({ code }) => code === "study.late_times")).toHaveLength(2);
 	});
 
-	it("are summed up to thousands of times the bounds, and refuse the analysis beyond", async () => {
-		const keys = { analyses: [{ kind: "table_one", columns: ["creatinine"] }] };
-		const withOutlier = (creatinine: number) => RECORDS.with(0, { ...RECORDS[0]!, creatinine });
-		const mean = withOutlier(99_999).reduce((sum, one) => sum + one.creatinine, 0) / RECORDS.length;
+	const withOutliers = (creatinine: number, count = 1) =>
+		RECORDS.map((one, row) => (row < count ? { ...one, creatinine } : one));
+	const TABLE = { kind: "table_one", columns: ["creatinine", "days"] };
+	const FAR = expect.stringContaining('"creatinine" is far outside its bounds');
 
-		expect((await study(SOFT, keys, 5, withOutlier(99_999))).analyses[0]).toMatchObject({
-			rows: [{ overall: { mean: expect.closeTo(mean, 4) } }],
+	it.each([
+		[152, 1],
+		[99_999, 10],
+	])("are summed in Table 1 if they are %d in %d records", async (value, count) => {
+		const records = withOutliers(value, count);
+		const mean = records.reduce((sum, one) => sum + one.creatinine, 0) / records.length;
+
+		expect((await study(SOFT, { analyses: [TABLE] }, 5, records)).analyses[0]).toMatchObject({
+			rows: [{ overall: { mean: expect.closeTo(mean, 4) } }, { kind: "number" }],
 		});
-		expect((await study(SOFT, keys, 5, withOutlier(1e12))).analyses[0]).toMatchObject({
+	});
+
+	it.each([
+		[153, 1, undefined],
+		[-1e12, 9, undefined],
+		[99_999, 12, "died"],
+	])("withhold their column of Table 1 if they are %d in %d records, by %s", async (value, count, by) => {
+		const analyses = [{ ...TABLE, ...(by && { by }) }];
+
+		expect((await study(SOFT, { analyses }, 5, withOutliers(value, count))).analyses[0]).toMatchObject({
+			rows: [{ kind: "withheld", reason: FAR }, { kind: "number" }],
+		});
+	});
+
+	it.each([99_999, -99_999])(
+		"refuse a model that one of %d dominates, with a remedy that works",
+		async (code) => {
+			const analyses = [COX, { kind: "glm", formula: "creatinine ~ grade" }];
+			const refused = { refused: { code: "study.disclosive", reason: FAR } };
+			expect((await study(SOFT, { analyses }, 5, withOutliers(code))).analyses).toMatchObject([
+				refused,
+				refused,
+			]);
+
+			const where = "creatinine > 0 and creatinine < 100";
+			const kept = await study(SOFT, { analyses, where }, 5, withOutliers(code));
+			expect(kept.analyses).toMatchObject([{ records: 399 }, { records: 399 }]);
+		},
+	);
+
+	it("refuse an analysis whose sums cannot hold them", async () => {
+		expect((await study(SOFT, { analyses: [COX] }, 5, withOutliers(1e12))).analyses[0]).toMatchObject({
 			refused: { code: "study.overflow", reason: expect.stringContaining("far outside") },
 		});
 	});
@@ -147,6 +185,19 @@ describe("the trial", () => {
 	it("flags a few values that an earlier study clamped, because the difference reveals them", async () => {
 		const { findings } = await tryOn({ ...within, x: within.x.with(7, 130) }, job, earlier);
 		expect(findings.join()).toContain("differ for only 1 of your records");
+	});
+
+	it.each([
+		{ kind: "glm", formula: "y ~ x" },
+		{ kind: "table_one", columns: ["x"] },
+	])("flags one value that dominates a $kind, however narrow the bounds are", async (analysis) => {
+		const narrow = { ...within, x: within.x.map((x) => x / 50) };
+		const job = jobOf(schemaOf(narrow), { analyses: [analysis] });
+
+		expect((await tryOn(narrow, job)).findings).toEqual([]);
+		expect((await tryOn({ ...narrow, x: narrow.x.with(7, 150) }, job)).findings.join()).toContain(
+			"single out 1",
+		);
 	});
 
 	it("passes the same study if no value is outside", async () => {

@@ -6,12 +6,15 @@ import { addToSet, type Scans, type Tally, valuesFrom } from "../../contract/sca
 import type { StudySetting, StudyTable } from "../../contract/table.ts";
 import { SITE } from "../../formula/columns.ts";
 import { sumOf } from "../../noisyCounts/estimates.ts";
+import { describeFarValues, isBeyondBounds } from "../../regression/farValues.ts";
 import { preciseSum } from "../../regression/preciseSum.ts";
 import { disclosive, isSmall, unitsByPart } from "../../regression/smallCounts.ts";
 import type { Layout, LevelColumn, NumberColumn } from "../layout.ts";
 import { leavesOneMissing } from "./fewMissing.ts";
 
 export const MAX_COUNT_SUMS = 3;
+/** A value is far outside its bounds from this many of their widths. Real values rarely exceed a usual range by so much. */
+export const FAR_WIDTHS = 100;
 
 type Column = NumberColumn | LevelColumn;
 
@@ -128,6 +131,13 @@ function gapsOf(layout: Layout, column: Column): Division {
 	};
 }
 
+/** Its only part holds the rows with a value far outside the bounds. A mean and a variance would reveal a few such values. */
+function selectFarValues(layout: Layout, column: NumberColumn): Division {
+	return divisionOf(layout, column, 1, (value) =>
+		isBeyondBounds(value, column.bounds, FAR_WIDTHS) ? 0 : Number.NaN,
+	);
+}
+
 /** Returns this participant's values in some groups, without missing ones. */
 export function valuesIn(
 	layout: Layout,
@@ -172,6 +182,8 @@ function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
 	const { columns, by, names, smallestCell } = layout;
 	// A person can both have a value and lack one, so subtraction does not count those who lack one.
 	const gaps = behaviors.hidesFewMissing && hasPersons ? columns.map((column) => gapsOf(layout, column)) : [];
+	const unclamped = behaviors.keepsOutsideValues ? layout.numbers : [];
+	const far = unclamped.map((column) => selectFarValues(layout, column));
 	const everyone: Division = { parts: 1, partsOf: () => () => 0 };
 	const unitsOf = (table: StudyTable) => {
 		const groups = layout.groupsOf(table);
@@ -180,7 +192,7 @@ function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
 	const { tallies, extra } = yield* tally(
 		layout,
 		"values",
-		[everyone, ...columns.map((column) => divisionOf(layout, column, 1, () => 0)), ...gaps],
+		[everyone, ...columns.map((column) => divisionOf(layout, column, 1, () => 0)), ...gaps, ...far],
 		[
 			unitsOf,
 			(table) => layout.groupsOf(table).filter(Number.isNaN).length,
@@ -205,11 +217,13 @@ function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
 		);
 	const reason = `In a group, only ${fewText(layout)} have a value${behaviors.hidesFewMissing ? ", or lack one" : ""}. Use fewer groups, or widen the cohort.`;
 	const sizes = tallies[0]!.rows.flat();
-	const counted = columns.map(({ name }, c) => {
+	const firstGap = 1 + columns.length;
+	const gapTallies = tallies.slice(firstGap, firstGap + gaps.length);
+	const dominated = unclamped.filter((_, n) => tallies[firstGap + gaps.length + n]!.hasSmall.includes(true));
+	const counted = columns.map(({ name }, c): ColumnCounts => {
 		const { rows, hasSmall } = tallies[1 + c]!;
 		const values = rows.flat();
-		const missing =
-			tallies[1 + columns.length + c]?.units.flat() ?? values.map((count, g) => sizes[g]! - count);
+		const missing = gapTallies[c]?.units.flat() ?? values.map((count, g) => sizes[g]! - count);
 		const fewMissing = missing.map((count) =>
 			behaviors.hidesFewMissing && isSmall(count, smallestCell) ? count : 0,
 		);
@@ -217,6 +231,8 @@ function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
 			(isFew, g) => isFew || (fewMissing[g]! > 0 && leavesOneMissing(sizes[g]!, smallestCell)),
 		);
 		if (layout.exposed?.includes(name)) hasFew[hasFew.length - 1] = true;
+		if (dominated.some((column) => column.name === name))
+			return { values, hasFew, fewMissing, withheld: describeFarValues(name, smallestCell) };
 		return withFew({ values, hasFew, fewMissing }, reason, behaviors);
 	});
 	const varied = layout.numbers.filter((_, n) => flags[names.length + n]! > 0);

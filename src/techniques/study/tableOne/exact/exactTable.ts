@@ -195,7 +195,8 @@ function repeatedPersons({ behaviors }: StudySetting): AnswerWarning {
 export function exactTable(layout: Layout, setting: StudySetting): ExactAnalysis<TableOne> {
 	const { groups, columns, numbers, categories } = layout;
 	const gaps = setting.behaviors.hidesFewMissing && setting.hasPersons ? columns.length : 0;
-	const parts = 1 + gaps + 2 * numbers.length + sumOf(categories.map(({ levels }) => levels.length));
+	const far = setting.behaviors.keepsOutsideValues ? numbers.length : 0;
+	const parts = 1 + gaps + far + 2 * numbers.length + sumOf(categories.map(({ levels }) => levels.length));
 	return {
 		maxSums:
 			(joinsSites(layout, setting) ? MAX_JOINING_SUMS : 0) +
