@@ -305,8 +305,8 @@ it("names the coarse totals of exact 32-bit studies and exact final evaluations,
 		disclosureOf(spec).items.some(({ what }) => what.includes("coarsely rounded"));
 	const named = new Set<unknown>();
 	for (const stored of ALL) {
-		const proposed =
-			techniqueOf(stored).proposed?.(stored as never, (name) => name !== "full-metrics") ?? stored;
+		const isSupported = (name: string) => name !== "full-metrics" && name !== "edition-5";
+		const proposed = techniqueOf(stored).proposed?.(stored as never, isSupported) ?? stored;
 		if (stored.technique === "study") expect(names(proposed)).toBe(false);
 		const spec = stored.technique === "study" ? stored : proposed;
 		const hasTotals = spec.technique === "study" || JSON.stringify(spec).includes("finalEvaluationShare");
@@ -315,4 +315,16 @@ it("names the coarse totals of exact 32-bit studies and exact final evaluations,
 	}
 	// Studies, networks and trees.
 	expect(named.size).toBe(3);
+});
+
+it("says that the exact final evaluation of edition 5 depends on how its sums are split", () => {
+	const exact = ALL.filter((stored) => stored.technique !== "study")
+		.map(
+			(stored) =>
+				techniqueOf(stored).proposed?.(stored as never, (name) => name !== "full-metrics") ?? stored,
+		)
+		.filter((spec) => JSON.stringify(spec).includes("finalEvaluationShare") && !traitsOf(spec).promise);
+	expect(exact.length).toBeGreaterThan(1);
+	for (const spec of exact)
+		expect(JSON.stringify(disclosureOf(spec).items), spec.name).toContain("how the sums are split");
 });

@@ -95,7 +95,8 @@ it("refuses a share that leaves adaptive noise no curve, and any in gossip", () 
 	);
 	const gossip = { rounds: ROUNDS, algorithm: "fedavg", schedule: "gossip" };
 	const privacy = { mechanism: "none" };
-	expect(asProposed(jobOf({ training: gossip, privacy }))).toEqual(jobOf({ training: gossip, privacy }));
+	const written = jobOf({ training: gossip, privacy });
+	expect(asProposed(written)).toEqual({ ...written, edition: 5 });
 	expect(() => jobOf({ training: { ...gossip, finalEvaluationShare: 0.8 }, privacy })).toThrow(
 		/global model/,
 	);

@@ -161,7 +161,7 @@ it("exports the sums without the tensors that keep their initial values", () => 
 it("says on the card that the model has seen the held-out records", () => {
 	expect(metricNotes(jobOf(EXACT), {}, 3)).toEqual([expect.stringContaining("fitted to all records")]);
 	const heldOut = jobOf({ ...EXACT, training: { records: "train" } });
-	expect(metricNotes(heldOut, {}, 3)).toEqual([expect.stringContaining("model evaluate")]);
+	expect(metricNotes(heldOut, {}, 3)).toEqual([expect.stringContaining("its trainer reported none")]);
 });
 
 it.each<[string, Parameters<typeof jobOf>[0]]>([
