@@ -43,6 +43,8 @@ const RIVAL_DISTANCE = 0.15;
  * precise count.
  */
 const MIN_COUNT_DEVIATIONS = { withWaves: 1.5, without: 3 };
+/** With fewer records, in standard deviations of the noise in a sum, even the ranks of the common outcome are unknown. */
+const MIN_TOTAL_DEVIATIONS = 25;
 /** With this many standard deviations of noise in its count, an outcome needs no smoothing and no special weights. */
 const PRECISE_COUNT_DEVIATIONS = 300;
 
@@ -53,6 +55,9 @@ export function estimateRanking(curves: ScoreCurves): Ranking | undefined {
 		return undefined;
 
 	const [negatives, positives] = [describeOutcome(curves, 0), describeOutcome(curves, 1)];
+	if (negatives.records + positives.records <= MIN_TOTAL_DEVIATIONS * Math.sqrt(positives.noiseVariance))
+		return undefined;
+
 	const isMirrored = positives.records > negatives.records;
 	const { value, interval, noiseReach } = isMirrored
 		? estimateMeanRank(negatives, positives)
