@@ -3,9 +3,9 @@ import { evaluationView } from "../../node/models/evaluationView.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { unitOf } from "../../src/learning/formats/describedRecords.ts";
 import type { Predictions } from "../../src/learning/measures/predictions.ts";
-import { exactAuc } from "../../src/learning/measures/ranking.ts";
 import { Tally } from "../../src/learning/measures/tally.ts";
 import { testMetricsOf } from "../../src/learning/measures/testMetrics.ts";
+import { refineMeasures } from "../../src/learning/measures/wholeTestSet.ts";
 import { FINE_SCORE_BINS } from "../../src/techniques/evaluation/exactMetrics.ts";
 import { shapeOf } from "../../src/techniques/evaluation/request.ts";
 import { SCORE_BINS } from "../../src/techniques/evaluation/technique.ts";
@@ -72,16 +72,17 @@ export function simulateModelEvaluation(
 	const deviation = noise === undefined ? 0 : EVALUATION_MULTIPLIER * Math.sqrt(tally.squaredNorm);
 	if (noise !== undefined) tally.sums.set(tally.sums.map((sum) => sum + deviation * drawNormal(noise)));
 
-	const { measures } = testMetricsOf(tally, deviation ** 2, { groups: [], sites: [] });
+	const tallied = testMetricsOf(tally, deviation ** 2, { groups: [], sites: [] }).measures;
+	const isKept = noise === undefined && records.personStarts === undefined;
+	const measures = isKept ? refineMeasures(tallied, records.predictions, tally.width) : tallied;
 	if (tally.shape.classes === 0)
 		return {
 			"R²": measures.r2,
 			"mean absolute error": measures.meanAbsoluteError,
 			RMSE: measures.rootMeanSquaredError,
 		};
-	const isSorted = noise === undefined && records.personStarts === undefined;
 	return {
-		AUC: isSorted ? exactAuc(records.predictions) : measures.auc,
+		AUC: measures.auc,
 		accuracy: measures.accuracy,
 		F1: measures.f1,
 		"calibration error": measures.calibrationError,

@@ -1,9 +1,9 @@
 /** A model's exact metrics on this organization's test set, for its operator. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
-import { exactAuc } from "../../learning/measures/ranking.ts";
 import { Tally } from "../../learning/measures/tally.ts";
 import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
+import { refineMeasures } from "../../learning/measures/wholeTestSet.ts";
 import { groupNames, groupsOf } from "./groups.ts";
 import type { HeldOutRecords } from "./heldOutBlocks.ts";
 import { predicted } from "./heldOutPass.ts";
@@ -11,10 +11,10 @@ import { notFinite } from "./predictor.ts";
 import { type EvaluationRequest, shapeOf } from "./request.ts";
 
 /**
- * The maximum number of outputs kept for sorting (64 MiB). Above it, and where rows are weighted by person, the AUC is
+ * The maximum number of outputs kept in memory (64 MiB). Above it, and where rows are weighted by person, the AUC is
  * computed from a fine histogram.
  */
-const MAX_SORTED = 2 ** 23;
+const MAX_KEPT = 2 ** 23;
 export const FINE_SCORE_BINS = 2048;
 
 type TestSet = Pick<HeldOutRecords, "description" | "heldOutRows">;
@@ -22,7 +22,7 @@ type TestSet = Pick<HeldOutRecords, "description" | "heldOutRows">;
 /** What some of the test records add to the exact metrics, as plain data. */
 export interface MetricsPart {
 	readonly sums: Float64Array;
-	/** Empty unless the whole test set can be sorted. */
+	/** Empty unless the whole test set is kept. */
 	readonly kept: readonly Pick<Predictions, "outputs" | "labels">[];
 }
 
@@ -50,9 +50,9 @@ export async function metricsOfParts(
 			"The dataset has no test records. Evaluate on a larger dataset.",
 		);
 	}
-	const { shape, tally, isSorted } = fineTally(set, question);
+	const { shape, tally, isKept } = fineTally(set, question);
 	const width = widthOf(shape);
-	const kept = isSorted
+	const kept = isKept
 		? { ...shape, outputs: new Float64Array(heldOutRows * width), labels: new Float32Array(heldOutRows) }
 		: undefined;
 	let row = 0;
@@ -71,7 +71,7 @@ export async function metricsOfParts(
 	});
 	return kept === undefined
 		? figures
-		: { ...figures, measures: { ...figures.measures, auc: exactAuc(kept) } };
+		: { ...figures, measures: refineMeasures(figures.measures, kept, tally.width) };
 }
 
 /** @throws as {@link exactMetrics} */
@@ -79,7 +79,7 @@ export async function metricsPart(
 	records: HeldOutRecords,
 	question: EvaluationRequest,
 ): Promise<MetricsPart> {
-	const { tally, isSorted } = fineTally(records, question);
+	const { tally, isKept } = fineTally(records, question);
 	const kept: MetricsPart["kept"][number][] = [];
 	const set = { description: records.description, columns: records.source.columns };
 	for await (const { block, predictions, reference } of predicted(records, question)) {
@@ -87,7 +87,7 @@ export async function metricsPart(
 		if (!Array.from(outputs).every(Number.isFinite)) throw notFinite();
 		const groups = question.by && groupsOf(question.by, set, { ...block, features: block.codes });
 		tally.add({ predictions, reference, groups, personStarts: block.personStarts });
-		if (isSorted) kept.push({ outputs, labels: new Float32Array(labels) });
+		if (isKept) kept.push({ outputs, labels: new Float32Array(labels) });
 	}
 	return { sums: tally.sums, kept };
 }
@@ -101,7 +101,6 @@ function fineTally({ description, heldOutRows }: TestSet, { by, models }: Evalua
 		hasReference: models.length > 1,
 		isFull: by !== undefined,
 	});
-	const isSorted =
-		shape.classes > 0 && description.person === undefined && heldOutRows * widthOf(shape) <= MAX_SORTED;
-	return { shape, tally, isSorted };
+	const isKept = description.person === undefined && heldOutRows * widthOf(shape) <= MAX_KEPT;
+	return { shape, tally, isKept };
 }

@@ -3,6 +3,7 @@ import {
 	accuracyText,
 	errorText,
 	estimateText,
+	formatAuc,
 	informative,
 	lossText,
 	TOO_NOISY,
@@ -23,7 +24,7 @@ export function scoreOf(model: Model): string {
 /** The AUC or R², if the final evaluation measured it. */
 export function skillOf(model: Model): { readonly title: string; readonly text: string } | undefined {
 	const { auc, aucInterval, r2, r2Interval } = informative(model);
-	if (auc !== undefined) return { title: "AUC", text: estimateText(auc, aucInterval)! };
+	if (auc !== undefined) return { title: "AUC", text: formatAuc(auc, aucInterval)! };
 	return r2 === undefined ? undefined : { title: "R²", text: estimateText(r2, r2Interval)! };
 }
 

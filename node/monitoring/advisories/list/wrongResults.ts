@@ -676,7 +676,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		subject: "the R², the mean prediction or the mean label of a private regression model",
 		fault: "the largest errors were capped, so R² could be several times too high for a skewed label",
 		remedy:
-			"Use `althing model evaluate`, or upgrade every member and train again. Export the model again for a card without these figures.",
+			"Use `althing model evaluate`, or upgrade every member and train again. Export the model again for a card without these figures, and disregard them in MLflow.",
 		concerns: [
 			["private", "network", "numericLabel"],
 			["private", "trees", "numericLabel"],
@@ -739,11 +739,14 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		id: "ALT-126",
 		since: "0.4.0",
 		fixed: "0.5.0",
-		fixes: ["4717dd68"],
-		subject: "the training metrics on a kept or early-stopped model of a Flower app",
+		fixes: ["4717dd68", "2bd209f0"],
+		subject: "the training metrics on a kept or early-stopped model of a Flower app or a FLARE script",
 		fault: "they describe the next round's local models",
 		remedy: "Disregard them, and use the metrics that the app's evaluation returns.",
-		concerns: [["flower", "keepsModels"]],
+		concerns: [
+			["flower", "keepsModels"],
+			["flare", "keepsModels"],
+		],
 		keptBy: "beforeEdition5",
 	},
 	{

@@ -23,7 +23,8 @@ const PATTERNS = [
 	["symbol", /%in%|[<>=!]=|[-+*/:^~(),<>=!&|]/y],
 ] as const;
 
-const QUOTE_ADVICE = "Close the quotes. Inside them, a backslash can only precede a quote or a backslash.";
+const QUOTE_ADVICE =
+	"Close the quotes. Inside them, a backslash can only precede a quote or a backslash. Put a column name that has spaces or quotes in backticks.";
 const ADVICE = new Map([
 	["::", "Write the function without its package."],
 	["**", "Write ^."],

@@ -91,7 +91,8 @@ function isOverdispersed({ dispersion, standardError }: Pearson): boolean {
 /** Random intercepts have no robust errors, so their remedy is another model. */
 function describeRemedy(result: CountModel): string {
 	const random = result.kind === "glm" ? result.randomIntercepts : undefined;
-	const robust = 'set `errors: robust` (in R and Python, errors = "robust")';
+	const robust =
+		'set `errors: robust` (with `althing fit`, `--errors robust`; in R and Python, errors = "robust")';
 	const goal = "For intervals that allow for overdispersion,";
 	if (random === undefined) return `${goal} ${robust}.`;
 	if (random.cluster === "person")

@@ -128,6 +128,14 @@ export function estimateText(value: number | undefined, interval: Interval | und
 	return withInterval(roundedEstimate(value, interval), interval);
 }
 
+/** Readers remember an estimate and forget its interval, so beside a wider one than this, the estimate is left out. */
+const MAX_AUC_WIDTH = 0.45;
+
+export function formatAuc(auc: number | undefined, interval: Interval | undefined): string | undefined {
+	const isVague = auc !== undefined && interval !== undefined && interval[1] - interval[0] > MAX_AUC_WIDTH;
+	return isVague ? intervalText(interval) : estimateText(auc, interval);
+}
+
 /**
  * An estimate that noise pushed out of its range is clamped, and then lies at an end of its interval. An AUC of 1 would read
  * as a perfect model, so only the interval is shown.
@@ -166,7 +174,7 @@ export function scoreText(metrics: ShownMetrics): string | undefined {
 /** The AUC or R² of a final evaluation, to follow its score. */
 function skillText(metrics: ShownMetrics): string {
 	const { auc, aucInterval, r2, r2Interval } = informative(metrics);
-	if (auc !== undefined) return `  AUC ${estimateText(auc, aucInterval)}`;
+	if (auc !== undefined) return `  AUC ${formatAuc(auc, aucInterval)}`;
 	return r2 === undefined ? capText(metrics) : `  R² ${estimateText(r2, r2Interval)}`;
 }
 

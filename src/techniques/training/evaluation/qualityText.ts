@@ -1,11 +1,12 @@
 /** A final model's quality in words: each measure beside its baseline, what the intervals cover, and warnings. */
-import type { Interval } from "../../../statistics/presentation/digits.ts";
+import { type Interval, intervalText } from "../../../statistics/presentation/digits.ts";
 import {
 	accuracyText,
 	basicIntervalNote,
 	capText,
 	errorText,
 	estimateText,
+	formatAuc,
 	informative,
 	lossText,
 	percentText,
@@ -70,8 +71,8 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 					)
 				: row(
 						"mean prediction",
-						estimateText(metrics.meanPrediction, metrics.meanPredictionInterval),
-						estimateText(metrics.meanLabel, metrics.meanLabelInterval),
+						formatMean(metrics.meanPrediction, metrics.meanPredictionInterval),
+						formatMean(metrics.meanLabel, metrics.meanLabelInterval),
 						"the mean label",
 					)),
 		];
@@ -79,7 +80,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 	return [
 		...row(
 			hasManyClasses(label) ? "AUC, mean of the classes" : "AUC",
-			estimateText(auc, aucInterval),
+			formatAuc(auc, aucInterval),
 			"0.5",
 			"chance",
 		),
@@ -92,6 +93,16 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 			observedName(label),
 		),
 	];
+}
+
+/** A mean whose interval reaches this many times further one way than the other is mostly a guess about the tail. */
+const MAX_LOPSIDEDNESS = 3;
+
+function formatMean(value: number | undefined, interval: Interval | undefined): string | undefined {
+	if (value === undefined || interval === undefined) return estimateText(value, interval);
+	const reaches = [value - interval[0], interval[1] - value];
+	const isGuess = Math.max(...reaches) > MAX_LOPSIDEDNESS * Math.min(...reaches);
+	return isGuess ? intervalText(interval) : estimateText(value, interval);
 }
 
 export function hasManyClasses(label: ShownLabel | undefined): boolean {
@@ -165,7 +176,8 @@ function describeTail({ meanError, errorCap }: ShownMetrics): string {
 	return " The noise hides the few largest errors, so they are estimated from the others. A few outliers far beyond all other errors can go unnoticed.";
 }
 
-const EXACT_R2 = "`althing model evaluate` measures it exactly on this node's test records.";
+const EVALUATE =
+	"To measure the model without noise on this node's test records, run `althing model evaluate JOB` with this job's ID. It uses no privacy budget.";
 const ADVICE = "More records, fewer columns, tighter bounds or a larger epsilon may help.";
 /** A model whose interval ends below this lead over its baseline is of no use. */
 const USEFUL_LEAD = { auc: 0.1, r2: 0.05, accuracy: 0.05 };
@@ -201,11 +213,11 @@ function skillVerdict(metrics: ShownMetrics, label: ShownLabel | undefined): str
 		const standing = standingOf(aucInterval, 0.5, USEFUL_LEAD.auc);
 		// Few distinct scores leave the AUC wide open, but not the log loss.
 		if (standing === "unknown" && (byAccuracy === "better" || hasLowerLoss(metrics))) return undefined;
-		return verdict(standing, "chance", `AUC ${estimateText(auc, aucInterval)}`);
+		return verdict(standing, "chance", `AUC ${formatAuc(auc, aucInterval)}`);
 	}
 	if (byAccuracy === "better" || (hasManyClasses(label) && hasLowerLoss(metrics))) return undefined;
 	if (!hasManyClasses(label) || byAccuracy === undefined)
-		return "The AUC is unknown, because the test set has too few records of one class. More records or a larger epsilon would tell.";
+		return `The AUC is unknown, because the test set has too few records of one class. ${EVALUATE}`;
 	const figure = `accuracy ${accuracyText(metrics)} against ${percentText(majorityAccuracy)}`;
 	return verdict(byAccuracy, "predicting the majority class", figure);
 }
@@ -243,7 +255,7 @@ function regressionVerdict(metrics: ShownMetrics): string | undefined {
 	}
 
 	const comparison = (errorCap ?? extremeError) === undefined ? compareErrors(metrics) : "";
-	return `R² is not shown, because ${explainMissingR2(metrics)}.${comparison} ${EXACT_R2}`;
+	return `R² is not shown, because ${explainMissingR2(metrics)}.${comparison} ${EVALUATE}`;
 }
 
 function explainMissingR2({ errorCap, extremeError, lossTooNoisy }: ShownMetrics): string {
@@ -259,7 +271,7 @@ function explainMissingR2({ errorCap, extremeError, lossTooNoisy }: ShownMetrics
 function compareErrors({ meanError = 0, baselineError }: ShownMetrics): string {
 	if (baselineError === undefined) return "";
 	if (meanError < baselineError) return " Compare the mean absolute error with its baseline instead.";
-	return " The mean absolute error is no lower than its baseline, which can also happen to a useful model of a skewed label's mean.";
+	return " The mean absolute error is not below its baseline. That does not rule out a useful model, because this model predicts the mean and the baseline predicts the median.";
 }
 
 function biasVerdict({ bias, biasInterval, meanError }: ShownMetrics): string | undefined {
@@ -279,7 +291,7 @@ function standingOf([low, high]: Interval, baseline: number, usefulLead: number)
 function verdict(standing: Standing, rival: string, figure: string): string | undefined {
 	if (standing === "better") return undefined;
 	if (standing !== "unknown") return `The model is ${standing} than ${rival}: ${figure}. ${ADVICE}`;
-	return `The test set cannot tell whether the model beats ${rival}: ${figure}. More records or a larger epsilon would tell.`;
+	return `The test set cannot tell whether the model beats ${rival}: ${figure}. ${EVALUATE}`;
 }
 
 /** An overconfident model can rank well and be right on average, so that no other verdict applies. */

@@ -318,6 +318,23 @@ it("shows only the interval of an estimate at the end of its range", () => {
 	expect(figures({ auc: 0.99, aucInterval: [0.762, 1] })).toEqual(["0.99 (0.76 to 1)"]);
 });
 
+it("shows only the interval of a vague AUC or of a mean that the tail decides, and names the exact evaluation", () => {
+	const vague = { testRecords: 540, accuracy: 0.95, auc: 0.56, aucInterval: [0.3, 0.84] } as const;
+	expect(qualityRows(vague)[0]!.model).toBe("0.3 to 0.84");
+	expect(verdictsOn(vague)[0]).toContain("AUC 0.3 to 0.84. To measure the model without noise");
+	const means = {
+		meanError: 9,
+		meanLabel: 33,
+		meanLabelInterval: [22, 79],
+		meanPrediction: 25,
+		meanPredictionInterval: [20, 30],
+	} as const;
+	expect(qualityRows(means)[1]).toMatchObject({
+		model: "25 (20 to 30)",
+		baseline: "22 to 79, the mean label",
+	});
+});
+
 it("does not round a rare share to nothing", () => {
 	expect([0, 0.00014, 0.057, 0.99986, 1].map((share) => percentText(share))).toEqual([
 		"0.0 %",
