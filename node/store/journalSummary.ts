@@ -30,7 +30,7 @@ const MAGIC = Buffer.from("ALTHSUM1");
  * Increment this whenever a condenser's output changes, because a node may run from a checkout between
  * releases. test/node/budget/summaries.test.ts detects such changes.
  */
-const STATES = 8;
+const STATES = 9;
 /** Includes Node's version, because the content uses Node's structured clone format. */
 const WRITER = `${NOTE_WRITER}, states ${STATES}, Node ${process.version}`;
 /**

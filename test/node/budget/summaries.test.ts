@@ -102,5 +102,5 @@ it("states are what summaries of the present format have", () => {
 	expect(
 		toHex(sha256(new TextEncoder().encode(text))),
 		"Raise STATES in node/store/journalSummary.ts, then put the new hash here: summaries of older code must not be read as if they were today's.",
-	).toBe("a3921a5e29b9f0993313f13a49599fdfbd3ada514b62fa9d99a4343e6f49c848");
+	).toBe("30b59fd79a521b6e99d3988eaa8ce4defa7f5360e5eeefffb2cb5ab01dfdc60d");
 });
