@@ -120,7 +120,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "frameworks",
-		minutes: 7,
+		minutes: 8,
 		tests: ["daemon/{curves,flare,flower,ownLoop}/**"],
 		sources: [
 			"sdk/python/src/althing_node/{flare,flower,apps.py,scalars.py,tensorboard*}",
@@ -203,7 +203,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "compatibility",
-		minutes: 5,
+		minutes: 8,
 		tests: ["released/**", "daemon/{largeFederation,versions}"],
 		sources: ["node/{api,config,store}", "protocols/{version,wire}.ts", "test/released"],
 	},
@@ -236,7 +236,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "training",
-		minutes: 6,
+		minutes: 7,
 		tests: ["daemon/{gossip,personalModels,schedules,train*}", "node/{analysis,models}/**"],
 		sources: [
 			"node/{analysis,cli/train,models,schedules,training}",
@@ -259,7 +259,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "data",
-		minutes: 4,
+		minutes: 5,
 		tests: ["daemon/{folders,streaming}", "{node,src}/data/**"],
 		sources: ["{node,src}/data", "src/csv.ts"],
 	},
@@ -278,7 +278,7 @@ export const SHARDS: readonly Shard[] = [
 		tests: ["years/**"],
 		sources: ["node/{budget,monitoring,schedules,threshold}", "test/years"],
 	},
-	{ name: "operations", minutes: 5, tests: ["{daemon,node}/**"], sources: ["node"] },
+	{ name: "operations", minutes: 6, tests: ["{daemon,node}/**"], sources: ["node"] },
 	{ name: "protocols", minutes: 3, tests: ["{crypto,protocols}/**"], sources: ["crypto", "protocols"] },
 	{ name: "techniques", minutes: 5, tests: ["src/**"], sources: ["crypto", "src"] },
 	{ name: "benchmarks", minutes: 2, tests: ["bench/**"], sources: ["bench"], needs: ["namespaces"] },
