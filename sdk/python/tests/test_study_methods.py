@@ -23,7 +23,8 @@ STUDY = quietly(JOB)
 class TestFits(unittest.TestCase):
     def test_reads_the_dispersion_of_counts(self) -> None:
         job = copy.deepcopy(JOB)
-        job["answer"]["analyses"][0]["pearson"] = {"statistic": 2680, "degreesOfFreedom": 670, "dispersion": 4, "standardError": 0.06}
+        pearson = {"statistic": 2680, "degreesOfFreedom": 670, "dispersion": 4, "standardError": 0.06}
+        job["answer"]["analyses"][0]["pearson"] = pearson
         fit = quietly(job)["odds"]
         self.assertEqual((fit.pearson_chi2, fit.df_resid, fit.pearson_dispersion), (2680, 670, 4))
         assert_allclose(STUDY["odds"].pearson_dispersion, float("nan"))
