@@ -174,15 +174,15 @@ test("a model whose hash is known is recorded without reading its state", async 
 test("checkpoints outlive later rounds and a restart, with the evaluation that followed them", async () => {
 	const spec = { ...classes, training: { ...classes.training, keep: { every: 2 } } };
 	// This node misses the model of round 4.
-	for (const round of [0, 1, 2, 4, 5]) await finish(round, { spec, metrics: { loss: round } });
+	for (const round of [0, 1, 2, 4, 5]) await finish(round, { spec, metrics: { loss: round / 2 } });
 	models = new Models({ ...noTrees, store, predict, own });
-	for (const round of [6, 7, 8]) await finish(round, { spec, metrics: { loss: round } });
+	for (const round of [6, 7, 8]) await finish(round, { spec, metrics: { loss: round / 2 } });
 
 	const { checkpoints = [] } = await models.show({ job: jobId });
 	expect(checkpoints.map(({ round, evaluationLoss }) => [round, evaluationLoss])).toEqual([
-		[2, 2],
-		[6, 6],
-		[8, 8],
+		[2, 1],
+		[6, 3],
+		[8, 4],
 		[9, undefined],
 	]);
 	expect(await models.show({ job: `${jobId}-r2` })).toMatchObject({ round: 2, epsilon: 0.2 });
@@ -539,7 +539,11 @@ describe("the organization's own model", () => {
 		kept = encodeLocalState({ parameters, evaluation });
 		await finish(0, { spec: ditto });
 		const { id, personal, card } = await models.show({ job: jobId }, admin);
-		expect(personal).toEqual({ id: `${id}-personal`, ...evaluation });
+		expect(personal).toEqual({
+			id: `${id}-personal`,
+			...evaluation,
+			measured: { personal: evaluation.personal, common: evaluation.common },
+		});
 		expect(card).not.toContain("one organization's personal model");
 		const [file, , text] = await models.artifacts({ model: `${id}-personal`, format: "safetensors" }, admin);
 		expect(importSafetensors(file!.bytes).parameters).toEqual(parameters);
