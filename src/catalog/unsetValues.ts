@@ -9,7 +9,7 @@ import { USUAL_NORM_BOUND } from "../techniques/training/job/loopChoice.ts";
 
 const section = z.record(z.string(), z.unknown()).catch({});
 const writtenSchema = z.object({
-	technique: z.unknown(),
+	technique: z.unknown().optional(),
 	aggregation: section,
 	model: section,
 	privacy: section,
