@@ -197,7 +197,7 @@ it("describes the rarer of two classes, whichever is listed first", () => {
 	]);
 });
 
-it("gives two standard errors of the lead over the majority class", () => {
+it("gives two standard errors of the lead over the majority class", { tags: "slow" }, () => {
 	const draw = (): [number, number] => {
 		const risk = sigmoid(-0.5 + 3 * normal());
 		return [risk, Number(random() < risk)];
@@ -240,7 +240,7 @@ it.each([0, 2.2])(
 	},
 );
 
-it("covers the mean risk of a model with a small group at high risk", () => {
+it("covers the mean risk of a model with a small group at high risk", { tags: "slow" }, () => {
 	const draw = (): [number, number] => {
 		const risk = sigmoid(random() < 0.01 ? 2 + normal() : -5 + 0.5 * normal());
 		return [risk, Number(random() < risk)];
