@@ -1,4 +1,5 @@
 /** What one approval with a file covers, whatever its proposer submits next. */
+
 import { describe, expect, it } from "vitest";
 import { costsOf } from "../../../../node/jobs/admission/budgetOutlook.ts";
 import { type Follower, filterIn, filterText } from "../../../../node/jobs/admission/followUps.ts";
@@ -13,6 +14,7 @@ import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { gaussian } from "../../../../src/privacy/accounting/events.ts";
 import type { FilterLimits } from "../../../../src/privacy/accounting/filter.ts";
+import { JobTotals } from "../../../../src/privacy/budget/jobTotals.ts";
 import { PARTITIONS } from "../../../../src/privacy/budget/records.ts";
 import type { Measuring } from "../../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../../src/techniques/queries/plan.ts";
@@ -69,11 +71,14 @@ async function member(
 		period: { filterEpsilon: epsilonLimit, filterWeights: "broad" },
 		limits: { delta: deltaLimit },
 	};
-	const charges = states.flatMap((state) => PARTITIONS.map((partition) => ({ partition, state })));
+	const charges = states.flatMap((state) =>
+		PARTITIONS.map((partition) => ({ record: { partition }, state })),
+	);
+	const jobs = new JobTotals({} as never, {} as never, { ofJob: () => charges } as never, {} as never);
 	const approvals = new FileApprovals({
 		runs,
 		datasets: { get: () => dataset },
-		ledger: { account: () => account, history: () => charges },
+		ledger: { account: () => account, jobs },
 	} as never);
 	/** Resolves with the measurement that covers a job, or with why none does. */
 	async function answer(job: object, others: Others = {}, unit = {}): Promise<string | undefined> {
