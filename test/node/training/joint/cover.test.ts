@@ -72,7 +72,11 @@ async function member(
 		limits: { delta: deltaLimit },
 	};
 	const charges = states.flatMap((state) =>
-		PARTITIONS.map((partition) => ({ record: { partition }, state })),
+		PARTITIONS.map((partition) => ({
+			record: { partition },
+			final: state === "released",
+			live: state === "refunded" ? [] : [0],
+		})),
 	);
 	const jobs = new JobTotals({} as never, {} as never, { ofJob: () => charges } as never, {} as never);
 	const approvals = new FileApprovals({
