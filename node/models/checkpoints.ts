@@ -2,7 +2,11 @@
 
 import { z } from "zod";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
-import { improvesOn, type Monitored, monitoredMetric } from "../../src/techniques/training/job/keepChoice.ts";
+import {
+	improvesOn,
+	type Monitored,
+	monitoredMetric,
+} from "../../src/techniques/training/job/monitoredMetric.ts";
 import {
 	markTrainingMetric,
 	omitTrainingValues,

@@ -20,7 +20,7 @@ import {
 	verdictsOn,
 } from "../../../src/techniques/training/evaluation/qualityText.ts";
 import { smoothed, smoothingNote } from "../../../src/techniques/training/evaluation/smoothing.ts";
-import { monitoredMetric } from "../../../src/techniques/training/job/keepChoice.ts";
+import { monitoredMetric } from "../../../src/techniques/training/job/monitoredMetric.ts";
 import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
 import { bytesText, figure, peoplesRound, printable, shortId, shortPeer, table } from "../common/text.ts";

@@ -35,9 +35,9 @@ import { unfitForCycles, withFilledVoidRounds } from "./job/correlationChoice.ts
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
 import { type JobSpec, jobFileSchema } from "./job/jobSchema.ts";
 import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./job/jobSpec.ts";
-import { monitoredMetric } from "./job/keepChoice.ts";
 import { flowerOf, isForApp, loopGuarantee, loopOf } from "./job/loopChoice.ts";
 import { requireTokens, withErrorReports } from "./job/modelChoice.ts";
+import { monitoredMetric } from "./job/monitoredMetric.ts";
 import { keepsLocalState } from "./job/personalizationChoice.ts";
 import { personBounds, recordRate, withTightNoise } from "./job/privacyChoice.ts";
 import { requireNoRetiredOptions, withoutRetiredOptions } from "./job/retiredOptions.ts";

@@ -1,6 +1,5 @@
 /** How much memory the engine may use for a table, and the refusals of one that needs more. */
 import { totalmem } from "node:os";
-import bindings from "@duckdb/node-bindings";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { MAX_NARROW_COLUMNS } from "../../files/limits.ts";
 
@@ -16,6 +15,8 @@ export interface EngineLimits {
 const RESERVED_KIB_PER_COLUMN = 384;
 /** What a cell of the current chunk occupies, in those steps and in the node's own buffers. */
 const BYTES_PER_CELL = 80;
+/** DuckDB's vector size. The daemon imports this file at its start, so it cannot ask DuckDB. */
+const CHUNK_ROWS = 2048;
 const MACHINE_SHARE = 0.5;
 
 /** Returns DuckDB's limit for a table of this many columns. */
@@ -33,7 +34,7 @@ export function computeLimitMiB({ memoryMiB, threads, isUnconfigured }: EngineLi
  */
 export function requireRoom(source: string, columns: number, records = 0, roomMiB?: number): void {
 	if (columns <= MAX_NARROW_COLUMNS) return;
-	const bytesPerColumn = Math.min(records, bindings.vector_size()) * BYTES_PER_CELL;
+	const bytesPerColumn = Math.min(records, CHUNK_ROWS) * BYTES_PER_CELL;
 	const limit = Math.floor(((roomMiB ?? measureMachineShareMiB()) * 2 ** 20) / bytesPerColumn);
 	if (columns <= limit) return;
 	throw new AlthingError(

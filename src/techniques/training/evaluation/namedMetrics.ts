@@ -1,6 +1,8 @@
 /** `training.metrics`: the metrics that a trainer defines, and their keys among a round's metrics. */
+
 import { z } from "zod";
 import { releasesEvaluations } from "./evaluationBudget.ts";
+import { NAMED_PREFIX, namedMetricKey } from "./namedMetricKey.ts";
 
 const MAX_NAMED_METRICS = 16;
 const MAX_METRIC_BOUND = 1e12;
@@ -56,13 +58,6 @@ export function metricsContradiction(spec: {
 	return undefined;
 }
 
-const VALUE = "own:";
-
-/** Returns the key of a metric's value among a round's metrics. */
-export function namedMetricKey(name: string): string {
-	return VALUE + name;
-}
-
 /** Returns the key that marks a metric whose mean is not finite. */
 export function notFiniteKey(name: string): string {
 	return `nan:${name}`;
@@ -99,9 +94,9 @@ export function metricEntries(name: string, value: number, interval?: readonly [
 export function namedMetricsIn(
 	metrics: Readonly<Record<string, number | undefined>>,
 ): { name: string; value: number; interval?: [number, number] }[] {
-	const keys = Object.keys(metrics).filter((key) => key.startsWith(VALUE));
+	const keys = Object.keys(metrics).filter((key) => key.startsWith(NAMED_PREFIX));
 	return keys.sort().map((key) => {
-		const name = key.slice(VALUE.length);
+		const name = key.slice(NAMED_PREFIX.length);
 		const [low, high] = [metrics[`low:${name}`], metrics[`high:${name}`]];
 		const interval = low === undefined || high === undefined ? undefined : ([low, high] as [number, number]);
 		return { name, value: metrics[key]!, ...(interval && { interval }) };

@@ -1,32 +1,9 @@
-/** The metric that chooses a job's best model, and the rules of `training.keep` and `training.patience`. */
-import { namedMetricKey } from "../evaluation/namedMetrics.ts";
+/** The rules of `training.keep` and `training.patience`. */
+
 import type { JobSpec } from "./jobSchema.ts";
 import { MAX_CHECKPOINTS } from "./keepKeys.ts";
 import { flowerOf, loopOf } from "./loopChoice.ts";
-
-export interface Monitored {
-	/** As the job file names it. */
-	readonly name: string;
-	/** Its key among a round's metrics. */
-	readonly key: string;
-	readonly goal: "lowest" | "highest";
-}
-
-/** Returns the metric that a job monitors, or undefined if it keeps no best model. */
-export function monitoredMetric({ training }: Pick<JobSpec, "training">): Monitored | undefined {
-	const { best = training.patience !== undefined } = training.keep ?? {};
-	if (best === false) return undefined;
-
-	const choice = best === true ? { lowest: "loss" } : best;
-	const [goal, name] = "lowest" in choice ? ["lowest", choice.lowest] : ["highest", choice.highest];
-	const isNamed = Object.hasOwn(training.metrics ?? {}, name);
-	return { name, key: isNamed ? namedMetricKey(name) : name, goal } as Monitored;
-}
-
-/** Whether a value of the monitored metric beats another. An equal one does not. */
-export function improvesOn({ goal }: Monitored, value: number, other: number): boolean {
-	return goal === "lowest" ? value < other : value > other;
-}
+import { monitoredMetric } from "./monitoredMetric.ts";
 
 /** Returns the conflict between `training.keep` or `training.patience` and a job's other keys, and how to resolve it. */
 export function keepContradiction(spec: JobSpec): string | undefined {

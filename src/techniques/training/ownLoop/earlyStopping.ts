@@ -1,7 +1,7 @@
 /** Follows the best model of a job through its evaluations, and decides when the job stops early. */
 import { listMarkedMetrics } from "../evaluation/namedMetrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { improvesOn, monitoredMetric } from "../job/keepChoice.ts";
+import { improvesOn, monitoredMetric } from "../job/monitoredMetric.ts";
 import type { BestModel } from "../release/bestModel.ts";
 import type { GlobalState } from "../release/globalState.ts";
 

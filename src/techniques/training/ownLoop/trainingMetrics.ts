@@ -2,7 +2,8 @@
  * A round of a Flower app or a FLARE script reports two kinds of metrics: the evaluation of the model that it starts from, and those of
  * its training, which describe the participants' local models. Only the first kind may be shown as that model's.
  */
-import { namedMetricKey, notFiniteKey } from "../evaluation/namedMetrics.ts";
+import { namedMetricKey } from "../evaluation/namedMetricKey.ts";
+import { notFiniteKey } from "../evaluation/namedMetrics.ts";
 
 const MARK = "fit:";
 

@@ -3,9 +3,11 @@
  * values are clamped before they are summed, and a trainer without a score sums zeros. The certified means of such sums are
  * not always what their names say.
  */
+
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { LOSS_BOUND } from "../evaluation/metrics.ts";
-import { namedMetricKey, namedMetricsOf, notMeasuredKey } from "../evaluation/namedMetrics.ts";
+import { namedMetricKey } from "../evaluation/namedMetricKey.ts";
+import { namedMetricsOf, notMeasuredKey } from "../evaluation/namedMetrics.ts";
 import { measuresQuality, type ScoreKind } from "../evaluation/scoreKind.ts";
 import { maxErrorOf } from "./labelUnit.ts";
 
