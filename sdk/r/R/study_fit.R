@@ -200,7 +200,7 @@ model_notes <- function(fit) {
     ),
     sprintf("Pooled from %s imputed copies.", fit$answer[["imputation"]]$copies),
     if (identical(fit$family, "poisson") && !is.null(fit[["promise"]])) {
-      "A private study does not measure the dispersion. The intervals assume that it is 1, except as far as the robust errors detect a greater one through the noise."
+      "A private study does not measure the dispersion. The intervals assume that it is 1, and may be too narrow if the counts vary more. With noise, robust standard errors correct for that only in part."
     }
   )
 }

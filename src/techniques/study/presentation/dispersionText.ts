@@ -114,7 +114,7 @@ function formatDispersion(dispersion: number): string {
 export function describeDispersion(result: CountModel, { isPrivate, size, nameOf }: Context): string[] {
 	if (isPrivate && result.kind === "glm" && result.family === "poisson")
 		return [
-			"A private study does not measure the dispersion. The intervals assume that it is 1, except as far as the robust errors detect a greater one through the noise.",
+			"A private study does not measure the dispersion. The intervals assume that it is 1, and may be too narrow if the counts vary more. With noise, robust standard errors correct for that only in part.",
 		];
 	const { pearson } = result;
 	if (pearson === undefined || pearson.dispersion === null) return [];
