@@ -1,8 +1,8 @@
 /** Simulates private Table 1 and Kaplan-Meier, and counts how often their 95% intervals hold the population's values. */
 import { normalCdf, normalQuantile } from "../../src/statistics/normal.ts";
 import type { KaplanMeier, TableOne } from "../../src/techniques/study/contract/answer.ts";
-import { tableOneKind } from "../../src/techniques/study/kinds/tableOneKind.ts";
 import { privateKaplanMeier } from "../../src/techniques/study/privateSurvival/privateKaplanMeier.ts";
+import { tableOneKind } from "../../src/techniques/study/tableOne/kind.ts";
 import { type FilledColumn, runPrivate, splitStudy } from "../../test/src/techniques/study/harness.ts";
 import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
 

@@ -2,8 +2,8 @@
 import { hasCode } from "../../crypto/error.ts";
 import type { Fit } from "../../src/techniques/study/contract/answer.ts";
 import type { AnalysisKind } from "../../src/techniques/study/contract/kind.ts";
-import { coxKind } from "../../src/techniques/study/kinds/coxKind.ts";
-import { glmKind } from "../../src/techniques/study/kinds/glmKind.ts";
+import { coxKind } from "../../src/techniques/study/cox/kind.ts";
+import { glmKind } from "../../src/techniques/study/glm/kind.ts";
 import { noiseOf, runExact, runPrivate, splitStudy } from "../../test/src/techniques/study/harness.ts";
 import { median } from "../bench.ts";
 import { formulaOf, type SimulatedModel, simulateTable } from "./regressionModels.ts";

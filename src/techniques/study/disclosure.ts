@@ -16,9 +16,9 @@ import { isDivisible } from "./held/studyPart.ts";
 import { kindOf, settingOf } from "./job/analyses.ts";
 import { analysisText } from "./job/analysisText.ts";
 import type { ResolvedStudyJob } from "./job/studyJob.ts";
-import { usesSite } from "./kinds/fitDisclosures.ts";
 import { clusterHeadlines } from "./mixed/clusterDisclosures.ts";
 import { formulaOfTerms } from "./mixed/clusterTerm.ts";
+import { usesSite } from "./regression/fitDisclosures.ts";
 import { isSurvivalModel } from "./rounds/studyRun.ts";
 import { MAX_FLAGGED_STUDIES } from "./trial/question.ts";
 

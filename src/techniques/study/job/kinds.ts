@@ -2,18 +2,18 @@
 
 import { type KindWithCohort, withCohort } from "../cohort/withCohort.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
+import { coxKind } from "../cox/kind.ts";
+import { cumulativeIncidenceKind } from "../cumulativeIncidence/kind.ts";
+import { glmKind } from "../glm/kind.ts";
 import { withImputation } from "../imputation/imputedKind.ts";
-import { coxKind } from "../kinds/coxKind.ts";
-import { cumulativeIncidenceKind } from "../kinds/cumulativeIncidenceKind.ts";
-import { glmKind } from "../kinds/glmKind.ts";
-import { kaplanMeierKind } from "../kinds/kaplanMeierKind.ts";
-import { metaAnalysisKind } from "../kinds/metaAnalysisKind.ts";
-import { propensityKind } from "../kinds/propensityKind.ts";
-import { tableOneKind } from "../kinds/tableOneKind.ts";
-import { validationKind } from "../kinds/validationKind.ts";
+import { kaplanMeierKind } from "../kaplanMeier/kind.ts";
+import { metaAnalysisKind } from "../metaAnalysis/kind.ts";
+import { propensityKind } from "../propensity/kind.ts";
 import { glmDesign } from "../regression/glm.ts";
 import { coxDesignOf } from "../survival/coxModel.ts";
+import { tableOneKind } from "../tableOne/kind.ts";
 import { withTerms } from "../terms/withTerms.ts";
+import { validationKind } from "../validation/kind.ts";
 
 const PLAIN_KINDS: Readonly<Record<AnalysisSpec["kind"], AnalysisKind>> = {
 	cox: withImputation(coxKind, coxDesignOf),

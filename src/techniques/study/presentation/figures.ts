@@ -5,7 +5,11 @@ import { type Figure, pagedFigures } from "../../../charts/figure.ts";
 import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
 import type { Answered } from "../../../jobs/results/reporting.ts";
 import type { AnalysisAnswer, Propensity, StudyAnswer } from "../contract/answer.ts";
+import { incidenceFigures } from "../cumulativeIncidence/section.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { survivalFigures } from "../kaplanMeier/section.ts";
+import { metaAnalysisFigures } from "../metaAnalysis/section.ts";
+import { validationFigures } from "../validation/section.ts";
 import { type Context, contextsOf } from "./context.ts";
 import {
 	cautionNotes,
@@ -16,14 +20,10 @@ import {
 	referenceText,
 } from "./fitSection.ts";
 import { flowFigures, repeatedFlows } from "./flowSection.ts";
-import { incidenceFigures } from "./incidenceSection.ts";
-import { metaAnalysisFigures } from "./metaAnalysisSection.ts";
 import { pText } from "./numbers.ts";
 import { inOrderOfNames } from "./siteOrder.ts";
 import { isOfSpline, splineFigures } from "./splineFigures.ts";
-import { survivalFigures } from "./survivalSection.ts";
 import { type AnyFit, type TermRow, termLabeler, termRows } from "./termRows.ts";
-import { validationFigures } from "./validationSection.ts";
 
 export function studyFigures(job: ResolvedStudyJob, { answer, ...outcome }: Answered): Figure[] {
 	const contexts = contextsOf(job, answer as StudyAnswer, outcome);

@@ -3,7 +3,7 @@
 import { listText } from "../../../jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Coefficient, CoxFit, Propensity } from "../contract/answer.ts";
-import { clusterNotes, clusterTables, countedText } from "./clusterSection.ts";
+import { clusterNotes, clusterTables, countedText } from "../glm/clusterSection.ts";
 import { type Context, levelClause, levelLabel, type SectionBody } from "./context.ts";
 import { describeDispersion } from "./dispersionText.ts";
 import { imputationNotes } from "./imputationText.ts";

@@ -6,21 +6,21 @@ import { dataSentences, listText } from "../../../jobs/results/methods.ts";
 import { PAIR } from "../../../jobs/smallSums.ts";
 import type { AnalysisAnswer, AnalysisResult, CoxFit, StudyAnswer, TableOne } from "../contract/answer.ts";
 import { HELD } from "../contract/answer.ts";
+import { incidenceMethod } from "../cumulativeIncidence/section.ts";
 import { SITE } from "../formula/columns.ts";
+import { clusterMethod, countedText } from "../glm/clusterSection.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
-import { clusterMethod, countedText } from "./clusterSection.ts";
+import { survivalMethod } from "../kaplanMeier/section.ts";
+import { metaAnalysisText } from "../metaAnalysis/section.ts";
+import { testsUsed } from "../tableOne/section.ts";
+import { validationText } from "../validation/section.ts";
 import { type Context, countsText } from "./context.ts";
 import { errorsText } from "./fitSection.ts";
 import { selectionText } from "./flowSection.ts";
 import { imputationMethod } from "./imputationText.ts";
-import { incidenceMethod } from "./incidenceSection.ts";
-import { metaAnalysisText } from "./metaAnalysisSection.ts";
 import { revealedParagraph } from "./revealed.ts";
-import { survivalMethod } from "./survivalSection.ts";
-import { testsUsed } from "./tableOneSection.ts";
 import type { AnyFit } from "./termRows.ts";
 import { termMethods } from "./termSection.ts";
-import { validationText } from "./validationSection.ts";
 
 const REGRESSIONS = { gaussian: "linear", binomial: "logistic", poisson: "Poisson" };
 const ESTIMANDS = {

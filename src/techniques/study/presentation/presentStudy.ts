@@ -9,27 +9,27 @@ import {
 } from "../../../jobs/results/presentation.ts";
 import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
 import { type AnalysisAnswer, type AnalysisResult, HELD, type StudyAnswer } from "../contract/answer.ts";
+import { incidenceSection } from "../cumulativeIncidence/section.ts";
 import { studyDisclosure } from "../disclosure.ts";
 import { analysesText } from "../held/studyPart.ts";
 import { analysisText, analysisTitle } from "../job/analysisText.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
+import { survivalSection } from "../kaplanMeier/section.ts";
+import { metaAnalysisSection } from "../metaAnalysis/section.ts";
+import { tableOneSection } from "../tableOne/section.ts";
+import { wideBounds } from "../tableOne/wideBounds.ts";
+import { validationSection } from "../validation/section.ts";
 import { type Context, contextsOf, countsText, type SectionBody } from "./context.ts";
 import { addDispersionWarnings } from "./dispersionText.ts";
 import { fitSection } from "./fitSection.ts";
 import { flowTables, repeatedFlows, selectionSentences, selectionText } from "./flowSection.ts";
 import { storedImputationWarnings } from "./imputationText.ts";
-import { incidenceSection } from "./incidenceSection.ts";
-import { metaAnalysisSection } from "./metaAnalysisSection.ts";
 import { studyMethods } from "./methods.ts";
 import { shownFields } from "./shownCounts.ts";
 import { inOrderOfNames } from "./siteOrder.ts";
 import { sizeNotes, withoutSize } from "./sizes.ts";
-import { survivalSection } from "./survivalSection.ts";
-import { tableOneSection } from "./tableOneSection.ts";
 import { namedTerm } from "./termRows.ts";
 import { termNotes, termTables } from "./termSection.ts";
-import { validationSection } from "./validationSection.ts";
-import { wideBounds } from "./wideBounds.ts";
 
 const TITLES: Record<AnalysisResult["kind"], string> = {
 	table_one: "Table 1",

@@ -14,19 +14,19 @@ import type {
 	StudyAnswer,
 	TableOne,
 } from "../contract/answer.ts";
+import { clusterRows } from "../glm/clusterSection.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
-import { clusterRows } from "./clusterSection.ts";
+import { metaAnalysisRows } from "../metaAnalysis/section.ts";
+import { shownTable } from "../tableOne/section.ts";
+import { validationRows } from "../validation/section.ts";
 import { type Context, contextsOf } from "./context.ts";
 import { addDispersionWarnings, listDispersionRows } from "./dispersionText.ts";
 import { flowRows } from "./flowSection.ts";
-import { metaAnalysisRows } from "./metaAnalysisSection.ts";
 import { hiddenTotals } from "./shownCounts.ts";
 import { hidesDegrees, partText, withoutSize } from "./sizes.ts";
 import { shownCauses, shownGroupEvents } from "./smallCells.ts";
-import { shownTable } from "./tableOneSection.ts";
 import { type AnyFit, namedTerm } from "./termRows.ts";
 import { termTidyRows } from "./termSection.ts";
-import { validationRows } from "./validationSection.ts";
 
 const COLUMNS = [
 	"analysis",

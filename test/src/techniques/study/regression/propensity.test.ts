@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { glmKind } from "../../../../../src/techniques/study/kinds/glmKind.ts";
-import { propensityKind } from "../../../../../src/techniques/study/kinds/propensityKind.ts";
+import { glmKind } from "../../../../../src/techniques/study/glm/kind.ts";
+import { propensityKind } from "../../../../../src/techniques/study/propensity/kind.ts";
 import type { PropensitySpec } from "../../../../../src/techniques/study/regression/keys.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import { number, PROPENSITY, ROWS, simulated } from "./cases.ts";

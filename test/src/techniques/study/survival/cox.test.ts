@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { RowWeights } from "../../../../../src/techniques/study/contract/analysis.ts";
 import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { coxKind } from "../../../../../src/techniques/study/kinds/coxKind.ts";
+import { coxKind } from "../../../../../src/techniques/study/cox/kind.ts";
 import { concordantPairs } from "../../../../../src/techniques/study/survival/concordance.ts";
 import { coxDesignOf } from "../../../../../src/techniques/study/survival/coxModel.ts";
 import { predictorsOf } from "../../../../../src/techniques/study/survival/partialLikelihood.ts";

@@ -6,7 +6,7 @@ import type {
 	NumberSummary,
 	TableOneRow,
 } from "../../../../../src/techniques/study/contract/answer.ts";
-import { tableOneKind } from "../../../../../src/techniques/study/kinds/tableOneKind.ts";
+import { tableOneKind } from "../../../../../src/techniques/study/tableOne/kind.ts";
 import { seededRandomForTests } from "../../../../../testnet/simulate/seededRandom.ts";
 import { sampleSize } from "../../../../sampleSize.ts";
 import { type FilledColumn, runExact, type Split, splitStudy } from "../harness.ts";

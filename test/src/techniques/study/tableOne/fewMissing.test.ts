@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import type { LevelSummary, NumberSummary } from "../../../../../src/techniques/study/contract/answer.ts";
-import { tableOneKind } from "../../../../../src/techniques/study/kinds/tableOneKind.ts";
+import { tableOneKind } from "../../../../../src/techniques/study/tableOne/kind.ts";
 import { sampleSize } from "../../../../sampleSize.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import { numeric, sequence } from "../survival/tables.ts";

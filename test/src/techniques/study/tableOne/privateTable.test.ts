@@ -6,8 +6,8 @@ import type {
 	NumberSummary,
 	TableOneRow,
 } from "../../../../../src/techniques/study/contract/answer.ts";
-import { tableOneKind } from "../../../../../src/techniques/study/kinds/tableOneKind.ts";
-import { wideBounds } from "../../../../../src/techniques/study/presentation/wideBounds.ts";
+import { tableOneKind } from "../../../../../src/techniques/study/tableOne/kind.ts";
+import { wideBounds } from "../../../../../src/techniques/study/tableOne/wideBounds.ts";
 import { type FilledColumn, runPrivate, splitStudy } from "../harness.ts";
 import { expectSensible, withCheckedBounds } from "../noisedBounds.ts";
 import { numeric, sequence } from "../survival/tables.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { tableOneKind } from "../../../../../src/techniques/study/kinds/tableOneKind.ts";
 import { hiddenCells } from "../../../../../src/techniques/study/tableOne/exact/suppression.ts";
+import { tableOneKind } from "../../../../../src/techniques/study/tableOne/kind.ts";
 import { sampleSize } from "../../../../sampleSize.ts";
 import { runExact, type Split, splitStudy } from "../harness.ts";
 import { numeric } from "../survival/tables.ts";

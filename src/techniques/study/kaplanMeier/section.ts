@@ -6,8 +6,7 @@ import { survivalPlots } from "../../../charts/survivalPlot.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Curve, CurveAnalysis, Estimate, KaplanMeier } from "../contract/answer.ts";
 import { sumOf } from "../noisyCounts/estimates.ts";
-import { estimateAt } from "../survival/chosenTimes.ts";
-import { type Context, groupTitle, labelOf, type SectionBody, withUnit } from "./context.ts";
+import { type Context, groupTitle, labelOf, type SectionBody, withUnit } from "../presentation/context.ts";
 import {
 	countText,
 	decimalsOf,
@@ -17,9 +16,10 @@ import {
 	pStatement,
 	testText,
 	timeText,
-} from "./numbers.ts";
-import { partText } from "./sizes.ts";
-import { cellText, hiddenNotes, isFew, shownEvents, shownGroupEvents } from "./smallCells.ts";
+} from "../presentation/numbers.ts";
+import { partText } from "../presentation/sizes.ts";
+import { cellText, hiddenNotes, isFew, shownEvents, shownGroupEvents } from "../presentation/smallCells.ts";
+import { estimateAt } from "../survival/chosenTimes.ts";
 
 const MAX_RISK_STEPS = 8;
 const NOT_REACHED = "NR";

@@ -4,14 +4,29 @@ import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
 import { listText } from "../../../jobs/results/methods.ts";
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Coefficient, Estimate, FittedSite, MetaAnalysis, PooledTerm } from "../contract/answer.ts";
-import { type Context, groupText, labelOf, type SectionBody } from "./context.ts";
-import { describeDispersion } from "./dispersionText.ts";
-import { ERRORS, effectName, effectText, INTERCEPT } from "./fitSection.ts";
-import { decimalsOf, estimateText, fixed, NO_VALUE, percentText, pStatement, pText } from "./numbers.ts";
-import { countCells, countTitles, forestPlace, modelSentence, modelText, siteRows } from "./siteTables.ts";
-import { hiddenNotes, isFew, shownGroupEvents } from "./smallCells.ts";
-import { isOfSpline } from "./splineFigures.ts";
-import { termLabeler } from "./termRows.ts";
+import { type Context, groupText, labelOf, type SectionBody } from "../presentation/context.ts";
+import { describeDispersion } from "../presentation/dispersionText.ts";
+import { ERRORS, effectName, effectText, INTERCEPT } from "../presentation/fitSection.ts";
+import {
+	decimalsOf,
+	estimateText,
+	fixed,
+	NO_VALUE,
+	percentText,
+	pStatement,
+	pText,
+} from "../presentation/numbers.ts";
+import {
+	countCells,
+	countTitles,
+	forestPlace,
+	modelSentence,
+	modelText,
+	siteRows,
+} from "../presentation/siteTables.ts";
+import { hiddenNotes, isFew, shownGroupEvents } from "../presentation/smallCells.ts";
+import { isOfSpline } from "../presentation/splineFigures.ts";
+import { termLabeler } from "../presentation/termRows.ts";
 
 type Heterogeneity = NonNullable<PooledTerm["heterogeneity"]>;
 type Site = Pick<FittedSite, "site" | "notAdjustedFor">;

@@ -5,12 +5,19 @@ import { qualityCurves } from "../../../charts/qualityCurves.ts";
 import { listText } from "../../../jobs/results/methods.ts";
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Estimate, Performance, Validation } from "../contract/answer.ts";
-import { MEASURES } from "../validation/performance.ts";
-import type { Context, SectionBody } from "./context.ts";
-import { fitSection } from "./fitSection.ts";
-import { decimalsOf, fixed, NO_VALUE, timeText } from "./numbers.ts";
-import { countCells, countTitles, forestPlace, modelSentence, modelText, siteRows } from "./siteTables.ts";
-import { partText } from "./sizes.ts";
+import type { Context, SectionBody } from "../presentation/context.ts";
+import { fitSection } from "../presentation/fitSection.ts";
+import { decimalsOf, fixed, NO_VALUE, timeText } from "../presentation/numbers.ts";
+import {
+	countCells,
+	countTitles,
+	forestPlace,
+	modelSentence,
+	modelText,
+	siteRows,
+} from "../presentation/siteTables.ts";
+import { partText } from "../presentation/sizes.ts";
+import { MEASURES } from "./performance.ts";
 
 type Measure = (typeof MEASURES)[number];
 

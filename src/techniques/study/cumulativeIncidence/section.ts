@@ -2,10 +2,6 @@
 
 import type { Figure } from "../../../charts/figure.ts";
 import type { CumulativeIncidence } from "../contract/answer.ts";
-import { type Context, groupText, type SectionBody, withUnit } from "./context.ts";
-import { NO_VALUE, pStatement, testText } from "./numbers.ts";
-import { partText } from "./sizes.ts";
-import { cellText, hiddenNotes, shownCauses } from "./smallCells.ts";
 import {
 	type Curves,
 	curveFigures,
@@ -13,7 +9,11 @@ import {
 	groupLabel,
 	timeTables,
 	weightNotes,
-} from "./survivalSection.ts";
+} from "../kaplanMeier/section.ts";
+import { type Context, groupText, type SectionBody, withUnit } from "../presentation/context.ts";
+import { NO_VALUE, pStatement, testText } from "../presentation/numbers.ts";
+import { partText } from "../presentation/sizes.ts";
+import { cellText, hiddenNotes, shownCauses } from "../presentation/smallCells.ts";
 
 /** A cause without events has no table or figure of its own. */
 function observed(result: CumulativeIncidence, context: Context) {

@@ -2,7 +2,6 @@
 import { dateText } from "../../../charts/scales.ts";
 import { listText } from "../../../jobs/results/methods.ts";
 import type { LevelSummary, NumberSummary, TableOne, TableOneRow } from "../contract/answer.ts";
-import { compareCounts } from "../tableOne/exact/categoryRow.ts";
 import {
 	type Context,
 	groupTitle,
@@ -11,10 +10,11 @@ import {
 	revisedTable,
 	type SectionBody,
 	withUnit,
-} from "./context.ts";
-import { countText, decimalsOf, fixed, NO_VALUE, percentText, pText } from "./numbers.ts";
-import { partText } from "./sizes.ts";
-import { fewText, HIDDEN, hiddenNotes } from "./smallCells.ts";
+} from "../presentation/context.ts";
+import { countText, decimalsOf, fixed, NO_VALUE, percentText, pText } from "../presentation/numbers.ts";
+import { partText } from "../presentation/sizes.ts";
+import { fewText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
+import { compareCounts } from "./exact/categoryRow.ts";
 
 type Shown = Exclude<TableOneRow, { kind: "withheld" }>;
 /** A label, and a cell for all records and for each group. */

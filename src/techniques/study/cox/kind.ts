@@ -8,10 +8,10 @@ import { parseFormula } from "../formula/parse.ts";
 import { hasStart } from "../formula/response.ts";
 import { privateCox } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
+import { guardsReveal, usesSite } from "../regression/fitDisclosures.ts";
 import { exactCox } from "../survival/cox.ts";
 import { coxDesignOf } from "../survival/coxModel.ts";
 import { type CoxSpec, coxKeys } from "../survival/survivalKeys.ts";
-import { guardsReveal, usesSite } from "./fitDisclosures.ts";
 
 export const coxKind: AnalysisKind<CoxSpec, CoxFit> = {
 	keys: coxKeys,

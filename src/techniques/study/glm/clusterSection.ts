@@ -4,7 +4,7 @@ import type { PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { GlmFit, RandomIntercepts } from "../contract/answer.ts";
 import type { ClusterCount } from "../contract/fits.ts";
 import { SITE } from "../formula/columns.ts";
-import { countText, decimalsOf, fixed } from "./numbers.ts";
+import { countText, decimalsOf, fixed } from "../presentation/numbers.ts";
 
 const CORRELATION_SCALES = {
 	gaussian: "",

@@ -1,9 +1,9 @@
 /** The analysis `cumulative_incidence`. */
 import type { CumulativeIncidence } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
+import { curveNeeds, curvesReveal } from "../kaplanMeier/kind.ts";
 import { exactIncidence, incidenceRecordsOf, statusOf } from "../survival/cumulativeIncidence.ts";
 import { type CumulativeIncidenceSpec, cumulativeIncidenceKeys } from "../survival/survivalKeys.ts";
-import { curveNeeds, curvesReveal } from "./kaplanMeierKind.ts";
 
 export const cumulativeIncidenceKind: AnalysisKind<CumulativeIncidenceSpec, CumulativeIncidence> = {
 	keys: cumulativeIncidenceKeys,

@@ -2,9 +2,9 @@
 import { needsOf } from "../cohort/needs.ts";
 import type { Propensity } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
+import { glmReveals } from "../regression/fitDisclosures.ts";
 import { type PropensitySpec, propensityKeys } from "../regression/keys.ts";
 import { exactPropensity, propensityDesign } from "../regression/propensity.ts";
-import { glmReveals } from "./fitDisclosures.ts";
 
 export const propensityKind: AnalysisKind<PropensitySpec, Propensity> = {
 	keys: propensityKeys,

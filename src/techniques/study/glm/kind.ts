@@ -10,9 +10,9 @@ import { type ClusterTerm, clusterTermOf } from "../mixed/clusterTerm.ts";
 import { privateGlm } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
 import { countDispersionSums } from "../regression/dispersion.ts";
+import { describeDispersionSum, glmReveals } from "../regression/fitDisclosures.ts";
 import { exactGlm, glmDesign, withFamily } from "../regression/glm.ts";
 import { glmKeys, type StatedGlm } from "../regression/keys.ts";
-import { describeDispersionSum, glmReveals } from "./fitDisclosures.ts";
 
 export const glmKind: AnalysisKind<StatedGlm, GlmFit> = {
 	keys: glmKeys,

@@ -3,12 +3,12 @@
 import type { MetaAnalysis } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { type MetaAnalysisSpec, metaAnalysisKeys } from "../metaAnalysis/keys.ts";
-import { exactMetaAnalysis } from "../metaAnalysis/metaAnalysis.ts";
 import { countDispersionSums } from "../regression/dispersion.ts";
+import { describeDispersionSum } from "../regression/fitDisclosures.ts";
 import { EXCLUDED_RECORDS } from "../siteFits/exclusions.ts";
 import { modelNeeds, siteModelOf, withModelFamily } from "../siteFits/siteModel.ts";
-import { describeDispersionSum } from "./fitDisclosures.ts";
+import { type MetaAnalysisSpec, metaAnalysisKeys } from "./keys.ts";
+import { exactMetaAnalysis } from "./metaAnalysis.ts";
 
 export const metaAnalysisKind: AnalysisKind<MetaAnalysisSpec, MetaAnalysis> = {
 	keys: metaAnalysisKeys,

@@ -3,13 +3,13 @@
 import type { Validation } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { coxKind } from "../cox/kind.ts";
+import { glmKind } from "../glm/kind.ts";
 import { EXCLUDED_RECORDS } from "../siteFits/exclusions.ts";
 import { isSurvival, modelNeeds, siteModelOf, withModelFamily } from "../siteFits/siteModel.ts";
-import { BINS } from "../validation/histogram.ts";
-import { type ValidationSpec, validationKeys } from "../validation/keys.ts";
-import { exactValidation } from "../validation/validation.ts";
-import { coxKind } from "./coxKind.ts";
-import { glmKind } from "./glmKind.ts";
+import { BINS } from "./histogram.ts";
+import { type ValidationSpec, validationKeys } from "./keys.ts";
+import { exactValidation } from "./validation.ts";
 
 export const validationKind: AnalysisKind<ValidationSpec, Validation> = {
 	keys: validationKeys,

@@ -5,10 +5,10 @@ import type { TableOne } from "../contract/answer.ts";
 import { type AnalysisKind, analysisName } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { groupsBy, SITE } from "../formula/columns.ts";
-import { FAR_WIDTHS } from "../tableOne/exact/counts.ts";
-import { exactTable } from "../tableOne/exact/exactTable.ts";
-import { layoutOf } from "../tableOne/layout.ts";
-import { foreseeTable, privateTable } from "../tableOne/private/privateTable.ts";
+import { FAR_WIDTHS } from "./exact/counts.ts";
+import { exactTable } from "./exact/exactTable.ts";
+import { layoutOf } from "./layout.ts";
+import { foreseeTable, privateTable } from "./private/privateTable.ts";
 
 const MAX_COLUMNS = 100;
 

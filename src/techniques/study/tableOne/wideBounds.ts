@@ -7,8 +7,8 @@ import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { WIDE_DEVIATIONS } from "../../queries/caveats.ts";
 import type { NumberSummary, TableOne } from "../contract/answer.ts";
 import { Z_95 } from "../noisyCounts/estimates.ts";
-import { isNarrowed } from "../tableOne/private/narrowedBounds.ts";
-import type { Context } from "./context.ts";
+import type { Context } from "../presentation/context.ts";
+import { isNarrowed } from "./private/narrowedBounds.ts";
 
 /** A normal distribution's interquartile range, in standard deviations. */
 const QUARTILE_DEVIATIONS = 1.349;
