@@ -28,7 +28,7 @@ import {
 } from "./job/studyJob.ts";
 import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
 import { addDispersionWarnings } from "./presentation/dispersionText.ts";
-import { presentStudy } from "./presentation/presentStudy.ts";
+import { presentStudy } from "./results/presentStudy.ts";
 import { NOISE_TAIL } from "./rounds/noisePlan.ts";
 import { maxRounds, planStudy, roundCharges, type StudyPlan, totalCharges } from "./rounds/studyPlan.ts";
 import { answerIn, runningState } from "./rounds/studyState.ts";
@@ -69,8 +69,8 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	showAnswer: (spec, answer) => addDispersionWarnings(spec, answer as StudyAnswer),
 	present: presentStudy,
 	reporting: async () => ({
-		figures: (await import("./presentation/figures.ts")).studyFigures,
-		tidyRows: (await import("./presentation/tidyRows.ts")).tidyRows,
+		figures: (await import("./results/figures.ts")).studyFigures,
+		tidyRows: (await import("./results/tidyRows.ts")).tidyRows,
 	}),
 	plan: planStudy,
 	jobPlan: studyJobPlan,

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { disclosureOf, presentJob } from "../../../../../src/catalog/techniques.ts";
 import type { CumulativeIncidence } from "../../../../../src/techniques/study/contract/answer.ts";
-import { studyFigures } from "../../../../../src/techniques/study/presentation/figures.ts";
-import { tidyRows } from "../../../../../src/techniques/study/presentation/tidyRows.ts";
+import { studyFigures } from "../../../../../src/techniques/study/results/figures.ts";
+import { tidyRows } from "../../../../../src/techniques/study/results/tidyRows.ts";
 import { CURVES, jobOf, planOf, recordsOfSites } from "../pooledTable.ts";
 import { runStudy } from "../wholeStudy.ts";
 

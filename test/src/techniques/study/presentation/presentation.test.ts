@@ -4,9 +4,9 @@ import { resultText } from "../../../../../node/cli/jobs/resultText.ts";
 import { disclosureOf, presentJob } from "../../../../../src/catalog/techniques.ts";
 import { quotedName } from "../../../../../src/techniques/study/formula/syntax.ts";
 import { estimateText, fixed, pText } from "../../../../../src/techniques/study/presentation/numbers.ts";
-import { presentStudy } from "../../../../../src/techniques/study/presentation/presentStudy.ts";
-import { revealedParagraph } from "../../../../../src/techniques/study/presentation/revealed.ts";
 import { termRows } from "../../../../../src/techniques/study/presentation/termRows.ts";
+import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
+import { revealedParagraph } from "../../../../../src/techniques/study/results/revealed.ts";
 import { gbsg2 } from "../survival/tables.ts";
 import { ANALYSES, finishedStudy } from "./studies.ts";
 

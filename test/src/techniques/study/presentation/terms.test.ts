@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { studyFigures } from "../../../../../src/techniques/study/presentation/figures.ts";
-import { presentStudy } from "../../../../../src/techniques/study/presentation/presentStudy.ts";
-import { tidyRows } from "../../../../../src/techniques/study/presentation/tidyRows.ts";
+import { studyFigures } from "../../../../../src/techniques/study/results/figures.ts";
+import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
+import { tidyRows } from "../../../../../src/techniques/study/results/tidyRows.ts";
 import { finishedStudy } from "./studies.ts";
 
 const { job, answer } = finishedStudy(

@@ -9,7 +9,7 @@ import type {
 } from "../../../../../src/techniques/study/contract/answer.ts";
 import { contextsOf } from "../../../../../src/techniques/study/presentation/context.ts";
 import { describeDispersion } from "../../../../../src/techniques/study/presentation/dispersionText.ts";
-import { shownFields } from "../../../../../src/techniques/study/presentation/shownCounts.ts";
+import { shownFields } from "../../../../../src/techniques/study/results/shownCounts.ts";
 import { studies } from "../../../../../src/techniques/study/technique.ts";
 import { fitOn, jobOn } from "../mixed/hospitals.ts";
 import { vector } from "../pooledTable.ts";

@@ -16,20 +16,20 @@ import { analysisText, analysisTitle } from "../job/analysisText.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
 import { survivalSection } from "../kaplanMeier/section.ts";
 import { metaAnalysisSection } from "../metaAnalysis/section.ts";
+import { type Context, contextsOf, countsText, type SectionBody } from "../presentation/context.ts";
+import { addDispersionWarnings } from "../presentation/dispersionText.ts";
+import { fitSection } from "../presentation/fitSection.ts";
+import { flowTables, repeatedFlows, selectionSentences, selectionText } from "../presentation/flowSection.ts";
+import { storedImputationWarnings } from "../presentation/imputationText.ts";
+import { inOrderOfNames } from "../presentation/siteOrder.ts";
+import { sizeNotes, withoutSize } from "../presentation/sizes.ts";
+import { namedTerm } from "../presentation/termRows.ts";
+import { termNotes, termTables } from "../presentation/termSection.ts";
 import { tableOneSection } from "../tableOne/section.ts";
 import { wideBounds } from "../tableOne/wideBounds.ts";
 import { validationSection } from "../validation/section.ts";
-import { type Context, contextsOf, countsText, type SectionBody } from "./context.ts";
-import { addDispersionWarnings } from "./dispersionText.ts";
-import { fitSection } from "./fitSection.ts";
-import { flowTables, repeatedFlows, selectionSentences, selectionText } from "./flowSection.ts";
-import { storedImputationWarnings } from "./imputationText.ts";
 import { studyMethods } from "./methods.ts";
 import { shownFields } from "./shownCounts.ts";
-import { inOrderOfNames } from "./siteOrder.ts";
-import { sizeNotes, withoutSize } from "./sizes.ts";
-import { namedTerm } from "./termRows.ts";
-import { termNotes, termTables } from "./termSection.ts";
 
 const TITLES: Record<AnalysisResult["kind"], string> = {
 	table_one: "Table 1",

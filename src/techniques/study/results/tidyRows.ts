@@ -17,16 +17,16 @@ import type {
 import { clusterRows } from "../glm/clusterSection.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { metaAnalysisRows } from "../metaAnalysis/section.ts";
+import { type Context, contextsOf } from "../presentation/context.ts";
+import { addDispersionWarnings, listDispersionRows } from "../presentation/dispersionText.ts";
+import { flowRows } from "../presentation/flowSection.ts";
+import { hidesDegrees, partText, withoutSize } from "../presentation/sizes.ts";
+import { shownCauses, shownGroupEvents } from "../presentation/smallCells.ts";
+import { type AnyFit, namedTerm } from "../presentation/termRows.ts";
+import { termTidyRows } from "../presentation/termSection.ts";
 import { shownTable } from "../tableOne/section.ts";
 import { validationRows } from "../validation/section.ts";
-import { type Context, contextsOf } from "./context.ts";
-import { addDispersionWarnings, listDispersionRows } from "./dispersionText.ts";
-import { flowRows } from "./flowSection.ts";
 import { hiddenTotals } from "./shownCounts.ts";
-import { hidesDegrees, partText, withoutSize } from "./sizes.ts";
-import { shownCauses, shownGroupEvents } from "./smallCells.ts";
-import { type AnyFit, namedTerm } from "./termRows.ts";
-import { termTidyRows } from "./termSection.ts";
 
 const COLUMNS = [
 	"analysis",

@@ -1,11 +1,11 @@
 /** An analysis's counts as the tables show them, for the CSV and the SDKs' frames. A count that is not exact there is null. */
 import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
 import type { AnalysisResult, TableOne } from "../contract/answer.ts";
+import { type Context, countsText } from "../presentation/context.ts";
+import { hidePearsonSize } from "../presentation/dispersionText.ts";
+import { withoutSize } from "../presentation/sizes.ts";
+import { hasFewDropped, shownEvents, shownGroupEvents } from "../presentation/smallCells.ts";
 import { shownTable } from "../tableOne/section.ts";
-import { type Context, countsText } from "./context.ts";
-import { hidePearsonSize } from "./dispersionText.ts";
-import { withoutSize } from "./sizes.ts";
-import { hasFewDropped, shownEvents, shownGroupEvents } from "./smallCells.ts";
 
 /** The total of events would give a site's hidden ones away. */
 export function hiddenTotals(result: AnalysisResult, context: Context) {

@@ -12,15 +12,15 @@ import { clusterMethod, countedText } from "../glm/clusterSection.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
 import { survivalMethod } from "../kaplanMeier/section.ts";
 import { metaAnalysisText } from "../metaAnalysis/section.ts";
+import { type Context, countsText } from "../presentation/context.ts";
+import { errorsText } from "../presentation/fitSection.ts";
+import { selectionText } from "../presentation/flowSection.ts";
+import { imputationMethod } from "../presentation/imputationText.ts";
+import type { AnyFit } from "../presentation/termRows.ts";
+import { termMethods } from "../presentation/termSection.ts";
 import { testsUsed } from "../tableOne/section.ts";
 import { validationText } from "../validation/section.ts";
-import { type Context, countsText } from "./context.ts";
-import { errorsText } from "./fitSection.ts";
-import { selectionText } from "./flowSection.ts";
-import { imputationMethod } from "./imputationText.ts";
 import { revealedParagraph } from "./revealed.ts";
-import type { AnyFit } from "./termRows.ts";
-import { termMethods } from "./termSection.ts";
 
 const REGRESSIONS = { gaussian: "linear", binomial: "logistic", poisson: "Poisson" };
 const ESTIMANDS = {

@@ -9,8 +9,7 @@ import { incidenceFigures } from "../cumulativeIncidence/section.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { survivalFigures } from "../kaplanMeier/section.ts";
 import { metaAnalysisFigures } from "../metaAnalysis/section.ts";
-import { validationFigures } from "../validation/section.ts";
-import { type Context, contextsOf } from "./context.ts";
+import { type Context, contextsOf } from "../presentation/context.ts";
 import {
 	cautionNotes,
 	effectName,
@@ -18,12 +17,13 @@ import {
 	INTERCEPT,
 	noInterceptNote,
 	referenceText,
-} from "./fitSection.ts";
-import { flowFigures, repeatedFlows } from "./flowSection.ts";
-import { pText } from "./numbers.ts";
-import { inOrderOfNames } from "./siteOrder.ts";
-import { isOfSpline, splineFigures } from "./splineFigures.ts";
-import { type AnyFit, type TermRow, termLabeler, termRows } from "./termRows.ts";
+} from "../presentation/fitSection.ts";
+import { flowFigures, repeatedFlows } from "../presentation/flowSection.ts";
+import { pText } from "../presentation/numbers.ts";
+import { inOrderOfNames } from "../presentation/siteOrder.ts";
+import { isOfSpline, splineFigures } from "../presentation/splineFigures.ts";
+import { type AnyFit, type TermRow, termLabeler, termRows } from "../presentation/termRows.ts";
+import { validationFigures } from "../validation/section.ts";
 
 export function studyFigures(job: ResolvedStudyJob, { answer, ...outcome }: Answered): Figure[] {
 	const contexts = contextsOf(job, answer as StudyAnswer, outcome);
