@@ -25,7 +25,7 @@ import type {
 	PredictedRow,
 	Predictions,
 } from "../api/jobs/models.ts";
-import type { ReleasedModel } from "../threshold/requests/statements.ts";
+import type { ReleasedModel } from "../threshold/requests/released/statements.ts";
 import { cardFacts, type JobMembers, UNCERTIFIED } from "./card.ts";
 import { type CostOptions, ModelCosts } from "./cost/modelCosts.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";

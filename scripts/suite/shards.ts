@@ -79,7 +79,7 @@ export const ALWAYS = {
 		"node/data/files/header",
 		"node/trainers/{entry,startQueue,statedModels,traceback,trialWithoutRecords}",
 		"node/cli/{common/*,**/*Arguments,**/*Text}",
-		"released/{surface,wire}",
+		"released/{frozen,surface,wire}",
 		"replay/harness",
 	],
 } as const;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fromHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { charterFileName } from "../../threshold/requests/statements.ts";
+import { charterFileName } from "../../threshold/requests/released/statements.ts";
 import { signatureFiles } from "../../threshold/signatureFiles.ts";
 
 /** @throws AlthingError `federation.file_exists` unless `replace` is set, and the node's errors */

@@ -19,9 +19,9 @@ import type { Store } from "../../store/index.ts";
 import { KeyBeacons } from "./beacons.ts";
 import type { BeaconOccasion, JobBeacons } from "./jobBeacons.ts";
 import { Openings } from "./openings.ts";
+import type { ReleasedModel, StatementSubject } from "./released/statements.ts";
 import { RequestDriver } from "./requestDriver.ts";
 import { FederationSignatures, nameOf, storedSignature } from "./signatures.ts";
-import type { ReleasedModel, StatementSubject } from "./statements.ts";
 import { UseLog } from "./useLog.ts";
 
 export interface KeyUsesOptions {

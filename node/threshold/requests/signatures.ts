@@ -14,7 +14,6 @@ import type { CurrentKey, HeldRequest, Verdict } from "../../../protocols/thresh
 import type { Logger } from "../../logging/logger.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
-import type { RequestDriver } from "./requestDriver.ts";
 import {
 	charterStatement,
 	modelStatement,
@@ -22,7 +21,8 @@ import {
 	type StatementSubject,
 	subjectKey,
 	subjectOf,
-} from "./statements.ts";
+} from "./released/statements.ts";
+import type { RequestDriver } from "./requestDriver.ts";
 import type { UseLog } from "./useLog.ts";
 
 const signedStatementSchema = z.strictObject({

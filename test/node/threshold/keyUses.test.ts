@@ -18,7 +18,7 @@ import { openStore, type Store } from "../../../node/store/index.ts";
 import { readHeading, type SealedDescription, sealFiles } from "../../../node/threshold/encryptedFile.ts";
 import { type BeaconOccasion, beaconName } from "../../../node/threshold/requests/jobBeacons.ts";
 import { KeyUses } from "../../../node/threshold/requests/keyUses.ts";
-import type { ReleasedModel } from "../../../node/threshold/requests/statements.ts";
+import type { ReleasedModel } from "../../../node/threshold/requests/released/statements.ts";
 import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
 import { dealKey } from "../../crypto/threshold/dealtKey.ts";
 import { charterOf } from "../jobs/oneNode.ts";
