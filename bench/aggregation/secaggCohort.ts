@@ -16,12 +16,12 @@ import type { PeerId } from "../../protocols/contract.ts";
 import { ThreadMemory } from "./secaggMemory.ts";
 import type { FromParticipants, ParticipantRow, SharedCost, ToParticipants } from "./secaggParticipants.ts";
 import {
+	createAggregation,
 	decodeSumMessage,
 	encodeSumMessage,
 	inputOf,
 	type Packet,
 	type Setting,
-	sumOf,
 } from "./secaggSetting.ts";
 
 export interface CohortRun {
@@ -99,7 +99,7 @@ class Coordination {
 		const self = signingKeyFromSeed(setting.seeds[0] as Uint8Array);
 		this.#self = self.peer;
 		this.#memory = measuresMemory ? new ThreadMemory(setting.peers.length) : undefined;
-		this.#sum = sumOf(setting, self, randomBytes);
+		this.#sum = createAggregation(setting, self, randomBytes);
 	}
 
 	async run(): Promise<CohortRun> {

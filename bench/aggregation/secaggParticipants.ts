@@ -21,13 +21,13 @@ import type { PeerId } from "../../protocols/contract.ts";
 import { type ComputationCost, SharedComputations } from "./secaggComputations.ts";
 import { ThreadMemory } from "./secaggMemory.ts";
 import {
+	createAggregation,
 	decodeSumMessage,
 	encodeSumMessage,
 	inputOf,
 	isSumOf,
 	type Packet,
 	type Setting,
-	sumOf,
 } from "./secaggSetting.ts";
 
 interface Participant {
@@ -120,7 +120,7 @@ function begin(): void {
 		const before = verification.asked;
 		const participant: Participant = {
 			index,
-			sum: sumOf(setting, self, randomBytes, computations),
+			sum: createAggregation(setting, self, randomBytes, computations),
 			seconds: new Map(),
 			phase: "start",
 			sent: 0,

@@ -86,7 +86,7 @@ export function settingOf(options: {
 const sharedElectorates = new WeakMap<Setting, Electorate>();
 
 /** Creates one member's aggregation. The first member leads, and all members are connected to each other. */
-export function sumOf(
+export function createAggregation(
 	setting: Setting,
 	self: SigningKey,
 	random: RandomBytes,

@@ -23,7 +23,7 @@ import { applyVerticalRelease } from "../../src/techniques/vertical/verticalRele
 import { verticalJobSchema } from "../../src/techniques/vertical/verticalSpec.ts";
 import type { VerticalState } from "../../src/techniques/vertical/verticalState.ts";
 import { type Bench, type Cell, cpuSeconds } from "../bench.ts";
-import { type Columns, DIGEST, evaluate, sumOf, trainTrees } from "./verticalTreesRounds.ts";
+import { addVectors, type Columns, DIGEST, evaluate, trainTrees } from "./verticalTreesRounds.ts";
 import { dealtTable, TABLES } from "./verticalTreesTables.ts";
 
 type Options = Record<"table" | "python", string> & Record<"epsilon" | "runs" | "rows", readonly number[]>;
@@ -135,7 +135,7 @@ function regression(trees: VerticalTreesJob, organizations: readonly Columns[]):
 	for (let round = 0; round < plan.schedule.rounds; round++) {
 		const made = parties.map((party, i) => party.contribute(round, state, parts[i]));
 		parts = made.map(({ part }) => part);
-		const sum = sumOf(made.map(({ vector }) => vector));
+		const sum = addVectors(made.map(({ vector }) => vector));
 		state = applyVerticalRelease({ spec, plan, round, state, sum, survivors: made.length }).state;
 	}
 	const { cut, schedule } = plan;

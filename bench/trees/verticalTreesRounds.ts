@@ -24,7 +24,7 @@ export interface Columns {
 
 export const DIGEST = hashFields("the common order");
 
-export function sumOf(vectors: readonly Uint32Array[]): Uint32Array {
+export function addVectors(vectors: readonly Uint32Array[]): Uint32Array {
 	return vectors.reduce((sum, vector) => sum.map((value, i) => value + vector[i]!));
 }
 
@@ -61,7 +61,7 @@ export function trainTrees(
 		uncertified = made;
 		const summed = made.filter((_, i) => !isLost(round, i));
 		const shown = { parts: summed.map(({ publicPart }) => publicPart!), beacon: DIGEST };
-		const sum = sumOf(summed.map(({ vector }) => vector));
+		const sum = addVectors(summed.map(({ vector }) => vector));
 		state = nextState(spec, plan, { round, state, sum, survivors: summed.length, shown });
 		return made;
 	});

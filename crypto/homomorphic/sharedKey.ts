@@ -139,7 +139,7 @@ export class PublicKeyOfAll {
 		this.#place = own;
 		this.#a = new CommonFactor(ring, common);
 		this.#evaluator = new ring.opened.seal.Evaluator(ring.opened.context);
-		const sum = sumOf(ring, parts, ({ content, proof }, place) => {
+		const sum = addPolynomials(ring, parts, ({ content, proof }, place) => {
 			const part = ring.readPolynomial(content);
 			if (place !== own) this.#a.check(part, proof, contextOf("key", place));
 			return part;
@@ -231,7 +231,7 @@ export async function openSum(
 	summed.delete();
 	ring.add(
 		left,
-		sumOf(ring, parts, (part) => ring.readPolynomial(part)),
+		addPolynomials(ring, parts, (part) => ring.readPolynomial(part)),
 	);
 	const doubled = decodeResidues(ring, left, NOISE_BITS);
 	if (doubled === undefined)
@@ -243,7 +243,7 @@ export async function openSum(
 	return doubled.map((twice, i) => (twice % 2n === 0n ? twice : twice + modulusAt(i)) / 2n);
 }
 
-function sumOf<Part>(
+function addPolynomials<Part>(
 	ring: CoefficientRing,
 	parts: readonly Part[],
 	read: (part: Part, place: number) => Polynomial,

@@ -11,6 +11,7 @@ import { DEFAULT_TIME_UNIT } from "../../src/data/features/durations.ts";
 import { isEmbedded } from "../../src/data/features/embeddedColumns.ts";
 import { MIDDLE } from "../../src/data/features/middles.ts";
 import { isCodeName, isIdentifierName } from "../../src/data/identifierNames.ts";
+import { sumOf } from "../../src/statistics/sumOf.ts";
 import { valuesAmong } from "../data/describing/distinctValues.ts";
 import { type ColumnChoice, labelChoice, proposalText } from "../data/describing/proposal.ts";
 import { isYesOrNo, PUBLIC_WORDS } from "../data/describing/publicWords.ts";
@@ -155,10 +156,9 @@ function isQuantity(tally: ColumnTally): boolean {
 	if (isCount(tally)) return true;
 
 	const whole = wholeNumbersOf(tally).map((value) => tally.countOf([value]));
-	const total = (counts: readonly number[]) => counts.reduce((sum, count) => sum + count, 0);
-	const inClasses = total(whole.sort((a, b) => b - a).slice(0, MAX_NUMERIC_CLASSES));
+	const inClasses = sumOf(whole.sort((a, b) => b - a).slice(0, MAX_NUMERIC_CLASSES));
 	const { number, text } = tally.kinds;
-	return number > text && (inClasses < 0.9 * number || number - total(whole) > MAX_FRACTIONS * number);
+	return number > text && (inClasses < 0.9 * number || number - sumOf(whole) > MAX_FRACTIONS * number);
 }
 
 function wholeNumbersOf({ values }: ColumnTally): string[] {

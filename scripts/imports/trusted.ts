@@ -25,7 +25,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 		paths: [
 			...under("src/privacy/", "kernel/ values"),
 			...under("src/jobs/", "kernel/ disclose localJob passes jobCache"),
-			...under("src/statistics/", "exactSummation"),
+			...under("src/statistics/", "exactSummation sumOf"),
 			...under("node/jobs/tasks/", "roundCharges"),
 		],
 	},

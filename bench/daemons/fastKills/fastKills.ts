@@ -60,7 +60,7 @@ async function stopAndExamine(daemon: Daemon) {
 	await daemon.stop();
 	return {
 		peer,
-		reportedCharges: sumOf(rows, ({ released, held }) => released + held),
+		reportedCharges: countOver(rows, ({ released, held }) => released + held),
 		journal: await JournalEvidence.of(organization),
 		statements: await signedStatementsOf(organization),
 		bundles: await bundlesOf(organization),
@@ -82,46 +82,50 @@ function tablesOf(jobs: readonly EndedJob[], nodes: readonly Examined[]): Table[
 	const chargesIn = ({ ledger }: JournalEvidence) =>
 		jobIds.flatMap((job) => ledger.history(job)).filter(({ state }) => state !== "refunded").length;
 	const steps = nodes.flatMap(({ journal }) => journal.killedAt);
-	const begun = sumOf(nodes, ({ journal }) => journal.fastRounds.length);
+	const begun = countOver(nodes, ({ journal }) => journal.fastRounds.length);
 	const checks: [check: string, checked: number, violations: number][] = [
-		["jobs complete with one model", jobs.length, sumOf(jobs, (job) => !job.isCompleted || job.models > 1)],
+		[
+			"jobs complete with one model",
+			jobs.length,
+			countOver(jobs, (job) => !job.isCompleted || job.models > 1),
+		],
 		[
 			"rounds have one result",
 			rounds.length,
-			sumOf(rounds, (versions) => new Set(versions.map((one) => toHex(resultHash(one)))).size > 1),
+			countOver(rounds, (versions) => new Set(versions.map((one) => toHex(resultHash(one)))).size > 1),
 		],
 		[
 			"statements are consistent",
-			sumOf(nodes, ({ statements }) => statements.count),
-			sumOf(nodes, ({ statements }) => statements.contradictions.length),
+			countOver(nodes, ({ statements }) => statements.count),
+			countOver(nodes, ({ statements }) => statements.contradictions.length),
 		],
 		[
 			"bundles repeat no mask",
-			sumOf(nodes, ({ bundles }) => bundles.count),
-			sumOf(nodes, ({ bundles }) => bundles.repeats),
+			countOver(nodes, ({ bundles }) => bundles.count),
+			countOver(nodes, ({ bundles }) => bundles.repeats),
 		],
 		[
 			"fast sessions begin once",
 			begun,
-			begun - sumOf(nodes, ({ journal }) => new Set(journal.fastRounds).size),
+			begun - countOver(nodes, ({ journal }) => new Set(journal.fastRounds).size),
 		],
-		["fast votes follow a charge", begun, sumOf(nodes, ({ journal }) => journal.unpaidVotes)],
-		["summed inputs stay charged", inputs.length, sumOf(inputs, (isCharged) => !isCharged)],
+		["fast votes follow a charge", begun, countOver(nodes, ({ journal }) => journal.unpaidVotes)],
+		["summed inputs stay charged", inputs.length, countOver(inputs, (isCharged) => !isCharged)],
 		[
 			"nodes report their journals' charges",
-			sumOf(nodes, ({ journal }) => chargesIn(journal)),
-			sumOf(nodes, ({ journal, reportedCharges }) => Math.abs(chargesIn(journal) - reportedCharges)),
+			countOver(nodes, ({ journal }) => chargesIn(journal)),
+			countOver(nodes, ({ journal, reportedCharges }) => Math.abs(chargesIn(journal) - reportedCharges)),
 		],
 	];
 	if (checks.some(([, , violations]) => violations > 0)) process.exitCode = 1;
 	const kills = {
 		nodes: nodes.length,
-		"pipelined jobs": sumOf(jobs, ({ isPipelined }) => isPipelined),
-		"void rounds": sumOf(results, ({ outcome }) => outcome === "void"),
+		"pipelined jobs": countOver(jobs, ({ isPipelined }) => isPipelined),
+		"void rounds": countOver(results, ({ outcome }) => outcome === "void"),
 		kills: steps.length,
-		"in a fast session": sumOf(steps, (step) => step !== "other"),
+		"in a fast session": countOver(steps, (step) => step !== "other"),
 		...Object.fromEntries(
-			[...FAST_STEPS, "other"].map((step) => [step, sumOf(steps, (one) => one === step)]),
+			[...FAST_STEPS, "other"].map((step) => [step, countOver(steps, (one) => one === step)]),
 		),
 	};
 	return [
@@ -130,6 +134,6 @@ function tablesOf(jobs: readonly EndedJob[], nodes: readonly Examined[]): Table[
 	];
 }
 
-function sumOf<T>(list: readonly T[], count: (one: T) => number | boolean): number {
+function countOver<T>(list: readonly T[], count: (one: T) => number | boolean): number {
 	return list.reduce((sum, one) => sum + Number(count(one)), 0);
 }

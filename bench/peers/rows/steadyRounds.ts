@@ -1,5 +1,6 @@
 /** Times a job's rounds from outside its sandbox, in the same way for every system. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { sumOf } from "../../../src/statistics/sumOf.ts";
 import { median } from "../../bench.ts";
 import { SITES } from "../limits.ts";
 import { askLinks, type LinkCounters, type Links } from "../links.ts";
@@ -55,7 +56,7 @@ export async function watchSteadyRounds(
 	await secondsOfNext(warmUp);
 	const before = links && (await askLinks(home));
 	const seconds = await secondsOfNext(timed);
-	const figures: Record<string, number> = { seconds: total(seconds) / timed, median: median(seconds) };
+	const figures: Record<string, number> = { seconds: sumOf(seconds) / timed, median: median(seconds) };
 	if (links !== undefined && before !== undefined) {
 		const after = await askLinks(home, stretched ? { roundTripMs: links.roundTripMs + STRETCH_MS } : {});
 		Object.assign(figures, trafficOf(links, before, after, timed));
@@ -84,8 +85,4 @@ function trafficOf(links: Links, before: LinkCounters, after: LinkCounters, roun
 		dropped: added("dropped") / rounds,
 		emulatorCpuSeconds: added("cpuSeconds") / rounds,
 	};
-}
-
-function total(values: readonly number[]): number {
-	return values.reduce((sum, value) => sum + value, 0);
 }

@@ -2,6 +2,8 @@
  * The forms of a column's cells. A record counts toward at most one of them. The histogram has so few cells that it tells a
  * column's kind in a table that is too small to show its bounds.
  */
+
+import { sumOf } from "../../../src/statistics/sumOf.ts";
 import type { NoisyCells } from "./ranges.ts";
 
 /**
@@ -25,8 +27,8 @@ const DOUBTFUL_OTHERS = 0.75;
 export function recordsIn({ counts, sigma }: NoisyCells, forms: readonly Form[]): number {
 	const own = forms.map((form) => counts[FORMS.indexOf(form)]!);
 	const clear = own.filter((count) => count > CLEAR_SIGMAS * sigma);
-	const total = sum(own);
-	return total > CLEAR_SIGMAS * sigma * Math.sqrt(own.length) ? Math.max(total, sum(clear)) : sum(clear);
+	const total = sumOf(own);
+	return total > CLEAR_SIGMAS * sigma * Math.sqrt(own.length) ? Math.max(total, sumOf(clear)) : sumOf(clear);
 }
 
 /** Whether a column shows text, but neither numbers nor dates. */
@@ -52,8 +54,4 @@ export function mayHoldOtherNumbers({ counts: [, whole, fraction], sigma }: Nois
 /** Whether a column shows integers beyond 0 and 1, and at most a tenth as many fractions. */
 export function holdsWholeNumbers(forms: NoisyCells): boolean {
 	return recordsIn(forms, ["whole"]) > 10 * recordsIn(forms, ["fraction"]);
-}
-
-function sum(counts: readonly number[]): number {
-	return counts.reduce((total, count) => total + count, 0);
 }

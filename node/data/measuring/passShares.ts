@@ -3,6 +3,7 @@
  * cost accuracy but not privacy, because findings.ts has the kernel check their total against the charge.
  */
 import { clamp } from "../../../src/statistics/clamp.ts";
+import { sumOf } from "../../../src/statistics/sumOf.ts";
 import { mayHoldCodes } from "../describing/repeatedIds.ts";
 import { isFlagColumn } from "./featureFinding.ts";
 import {
@@ -121,7 +122,7 @@ export function lastPassShares(
 	const needs = columns.map((column, place) =>
 		place === labelPlace ? NOTHING : needsOf(plan, column, known[place]!),
 	);
-	const weights = sum(needs.flatMap((one) => Object.values(one)));
+	const weights = sumOf(needs.flatMap((one) => Object.values(one)));
 
 	const ofLabel =
 		labelPlace < 0 ? 0 : weights === 0 ? passShare : labelShareOf(plan, known[labelPlace]!, passShare);
@@ -185,8 +186,4 @@ function unseen(forms: NoisyCells) {
 		hasText: recordsIn(forms, TEXT_FORMS) > 0,
 		mayCountRows: recordsIn(forms, ["flag"]) === 0,
 	};
-}
-
-function sum(terms: readonly number[]): number {
-	return terms.reduce((all, term) => all + term, 0);
 }

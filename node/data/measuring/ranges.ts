@@ -3,6 +3,8 @@
  * and its noise hides the tails. The bounds therefore reach well beyond what it shows: a model can find a column's
  * scale within loose bounds, but cannot recover a clamped value.
  */
+
+import { sumOf } from "../../../src/statistics/sumOf.ts";
 import {
 	boundsFrom,
 	CLEARLY_FILLED,
@@ -78,7 +80,7 @@ function withoutStrayCells(isFilled: readonly boolean[], { counts, sigma }: Nois
 	);
 	if (far < 0) return [...isFilled];
 
-	const countIn = (cells: readonly number[]) => sum(cells.map((cell) => counts[cell]!));
+	const countIn = (cells: readonly number[]) => sumOf(cells.map((cell) => counts[cell]!));
 	const beyond = ascending.slice(far);
 	const certain = STRAY.sigmas * sigma * Math.sqrt(beyond.length);
 	const isStray = countIn(beyond) < Math.min(certain, countIn(ascending.slice(0, far)));
@@ -158,7 +160,7 @@ function bulkOf(edges: readonly number[], isFilled: readonly boolean[], cells: N
 	const span = boundsFrom(edges, kept, 0);
 	if (span === undefined) return undefined;
 
-	const count = sum(kept);
+	const count = sumOf(kept);
 	let below = 0;
 	const median = kept.findIndex((inCell) => {
 		below += inCell;
@@ -174,7 +176,7 @@ function filledCellsOf(runs: readonly number[], { counts, sigma }: NoisyCells, i
 
 	for (const length of runs) {
 		const unexplained = counts.map((count, cell) => (isFilled[cell] ? 0 : count));
-		const totals = unexplained.map((_, first) => sum(unexplained.slice(first, first + length)));
+		const totals = unexplained.map((_, first) => sumOf(unexplained.slice(first, first + length)));
 		const best = Math.max(...totals);
 		const first = totals.indexOf(best);
 		if (best > CLEARLY_FILLED_RUN * sigma * Math.sqrt(length)) isFilled.fill(true, first, first + length);
@@ -185,8 +187,4 @@ function filledCellsOf(runs: readonly number[], { counts, sigma }: NoisyCells, i
 	for (let cell = 0; cell < counts.length; cell++) isFilled[cell] ||= joins(cell, cell - 1);
 	for (let cell = counts.length - 1; cell >= 0; cell--) isFilled[cell] ||= joins(cell, cell + 1);
 	return isFilled;
-}
-
-function sum(counts: readonly number[]): number {
-	return counts.reduce((total, count) => total + count, 0);
 }

@@ -9,6 +9,7 @@ import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { entriesOf, fileNamer, type Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { sumOf } from "../../../src/statistics/sumOf.ts";
 import {
 	type ColumnCounts,
 	type ColumnsAnswer,
@@ -20,7 +21,7 @@ import type { OwnFindings } from "../../api/jobs/jointTraining.ts";
 import { PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import type { SeenFile } from "./fileFit.ts";
 import { MIN_NAMED_ROWS } from "./openSchema.ts";
-import { otherUnitOf, sum } from "./unitFactor.ts";
+import { otherUnitOf } from "./unitFactor.ts";
 import { percent, quoted } from "./warningText.ts";
 
 /** This organization's texts by column and bucket. */
@@ -108,7 +109,7 @@ function comparedCells(here: ColumnCounts, pooled: ColumnCounts, sigma: number):
 		return { cell, own, others: Math.max(0, (allCounts.get(cell) ?? FILLED_BUCKET * sigma) - own) };
 	});
 	const clear = cells.filter(({ cell, others }) => allCounts.has(cell) && others > 3 * sigma);
-	return { cells, own: sum(cells.map(({ own }) => own)), others: sum(clear.map(({ others }) => others)) };
+	return { cells, own: sumOf(cells.map(({ own }) => own)), others: sumOf(clear.map(({ others }) => others)) };
 }
 
 /** Returns the cells that are clearly more common here than at the other members. */
@@ -122,7 +123,7 @@ function rangeDifference(
 	compared: Compared,
 	sigma: number,
 ): string[] {
-	const share = sum(peculiarCells(compared, sigma).map(({ own }) => own)) / compared.own;
+	const share = sumOf(peculiarCells(compared, sigma).map(({ own }) => own)) / compared.own;
 	if (share < PECULIAR_SHARE.range) return [];
 
 	const here = spreadOf(compared.cells.map(({ own }) => own));
@@ -161,7 +162,7 @@ function unitDifference(here: ColumnCounts, pooled: ColumnCounts, sigma: number)
 /** Returns the cells of the tenth and ninetieth percentile, and the median's place, which is fractional. */
 function spreadOf(counts: readonly number[]) {
 	const placeOf = (share: number) => {
-		let left = share * sum(counts);
+		let left = share * sumOf(counts);
 		for (const [cell, count] of counts.entries()) {
 			if (count > left) return cell + left / count;
 			left -= count;
@@ -190,7 +191,7 @@ function spellingDifference(
 	const lacked = compared.cells
 		.filter(({ own, others }) => own === 0 && others > FILLED_BUCKET * sigma)
 		.sort((a, b) => b.others - a.others);
-	const share = sum(alone.map(({ own }) => own)) / compared.own;
+	const share = sumOf(alone.map(({ own }) => own)) / compared.own;
 	if (share < PECULIAR_SHARE.spelling || lacked.length === 0) return [];
 
 	const ours = alone.map(({ cell }) => texts.get(cell) ?? bucketName(cell));

@@ -2,6 +2,8 @@
  * Finds another unit in a widely spread column, whose histograms overlap although the unit differs. On a grid of powers of
  * two, a unit moves the whole histogram and keeps its shape, while another population mostly changes the shape.
  */
+
+import { sumOf } from "../../../src/statistics/sumOf.ts";
 import { EDGES, FILLED_BUCKET } from "../../../src/techniques/queries/columnGrids.ts";
 
 /** One cell: this organization's exact count, and the others' noisy one, which may be negative. */
@@ -40,11 +42,11 @@ export interface OtherUnit {
 export function otherUnitOf(cells: readonly CellPair[], sigma: number): OtherUnit | undefined {
 	const filled = filledOctaves(cells, sigma);
 	const [own, others] = [filled.map((one) => one.own), filled.map((one) => one.others)];
-	const [ownCount, otherCount] = [sum(own), sum(others)];
+	const [ownCount, otherCount] = [sumOf(own), sumOf(others)];
 	if (ownCount === 0 || otherCount <= FILLED_BUCKET * sigma) return undefined;
 
 	const [here, there] = [meanOf(own), meanOf(others)];
-	const deviation = Math.sqrt(sum(own.map((count, at) => count * (at - here) ** 2)) / ownCount);
+	const deviation = Math.sqrt(sumOf(own.map((count, at) => count * (at - here) ** 2)) / ownCount);
 	const error = Math.hypot(
 		deviation * Math.sqrt(1 / ownCount + 1 / otherCount),
 		(sigma * Math.hypot(...others.map((_, at) => at - there))) / otherCount,
@@ -73,7 +75,7 @@ export function otherUnitOf(cells: readonly CellPair[], sigma: number): OtherUni
  */
 function filledOctaves(cells: readonly CellPair[], sigma: number): readonly CellPair[] {
 	const [negative, positive] = [cells.slice(0, ZERO_CELL).reverse(), cells.slice(ZERO_CELL + 1)];
-	const ownIn = (some: readonly CellPair[]) => sum(some.map(({ own }) => own));
+	const ownIn = (some: readonly CellPair[]) => sumOf(some.map(({ own }) => own));
 	const side = ownIn(negative) > ownIn(positive) ? negative : positive;
 
 	const fewOwn = ownIn(side) / 200;
@@ -94,14 +96,10 @@ function misfitOf(own: readonly number[], others: readonly number[], shift: numb
 
 /** Builds a histogram's distribution function, with each cell's values spread evenly. */
 function shareBelow(counts: readonly number[]): (place: number) => number {
-	const total = sum(counts);
-	return (place) => sum(counts.map((count, at) => count * Math.min(1, Math.max(0, place - at)))) / total;
+	const total = sumOf(counts);
+	return (place) => sumOf(counts.map((count, at) => count * Math.min(1, Math.max(0, place - at)))) / total;
 }
 
 function meanOf(counts: readonly number[]): number {
-	return sum(counts.map((count, at) => count * at)) / sum(counts);
-}
-
-export function sum(terms: readonly number[]): number {
-	return terms.reduce((total, term) => total + term, 0);
+	return sumOf(counts.map((count, at) => count * at)) / sumOf(counts);
 }

@@ -7,6 +7,7 @@ import { logLossAt, type Predictions, widthOf } from "../../learning/measures/pr
 import { rankedClasses } from "../../learning/measures/ranking.ts";
 import { student95 } from "../../learning/measures/seeds.ts";
 import type { Estimated } from "../../learning/measures/shares.ts";
+import { sumOf } from "../../statistics/sumOf.ts";
 
 /** With fewer persons or records, or fewer of a class, an interval understates the error. There is none then. */
 export const MIN_TEST_RECORDS = 20;
@@ -61,13 +62,9 @@ function meansOf({ count, ofRow, weights }: Units, value: (row: number) => numbe
 	return means;
 }
 
-function total(values: Float64Array): number {
-	return values.reduce((sum, value) => sum + value, 0);
-}
-
 function squaredDeviations(values: Float64Array): number {
-	const mean = total(values) / values.length;
-	return total(values.map((value) => (value - mean) ** 2));
+	const mean = sumOf(values) / values.length;
+	return sumOf(values.map((value) => (value - mean) ** 2));
 }
 
 /** @param independent the number of units that the variance was estimated from */
@@ -92,12 +89,12 @@ function pairedLoss(model: Predictions, other: Predictions, units: Units): Compa
 	const sides = rankedClasses(model.classes).map((label) => sidesOf(model.labels, label, units));
 	const independent = Math.max(...sides.map(({ rarer }) => rarer));
 	const gain = around(
-		total(gains) / count,
+		sumOf(gains) / count,
 		squaredDeviations(gains) / (count - 1) / count,
 		independent,
 		units,
 	);
-	return { model: total(own) / count, other: total(others) / count, gain };
+	return { model: sumOf(own) / count, other: sumOf(others) / count, gain };
 }
 
 /** The jackknife interval, which is wide if one extreme label decides the difference. */
@@ -105,19 +102,19 @@ function pairedR2(model: Predictions, other: Predictions, units: Units): Compare
 	const { labels } = model;
 	const { count } = units;
 	if (Array.from(labels).every((label) => label === labels[0])) return undefined;
-	const mean = total(meansOf(units, (row) => labels[row]!)) / count;
+	const mean = sumOf(meansOf(units, (row) => labels[row]!)) / count;
 	const deviations = meansOf(units, (row) => labels[row]! - mean);
 	const squares = meansOf(units, (row) => (labels[row]! - mean) ** 2);
 	const own = meansOf(units, (row) => (labels[row]! - model.outputs[row]!) ** 2);
 	const others = meansOf(units, (row) => (labels[row]! - other.outputs[row]!) ** 2);
 
-	const [spread, saved] = [total(squares), total(others) - total(own)];
+	const [spread, saved] = [sumOf(squares), sumOf(others) - sumOf(own)];
 	const without = squares.map((square, unit) => {
 		const spreadWithout = spread - square - deviations[unit]! ** 2 / (count - 1);
 		return (saved - others[unit]! + own[unit]!) / spreadWithout;
 	});
 	const gain = around(saved / spread, (squaredDeviations(without) * (count - 1)) / count, count, units);
-	return { model: 1 - total(own) / spread, other: 1 - total(others) / spread, gain };
+	return { model: 1 - sumOf(own) / spread, other: 1 - sumOf(others) / spread, gain };
 }
 
 /** Returns the weight and the number of units outside a class (index 0) and in it (index 1). */
@@ -126,7 +123,7 @@ function sidesOf(labels: ArrayLike<number>, label: number, units: Units) {
 		meansOf(units, (row) => Number((labels[row] === label) === isIn)),
 	);
 	const counts = shares.map((ofUnits) => ofUnits.reduce((sum, share) => sum + Number(share > 0), 0));
-	return { label, weights: shares.map(total), counts, rarer: Math.min(...counts) };
+	return { label, weights: shares.map(sumOf), counts, rarer: Math.min(...counts) };
 }
 
 type Sides = ReturnType<typeof sidesOf>;
@@ -162,7 +159,7 @@ function pairedAuc(model: Predictions, other: Predictions, units: Units): Compar
 	const unseen = ranked.flatMap(({ rarer }) =>
 		rarer < UNSEEN_CASE.below ? UNSEEN_CASE.gap / rarer / ranked.length : [],
 	);
-	const variance = total(Float64Array.from([...influences, ...unseen], (influence) => influence ** 2));
+	const variance = sumOf(Float64Array.from([...influences, ...unseen], (influence) => influence ** 2));
 	const gain = around(own - others, variance, Math.min(...ranked.map(({ rarer }) => rarer)), units);
 	const interval = gain?.interval.map((end) => Math.max(-1, Math.min(1, end))) as Estimated["interval"];
 	return { model: own, other: others, gain: gain && { ...gain, interval } };

@@ -3,6 +3,8 @@
  * contributes to every index. Pick-and-freeze estimators need many times more trials when noise is a large
  * share of the variance.
  */
+
+import { sumOf } from "../../statistics/sumOf.ts";
 import { bootstrap, percentileInterval } from "./bootstrap.ts";
 import { leastSquares, selectTerms, type Term } from "./polynomialChaos.ts";
 
@@ -82,8 +84,4 @@ function variancesOf(
 		byTerm: coefficients.map((coefficient, k) => (k === 0 ? 0 : coefficient ** 2 - absorbed)),
 		unexplained,
 	};
-}
-
-function sumOf(values: readonly number[]): number {
-	return values.reduce((sum, value) => sum + value, 0);
 }

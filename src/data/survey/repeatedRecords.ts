@@ -2,6 +2,8 @@
  * Finds records that occur in two parts of a dataset, as when an export is repeated. Epsilon covers only one copy of such
  * a record. Rows can also be equal by chance, but then they are so within a part too.
  */
+
+import { sumOf } from "../../statistics/sumOf.ts";
 import type { ColumnChunk } from "../columns.ts";
 import { scramble } from "../hashing/scramble.ts";
 
@@ -27,7 +29,6 @@ const SAMPLED_ROWS = 2 ** 18;
 const COPY_MARGIN = 1.75;
 
 const pairsAmong = (rows: number) => (rows * (rows - 1)) / 2;
-const total = (counts: Iterable<number>) => [...counts].reduce((sum, count) => sum + count, 0);
 
 /**
  * Returns the parts that have more rows in common with earlier ones than chance explains.
@@ -36,8 +37,8 @@ const total = (counts: Iterable<number>) => [...counts].reduce((sum, count) => s
  * @param hasIds whether a column identifies records. One equal row then counts, unless a part repeats rows itself
  */
 export function repetitionsAmong(parts: readonly RowCounts[], rate: number, hasIds: boolean): Repetition[] {
-	const pairsWithin = parts.map((counts) => total([...counts.values()].map(pairsAmong)));
-	const isCertain = hasIds && total(pairsWithin) === 0;
+	const pairsWithin = parts.map((counts) => sumOf([...counts.values()].map(pairsAmong)));
+	const isCertain = hasIds && sumOf(pairsWithin) === 0;
 	const seen = new Map<number, { count: number; readonly part: number }>();
 	let pairsBefore = 0;
 	let multiplesBefore = 0;
@@ -68,12 +69,12 @@ export function repetitionsAmong(parts: readonly RowCounts[], rate: number, hasI
 		multiplesBefore += multiplesIn(counts);
 		if (pairsAcross <= byChance && !areCopied(shared, multipleShare)) return [];
 		const [earlier] = [...byPart].reduce((most, one) => (one[1] > most[1] ? one : most));
-		return { part, earlier, rows: Math.round(total(byPart.values()) / rate) };
+		return { part, earlier, rows: Math.round(sumOf([...byPart.values()]) / rate) };
 	});
 }
 
 function multiplesIn(counts: RowCounts): number {
-	return total([...counts.values()].map((count) => Number(count > 1)));
+	return sumOf([...counts.values()].map((count) => Number(count > 1)));
 }
 
 /**
@@ -112,7 +113,7 @@ export function copiesAmong(counts: Float64Array): number {
 		const byChance = Math.sqrt((times + 1) / times) * upper(times - 1) * upper(times + 1);
 		return least > byChance ? (times - 1) * occurring(times) : 0;
 	});
-	return total(copies);
+	return sumOf(copies);
 }
 
 /** Samples the rows of each file of a folder by a hash of their canonical cells. */

@@ -1,5 +1,6 @@
 /** Word tables as journals print them: ruled above, under the header and below, with the header on every page. */
 import { Paragraph, Table, TableBorders, TableCell, TableRow } from "docx";
+import { sumOf } from "../../statistics/sumOf.ts";
 import type { ResultsTable, Text } from "../blocks.ts";
 import { columnWidths } from "../columnWidths.ts";
 import { TABLE_HALF_POINTS, TEXT_WIDTH_TWIPS, textRuns } from "./styles.ts";
@@ -25,7 +26,7 @@ const DIGIT_WIDTH = 0.9;
 /** A wide table gets smaller type, so that no number breaks. */
 export function resultsTable(table: ResultsTable): Table {
 	const widths = columnWidths(table);
-	const halfPoints = Math.floor(TEXT_WIDTH_TWIPS / 10 / (DIGIT_WIDTH * total(widths)));
+	const halfPoints = Math.floor(TEXT_WIDTH_TWIPS / 10 / (DIGIT_WIDTH * sumOf(widths)));
 	return wordTable({ ...table, widths, titles: table.columns, halfPoints });
 }
 
@@ -36,7 +37,7 @@ export function wordTable({
 	indented,
 	halfPoints = TABLE_HALF_POINTS,
 }: Content): Table {
-	const twips = widths.map((width) => Math.floor((TEXT_WIDTH_TWIPS * width) / total(widths)));
+	const twips = widths.map((width) => Math.floor((TEXT_WIDTH_TWIPS * width) / sumOf(widths)));
 	const type = halfPoints < TABLE_HALF_POINTS ? { size: halfPoints } : {};
 	const cell = (text: Text, column: number, style: string, keepNext: boolean) => ({
 		width: { size: twips[column]!, type: "dxa" as const },
@@ -69,14 +70,10 @@ export function wordTable({
 
 	return new Table({
 		rows: head ? [new TableRow({ tableHeader: true, cantSplit: true, children: head }), ...body] : body,
-		width: { size: total(twips), type: "dxa" },
+		width: { size: sumOf(twips), type: "dxa" },
 		columnWidths: twips,
 		layout: "fixed",
 		margins: { left: 60, right: 60 },
 		borders: { ...TableBorders.NONE, top: RULE, bottom: RULE },
 	});
-}
-
-function total(widths: readonly number[]): number {
-	return widths.reduce((sum, width) => sum + width, 0);
 }

@@ -2,12 +2,7 @@
  * Arithmetic that gives the same bits on every processor. A model's quality is part of a certified result, so the code that
  * derives it uses only +, -, *, / and square roots.
  */
-
-export function sum(values: readonly number[]): number {
-	let total = 0;
-	for (let i = 0; i < values.length; i++) total += values[i]!;
-	return total;
-}
+import { sumOf } from "../../statistics/sumOf.ts";
 
 export function dot(one: readonly number[], other: readonly number[]): number {
 	let total = 0;
@@ -21,7 +16,7 @@ export function squared(value: number): number {
 
 /** Returns the standard deviation of a sum of independent terms, from theirs. */
 export function inQuadrature(...deviations: readonly number[]): number {
-	return Math.sqrt(sum(deviations.map(squared)));
+	return Math.sqrt(sumOf(deviations.map(squared)));
 }
 
 /** The natural logarithm of a probability above 0, by the series of 2 artanh((x - 1) / (x + 1)). */

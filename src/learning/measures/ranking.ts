@@ -1,4 +1,6 @@
 /** The area under the ROC curve: the probability that a positive record outscores a negative one. Ties count half. */
+
+import { sumOf } from "../../statistics/sumOf.ts";
 import { type Predictions, probabilityOf } from "./predictions.ts";
 import {
 	type Estimated,
@@ -85,7 +87,7 @@ export function binnedAuc(
 	);
 	if (mean === undefined) return undefined;
 	// Unlike random error, binning error does not average out.
-	const hidden = sum(areas.map((area) => area?.tied ?? 0)) / areas.filter(Boolean).length / 2;
+	const hidden = sumOf(areas.map((area) => area?.tied ?? 0)) / areas.filter(Boolean).length / 2;
 	return withinUnit(mean.value, mean.interval[0] - hidden, mean.interval[1] + hidden);
 }
 
@@ -96,12 +98,12 @@ function binnedArea(
 ): (Estimated & { readonly tied: number }) | undefined {
 	const [ups, downs] = [distributionOf(positives), distributionOf(negatives)];
 	if (ups === undefined || downs === undefined) return undefined;
-	const area = sum(ups.shares.map((share, bin) => share * downs.midRanks[bin]!));
+	const area = sumOf(ups.shares.map((share, bin) => share * downs.midRanks[bin]!));
 	const noise =
 		Z_95 *
 		Math.sqrt(
-			ups.noiseVariance * sum(downs.midRanks.map((rank) => (rank - area) ** 2)) +
-				downs.noiseVariance * sum(ups.midRanks.map((rank) => (1 - rank - area) ** 2)),
+			ups.noiseVariance * sumOf(downs.midRanks.map((rank) => (rank - area) ** 2)) +
+				downs.noiseVariance * sumOf(ups.midRanks.map((rank) => (1 - rank - area) ** 2)),
 		);
 	const sampling = sampled(Math.max(0, Math.min(1, area)), Math.min(ups.records, downs.records));
 	const { value } = sampling;
@@ -112,12 +114,12 @@ function binnedArea(
 			Math.min(area, value) - Math.hypot(reachBelow(sampling), noise),
 			Math.max(area, value) + Math.hypot(reachAbove(sampling), noise),
 		],
-		tied: Math.max(0, sum(ups.shares.map((share, bin) => share * downs.shares[bin]!))),
+		tied: Math.max(0, sumOf(ups.shares.map((share, bin) => share * downs.shares[bin]!))),
 	};
 }
 
 function distributionOf({ counts, noiseVariance }: ScoreHistogram) {
-	const records = sum(counts);
+	const records = sumOf(counts);
 	if (!standsOut(records, counts.length * noiseVariance)) return undefined;
 	const shares = counts.map((count) => count / records);
 	let upTo = 0;
@@ -126,8 +128,4 @@ function distributionOf({ counts, noiseVariance }: ScoreHistogram) {
 		return upTo - share / 2;
 	});
 	return { records, shares, midRanks, noiseVariance: noiseVariance / records ** 2 };
-}
-
-function sum(values: readonly number[]): number {
-	return values.reduce((total, value) => total + value, 0);
 }

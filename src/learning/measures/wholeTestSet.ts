@@ -1,5 +1,6 @@
 /** Improves the exact metrics of a tally where all predictions of the test set are at hand. */
-import { sum } from "./arithmetic.ts";
+
+import { sumOf } from "../../statistics/sumOf.ts";
 import type { Predictions } from "./predictions.ts";
 import { QualityTally } from "./quality/qualityTally.ts";
 import { estimateValueQuality } from "./quality/valueQuality.ts";
@@ -26,7 +27,7 @@ export function refineMeasures(
 	if (labels.length < MIN_RECORDS) return measures;
 
 	const tally = new QualityTally({ classes: 0, width: labelWidth, edition: 5 });
-	tally.add({ predictions, centre: sum(labels) / labels.length });
+	tally.add({ predictions, centre: sumOf(labels) / labels.length });
 	const quality = estimateValueQuality(tally, 0);
 	return {
 		meanAbsoluteError: replaceInterval(measures.meanAbsoluteError, quality?.meanAbsoluteError),

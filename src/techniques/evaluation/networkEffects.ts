@@ -12,10 +12,10 @@ import {
 } from "../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { unitOf } from "../../learning/formats/describedRecords.ts";
-import { sum } from "../../learning/measures/arithmetic.ts";
 import { widthOf } from "../../learning/measures/predictions.ts";
 import { type Model, outputUnits, parameterCount } from "../../learning/model.ts";
 import { clamp } from "../../statistics/clamp.ts";
+import { sumOf } from "../../statistics/sumOf.ts";
 import { type Spread, type TypicalInputs, typicalRecord } from "../training/quality/typicalInputs.ts";
 import { Captions, type ExplainedBins, MIN_MISSING_SHARE } from "../trees/explanation/captions.ts";
 import { axisOf, centred, type Explanation } from "../trees/explanation/effects.ts";
@@ -63,7 +63,7 @@ function isAffordable(model: Model, probes: number): boolean {
 
 function probeCount(features: DatasetSchema["features"], withCodes: boolean): number {
 	const encoder = new FeatureEncoder(features);
-	return sum(encoder.layout.map(cellCount)) + partCells(partsOf(encoder, withCodes));
+	return sumOf(encoder.layout.map(cellCount)) + partCells(partsOf(encoder, withCodes));
 }
 
 function cellCount(part: ColumnInputs): number {
@@ -72,7 +72,7 @@ function cellCount(part: ColumnInputs): number {
 }
 
 function partCells(parts: readonly ProbedPart[]): number {
-	return sum(parts.map(({ column }) => column.values.length + 1));
+	return sumOf(parts.map(({ column }) => column.values.length + 1));
 }
 
 /**
@@ -163,7 +163,7 @@ function probedRecords(
 		if (usualCode !== undefined) write(column, usualCode, usual, 0);
 	for (const { firstBit } of layout) if (firstBit !== undefined) writeBits(undefined, usual, firstBit);
 
-	const rows = sum(columns.map(({ codes }) => codes.length)) + partCells(parts);
+	const rows = sumOf(columns.map(({ codes }) => codes.length)) + partCells(parts);
 	const features = new Float32Array(rows * width);
 	for (let row = 0; row < rows; row++) features.set(usual, row * width);
 	let row = 0;
@@ -199,7 +199,7 @@ export function scoresOf(model: Model, description: DatasetSchema, logits: Float
 	if (units === 2) return Float64Array.from(rows, ([first, second]) => second! - first!);
 	return Float64Array.from(
 		rows.flatMap((row) => {
-			const mean = sum(row) / units;
+			const mean = sumOf(row) / units;
 			return row.map((logit) => logit - mean);
 		}),
 	);
@@ -213,7 +213,7 @@ function leastClearShare({ layout }: FeatureEncoder, { values }: TypicalInputs):
 	const negative = layout
 		.flatMap((part) => (part.kind === "scaled" && part.fill !== undefined ? [values[part.first + 1]!] : []))
 		.filter((share) => share < 0);
-	const noise = Math.sqrt(sum(negative.map((share) => share * share)) / Math.max(1, negative.length));
+	const noise = Math.sqrt(sumOf(negative.map((share) => share * share)) / Math.max(1, negative.length));
 	return Math.max(MIN_MISSING_SHARE, CLEAR_SHARE * noise);
 }
 
@@ -301,7 +301,7 @@ function probedColumn(
 /** Returns the weight of each cell between and around the edges, if equally many records lie between any two quantiles. */
 function sharesBetween(edges: readonly number[], quantiles: readonly number[]): number[] {
 	const below = (edge: number) =>
-		sum(
+		sumOf(
 			quantiles
 				.slice(1)
 				.map((end, i) => (edge >= end ? 1 : Math.max(0, (edge - quantiles[i]!) / (end - quantiles[i]!)))),

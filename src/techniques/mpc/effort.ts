@@ -6,7 +6,7 @@ import type { Row } from "../../../crypto/mpc/circuits/circuit.ts";
 import { isLess } from "../../../crypto/mpc/circuits/integers.ts";
 import { type Effort, measured, type Sample } from "../../jobs/effort.ts";
 import type { Participation } from "../../jobs/participation.ts";
-import { boundedInputs, sumOf } from "./arithmetic/bounds.ts";
+import { addVectors, boundedInputs } from "./arithmetic/bounds.ts";
 import { isAtLeast } from "./arithmetic/comparison.ts";
 import type { Circuit } from "./circuit.ts";
 import { PartyHost } from "./execution/host.ts";
@@ -98,7 +98,7 @@ interface Linear extends Effort {
 function sharedSample(parties: number, threshold: number): Sample<Linear> {
 	const compared = (count: number) => {
 		const circuit = new StageCircuit("p127", { parties, contributors: 1, isPrivate: false });
-		const numbers = sumOf(boundedInputs(circuit, "x", count, { least: 0n, largest: 2n ** 50n }));
+		const numbers = addVectors(boundedInputs(circuit, "x", count, { least: 0n, largest: 2n ** 50n }));
 		circuit.output("bits", isAtLeast(numbers, [2n ** 40n]).vector);
 		return circuit.build();
 	};

@@ -1,4 +1,6 @@
 /** Counts of cells: histograms, contingency tables with their margins, the most frequent categories. */
+
+import { sumOf } from "../../statistics/sumOf.ts";
 import { countEstimate, countsWithin, type Estimate, type NoiseLaw } from "./estimate.ts";
 import { cellCount, type Dimension, type QueryOf } from "./spec.ts";
 
@@ -121,8 +123,4 @@ export function axisOf(dimension: Dimension): Axis {
 		(_, i) => `[${edges[i]}, ${edges[i + 1]}${i === last ? "]" : ")"}`,
 	);
 	return { column, cells };
-}
-
-function sumOf(values: Float64Array): number {
-	return values.reduce((sum, value) => sum + value, 0);
 }

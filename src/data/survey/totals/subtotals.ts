@@ -104,17 +104,17 @@ export class Subtotals {
 		)
 			return from;
 
-		const sumOf = ({ starts }: Guess, place: number) => this.all.sums[place]! - starts[0]!.sums[place]!;
+		const sumAt = ({ starts }: Guess, place: number) => this.all.sums[place]! - starts[0]!.sums[place]!;
 		let next = to;
 		for (const guess of this.#below)
 			for (let place = 0; place < columns.length; place++) {
-				const sum = sumOf(guess, place);
+				const sum = sumAt(guess, place);
 				if (mayReach(sum, block, place, block.least[place]!, block.largest[place]!))
 					next = firstNearSum(columns[place]!, from, next, sum);
 			}
 		for (const guess of this.#above) {
 			const { values, place } = guess.head!;
-			const [sum, target] = [sumOf(guess, place), values[place]!];
+			const [sum, target] = [sumAt(guess, place), values[place]!];
 			if (mayReach(sum, block, place, target, target))
 				next = firstReaching(columns[place]!, from, next, sum, target);
 		}
@@ -188,13 +188,13 @@ export class Subtotals {
 		for (const guess of this.#above) {
 			const { values, hasGap, place: scanned } = guess.head!;
 			const start = guess.starts[0]!;
-			const sumOf = (place: number) => sums[place]! - start.sums[place]!;
-			if (!isNear(values[scanned]!, sumOf(scanned))) continue;
+			const sumAt = (place: number) => sums[place]! - start.sums[place]!;
+			if (!isNear(values[scanned]!, sumAt(scanned))) continue;
 
 			// A growing sum passes any value. It meets it by a chance that depends on the size of one term.
 			const bits = rowBits(values, (value, place) => {
 				const count = terms[place]! - start.terms[place]!;
-				const found = digitBits(value, sumOf(place), count);
+				const found = digitBits(value, sumAt(place), count);
 				return found && found - Math.log2(count);
 			});
 			const series = this.#continued(guess, guess.after, bits - GROUP_BITS + (hasGap ? GAP_BITS : 0));

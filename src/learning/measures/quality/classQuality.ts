@@ -1,6 +1,7 @@
 /** Derives a classifier's quality from an exact or noisy tally. The intervals cover noise and sampling error. */
 
-import { logOf, sum } from "../arithmetic.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { logOf } from "../arithmetic.ts";
 import { rankedClasses } from "../ranking.ts";
 import { type Estimated, estimated, mapped, meanOverClasses, withBias, withinUnit } from "../shares.ts";
 import { SCORE_KNOTS, SCORE_WAVES } from "./knots.ts";
@@ -46,7 +47,7 @@ const UNSEEN = { loss: 8, probability: 0.5 };
 export function outcomesOf(tally: QualityTally, noiseVariance: number): [wrong: Noisy, correct: Noisy] {
 	const parts = tally.parts("outcomes", 2, noiseVariance);
 	const variance = parts.length * parts[0]!.noiseVariance;
-	const total = (side: number) => ({ value: sum(parts.map(({ sums }) => sums[side]!)), variance });
+	const total = (side: number) => ({ value: sumOf(parts.map(({ sums }) => sums[side]!)), variance });
 	return [total(0), total(1)];
 }
 
@@ -68,7 +69,7 @@ export function classQualityOf(tally: QualityTally, noiseVariance: number): Clas
 	const isBinary = tally.shape.classes === 2;
 	const sizes = tally
 		.parts(isBinary ? "outcomes" : "labels", isBinary ? 2 : 1, noiseVariance)
-		.map(({ sums, noiseVariance }) => ({ value: sum(sums), variance: sums.length * noiseVariance }));
+		.map(({ sums, noiseVariance }) => ({ value: sumOf(sums), variance: sums.length * noiseVariance }));
 	const curves = curvesOf(tally, noiseVariance, sizes, outcomes);
 	const confidence = tally.parts("confidence", SCORE_KNOTS.length, noiseVariance) as [NoisySums, NoisySums];
 	const stated = isBinary ? curves[0]! : new ScoreCurves(confidence, outcomes);
@@ -154,10 +155,10 @@ function averageRankings(
 	if (mean === undefined) return { auc: undefined, roc: undefined };
 	const rocs = areas.flatMap((area) => (area ? [area.roc] : []));
 	// Unlike noise, this error can have the same sign in every class.
-	const unresolved = sum(areas.map((area) => area?.unresolved ?? 0)) / rocs.length;
+	const unresolved = sumOf(areas.map((area) => area?.unresolved ?? 0)) / rocs.length;
 	return {
 		auc: withBias(mean, unresolved),
-		roc: rising(ROC_RATES.map((_, i) => sum(rocs.map((roc) => roc[i]!)) / rocs.length)),
+		roc: rising(ROC_RATES.map((_, i) => sumOf(rocs.map((roc) => roc[i]!)) / rocs.length)),
 	};
 }
 
@@ -174,10 +175,10 @@ function summedLoss(tally: QualityTally, variance: number): Estimated | undefine
 function baselinesOf(shares: readonly number[]): Pick<ClassQuality, "majorityAccuracy" | "baselineLoss"> {
 	const sorted = shares.toSorted((a, b) => b - a);
 	// The nearest distribution lowers all shares alike (Duchi et al. 2008). Scaling the positive ones would flatten it.
-	const excess = Math.max(...sorted.map((_, i) => (sum(sorted.slice(0, i + 1)) - 1) / (i + 1)));
+	const excess = Math.max(...sorted.map((_, i) => (sumOf(sorted.slice(0, i + 1)) - 1) / (i + 1)));
 	const present = shares.filter((share) => share > excess).map((share) => share - excess);
 	return {
 		majorityAccuracy: Math.min(1, Math.max(sorted[0]!, 1 / shares.length)),
-		baselineLoss: sum(present.map((share) => share * Math.abs(logOf(share)))),
+		baselineLoss: sumOf(present.map((share) => share * Math.abs(logOf(share)))),
 	};
 }

@@ -1,5 +1,7 @@
 /** Counts the pairs of a positive and a negative record whose scores are too close for the knots to order them. */
-import { inQuadrature, sum } from "../arithmetic.ts";
+
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { inQuadrature } from "../arithmetic.ts";
 
 /**
  * Filters that cancel a histogram's smooth part. Records of one score leave an energy of at least `least`, which is the
@@ -15,7 +17,7 @@ const PEAK_FILTERS = [
  * Where the histograms are smooth, these errors cancel, so only the pairs within a peak count.
  */
 export function boundUnresolvedPairs(positives: readonly number[], negatives: readonly number[]): number {
-	const close = sum([-1, 0, 1].map((knots) => productAt(knots, positives, negatives)));
+	const close = sumOf([-1, 0, 1].map((knots) => productAt(knots, positives, negatives)));
 	const inPeaks = PEAK_FILTERS.map(({ taps, least }) => {
 		const [up, down] = [applyFilter(positives, taps), applyFilter(negatives, taps)];
 		// Peaks of the two outcomes that lie side by side can cancel at one offset.
@@ -26,11 +28,11 @@ export function boundUnresolvedPairs(positives: readonly number[], negatives: re
 
 /** Returns the sum of the products of each value of `one` with the value of `other` that lies this many knots lower. */
 export function productAt(knots: number, one: readonly number[], other: readonly number[]): number {
-	return sum(one.map((value, knot) => value * (other[knot - knots] ?? 0)));
+	return sumOf(one.map((value, knot) => value * (other[knot - knots] ?? 0)));
 }
 
 function applyFilter(counts: readonly number[], taps: readonly number[]): number[] {
 	return Array.from({ length: counts.length + taps.length - 1 }, (_, knot) =>
-		sum(taps.map((tap, back) => tap * (counts[knot - back] ?? 0))),
+		sumOf(taps.map((tap, back) => tap * (counts[knot - back] ?? 0))),
 	);
 }

@@ -1,6 +1,7 @@
 /** Reads the histogram of the signs of a regression's errors: their skew, and their sum. */
 import { clamp } from "../../../statistics/clamp.ts";
-import { dot, squared, sum } from "../arithmetic.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { dot, squared } from "../arithmetic.ts";
 import { Z_95 } from "../shares.ts";
 import { SIZE_KNOTS } from "./knots.ts";
 import type { NoisySums } from "./scoreHistogram.ts";
@@ -21,7 +22,7 @@ export function findSkew(
 	records: number,
 ): number | undefined {
 	const signed = sums.slice(Math.max(0, highestKnot - SKEW.knots), highestKnot + 1);
-	const [lead, deviation] = [sum(signed), Math.sqrt(signed.length * noiseVariance + records)];
+	const [lead, deviation] = [sumOf(signed), Math.sqrt(signed.length * noiseVariance + records)];
 	if (Math.abs(lead) + deviation <= SKEW.share * records) return undefined;
 	return Math.abs(lead) > Z_95 * deviation ? -Math.sign(lead) : 0;
 }
@@ -42,7 +43,7 @@ export function estimateSignedSum(
 	const tail = first.value - dot(terms, sizes.sums);
 
 	const countLargest = ({ sums }: NoisySums) =>
-		sum(sums.slice(lastKnot, Math.min(SIZE_KNOTS.length, lastKnot + SIGN_KNOTS)));
+		sumOf(sums.slice(lastKnot, Math.min(SIZE_KNOTS.length, lastKnot + SIGN_KNOTS)));
 	const largest = Math.max(1, countLargest(sizes));
 	const sign = skew ?? clamp(countLargest(signs) / largest, -1, 1);
 	const reach = SIGN_DRIFT + (Z_95 * Math.sqrt(largest + SIGN_KNOTS * signs.noiseVariance)) / largest;
@@ -52,7 +53,7 @@ export function estimateSignedSum(
 	);
 	return {
 		value: dot(terms, signs.sums) + sign * tail,
-		noiseVariance: signs.noiseVariance * sum(terms.map(squared)),
+		noiseVariance: signs.noiseVariance * sumOf(terms.map(squared)),
 		squares: first.squares,
 		tailBelow: Math.max(0, -Math.min(...corners)),
 		tailAbove: Math.max(0, ...corners),

@@ -3,7 +3,8 @@
  * R² = G / (G + E). Noise in G matters little to a strong model, and noise in E little to a weak one.
  */
 import { clamp } from "../../../statistics/clamp.ts";
-import { inQuadrature, squared, sum } from "../arithmetic.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { inQuadrature, squared } from "../arithmetic.ts";
 import { type Estimated, standsOut, Z_95 } from "../shares.ts";
 import { findIntervalEnd } from "./intervalEnd.ts";
 import type { Noisy } from "./scoreHistogram.ts";
@@ -79,7 +80,7 @@ export function estimateR2(
 ): Estimated | undefined {
 	const total = gained.value + lost.value;
 	const isExact = records.variance === 0;
-	const variance = sum(
+	const variance = sumOf(
 		[gained, lost].map((one) => one.noiseVariance + findSamplingVariance(one, records.value)),
 	);
 	// A total that only just clears its noise has often done so by luck, and the intervals of such runs miss.

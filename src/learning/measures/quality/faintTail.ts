@@ -3,7 +3,8 @@
  * decide a regression's R². A wild prediction shows in several histograms, so pooling those finds fainter tails.
  */
 
-import { squared, sum } from "../arithmetic.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { squared } from "../arithmetic.ts";
 import { placeAmong, SIZE_KNOTS } from "./knots.ts";
 import type { NoisySums } from "./scoreHistogram.ts";
 
@@ -42,6 +43,6 @@ function countAt(histograms: readonly NoisySums[], size: number): { count: numbe
 	const matched = ({ sums, noiseVariance }: NoisySums) =>
 		((1 - share) * sums[knot]! + share * sums[knot + 1]!) / noiseVariance;
 	const precision =
-		(squared(1 - share) + squared(share)) * sum(histograms.map(({ noiseVariance }) => 1 / noiseVariance));
-	return { count: sum(histograms.map(matched)) / precision, deviation: 1 / Math.sqrt(precision) };
+		(squared(1 - share) + squared(share)) * sumOf(histograms.map(({ noiseVariance }) => 1 / noiseVariance));
+	return { count: sumOf(histograms.map(matched)) / precision, deviation: 1 / Math.sqrt(precision) };
 }

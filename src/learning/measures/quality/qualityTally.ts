@@ -10,7 +10,7 @@
  */
 
 import type { NormLayout } from "../../../privacy/kernel/cells.ts";
-import { sum } from "../arithmetic.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import { type Predictions, predictedClass, probabilityOf } from "../predictions.ts";
 import { rankedClasses } from "../ranking.ts";
 import { type PredictedRecords, RecordSums } from "../recordSums.ts";
@@ -115,7 +115,7 @@ export class QualityTally extends RecordSums<QualityRecords> {
 		}
 		const sections = Object.values(this.#sections);
 		this.sums = new Float64Array(first);
-		this.squaredNorm = sum(sections.map(({ weight, squaredNorm }) => weight * weight * squaredNorm));
+		this.squaredNorm = sumOf(sections.map(({ weight, squaredNorm }) => weight * weight * squaredNorm));
 	}
 
 	/** Returns the caps on a unit, and the linear map that noise is added to. Without noise, the sums themselves are released. */

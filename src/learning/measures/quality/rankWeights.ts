@@ -8,7 +8,8 @@
  */
 import { GAIN, RHO } from "../../../privacy/kernel/cells.ts";
 import { clamp } from "../../../statistics/clamp.ts";
-import { dot, squared, sum } from "../arithmetic.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { dot, squared } from "../arithmetic.ts";
 import { SCORE_STEP } from "./knots.ts";
 import type { Measurement } from "./scoreHistogram.ts";
 
@@ -138,7 +139,7 @@ function minimizeError(
 	]);
 	const multiples = solveEquations([...stationary, ...constrained]);
 	return free.map(
-		(weight, knot) => weight + sum(directions.map((direction, i) => multiples[i]! * direction[knot]!)),
+		(weight, knot) => weight + sumOf(directions.map((direction, i) => multiples[i]! * direction[knot]!)),
 	);
 }
 

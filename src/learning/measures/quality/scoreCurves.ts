@@ -1,6 +1,7 @@
 /** The calibration and the log loss of one class against the rest, from two noisy histograms of its score. */
 
-import { logOf, squared, sum } from "../arithmetic.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { logOf, squared } from "../arithmetic.ts";
 import { type Estimated, estimated, ONE_SIDED, withinUnit, Z_95 } from "../shares.ts";
 import { SCORE_KNOTS, SCORE_STEP } from "./knots.ts";
 import { LOSS_BOUND } from "./qualityTally.ts";
@@ -148,9 +149,9 @@ export class ScoreCurves {
 		const wanted = MIN_EXPECTED.records + MIN_EXPECTED.deviations * this.#deviation;
 		const points = Math.max(
 			MIN_CALIBRATION_POINTS,
-			Math.min(MAX_CALIBRATION_POINTS, Math.floor(sum(expected) / wanted)),
+			Math.min(MAX_CALIBRATION_POINTS, Math.floor(sumOf(expected) / wanted)),
 		);
-		const upTo = expected.map((_, knot) => sum(expected.slice(0, knot + 1)));
+		const upTo = expected.map((_, knot) => sumOf(expected.slice(0, knot + 1)));
 		const quantile = (share: number) => upTo.findIndex((value) => value >= share * upTo.at(-1)!);
 		return [...new Set(Array.from({ length: points }, (_, point) => quantile((point + 0.5) / points)))].sort(
 			(a, b) => a - b,

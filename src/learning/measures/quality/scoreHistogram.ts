@@ -6,7 +6,8 @@
  */
 
 import { GAIN, RHO } from "../../../privacy/kernel/cells.ts";
-import { dot, squared, sum } from "../arithmetic.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { dot, squared } from "../arithmetic.ts";
 
 /** Sums in records, each with independent noise of one variance. */
 export interface NoisySums {
@@ -67,7 +68,7 @@ export class ScoreHistogram {
 		this.#inTotal = coefficientsOf(running.map(() => 1));
 		this.#disagreement = this.#covariance(this.#inTotal, this.#inTotal) + (known?.variance ?? Infinity);
 
-		const excess = (known?.value ?? 0) - sum(running.map((value, i) => value * this.#inTotal[i]!));
+		const excess = (known?.value ?? 0) - sumOf(running.map((value, i) => value * this.#inTotal[i]!));
 		const fitted = running.map(
 			(value, i) => value + (this.#variances[i]! * this.#inTotal[i]! * excess) / this.#disagreement,
 		);
@@ -77,7 +78,7 @@ export class ScoreHistogram {
 			noiseVariance === 0
 				? sums.slice(first, end)
 				: fitted.map((value, i) => value - RHO * (fitted[i - 1] ?? 0));
-		this.total = { value: sum(this.counts), variance: this.noiseIn(running.map(() => 1)) };
+		this.total = { value: sumOf(this.counts), variance: this.noiseIn(running.map(() => 1)) };
 	}
 
 	/** Returns the sum over the records of a function of the knot. */
@@ -93,7 +94,7 @@ export class ScoreHistogram {
 		const ofFurther = this.#corrections.map(
 			({ covariances, variance }) => squared(dot(own, covariances)) / variance,
 		);
-		return Math.max(0, this.#covariance(own, own) - ofTotal - sum(ofFurther));
+		return Math.max(0, this.#covariance(own, own) - ofTotal - sumOf(ofFurther));
 	}
 
 	/** Returns the share of the records below each knot, with half of those at it. */

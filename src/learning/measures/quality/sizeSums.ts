@@ -1,5 +1,7 @@
 /** Estimates the sums of sizes and of their squares from a histogram over {@link SIZE_KNOTS}, in widths of the label's bounds. */
-import { inQuadrature, squared, sum } from "../arithmetic.ts";
+
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { inQuadrature, squared } from "../arithmetic.ts";
 import { Z_95 } from "../shares.ts";
 import { SIZE_KNOTS } from "./knots.ts";
 import type { NoisySums } from "./scoreHistogram.ts";
@@ -45,7 +47,7 @@ export function findHighestKnot({ sums, noiseVariance }: NoisySums): number | un
 	const deviation = Math.sqrt(noiseVariance);
 	const knot = counts.findLastIndex((count, knot) => {
 		const run = counts.slice(Math.max(0, knot + 1 - WINDOW_KNOTS), knot + 1);
-		const isCertain = count > CERTAIN * deviation || sum(run) > CERTAIN * deviation * Math.sqrt(run.length);
+		const isCertain = count > CERTAIN * deviation || sumOf(run) > CERTAIN * deviation * Math.sqrt(run.length);
 		return isCertain && count > LIKELY * deviation;
 	});
 	return knot < 0 ? undefined : knot;
@@ -108,17 +110,17 @@ function sumPowers({ sums, noiseVariance }: NoisySums, last: number, power: 1 | 
 		width: knot - SIZE_KNOTS[below]!,
 		middle: (knot + SIZE_KNOTS[below]!) / 2,
 	}));
-	const binned = sum(terms.map((term, knot) => term * sums[knot]!));
-	const binnedSquares = sum(terms.map((term, knot) => squared(term) * sums[knot]!));
-	const excess = sum(gaps.map((gap) => gap.excess));
-	const noise = noiseVariance * sum(terms.map(squared));
+	const binned = sumOf(terms.map((term, knot) => term * sums[knot]!));
+	const binnedSquares = sumOf(terms.map((term, knot) => squared(term) * sums[knot]!));
+	const excess = sumOf(gaps.map((gap) => gap.excess));
+	const noise = noiseVariance * sumOf(terms.map(squared));
 	if (power === 1)
 		return { value: binned, noiseVariance: noise, squares: Math.max(0, binnedSquares - excess) };
 
 	return {
 		value: binned - excess,
-		noiseVariance: noise + noiseVariance * sum(gaps.map(({ width }) => squared(squared(width)))),
-		squares: Math.max(0, binnedSquares - sum(gaps.map((gap) => 6 * gap.excess * squared(gap.middle)))),
+		noiseVariance: noise + noiseVariance * sumOf(gaps.map(({ width }) => squared(squared(width)))),
+		squares: Math.max(0, binnedSquares - sumOf(gaps.map((gap) => 6 * gap.excess * squared(gap.middle)))),
 	};
 }
 

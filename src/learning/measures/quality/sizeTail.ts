@@ -8,7 +8,8 @@
  * faintTail.ts looks for those.
  */
 import { exp, log } from "../../../statistics/elementary.ts";
-import { squared, sum } from "../arithmetic.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { squared } from "../arithmetic.ts";
 import { SIZE_KNOTS } from "./knots.ts";
 import type { NoisySums } from "./scoreHistogram.ts";
 
@@ -84,7 +85,7 @@ export function weighTails(
 	// A Poisson count with Gaussian noise is close to a Poisson count with a background of the noise's variance.
 	const background = Math.max(MIN_BACKGROUND, noiseVariance);
 	const findLogLikelihood = (counts: readonly number[]) =>
-		sum(
+		sumOf(
 			counts.map((count, i) => Math.max(0, observed[i]! + noiseVariance) * log(count + background) - count),
 		);
 
@@ -152,12 +153,12 @@ export function sumOverTails(
 	const best = Math.max(...tails.map(({ logWeight }) => logWeight));
 	const totals = tails
 		.map(({ counts, logWeight }) => ({
-			total: sum(counts.map((count, i) => count * terms[i]!)),
+			total: sumOf(counts.map((count, i) => count * terms[i]!)),
 			weight: exp(logWeight - best),
 		}))
 		.sort((a, b) => a.total - b.total);
 
-	const whole = sum(totals.map(({ weight }) => weight));
+	const whole = sumOf(totals.map(({ weight }) => weight));
 	const findQuantile = (share: number) => {
 		let rest = share * whole;
 		for (const { total, weight } of totals) {

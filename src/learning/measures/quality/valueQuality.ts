@@ -3,7 +3,8 @@
  * uncertainty about the largest errors and labels (sizeTail.ts).
  */
 
-import { dot, squared, sum } from "../arithmetic.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { dot, squared } from "../arithmetic.ts";
 import type { Estimated } from "../shares.ts";
 import { estimateSignedSum, findSkew } from "./errorSigns.ts";
 import { decidesR2, estimateR2, findOpposedSampling, gainOverMean } from "./explainedVariance.ts";
@@ -77,7 +78,7 @@ const LUCK_DEVIATIONS = 2;
 export function countValueRecords(tally: QualityTally, noiseVariance: number): Noisy {
 	const errors = tally.parts("errors", SIZE_SUMS, noiseVariance)[0]!;
 	const counts = errors.sums.slice(0, SIZE_KNOTS.length);
-	return { value: sum(counts), variance: counts.length * errors.noiseVariance };
+	return { value: sumOf(counts), variance: counts.length * errors.noiseVariance };
 }
 
 /**

@@ -27,7 +27,7 @@ export function boundedInputs(
 }
 
 /** The element-wise sum of all organizations' vectors. */
-export function sumOf(vectors: readonly Numbers[]): Numbers {
+export function addVectors(vectors: readonly Numbers[]): Numbers {
 	return vectors.reduce((sum, one) => sum.plus(one));
 }
 
@@ -60,7 +60,7 @@ export function sumOfCounts(
 	const range = { least: 0n, largest: BigInt(largest) };
 	const counts = boundedInputs(circuit, name, length, range);
 	const totals = boundedInputs(circuit, total, 1, range);
-	return sumOf(
+	return addVectors(
 		counts.flatMap((own, party) => heldToZeros([own], own.sum().minus(totals[party]!).vector, party)),
 	);
 }

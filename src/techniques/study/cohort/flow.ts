@@ -1,12 +1,12 @@
 /** The last sum of an exact analysis. It counts the rows that were left out, by step and by cause. */
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { addTerms } from "../../../statistics/exactSummation.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult, CohortFlow, DropReason } from "../contract/answer.ts";
 import type { Need } from "../contract/kind.ts";
 import { type Scans, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
-import { sumOf } from "../noisyCounts/estimates.ts";
 import { isSmall, unitsByPart, unitsTogether } from "../regression/smallCounts.ts";
 import { KEPT, type Selection } from "./selection.ts";
 

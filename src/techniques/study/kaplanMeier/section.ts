@@ -4,8 +4,8 @@ import { type Figure, pagedFigures } from "../../../charts/figure.ts";
 import { numberTicks } from "../../../charts/scales.ts";
 import { survivalPlots } from "../../../charts/survivalPlot.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Curve, CurveAnalysis, Estimate, KaplanMeier } from "../contract/answer.ts";
-import { sumOf } from "../noisyCounts/estimates.ts";
 import { type Context, groupTitle, labelOf, type SectionBody, withUnit } from "../presentation/context.ts";
 import {
 	countText,

@@ -1,6 +1,7 @@
 /** Inverse-variance pooling of one term's estimates, as `rma` and `predict` of R's metafor define it. */
 import { chiSquaredTail } from "../../../statistics/distributions.ts";
 import { log } from "../../../statistics/elementary.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Coefficient, PooledTerm } from "../contract/answer.ts";
 import { waldTable } from "../regression/wald.ts";
 
@@ -56,7 +57,7 @@ function poolEffects(term: string, effects: readonly Effect[], options: PoolingO
 	if (degrees === 0) return pooled;
 
 	// Higgins and Thompson's (2002) typical variance within a site.
-	const typical = degrees / (fixed.total * sum(fixed.shares.map((share) => share * (1 - share))));
+	const typical = degrees / (fixed.total * sumOf(fixed.shares.map((share) => share * (1 - share))));
 	const { estimate, lower, upper, ratio } = wald(random.mean, variance + tauSquared, studentDegrees);
 	const heterogeneity = {
 		q: fixed.q,
@@ -72,13 +73,13 @@ function poolEffects(term: string, effects: readonly Effect[], options: PoolingO
 /** Returns the weighted mean at a variance between sites, with the restricted log likelihood and its slope, both doubled. */
 function weighted(effects: readonly Effect[], tauSquared: number) {
 	const weights = effects.map(({ variance }) => 1 / (variance + tauSquared));
-	const total = sum(weights);
+	const total = sumOf(weights);
 	const shares = weights.map((weight) => weight / total);
-	const mean = sum(effects.map(({ estimate }, i) => shares[i]! * estimate));
+	const mean = sumOf(effects.map(({ estimate }, i) => shares[i]! * estimate));
 	const squares = effects.map(({ estimate }, i) => weights[i]! * (estimate - mean) * (estimate - mean));
-	const q = sum(squares);
-	const likelihood = sum(weights.map(log)) - log(total) - q;
-	const slope = sum(weights.map((weight, i) => weight * (squares[i]! - 1 + shares[i]!)));
+	const q = sumOf(squares);
+	const likelihood = sumOf(weights.map(log)) - log(total) - q;
+	const slope = sumOf(weights.map((weight, i) => weight * (squares[i]! - 1 + shares[i]!)));
 	return { total, shares, mean, q, likelihood, slope };
 }
 
@@ -101,8 +102,4 @@ function remlVariance(effects: readonly Effect[]): number {
 		if (weighted(effects, low).likelihood > weighted(effects, best).likelihood) best = low;
 	}
 	return best;
-}
-
-function sum(values: readonly number[]): number {
-	return values.reduce((all, value) => all + value, 0);
 }

@@ -10,12 +10,6 @@ export const Z_95 = 1.959963984540054;
 /** A count supports an estimate if it is at least this many standard deviations of its noise. */
 export const CLEAR = 4;
 
-export function sumOf(values: Iterable<number>): number {
-	let sum = 0;
-	for (const value of values) sum += value;
-	return sum;
-}
-
 /** Rounds a noisy count, and never below 0. */
 export function shownCount(count: number): number {
 	return Math.max(0, Math.round(count));

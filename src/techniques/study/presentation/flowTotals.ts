@@ -1,7 +1,8 @@
 /** The totals of an analysis that a reader could subtract from another's. */
+
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { AnalysisResult, CohortFlow, TableOne, TableOneRow } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import { sumOf } from "../noisyCounts/estimates.ts";
 import { exactly, minus, plus, type Range } from "./ranges.ts";
 import { boundOnExcluded, isFewDropped, type Rules } from "./smallCells.ts";
 

@@ -1,7 +1,8 @@
 /** Decides which of an exact answer's counts are not printed. The answer itself keeps them. */
+
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { AnalysisResult, CohortFlow, CumulativeIncidence, SiteCounts } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { sumOf } from "../noisyCounts/estimates.ts";
 import { isSmall } from "../regression/smallCounts.ts";
 import { countText } from "./numbers.ts";
 

@@ -1,9 +1,9 @@
 /** Measures how much the rows of one person agree, so that bands and the test do not treat them as independent. */
 
 import { clamp } from "../../../statistics/clamp.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { NoisedSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
-import { sumOf } from "../noisyCounts/estimates.ts";
 import { designEffect, noisySum, rowsPerUnit, type Summing, weightedRows } from "../noisyCounts/rowSums.ts";
 import { type GroupCounts, numbersAtRisk } from "../survival/curves.ts";
 import { clearCells } from "./noisyCurves.ts";

@@ -4,8 +4,9 @@ import { clamp } from "../../../statistics/clamp.ts";
 import { log } from "../../../statistics/elementary.ts";
 import { isotonic } from "../../../statistics/isotonic.ts";
 import { addOuterProduct, dot, packedLength, unpackUpper } from "../../../statistics/matrices.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Estimate, HypothesisTest, SurvivalCurve, SurvivalPoint } from "../contract/answer.ts";
-import { CLEAR, shareInterval, shownCount, sumOf, waldTest } from "../noisyCounts/estimates.ts";
+import { CLEAR, shareInterval, shownCount, waldTest } from "../noisyCounts/estimates.ts";
 import { type GroupCounts, numbersAtRisk } from "../survival/curves.ts";
 
 /** The curve before it is made monotone, with its variances. */

@@ -12,6 +12,7 @@ import { MAX_COORDINATE, sensitivityOf } from "../../../privacy/kernel/unitSums.
 import { planNoiseShares } from "../../../privacy/noiseShares.ts";
 import { type SitesChoice, sitesOf } from "../../../privacy/planning/severalSites.ts";
 import { accountedDelta } from "../../../privacy/slack.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { AnalysisNoise } from "./noisedSums.ts";
 import type { StudyBits } from "./request.ts";
 
@@ -108,8 +109,4 @@ function planAnalysis(
 		`The noisy sums of ${participants} participants with up to ${units} records each do not fit ${bits} bits. Raise privacy.epsilon, or use fewer analyses or smaller datasets.`,
 		{ participants },
 	);
-}
-
-function sumOf(values: readonly number[]): number {
-	return values.reduce((sum, value) => sum + value, 0);
 }

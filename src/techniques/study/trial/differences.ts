@@ -1,4 +1,6 @@
 /** Tells the differences that a study would reveal from those that accepted jobs already reveal among themselves. */
+
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Part } from "./parts.ts";
 
 /** A few units that remain when some sums are subtracted from others. */
@@ -24,10 +26,6 @@ export function isAlreadyRevealed(one: Difference, all: readonly Difference[]): 
 		.filter((sides) => sides.every((parts) => parts.length > 0));
 	const revealed = new Set(same.flatMap((sides) => [...sharedColumns(sides)]));
 	return same.length > 0 && sharedColumns(one.sides).isSubsetOf(revealed);
-}
-
-function sumOf(tags: readonly number[]): number {
-	return tags.reduce((sum, tag) => sum + tag, 0);
 }
 
 /** A subtraction reveals only the registered columns that every side reads. */

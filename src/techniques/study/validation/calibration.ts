@@ -1,6 +1,7 @@
 /** Observed against predicted outcomes, in groups of records with similar scores. */
 import { studentQuantile } from "../../../statistics/distributions.ts";
 import { normalQuantile } from "../../../statistics/normal.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { CalibrationGroup, Estimate, Performance } from "../contract/answer.ts";
 import { type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
@@ -8,7 +9,7 @@ import type { StudyTable } from "../contract/table.ts";
 import type { Moments } from "../regression/moments.ts";
 import { unitsByPart } from "../regression/smallCounts.ts";
 import { censoringWeights } from "./followUp.ts";
-import { BINS, binOf, type Run, runsOf, sumOf } from "./histogram.ts";
+import { BINS, binOf, type Run, runsOf } from "./histogram.ts";
 import { classesOf, predictionOf, type Scoring } from "./scores.ts";
 
 export const MAX_GROUPS = 10;
@@ -55,9 +56,11 @@ export function* calibrationOf(
 function plannedGroups({ setting, records, isPooled }: Scored, histogram: readonly Float64Array[]): Run[] {
 	const least = (isPooled ? 1.25 : 1) * setting.smallestCell;
 	const tenthAt = (bin: number) =>
-		Math.floor((MAX_GROUPS * histogram.reduce((sum, rows) => sum + sumOf(rows, 0, bin), 0)) / records + 1e-6);
+		Math.floor(
+			(MAX_GROUPS * histogram.reduce((sum, rows) => sum + sumOf(rows.subarray(0, bin)), 0)) / records + 1e-6,
+		);
 	const isEnough = (start: number, end: number) =>
-		tenthAt(end) > tenthAt(start) && histogram.every((rows) => sumOf(rows, start, end) >= least);
+		tenthAt(end) > tenthAt(start) && histogram.every((rows) => sumOf(rows.subarray(start, end)) >= least);
 	const runs = runsOf(BINS, isEnough);
 	return runs.length > 0 ? runs : [[0, BINS]];
 }

@@ -3,13 +3,14 @@ import { clamp } from "../../../statistics/clamp.ts";
 import { addTerm } from "../../../statistics/exactSummation.ts";
 import { dot } from "../../../statistics/matrices.ts";
 import { normalQuantile } from "../../../statistics/normal.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Estimate } from "../contract/answer.ts";
 import { addToSet, raiseMaximum, type Scans, type Tally, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Moments } from "../regression/moments.ts";
 import { RankedWeights } from "../survival/concordance.ts";
-import { BINS, binOf, sumOf } from "./histogram.ts";
+import { BINS, binOf } from "./histogram.ts";
 
 /** A site ranks up to this many distinct scores exactly. With more, it uses as many equal bins. */
 export const MAX_RANKS = 2 ** 16;
@@ -75,7 +76,7 @@ export function* pooledAuc(histogram: Histogram, score: Moments): Steps<ExactSum
 }
 
 export function rocOf([controls, cases]: Histogram): [number, number][] {
-	const rateFrom = (counts: Float64Array, bin: number) => sumOf(counts, bin) / sumOf(counts);
+	const rateFrom = (counts: Float64Array, bin: number) => sumOf(counts.subarray(bin)) / sumOf(counts);
 	const points: [number, number][] = [[0, 0]];
 	for (let bin = cases!.length - 1; bin > 0; bin--) {
 		const [x, y] = [rateFrom(controls!, bin), rateFrom(cases!, bin)];

@@ -2,6 +2,8 @@
  * A site that is in no fit tests the others' model. Its terms have failed the guards, so it joins no pooled sum, guards
  * its predictions instead, and reveals only rounded measures.
  */
+
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Estimate, Fit, Performance } from "../contract/answer.ts";
 import { overView, type View } from "../contract/composition.ts";
@@ -12,7 +14,6 @@ import { guard } from "../regression/guards.ts";
 import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import { placeOfDigit, roundedAt } from "../rounding.ts";
 import { countLevels, referenceAmong } from "../siteFits/levels.ts";
-import { sumOf } from "./histogram.ts";
 import { MEASURES, performanceOf } from "./performance.ts";
 import type { Scoring } from "./scores.ts";
 
@@ -86,7 +87,7 @@ function* unitsBehindVariance(): Scans<number> {
 	const [squares = 0, fourths = 0] = yield* sumOverBlocks(2, ({ values, unitStarts }) => {
 		const ofRows = values("score").map((score) => (score - total / rows) ** 2);
 		const ofUnits = Float64Array.from(unitStarts.subarray(1), (end, unit) =>
-			sumOf(ofRows, unitStarts[unit], end),
+			sumOf(ofRows.subarray(unitStarts[unit], end)),
 		);
 		return [sumOf(ofUnits), sumOf(ofUnits.map((square) => square * square))];
 	});

@@ -1,6 +1,7 @@
 /** Histograms of the scores by class, which describe only groups of at least the smallest cell. */
 import { clamp } from "../../../statistics/clamp.ts";
 import { normalCdf } from "../../../statistics/normal.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
@@ -52,7 +53,7 @@ function rowsAndUnits(
 	const sums = new Float64Array(2 * length);
 	for (let unit = 0; unit + 1 < unitStarts.length; unit++) {
 		const [start, end] = [unitStarts[unit]!, unitStarts[unit + 1]!];
-		const events = sumOf(classes, start, end);
+		const events = sumOf(classes.subarray(start, end));
 		for (let row = start; row < end; row++) {
 			const at = classes[row]! * BINS + binOf(score[row]!, moments);
 			sums[at]!++;
@@ -68,15 +69,11 @@ function rowsAndUnits(
  */
 function smoothed(rows: Float64Array, units: Float64Array, smallestCell: number): Float64Array {
 	const curves = new Float64Array(BINS);
-	const isEnough = (start: number, end: number) => sumOf(units, start, end) > smallestCell - 1e-6;
+	const isEnough = (start: number, end: number) => sumOf(units.subarray(start, end)) > smallestCell - 1e-6;
 	for (const [start, end] of runsOf(BINS, isEnough)) {
-		const size = sumOf(rows, start, end);
+		const size = sumOf(rows.subarray(start, end));
 		const meanOf = (of: (bin: number) => number) =>
-			sumOf(
-				rows.map((count, bin) => count * of(bin)),
-				start,
-				end,
-			) / size;
+			sumOf(rows.subarray(start, end).map((count, offset) => count * of(start + offset))) / size;
 		const mean = meanOf((bin) => bin);
 		const spread = Math.sqrt(meanOf((bin) => (bin - mean) * (bin - mean))) || 1e-3;
 		const shareBelow = (bin: number) =>
@@ -93,10 +90,4 @@ export function runsOf(length: number, isEnough: (start: number, end: number) =>
 	const starts = [0];
 	for (let end = 1; end <= length; end++) if (isEnough(starts.at(-1)!, end)) starts.push(end);
 	return starts.slice(0, -1).map((start, at) => [start, at + 2 < starts.length ? starts[at + 1]! : length]);
-}
-
-export function sumOf(values: Float64Array, start = 0, end = values.length): number {
-	let sum = 0;
-	for (let at = start; at < end; at++) sum += values[at]!;
-	return sum;
 }

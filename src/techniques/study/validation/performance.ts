@@ -1,4 +1,6 @@
 /** Measures the predictions in scored tables: those of all sites by secure sums, or those of one site alone. */
+
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { Estimate, Fit, Performance } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";
@@ -9,7 +11,7 @@ import { isRefusal } from "../siteFits/exclusions.ts";
 import { siteModelOf } from "../siteFits/siteModel.ts";
 import { calibrationOf, GROUP_VALUES, MAX_GROUPS, type Scored } from "./calibration.ts";
 import { CONCORDANCE_VALUES, concordanceOf, ownAuc, pooledAuc, rocOf } from "./discrimination.ts";
-import { BINS, scoreHistogram, sumOf } from "./histogram.ts";
+import { BINS, scoreHistogram } from "./histogram.ts";
 import { classesOf, type Scoring } from "./scores.ts";
 
 export const MEASURES = [

@@ -33,7 +33,7 @@ export function unitCount(axes: readonly Axis[]): number {
 	return isBetweenKnots(axes) ? 2 * cellCount(axes) + levelCount(axes[0]!) : cellCount(axes);
 }
 
-function sumOf(...parts: (readonly [factor: number, Affine])[]): Affine {
+function combineAffine(...parts: (readonly [factor: number, Affine])[]): Affine {
 	return {
 		constant: parts.reduce((sum, [factor, { constant }]) => sum + factor * constant, 0),
 		weights: parts.flatMap(([factor, { weights }]) =>
@@ -58,7 +58,7 @@ function unitAdder({ kernel, bias }: Dense, first: number): (affine: Affine) => 
 
 /** Returns what is 1 if the bits spell a bucket, and else at most -1. Each bit is -1 or 1, or all are 0. */
 function matchOf(bits: readonly Affine[], bucket: number): Affine {
-	return sumOf(
+	return combineAffine(
 		[1 - BUCKET_BITS, ONE],
 		...bits.map((bit, place) => [(bucket >> place) & 1 ? 1 : -1, bit] as const),
 	);
@@ -115,8 +115,8 @@ function codeCells(
 ): Affine[] {
 	const inputs = bitsFrom(firstBit);
 	const raised = inputs.map(addFirst);
-	const isPresent = sumOf([1, raised[0]!], [1, addFirst(sumOf([-1, inputs[0]!]))]);
-	const bits = raised.map((bit) => sumOf([2, bit], [-1, isPresent]));
+	const isPresent = combineAffine([1, raised[0]!], [1, addFirst(combineAffine([-1, inputs[0]!]))]);
+	const bits = raised.map((bit) => combineAffine([2, bit], [-1, isPresent]));
 	return withRest(buckets.map((bucket) => addSecond(matchOf(bits, bucket))));
 }
 
@@ -139,8 +139,8 @@ function levelsOf(
 	gap: Affine | undefined,
 	addFirst: AddUnit,
 ): Affine[] {
-	const whole = gap ? sumOf([1, ONE], [-1, addFirst(gap)]) : ONE;
-	const addLevel = (match: Affine) => addFirst(gap ? sumOf([1, match], [-1, gap]) : match);
+	const whole = gap ? combineAffine([1, ONE], [-1, addFirst(gap)]) : ONE;
+	const addLevel = (match: Affine) => addFirst(gap ? combineAffine([1, match], [-1, gap]) : match);
 	if (axis.kind === "inputs")
 		return withRest(
 			axis.inputs.map((input) => addLevel(inputAt(input))),
@@ -156,9 +156,11 @@ function levelsOf(
 	const hinges = knots.map((knot) => inputAt(curve * BENDS + 1 + shapes[curve]!.knots.indexOf(knot)));
 	const ramps = knots.slice(1).map((knot, k) => {
 		const slope = 1 / (knot - knots[k]!);
-		return sumOf([slope, hinges[k]!], [-slope, hinges[k + 1]!]);
+		return combineAffine([slope, hinges[k]!], [-slope, hinges[k + 1]!]);
 	});
-	return [whole, ...ramps].map((ramp, k) => (k < ramps.length ? sumOf([1, ramp], [-1, ramps[k]!]) : ramp));
+	return [whole, ...ramps].map((ramp, k) =>
+		k < ramps.length ? combineAffine([1, ramp], [-1, ramps[k]!]) : ramp,
+	);
 }
 
 /** Returns each cell's part of a row, as `product` in cells/groups.ts gives it: min(a, b) is a - relu(a - b). */
@@ -168,12 +170,12 @@ function tableCells(
 	addSecond: AddUnit,
 ): Affine[] {
 	return rows!.flatMap((a) => {
-		const both = columns!.map((b) => addSecond(sumOf([1, a], [1, b], [-1, ONE])));
+		const both = columns!.map((b) => addSecond(combineAffine([1, a], [1, b], [-1, ONE])));
 		if (!isBetweenKnots(axes)) return both;
 
 		const own = addSecond(a);
 		return columns!.map((b, j) =>
-			sumOf([0.5, both[j]!], [0.5, own], [-0.5, addSecond(sumOf([1, a], [-1, b]))]),
+			combineAffine([0.5, both[j]!], [0.5, own], [-0.5, addSecond(combineAffine([1, a], [-1, b]))]),
 		);
 	});
 }

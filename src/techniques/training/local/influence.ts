@@ -49,14 +49,14 @@ export async function measureInfluence(
 	clipping: AskedClipping,
 ): Promise<Influence> {
 	const { norm } = clipping;
-	const sumOf = (chosen: Uint32Array) =>
+	const sumRows = (chosen: Uint32Array) =>
 		askSum(ask, { kind: "clippedSum", ...clipping }, { parameters, records: chosen });
 	const chosen = records.slice(0, TESTED_RECORDS);
 	// The answer's buffer is as large as the model and not shared, so it can be released.
-	const all = await sumOf(chosen);
+	const all = await sumRows(chosen);
 	let largest = 0;
 	for (let left = 0; left < Math.min(LEFT_OUT, chosen.length); left++) {
-		const others = await sumOf(chosen.filter((_, place) => place !== left));
+		const others = await sumRows(chosen.filter((_, place) => place !== left));
 		largest = Math.max(largest, distance(all, others));
 		releaseBuffer(others);
 	}

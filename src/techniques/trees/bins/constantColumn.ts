@@ -3,7 +3,8 @@
  * such a column in empty bins. Their scores are pure noise too, and the product of the two would look like
  * feature importance.
  */
-import { sumOf } from "../state/step.ts";
+
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Probe } from "../state/treeState.ts";
 
 /** The share outside the most frequent bin is attributed to noise up to this many standard deviations. */

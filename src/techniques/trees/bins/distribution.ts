@@ -1,8 +1,9 @@
 /** The distribution of an ordered column, estimated from noisy measurements of it at single points. */
 
 import type { Bounds } from "../../../data/features/featureColumns.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import { edgesUpTo } from "../model/treeModel.ts";
-import { startsOf, sumOf } from "../state/step.ts";
+import { startsOf } from "../state/step.ts";
 import type { Probe } from "../state/treeState.ts";
 
 /** A distribution function that is linear between its points; both lists ascend. */

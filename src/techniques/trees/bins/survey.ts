@@ -4,9 +4,10 @@
  * estimates converge even within wide bounds.
  */
 
+import { sumOf } from "../../../statistics/sumOf.ts";
 import { type Column, edgesWithin, type OrderedColumn, type Table } from "../job/table.ts";
 import { type ColumnBins, edgesUpTo } from "../model/treeModel.ts";
-import { type Step, type StepSize, startsOf, sumOf, weighted } from "../state/step.ts";
+import { type Step, type StepSize, startsOf, weighted } from "../state/step.ts";
 import type { Probe, Surveyed, TreeState } from "../state/treeState.ts";
 import { leastAlike } from "./binnedRecords.ts";
 import { categoryShares, orderedShares } from "./constantColumn.ts";

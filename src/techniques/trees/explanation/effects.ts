@@ -3,6 +3,8 @@
  * costs no privacy. For explainable boosting, the baseline and the effects add up to the score exactly. For
  * trees, effects are averages.
  */
+
+import { sumOf } from "../../../statistics/sumOf.ts";
 import { type Axis, type ColumnBins, cellOf, type Term, type TreeModel } from "../model/treeModel.ts";
 import { partialDependence } from "./partialDependence.ts";
 
@@ -121,8 +123,4 @@ export function centred(
 	const scores = raw.map((values, k) => values.map((value) => value - mean[k]!));
 	const importances = scores.map((values) => meanOf(values.map(Math.abs)));
 	return { effect: { axes, scores, importances, importance: sumOf(importances) / importances.length }, mean };
-}
-
-function sumOf(values: readonly number[]): number {
-	return values.reduce((sum, value) => sum + value, 0);
 }

@@ -2,19 +2,12 @@
  * A participant's contribution to a round of boosted trees: the layout of the histograms in the vector, and
  * what each record adds.
  */
+
+import { sumOf } from "../../../statistics/sumOf.ts";
 import { cutAxis, wholeAxis } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import { type Axis, leafOf, mapLeaves, type Tree } from "../model/treeModel.ts";
-import {
-	type Draw,
-	drawsOf,
-	onGrid,
-	type Step,
-	stratified,
-	sumOf,
-	sumOfSquares,
-	weighted,
-} from "../state/step.ts";
+import { type Draw, drawsOf, onGrid, type Step, stratified, sumOfSquares, weighted } from "../state/step.ts";
 import type { Bud, TreeState } from "../state/treeState.ts";
 import type { Shape } from "./shape.ts";
 

@@ -1,8 +1,10 @@
 /** The size limits of a job's trees, which determine the length of a round's vector. */
+
+import { sumOf } from "../../../statistics/sumOf.ts";
 import { largest } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import type { TreeJob } from "../job/treeJob.ts";
-import { type StepSize, sumOf } from "../state/step.ts";
+import type { StepSize } from "../state/step.ts";
 
 export type BoostedTrees = Extract<TreeJob["model"], { kind: "boosted_trees" }>;
 

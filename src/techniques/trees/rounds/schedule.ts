@@ -3,11 +3,12 @@
  * calibration.
  */
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import { surveySize, surveyStep, unsurveyed } from "../bins/survey.ts";
 import { growthStep } from "../growth/growth.ts";
 import { growthSize, shapeOf } from "../growth/shape.ts";
 import type { Table } from "../job/table.ts";
-import { type Step, type StepSize, sumOf } from "../state/step.ts";
+import type { Step, StepSize } from "../state/step.ts";
 import type { TreeState } from "../state/treeState.ts";
 import { cycleSize, cycleStep } from "../terms/cycle.ts";
 import { isSearching, pairSearchSize, pairSearchStep, pairsSought } from "../terms/pairSearch.ts";

@@ -2,10 +2,12 @@
  * Splits of a term's cells, as contrasts: 1 - p on one side and -p on the other, where p of the records are on the
  * first. Unlike the sums of two leaves, a contrast spends nothing on their total, which every column would repeat.
  */
+
+import { sumOf } from "../../../statistics/sumOf.ts";
 import { cellShares } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import type { Axis, ColumnBins } from "../model/treeModel.ts";
-import { type Draw, startsOf, stratified, sumOf } from "../state/step.ts";
+import { type Draw, startsOf, stratified } from "../state/step.ts";
 
 export interface Contrasts {
 	readonly axes: readonly Axis[];

@@ -3,8 +3,10 @@
  * side (Nori et al. 2021). The paper updates the terms in turn. Here they are updated together, with
  * momentum, so that a cycle takes one round.
  */
+
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Table } from "../job/table.ts";
-import { drawsOf, type Step, type StepSize, sumOf, sumOfSquares } from "../state/step.ts";
+import { drawsOf, type Step, type StepSize, sumOfSquares } from "../state/step.ts";
 import type { MovingTerm, TreeState } from "../state/treeState.ts";
 import { contrastSums } from "./contrastSums.ts";
 import { type Contrasts, contrastsOf, maxContrasts, normalized } from "./contrasts.ts";

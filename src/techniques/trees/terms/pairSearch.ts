@@ -2,9 +2,11 @@
  * The rounds that search for pairwise interactions, using coarse tables of the residuals (FAST; Lou et al.
  * 2013). The model is frozen during these rounds, so their sums accumulate.
  */
+
+import { sumOf } from "../../../statistics/sumOf.ts";
 import { coarseAxis, largest } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
-import { drawsOf, type Step, type StepSize, sumOf, sumOfSquares } from "../state/step.ts";
+import { drawsOf, type Step, type StepSize, sumOfSquares } from "../state/step.ts";
 import type { TreeState } from "../state/treeState.ts";
 import { contrastSums } from "./contrastSums.ts";
 import { contrastsOf, maxContrasts, normalized } from "./contrasts.ts";

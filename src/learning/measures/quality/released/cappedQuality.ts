@@ -11,7 +11,8 @@
  */
 
 import { clamp } from "../../../../statistics/clamp.ts";
-import { squared, sum } from "../../arithmetic.ts";
+import { sumOf } from "../../../../statistics/sumOf.ts";
+import { squared } from "../../arithmetic.ts";
 import { type Estimated, standsOut, Z_95 } from "../../shares.ts";
 import { NO_VARIANCE } from "../explainedVariance.ts";
 import { faintTail } from "../faintTail.ts";
@@ -252,8 +253,8 @@ function cappedSum({ sums, noiseVariance }: NoisySums, capKnot: number, power: 1
 		power === 1 ? size : power === 2 ? squared(size) : squared(squared(size));
 	const terms = SIZE_KNOTS.map((_, knot) => raised(SIZE_KNOTS[Math.min(knot, capKnot)]!));
 	return {
-		value: sum(terms.map((term, knot) => term * sums[knot]!)),
-		variance: noiseVariance * sum(terms.map(squared)),
+		value: sumOf(terms.map((term, knot) => term * sums[knot]!)),
+		variance: noiseVariance * sumOf(terms.map(squared)),
 	};
 }
 
@@ -269,12 +270,12 @@ function momentsOf(histogram: NoisySums, capKnot: number): Moments {
 	return {
 		first: cappedSum(histogram, capKnot, 1),
 		second: {
-			value: binned.value - sum(gaps.map(({ between, square }) => between * square)),
-			variance: binned.variance + histogram.noiseVariance * sum(gaps.map(({ square }) => squared(square))),
+			value: binned.value - sumOf(gaps.map(({ between, square }) => between * square)),
+			variance: binned.variance + histogram.noiseVariance * sumOf(gaps.map(({ square }) => squared(square))),
 		},
 		fourth:
 			cappedSum(histogram, capKnot, 4).value -
-			sum(gaps.map(({ between, square, middle }) => 6 * between * square * squared(middle))),
+			sumOf(gaps.map(({ between, square, middle }) => 6 * between * square * squared(middle))),
 	};
 }
 

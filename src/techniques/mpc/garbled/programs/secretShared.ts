@@ -3,7 +3,7 @@
  * same inputs and results as the garbled programs, so a job can use either protocol.
  */
 import { AlthingError } from "../../../../../crypto/error.ts";
-import { boundedInputs, sumOf } from "../../arithmetic/bounds.ts";
+import { addVectors, boundedInputs } from "../../arithmetic/bounds.ts";
 import { isAtLeast } from "../../arithmetic/comparison.ts";
 import { Numbers, type Range } from "../../arithmetic/numbers.ts";
 import { marked, ranks } from "../../arithmetic/order.ts";
@@ -50,7 +50,7 @@ export const largestGroupsUnderMpc = onShares(
 					{ groups },
 				);
 			const summed = (name: string, range: Range) =>
-				sumOf(boundedInputs(circuit, name, lanesFor(by), range)).slice(0, groups);
+				addVectors(boundedInputs(circuit, name, lanesFor(by), range)).slice(0, groups);
 			const counts = { least: 0n, largest: BigInt(capOf({ maximumRecordsPerSite })) };
 			const records = summed("records", counts);
 			const isEnough = isAtLeast(byPerson ? summed("persons", counts) : records, [BigInt(minimumRecords)]);

@@ -15,7 +15,7 @@ import {
 } from "../../../queries/spec.ts";
 import { axisOf } from "../../../queries/tables.ts";
 import { clamp, tableCellOf } from "../../../queries/values.ts";
-import { boundedInputs, sumOf } from "../../arithmetic/bounds.ts";
+import { addVectors, boundedInputs } from "../../arithmetic/bounds.ts";
 import type { Numbers } from "../../arithmetic/numbers.ts";
 import { countedRows, type PersonKeys } from "../../countedRows.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
@@ -61,7 +61,7 @@ export function capOf({ maximumRecordsPerSite }: Pick<GroupLimits, "maximumRecor
  */
 export function guardedCounts(circuit: StageCircuit, records: Numbers, limits: GroupLimits): Numbers {
 	if (!limits.byPerson) return records;
-	return sumOf(
+	return addVectors(
 		boundedInputs(circuit, "persons", records.length, { least: 0n, largest: BigInt(capOf(limits)) }),
 	);
 }

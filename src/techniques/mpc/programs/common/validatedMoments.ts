@@ -4,7 +4,7 @@
  * P_jj is at most n, and the matrix [n, s; s, P] is positive semidefinite. Without these, a party could push a
  * correlation far past 1, or make the inverse in a regression diverge, and read the others' sums from under the masks.
  */
-import { boundedInputs, heldToZeros, sumOf } from "../../arithmetic/bounds.ts";
+import { addVectors, boundedInputs, heldToZeros } from "../../arithmetic/bounds.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";
 import {
 	eigenvalueTolerance,
@@ -53,7 +53,12 @@ export function validatedMoments(
 	const products = boundedInputs(circuit, "fineProducts", upperPairs(columns).length, signed, bits);
 	const tolerance = circuit.contributors * eigenvalueTolerance(bounds);
 	if (!circuit.checksInputs)
-		return { records: sumOf(records), sums: sumOf(sums), products: sumOf(products), tolerance };
+		return {
+			records: addVectors(records),
+			sums: addVectors(sums),
+			products: addVectors(products),
+			tolerance,
+		};
 
 	const headroom = boundedInputs(circuit, "headroom", columns, { least: 0n, largest }, bits);
 	const matrices = records.map(
@@ -64,7 +69,7 @@ export function validatedMoments(
 		const excess = own[2].at(diagonalOf(columns)).plus(headroom[party]!).minus(own[0]);
 		return heldToZeros(own, circuit.join([errors, excess.vector]), party);
 	});
-	const total = (part: number) => sumOf(held.map((own) => own[part]!));
+	const total = (part: number) => addVectors(held.map((own) => own[part]!));
 	return { records: total(0), sums: total(1), products: total(2), tolerance };
 }
 

@@ -1,6 +1,6 @@
 /** Moments of vertically partitioned data, where organizations hold different columns of the same records. */
 import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
-import { boundedInputs, heldToZeros, sumOf } from "../../arithmetic/bounds.ts";
+import { addVectors, boundedInputs, heldToZeros } from "../../arithmetic/bounds.ts";
 import { type Bits, isAtLeast, isEqual, not } from "../../arithmetic/comparison.ts";
 import { overRoots } from "../../arithmetic/division.ts";
 import { sumsOfSquares, transposed } from "../../arithmetic/matrices.ts";
@@ -35,16 +35,16 @@ export function joinedMoments(
 		{ least: -unit, largest: unit },
 		JOINED_BITS,
 	);
-	const byColumns = sumOf(
+	const byColumns = addVectors(
 		tables.map((table, site) => heldToColumns(transposed(table, columns), has[site]!, site)),
 	);
-	const owners = sumOf(has);
+	const owners = addVectors(has);
 	const sums = byColumns.sum(count);
 	const fit = isEqual(owners, 1).times(areSpread(byColumns, sums, minimumRecords));
 	const enough = isEqual(fit.sum(), columns);
 	circuit.output("owners", owners.vector);
 	circuit.output("fit", fit.vector);
-	circuit.output("hasGaps", sumOf(bits("hasGaps")).times(enough).vector);
+	circuit.output("hasGaps", addVectors(bits("hasGaps")).times(enough).vector);
 	const shape = { rows: columns, inner: count, columns };
 	const products = byColumns.matrixTimes(transposed(byColumns, count), shape, 2 * JOINED_BITS);
 	// The values of a column that several organizations claim may fall outside [-1, 1]. In that case all

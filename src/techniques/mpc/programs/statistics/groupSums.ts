@@ -1,7 +1,7 @@
 /** Adds up the organizations' groups, keeps small groups hidden, and reads what was opened. */
 import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 import { type Estimate, gaussianLaw, type NoiseLaw } from "../../../queries/estimate.ts";
-import { boundedInputs, sumOf } from "../../arithmetic/bounds.ts";
+import { addVectors, boundedInputs } from "../../arithmetic/bounds.ts";
 import { isAtLeast } from "../../arithmetic/comparison.ts";
 import type { Opened } from "../../program.ts";
 import { type Revealed, thresholdBit } from "../../revealed.ts";
@@ -36,7 +36,7 @@ export function openGroups(
 	}
 	const cap = BigInt(capOf(limits));
 	const summed = (name: string, leastEach: number, largestEach: number) =>
-		sumOf(
+		addVectors(
 			boundedInputs(circuit, name, groups, {
 				least: cap * BigInt(leastEach),
 				largest: cap * BigInt(largestEach),

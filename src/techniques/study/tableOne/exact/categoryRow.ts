@@ -1,7 +1,8 @@
 /** The row of a category in an exact Table 1, without its small cells. */
+
+import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { LevelSummary } from "../../contract/answer.ts";
 import type { StudySetting } from "../../contract/table.ts";
-import { sumOf } from "../../noisyCounts/estimates.ts";
 import { unitsTogether } from "../../regression/smallCounts.ts";
 import { differenceOfProportions } from "../differences.ts";
 import { hiddenCells } from "./suppression.ts";

@@ -1,11 +1,11 @@
 /** The first sums of an exact Table 1. They count, and apply the disclosure guards before any group's values are added. */
 import { addTerms } from "../../../../statistics/exactSummation.ts";
+import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
 import type { Behaviors } from "../../contract/revisions.ts";
 import { addToSet, type Scans, type Tally, valuesFrom } from "../../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../../contract/table.ts";
 import { SITE } from "../../formula/columns.ts";
-import { sumOf } from "../../noisyCounts/estimates.ts";
 import { describeFarValues, isBeyondBounds } from "../../regression/farValues.ts";
 import { preciseSum } from "../../regression/preciseSum.ts";
 import { disclosive, isSmall, unitsByPart } from "../../regression/smallCounts.ts";

@@ -1,10 +1,10 @@
 /** Table 1 without noise: guarded counts, then moments, then the search for quartiles. */
 import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
+import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../../contract/analysis.ts";
 import type { NumberSummary, TableOne, TableOneRow } from "../../contract/answer.ts";
 import type { StudySetting } from "../../contract/table.ts";
 import { SITE } from "../../formula/columns.ts";
-import { sumOf } from "../../noisyCounts/estimates.ts";
 import { outsideWarnings } from "../../regression/guards.ts";
 import type { Sample } from "../../regression/moments.ts";
 import { differenceOfMeans } from "../differences.ts";

@@ -1,7 +1,8 @@
 /** Joins the organizations that are too small for a column of their own in a Table 1 by `site()`. */
+
+import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
 import type { StudyTable } from "../../contract/table.ts";
-import { sumOf } from "../../noisyCounts/estimates.ts";
 import { isSmall, unitsByPart } from "../../regression/smallCounts.ts";
 import type { Layout } from "../layout.ts";
 

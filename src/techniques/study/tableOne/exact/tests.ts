@@ -1,7 +1,7 @@
 /** Tests of whether groups differ, as R's t.test, aov and chisq.test compute them by default. */
 import { fTail, studentTail } from "../../../../statistics/distributions.ts";
+import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { HypothesisTest } from "../../contract/answer.ts";
-import { sumOf } from "../../noisyCounts/estimates.ts";
 import { chiSquaredTest } from "../../survival/curves.ts";
 import { type Moments, pooledMoments } from "./moments.ts";
 

@@ -1,8 +1,8 @@
 /** A column's noised totals, as summaries of any set of groups and as a comparison of groups. */
 
 import { clamp } from "../../../../statistics/clamp.ts";
+import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { TableOneRow } from "../../contract/answer.ts";
-import { sumOf } from "../../noisyCounts/estimates.ts";
 import type { LevelColumn, NumberColumn } from "../layout.ts";
 import { type Comparison, compareMeans, compareShares } from "./comparisons.ts";
 import type { Residuals } from "./dependence.ts";

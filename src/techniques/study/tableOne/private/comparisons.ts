@@ -1,7 +1,7 @@
 /** Compares independent groups, with the sampling variance and the noise of each. */
 import { dot, invertPositiveDefinite, multiplyVector } from "../../../../statistics/matrices.ts";
+import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { HypothesisTest } from "../../contract/answer.ts";
-import { sumOf } from "../../noisyCounts/estimates.ts";
 import { chiSquaredTest } from "../../survival/curves.ts";
 import { differenceOfMeans, differenceOfProportions } from "../differences.ts";
 import { type NoisyMoments, type NoisyShares, proportionsOf, varianceOfMean } from "./summaries.ts";

@@ -2,10 +2,11 @@
 import type { PersonBounds } from "../../../../jobs/keys/privacyUnit.ts";
 import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 import { clamp } from "../../../../statistics/clamp.ts";
+import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { NoisedSum, PrivateAnalysis, Steps } from "../../contract/analysis.ts";
 import type { TableOne, TableOneRow } from "../../contract/answer.ts";
 import type { Prospect } from "../../contract/kind.ts";
-import { CLEAR, shownCount, shownIfClear, sumOf, Z_95 } from "../../noisyCounts/estimates.ts";
+import { CLEAR, shownCount, shownIfClear, Z_95 } from "../../noisyCounts/estimates.ts";
 import { weightedPersons } from "../../noisyCounts/rowSums.ts";
 import type { Layout } from "../layout.ts";
 import { type NoisyColumn, type NumberTotals, noisyCategory, noisyNumber } from "./columns.ts";

@@ -1,6 +1,7 @@
 /** One column within one group, from noised totals. */
 
 import { clamp } from "../../../../statistics/clamp.ts";
+import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { LevelSummary, NumberSummary } from "../../contract/answer.ts";
 import {
 	CLEAR,
@@ -8,7 +9,6 @@ import {
 	shareInterval,
 	shownCount,
 	shownIfClear,
-	sumOf,
 	Z_95,
 } from "../../noisyCounts/estimates.ts";
 import type { Noisy } from "../../noisyCounts/rowSums.ts";

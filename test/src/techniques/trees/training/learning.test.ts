@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { trainTrees } from "../../../../../src/analysis/simulation/trees.ts";
 import { FeatureEncoder } from "../../../../../src/data/features/featureEncoder.ts";
 import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
+import { sumOf } from "../../../../../src/statistics/sumOf.ts";
 import { withValues } from "../../../../../src/techniques/trees/growth/leaves.ts";
 import { tableOf } from "../../../../../src/techniques/trees/job/table.ts";
 import { TREE_KINDS } from "../../../../../src/techniques/trees/job/treeJob.ts";
@@ -13,7 +14,6 @@ import {
 	type Tree,
 } from "../../../../../src/techniques/trees/model/treeModel.ts";
 import { TreeParticipant } from "../../../../../src/techniques/trees/rounds/treeParticipant.ts";
-import { sumOf } from "../../../../../src/techniques/trees/state/step.ts";
 import { decodeTreeState } from "../../../../../src/techniques/trees/state/treeState.ts";
 import {
 	accuracyOf,
