@@ -1,4 +1,6 @@
 /** The traffic and transfer time of one fast round with reduce-scatter, against the limit of any all-reduce. */
+
+import { MAX_FAST_MEMBERS, MIN_SCATTERED_LENGTH } from "../../crypto/aggregation/fastSums.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { PairKeys } from "../../protocols/aggregation/fast/pairKeys.ts";
@@ -8,7 +10,6 @@ import type { FastOptions } from "../../protocols/aggregation/sum/fastPath.ts";
 import { DEFAULT_TIMING } from "../../protocols/aggregation/sum/sumDecision.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import { phaseTimeoutMs } from "../../src/jobs/keys/commonKeys.ts";
-import { MAX_FAST_MEMBERS, MIN_SCATTERED_LENGTH } from "../../src/jobs/sumRounds.ts";
 import { keysForTests } from "../../test/protocols/aggregation/cohortSimulation.ts";
 import type { Bench } from "../bench.ts";
 import { encodeSumMessage, inputOf, isSumOf } from "./secaggSetting.ts";

@@ -46,6 +46,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
 			"src/privacy/noiseShares.ts": /Survivors|MIN_/,
 			"src/techniques/training/robustness/breakdown.ts": ALL,
 			"src/techniques/training/selection/cohort.ts": ALL,
+			"crypto/aggregation/limits.ts": /MIN_HONEST/,
 		},
 		edgeTests: ["test/limits/thresholds.test.ts"],
 		otherTests: [

@@ -1,18 +1,18 @@
 /** The aggregation rules that the experiments compare. */
-import { hashFields } from "../../crypto/primitives/hash.ts";
-import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
+
 import {
-	alignment,
 	excludedByReputation,
 	nextReputations,
 	nextStandings,
-} from "../../src/techniques/training/robustness/directionReputation.ts";
+} from "../../crypto/aggregation/directionReputation.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import {
 	type RuleChoice,
 	robustAggregate,
 } from "../../src/techniques/training/robustness/robustAggregate.ts";
 import { nextNormBound } from "../../src/techniques/training/robustness/runningBound.ts";
-import { mean, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
+import { alignment, mean, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
 
 interface Combined {
 	readonly aggregate: Float64Array;

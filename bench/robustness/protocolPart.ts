@@ -2,9 +2,11 @@
  * Runs the acceptance attacks through real sessions, and compares each round's input validation with the same
  * rule in plaintext.
  */
+
+import { medianOf } from "../../crypto/aggregation/orderStatistics.ts";
 import { parameterCount } from "../../src/learning/model.ts";
 import { nextNormBound } from "../../src/techniques/training/robustness/runningBound.ts";
-import { medianOf, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
+import { norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
 import type { AttackName } from "../../testnet/attacks/vectorAttacks.ts";
 import type { Table } from "../bench.ts";
 import type { Defence } from "./defences.ts";

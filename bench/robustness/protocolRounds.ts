@@ -3,13 +3,13 @@
  * comparison.
  */
 
+import { minSafeSurvivors } from "../../crypto/aggregation/limits.ts";
 import { centredResidue } from "../../crypto/masking/signProjection.ts";
 import { type SigningKey, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import type { ValidationRules } from "../../protocols/aggregation/configuration/validationRules.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { mean, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
-import { minSafeSurvivors } from "../../src/techniques/training/selection/cohort.ts";
 import { type ReleasedSum, sumInOneProcess } from "../aggregation/sumInOneProcess.ts";
 
 const MODULUS_BITS = 24;

@@ -2,8 +2,9 @@
  * The rules of one round's aggregation. All participants that start from the same result derive the same
  * rules.
  */
+
+import { MAX_VALIDATIONS } from "../../crypto/aggregation/leakageBound.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { MAX_VALIDATIONS } from "../../src/techniques/training/robustness/leakageBound.ts";
 import {
 	historyWithJoined,
 	type ParticipantRecord,
@@ -72,7 +73,7 @@ export class RoundRules {
 
 	/**
 	 * Limits the sessions per round if input validation reveals projections of the inputs, because each session
-	 * reveals new ones (src/techniques/training/robustness/leakageBound.ts).
+	 * reveals new ones (crypto/aggregation/leakageBound.ts).
 	 */
 	get mostSessions(): number | undefined {
 		const rules = this.#screening;

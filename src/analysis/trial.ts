@@ -2,11 +2,12 @@
  * One trial: simulates a job with the node's own training code, and returns the model's predictions on test
  * records. No budget is charged, so the records must be public or synthetic.
  */
+
+import { MAX_FAST_MEMBERS } from "../../crypto/aggregation/fastSums.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { type Dataset, gather } from "../data/dataset.ts";
 import { prepare } from "../data/schema.ts";
 import type { Participation } from "../jobs/participation.ts";
-import { MAX_FAST_MEMBERS } from "../jobs/sumRounds.ts";
 import { unitOf } from "../learning/formats/describedRecords.ts";
 import type { Task } from "../learning/model.ts";
 import { createTrainer } from "../learning/trainer.ts";

@@ -1,10 +1,9 @@
 /** What follows for a job whose sums may hold only two contributions. */
+
+import { PAIR } from "../../crypto/aggregation/limits.ts";
 import { ASSUMPTIONS, type DisclosedItem, type Disclosure } from "./disclosure.ts";
 import type { Specification } from "./specification.ts";
 import type { JobTraits } from "./traits.ts";
-
-/** The size of a sum from which each contributor can work out the other's contribution. */
-export const PAIR = 2;
 
 /** The ids of the items that describe a job's sums. */
 const SUMS = new Set(["aggregate", "held_out_metrics"]);
@@ -51,3 +50,5 @@ export function withOwnNoise(statement: Disclosure): Disclosure {
 	});
 	return { ...statement, items };
 }
+
+export { PAIR };

@@ -1,11 +1,12 @@
 /** The interfaces of jobs whose rounds each aggregate one vector from every participant. */
 
+import type { FastInput, FastSet } from "../../crypto/aggregation/fastSums.ts";
+import { KEPT_INPUT_BYTES } from "../../crypto/aggregation/limits.ts";
 import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import { wordCount } from "../../crypto/masking/wideRing.ts";
 import type { ChargeView } from "../privacy/budget/charges.ts";
 import type { CorrelationHistory } from "../privacy/correlatedNoise/encoder.ts";
 import type { Noised } from "../privacy/kernel/opaque.ts";
-import type { FastSet } from "../privacy/noiseShares.ts";
 import type { JobPlan } from "./jobPlan.ts";
 import type { LocalJob, LocalOutcome } from "./localJob.ts";
 
@@ -91,12 +92,6 @@ export interface ContributeTask {
 	readonly own?: Uint8Array;
 }
 
-/** A vector whose noise suffices only in the sum of one fast session. */
-export interface FastInput {
-	readonly set: FastSet;
-	readonly vector: Uint32Array;
-}
-
 /** What a participant sends in a round. */
 export interface RoundOutput {
 	/** Values modulo 2^modulusBits, which are masked. */
@@ -170,18 +165,6 @@ export interface AppliedSum {
 	/** The job ends with this state, although its plan allows more rounds. Requires the trait `finishesEarly`. */
 	readonly finished?: boolean;
 }
-
-/**
- * A coordinator keeps the inputs of a round until validation has decided which ones count, as long as they fit in this
- * many bytes together. Memory estimates use the same limit.
- */
-export const KEPT_INPUT_BYTES = 128 * 2 ** 20;
-
-/** Every member of a fast session sends its statements to every other. */
-export const MAX_FAST_MEMBERS = 32;
-
-/** From this many coordinates on, a fast session's second delay costs less than sending every vector through the leader. */
-export const MIN_SCATTERED_LENGTH = 2 ** 20;
 
 const VALUE_BYTES = 4;
 /**

@@ -2,6 +2,8 @@
  * Distributed differential privacy: sizes each participant's noise share so that the released sum has enough
  * noise despite dropouts and collusion.
  */
+
+import type { FastSet } from "../../crypto/aggregation/fastSums.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { minSensitivity } from "./fixedPoint.ts";
 import { latticeSlack, ROUNDING_SIGMA, sigmaFor } from "./integerNoise.ts";
@@ -106,13 +108,6 @@ export function planNoiseShares(request: NoiseShareRequest): NoiseSharePlan {
 		);
 	}
 	return { sigmaLocal, sigmaTarget, minimumHonestSurvivors };
-}
-
-/** The members of a sum that opens for all of them or not at all (protocols/aggregation/fast/README.md). */
-export interface FastSet {
-	readonly members: number;
-	/** The most cheaters that cannot open both this sum and another one of its round. */
-	readonly tolerated: number;
 }
 
 /** A noise share in two independent draws. The first alone suffices in the sum of `set`, and in no other. */

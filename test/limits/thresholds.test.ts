@@ -1,12 +1,13 @@
 /** Quorums and thresholds against their definitions: each is safe, and the next smaller one is not. */
 import { describe, expect, it } from "vitest";
+import { minSafeSurvivors } from "../../crypto/aggregation/limits.ts";
 import { quorum, quorumOfAll, quorumOfMostCohorts } from "../../protocols/decision/electorate.ts";
 import { corruptionOf, minimumSurvivorsOf } from "../../protocols/federation/index.ts";
 import { confirmationsFor, thresholdOf } from "../../protocols/threshold/plan.ts";
 import { largestNoiseMultiplier, planNoiseShares } from "../../src/privacy/noiseShares.ts";
 import { committeeSize } from "../../src/techniques/mpc/committee.ts";
 import { requireBreakdown } from "../../src/techniques/training/robustness/breakdown.ts";
-import { minSafeSurvivors, requireSafeCohort } from "../../src/techniques/training/selection/cohort.ts";
+import { requireSafeCohort } from "../../src/techniques/training/selection/cohort.ts";
 import { charter, organizations } from "../node/jobs/judging.ts";
 import { above, below } from "./edges.ts";
 

@@ -6,12 +6,12 @@
  * aggregation can see.
  */
 
+import { medianOf } from "../../crypto/aggregation/orderStatistics.ts";
 import { dot } from "../../src/statistics/matrices.ts";
 import { gramMatrix } from "../../src/techniques/training/robustness/gram.ts";
 import {
 	addScaled,
 	mean,
-	medianOf,
 	norm,
 	squaredDistance,
 	type Vectors,

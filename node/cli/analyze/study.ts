@@ -6,6 +6,7 @@
 import { stat } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { minSafeSurvivors } from "../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { rulesSchema } from "../../../protocols/federation/index.ts";
 import type { Conditions } from "../../../src/analysis/presentation/report.ts";
@@ -33,7 +34,6 @@ import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { readSpecification } from "../../../src/jobs/specification.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
-import { minSafeSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import { loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
 import type { Output } from "../common/output.ts";

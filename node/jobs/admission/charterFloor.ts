@@ -1,5 +1,6 @@
 /** Checks a job against the federation's charter, which is the same at every member. */
 
+import { minSafeSurvivors } from "../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { quorum } from "../../../protocols/decision/index.ts";
 import { type Charter, corruptionOf, electorateOf } from "../../../protocols/federation/index.ts";
@@ -10,7 +11,6 @@ import { exactItems } from "../../../src/jobs/disclosure.ts";
 import { unitMismatch, unmetUnitRule } from "../../../src/jobs/keys/unitRules.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { DEFAULT_SMALLEST_CELL } from "../../../src/jobs/traits.ts";
-import { minSafeSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { requireFederationSize } from "./federationSize.ts";
 import { requireProposalRoom } from "./resourceLimits.ts";

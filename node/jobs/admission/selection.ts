@@ -3,6 +3,7 @@
  * contributors.
  */
 
+import { minSafeSurvivors, PAIR } from "../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { cohortParameters, MAX_COMPLETE_COHORT } from "../../../protocols/aggregation/index.ts";
 import type { JobStart } from "../../../protocols/agreement/index.ts";
@@ -18,14 +19,12 @@ import {
 	type SelectionChoice,
 } from "../../../src/jobs/keys/selectionChoice.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import { PAIR } from "../../../src/jobs/smallSums.ts";
 import type { JobTraits } from "../../../src/jobs/traits.ts";
 import { REPORT_BYTES } from "../../../src/techniques/training/plan/lossReports.ts";
 import {
 	contributorsOf,
 	invitedOf,
 	MIN_ADDING,
-	minSafeSurvivors,
 	requireSafeCohort,
 } from "../../../src/techniques/training/selection/cohort.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";

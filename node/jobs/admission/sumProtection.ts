@@ -3,11 +3,13 @@
  * because jobs that started without this must keep their sessions. The charter keeps its f and its quorum: three members
  * could otherwise never expel one.
  */
+
+import { PAIR } from "../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { hasSumsOfTwo, PAIR } from "../../../src/jobs/smallSums.ts";
+import { hasSumsOfTwo } from "../../../src/jobs/smallSums.ts";
 import { MIN_ADDING } from "../../../src/techniques/training/selection/cohort.ts";
 
 type ProtectionKeys = Pick<ResolvedSpecification["aggregation"], "assumedCorrupt" | "minimumSurvivors">;

@@ -11,7 +11,7 @@ export interface ValidationRules {
 	readonly normBound: number;
 	/**
 	 * Whether each input is differentially private on its own. If not, projections may be revealed only for
-	 * inputs with enough coordinates (src/techniques/training/robustness/leakageBound.ts).
+	 * inputs with enough coordinates (crypto/aggregation/leakageBound.ts).
 	 */
 	readonly privateInputs?: boolean | undefined;
 	/** Set when noise protects only the sum, so that not even a length class may be revealed. */

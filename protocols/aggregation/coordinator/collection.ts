@@ -3,6 +3,7 @@
  * arrival.
  */
 
+import { KEPT_INPUT_BYTES } from "../../../crypto/aggregation/limits.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { column, rowOf } from "../../../crypto/encoding/columns.ts";
 import { isPacked, packedSize } from "../../../crypto/masking/ringPacking.ts";
@@ -13,7 +14,6 @@ import {
 	SHARE_LEAF_BYTES,
 	sharingTree,
 } from "../../../crypto/sharing/verifiableSharing.ts";
-import { KEPT_INPUT_BYTES } from "../../../src/jobs/sumRounds.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
 import { fillBuffer, isBufferFull } from "../cohort/admission.ts";

@@ -6,8 +6,8 @@
  * finalized iteration 0 never skips it. If the session holds a quorum q and all its honest members finalized, at
  * most n - q + f < q members can still skip, so no other value can be decided.
  */
-import { MAX_FAST_MEMBERS } from "../../../src/jobs/sumRounds.ts";
-import type { FastSet } from "../../../src/privacy/noiseShares.ts";
+
+import { type FastSet, MAX_FAST_MEMBERS } from "../../../crypto/aggregation/fastSums.ts";
 import { type Electorate, quorum } from "../../decision/electorate.ts";
 import type { Own } from "../../decision/rules.ts";
 import { smallestRoster } from "../cohort/cohort.ts";

@@ -2,9 +2,10 @@
  * One fast session at one node: a sum that opens for all its members or not at all, in four message delays. README.md has
  * the arguments, and docs/reference/protocol/fast-rounds.md the rules.
  */
+
+import type { FastInput } from "../../../crypto/aggregation/fastSums.ts";
 import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import type { FastInput } from "../../../src/jobs/sumRounds.ts";
 import type { Effects, PeerId } from "../../contract.ts";
 import { quorum } from "../../decision/index.ts";
 import type { Wait } from "../../wait.ts";

@@ -4,12 +4,10 @@
  * and limited by the norm bound, so colluders can shift alignment among themselves but cannot change its
  * total.
  */
+
+import { excludedByReputation, nextReputations } from "../../../crypto/aggregation/directionReputation.ts";
 import { DIRECTION_ROUNDING } from "../../../crypto/masking/directionProjection.ts";
 import { SIGN_PROJECTIONS } from "../../../crypto/masking/signProjection.ts";
-import {
-	excludedByReputation,
-	nextReputations,
-} from "../../../src/techniques/training/robustness/directionReputation.ts";
 import type { PeerId } from "../../contract.ts";
 import { DIRECTION_LENGTH, type ValidationRules } from "../configuration/validationRules.ts";
 

@@ -6,8 +6,9 @@
  * and the next in line takes over if it withholds the result. Iteration 0 begins with a fast session where
  * it can (fastAttempt.ts).
  */
+
+import type { FastInput } from "../../../crypto/aggregation/fastSums.ts";
 import { hasCode } from "../../../crypto/error.ts";
-import type { FastInput } from "../../../src/jobs/sumRounds.ts";
 import type { Effects, PeerId } from "../../contract.ts";
 import type { Certificate } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";

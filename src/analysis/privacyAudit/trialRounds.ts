@@ -1,12 +1,12 @@
 /** Runs an audited job's rounds in one process, with the code that participants use. Nothing is charged or sent. */
 
+import type { FastSet } from "../../../crypto/aggregation/fastSums.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { Dataset } from "../../data/dataset.ts";
 import type { WriteRow } from "../../jobs/kernel/statistic.ts";
 import { knownShares, type Participation } from "../../jobs/participation.ts";
 import type { Trainer } from "../../learning/trainer.ts";
 import { decode, fromRing } from "../../privacy/fixedPoint.ts";
-import type { FastSet } from "../../privacy/noiseShares.ts";
 import { exampleNorm } from "../../techniques/training/automatic/counts.ts";
 import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";
 import { LocalTrainer } from "../../techniques/training/local/contribution.ts";

@@ -4,11 +4,11 @@
  * secure aggregation.
  */
 
+import type { FastSet } from "../../../crypto/aggregation/fastSums.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { OpenedSum } from "../../jobs/sumRounds.ts";
 import type { Trainer } from "../../learning/trainer.ts";
 import { decodedValues } from "../../privacy/fixedPoint.ts";
-import type { FastSet } from "../../privacy/noiseShares.ts";
 import { normOf } from "../../privacy/values.ts";
 import type { RoundMetrics } from "../../techniques/training/evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";

@@ -1,9 +1,11 @@
 /** The kernel's record of the noise in a value, and the privacy events that follow from it. */
+
+import type { FastSet } from "../../../crypto/aggregation/fastSums.ts";
 import { type PrivacyEvent, selfComposed } from "../accounting/events.ts";
 import type { Partition } from "../budget/records.ts";
 import { organizationCosts, type Protected } from "../budget/units.ts";
 import { effectiveNoiseMultiplier } from "../integerNoise.ts";
-import { type FastSet, slackDelta } from "../noiseShares.ts";
+import { slackDelta } from "../noiseShares.ts";
 import { releaseEvent } from "../planning/severalSites.ts";
 import { slackEpsilon } from "../slack.ts";
 

@@ -1,8 +1,9 @@
 /** Fills in `aggregation.pipelined` for a new job with a large model. */
+
+import { MIN_SCATTERED_LENGTH } from "../../../../crypto/aggregation/fastSums.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import type { Specification } from "../../../jobs/specification.ts";
-import { MIN_SCATTERED_LENGTH } from "../../../jobs/sumRounds.ts";
 import { parameterCount } from "../../../learning/model.ts";
 import type { JobSpec } from "./jobSchema.ts";
 import { resolveJobSpec } from "./jobSpec.ts";

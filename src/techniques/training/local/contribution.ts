@@ -3,6 +3,7 @@
  * or persons, the records go to the privacy kernel, and to no other code but that of personal models.
  */
 
+import type { FastInput, FastSet } from "../../../../crypto/aggregation/fastSums.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
 import { gather } from "../../../data/dataset.ts";
@@ -12,7 +13,6 @@ import { inUnitOf, Sampler } from "../../../jobs/kernel/samples.ts";
 import type { WriteRow } from "../../../jobs/kernel/statistic.ts";
 import { sumCurve } from "../../../jobs/kernel/testSums.ts";
 import type { StreamedRound } from "../../../jobs/passes.ts";
-import type { FastInput } from "../../../jobs/sumRounds.ts";
 import type { Evaluation, Trainer } from "../../../learning/trainer.ts";
 import { encodeToRing } from "../../../privacy/bulkEncoding.ts";
 import { type CorrelationHistory, combine } from "../../../privacy/correlatedNoise/encoder.ts";
@@ -22,7 +22,6 @@ import type { Draw, GaussianMechanism } from "../../../privacy/kernel/draws.ts";
 import { unlessFailed } from "../../../privacy/kernel/failures.ts";
 import { Noise } from "../../../privacy/kernel/noise.ts";
 import type { BoundedSum } from "../../../privacy/kernel/opaque.ts";
-import type { FastSet } from "../../../privacy/noiseShares.ts";
 import { type FillWords, systemWords } from "../../../privacy/samplers/randomWords.ts";
 import { roundStochastically } from "../../../privacy/stochasticRounding.ts";
 import { discard, forEachBlock, type Values, type Vector, valuesOf, whole } from "../../../privacy/values.ts";

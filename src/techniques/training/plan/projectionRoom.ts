@@ -1,10 +1,14 @@
-/** Checks that a job's updates are long enough for the projections that `reputation` reveals (robustness/leakageBound.ts). */
+/** Checks that a job's updates are long enough for the projections that `reputation` reveals. */
+
+import {
+	MIN_PROJECTED_COORDINATES,
+	REVEALED_PROJECTIONS,
+} from "../../../../crypto/aggregation/leakageBound.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { modelFor } from "../job/modelChoice.ts";
 import { sharedParametersOf } from "../job/sharedParameters.ts";
-import { MIN_PROJECTED_COORDINATES, REVEALED_PROJECTIONS } from "../robustness/leakageBound.ts";
 
 /**
  * Refuses a job without noise whose projections could determine an update. An update has one value for each shared

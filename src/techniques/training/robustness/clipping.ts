@@ -2,9 +2,11 @@
  * Rules that bound each vector's influence: norm clipping and centered clipping (Karimireddy, He and Jaggi
  * 2021).
  */
+
+import { medianOf } from "../../../../crypto/aggregation/orderStatistics.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { requireBreakdown } from "./breakdown.ts";
-import { medianOf, requireVectors, squaredDistance, type Vectors } from "./vectors.ts";
+import { requireVectors, squaredDistance, type Vectors } from "./vectors.ts";
 
 /** The number of centered clipping passes. One is enough when the reference comes from the last round. */
 const CENTRED_PASSES = 3;

@@ -2,9 +2,11 @@
  * The geometric median: the point with the least total distance to the vectors (RFA: Pillutla, Kakade and
  * Harchaoui 2022).
  */
+
+import { medianOf } from "../../../../crypto/aggregation/orderStatistics.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { type PairMatrix, squaredDistances } from "./gram.ts";
-import { addScaled, medianOf, requireVectors, type Vectors } from "./vectors.ts";
+import { addScaled, requireVectors, type Vectors } from "./vectors.ts";
 
 /** The maximum number of iterations. A few are enough for the accuracy that training needs. */
 const MAXIMUM_STEPS = 100;

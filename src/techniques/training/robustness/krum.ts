@@ -1,8 +1,10 @@
 /** Rules based on nearest-neighbor distances: Krum, multi-Krum (Blanchard et al. 2017), Bulyan (El Mhamdi et al. 2018). */
+
+import { ascending } from "../../../../crypto/aggregation/orderStatistics.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { meanAroundMedian } from "./coordinates.ts";
 import { type PairMatrix, squaredDistances, submatrix } from "./gram.ts";
-import { ascending, mean, requireVectors, type Vectors } from "./vectors.ts";
+import { mean, requireVectors, type Vectors } from "./vectors.ts";
 
 /** Returns each vector's sum of squared distances to its n - f - 2 nearest neighbors. */
 function krumScores({ size, values }: PairMatrix, attackers: number): Float64Array {

@@ -1,10 +1,11 @@
 /** Preprocessing that makes honest updates more alike on non-IID data, before a robust rule is applied. */
 
+import { ascending } from "../../../../crypto/aggregation/orderStatistics.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { publicPermutation } from "../../../../crypto/masking/publicPermutation.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { squaredDistances } from "./gram.ts";
-import { ascending, mean, requireVectors, type Vectors } from "./vectors.ts";
+import { mean, requireVectors, type Vectors } from "./vectors.ts";
 
 /**
  * Replaces each vector by the mean of its n - f nearest neighbors, including itself (Allouah et al. 2023,

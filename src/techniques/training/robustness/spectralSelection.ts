@@ -2,9 +2,10 @@
  * Spectral selection from inner products (divide and conquer: Shejwalkar and Houmansadr 2021). It excludes
  * the vectors with the largest projections on the top principal direction.
  */
+
+import { ascending } from "../../../../crypto/aggregation/orderStatistics.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { type PairMatrix, requirePairMatrix, submatrix } from "./gram.ts";
-import { ascending } from "./vectors.ts";
 
 /** The number of passes. Each drops {@link droppedEachPass} vectors. */
 const PASSES = 2;

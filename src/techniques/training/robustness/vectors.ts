@@ -4,6 +4,7 @@
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { allFinite } from "../../../learning/finite.ts";
+import { dot } from "../../../statistics/matrices.ts";
 
 /** One vector of equal length for each participant, in an order that all nodes share. */
 export type Vectors = readonly Float64Array[];
@@ -59,14 +60,12 @@ export function addScaled(sum: Float64Array, vector: Float64Array, factor: numbe
 	for (let i = 0; i < sum.length; i++) sum[i]! += factor * vector[i]!;
 }
 
-/** The middle value, or the mean of the two middle ones. */
-export function medianOf(values: ArrayLike<number>): number {
-	const sorted = Float64Array.from(values).sort();
-	const middle = sorted.length >> 1;
-	return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
-}
-
-/** Indices from the smallest value to the largest; equal values in index order. */
-export function ascending(values: ArrayLike<number>): number[] {
-	return Array.from({ length: values.length }, (_, i) => i).sort((a, b) => values[a]! - values[b]! || a - b);
+/**
+ * Returns an update's alignment with the last certified aggregate m: <x, m> / (|m| bound), or 0 if there is
+ * no m yet.
+ * @param update has an L2 norm of at most `bound`, which is positive
+ */
+export function alignment(update: Float64Array, aggregate: Float64Array, bound: number): number {
+	const length = norm(aggregate);
+	return length > 0 ? dot(update, aggregate) / (length * bound) : 0;
 }

@@ -1,5 +1,6 @@
-/** The number of contributors to a job's sums, and the minimum for a sum to be safe to reveal. */
+/** The number of contributors to a job's sums, and the check that they are enough for a sum to be revealed. */
 
+import { minSafeSurvivors } from "../../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { howToAmend } from "../../../jobs/charterRule.ts";
 import type { SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
@@ -32,22 +33,6 @@ export function invitedOf(choice: Sized): number {
 
 /** The minimum number of participants in secure aggregation. With two, each would learn the other's input. */
 export const MIN_ADDING = 3;
-
-/**
- * The minimum number of honest vectors in a revealed sum. The corrupt participants would learn a single one.
- */
-export const MIN_HONEST = 2;
-
-/**
- * Returns the fewest survivors whose sum may be revealed if f participants are corrupt. All f are assumed to
- * be among the survivors and on every roster, which the coordinator picks, so the beacon need not be perfect.
- * There are two bounds:
- * - f + 2, because the corrupt could subtract their inputs from a sum with one honest input;
- * - 2 f, because with fewer they would hold enough shares to reconstruct every secret.
- */
-export function minSafeSurvivors(corruption: number): number {
-	return Math.max(2 * corruption, corruption + MIN_HONEST);
-}
 
 /**
  * Refuses a cohort that is smaller than {@link minSafeSurvivors}.

@@ -4,7 +4,8 @@
  */
 import { describe, expect, test } from "vitest";
 import { ProtocolRounds } from "../../../../bench/robustness/protocolRounds.ts";
-import { medianOf, norm, type Vectors } from "../../../../src/techniques/training/robustness/vectors.ts";
+import { medianOf } from "../../../../crypto/aggregation/orderStatistics.ts";
+import { norm, type Vectors } from "../../../../src/techniques/training/robustness/vectors.ts";
 import { type AttackName, vectorAttacks } from "../../../../testnet/attacks/vectorAttacks.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
 

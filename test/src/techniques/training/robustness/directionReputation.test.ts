@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
-	alignment,
 	excludedByReputation,
 	nextReputations,
 	nextStandings,
-} from "../../../../../src/techniques/training/robustness/directionReputation.ts";
+} from "../../../../../crypto/aggregation/directionReputation.ts";
+import { alignment } from "../../../../../src/techniques/training/robustness/vectors.ts";
 
 describe("reputation by direction", () => {
 	it("measures how far a bounded update agrees with the aggregate", () => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
+import { minSafeSurvivors } from "../../../../../crypto/aggregation/limits.ts";
 import { selectionContradiction, selectionSchema } from "../../../../../src/jobs/keys/selectionChoice.ts";
 import {
 	contributorsOf,
-	minSafeSurvivors,
 	requireSafeCohort,
 } from "../../../../../src/techniques/training/selection/cohort.ts";
 

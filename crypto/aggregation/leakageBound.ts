@@ -2,7 +2,7 @@
  * The minimum length of an update whose projections may be revealed. Each projection is a linear combination of the
  * update's coordinates, and every attempt at a round uses new ones, so enough of them would determine the update.
  */
-import { SIGN_PROJECTIONS } from "../../../../crypto/masking/signProjection.ts";
+import { SIGN_PROJECTIONS } from "../masking/signProjection.ts";
 
 /** The number of attempts at a round that may reveal projections. If none of them yields a sum, the round is abandoned. */
 export const MAX_VALIDATIONS = 3;

@@ -13,9 +13,8 @@
  * the score's absolute deviation over about fifty rounds. Standings start only after scores have settled,
  * because attackers may control the early aggregate and could get honest participants excluded for good.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { dot } from "../../../statistics/matrices.ts";
-import { ascending, medianOf, norm } from "./vectors.ts";
+import { AlthingError } from "../error.ts";
+import { ascending, medianOf } from "./orderStatistics.ts";
 
 /** The decay of a moving average over about ten rounds. */
 const DECAY = 0.9;
@@ -35,16 +34,6 @@ export type Reputations = Float64Array;
 
 /** Each participant's average deviation, in the same order. Standings are in [0, 10] and start at 0. */
 export type Standings = Float64Array;
-
-/**
- * Returns an update's alignment with the last certified aggregate m: <x, m> / (|m| bound), or 0 if there is
- * no m yet.
- * @param update has an L2 norm of at most `bound`, which is positive
- */
-export function alignment(update: Float64Array, aggregate: Float64Array, bound: number): number {
-	const length = norm(aggregate);
-	return length > 0 ? dot(update, aggregate) / (length * bound) : 0;
-}
 
 /**
  * Returns the scores after a round: r <- 0.9 r + 0.1 a for each participant that contributed.
