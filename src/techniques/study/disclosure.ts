@@ -16,10 +16,6 @@ import { isDivisible } from "./held/studyPart.ts";
 import { kindOf, settingOf } from "./job/analyses.ts";
 import { analysisText } from "./job/analysisText.ts";
 import type { ResolvedStudyJob } from "./job/studyJob.ts";
-import { clusterHeadlines } from "./mixed/clusterDisclosures.ts";
-import { formulaOfTerms } from "./mixed/clusterTerm.ts";
-import { usesSite } from "./regression/fitDisclosures.ts";
-import { isSurvivalModel } from "./rounds/studyRun.ts";
 import { MAX_FLAGGED_STUDIES } from "./trial/question.ts";
 
 const INDIRECT = [
@@ -78,18 +74,14 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 	}
 	const setting = settingOf(job);
 	const isWide = aggregation.sumBits !== undefined;
-	const families = [...Map.groupBy(analyses.entries(), ([, spec]) => familyOf(spec))];
+	const families = [...Map.groupBy(analyses.entries(), ([, spec]) => kindOf(spec).disclosedAs.id)];
 	const rounds = "the number of rounds, which shows how fast the fits converge or whether one is refused";
 	return statementOf(
 		[
 			item("aggregate", `sums over the participants for ${count}, which can reveal single records`, listed),
-			...families.map(([family, members]) =>
+			...families.map(([id, members]) =>
 				assuming(
-					item(
-						`${family}_sums`,
-						HEADLINES[family](members, setting) + bySite(members),
-						factsOf(members, setting),
-					),
+					item(id, describeSums(members, setting) + bySite(members), factsOf(members, setting)),
 					ASSUMPTIONS.noFalseTotals,
 				),
 			),
@@ -98,7 +90,8 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 				`small counts, ${isWide ? "" : "totals of coarsely rounded parts, "}the magnitude of sums that overflow and, by subtraction, sums that can cover a single organization or record`,
 				[
 					...INDIRECT,
-					...(setting.behaviors.containsStreamingLimits && analyses.some(isSurvivalModel)
+					...(setting.behaviors.containsStreamingLimits &&
+					analyses.some((spec) => kindOf(spec).fitsHazards?.(spec))
 						? [MANY_TIMES]
 						: []),
 					...(setting.behaviors.keepsOutsideValues ? [OUTSIDE_VALUES] : []),
@@ -113,39 +106,10 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 	);
 }
 
-/** All models share an item, because they share most of what they reveal. */
-function familyOf({ kind }: AnalysisSpec): keyof typeof HEADLINES {
-	if (kind === "cumulative_incidence") return "kaplan_meier";
-	return kind === "table_one" || kind === "kaplan_meier" ? kind : "model";
+function describeSums(numbered: readonly Numbered[], setting: StudySetting): string {
+	const members = numbered.map(([, spec]) => ({ spec, kind: kindOf(spec) }));
+	return members[0]!.kind.disclosedAs.describe(members, setting);
 }
-
-/** Each admits the worst of its details, because a paper's methods quote only these. */
-const HEADLINES = {
-	table_one: () => "for Table 1, counts, means, variances, and the values at and near the quartiles",
-	kaplan_meier: (members: readonly Numbered[]) =>
-		`for the survival curves, every record's time on the grid, event status and group${members.some(([, { weights }]) => weights !== undefined) ? ", and usually its weight" : ""}`,
-	model: (members: readonly Numbered[], setting: StudySetting) => {
-		const models = members.map(([, spec]) => spec as AnalysisSpec & { formula: string; baseline?: string });
-		return [
-			"for each model, counts of levels and sums of products of its terms at every step, which reveal more than the coefficients, possibly one organization's totals or a single record's values",
-			...(models.some((spec) => usesSite(formulaOfTerms(spec)))
-				? ["with site(), each organization's own totals"]
-				: []),
-			...clusterHeadlines(models, setting),
-			...(models.some(({ kind }) => kind === "meta_analysis")
-				? ["in a meta-analysis, each organization's own counts, estimates and standard errors, by name"]
-				: []),
-			...(models.some(({ kind }) => kind === "validation")
-				? [
-						"in a validation, histograms of the predictions by outcome and, with cross-validation, each organization's own totals and performance, by name",
-					]
-				: []),
-			...(models.some(({ baseline }) => baseline === "common")
-				? ["with a common baseline, counts and sums of the terms in each time interval"]
-				: []),
-		].join("; ");
-	},
-};
 
 function bySite(members: readonly Numbered[]): string {
 	const isBySite = members.some(([, spec]) => "by" in spec && spec.by === SITE);

@@ -17,7 +17,7 @@ import { studyDisclosure } from "./disclosure.ts";
 import { OUTDATED } from "./imputation/outdated.ts";
 import { kindOf, studyContradiction, studyOf } from "./job/analyses.ts";
 import { analysisTitle } from "./job/analysisText.ts";
-import { clustersErrors, isReleased } from "./job/released.ts";
+import { clustersErrors, hasNewerKind, isReleased } from "./job/released.ts";
 import {
 	boundsOf,
 	hasFixedSweeps,
@@ -27,7 +27,7 @@ import {
 	studyJobSchema,
 } from "./job/studyJob.ts";
 import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
-import { addDispersionWarnings } from "./presentation/dispersionText.ts";
+import { addDiagnoses } from "./results/diagnoses.ts";
 import { presentStudy } from "./results/presentStudy.ts";
 import { NOISE_TAIL } from "./rounds/noisePlan.ts";
 import { maxRounds, planStudy, roundCharges, type StudyPlan, totalCharges } from "./rounds/studyPlan.ts";
@@ -58,26 +58,28 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	proposed,
 	olderGuards: (spec) =>
 		spec.privacy.mechanism === "none" && !findBehaviors(spec).hidesFewMissing ? OLDER_GUARDS : undefined,
-	capabilities: ({ revision, aggregation: { sumBits, contributionTimeoutMs } }) => [
-		...capabilitiesWhere({
-			studies: true,
-			"large-studies": (sumBits ?? contributionTimeoutMs) !== undefined,
-		}),
-		...listCapabilities(revision),
-	],
+	capabilities: listNeededCapabilities,
 	disclosure: studyDisclosure,
-	showAnswer: (spec, answer) => addDispersionWarnings(spec, answer as StudyAnswer),
+	showAnswer: (spec, answer) => addDiagnoses(spec, answer as StudyAnswer),
 	present: presentStudy,
-	reporting: async () => ({
-		figures: (await import("./results/figures.ts")).studyFigures,
-		tidyRows: (await import("./results/tidyRows.ts")).tidyRows,
-	}),
+	reporting: async () => (await import("./results/reporting.ts")).loadReporting(),
 	plan: planStudy,
 	jobPlan: studyJobPlan,
 	foresee,
 	unfit: (spec, own) => (hasFixedSweeps(spec) ? OUTDATED : schemaMismatch(spec, own)),
 	workerTasks: async (cache) => (await import("./workerTasks.ts")).studyWorkerTasks(cache),
 };
+
+function listNeededCapabilities(spec: StudyJob): JobCapability[] {
+	const { sumBits, contributionTimeoutMs } = spec.aggregation;
+	const ofKeys = capabilitiesWhere({
+		studies: true,
+		"large-studies": (sumBits ?? contributionTimeoutMs) !== undefined,
+		// A modified submitter can sign a newer kind with any revision.
+		"edition-5": hasNewerKind(spec),
+	});
+	return [...new Set([...ofKeys, ...listCapabilities(spec.revision)])];
+}
 
 function proposed(
 	written: StudyJob,
@@ -90,6 +92,7 @@ function proposed(
 		clusteredErrors: clustersErrors(spec),
 		imputation: imputingAnalyses(spec) > 0,
 		newerKeys: !isReleased(spec),
+		newerKind: hasNewerKind(spec),
 	};
 	const revision = chooseRevision(spec, uses, allSupport);
 	return {

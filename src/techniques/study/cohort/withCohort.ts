@@ -7,7 +7,7 @@ import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactAnalysis, ExactSum, NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import { alongside, overView } from "../contract/composition.ts";
-import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
+import type { AnalysisKind, AnalysisSpec, Member } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { withoutSmallCounts } from "./countedWarnings.ts";
@@ -43,7 +43,9 @@ export function withCohort(kind: AnalysisKind): KindWithCohort {
 			// With one row each, persons are independent records, and a model needs no clustered errors.
 			const hasPersons = setting.hasPersons && spec.onePerPerson === undefined;
 			const analysis = kind.exact(spec, { ...setting, hasPersons });
-			return hasCohort(spec, setting) ? exactOver(analysis, spec, cohortOf(spec, setting)) : analysis;
+			return hasCohort(spec, setting)
+				? exactOver(analysis, { spec, kind }, cohortOf(spec, setting))
+				: analysis;
 		},
 		...(kind.private && {
 			private(spec, setting, bounds) {
@@ -87,7 +89,7 @@ function flowReveals({ where, onePerPerson }: AnalysisSpec): string[] {
 /** The flow is counted after the guards, so that an analysis which one of them refuses reveals none of it. */
 function exactOver<Result extends AnalysisResult>(
 	analysis: ExactAnalysis<Result>,
-	spec: AnalysisSpec,
+	{ spec, kind }: Member,
 	cohort: Cohort,
 ): ExactAnalysis<Result> {
 	const weightedBy = (weights: Parameters<typeof weightIn>[1]): Cohort => ({
@@ -96,9 +98,7 @@ function exactOver<Result extends AnalysisResult>(
 	});
 	// The flow of an analysis that excludes sites depends on its result. Room for it would lengthen an imputation's many sums.
 	const sharesRound =
-		cohort.setting.behaviors.sharesRounds &&
-		!["meta_analysis", "validation"].includes(spec.kind) &&
-		!("impute" in spec && spec.impute);
+		cohort.setting.behaviors.sharesRounds && !kind.excludesSites && !("impute" in spec && spec.impute);
 	const length = flowLength(weightedBy(() => new Float64Array()));
 	return {
 		maxSums: analysis.maxSums + 1,
@@ -119,10 +119,13 @@ function exactOver<Result extends AnalysisResult>(
 	};
 }
 
+/** A field of the result can be a result with warnings of its own, as the fit of a validation is. */
 function hideSmallCounts<Result extends AnalysisResult>(result: Result, setting: StudySetting): Result {
 	const hidden = ({ warnings }: AnalysisResult) => withoutSmallCounts({ ...result, warnings }, setting);
-	const inner = result.kind === "validation" && { fit: { ...result.fit, warnings: hidden(result.fit) } };
-	return { ...result, ...inner, warnings: hidden(result) };
+	const inner = Object.entries(result).flatMap(([field, value]) =>
+		Array.isArray(value?.warnings) ? [[field, { ...value, warnings: hidden(value) }]] : [],
+	);
+	return { ...result, ...Object.fromEntries(inner), warnings: hidden(result) };
 }
 
 function* sumFlowAfter<Result extends AnalysisResult>(steps: Steps<ExactSum, Result>, cohort: Cohort) {

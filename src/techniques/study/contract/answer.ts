@@ -1,8 +1,5 @@
 /** A study's answer, as `job.show` returns it. Intervals are at 95 %, and values are on the columns' own scale. */
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import type { CoxFit, GlmFit, Propensity } from "./fits.ts";
-import type { MetaAnalysis, Validation } from "./siteResults.ts";
-import type { CumulativeIncidence, KaplanMeier, TableOne } from "./summaries.ts";
 
 export type * from "./counts.ts";
 export type * from "./estimates.ts";
@@ -21,15 +18,11 @@ export interface StudyAnswer {
 	readonly warnings?: readonly AnswerWarning[];
 }
 
-export type AnalysisResult =
-	| TableOne
-	| GlmFit
-	| CoxFit
-	| KaplanMeier
-	| CumulativeIncidence
-	| Propensity
-	| MetaAnalysis
-	| Validation;
+/** Each kind's `kind.ts` adds its result to this interface, under the kind's name. */
+// biome-ignore lint/suspicious/noEmptyInterface: only an interface can be extended from other files.
+export interface ResultsByKind {}
+
+export type AnalysisResult = ResultsByKind[keyof ResultsByKind];
 export type AnalysisAnswer = (AnalysisResult | Refusal) & { readonly name?: string };
 
 /** The code of the refusal that stands for a held analysis in a partial answer. */

@@ -1,9 +1,12 @@
-/** What a study needs to know about a kind of analysis. The kinds are listed in ../job/kinds.ts. */
+/** What a study needs to know about a kind of analysis. The kinds are listed in ../job/allKinds.ts. */
 import { z } from "zod";
 import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactAnalysis, PrivateAnalysis, RowWeights } from "./analysis.ts";
 import type { AnalysisResult, DropReason } from "./answer.ts";
+import type { KindPresentation, KindReport, SmallCells } from "./presentation.ts";
+import type { AnalysisSpec, ClusterUse } from "./spec.ts";
+import type { Summed } from "./summed.ts";
 import type { StudySetting, StudyTable } from "./table.ts";
 
 /** The key `name` of every analysis. */
@@ -12,16 +15,7 @@ export const analysisName = z
 	.regex(/^[A-Za-z][\w.-]{0,62}$/, "must be a letter followed by up to 62 letters, digits, `_`, `.` and `-`")
 	.describe("A name for the analysis, unique within the study.");
 
-/** The keys that the study itself reads. */
-export interface AnalysisSpec {
-	readonly kind: AnalysisResult["kind"];
-	readonly name?: string | undefined;
-	/** A column, or the name of an earlier propensity analysis. The study ensures that it is exactly one of them. */
-	readonly weights?: string | undefined;
-	/** ../cohort/withCohort.ts adds these two to every kind, and applies them. */
-	readonly where?: string | readonly string[] | undefined;
-	readonly onePerPerson?: { readonly first: string } | { readonly last: string } | undefined;
-}
+export type { AnalysisSpec };
 
 /** A value that must be finite, or else the analysis drops the row. */
 export interface Need extends Required<DropReason> {
@@ -46,6 +40,21 @@ export interface Prospect {
 	readonly units: number;
 }
 
+/** An analysis of a study, with its kind. */
+export interface Member {
+	readonly spec: AnalysisSpec;
+	readonly kind: AnalysisKind;
+}
+
+/** An item of an exact study's disclosure statement. The kinds that give the same `id` share it. */
+export interface SumsItem {
+	readonly id: `${string}_sums`;
+	/** Returns a noun phrase that admits the worst that its analyses reveal, because a paper's methods quote only this. */
+	describe(members: readonly Member[], setting: StudySetting): string;
+	/** What one kind adds to the headline of a shared item. `describe` must include it. */
+	readonly addition?: string | undefined;
+}
+
 /**
  * Every method is a pure function of public values. A job is checked before its participants are known, with
  * placeholders in `setting.organizations`.
@@ -53,7 +62,7 @@ export interface Prospect {
 export interface AnalysisKind<
 	Spec extends AnalysisSpec = AnalysisSpec,
 	Result extends AnalysisResult = AnalysisResult,
-> {
+> extends ClusterUse {
 	/** A `z.strictObject` with a literal `kind`, and `name`. */
 	readonly keys: z.ZodType<Spec> & z.core.$ZodTypeDiscriminable;
 	/** The analysis's share of a private study's mu² is its weight divided by the sum of all weights. */
@@ -72,8 +81,29 @@ export interface AnalysisKind<
 	 * @throws AlthingError as {@link exact}
 	 */
 	private?(spec: Spec, setting: StudySetting, bounds: PersonBounds | undefined): PrivateAnalysis<Result>;
-	/** Returns noun phrases for the disclosure statement: precisely what the exact sums reveal. */
-	reveals(spec: Spec, setting: StudySetting): readonly string[];
 	/** Returns warnings about what the noise will leave of the result, before any budget is spent. */
 	foresee?(spec: Spec, setting: StudySetting, prospect: Prospect): readonly AnswerWarning[];
+
+	// The members that protect records are required.
+	readonly disclosedAs: SumsItem;
+	/** Returns noun phrases for the details of that item: precisely what the exact sums reveal. */
+	reveals(spec: Spec, setting: StudySetting): readonly string[];
+	/** Returns what the exact sums add up, for the local trial. ../summedSets.ts builds the usual sets. */
+	summed(spec: Spec, setting: StudySetting): Summed[];
+	readonly smallCells: SmallCells<Result>;
+
+	readonly presentation: KindPresentation<Spec, Result>;
+	/** Loads its figures and tidy rows, which only reports need. */
+	loadReport(): Promise<KindReport<Result>>;
+
+	/** Whether its result has `rowWeights`, so that a later analysis can name it in `weights`. */
+	readonly givesWeights?: true;
+	/** Whether it may exclude organizations. Its result then lists them in `sites`, and its flow is counted afterward. */
+	readonly excludesSites?: true;
+	/** Whether its formula may have `Surv(start, stop, event)`. */
+	readonly takesStart?: true;
+	/** Whether it fits a Cox model, for which a participant that streams can have too many distinct event times. */
+	fitsHazards?(spec: Spec): boolean;
+	/** Returns how many further fits keep their matrices until it ends, if it refits its model. The plan reserves memory for them. */
+	countRefits?(spec: Spec, setting: StudySetting): number;
 }

@@ -92,6 +92,8 @@ interface Uses {
 	readonly imputation: boolean;
 	/** Keys or terms that release 0.3 does not read. */
 	readonly newerKeys: boolean;
+	/** A kind of analysis that release 0.4.0 lacks. */
+	readonly newerKind?: boolean;
 }
 
 /**
@@ -103,7 +105,8 @@ export function chooseRevision(
 	uses: Uses,
 	allSupport: (capability: JobCapability) => boolean,
 ): Revision | undefined {
-	if (written === 5 || listCapabilities(5).every((capability) => allSupport(capability))) return 5;
+	if (written === 5 || uses.newerKind) return 5;
+	if (listCapabilities(5).every((capability) => allSupport(capability))) return 5;
 
 	const isExact = privacy.mechanism === "none";
 	if (isExact && (written === 4 || uses.clusteredErrors || allSupport("true-centres"))) return 4;

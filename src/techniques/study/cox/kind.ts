@@ -6,14 +6,24 @@ import type { AnalysisKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { hasStart } from "../formula/response.ts";
+import { withImputation } from "../imputation/imputedKind.ts";
 import { privateCox } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
 import { guardsReveal, usesSite } from "../regression/fitDisclosures.ts";
+import { listModelSets } from "../summedSets.ts";
 import { exactCox } from "../survival/cox.ts";
 import { coxDesignOf } from "../survival/coxModel.ts";
 import { type CoxSpec, coxKeys } from "../survival/survivalKeys.ts";
+import { discloseAsModel } from "../terms/modelSums.ts";
+import { coxCells, coxPresentation } from "./section.ts";
 
-export const coxKind: AnalysisKind<CoxSpec, CoxFit> = {
+declare module "../contract/answer.ts" {
+	interface ResultsByKind {
+		cox: CoxFit;
+	}
+}
+
+const ofCompleteRecords: AnalysisKind<CoxSpec, CoxFit> = {
 	keys: coxKeys,
 	budgetWeight: 4,
 	columns: (spec, setting) => coxDesignOf(spec, setting).columns,
@@ -22,7 +32,17 @@ export const coxKind: AnalysisKind<CoxSpec, CoxFit> = {
 	foresee: (spec, setting, prospect) => foreseeIntervals(coxDesignOf(spec, setting), prospect),
 	exact: exactCox,
 	reveals,
+	disclosedAs: discloseAsModel(),
+	summed: (spec, setting) => listModelSets(coxDesignOf(spec, setting), spec, setting),
+	clusters: "baselines",
+	takesStart: true,
+	fitsHazards: () => true,
+	smallCells: coxCells,
+	presentation: coxPresentation,
+	loadReport: async () => (await import("./report.ts")).coxReport,
 };
+
+export const coxKind = withImputation(ofCompleteRecords, coxDesignOf);
 
 function reveals(spec: CoxSpec, setting: StudySetting): string[] {
 	const { baseline, step, weights } = spec;

@@ -1,28 +1,48 @@
-/** The tables, figures and method of cumulative incidence curves. */
+/** The tables and the method of cumulative incidence curves. */
 
-import type { Figure } from "../../../charts/figure.ts";
 import type { CumulativeIncidence } from "../contract/answer.ts";
-import {
-	type Curves,
-	curveFigures,
-	gridText,
-	groupLabel,
-	timeTables,
-	weightNotes,
-} from "../kaplanMeier/section.ts";
+import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
+import { type Curves, gridText, groupLabel, timeTables, weightNotes } from "../kaplanMeier/section.ts";
 import { type Context, groupText, type SectionBody, withUnit } from "../presentation/context.ts";
-import { NO_VALUE, pStatement, testText } from "../presentation/numbers.ts";
+import { listCurveCounts } from "../presentation/groupCounts.ts";
+import { NO_VALUE, testText } from "../presentation/numbers.ts";
+import { sortGroups } from "../presentation/siteOrder.ts";
 import { partText } from "../presentation/sizes.ts";
-import { cellText, hiddenNotes, shownCauses } from "../presentation/smallCells.ts";
+import { cellText, hiddenNotes, type Rules, shownParts } from "../presentation/smallCells.ts";
+import type { CumulativeIncidenceSpec } from "../survival/survivalKeys.ts";
+
+export const cumulativeIncidencePresentation: KindPresentation<CumulativeIncidenceSpec, CumulativeIncidence> =
+	{
+		title: () => "Cumulative incidence",
+		plainName: () => "incidence curves",
+		section: incidenceSection,
+		method: incidenceMethod,
+		sortSites: (result, context) => ({
+			...result,
+			causes: result.causes.map((cause) => ({
+				...cause,
+				curves: sortGroups(cause.curves, result.by, context),
+			})),
+		}),
+	};
+
+export const cumulativeIncidenceCells: SmallCells<CumulativeIncidence> = {
+	listCounts: (result) =>
+		listCurveCounts(
+			result,
+			result.causes.map(({ curves }) => curves),
+		),
+	hideFields: () => ({}),
+};
 
 /** A cause without events has no table or figure of its own. */
-function observed(result: CumulativeIncidence, context: Context) {
+export function observed(result: CumulativeIncidence, context: Context) {
 	return result.causes
 		.filter(({ curves }) => curves.some(({ events }) => events > 0))
 		.map((one) => ({ ...result, ...one, label: groupText(result.event, one.cause, context) }));
 }
 
-export function incidenceSection(result: CumulativeIncidence, context: Context): SectionBody {
+function incidenceSection(result: CumulativeIncidence, context: Context): SectionBody {
 	const { event, censoredLevel, causes } = result;
 	const all: Curves = { ...result, curves: causes[0]!.curves };
 	const events = {
@@ -54,18 +74,31 @@ export function incidenceSection(result: CumulativeIncidence, context: Context):
 	};
 }
 
-export function incidenceFigures(result: CumulativeIncidence, context: Context): Figure[] {
-	return observed(result, context).flatMap(({ label, test, ...curves }) =>
-		curveFigures(curves, context, {
-			title: `Cumulative incidence of ${label}`,
-			test: test && `Gray's test ${pStatement(test.pValue)}`,
-			isIncidence: true,
-		}),
-	);
-}
-
-export function incidenceMethod(result: CumulativeIncidence, context: Context): string {
+function incidenceMethod(result: CumulativeIncidence, context: Context): string {
 	const { event, by, causes } = result;
 	const compared = causes.some(({ test }) => test) ? ", and compared the groups by Gray's test" : "";
 	return `estimated the cumulative incidence of each cause in ${event}${by === undefined ? "" : ` by ${by}`} with the Aalen-Johansen estimator, treating the other causes as competing risks, with pointwise log-log bands from the infinitesimal jackknife, ${gridText(result, context)}${compared}`;
+}
+
+/** Returns one group's events by cause. Beside other analyses, a cause is hidden in all groups or in none. */
+export function shownCauses(
+	{ causes, event }: CumulativeIncidence,
+	group: number,
+	rules: Rules,
+): (number | null)[] {
+	if (rules.events) return causes.map(() => null);
+	const groups = causes[0]!.curves.map((_, at) => causesOf(causes, at, rules));
+	if (!rules.hasOthers) return groups[group]!;
+	// Two tables that hide different cells would fill each other's gaps.
+	if (rules.hiddenColumns?.includes(event) && groups.flat().includes(null)) return causes.map(() => null);
+	return groups[group]!.map((count, at) => (groups.some((one) => one[at] === null) ? null : count));
+}
+
+function causesOf(causes: CumulativeIncidence["causes"], group: number, rules: Rules): (number | null)[] {
+	const own = causes.map(({ curves }) => curves[group]!);
+	return shownParts(
+		own[0]!.records,
+		own.map(({ events }) => events),
+		rules,
+	);
 }

@@ -11,6 +11,8 @@ import { quotedName } from "./syntax.ts";
 export const MAX_LEVELS = 40;
 /** Stands for the organization, in a formula or under `by`. */
 export const SITE = "site()";
+/** Joins the peer ids of organizations that form one group. */
+export const SITE_SEPARATOR = " + ";
 const MAX_LISTED_NAMES = 12;
 /** The levels that name an event or a treatment, besides the words for yes, and those that name its absence. */
 const EVENT = /^(dead|death|deceased|died|event|case|treated|treatment)$/;

@@ -2,8 +2,8 @@
 
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { GlmFit, RandomIntercepts } from "../contract/answer.ts";
-import type { ClusterCount } from "../contract/fits.ts";
 import { SITE } from "../formula/columns.ts";
+import { countedText } from "../presentation/fitSection.ts";
 import { countText, decimalsOf, fixed } from "../presentation/numbers.ts";
 
 const CORRELATION_SCALES = {
@@ -87,9 +87,4 @@ export function clusterRows({ randomIntercepts: random, siteStrata, clusterStrat
 
 function clustersText({ clusters, cluster, column = SITE }: RandomIntercepts): string {
 	return cluster === "person" ? `${countText(clusters)} persons` : countedText({ column, clusters });
-}
-
-/** Such as `54 clusters (hospital)`. */
-export function countedText({ column, clusters }: ClusterCount): string {
-	return `${countText(clusters)} ${column === SITE ? "organizations" : `clusters (${column})`}`;
 }

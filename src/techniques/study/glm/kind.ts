@@ -4,6 +4,7 @@ import { needsOf } from "../cohort/needs.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { withImputation } from "../imputation/imputedKind.ts";
 import { clusterReveals } from "../mixed/clusterDisclosures.ts";
 import { clusteredGlm, sharedPart } from "../mixed/clusteredGlm.ts";
 import { type ClusterTerm, clusterTermOf } from "../mixed/clusterTerm.ts";
@@ -13,8 +14,17 @@ import { countDispersionSums } from "../regression/dispersion.ts";
 import { describeDispersionSum, glmReveals } from "../regression/fitDisclosures.ts";
 import { exactGlm, glmDesign, withFamily } from "../regression/glm.ts";
 import { glmKeys, type StatedGlm } from "../regression/keys.ts";
+import { listModelSets } from "../summedSets.ts";
+import { discloseAsModel } from "../terms/modelSums.ts";
+import { glmCells, glmPresentation } from "./section.ts";
 
-export const glmKind: AnalysisKind<StatedGlm, GlmFit> = {
+declare module "../contract/answer.ts" {
+	interface ResultsByKind {
+		glm: GlmFit;
+	}
+}
+
+const ofCompleteRecords: AnalysisKind<StatedGlm, GlmFit> = {
 	keys: glmKeys,
 	budgetWeight: 4,
 	resolved: (spec, setting) => ({ ...spec, family: withFamily(sharedPart(spec), setting).family }),
@@ -43,7 +53,16 @@ export const glmKind: AnalysisKind<StatedGlm, GlmFit> = {
 		const term = checkedTerm(spec, setting);
 		return term ? clusteredGlm(spec, term, setting) : exactGlm(spec, setting);
 	},
+	disclosedAs: discloseAsModel(),
+	// An intercept for each site or person is not an expression that the submitter chose.
+	summed: (spec, setting) => listModelSets(glmDesign(sharedPart(spec), setting), spec, setting),
+	clusters: "intercepts",
+	smallCells: glmCells,
+	presentation: glmPresentation,
+	loadReport: async () => (await import("./report.ts")).glmReport,
 };
+
+export const glmKind = withImputation(ofCompleteRecords, glmDesign);
 
 function measuresDispersion(spec: StatedGlm, setting: StudySetting): boolean {
 	if (!setting.behaviors.measuresDispersion) return false;

@@ -4,6 +4,7 @@ import { listText } from "../../../jobs/results/methods.ts";
 import type { Specification } from "../../../jobs/specification.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
 import { findBehaviors } from "../contract/revisions.ts";
+import { kindOf } from "../job/analyses.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { labeledWarnings } from "../rounds/studyRun.ts";
 import { isExactStudy } from "../trial/question.ts";
@@ -32,9 +33,10 @@ export function otherAnalyses(
 /** Returns the analyses that neither are held nor take their weights from one that is. */
 export function runnableWithout({ analyses }: ResolvedStudyJob, held: readonly number[]): number[] {
 	const lostWeights = new Set<string>();
-	return analyses.flatMap(({ kind, name, weights }, index) => {
+	return analyses.flatMap((spec, index) => {
+		const { name, weights } = spec;
 		if (!held.includes(index) && (weights === undefined || !lostWeights.has(weights))) return index;
-		if (kind === "propensity" && name !== undefined) lostWeights.add(name);
+		if (kindOf(spec).givesWeights && name !== undefined) lostWeights.add(name);
 		return [];
 	});
 }

@@ -4,7 +4,7 @@ import type { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
-import type { CoxFit, GlmFit } from "../contract/answer.ts";
+import type { AnalysisResult, Fit, Pearson } from "../contract/answer.ts";
 import { cachedView, overView } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -34,7 +34,7 @@ import {
 	unsettledWarnings,
 } from "./warnings.ts";
 
-type AnyFit = GlmFit | CoxFit;
+type AnyFit = AnalysisResult & Fit & { readonly events?: number; readonly pearson?: Pearson };
 
 /** What all copies' fits share. A likelihood, and whatever follows from it, has no pooled value. */
 const SHARED_FIELDS = [
@@ -195,7 +195,7 @@ function pooledFit<Result extends AnyFit>(
 			"A term cannot be computed from some imputed values, as when they have no logarithm. Compute the term in a derived column, which is then imputed itself.",
 		);
 
-	const size = first.kind === "cox" ? first.events : (first.persons ?? first.records);
+	const size = first.events ?? first.persons ?? first.records;
 	const completeDegrees = first.degreesOfFreedom ?? Math.max(1, size - first.coefficients.length);
 	const columns = variables.flatMap(({ column, missing }) =>
 		missing > 0 ? [{ column: column.name, missing }] : [],
@@ -205,7 +205,7 @@ function pooledFit<Result extends AnyFit>(
 	return {
 		...Object.fromEntries(Object.entries(first).filter(([field]) => SHARED_FIELDS.includes(field))),
 		...table,
-		...averageDispersions(fits.map((fit: AnyFit) => (fit.kind === "glm" ? fit.pearson : undefined))),
+		...averageDispersions(fits.map(({ pearson }) => pearson)),
 		imputation: {
 			copies: fits.length,
 			sweeps: completed.sweeps,

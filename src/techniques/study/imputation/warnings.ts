@@ -1,7 +1,8 @@
 /** The warnings of an imputed fit. */
+
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { listText } from "../../../jobs/results/methods.ts";
-import type { CoxFit, Fit, GlmFit } from "../contract/answer.ts";
+import type { Fit } from "../contract/answer.ts";
 import type { Completed } from "./chain.ts";
 import { MIN_SKEWNESS } from "./gappyNumber.ts";
 import { MAX_SWEEPS } from "./imputeKey.ts";
@@ -59,10 +60,10 @@ export function skewWarnings({ shapes }: Completed): AnswerWarning[] {
  */
 export function strongEffectWarnings(
 	{ variables, pool }: Survey,
-	fit: GlmFit | CoxFit,
+	{ ratio }: Fit,
 	coefficients: Fit["coefficients"],
 ): AnswerWarning[] {
-	if (fit.kind === "glm" && fit.family !== "poisson") return [];
+	if (ratio !== "hazard" && ratio !== "rate") return [];
 
 	const effects = pool.design.terms.map(({ label, columns }, at) => {
 		const { estimate, standardError } = coefficients.find(({ term }) => term === label) ?? {};

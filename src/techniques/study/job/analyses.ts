@@ -17,7 +17,7 @@ import { findBehaviors, type RevisedJob } from "../contract/revisions.ts";
 import type { StudyColumn, StudySetting } from "../contract/table.ts";
 import { choicesFor, columnOf, findClusterColumn, findColumn, withListedLevels } from "../formula/columns.ts";
 import { analysisLabel } from "./analysisText.ts";
-import { KINDS } from "./kinds.ts";
+import { findWeightSource, KINDS } from "./kinds.ts";
 import { labelsOf } from "./labels.ts";
 import {
 	boundsOf,
@@ -96,7 +96,7 @@ export function studyOf(job: ResolvedStudyJob, organizations: readonly string[] 
 function built(job: ResolvedStudyJob, index: number, setting: StudySetting): BuiltAnalysis {
 	const spec = job.analyses[index]!;
 	const kind = kindOf(spec);
-	if (spec.kind === "propensity" && findColumn(setting, spec.name ?? "") !== undefined)
+	if (kind.givesWeights && findColumn(setting, spec.name ?? "") !== undefined)
 		throw new AlthingError(
 			"job.invalid",
 			"A column has the same name, so `weights` could mean either. Rename the analysis.",
@@ -114,14 +114,15 @@ function built(job: ResolvedStudyJob, index: number, setting: StudySetting): Bui
 }
 
 function weightSource(
-	{ weights }: AnalysisSpec,
+	spec: AnalysisSpec,
 	earlier: readonly AnalysisSpec[],
 	setting: StudySetting,
 ): number | undefined {
+	const { weights } = spec;
 	if (weights === undefined || findColumn(setting, weights) !== undefined) return undefined;
-	const index = earlier.findIndex(({ kind, name }) => kind === "propensity" && name === weights);
-	if (index >= 0) return index;
-	const known = [...earlier.filter(({ kind }) => kind === "propensity"), ...setting.columns];
+	const index = findWeightSource(spec, earlier);
+	if (index !== undefined) return index;
+	const known = [...earlier.filter((one) => kindOf(one).givesWeights), ...setting.columns];
 	const names = known.flatMap(({ name }) => name ?? []);
 	throw new AlthingError(
 		"job.invalid",

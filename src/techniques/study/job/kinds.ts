@@ -1,32 +1,27 @@
-/** The kinds of analysis that a study can contain. */
+/** Finds the kind of an analysis, with the keys and steps that all kinds share. */
 
+import type { z } from "zod";
 import { type KindWithCohort, withCohort } from "../cohort/withCohort.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
-import { coxKind } from "../cox/kind.ts";
-import { cumulativeIncidenceKind } from "../cumulativeIncidence/kind.ts";
-import { glmKind } from "../glm/kind.ts";
-import { withImputation } from "../imputation/imputedKind.ts";
-import { kaplanMeierKind } from "../kaplanMeier/kind.ts";
-import { metaAnalysisKind } from "../metaAnalysis/kind.ts";
-import { propensityKind } from "../propensity/kind.ts";
-import { glmDesign } from "../regression/glm.ts";
-import { coxDesignOf } from "../survival/coxModel.ts";
-import { tableOneKind } from "../tableOne/kind.ts";
 import { withTerms } from "../terms/withTerms.ts";
-import { validationKind } from "../validation/kind.ts";
+import * as allKinds from "./allKinds.ts";
 
-const PLAIN_KINDS: Readonly<Record<AnalysisSpec["kind"], AnalysisKind>> = {
-	cox: withImputation(coxKind, coxDesignOf),
-	cumulative_incidence: cumulativeIncidenceKind,
-	glm: withImputation(glmKind, glmDesign),
-	kaplan_meier: kaplanMeierKind,
-	meta_analysis: metaAnalysisKind,
-	propensity: propensityKind,
-	table_one: tableOneKind,
-	validation: validationKind,
-};
+function readName({ keys }: AnalysisKind): string {
+	return (keys as unknown as z.ZodObject<{ kind: z.ZodLiteral<string> }>).shape.kind.value;
+}
 
-/** By the value of `kind`. */
+/** By the value of `kind`, in alphabetical order, which the JSON schema and the reference follow. */
 export const KINDS = Object.fromEntries(
-	Object.entries(PLAIN_KINDS).map(([name, kind]) => [name, withCohort(withTerms(kind))]),
+	Object.values<AnalysisKind>(allKinds)
+		.sort((a, b) => (readName(a) < readName(b) ? -1 : 1))
+		.map((kind) => [readName(kind), withCohort(withTerms(kind))]),
 ) as Readonly<Record<AnalysisSpec["kind"], KindWithCohort>>;
+
+/** Returns the index of the analysis whose weights `spec` names, if there is one. */
+export function findWeightSource(
+	{ weights }: AnalysisSpec,
+	analyses: readonly AnalysisSpec[],
+): number | undefined {
+	const index = analyses.findIndex(({ kind, name }) => KINDS[kind].givesWeights && name === weights);
+	return weights === undefined || index < 0 ? undefined : index;
+}

@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { normalText } from "../../../data/features/text.ts";
+import type { ColumnLabels } from "../contract/presentation.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { choicesFor, findColumn, groupingOf } from "../formula/columns.ts";
 import { levelIndex } from "../formula/numbers.ts";
@@ -27,12 +28,6 @@ export const labelsKey = z
 	.describe(
 		'How tables and figures name columns and their levels, such as `{age: "Age (years)", sex: {label: Sex, levels: {f: Female}}}`.',
 	);
-
-export interface ColumnLabels {
-	readonly label: string | undefined;
-	/** Returns undefined for a level without a label. */
-	ofLevel(level: string): string | undefined;
-}
 
 /**
  * Returns the labels by the schema's name of their column.

@@ -9,23 +9,7 @@ import { formulaOfTerms } from "../mixed/clusterTerm.ts";
 import { kindOf, settingOf } from "./analyses.ts";
 import type { ResolvedStudyJob } from "./studyJob.ts";
 
-type Analysis = AnalysisSpec & { readonly formula?: string; readonly family?: string | undefined };
-
-const METHODS: Readonly<Record<AnalysisSpec["kind"], string>> = {
-	cox: "survival regression",
-	cumulative_incidence: "incidence curves",
-	glm: "regression",
-	kaplan_meier: "survival curves",
-	meta_analysis: "meta-analysis",
-	propensity: "propensity model",
-	table_one: "summary table",
-	validation: "validated model",
-};
-const FAMILIES: Readonly<Record<string, string>> = {
-	gaussian: "linear",
-	binomial: "logistic",
-	poisson: "Poisson",
-};
+type Analysis = AnalysisSpec & { readonly formula?: string };
 
 /**
  * Such as "logistic regression of readmitted on age and bmi". Of several analyses, it gives only the methods.
@@ -46,13 +30,14 @@ export function plainAnalyses(job: ResolvedStudyJob, columnsText: (names: string
 	return `${methodOf(analysis)} of ${lists.join(" on ")}`;
 }
 
-function methodOf({ kind, family = "" }: Analysis): string {
-	return kind === "glm" ? `${FAMILIES[family] ?? ""} ${METHODS.glm}`.trim() : METHODS[kind];
+function methodOf(analysis: Analysis): string {
+	return kindOf(analysis).presentation.plainName(analysis);
 }
 
-function outcomesOf({ kind, formula }: Analysis, setting: StudySetting): string[] {
+function outcomesOf(analysis: Analysis, setting: StudySetting): string[] {
+	const { formula } = analysis;
 	if (formula === undefined) return [];
 
-	const { response } = parseFormula(formulaOfTerms({ kind, formula }));
+	const { response } = parseFormula(formulaOfTerms(formula, kindOf(analysis)));
 	return [...new Set(namesIn(response).flatMap(({ name }) => findColumn(setting, name)?.name ?? []))];
 }

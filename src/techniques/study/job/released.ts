@@ -1,4 +1,4 @@
-/** The studies that release 0.3 reads. One of these need not shut out a member that runs it. */
+/** The studies that earlier releases read. One of these need not shut out a member that runs such a release. */
 
 import { hasCode } from "../../../../crypto/error.ts";
 import { callsIn } from "../formula/clusterCalls.ts";
@@ -20,6 +20,15 @@ const RELEASED_KEYS = new Map([
 ]);
 const RELEASED_JOB_KEYS = ["name", "technique", "description", "data", "privacy", "analyses", "aggregation"];
 
+/** A new kind is never added here. */
+const KINDS_OF_0_4 = [...RELEASED_KEYS.keys(), "cumulative_incidence", "meta_analysis", "validation"];
+
+/** Whether the study has a kind of analysis that release 0.4.0 lacks. */
+export function hasNewerKind({ analyses }: StudyJob): boolean {
+	return analyses.some(({ kind }) => !KINDS_OF_0_4.includes(kind));
+}
+
+/** Whether release 0.3 reads the study. */
 export function isReleased(job: StudyJob): boolean {
 	return (
 		hasOnly(job, RELEASED_JOB_KEYS) &&

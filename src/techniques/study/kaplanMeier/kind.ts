@@ -1,12 +1,26 @@
 /** The analysis `kaplan_meier`. */
 import { levelIn, valueIn, weightIn } from "../cohort/needs.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
-import type { AnalysisKind, Need } from "../contract/kind.ts";
+import type { AnalysisKind, Need, SumsItem } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { foreseeKaplanMeier, privateKaplanMeier } from "../privateSurvival/privateKaplanMeier.ts";
+import { listCurveSets } from "../summedSets.ts";
 import { exactKaplanMeier } from "../survival/kaplanMeier.ts";
 import { type CurveKeys, type KaplanMeierSpec, kaplanMeierKeys } from "../survival/survivalKeys.ts";
 import { type SurvivalRecords, survivalRecordsOf } from "../survival/survivalRecords.ts";
+import { kaplanMeierCells, kaplanMeierPresentation } from "./section.ts";
+
+declare module "../contract/answer.ts" {
+	interface ResultsByKind {
+		kaplan_meier: KaplanMeier;
+	}
+}
+
+export const CURVE_SUMS: SumsItem = {
+	id: "kaplan_meier_sums",
+	describe: (members) =>
+		`for the survival curves, every record's time on the grid, event status and group${members.some(({ spec }) => spec.weights !== undefined) ? ", and usually its weight" : ""}`,
+};
 
 export const kaplanMeierKind: AnalysisKind<KaplanMeierSpec, KaplanMeier> = {
 	keys: kaplanMeierKeys,
@@ -18,6 +32,11 @@ export const kaplanMeierKind: AnalysisKind<KaplanMeierSpec, KaplanMeier> = {
 	foresee: foreseeKaplanMeier,
 	reveals: (spec, setting) =>
 		curvesReveal(spec, setting, `whether it ended in ${spec.event} or was censored`),
+	disclosedAs: CURVE_SUMS,
+	summed: (spec, setting) => listCurveSets(spec, setting, survivalRecordsOf),
+	smallCells: kaplanMeierCells,
+	presentation: kaplanMeierPresentation,
+	loadReport: async () => (await import("./report.ts")).kaplanMeierReport,
 };
 
 export function curveNeeds({ columns: [time], faults, status, by, weights }: SurvivalRecords): Need[] {

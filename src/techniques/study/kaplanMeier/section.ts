@@ -1,37 +1,60 @@
-/** The tables, figures and method of Kaplan-Meier curves, and what cumulative incidences share with them. */
+/** The tables and the method of Kaplan-Meier curves, and what cumulative incidences share with them. */
 
-import { type Figure, pagedFigures } from "../../../charts/figure.ts";
 import { numberTicks } from "../../../charts/scales.ts";
-import { survivalPlots } from "../../../charts/survivalPlot.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Curve, CurveAnalysis, Estimate, KaplanMeier } from "../contract/answer.ts";
-import { type Context, groupTitle, labelOf, type SectionBody, withUnit } from "../presentation/context.ts";
+import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
+import { type Context, groupTitle, type SectionBody, withUnit } from "../presentation/context.ts";
+import { listCurveCounts } from "../presentation/groupCounts.ts";
+import { listLateEventWarnings } from "../presentation/lateEvents.ts";
 import {
 	countText,
 	decimalsOf,
 	fixed,
 	NO_VALUE,
 	percentText,
-	pStatement,
 	testText,
 	timeText,
 } from "../presentation/numbers.ts";
+import { sortGroups } from "../presentation/siteOrder.ts";
 import { partText } from "../presentation/sizes.ts";
 import { cellText, hiddenNotes, isFew, shownEvents, shownGroupEvents } from "../presentation/smallCells.ts";
 import { estimateAt } from "../survival/chosenTimes.ts";
+import type { KaplanMeierSpec } from "../survival/survivalKeys.ts";
 
 const MAX_RISK_STEPS = 8;
 const NOT_REACHED = "NR";
 
 export type Curves = CurveAnalysis & { readonly curves: readonly Curve[] };
 
-function lastTime({ curves }: Curves): number {
+export const kaplanMeierPresentation: KindPresentation<KaplanMeierSpec, KaplanMeier> = {
+	title: () => "Kaplan-Meier curves",
+	plainName: () => "survival curves",
+	section: survivalSection,
+	method: survivalMethod,
+	sectionWarnings: (_, context) => listLateEventWarnings(context),
+	sortSites: (result, context) => ({ ...result, curves: sortGroups(result.curves, result.by, context) }),
+};
+
+export const kaplanMeierCells: SmallCells<KaplanMeier> = {
+	listCounts: (result) => listCurveCounts(result, [result.curves]),
+	// The clients read the curves' counts from `groups`.
+	hideFields: ({ curves }, context) => ({
+		groups: curves.map((curve) => ({
+			group: curve.group,
+			records: context.size ? null : curve.records,
+			events: shownGroupEvents(curve, curves, context),
+		})),
+	}),
+};
+
+export function lastTime({ curves }: Curves): number {
 	return Math.max(0, ...curves.map(({ points }) => points.at(-1)?.time ?? 0));
 }
 
 /** Returns the times of the risk table, from 0. They are on the grid, because nothing is known between its times. */
-function riskTimes(result: Curves, { isPrivate }: Context): number[] {
+export function riskTimes(result: Curves, { isPrivate }: Context): number[] {
 	const last = lastTime(result);
 	if (last === 0) return [0];
 	if (!isPrivate) return gridTicks(last, result.step);
@@ -54,7 +77,7 @@ function gridTicks(last: number, step: number): number[] {
  * Returns the number at risk at each time. A noisy point counts those who entered the interval that it ends, and a noisy
  * curve stops before all have left.
  */
-function atRiskTexts({ points }: Curve, times: readonly number[], context: Context): string[] {
+export function atRiskTexts({ points }: Curve, times: readonly number[], context: Context): string[] {
 	const { isPrivate, setting } = context;
 	return times.map((time) => {
 		const next = points.find((point) =>
@@ -101,7 +124,7 @@ export function weightNotes({ spec: { weights } }: Context): string[] {
 		: [`Estimates are weighted by ${weights}. The numbers of records, of events and at risk are not.`];
 }
 
-export function survivalSection(result: KaplanMeier, context: Context): SectionBody {
+function survivalSection(result: KaplanMeier, context: Context): SectionBody {
 	const { curves, logRank, eventLevel, event } = result;
 	const time = withUnit(result.time, context);
 	const { atRisk, estimates } = timeTables(result, context);
@@ -153,46 +176,7 @@ function percentWithInterval({ estimate, lower, upper }: Estimate): string {
 	return percentText(estimate) + (lower === null ? "" : ` (${percentText(lower)} to ${percentText(upper)})`);
 }
 
-export function survivalFigures(result: KaplanMeier, context: Context): Figure[] {
-	const { logRank } = result;
-	const [title, test] =
-		context.spec.weights === undefined
-			? ["Kaplan-Meier estimates", "Log-rank"]
-			: ["Weighted Kaplan-Meier estimates", "Weighted log-rank"];
-	return curveFigures(result, context, { title, test: logRank && `${test} ${pStatement(logRank.pValue)}` });
-}
-
-export function curveFigures(
-	result: Curves,
-	context: Context,
-	{ title, test, isIncidence }: { title: string; test: string | undefined; isIncidence?: boolean },
-): Figure[] {
-	const times = riskTimes(result, context);
-	const { by, curves } = result;
-	const pages = survivalPlots({
-		timeTitle: withUnit(result.time, context),
-		lastTime: lastTime(result),
-		ticks: times.map((value) => ({ value, label: timeText(value) })),
-		curves: curves.map((curve) => ({
-			label: groupLabel(result, curve, context),
-			points: curve.points,
-			atRisk: atRiskTexts(curve, times, context),
-		})),
-		hasSteps: !context.isPrivate,
-		isIncidence,
-		note: test && `${test}${curves.length > 2 ? ` (all ${curves.length} groups)` : ""}`,
-	});
-	const caption = context.isPrivate
-		? "Lines join the estimates at the ends of the grid's intervals, until the noise hides the number at risk. Bands are pointwise 95% intervals that include the noise."
-		: "Bands are pointwise 95% intervals. Ticks on a curve mark censoring.";
-	return pagedFigures(
-		`${title}${by === undefined ? "" : ` by ${labelOf(by, context)}`}`,
-		[caption, ...weightNotes(context)].join(" "),
-		pages,
-	);
-}
-
-export function survivalMethod(result: KaplanMeier, context: Context): string {
+function survivalMethod(result: KaplanMeier, context: Context): string {
 	const { time, by, logRank } = result;
 	const isWeighted = context.spec.weights !== undefined;
 	const variance = isWeighted ? "a robust variance (the infinitesimal jackknife)" : "Greenwood's variance";

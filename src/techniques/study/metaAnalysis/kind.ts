@@ -6,9 +6,18 @@ import type { StudySetting } from "../contract/table.ts";
 import { countDispersionSums } from "../regression/dispersion.ts";
 import { describeDispersionSum } from "../regression/fitDisclosures.ts";
 import { EXCLUDED_RECORDS } from "../siteFits/exclusions.ts";
-import { modelNeeds, siteModelOf, withModelFamily } from "../siteFits/siteModel.ts";
+import { isSurvival, modelNeeds, siteModelOf, withModelFamily } from "../siteFits/siteModel.ts";
+import { listModelSets } from "../summedSets.ts";
+import { discloseAsModel } from "../terms/modelSums.ts";
 import { type MetaAnalysisSpec, metaAnalysisKeys } from "./keys.ts";
 import { exactMetaAnalysis } from "./metaAnalysis.ts";
+import { metaAnalysisCells, metaAnalysisPresentation } from "./section.ts";
+
+declare module "../contract/answer.ts" {
+	interface ResultsByKind {
+		meta_analysis: MetaAnalysis;
+	}
+}
 
 export const metaAnalysisKind: AnalysisKind<MetaAnalysisSpec, MetaAnalysis> = {
 	keys: metaAnalysisKeys,
@@ -18,6 +27,15 @@ export const metaAnalysisKind: AnalysisKind<MetaAnalysisSpec, MetaAnalysis> = {
 	needs: modelNeeds,
 	exact: exactMetaAnalysis,
 	reveals: listRevealed,
+	disclosedAs: discloseAsModel(
+		"in a meta-analysis, each organization's own counts, estimates and standard errors, by name",
+	),
+	summed: (spec, setting) => listModelSets(siteModelOf(spec, setting).design, spec, setting),
+	excludesSites: true,
+	fitsHazards: ({ formula }) => isSurvival(formula),
+	smallCells: metaAnalysisCells,
+	presentation: metaAnalysisPresentation,
+	loadReport: async () => (await import("./report.ts")).metaAnalysisReport,
 };
 
 function listRevealed(spec: MetaAnalysisSpec, setting: StudySetting): string[] {

@@ -1,39 +1,66 @@
-/** A meta-analysis as tables, forest plots, a methods sentence and tidy rows. */
-import { type Figure, pagedFigures } from "../../../charts/figure.ts";
-import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
+/** A meta-analysis as tables and a methods sentence. */
 import { listText } from "../../../jobs/results/methods.ts";
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
-import type { Coefficient, Estimate, FittedSite, MetaAnalysis, PooledTerm } from "../contract/answer.ts";
+import type { FittedSite, MetaAnalysis, PooledTerm } from "../contract/answer.ts";
+import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
+import { SITE } from "../formula/columns.ts";
 import { type Context, groupText, labelOf, type SectionBody } from "../presentation/context.ts";
-import { describeDispersion } from "../presentation/dispersionText.ts";
-import { ERRORS, effectName, effectText, INTERCEPT } from "../presentation/fitSection.ts";
 import {
-	decimalsOf,
-	estimateText,
-	fixed,
-	NO_VALUE,
-	percentText,
-	pStatement,
-	pText,
-} from "../presentation/numbers.ts";
+	describeDispersion,
+	diagnoseDispersion,
+	hideDispersionFields,
+} from "../presentation/dispersionText.ts";
 import {
-	countCells,
-	countTitles,
-	forestPlace,
-	modelSentence,
-	modelText,
-	siteRows,
-} from "../presentation/siteTables.ts";
-import { hiddenNotes, isFew, shownGroupEvents } from "../presentation/smallCells.ts";
-import { isOfSpline } from "../presentation/splineFigures.ts";
+	ERRORS,
+	effectName,
+	effectText,
+	fitText,
+	horizonText,
+	INTERCEPT,
+} from "../presentation/fitSection.ts";
+import { listModelEvents } from "../presentation/groupCounts.ts";
+import { decimalsOf, estimateText, fixed, NO_VALUE, percentText, pText } from "../presentation/numbers.ts";
+import { sortBySite } from "../presentation/siteOrder.ts";
+import { countCells, countTitles, modelSentence, modelText } from "../presentation/siteTables.ts";
+import { hiddenNotes, isFew, shownEvents, shownGroupEvents } from "../presentation/smallCells.ts";
 import { termLabeler } from "../presentation/termRows.ts";
+import type { MetaAnalysisSpec } from "./keys.ts";
 
-type Heterogeneity = NonNullable<PooledTerm["heterogeneity"]>;
-type Site = Pick<FittedSite, "site" | "notAdjustedFor">;
+export type Heterogeneity = NonNullable<PooledTerm["heterogeneity"]>;
+export type Site = Pick<FittedSite, "site" | "notAdjustedFor">;
 
-const UNADJUSTED = "‡";
+export const UNADJUSTED = "‡";
 
-function siteLabel({ site, notAdjustedFor }: Site, { nameOf }: Context): string {
+export const metaAnalysisPresentation: KindPresentation<MetaAnalysisSpec, MetaAnalysis> = {
+	title: () => "Meta-analysis",
+	plainName: () => "meta-analysis",
+	section: metaAnalysisSection,
+	method: (result, context) =>
+		metaAnalysisText(result, context, horizonText(context) + fitText(result, context)),
+	diagnose: (result, spec, behaviors) =>
+		result.pooled.length === 0
+			? []
+			: diagnoseDispersion({ ...result, family: result.model }, spec, behaviors),
+	sortSites: (result, context) => ({
+		...result,
+		sites: sortBySite(result.sites, context),
+		pooled: result.pooled.map((term) => ({ ...term, sites: sortBySite(term.sites, context) })),
+	}),
+};
+
+export const metaAnalysisCells: SmallCells<MetaAnalysis> = {
+	listCounts: (result) => ({
+		groups: result.sites.flatMap((one) => ("records" in one ? { ...one, by: SITE, group: one.site } : [])),
+		events: listModelEvents(result),
+	}),
+	hideFields(result, context) {
+		// The total of events would give a site's hidden ones away.
+		const hidesEvents = result.sites.some((one) => "events" in one && shownEvents(one, context) === null);
+		return { ...(hidesEvents && { events: null }), ...hideDispersionFields(result, context) };
+	},
+};
+
+export function siteLabel({ site, notAdjustedFor }: Site, { nameOf }: Context): string {
 	return notAdjustedFor ? `${nameOf(site)} ${UNADJUSTED}` : nameOf(site);
 }
 
@@ -42,7 +69,7 @@ function omittedText({ notAdjustedFor = [] }: Site, context: Context): string {
 }
 
 /** Explains the mark of {@link siteLabel}. */
-function omissionNotes(sites: readonly Site[], context: Context): string[] {
+export function omissionNotes(sites: readonly Site[], context: Context): string[] {
 	const texts = sites.flatMap((one) =>
 		one.notAdjustedFor ? `${context.nameOf(one.site)} is not adjusted for ${omittedText(one, context)}` : [],
 	);
@@ -50,7 +77,7 @@ function omissionNotes(sites: readonly Site[], context: Context): string[] {
 }
 
 /** Hides small counts. If a site has dropped few records, the others' would give them away. Any number may be a few persons'. */
-function shownCounts(site: FittedSite, { sites, dropped }: MetaAnalysis, context: Context) {
+export function shownCounts(site: FittedSite, { sites, dropped }: MetaAnalysis, context: Context) {
 	const hidesDropped =
 		context.setting.hasPersons || context.flowTexts?.incomplete
 			? dropped > 0
@@ -69,13 +96,13 @@ function shownCounts(site: FittedSite, { sites, dropped }: MetaAnalysis, context
 }
 
 /** Returns the result with each term's label in place of its name. */
-function labeled(result: MetaAnalysis, context: Context): MetaAnalysis {
-	const labelOfTerm = termLabeler({ ...result, kind: result.model === "cox" ? "cox" : "glm" }, context);
+export function labeled(result: MetaAnalysis, context: Context): MetaAnalysis {
+	const labelOfTerm = termLabeler(result, context);
 	return { ...result, pooled: result.pooled.map((one) => ({ ...one, term: labelOfTerm(one.term) })) };
 }
 
 /** One site's estimate has nothing to be pooled with. */
-function isPooled({ sites }: PooledTerm): boolean {
+export function isPooled({ sites }: PooledTerm): boolean {
 	return sites.length > 1;
 }
 
@@ -89,7 +116,7 @@ function poolingNotes({ pooled, errors }: MetaAnalysis): string[] {
 	];
 }
 
-export function metaAnalysisSection(answer: MetaAnalysis, context: Context): SectionBody {
+function metaAnalysisSection(answer: MetaAnalysis, context: Context): SectionBody {
 	const result = labeled(answer, context);
 	const { pooled, references } = result;
 	const referenceTexts = references.map(({ column, level }) => groupText(column, level, context));
@@ -103,7 +130,7 @@ export function metaAnalysisSection(answer: MetaAnalysis, context: Context): Sec
 			...omissionNotes(result.sites, context),
 			...hiddenNotes(sites.rows, context),
 			...poolingNotes(result),
-			...describeDispersion(result, context),
+			...describeDispersion({ ...result, family: result.model }, context),
 			...(result.ratio && pooled[0]?.term === INTERCEPT
 				? [`The intercept gives the baseline ${result.ratio}, not a ratio.`]
 				: []),
@@ -190,62 +217,17 @@ function sitesTable(result: MetaAnalysis, context: Context): PrintedTable {
 	};
 }
 
-function tauText({ tauSquared }: Heterogeneity): string {
+export function tauText({ tauSquared }: Heterogeneity): string {
 	return tauSquared === 0 ? "0" : fixed(tauSquared, decimalsOf(tauSquared, 2));
 }
 
-function predictionText({ prediction }: Heterogeneity): string {
+export function predictionText({ prediction }: Heterogeneity): string {
 	const text = estimateText(prediction.ratio ?? prediction, prediction.ratio !== undefined);
 	return text.slice(text.indexOf("(") + 1, -1);
 }
 
-export function metaAnalysisFigures(answer: MetaAnalysis, context: Context): Figure[] {
-	const drawn = answer.pooled.filter((one) => isPooled(one) && !isOfSpline(one.term, answer));
-	const result = labeled({ ...answer, pooled: drawn }, context);
-	const [effect, isRatio] = [effectName(result), result.ratio !== undefined];
-	const rowOf = (label: string, role: ForestRow["role"], one: Coefficient): ForestRow => ({
-		label,
-		role,
-		...forestPlace(one),
-		effectText: effectText(one),
-	});
-	const shown = result.pooled.filter(({ term }) => term !== INTERCEPT || answer.pooled.length === 1);
-	return shown.flatMap(({ term, sites, fixed: common, random, heterogeneity: spread, fullyAdjusted }) => {
-		const rows: ForestRow[] = [
-			...sites.map((one) => ({
-				...rowOf(siteLabel(one, context), "single", one),
-				weight: one.randomWeight,
-				pText: `${percentText(one.randomWeight)}%`,
-			})),
-			rowOf("Fixed effect", "pooled", common),
-			rowOf("Random effects", "pooled", random),
-		];
-		if (spread)
-			rows.push({
-				label: "Prediction interval",
-				role: "range",
-				...forestPlace(spread.prediction),
-				effectText: predictionText(spread),
-			});
-		if (fullyAdjusted)
-			rows.push(
-				rowOf(`Fixed, without ${UNADJUSTED}`, "pooled", fullyAdjusted.fixed),
-				rowOf(`Random, without ${UNADJUSTED}`, "pooled", fullyAdjusted.random),
-			);
-		const heterogeneity = spread
-			? ` Heterogeneity: I² = ${percentText(spread.iSquared)}%, tau² = ${tauText(spread)}, Q = ${fixed(spread.q, 2)} with ${spread.degreesOfFreedom} df, ${pStatement(spread.pValue)}.`
-			: "";
-		const caption = `Squares are the sites' estimates, with areas by their random-effects weights. Lines and diamonds are 95% intervals; an arrow marks one that runs off the axis. The dashed line is no effect.${heterogeneity}`;
-		return pagedFigures(
-			`${effect}s of ${term} by site`,
-			[caption, ...omissionNotes(sites, context)].join(" "),
-			forestPlots({ effect, isRatio, rows, titles: ["Site", "Weight"] }),
-		);
-	});
-}
-
 /** @param fitDetails continues the sentence about one site's fit */
-export function metaAnalysisText(result: MetaAnalysis, { spec }: Context, fitDetails: string): string {
+function metaAnalysisText(result: MetaAnalysis, { spec }: Context, fitDetails: string): string {
 	const included = result.sites.filter((one) => !("excluded" in one)).length;
 	const adjusted = "knappHartung" in spec && spec.knappHartung ? " and the Knapp-Hartung adjustment" : "";
 	const omitting = result.sites.filter((one) => "notAdjustedFor" in one).length;
@@ -255,54 +237,4 @@ export function metaAnalysisText(result: MetaAnalysis, { spec }: Context, fitDet
 	if (!result.pooled.some(isPooled))
 		return `${fitted}, and pooled nothing, because fewer than two organizations had estimates`;
 	return `${fitted}, pooled each coefficient by inverse-variance weighting with a fixed effect and with random effects (REML${adjusted}), and described heterogeneity by Cochran's Q, I², tau² and a prediction interval`;
-}
-
-function pooledNote(sites: readonly Site[]): string | undefined {
-	const omitted = new Set(sites.flatMap(({ notAdjustedFor = [] }) => notAdjustedFor));
-	return omitted.size === 0
-		? undefined
-		: `Includes sites that are not adjusted for ${listText([...omitted])}.`;
-}
-
-/** A row's `group` is a site, `fixed`, `random`, `prediction`, `fixedFullyAdjusted` or `randomFullyAdjusted`. */
-export function metaAnalysisRows(result: MetaAnalysis, context: Context) {
-	const effectRows = (term: string, group: string, { ratio, ...values }: Estimate & { ratio?: Estimate }) => [
-		{ quantity: "coefficient", ...values, term, group },
-		...(ratio ? [{ quantity: `${result.ratio}Ratio`, ...ratio, term, group }] : []),
-	];
-	const heterogeneityRows = (term: string, { q, degreesOfFreedom, pValue, ...rest }: Heterogeneity) => [
-		...effectRows(term, "prediction", rest.prediction),
-		{ quantity: "test", term, statistic: q, degreesOfFreedom, pValue, note: "Cochran's Q" },
-		{ quantity: "tauSquared", term, estimate: rest.tauSquared },
-		{ quantity: "iSquared", term, estimate: rest.iSquared },
-	];
-	return [
-		...result.pooled.flatMap(({ term, sites, fixed: common, random, heterogeneity, fullyAdjusted }) => [
-			...sites.flatMap(({ site, fixedWeight, randomWeight, notAdjustedFor, ...own }) => [
-				...effectRows(term, site, own).map((row) => ({
-					...row,
-					note: notAdjustedFor && `Not adjusted for ${listText(notAdjustedFor)}.`,
-				})),
-				{ quantity: "fixedWeight", term, group: site, estimate: fixedWeight },
-				{ quantity: "randomWeight", term, group: site, estimate: randomWeight },
-			]),
-			...(heterogeneity
-				? [
-						...effectRows(term, "fixed", common),
-						...effectRows(term, "random", random),
-						...heterogeneityRows(term, heterogeneity),
-					].map((row) => ({ note: pooledNote(sites), ...row }))
-				: []),
-			...(fullyAdjusted
-				? [
-						...effectRows(term, "fixedFullyAdjusted", fullyAdjusted.fixed),
-						...effectRows(term, "randomFullyAdjusted", fullyAdjusted.random),
-					]
-				: []),
-		]),
-		...result.references.map(({ column, level }) => ({ quantity: "reference", term: column, level })),
-		...result.sites.flatMap((one) =>
-			siteRows("excluded" in one ? one : shownCounts(one, result, context), one.site),
-		),
-	];
 }

@@ -1,5 +1,6 @@
 /** What a cluster term adds to the sums of a model, as noun phrases for the disclosure statement. */
 
+import type { ClusterUse } from "../contract/spec.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { callsIn, findErrorClusters, findLocalStrata } from "../formula/clusterCalls.ts";
 import { parseFormula } from "../formula/parse.ts";
@@ -41,19 +42,18 @@ function strataReveal(column: string): string {
 	return `because of strata(${column}), ${COUNTS}, and the number of records or persons in the clusters within which outcomes can be compared. The fit's sums are of differences within those clusters, so with the pooled variances they show how far the clusters' means lie apart, and with few clusters they can give those means. A term that varies within only one cluster gives that cluster's own sums, however small it is`;
 }
 
-interface Model {
-	readonly kind: string;
+interface Model extends ClusterUse {
 	readonly formula: string;
 }
 
 /** Returns what `cluster()` adds, and a cluster column in the strata of a Cox model. */
 export function clusterCallsReveal(
-	{ kind, formula }: Model,
+	{ clusters, formula }: Model,
 	setting: StudySetting,
 ): { headline: string; detail: string }[] {
 	const calls = callsIn(parseFormula(formula).predictors);
 	const strata = calls
-		.flatMap((call) => (kind === "cox" && isCall(call, "strata") ? call.args : []))
+		.flatMap((call) => (clusters === "baselines" && isCall(call, "strata") ? call.args : []))
 		.flatMap(({ value }) => findLocalStrata(value, setting) ?? [])
 		.map((column) => ({
 			headline: headlineOf({ cluster: "column", column, isRandom: false }),
@@ -70,7 +70,7 @@ export function clusterCallsReveal(
 /** Admits the worst of {@link clusterReveals}, for a study's models of all kinds. */
 export function clusterHeadlines(models: readonly Model[], setting: StudySetting): string[] {
 	const terms = models.flatMap(
-		({ kind, formula }) => (kind === "glm" && clusterTermOf(formula, setting)) || [],
+		({ clusters, formula }) => (clusters === "intercepts" && clusterTermOf(formula, setting)) || [],
 	);
 	const calls = models.flatMap((model) => clusterCallsReveal(model, setting));
 	return [...new Set([...terms.map(headlineOf), ...calls.map(({ headline }) => headline)])];

@@ -1,5 +1,6 @@
 /** Splits the term that gives each cluster an intercept, such as `(1 | person)` or `strata(site())`, off a formula. */
 
+import type { ClusterUse } from "../contract/spec.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { requireClusterColumn } from "../formula/clusterCalls.ts";
 import { findColumn } from "../formula/columns.ts";
@@ -71,14 +72,8 @@ export function sharedFormula(formula: string): string {
 }
 
 /** Returns the formula that the design of any kind of analysis is made from. */
-export function formulaOfTerms({
-	kind,
-	formula,
-}: {
-	readonly kind: string;
-	readonly formula: string;
-}): string {
-	return kind === "glm" ? sharedFormula(formula) : formula;
+export function formulaOfTerms(formula: string, { clusters }: ClusterUse): string {
+	return clusters === "intercepts" ? sharedFormula(formula) : formula;
 }
 
 const ONE_GROUPING =

@@ -2,6 +2,7 @@
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import type { ClusterUse } from "../contract/spec.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { callsIn, findErrorClusters, findLocalStrata } from "../formula/clusterCalls.ts";
 import { SITE } from "../formula/columns.ts";
@@ -10,8 +11,7 @@ import { isCall, quotedName, type Syntax, textOf } from "../formula/syntax.ts";
 import type { RefusedTerm } from "../regression/refusedTerm.ts";
 import { clusterTermOf, hasClusterTerm } from "./clusterTerm.ts";
 
-interface Keys {
-	readonly kind: string;
+interface Keys extends ClusterUse {
 	readonly formula?: string;
 	readonly impute?: unknown;
 	readonly reml?: boolean;
@@ -39,14 +39,16 @@ function describeNearest(spec: Keys, refused: RefusedTerm, setting: StudySetting
 	const rest = prune(predictors, (node) => isRefused(node, refused, spec, setting));
 	const terms = rest && prune(rest, (node) => node.kind === "number");
 	const hasCoefficient = terms && prune(terms, (node) => isCall(node, "offset", "strata", "cluster"));
-	if (!hasCoefficient && spec.kind === "cox")
+	if (!hasCoefficient && spec.clusters === "baselines")
 		return "For the pooled survival, use kaplan_meier without `by`.";
 
 	const takesStrata =
 		hasCoefficient &&
 		prune(hasCoefficient, isSite) &&
 		!spec.impute &&
-		(spec.kind === "glm" ? !hasClusterTerm(terms) : spec.kind === "cox" && spec.baseline !== "common");
+		(spec.clusters === "intercepts"
+			? !hasClusterTerm(terms)
+			: spec.clusters === "baselines" && spec.baseline !== "common");
 	const strata = takesStrata ? chooseStrata(spec, refused, setting) : undefined;
 	const isAdded =
 		strata !== undefined &&
@@ -60,7 +62,7 @@ function describeNearest(spec: Keys, refused: RefusedTerm, setting: StudySetting
 	const formula = `${textOf(response)} ~ ${kept ? textOf(kept) : 1}${isAdded ? ` + strata(${strata})` : ""}`;
 
 	const keys =
-		spec.kind === "cox" && refused === "site"
+		spec.clusters === "baselines" && refused === "site"
 			? ", with `baseline: per_site`,"
 			: spec.reml !== undefined && !formula.includes("(1 |")
 				? ", without `reml`,"
@@ -81,7 +83,7 @@ function describeUnstratified(spec: Keys, rest: Syntax, refused: RefusedTerm, se
 		(key) => spec[key] !== undefined && (key !== "errors" || errors),
 	);
 	const keys = [
-		...(spec.kind === "cox" ? [" with `baseline: common`"] : []),
+		...(spec.clusters === "baselines" ? [" with `baseline: common`"] : []),
 		...unfit.map((key) => ` without \`${key}\``),
 	];
 	const caution = errors ? "" : ", whose intervals ignore the clusters and may be much too narrow";

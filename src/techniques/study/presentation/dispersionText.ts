@@ -1,14 +1,18 @@
 /** What a result says about the dispersion of counts. The certified answer has only numbers, so any of this may change. */
-import { type AnswerWarning, warningsField } from "../../../jobs/results/answerWarnings.ts";
-import type { AnalysisAnswer, GlmFit, MetaAnalysis, Pearson, StudyAnswer } from "../contract/answer.ts";
-import { findBehaviors } from "../contract/revisions.ts";
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { GlmFit, MetaAnalysis, ModelType, Pearson } from "../contract/answer.ts";
+import type { AnalysisSpec } from "../contract/kind.ts";
+import type { Behaviors } from "../contract/revisions.ts";
 import { quotedName } from "../formula/syntax.ts";
-import { analysisLabel } from "../job/analysisText.ts";
-import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import type { Context } from "./context.ts";
 import { countText, fixed } from "./numbers.ts";
 
-type CountModel = GlmFit | MetaAnalysis;
+/** One fit, or the fits of several `sites` together. */
+interface CountModel
+	extends Pick<GlmFit, "errors" | "eventLevel" | "pearson" | "randomIntercepts" | "imputation"> {
+	readonly family: ModelType;
+	readonly sites?: MetaAnalysis["sites"];
+}
 
 /** Below this dispersion, a 95% interval still covers in more than 92% of samples. */
 const MIN_OVERDISPERSION = 1.2;
@@ -20,39 +24,28 @@ const MAX_EXACT_DISPERSION = 1e7;
 const OVERDISPERSED = "study.overdispersed";
 const UNCHECKED = "study.dispersion_unchecked";
 
-/** Adds the warnings about dispersion to the analyses and to the whole answer, unless it has them already. */
-export function addDispersionWarnings(job: ResolvedStudyJob, answer: StudyAnswer): StudyAnswer {
-	const labeled: AnswerWarning[] = [];
-	const analyses = answer.analyses.map((one, index) => {
-		if (!isModel(one) || one.warnings.some(({ code }) => code === OVERDISPERSED || code === UNCHECKED))
-			return one;
-		const warning = checkDispersion(one, job, job.analyses[index]!.weights !== undefined);
-		if (warning === undefined) return one;
-
-		labeled.push({ ...warning, message: `${analysisLabel(one, index)}: ${warning.message}` });
-		return { ...one, warnings: [...one.warnings, warning] };
-	});
-	return { ...answer, analyses, ...warningsField([...(answer.warnings ?? []), ...labeled]) };
-}
-
-function isModel(answer: AnalysisAnswer): answer is AnalysisAnswer & CountModel {
-	return !("refused" in answer) && (answer.kind === "glm" || answer.kind === "meta_analysis");
+/** Returns a warning if the counts are overdispersed, or if that could not be checked. */
+export function diagnoseDispersion(
+	result: CountModel,
+	{ weights }: AnalysisSpec,
+	behaviors: Behaviors,
+): AnswerWarning[] {
+	const warning = result.errors === "model" && checkDispersion(result, behaviors, weights !== undefined);
+	return warning ? [warning] : [];
 }
 
 function checkDispersion(
 	result: CountModel,
-	job: ResolvedStudyJob,
+	behaviors: Behaviors,
 	hasWeights: boolean,
 ): AnswerWarning | undefined {
-	if (result.errors !== "model" || (result.kind === "meta_analysis" && result.pooled.length === 0))
-		return undefined;
-	const family = result.kind === "glm" ? result.family : result.model;
+	const { family } = result;
 	const unchecked = (reason: string) => ({
 		code: UNCHECKED,
 		message: `The dispersion was not checked, because ${reason}. The intervals and p-values assume that the counts vary no more than the ${family === "poisson" ? "Poisson" : "binomial"} distribution allows, and are too small otherwise. ${describeRemedy(result)}`,
 	});
 
-	if (!findBehaviors(job).measuresDispersion) {
+	if (!behaviors.measuresDispersion) {
 		const mayBeGrouped = family === "binomial" && hasWeights && result.eventLevel === undefined;
 		if (family !== "poisson" && !mayBeGrouped) return undefined;
 		return unchecked(
@@ -60,8 +53,7 @@ function checkDispersion(
 		);
 	}
 
-	const sites =
-		result.kind === "glm" ? [] : result.sites.flatMap((one) => ("pearson" in one ? [one.pearson!] : []));
+	const sites = (result.sites ?? []).flatMap((one) => ("pearson" in one ? [one.pearson!] : []));
 	const [worst] = sites.filter(isOverdispersed).sort((a, b) => b.dispersion! - a.dispersion!);
 	const found = result.pearson && isOverdispersed(result.pearson) ? result.pearson : worst;
 	if (found) {
@@ -90,7 +82,7 @@ function isOverdispersed({ dispersion, standardError }: Pearson): boolean {
 
 /** Random intercepts have no robust errors, so their remedy is another model. */
 function describeRemedy(result: CountModel): string {
-	const random = result.kind === "glm" ? result.randomIntercepts : undefined;
+	const random = result.randomIntercepts;
 	const robust =
 		'set `errors: robust` (with `althing fit`, `--errors robust`; in R and Python, errors = "robust")';
 	const goal = "For intervals that allow for overdispersion,";
@@ -112,7 +104,7 @@ function formatDispersion(dispersion: number): string {
 
 /** Returns the notes under a model's tables. */
 export function describeDispersion(result: CountModel, { isPrivate, size, nameOf }: Context): string[] {
-	if (isPrivate && result.kind === "glm" && result.family === "poisson")
+	if (isPrivate && result.family === "poisson")
 		return [
 			"A private study does not measure the dispersion. The intervals assume that it is 1, and may be too narrow if the counts vary more. With noise, robust standard errors correct for that only in part.",
 		];
@@ -122,7 +114,7 @@ export function describeDispersion(result: CountModel, { isPrivate, size, nameOf
 	const estimate = `Pearson's dispersion is ${formatDispersion(pearson.dispersion)}`;
 	const allowance =
 		result.errors === "model" ? "The standard errors assume 1." : "The robust errors allow for it.";
-	if (result.kind === "meta_analysis") {
+	if (result.sites) {
 		const sites = result.sites.flatMap((one) => {
 			const dispersion = "pearson" in one ? (one.pearson?.dispersion ?? null) : null;
 			return dispersion === null ? [] : [`${nameOf(one.site)} ${formatDispersion(dispersion)}`];
@@ -138,13 +130,18 @@ export function describeDispersion(result: CountModel, { isPrivate, size, nameOf
 }
 
 /** Keeps only the dispersion itself if the other numbers would restate a size for which a range stands. */
-export function hidePearsonSize(pearson: Pearson, { size }: Context): Partial<Pearson> {
+function hidePearsonSize(pearson: Pearson, { size }: Context): Partial<Pearson> {
 	return size ? { dispersion: pearson.dispersion } : pearson;
 }
 
+/** Returns the field `pearson` for the clients' frames, if it differs from the result's. */
+export function hideDispersionFields({ pearson }: Pick<CountModel, "pearson">, context: Context) {
+	return context.size && pearson ? { pearson: hidePearsonSize(pearson, context) } : {};
+}
+
 /** Returns the tidy rows of a model and of its sites. */
-export function listDispersionRows(result: CountModel, context: Context) {
-	const sites = result.kind === "glm" ? [] : result.sites;
+export function listDispersionRows(result: Pick<CountModel, "pearson" | "sites">, context: Context) {
+	const { sites = [] } = result;
 	return [result, ...sites].flatMap((one) => {
 		if (!("pearson" in one) || one.pearson === undefined) return [];
 		const { dispersion: estimate, statistic, degreesOfFreedom } = hidePearsonSize(one.pearson, context);

@@ -1,41 +1,30 @@
-/** The tables of a regression: its coefficients, and for a propensity model the balance. */
+/** What the sections and the methods sentences of all regressions share. */
 
 import { listText } from "../../../jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
-import type { Coefficient, CoxFit, Propensity } from "../contract/answer.ts";
-import { clusterNotes, clusterTables, countedText } from "../glm/clusterSection.ts";
-import { type Context, levelClause, levelLabel, type SectionBody } from "./context.ts";
-import { describeDispersion } from "./dispersionText.ts";
-import { imputationNotes } from "./imputationText.ts";
-import { countText, decimalsOf, estimateText, fixed, pText, testText } from "./numbers.ts";
-import { hidesDegrees, partText } from "./sizes.ts";
-import { type AnyFit, namedTerm, type TermRow, termLabeler, termRows } from "./termRows.ts";
+import type { ClusterCount, Coefficient, Fit } from "../contract/answer.ts";
+import { SITE } from "../formula/columns.ts";
+import type { Context, SectionBody } from "./context.ts";
+import { imputationMethod, imputationNotes } from "./imputationText.ts";
+import { countText, decimalsOf, estimateText, fixed, pText } from "./numbers.ts";
+import { hidesDegrees } from "./sizes.ts";
+import { namedTerm, type TermRow, termRows } from "./termRows.ts";
 
 export const INTERCEPT = "(Intercept)";
 
-export const ERRORS: Record<AnyFit["errors"], string> = {
+export const ERRORS: Record<Fit["errors"], string> = {
 	model: "model-based standard errors",
 	robust: "robust (sandwich) standard errors",
 	clustered: "robust standard errors clustered by person",
 };
 
-const BASELINES: Record<CoxFit["method"], string> = {
-	stratified: "It is stratified by organization.",
-	common_baseline: "All organizations share one baseline hazard.",
-	piecewise_exponential: "All organizations share one parametric baseline hazard.",
-};
-
-export function errorsText({ errors, errorClusters }: Pick<AnyFit, "errors" | "errorClusters">): string {
+export function errorsText({ errors, errorClusters }: Pick<Fit, "errors" | "errorClusters">): string {
 	if (errorClusters === undefined) return ERRORS[errors];
 	return `cluster-robust standard errors over G = ${countedText(errorClusters)}, with the variance factor G/(G − 1)`;
 }
 
-function baselineText({ method, clusterStrata }: CoxFit): string {
-	return clusterStrata ? `It is stratified by ${countedText(clusterStrata)}.` : BASELINES[method];
-}
-
 /** Such as `Odds ratio`. */
-export function effectName({ ratio }: Pick<AnyFit, "ratio">): string {
+export function effectName({ ratio }: Pick<Fit, "ratio">): string {
 	return ratio === undefined ? "Coefficient" : `${capitalized(ratio)} ratio`;
 }
 
@@ -46,37 +35,42 @@ export function effectText(coefficient: Coefficient): string {
 }
 
 /** Explains the marks of {@link effectText}. */
-export function cautionNotes({ coefficients }: AnyFit): string[] {
+export function cautionNotes({ coefficients }: Fit): string[] {
 	return [...new Set(coefficients.flatMap(({ caution }) => (caution === undefined ? [] : [`† ${caution}`])))];
 }
 
-export function referenceText({ ratio }: AnyFit): string {
+export function referenceText({ ratio }: Fit): string {
 	return `${ratio === undefined ? 0 : 1} (reference)`;
 }
 
-export function fitSection(fit: AnyFit, context: Context): SectionBody {
-	const event = fit.kind === "propensity" ? fit.groups[1]?.group : fit.eventLevel;
-	const eventText = levelClause(event, fit.kind === "propensity" ? "treatment" : "event");
+/** What one kind of regression adds to the section that all share. */
+interface OwnParts {
+	/** Ends the sentence that states the formula. */
+	readonly outcomeClause: string;
+	readonly summary?: readonly string[];
+	readonly tables?: readonly PrintedTable[];
+	/** Notes on how well the model fits. They precede the note on its intervals, and `notes` follow it. */
+	readonly measures: readonly string[];
+	readonly notes?: readonly string[];
+}
+
+export function fitSection(fit: Fit, context: Context, own: OwnParts): SectionBody {
+	const { outcomeClause, summary = [], tables = [], measures, notes = [] } = own;
 	return {
-		summary: [`Model: ${fit.formula}${eventText}.`, ...(fit.kind === "cox" ? [baselineText(fit)] : [])],
-		tables: [
-			coefficientTable(fit, context),
-			...(fit.kind === "glm" ? clusterTables(fit) : []),
-			...(fit.kind === "propensity" ? balanceTables(fit, context) : []),
-		],
+		summary: [`Model: ${fit.formula}${outcomeClause}.`, ...summary],
+		tables: [coefficientTable(fit, context), ...tables],
 		notes: [
 			...cautionNotes(fit),
-			...measuresOf(fit),
-			...(fit.kind === "glm" ? describeDispersion(fit, context) : []),
+			...measures,
 			inferenceNote(fit, context),
-			...(fit.kind === "glm" ? clusterNotes(fit) : []),
+			...notes,
 			...imputationNotes(fit, context),
 			...withheldNotes(fit, context),
 		],
 	};
 }
 
-function coefficientTable(fit: AnyFit, context: Context): PrintedTable {
+export function coefficientTable(fit: Fit, context: Context): PrintedTable {
 	const rows = termRows(fit, context);
 	const hasRatio = fit.ratio !== undefined;
 	const columns = [
@@ -115,52 +109,17 @@ function coefficientTable(fit: AnyFit, context: Context): PrintedTable {
 	};
 }
 
-function balanceTables(fit: Propensity, context: Context): PrintedTable[] {
-	const { groups, balance } = fit;
-	const labelOfTerm = termLabeler(fit, context);
-	const treatment = fit.formula.split("~")[0]!.trim();
-	return [
-		{
-			title: "Treatment groups",
-			columns: ["Group", "Records", "Effective sample size"],
-			rows: groups.map((one) => [
-				levelLabel(treatment, one.group, context),
-				partText(one.records, context),
-				context.size ? partText(one.effectiveRecords, context) : fixed(one.effectiveRecords, 1),
-			]),
-		},
-		{
-			title: "Balance: standardized mean differences, treated minus control",
-			columns: ["Term", "Before weighting", "After weighting"],
-			rows: balance.map(({ term, before, after }) => [labelOfTerm(term), fixed(before, 3), fixed(after, 3)]),
-		},
-	];
-}
-
-function measuresOf(fit: AnyFit): string[] {
-	const glm = fit.kind === "glm" ? fit : undefined;
-	const measures: [string, number | undefined, number][] = [
-		["concordance", fit.kind === "cox" ? fit.concordance : undefined, 3],
-		["deviance", glm?.deviance, 1],
-		["null deviance", glm?.nullDeviance, 1],
-		["residual variance", glm?.family === "gaussian" ? glm.dispersion : undefined, 1],
-		["AIC", glm?.aic, 1],
-		[fit.kind === "cox" ? "log partial likelihood" : "log likelihood", fit.logLikelihood, 1],
-	];
-	const known = measures.flatMap(([name, value, least]) =>
-		value === undefined ? [] : [`${name} ${fixed(value, decimalsOf(value, 3, least))}`],
+/** Returns one sentence with the measures that have a value, or none. */
+export function describeMeasures(
+	measures: readonly [name: string, value: number | undefined, minDecimals: number][],
+): string[] {
+	const known = measures.flatMap(([name, value, minDecimals]) =>
+		value === undefined ? [] : [`${name} ${fixed(value, decimalsOf(value, 3, minDecimals))}`],
 	);
-	const tests = fit.kind === "cox" ? (fit.tests ?? []) : [];
-	return [
-		...(known.length === 0 ? [] : [`${capitalized(known.join("; "))}.`]),
-		...(fit.kind === "cox" && fit.method === "stratified" && fit.concordance === undefined && !fit.imputation
-			? ["There is no concordance: it needs comparable pairs, and every organization's records in memory."]
-			: []),
-		...tests.map((test) => `${capitalized(test.name)} test: ${testText(test)}.`),
-	];
+	return known.length === 0 ? [] : [`${capitalized(known.join("; "))}.`];
 }
 
-function inferenceNote(fit: AnyFit, context: Context): string {
+function inferenceNote(fit: Fit, context: Context): string {
 	const { errorClusters, degreesOfFreedom } = fit;
 	const student =
 		degreesOfFreedom === undefined
@@ -173,14 +132,14 @@ function inferenceNote(fit: AnyFit, context: Context): string {
 	return `Wald intervals and two-sided tests, with ${errorsText(fit)}${errorClusters ? "" : " (SE)"}${student}.${intercept}`;
 }
 
-function hasIntercept({ coefficients }: AnyFit): boolean {
+function hasIntercept({ coefficients }: Fit): boolean {
 	return coefficients[0]?.term === INTERCEPT;
 }
 
 /** Returns a sentence with a leading space, or nothing. */
-export function noInterceptNote(fit: AnyFit): string {
+export function noInterceptNote(fit: Fit): string {
 	if (
-		fit.kind === "cox" ||
+		fit.ratio === "hazard" ||
 		"siteStrata" in fit ||
 		fit.clusterStrata ||
 		fit.ratio === undefined ||
@@ -190,10 +149,36 @@ export function noInterceptNote(fit: AnyFit): string {
 	return ` The model has no intercept, so each level of a factor without a reference gives its baseline ${fit.ratio}, not a ratio.`;
 }
 
-function withheldNotes({ coefficients }: AnyFit, context: Context): string[] {
+function withheldNotes({ coefficients }: Fit, context: Context): string[] {
 	const withheld = coefficients.filter((one) => one.withheld !== undefined);
 	return [...Map.groupBy(withheld, (one) => one.withheld)].map(
 		([reason, group]) =>
 			`No interval for ${listText(group.map(({ term }) => namedTerm(term, context)))}: ${reason}`,
 	);
+}
+
+/** Such as `54 clusters (hospital)`. */
+export function countedText({ column, clusters }: ClusterCount): string {
+	return `${countText(clusters)} ${column === SITE ? "organizations" : `clusters (${column})`}`;
+}
+
+export function horizonText({ spec: { horizon } }: Context): string {
+	return horizon === undefined ? "" : `, with follow-up censored at ${horizon}`;
+}
+
+/** Ends a methods sentence about a fit, with a leading comma. */
+export function fitText(
+	fit: Pick<Fit, "errors" | "errorClusters" | "imputation">,
+	{ spec, hasPropensityWeights }: Context,
+): string {
+	const { weights, offset, ridge } = spec;
+	const weighted = hasPropensityWeights
+		? `the propensity weights "${weights}" (treated as known)`
+		: `the weights in ${weights}`;
+	return `, with ${listText([
+		...(weights === undefined ? [] : [weighted]),
+		...(offset === undefined ? [] : [`the offset ${offset}`]),
+		...(ridge ? [`a ridge penalty of ${ridge}`] : []),
+		`Wald intervals from ${errorsText(fit)}${fit.errorClusters ? " and Student's t with G − 1 degrees of freedom" : ""}`,
+	])}${imputationMethod(fit, spec)}`;
 }

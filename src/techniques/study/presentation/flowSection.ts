@@ -107,7 +107,7 @@ function droppedOf(result: AnalysisResult, context: Context, nameOf: (subject: s
 	return (result.flow?.dropped ?? []).map((step, at) => {
 		const texts = step.reasons.map(({ cause, subject = "" }) => CAUSES[cause](nameOf(subject)));
 		const isAtSites = isAtExcludedSites(step);
-		const bound = boundOnExcluded(result, step, context);
+		const bound = boundOnExcluded(step, context);
 		if (!bound && !isFewDropped(step, context))
 			return {
 				isAtSites,

@@ -1,9 +1,9 @@
 /** The totals of an analysis that a reader could subtract from another's. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
-import type { AnalysisResult, CohortFlow, TableOne, TableOneRow } from "../contract/answer.ts";
+import type { CohortFlow } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import { exactly, minus, plus, type Range } from "./ranges.ts";
+import type { Range } from "../contract/printedCounts.ts";
+import { exactly, plus } from "./ranges.ts";
 import { boundOnExcluded, isFewDropped, type Rules } from "./smallCells.ts";
 
 /** The records that remain after some steps of a cohort flow. */
@@ -27,7 +27,6 @@ export function areNested({ conditions: one }: Total, { conditions: other }: Tot
  * @param cohort its size, or NaN if no analysis has it
  */
 export function flowTotals(
-	result: AnalysisResult,
 	flow: CohortFlow,
 	{ where = [] }: AnalysisSpec,
 	{ cohort, ...rules }: Rules & { readonly cohort: number },
@@ -47,7 +46,7 @@ export function flowTotals(
 	}
 
 	for (const step of flow.dropped) {
-		const bound = boundOnExcluded(result, step, rules);
+		const bound = boundOnExcluded(step, rules);
 		last = {
 			records: last.records - step.records,
 			conditions: last.conditions,
@@ -68,58 +67,6 @@ function comparedParts(condition: string): string[] {
 		.split(" and ");
 }
 
-function fewRecords({ setting: { hasPersons, smallestCell } }: Rules): Range {
+export function fewRecords({ setting: { hasPersons, smallestCell } }: Rules): Range {
 	return { low: 1, high: hasPersons ? Number.POSITIVE_INFINITY : smallestCell - 1 };
-}
-
-/** Returns, for each column, what a Table 1 shows of the number of records that have a value. */
-export function presentValues({ records, rows }: TableOne, rules: Rules): { column: string; range: Range }[] {
-	return rows.flatMap((row) => {
-		if (row.kind === "withheld") return [];
-		const { column, overall, groups } = row;
-		const missing = (overall.missing === null && groups.length > 0 ? groups : [overall]).map((one) => {
-			if (one.missing !== null) return exactly(one.missing);
-			return one.hasFewMissing ? fewRecords(rules) : { low: 0, high: Number.POSITIVE_INFINITY };
-		});
-		return { column, range: missing.reduce(minus, exactly(records)) };
-	});
-}
-
-export interface EventTotal {
-	readonly column: string;
-	/** Present in a Table 1. */
-	readonly level?: string;
-	readonly count: number;
-}
-
-/** Returns the events of all groups together, by cause. Any level in a Table 1 may be another analysis's event. */
-export function eventTotals(result: AnalysisResult): EventTotal[] {
-	if (result.kind === "table_one")
-		return [
-			...result.rows.flatMap(levelTotals),
-			...result.groups.map(({ group, records }) => ({ column: result.by!, level: group, count: records })),
-		];
-	if ("event" in result)
-		return ("causes" in result ? result.causes : [result]).map(({ curves }) => ({
-			column: firstName(result.event),
-			count: sumOf(curves.map(({ events }) => events)),
-		}));
-	if (!("events" in result) || result.events === undefined) return [];
-
-	const response = result.formula.split("~")[0]!.replace(/\bc\(.*\)/, "");
-	return [{ column: firstName(response.split(",").at(-1)!), count: result.events }];
-}
-
-function levelTotals(row: TableOneRow): EventTotal[] {
-	if (row.kind !== "category") return [];
-	return row.overall.levels.flatMap(({ level, count, withMissing }) => {
-		const shown = withMissing?.count ?? count;
-		return shown === null ? [] : { column: row.column, level, count: shown };
-	});
-}
-
-/** Returns the column of an event such as `status == 2`. */
-function firstName(event: string): string {
-	const [, quoted, plain] = /`([^`]+)`|([\p{L}\p{N}_.]+)(?![\p{L}\p{N}_.(])/u.exec(event) ?? [];
-	return quoted ?? plain ?? event;
 }

@@ -1,18 +1,13 @@
-/** The counts of single groups and sites, under keys by which those of two analyses can be matched. */
-import type { AnalysisResult } from "../contract/answer.ts";
-import { SITE } from "../formula/columns.ts";
-import { eventTotals } from "./flowTotals.ts";
+/** The counts of events, groups and sites, under keys by which those of two analyses can be matched. */
+
+import { sumOf } from "../../../statistics/sumOf.ts";
+import type { AnalysisResult, Curve, CurveAnalysis } from "../contract/answer.ts";
+import type { EventTotal, PrintedCounts } from "../contract/printedCounts.ts";
+import type { Rules } from "./smallCells.ts";
 
 export interface KeyedCount {
 	readonly key: string;
 	readonly count: number;
-}
-
-interface Group {
-	readonly by: string | undefined;
-	readonly group: string;
-	readonly records: number;
-	readonly events?: number;
 }
 
 function keyed(count: number | undefined, ...key: (string | undefined)[]): KeyedCount[] {
@@ -20,42 +15,58 @@ function keyed(count: number | undefined, ...key: (string | undefined)[]): Keyed
 }
 
 /** Returns the persons, and the records of each group, site or level. */
-export function groupSizes(result: AnalysisResult): KeyedCount[] {
-	const sizes =
-		result.kind === "table_one"
-			? eventTotals(result).flatMap(({ column, level, count }) => keyed(count, column, level))
-			: listGroups(result).flatMap(({ by, group, records }) => keyed(records, by, group));
-	return [...keyed(result.persons, "persons"), ...sizes];
+export function groupSizes({ persons }: AnalysisResult, { groups }: PrintedCounts): KeyedCount[] {
+	return [
+		...keyed(persons, "persons"),
+		...groups.flatMap(({ by, group, records }) => keyed(records, by, group)),
+	];
 }
 
-/** Returns the events of each group or site. A Table 1 does not know which level is the event, so it gives all. */
-export function groupEvents(result: AnalysisResult): KeyedCount[] {
-	if (result.kind !== "table_one") {
-		const column = eventTotals(result)[0]?.column;
-		return listGroups(result).flatMap(({ by, group, events }) => keyed(events, by, group, column));
-	}
-
-	const categories = result.rows.filter((row) => row.kind === "category");
-	return result.groups.flatMap(({ group }, at) =>
-		categories.flatMap(({ column, groups }) =>
-			groups[at]!.levels.flatMap(({ count, withMissing }) =>
-				keyed(count ?? withMissing?.count, result.by, group, column),
-			),
-		),
-	);
+/** Returns the events of each group or site. A table of columns does not know which level is the event, so it gives all. */
+export function groupEvents({ groups, events: totals, cells }: PrintedCounts): KeyedCount[] {
+	return [
+		...groups.flatMap(({ by, group, events }) => keyed(events, by, group, totals[0]?.column)),
+		...(cells?.levels ?? []).flatMap(({ by, group, column, count }) => keyed(count, by, group, column)),
+	];
 }
 
-function listGroups(result: AnalysisResult): Group[] {
-	if (result.kind === "propensity")
-		return result.groups.map((one) => ({ ...one, by: result.formula.split("~")[0]!.trim() }));
-	if (result.kind === "meta_analysis")
-		return result.sites.flatMap((one) => ("records" in one ? { ...one, by: SITE, group: one.site } : []));
-	if (result.kind === "validation")
-		return result.sites.flatMap(({ site, performance }) =>
-			performance ? { ...performance, by: SITE, group: site } : [],
-		);
-	if (!("event" in result) || result.by === undefined) return [];
+/** Returns a model's events, if its result counts them. */
+export function listModelEvents({
+	formula,
+	events,
+}: {
+	readonly formula: string;
+	readonly events?: number;
+}): EventTotal[] {
+	if (events === undefined) return [];
+	const response = formula.split("~")[0]!.replace(/\bc\(.*\)/, "");
+	return [{ column: firstName(response.split(",").at(-1)!), count: events }];
+}
 
-	const curves = "causes" in result ? result.causes.flatMap((one) => one.curves) : result.curves;
-	return curves.map((curve) => ({ ...curve, by: result.by }));
+/** @param causes for each cause of the event, the curves of all groups */
+export function listCurveCounts(
+	{ event, by }: CurveAnalysis,
+	causes: readonly (readonly Curve[])[],
+): PrintedCounts {
+	return {
+		groups: by === undefined ? [] : causes.flat().map((curve) => ({ ...curve, by })),
+		events: causes.map((curves) => ({
+			column: firstName(event),
+			count: sumOf(curves.map(({ events }) => events)),
+		})),
+	};
+}
+
+/** Returns the field `groups` without its sizes, if a range stands for their total. */
+export function hideGroupSizes(
+	{ groups }: { readonly groups: readonly { readonly group: string }[] },
+	{ size }: Rules,
+) {
+	return size ? { groups: groups.map(({ group }) => ({ group, records: null })) } : {};
+}
+
+/** Returns the column of an event such as `status == 2`. */
+function firstName(event: string): string {
+	const [, quoted, plain] = /`([^`]+)`|([\p{L}\p{N}_.]+)(?![\p{L}\p{N}_.(])/u.exec(event) ?? [];
+	return quoted ?? plain ?? event;
 }

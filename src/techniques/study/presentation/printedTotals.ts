@@ -2,22 +2,17 @@
  * Keeps the totals of a study's analyses from differing by a small cell. The analyses take turns, and a total becomes a
  * range if it is close to one that is already printed. Ranges are made of printed counts only.
  */
-import type { AnalysisAnswer, AnalysisResult, TableOne } from "../contract/answer.ts";
+import type { AnalysisAnswer, AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import {
-	areNested,
-	type EventTotal,
-	eventTotals,
-	flowTotals,
-	presentValues,
-	type Total,
-} from "./flowTotals.ts";
+import type { Bounds, CellCounts, EventTotal, PrintedCounts, Range } from "../contract/printedCounts.ts";
+import { areNested, flowTotals, type Total } from "./flowTotals.ts";
 import { groupEvents, groupSizes, type KeyedCount } from "./groupCounts.ts";
-import { exactly, minus, plus, type Range, rangeBeside, rangeText } from "./ranges.ts";
-import { type Bounds, HIDDEN, isAtExcludedSites, type Rules, shownEvents } from "./smallCells.ts";
+import { exactly, minus, plus, rangeBeside, rangeText } from "./ranges.ts";
+import { HIDDEN, isAtExcludedSites, type Rules, shownEvents } from "./smallCells.ts";
 
 interface Flow {
 	readonly result: AnalysisResult;
+	readonly counts: PrintedCounts;
 	readonly totals: readonly Total[];
 	/** The index of the total after the exclusions. */
 	readonly selectedAt: number;
@@ -30,19 +25,26 @@ interface Shown extends Range {
 
 /**
  * Returns what stands for the exact counts of each analysis.
+ * @param printedCounts those of each analysis that has a result
  * @param earlier the analyses of an earlier report, which keep what it printed
  */
 export function boundTotals(
 	answers: readonly AnalysisAnswer[],
 	specs: readonly AnalysisSpec[],
+	printedCounts: readonly (PrintedCounts | undefined)[],
 	earlier: readonly number[],
 	rules: Rules,
 ): Bounds[] {
 	const cohort = answers.flatMap((one) => ("flow" in one ? (one.flow?.records ?? []) : []))[0] ?? Number.NaN;
 	const flows = answers.map((result, at): Flow | undefined => {
 		if ("refused" in result || result.flow === undefined) return undefined;
-		const totals = flowTotals(result, result.flow, specs[at]!, { ...rules, cohort });
-		return { result, totals, selectedAt: result.flow.exclusions.length };
+		const counts = printedCounts[at]!;
+		const totals = flowTotals(result.flow, specs[at]!, {
+			...rules,
+			cohort,
+			externalRecords: counts.externalRecords,
+		});
+		return { result, counts, totals, selectedAt: result.flow.exclusions.length };
 	});
 
 	const printed = new PrintedTotals(rules);
@@ -58,8 +60,8 @@ export function boundTotals(
 }
 
 /** A Table 1 goes first, because all its cells must be rounded with its size. */
-function turnOf({ result, totals }: Flow): number {
-	return (result.kind === "table_one" ? 0 : 2) + Number(totals.some(({ hiddenStep }) => hiddenStep));
+function turnOf({ counts, totals }: Flow): number {
+	return (counts.cells ? 0 : 2) + Number(totals.some(({ hiddenStep }) => hiddenStep));
 }
 
 function inexact(range: Range): Shown {
@@ -78,10 +80,10 @@ class PrintedTotals {
 	}
 
 	add(flow: Flow, hasSubgroups: boolean): Bounds {
-		const { result, totals, selectedAt } = flow;
+		const { result, counts, totals, selectedAt } = flow;
+		const { cells } = counts;
 		// What one subgroup excludes may be what another selects, so their totals cannot be kept back.
-		const isSubgroup =
-			hasSubgroups && result.kind !== "table_one" && selectedAt > 0 && !totals[1]!.hiddenStep;
+		const isSubgroup = hasSubgroups && !cells && selectedAt > 0 && !totals[1]!.hiddenStep;
 		const hasExact = totals.some((total) => this.#exactBeside(total).includes(total.records));
 		const shown = hasExact || isSubgroup ? this.#countDown(totals) : this.#countUp(totals);
 		this.#totals.push(...totals.map((total, at) => ({ total, shown: shown[at]! })));
@@ -89,17 +91,17 @@ class PrintedTotals {
 		const [total, analyzed] = [totals.at(-1)!, shown.at(-1)!];
 		const isRounded =
 			analyzed.unknown !== undefined ||
-			this.#tellsGroup(groupSizes(result), total) ||
-			(result.kind === "table_one" &&
-				(this.#tellsMissing(result, total) ||
-					this.#tellsEvents(result, total) ||
-					this.#tellsGroup(groupEvents(result), total)));
-		if (!isRounded) this.#addGroups(groupSizes(result), total);
-		if (!isRounded && result.kind === "table_one") this.#addTable(result, total);
+			this.#tellsGroup(groupSizes(result, counts), total) ||
+			(cells !== undefined &&
+				(this.#tellsMissing(cells, total) ||
+					this.#tellsEvents(counts.events, total) ||
+					this.#tellsGroup(groupEvents(counts), total)));
+		if (!isRounded) this.#addGroups(groupSizes(result, counts), total);
+		if (!isRounded && cells) this.#addTable(counts, cells, total);
 
 		return {
 			size: isRounded ? rangeText(analyzed) : undefined,
-			events: result.kind === "table_one" ? undefined : this.#addEvents(result, total),
+			events: cells ? undefined : this.#addEvents(counts, total),
 			flowTexts: this.#flowTexts(flow, shown),
 		};
 	}
@@ -117,14 +119,14 @@ class PrintedTotals {
 		});
 	}
 
-	#addTable(result: TableOne, total: Total): void {
-		this.#addGroups(groupEvents(result), total);
-		this.#present.push(...presentValues(result, this.#rules).map((one) => ({ total, ...one })));
-		this.#events.push(...eventTotals(result).map((one) => ({ total, ...one })));
+	#addTable(counts: PrintedCounts, cells: CellCounts, total: Total): void {
+		this.#addGroups(groupEvents(counts), total);
+		this.#present.push(...cells.present.map((one) => ({ total, ...one })));
+		this.#events.push(...counts.events.map((one) => ({ total, ...one })));
 	}
 
 	/** Whether a few missing values would follow from a Table 1 and another, or from a fit that was printed earlier. */
-	#tellsMissing(table: TableOne, own: Total): boolean {
+	#tellsMissing({ present }: CellCounts, own: Total): boolean {
 		const { smallestCell } = this.#rules.setting;
 		const fills = (count: Range, { low, high }: Range) =>
 			count.low === count.high &&
@@ -133,7 +135,7 @@ class PrintedTotals {
 			low <= count.low &&
 			count.low <= high;
 
-		return presentValues(table, this.#rules).some(({ column, range }) => {
+		return present.some(({ column, range }) => {
 			const others = [
 				...this.#present.filter((one) => one.column === column),
 				...this.#totals.flatMap(({ total, shown }) =>
@@ -147,8 +149,7 @@ class PrintedTotals {
 	}
 
 	/** Whether a level of a Table 1 is close to events that were printed earlier. */
-	#tellsEvents(table: TableOne, own: Total): boolean {
-		const levels = eventTotals(table);
+	#tellsEvents(levels: readonly EventTotal[], own: Total): boolean {
 		return this.#events.some(({ total, column, level, count }) => {
 			const counts = levels.flatMap((one) => (one.column === column ? one.count : []));
 			return (
@@ -226,8 +227,8 @@ class PrintedTotals {
 	}
 
 	/** Returns what stands for the events, if they or those of a group are close to printed ones. */
-	#addEvents(result: AnalysisResult, own: Total): string | undefined {
-		const events = eventTotals(result).filter(({ count }) =>
+	#addEvents(counts: PrintedCounts, own: Total): string | undefined {
+		const events = counts.events.filter(({ count }) =>
 			shownEvents({ records: own.records, events: count }, this.#rules),
 		);
 		const [range] = events.flatMap(({ column, count }) => {
@@ -243,10 +244,10 @@ class PrintedTotals {
 		if (range) return events.length === 1 ? rangeText(range) : HIDDEN;
 
 		this.#events.push(...events.map((one) => ({ total: own, ...one })));
-		if (this.#tellsGroup(groupEvents(result), own))
+		if (this.#tellsGroup(groupEvents(counts), own))
 			return events.length === 1 ? rangeText(exactly(events[0]!.count)) : HIDDEN;
 
-		this.#addGroups(groupEvents(result), own);
+		this.#addGroups(groupEvents(counts), own);
 		return undefined;
 	}
 

@@ -1,12 +1,8 @@
 /** What a reader may know of a count. */
+
+import type { Range } from "../contract/printedCounts.ts";
 import { countText } from "./numbers.ts";
 import { HIDDEN } from "./smallCells.ts";
-
-/** Both ends are included. One is infinite if a few persons, who may have any number of records, are left out. */
-export interface Range {
-	readonly low: number;
-	readonly high: number;
-}
 
 export function exactly(count: number): Range {
 	return { low: count, high: count };

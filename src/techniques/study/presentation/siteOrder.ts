@@ -1,51 +1,48 @@
 /** An answer lists organizations by their peer ids, which look random. People see them by name. */
-import type { AnalysisAnswer, Coefficient } from "../contract/answer.ts";
+
+import type { Coefficient, Fit } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import type { Context } from "./context.ts";
 
 const NAMES = new Intl.Collator("en", { numeric: true });
 const SITE_LEVEL = /(?<=(?:^|:)site\(\))[^:]+/;
 
-export function inOrderOfNames(answer: AnalysisAnswer, { nameOf }: Context): AnalysisAnswer {
-	if ("refused" in answer) return answer;
-	const sorted = <One>(all: readonly One[], peerOf: (one: One, at: number) => string) =>
-		[...all.entries()]
-			.sort(([i, a], [j, b]) => NAMES.compare(nameOf(peerOf(a, i)), nameOf(peerOf(b, j))))
-			.map(([, one]) => one);
-	const bySite = <One extends { site: string }>(all: readonly One[]) => sorted(all, ({ site }) => site);
-	const byGroup = <One extends { group: string }>(all: readonly One[]) => sorted(all, ({ group }) => group);
+export function sortByName<One>(
+	all: readonly One[],
+	peerOf: (one: One, at: number) => string,
+	{ nameOf }: Context,
+): One[] {
+	return [...all.entries()]
+		.sort(([i, a], [j, b]) => NAMES.compare(nameOf(peerOf(a, i)), nameOf(peerOf(b, j))))
+		.map(([, one]) => one);
+}
 
-	if (answer.kind === "validation") return { ...answer, sites: bySite(answer.sites) };
-	if (answer.kind === "meta_analysis") {
-		const pooled = answer.pooled.map((term) => ({ ...term, sites: bySite(term.sites) }));
-		return { ...answer, sites: bySite(answer.sites), pooled };
-	}
-	if ("coefficients" in answer) {
-		// The coefficients of one term of the formula differ only in their sites, and exchange places.
-		const termOf = ({ term }: Coefficient) => term.replace(SITE_LEVEL, "");
-		const ofSites = answer.coefficients.filter(({ term }) => SITE_LEVEL.test(term));
-		const ofTerm = Map.groupBy(
-			sorted(ofSites, ({ term }) => SITE_LEVEL.exec(term)![0]),
-			termOf,
-		);
-		const order = answer.coefficients.map((one) =>
-			answer.coefficients.indexOf(ofTerm.get(termOf(one))?.shift() ?? one),
-		);
-		return {
-			...answer,
-			coefficients: order.map((j) => answer.coefficients[j]!),
-			covariance: order.map((j) => order.map((k) => answer.covariance[j]![k]!)),
-		};
-	}
-	if (!("by" in answer) || answer.by !== SITE) return answer;
-	if (answer.kind === "kaplan_meier") return { ...answer, curves: byGroup(answer.curves) };
-	if (answer.kind === "cumulative_incidence")
-		return { ...answer, causes: answer.causes.map((cause) => ({ ...cause, curves: byGroup(cause.curves) })) };
+export function sortBySite<One extends { site: string }>(all: readonly One[], context: Context): One[] {
+	return sortByName(all, ({ site }) => site, context);
+}
 
-	const rows = answer.rows.map((row) =>
-		"groups" in row
-			? { ...row, groups: sorted<object>(row.groups, (_, at) => answer.groups[at]!.group) }
-			: row,
+/** Only the groups of `site()` are organizations, so others keep their order. */
+export function sortGroups<One extends { group: string }>(
+	all: readonly One[],
+	by: string | undefined,
+	context: Context,
+): readonly One[] {
+	return by === SITE ? sortByName(all, ({ group }) => group, context) : all;
+}
+
+/** The coefficients of one term of the formula differ only in their sites, and exchange places. */
+export function sortSiteCoefficients<Result extends Fit>(fit: Result, context: Context): Result {
+	const { coefficients, covariance } = fit;
+	const termOf = ({ term }: Coefficient) => term.replace(SITE_LEVEL, "");
+	const ofSites = coefficients.filter(({ term }) => SITE_LEVEL.test(term));
+	const ofTerm = Map.groupBy(
+		sortByName(ofSites, ({ term }) => SITE_LEVEL.exec(term)![0], context),
+		termOf,
 	);
-	return { ...answer, groups: byGroup(answer.groups), rows: rows as typeof answer.rows };
+	const order = coefficients.map((one) => coefficients.indexOf(ofTerm.get(termOf(one))?.shift() ?? one));
+	return {
+		...fit,
+		coefficients: order.map((j) => coefficients[j]!),
+		covariance: order.map((j) => order.map((k) => covariance[j]![k]!)),
+	};
 }

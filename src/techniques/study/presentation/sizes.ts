@@ -1,5 +1,5 @@
 /** Rounds or removes what would restate a size for which a range stands (printedTotals.ts). */
-import type { AnalysisAnswer } from "../contract/answer.ts";
+import type { AnalysisAnswer, Fit } from "../contract/answer.ts";
 import { countText } from "./numbers.ts";
 import type { Rules } from "./smallCells.ts";
 
@@ -18,15 +18,7 @@ export function sizeNotes({ size, flowTexts, events }: Rules): string[] {
 		: [];
 }
 
-/** Removes what restates a bounded size: a linear model's sums of squares, beside its residual variance. */
-export function withoutSize(answer: AnalysisAnswer, { size }: Rules): AnalysisAnswer {
-	if (!size || "refused" in answer) return answer;
-	if (answer.kind !== "glm" || answer.family !== "gaussian") return answer;
-	const { deviance: _, nullDeviance: __, ...fit } = answer;
-	return fit;
-}
-
 /** Whether the degrees of freedom of t and F would restate a bounded size. Those of clusters do not. */
-export function hidesDegrees(answer: AnalysisAnswer, { size }: Rules): boolean {
+export function hidesDegrees(answer: AnalysisAnswer | Fit, { size }: Rules): boolean {
 	return size !== undefined && !("errorClusters" in answer);
 }

@@ -1,8 +1,8 @@
 /** Decides which of an exact answer's counts are not printed. The answer itself keeps them. */
 
 import { sumOf } from "../../../statistics/sumOf.ts";
-import type { AnalysisResult, CohortFlow, CumulativeIncidence, SiteCounts } from "../contract/answer.ts";
-import type { StudySetting } from "../contract/table.ts";
+import type { AnalysisResult, CohortFlow, SiteCounts } from "../contract/answer.ts";
+import type { Rules } from "../contract/printedCounts.ts";
 import { isSmall } from "../regression/smallCounts.ts";
 import { countText } from "./numbers.ts";
 
@@ -10,36 +10,7 @@ export const HIDDEN = "*";
 
 type DroppedStep = CohortFlow["dropped"][number];
 
-/** The ranges that stand for counts from which another analysis's could be subtracted. An exact count has none. */
-export interface Bounds {
-	/** For the analyzed records, whose parts are then rounded. It is a single value if only they need hiding. */
-	readonly size?: string | undefined;
-	/** Likewise for all events, whose parts are then hidden. */
-	readonly events?: string | undefined;
-	readonly flowTexts?: FlowTexts | undefined;
-}
-
-interface FlowTexts {
-	readonly cohort: string;
-	readonly selected: string;
-	/** These two are in the order of the flow's steps. */
-	readonly exclusions: readonly (string | undefined)[];
-	readonly dropped: readonly (string | undefined)[];
-	/** For the result's `dropped`. */
-	readonly incomplete: string | undefined;
-}
-
-export interface Rules extends Bounds {
-	readonly setting: StudySetting;
-	/** Noisy counts need no hiding. */
-	readonly isPrivate: boolean;
-	/** Whether the study has other analyses, which may print the events of all groups together. */
-	readonly hasOthers?: boolean;
-	/** The categories of which a Table 1 of the study hides a cell, or may do so later. */
-	readonly hiddenColumns?: readonly string[];
-	/** Likewise, the columns whose number of missing values it hides. */
-	readonly hiddenMissing?: readonly string[];
-}
+export type { Rules };
 
 export function isFew(count: number, { setting, isPrivate }: Rules): boolean {
 	return !isPrivate && isSmall(count, setting.smallestCell);
@@ -63,7 +34,7 @@ export function hiddenNotes(rows: readonly (readonly string[])[], { setting }: R
 }
 
 /** Returns null for the small parts of a printed total, and for others until the total less the shown parts is not small. */
-function shownParts(total: number, parts: readonly number[], rules: Rules): (number | null)[] {
+export function shownParts(total: number, parts: readonly number[], rules: Rules): (number | null)[] {
 	const isTelling = (rest: number) => isFew(rest, rules) || (rest === 0 && rules.size !== undefined);
 	const shown = parts.map((count) => (isFew(count, rules) ? null : count));
 	for (const at of [...parts.keys()].sort((a, b) => parts[a]! - parts[b]!))
@@ -93,29 +64,6 @@ export function shownGroupEvents(
 	return isTelling ? null : shownEvents(own, rules);
 }
 
-/** Returns one group's events by cause. Beside other analyses, a cause is hidden in all groups or in none. */
-export function shownCauses(
-	{ causes, event }: CumulativeIncidence,
-	group: number,
-	rules: Rules,
-): (number | null)[] {
-	if (rules.events) return causes.map(() => null);
-	const groups = causes[0]!.curves.map((_, at) => causesOf(causes, at, rules));
-	if (!rules.hasOthers) return groups[group]!;
-	// Two tables that hide different cells would fill each other's gaps.
-	if (rules.hiddenColumns?.includes(event) && groups.flat().includes(null)) return causes.map(() => null);
-	return groups[group]!.map((count, at) => (groups.some((one) => one[at] === null) ? null : count));
-}
-
-function causesOf(causes: CumulativeIncidence["causes"], group: number, rules: Rules): (number | null)[] {
-	const own = causes.map(({ curves }) => curves[group]!);
-	return shownParts(
-		own[0]!.records,
-		own.map(({ events }) => events),
-		rules,
-	);
-}
-
 export function isAtExcludedSites({ reasons }: DroppedStep): boolean {
 	return reasons[0]!.cause === "excluded_site";
 }
@@ -125,13 +73,12 @@ export function isFewDropped(step: DroppedStep, rules: Rules): boolean {
 }
 
 /**
- * A validation prints the records of its external sites. Returns their total if it must stand for the step's records
+ * An analysis may print the records of some excluded sites. Returns their total if it must stand for the step's records
  * as a lower bound, because the rest are few, or may be a few persons'.
  */
-export function boundOnExcluded(result: AnalysisResult, step: DroppedStep, rules: Rules): number | undefined {
-	if (result.kind !== "validation" || !isAtExcludedSites(step)) return undefined;
-	const excluded = step.records;
-	const printed = sumOf(result.sites.map((one) => ("excluded" in one ? (one.performance?.records ?? 0) : 0)));
+export function boundOnExcluded(step: DroppedStep, rules: Rules): number | undefined {
+	if (!isAtExcludedSites(step)) return undefined;
+	const [excluded, printed] = [step.records, rules.externalRecords ?? 0];
 	const isTelling = rules.setting.hasPersons ? excluded > printed : isFew(excluded - printed, rules);
 	return printed > 0 && isTelling ? printed : undefined;
 }

@@ -2,13 +2,13 @@
 import type { Figure } from "../../../charts/figure.ts";
 import { splinePlot } from "../../../charts/splinePlot.ts";
 import { capitalized } from "../../../jobs/results/presentation.ts";
+import type { Fit } from "../contract/answer.ts";
 import { type Context, labelOf, withUnit } from "./context.ts";
 import { effectName } from "./fitSection.ts";
 import { pStatement } from "./numbers.ts";
-import type { AnyFit } from "./termRows.ts";
 import { isDate, valueText } from "./termSection.ts";
 
-export function splineFigures(fit: AnyFit, context: Context): Figure[] {
+export function splineFigures(fit: Fit, context: Context): Figure[] {
 	const { ratio, terms = [], splines = [] } = fit;
 	const effect = ratio === undefined ? "Difference" : effectName(fit);
 	return splines.flatMap((spline) => {
@@ -42,6 +42,6 @@ export function splineFigures(fit: AnyFit, context: Context): Figure[] {
 }
 
 /** Whether a coefficient is that of one function of a spline's basis, which a forest plot leaves out. */
-export function isOfSpline(coefficient: string, { splines = [] }: Pick<AnyFit, "splines">): boolean {
+export function isOfSpline(coefficient: string, { splines = [] }: Pick<Fit, "splines">): boolean {
 	return splines.some(({ term }) => coefficient.includes(term));
 }

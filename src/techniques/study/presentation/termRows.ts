@@ -1,14 +1,13 @@
 /** Arranges a fit's coefficients for tables and forest plots: the levels of a factor under its name, the reference first. */
-import type { Coefficient, CoxFit, GlmFit, HypothesisTest, Propensity } from "../contract/answer.ts";
+import type { Coefficient, Fit, HypothesisTest } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import { quotedName } from "../formula/syntax.ts";
 import type { DesignFactor } from "../formula/types.ts";
 import { formulaOfTerms } from "../mixed/clusterTerm.ts";
+import { isSurvival } from "../siteFits/siteModel.ts";
 import { type Context, groupText, labelOf, levelLabel } from "./context.ts";
 import { jointTerms } from "./termSection.ts";
-
-export type AnyFit = GlmFit | CoxFit | Propensity;
 
 export type TermRow = { readonly label: string } & (
 	| { readonly kind: "factor" | "reference"; readonly joint?: HypothesisTest | undefined }
@@ -23,16 +22,16 @@ export function namedTerm(term: string, { nameOf }: Pick<Context, "nameOf">): st
 	return term.replace(PEER_ID, (peer) => nameOf(peer));
 }
 
-function designOfFit({ kind, formula }: Pick<AnyFit, "kind" | "formula">, { setting, spec }: Context) {
-	return designOf(formulaOfTerms({ kind, formula }), setting, {
-		survival: kind === "cox",
-		reference: spec.reference,
+function designOfFit({ formula }: Pick<Fit, "formula">, context: Context) {
+	return designOf(formulaOfTerms(formula, context), context.setting, {
+		survival: isSurvival(formula),
+		reference: context.spec.reference,
 	});
 }
 
 /** Returns a function from a term to its label, such as `Age × Sex: Female` for `age:sexf`. */
 export function termLabeler(
-	fit: Pick<AnyFit, "kind" | "formula" | "splines">,
+	fit: Pick<Fit, "formula" | "splines">,
 	context: Context,
 ): (term: string) => string {
 	const parts = new Map<string, string>();
@@ -71,7 +70,7 @@ function columnIn({ name }: DesignFactor, { setting }: Context): string {
 	return setting.columns.find((column) => quotedName(column.name) === written)?.name ?? name;
 }
 
-export function termRows(fit: AnyFit, context: Context): TermRow[] {
+export function termRows(fit: Fit, context: Context): TermRow[] {
 	const design = designOfFit(fit, context);
 	const labelOfTerm = termLabeler(fit, context);
 	// A numeric column can have the name of a reference level's term, such as `stage1`.
@@ -114,7 +113,7 @@ function isLevelOf({ name, levels }: DesignFactor, term: string): boolean {
 function referenceOf(
 	{ name, levels }: DesignFactor,
 	contained: string,
-	{ references }: AnyFit,
+	{ references }: Fit,
 ): string | undefined {
 	const own =
 		references.find(({ column }) => column === name) ??

@@ -8,49 +8,23 @@ import {
 	type ResultView,
 } from "../../../jobs/results/presentation.ts";
 import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
-import { type AnalysisAnswer, type AnalysisResult, HELD, type StudyAnswer } from "../contract/answer.ts";
-import { incidenceSection } from "../cumulativeIncidence/section.ts";
+import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
 import { studyDisclosure } from "../disclosure.ts";
 import { analysesText } from "../held/studyPart.ts";
+import { kindOf } from "../job/analyses.ts";
 import { analysisText, analysisTitle } from "../job/analysisText.ts";
-import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
-import { survivalSection } from "../kaplanMeier/section.ts";
-import { metaAnalysisSection } from "../metaAnalysis/section.ts";
-import { type Context, contextsOf, countsText, type SectionBody } from "../presentation/context.ts";
-import { addDispersionWarnings } from "../presentation/dispersionText.ts";
-import { fitSection } from "../presentation/fitSection.ts";
+import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { type Context, countsText } from "../presentation/context.ts";
 import { flowTables, repeatedFlows, selectionSentences, selectionText } from "../presentation/flowSection.ts";
 import { storedImputationWarnings } from "../presentation/imputationText.ts";
-import { inOrderOfNames } from "../presentation/siteOrder.ts";
-import { sizeNotes, withoutSize } from "../presentation/sizes.ts";
+import { sizeNotes } from "../presentation/sizes.ts";
 import { namedTerm } from "../presentation/termRows.ts";
 import { termNotes, termTables } from "../presentation/termSection.ts";
-import { tableOneSection } from "../tableOne/section.ts";
-import { wideBounds } from "../tableOne/wideBounds.ts";
-import { validationSection } from "../validation/section.ts";
+import { contextsOf, inOrderOfNames } from "./contexts.ts";
+import { addDiagnoses } from "./diagnoses.ts";
 import { studyMethods } from "./methods.ts";
-import { shownFields } from "./shownCounts.ts";
+import { shownFields, withoutSize } from "./shownCounts.ts";
 
-const TITLES: Record<AnalysisResult["kind"], string> = {
-	table_one: "Table 1",
-	glm: "Regression",
-	kaplan_meier: "Kaplan-Meier curves",
-	cumulative_incidence: "Cumulative incidence",
-	cox: "Proportional hazards regression",
-	propensity: "Propensity weights",
-	meta_analysis: "Meta-analysis",
-	validation: "Validation",
-};
-const GLM_TITLES = {
-	gaussian: "Linear regression",
-	binomial: "Logistic regression",
-	poisson: "Poisson regression",
-};
-const LATE_EVENTS = {
-	code: "study.outside_bounds",
-	message:
-		"This study ran as in a build without the capability `revised-studies`, where an event after the time's upper bound counts as an event at the bound. If follow-up can be longer, run it again once every member has upgraded.",
-};
 const NOISY = "All values include privacy noise, so counts may not add up.";
 
 export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presentation {
@@ -68,7 +42,7 @@ export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presen
 				value: levels.join(", "),
 			})),
 		],
-		result: answer && readable(resultOf(job, addDispersionWarnings(job, answer), outcome), outcome),
+		result: answer && readable(resultOf(job, addDiagnoses(job, answer), outcome), outcome),
 		...(contributors.length > 0 && { fewestContributors: Math.min(...contributors) }),
 	};
 }
@@ -91,13 +65,6 @@ function resultOf(job: ResolvedStudyJob, answer: StudyAnswer, outcome: JobOutcom
 			const context = contexts[at]!;
 			const shown = withoutSize(inOrderOfNames(one, context), context);
 			const section = sectionOf(shown, titleOf(answer.analyses, at, contexts), context, repeated[at]);
-			if (context.isPrivate && !("refused" in one) && one.kind === "table_one") {
-				const rowsPerUnit = boundsOf(job)?.rowsPerPerson ?? 1;
-				return {
-					...section,
-					warnings: [...section.warnings, ...wideBounds(one, context.setting, rowsPerUnit)],
-				};
-			}
 			return "refused" in one || context.isPrivate
 				? section
 				: { ...section, shown: shownFields(one, context) };
@@ -117,8 +84,7 @@ function titleOf(answers: readonly AnalysisAnswer[], at: number, contexts: reado
 }
 
 function kindTitle(answer: AnalysisAnswer): string {
-	if (!("family" in answer)) return TITLES[answer.kind];
-	return GLM_TITLES[answer.family] + (answer.randomIntercepts ? " with random intercepts" : "");
+	return kindOf(answer).presentation.title("refused" in answer ? undefined : answer);
 }
 
 /** @param sameFlowAt the index of an earlier analysis that shows the same cohort flow */
@@ -133,13 +99,14 @@ function sectionOf(
 		const warnings = [{ code, message: code === HELD ? reason : `This analysis was refused: ${reason}` }];
 		return { title, warnings, summary: [`Requested: ${analysisText(context.spec)}.`], tables: [], notes: [] };
 	}
-	const { summary, tables, notes } = bodyOf(answer, context);
+	const { presentation } = kindOf(answer);
+	const { summary, tables, notes } = presentation.section(answer, context);
 	return {
 		title,
 		warnings: [
 			...withoutSmallCounts(answer, context.setting),
 			...storedImputationWarnings(answer),
-			...(clampsUnnoticed(answer, context) ? [LATE_EVENTS] : []),
+			...(presentation.sectionWarnings?.(answer, context) ?? []),
 		],
 		summary: [
 			...summary,
@@ -155,17 +122,4 @@ function sectionOf(
 		].map((table) => (context.isPrivate ? { ...table, title: `${table.title}, with noise` } : table)),
 		notes: [...notes, ...termNotes(answer, context), ...sizeNotes(context)],
 	};
-}
-
-/** An exact study counts its clamped times, and warns itself. */
-function clampsUnnoticed({ kind }: AnalysisResult, { isPrivate, setting }: Context): boolean {
-	return isPrivate && !setting.behaviors.readsRecordedTimes && (kind === "cox" || kind === "kaplan_meier");
-}
-
-function bodyOf(result: AnalysisResult, context: Context): SectionBody {
-	if (result.kind === "cumulative_incidence") return incidenceSection(result, context);
-	if (result.kind === "table_one") return tableOneSection(result, context);
-	if (result.kind === "meta_analysis") return metaAnalysisSection(result, context);
-	if (result.kind === "validation") return validationSection(result, context);
-	return result.kind === "kaplan_meier" ? survivalSection(result, context) : fitSection(result, context);
 }

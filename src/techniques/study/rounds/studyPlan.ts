@@ -92,23 +92,22 @@ function elementsOf({ mode, analysis }: BuiltAnalysis): number {
 
 /** Every imputed copy and every fit of a validation keeps its own matrices until the analysis ends. */
 function valuesPerRowOf(built: BuiltAnalysis, setting: StudySetting): number {
-	const spec: AnalysisSpec & Imputing & { readonly crossValidation?: boolean } = built.spec;
+	const spec: AnalysisSpec & Imputing = built.spec;
 	const width = Math.max(indicatorsOf(built), termCountOf(spec, setting));
 	const ofFit = VECTORS_PER_ANALYSIS + 2 * width;
 
 	const copies = imputingOf(spec)?.copies;
 	if (copies !== undefined) return (SUPPORTING_TABLES + copies) * (VECTORS_PER_ANALYSIS + ofFit);
-	if (spec.kind !== "validation") return ofFit;
-	const folds = spec.crossValidation === false ? 0 : setting.organizations.length;
-	return SUPPORTING_TABLES * ofFit + folds * (VECTORS_PER_ANALYSIS + width);
+	const refits = kindOf(spec).countRefits?.(spec, setting);
+	if (refits === undefined) return ofFit;
+	return SUPPORTING_TABLES * ofFit + refits * (VECTORS_PER_ANALYSIS + width);
 }
 
-function termCountOf(
-	{ kind, formula }: AnalysisSpec & { readonly formula?: string },
-	setting: StudySetting,
-): number {
+function termCountOf(spec: AnalysisSpec & { readonly formula?: string }, setting: StudySetting): number {
+	const { formula } = spec;
 	if (formula === undefined) return 0;
-	return designOf(formulaOfTerms({ kind, formula }), setting, { survival: isSurvival(formula) }).terms.length;
+	return designOf(formulaOfTerms(formula, kindOf(spec)), setting, { survival: isSurvival(formula) }).terms
+		.length;
 }
 
 function indicatorsOf({ columns }: BuiltAnalysis): number {

@@ -13,12 +13,11 @@ import {
 	type Refusal,
 	type StudyAnswer,
 } from "../contract/answer.ts";
-import type { AnalysisSpec, WithWeights } from "../contract/kind.ts";
+import type { WithWeights } from "../contract/kind.ts";
 import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
-import type { Study } from "../job/analyses.ts";
+import { kindOf, type Study } from "../job/analyses.ts";
 import { analysisLabel } from "../job/analysisText.ts";
-import { isSurvival } from "../siteFits/siteModel.ts";
 import { containedScans } from "./containedScans.ts";
 import { exactRequests } from "./exactSums.ts";
 import { type NoisedRequest, noisedRequests } from "./noisedSums.ts";
@@ -189,15 +188,11 @@ export class StudyRun {
 		const { keepsOutsideValues, containsStreamingLimits } = this.#study.setting.behaviors;
 		const otherCauses = [
 			...(keepsOutsideValues ? [FAR_OUTSIDE] : []),
-			...(containsStreamingLimits && isSurvivalModel(spec) ? [TOO_MANY_TIMES] : []),
+			...(containsStreamingLimits && kindOf(spec).fitsHazards?.(spec) ? [TOO_MANY_TIMES] : []),
 		];
 		const reason = code === "study.overflow" ? [message, ...otherCauses].join(" ") : message;
 		this.#progress[index] = { stage: "done", result: { kind: spec.kind, refused: { code, reason } } };
 	}
-}
-
-export function isSurvivalModel({ kind, formula }: AnalysisSpec & { readonly formula?: string }): boolean {
-	return kind === "cox" || ((kind === "meta_analysis" || kind === "validation") && isSurvival(formula!));
 }
 
 function noWeights(): AlthingError {

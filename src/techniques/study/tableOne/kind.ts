@@ -4,11 +4,14 @@ import { levelIn } from "../cohort/needs.ts";
 import type { TableOne } from "../contract/answer.ts";
 import { type AnalysisKind, analysisName } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { groupsBy, SITE } from "../formula/columns.ts";
+import { columnOf, groupsBy, SITE } from "../formula/columns.ts";
+import { summedColumn } from "../summedSets.ts";
 import { FAR_WIDTHS } from "./exact/counts.ts";
 import { exactTable } from "./exact/exactTable.ts";
 import { layoutOf } from "./layout.ts";
 import { foreseeTable, privateTable } from "./private/privateTable.ts";
+import { tableOnePresentation } from "./section.ts";
+import { tableOneCells } from "./shownCells.ts";
 
 const MAX_COLUMNS = 100;
 
@@ -35,6 +38,12 @@ const keys = z
 
 type TableOneSpec = z.infer<typeof keys>;
 
+declare module "../contract/answer.ts" {
+	interface ResultsByKind {
+		table_one: TableOne;
+	}
+}
+
 export const tableOneKind: AnalysisKind<TableOneSpec, TableOne> = {
 	keys,
 	budgetWeight: 1,
@@ -44,6 +53,17 @@ export const tableOneKind: AnalysisKind<TableOneSpec, TableOne> = {
 	private: (spec, setting, bounds) => privateTable(layoutOf(spec, setting), bounds),
 	foresee: (spec, setting, prospect) => foreseeTable(layoutOf(spec, setting), setting.hasPersons, prospect),
 	reveals,
+	disclosedAs: {
+		id: "table_one_sums",
+		describe: () => "for Table 1, counts, means, variances, and the values at and near the quartiles",
+	},
+	summed: ({ columns, by }, setting) =>
+		columns.map((name) =>
+			summedColumn(columnOf(setting, name), by === undefined ? by : groupsBy(setting, by)),
+		),
+	smallCells: tableOneCells,
+	presentation: tableOnePresentation,
+	loadReport: async () => (await import("./report.ts")).tableOneReport,
 };
 
 function reveals({ by, columns }: TableOneSpec, setting: StudySetting): string[] {

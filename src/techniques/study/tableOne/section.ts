@@ -2,19 +2,24 @@
 import { dateText } from "../../../charts/scales.ts";
 import { listText } from "../../../jobs/results/methods.ts";
 import type { LevelSummary, NumberSummary, TableOne, TableOneRow } from "../contract/answer.ts";
+import type { AnalysisSpec } from "../contract/kind.ts";
+import type { KindPresentation } from "../contract/presentation.ts";
+import { SITE } from "../formula/columns.ts";
 import {
 	type Context,
 	groupTitle,
 	labelOf,
 	levelLabel,
-	revisedTable,
 	type SectionBody,
 	withUnit,
 } from "../presentation/context.ts";
 import { countText, decimalsOf, fixed, NO_VALUE, percentText, pText } from "../presentation/numbers.ts";
+import { sortByName } from "../presentation/siteOrder.ts";
 import { partText } from "../presentation/sizes.ts";
 import { fewText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
 import { compareCounts } from "./exact/categoryRow.ts";
+import { shownTable } from "./shownCells.ts";
+import { wideBounds } from "./wideBounds.ts";
 
 type Shown = Exclude<TableOneRow, { kind: "withheld" }>;
 /** A label, and a cell for all records and for each group. */
@@ -22,13 +27,23 @@ type Line = readonly string[];
 
 const JOINED = "†";
 
-/** If a range stands for the table's size, its proportions are whole percents, because more digits would give the counts. */
-export function shownTable(answer: TableOne, context: Context): TableOne {
-	const table = revisedTable(answer, context);
-	if (!context.size) return table;
-	return JSON.parse(JSON.stringify(table), (key, value) =>
-		key === "proportion" && value !== null ? Math.round(100 * value) / 100 : value,
+export const tableOnePresentation: KindPresentation<AnalysisSpec, TableOne> = {
+	title: () => "Table 1",
+	plainName: () => "summary table",
+	section: tableOneSection,
+	method: tableText,
+	sectionWarnings: (table, { isPrivate, setting, rowsPerUnit }) =>
+		isPrivate ? wideBounds(table, setting, rowsPerUnit) : [],
+	sortSites,
+};
+
+function sortSites(table: TableOne, context: Context): TableOne {
+	if (table.by !== SITE) return table;
+	const peerOf = (_: object, at: number) => table.groups[at]!.group;
+	const rows = table.rows.map((row) =>
+		row.kind === "withheld" ? row : { ...row, groups: sortByName<object>(row.groups, peerOf, context) },
 	);
+	return { ...table, groups: sortByName(table.groups, peerOf, context), rows: rows as TableOneRow[] };
 }
 
 /** Compares the printed counts of a row whose missing values are joined with a level. That reveals nothing more. */
@@ -44,7 +59,7 @@ function comparisonOf(
 	return isSparse ? row : { ...compared, mark: JOINED };
 }
 
-export function tableOneSection(answer: TableOne, context: Context): SectionBody {
+function tableOneSection(answer: TableOne, context: Context): SectionBody {
 	const table = shownTable(answer, context);
 	const hasComparison = table.groups.length > 1;
 	const size = (records: number) =>
@@ -174,7 +189,7 @@ function numberLines(summaries: readonly NumberSummary[], isDate: boolean): Line
 }
 
 /** Such as `Welch's t-test (age and size)`, for each test that the table uses. */
-export function testsUsed(table: TableOne, context: Context): string[] {
+function testsUsed(table: TableOne, context: Context): string[] {
 	const tested = shownTable(table, context).rows.flatMap((row) => {
 		const test = row.kind === "withheld" ? undefined : comparisonOf(row).test;
 		return test ? [[test.name, labelOf(row.column, context)]] : [];
@@ -214,4 +229,11 @@ function notesOf(table: TableOne, printed: readonly Line[], context: Context): s
 			row.kind === "withheld" ? [`${labelOf(row.column, context)} is withheld: ${row.reason}`] : [],
 		),
 	];
+}
+
+function tableText(table: TableOne, context: Context): string {
+	const { isPrivate } = context;
+	const summarized = `summarized numbers by mean, standard deviation and ${isPrivate ? "approximate " : ""}quartiles, and categories by counts and percentages`;
+	if (table.groups.length < 2) return summarized;
+	return `${summarized}, and compared ${table.by === SITE ? "the organizations" : `the groups of ${table.by}`} by ${listText(["standardized mean differences", ...testsUsed(table, context).map((test) => (test.startsWith("Welch") ? test : `the ${test}`))])}`;
 }

@@ -4,6 +4,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
+import type { ClusterUse } from "../contract/spec.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findClusterCall } from "../formula/clusterCalls.ts";
 import { findColumn, SITE } from "../formula/columns.ts";
@@ -19,7 +20,8 @@ import { advisingNearest } from "../mixed/nearest.ts";
 import { describeTerms, knotsOf, splineEffect } from "./describeTerms.ts";
 import { MAX_KNOT_LENGTH, MAX_KNOT_SUMS, placeKnots, SPLIT_CELLS } from "./knots.ts";
 
-interface Keys extends AnalysisSpec, Pick<DesignOptions, "reference" | "offset"> {
+/** An analysis's keys, with how its kind reads clusters. */
+interface Keys extends AnalysisSpec, ClusterUse, Pick<DesignOptions, "reference" | "offset"> {
 	readonly formula?: string;
 	readonly ridge?: number;
 	readonly errors?: string;
@@ -28,13 +30,14 @@ interface Keys extends AnalysisSpec, Pick<DesignOptions, "reference" | "offset">
 
 export function withTerms(kind: AnalysisKind): AnalysisKind {
 	const noised: AnalysisKind["private"] = (spec, setting, bounds) => {
-		checkClusterCalls(spec, setting, true);
+		const keys = { ...spec, clusters: kind.clusters };
+		checkClusterCalls(keys, setting, true);
 		const analysis = kind.private!(spec, setting, bounds);
 		refuseOpenRanges(unplacedSplines(spec, setting));
 		return {
 			...analysis,
 			*steps(mu) {
-				return described(yield* analysis.steps(mu), spec, setting);
+				return described(yield* analysis.steps(mu), keys, setting);
 			},
 		};
 	};
@@ -45,7 +48,7 @@ export function withTerms(kind: AnalysisKind): AnalysisKind {
 		reveals: (spec, setting) => [
 			...knotsReveal(spec, setting),
 			...kind.reveals(spec, setting),
-			...callsReveal(spec, setting),
+			...callsReveal({ ...spec, clusters: kind.clusters }, setting),
 		],
 	};
 }
@@ -55,8 +58,9 @@ function exactWithTerms(
 	spec: Keys,
 	setting: StudySetting,
 ): ReturnType<AnalysisKind["exact"]> {
-	refuseStart(spec);
-	checkClusterCalls(spec, setting, false);
+	const keys = { ...spec, clusters: kind.clusters };
+	if (!kind.takesStart) refuseStart(spec);
+	checkClusterCalls(keys, setting, false);
 	const analysis = kind.exact(spec, setting);
 	const unplaced = unplacedSplines(spec, setting);
 	return {
@@ -65,13 +69,13 @@ function exactWithTerms(
 		maxLength: Math.max(analysis.maxLength, unplaced.length * MAX_KNOT_LENGTH),
 		*steps(weights) {
 			if (unplaced.length === 0)
-				return described(yield* advisingNearest(analysis.steps(weights), spec, setting), spec, setting);
+				return described(yield* advisingNearest(analysis.steps(weights), keys, setting), keys, setting);
 
 			const knots = yield* together(unplaced.map((spline) => placeKnots(spline, setting)));
 			const placed = { ...setting, knots: new Map(unplaced.map(({ name }, at) => [name, knots[at]!])) };
 			return described(
-				yield* advisingNearest(kind.exact(spec, placed).steps(weights), spec, setting),
-				spec,
+				yield* advisingNearest(kind.exact(spec, placed).steps(weights), keys, setting),
+				keys,
 				placed,
 			);
 		},
@@ -94,8 +98,7 @@ function described<Result extends AnalysisResult>(result: Result, spec: Keys, se
 
 	const fit = "covariance" in result ? (result as Fit) : undefined;
 	const survival = isCall(parseFormula(formula).response, "Surv");
-	const design =
-		fit && designOf(formulaOfTerms({ kind: spec.kind, formula }), setting, { survival, reference, offset });
+	const design = fit && designOf(formulaOfTerms(formula, spec), setting, { survival, reference, offset });
 	const splines = splinesOf(spec, setting).map((spline) => ({
 		...knotsOf(spline, setting.knots !== undefined),
 		...(design && splineEffect(spline, design, fit, !ridge)),
@@ -115,15 +118,15 @@ function knotsReveal(spec: Keys, setting: StudySetting): string[] {
 	);
 }
 
-function callsReveal({ kind, formula }: Keys, setting: StudySetting): string[] {
+function callsReveal({ clusters, formula }: Keys, setting: StudySetting): string[] {
 	return formula === undefined
 		? []
-		: clusterCallsReveal({ kind, formula }, setting).map(({ detail }) => detail);
+		: clusterCallsReveal({ clusters, formula }, setting).map(({ detail }) => detail);
 }
 
 /** Every design accepts these terms, so a method that would ignore them must refuse them here. */
 function checkClusterCalls(
-	{ kind, formula, errors, impute }: Keys,
+	{ clusters, formula, errors, impute }: Keys,
 	setting: StudySetting,
 	isPrivate: boolean,
 ): void {
@@ -131,8 +134,7 @@ function checkClusterCalls(
 	if (formula === undefined || call === undefined) return;
 
 	const term = textOf(call);
-	if (kind !== "glm" && kind !== "cox")
-		throw invalid(call, `${term} belongs in a glm or cox analysis. Remove it.`);
+	if (clusters === undefined) throw invalid(call, `${term} belongs in a glm or cox analysis. Remove it.`);
 	if (isPrivate)
 		throw invalid(
 			call,
@@ -144,8 +146,8 @@ function checkClusterCalls(
 			`A model with ${term} cannot impute, because the imputation would ignore the clusters. Remove one of the two.`,
 		);
 
-	const { errorClusters, factors, terms } = designOf(formulaOfTerms({ kind, formula }), setting, {
-		survival: kind === "cox",
+	const { errorClusters, factors, terms } = designOf(formulaOfTerms(formula, { clusters }), setting, {
+		survival: clusters === "baselines",
 	});
 	if (errorClusters === undefined) return;
 	if (errors === "model")
@@ -165,9 +167,9 @@ function checkClusterCalls(
 		);
 }
 
-/** Any other kind would put each row at risk from time 0. */
-function refuseStart({ kind, formula }: Keys): void {
-	if (kind === "cox" || formula === undefined || !hasStart(parseFormula(formula).response)) return;
+/** A kind that does not read the start would put each row at risk from time 0. */
+function refuseStart({ formula }: Keys): void {
+	if (formula === undefined || !hasStart(parseFormula(formula).response)) return;
 	throw new AlthingError(
 		"job.invalid",
 		"Only a cox analysis supports Surv(start, stop, event). Use kind: cox.",

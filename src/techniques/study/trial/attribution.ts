@@ -1,12 +1,7 @@
 /** Decides which analyses of a flagged study must wait. */
-import type { ResolvedStudyJob } from "../job/studyJob.ts";
 
-/** Returns the index of the propensity analysis that gives an analysis its weights, if one does. */
-export function weightSourceOf({ analyses }: ResolvedStudyJob, index: number): number | undefined {
-	const { weights } = analyses[index]!;
-	const source = analyses.findIndex(({ kind, name }) => kind === "propensity" && name === weights);
-	return weights === undefined || source < 0 ? undefined : source;
-}
+import { findWeightSource } from "../job/kinds.ts";
+import type { ResolvedStudyJob } from "../job/studyJob.ts";
 
 /**
  * Admits the analyses in their order, as long as the admitted ones together have no finding, and returns the indices of
@@ -23,7 +18,7 @@ export async function findWaiting(
 	const admit = async (candidates: readonly number[]): Promise<void> => {
 		const tried = [...admitted];
 		for (const index of candidates) {
-			const source = weightSourceOf(study, index);
+			const source = findWeightSource(study.analyses[index]!, study.analyses);
 			if (source === undefined || tried.includes(source)) tried.push(index);
 		}
 		const added = tried.slice(admitted.length);

@@ -10,17 +10,19 @@ import {
 import { withClusterColumns } from "../../../data/features/clusterColumns.ts";
 import { type DatasetSchema, isEffective, type RegisteredSchema } from "../../../data/schema.ts";
 import type { Selection } from "../cohort/selection.ts";
+import type { Quantity, Summed } from "../contract/summed.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { kindOf, settingOf } from "../job/analyses.ts";
 import { analysisTitle } from "../job/analysisText.ts";
+import { findWeightSource } from "../job/kinds.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { placeInRecord, studyTable } from "../rounds/studyTable.ts";
-import { weightSourceOf } from "./attribution.ts";
+import { summedColumn } from "../summedSets.ts";
 import { digestOf } from "./digest.ts";
 import type { OtherJob } from "./question.ts";
 import { selectionPhrases } from "./selectionText.ts";
-import { type Quantity, type Summed, summedBy, summedColumn } from "./summed.ts";
+import { summedBy } from "./summed.ts";
 
 /** Some units of the registered dataset, with the codes of the columns that any job needs. */
 export interface Rows {
@@ -128,7 +130,7 @@ export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 	const setting = settingOf(job);
 	const analyses = job.analyses.map((spec, index): Analysis => {
 		const { columns, selection } = kindOf(spec).cohort(spec, setting);
-		const weightsFrom = weightSourceOf(job, index);
+		const weightsFrom = findWeightSource(spec, job.analyses);
 		const sources = weightsFrom === undefined ? [] : job.analyses.slice(0, weightsFrom + 1);
 		const selected = selectionPhrases(job.data.description.derivation?.where, spec);
 		return {

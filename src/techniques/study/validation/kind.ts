@@ -7,9 +7,18 @@ import { coxKind } from "../cox/kind.ts";
 import { glmKind } from "../glm/kind.ts";
 import { EXCLUDED_RECORDS } from "../siteFits/exclusions.ts";
 import { isSurvival, modelNeeds, siteModelOf, withModelFamily } from "../siteFits/siteModel.ts";
+import { listModelSets } from "../summedSets.ts";
+import { discloseAsModel } from "../terms/modelSums.ts";
 import { BINS } from "./histogram.ts";
 import { type ValidationSpec, validationKeys } from "./keys.ts";
+import { validationCells, validationPresentation } from "./section.ts";
 import { exactValidation } from "./validation.ts";
+
+declare module "../contract/answer.ts" {
+	interface ResultsByKind {
+		validation: Validation;
+	}
+}
 
 export const validationKind: AnalysisKind<ValidationSpec, Validation> = {
 	keys: validationKeys,
@@ -19,6 +28,17 @@ export const validationKind: AnalysisKind<ValidationSpec, Validation> = {
 	needs: modelNeeds,
 	exact: exactValidation,
 	reveals,
+	disclosedAs: discloseAsModel(
+		"in a validation, histograms of the predictions by outcome and, with cross-validation, each organization's own totals and performance, by name",
+	),
+	summed: (spec, setting) => listModelSets(siteModelOf(spec, setting).design, spec, setting),
+	excludesSites: true,
+	fitsHazards: ({ formula }) => isSurvival(formula),
+	countRefits: ({ crossValidation }, { organizations }) =>
+		crossValidation === false ? 0 : organizations.length,
+	smallCells: validationCells,
+	presentation: validationPresentation,
+	loadReport: async () => (await import("./report.ts")).validationReport,
 };
 
 function reveals(spec: ValidationSpec, setting: StudySetting): string[] {

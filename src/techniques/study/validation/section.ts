@@ -1,27 +1,23 @@
-/** A validation as tables, curves, a methods sentence and tidy rows. */
-import { type Figure, pagedFigures } from "../../../charts/figure.ts";
-import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
-import { qualityCurves } from "../../../charts/qualityCurves.ts";
+/** A validation as tables and a methods sentence. */
 import { listText } from "../../../jobs/results/methods.ts";
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Estimate, Performance, Validation } from "../contract/answer.ts";
+import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
+import { SITE } from "../formula/columns.ts";
 import type { Context, SectionBody } from "../presentation/context.ts";
-import { fitSection } from "../presentation/fitSection.ts";
+import { coefficientTable } from "../presentation/fitSection.ts";
+import { listModelEvents } from "../presentation/groupCounts.ts";
 import { decimalsOf, fixed, NO_VALUE, timeText } from "../presentation/numbers.ts";
-import {
-	countCells,
-	countTitles,
-	forestPlace,
-	modelSentence,
-	modelText,
-	siteRows,
-} from "../presentation/siteTables.ts";
+import { sortBySite } from "../presentation/siteOrder.ts";
+import { countCells, countTitles, modelSentence, modelText } from "../presentation/siteTables.ts";
 import { partText } from "../presentation/sizes.ts";
+import type { ValidationSpec } from "./keys.ts";
 import { MEASURES } from "./performance.ts";
 
-type Measure = (typeof MEASURES)[number];
+export type Measure = (typeof MEASURES)[number];
 
-const TITLES: Record<Measure, string> = {
+export const TITLES: Record<Measure, string> = {
 	auc: "AUC",
 	concordance: "Concordance",
 	rSquared: "R²",
@@ -31,17 +27,37 @@ const TITLES: Record<Measure, string> = {
 	observedOverExpected: "Observed / expected",
 };
 const CALIBRATION: readonly Measure[] = ["slope", "intercept", "observedOverExpected"];
-/** The value of a model that guesses, or of one that is calibrated. */
-const NEUTRAL: Partial<Record<Measure, number>> = { auc: 0.5, concordance: 0.5, slope: 1 };
-const [APPARENT, POOLED] = ["Apparent", "Cross-validated"];
+const APPARENT = "Apparent";
+export const POOLED = "Cross-validated";
 
-interface Labeled {
+export interface Labeled {
 	readonly label: string;
 	readonly performance: Performance;
 }
 
+export const validationPresentation: KindPresentation<ValidationSpec, Validation> = {
+	title: () => "Validation",
+	plainName: () => "validated model",
+	section: validationSection,
+	method: validationText,
+	sortSites: (result, context) => ({ ...result, sites: sortBySite(result.sites, context) }),
+};
+
+export const validationCells: SmallCells<Validation> = {
+	listCounts: (result) => ({
+		groups: result.sites.flatMap(({ site, performance }) =>
+			performance ? { ...performance, by: SITE, group: site } : [],
+		),
+		events: listModelEvents(result),
+		externalRecords: sumOf(
+			result.sites.map((one) => ("excluded" in one ? (one.performance?.records ?? 0) : 0)),
+		),
+	}),
+	hideFields: () => ({}),
+};
+
 /** The apparent performance, the cross-validated one, and that of each site. */
-function performancesOf(
+export function performancesOf(
 	{ apparent, crossValidated, sites }: Validation,
 	nameOf: Context["nameOf"],
 	mark = " (external)",
@@ -57,7 +73,7 @@ function performancesOf(
 	];
 }
 
-export function validationSection(result: Validation, context: Context): SectionBody {
+function validationSection(result: Validation, context: Context): SectionBody {
 	const all = performancesOf(result, context.nameOf);
 	const measures = MEASURES.filter((measure) => all.some(({ performance }) => performance[measure]));
 	const tableOf = (title: string, shown: readonly Measure[], hasCounts: boolean): PrintedTable => ({
@@ -87,7 +103,7 @@ export function validationSection(result: Validation, context: Context): Section
 				false,
 			),
 			groupsTable(all[result.crossValidated ? 1 : 0]!, context),
-			...fitSection({ ...result.fit, ...(result.splines && { splines: result.splines }) }, context).tables,
+			coefficientTable({ ...result.fit, ...(result.splines && { splines: result.splines }) }, context),
 			...unvalidatedTables(result, context),
 		],
 		notes: notesOf(result),
@@ -151,7 +167,7 @@ function notesOf({
 	return notes.filter((note) => typeof note === "string");
 }
 
-function measureText(measure: Estimate | undefined): string {
+export function measureText(measure: Estimate | undefined): string {
 	if (measure === undefined) return NO_VALUE;
 	const [estimate, lower, upper] = [measure.estimate, measure.lower, measure.upper].map((value) =>
 		fixed(value, decimalsFor(measure)),
@@ -161,76 +177,6 @@ function measureText(measure: Estimate | undefined): string {
 
 function decimalsFor({ estimate, lower, upper }: Estimate): number {
 	return lower === null || upper === null ? decimalsOf(estimate, 3) : decimalsOf(upper - lower, 2);
-}
-
-export function validationFigures(result: Validation, context: Context): Figure[] {
-	const all = performancesOf(result, context.nameOf);
-	const pooled = all.slice(0, result.crossValidated ? 2 : 1);
-	const sites = all.slice(pooled.length);
-	return [
-		...pooled.map(({ label, performance }) =>
-			curvesFigure(`${label} performance`, performance, result, context),
-		),
-		...MEASURES.flatMap((measure) => siteForest(measure, sites, result.crossValidated, context)),
-		...sites
-			.filter(({ performance }) => performance.calibration.length > 1)
-			.map(({ label, performance }) =>
-				curvesFigure(`Calibration at ${label} of the other sites' model`, performance, result, context),
-			),
-	];
-}
-
-function curvesFigure(
-	title: string,
-	{ roc, auc, calibration }: Performance,
-	{ model }: Validation,
-	{ spec }: Context,
-): Figure {
-	const isOutcome = model === "gaussian";
-	const quantity = isOutcome ? "mean" : `risk${model === "cox" ? ` by time ${timeText(spec.horizon!)}` : ""}`;
-	const points = calibration.flatMap(({ predicted, observed }) =>
-		observed.estimate === null
-			? []
-			: [{ predicted, observed: observed.estimate, interval: forestPlace(observed).interval }],
-	);
-	return {
-		title,
-		caption: `${roc ? "The ROC curve is approximate, and that of a model that guesses is the diagonal. " : ""}Each dot is a group of records with similar predictions, and a bar its 95% interval. A calibrated model follows the diagonal.`,
-		svg: qualityCurves({
-			roc: roc && { points: roc, note: `AUC ${measureText(auc)}` },
-			calibration: {
-				points,
-				isOutcome,
-				predictedTitle: `Predicted ${quantity}`,
-				observedTitle: `Observed ${quantity}`,
-			},
-		}),
-	};
-}
-
-function siteForest(
-	measure: Measure,
-	sites: readonly Labeled[],
-	pooled: Performance | undefined,
-	context: Context,
-): Figure[] {
-	const neutral = NEUTRAL[measure];
-	if (neutral === undefined || !sites.some(({ performance }) => performance[measure])) return [];
-	const rowOf = ({ label, performance }: Labeled, role: ForestRow["role"]): ForestRow => ({
-		label,
-		role,
-		...(performance[measure] && forestPlace(performance[measure])),
-		effectText: measureText(performance[measure]),
-		pText: partText(performance.records, context),
-	});
-	const rows = [
-		...sites.map((one) => rowOf(one, "single")),
-		...(pooled ? [rowOf({ label: POOLED, performance: pooled }, "pooled")] : []),
-	];
-	const effect = measure === "slope" ? "Calibration slope" : TITLES[measure];
-	const caption = `Each site's records were predicted by the model of the other sites. Lines and the diamond are 95% intervals. The dashed line is a model that ${measure === "slope" ? "is calibrated" : "guesses"}.`;
-	const pages = forestPlots({ effect, isRatio: false, rows, neutral, titles: ["Site left out", "Records"] });
-	return pagedFigures(`${effect} by site left out`, caption, pages);
 }
 
 const ASSESSED = {
@@ -247,7 +193,7 @@ const ASSESSED = {
 	other: ["R²", "the root mean squared error", "the calibration slope and intercept"],
 };
 
-export function validationText(result: Validation, { spec }: Context): string {
+function validationText(result: Validation, { spec }: Context): string {
 	const { model, sites } = result;
 	const included = sites.filter((one) => !("excluded" in one)).length;
 	const external = sites.filter(isExternal).length;
@@ -265,35 +211,4 @@ export function validationText(result: Validation, { spec }: Context): string {
 			? ""
 			: ` and by internal-external cross-validation, leaving out each of ${leftOut} organizations in turn`;
 	return `fitted ${modelText(result)} to the records of ${included} of ${sites.length} organizations${details.map((one) => `, ${one}`).join("")}, and assessed ${listText([...measures, "calibration in up to ten groups of predictions"])}, on the same records${crossValidation}${externally}`;
-}
-
-/** A row's `group` is `Apparent`, `Cross-validated` or a site. Its `level` numbers a calibration group or a point of the ROC curve. */
-export function validationRows(result: Validation) {
-	const { logBaselineHazard, sites } = result;
-	return [
-		...(logBaselineHazard === undefined
-			? []
-			: [{ quantity: "logBaselineHazard", estimate: logBaselineHazard }]),
-		...performancesOf(result, String, "").flatMap(({ label: group, performance }) => [
-			...siteRows(performance, group),
-			...MEASURES.flatMap((quantity) =>
-				performance[quantity] ? [{ quantity, group, ...performance[quantity] }] : [],
-			),
-			...performance.calibration.flatMap(({ records, predicted, observed }, at) => [
-				{ quantity: "calibrationRecords", group, level: at + 1, estimate: records },
-				{ quantity: "predicted", group, level: at + 1, estimate: predicted },
-				{ quantity: "observed", group, level: at + 1, ...observed },
-			]),
-			...(performance.roc ?? []).flatMap(([falsePositives, truePositives], at) => [
-				{ quantity: "falsePositiveRate", group, level: at + 1, estimate: falsePositives },
-				{ quantity: "truePositiveRate", group, level: at + 1, estimate: truePositives },
-			]),
-		]),
-		...sites.flatMap((one) => {
-			if ("excluded" in one) return siteRows(one, one.site);
-			return one.withheld === undefined
-				? []
-				: [{ quantity: "withheld", group: one.site, note: one.withheld }];
-		}),
-	];
 }

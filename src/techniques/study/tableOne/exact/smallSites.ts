@@ -3,13 +3,11 @@
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
 import type { StudyTable } from "../../contract/table.ts";
+import { SITE_SEPARATOR } from "../../formula/columns.ts";
 import { isSmall, unitsByPart } from "../../regression/smallCounts.ts";
 import type { Layout } from "../layout.ts";
 
 export const MAX_JOINING_SUMS = 2;
-
-/** Separates the peer ids in the name of a joined group. */
-export const SITE_SEPARATOR = " + ";
 
 /**
  * Members of a group can subtract their own records. The small organizations are therefore joined with the next larger

@@ -1,9 +1,8 @@
 import { expect, it } from "vitest";
 import type { TableOne } from "../../../../../src/techniques/study/contract/answer.ts";
 import { studyDisclosure } from "../../../../../src/techniques/study/disclosure.ts";
-import { studyFigures } from "../../../../../src/techniques/study/results/figures.ts";
 import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
-import { tidyRows } from "../../../../../src/techniques/study/results/tidyRows.ts";
+import { studyFigures, tidyRows } from "../presentation/reporting.ts";
 import { answerTo, jobOf, nameOf, R } from "./visits.ts";
 
 const onePerPerson = { last: "day" };

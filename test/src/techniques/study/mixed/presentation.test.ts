@@ -1,9 +1,8 @@
 import { expect, it } from "vitest";
 import { presentJob } from "../../../../../src/catalog/techniques.ts";
 import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
-import { studyFigures } from "../../../../../src/techniques/study/results/figures.ts";
-import { tidyRows } from "../../../../../src/techniques/study/results/tidyRows.ts";
 import { runExact } from "../harness.ts";
+import { studyFigures, tidyRows } from "../presentation/reporting.ts";
 import { finishedStudy } from "../presentation/studies.ts";
 import { gbsg2 } from "../survival/tables.ts";
 

@@ -1,10 +1,9 @@
 import { expect, test } from "vitest";
 import { disclosureOf, presentJob } from "../../../../../src/catalog/techniques.ts";
 import type { CumulativeIncidence } from "../../../../../src/techniques/study/contract/answer.ts";
-import { studyFigures } from "../../../../../src/techniques/study/results/figures.ts";
-import { tidyRows } from "../../../../../src/techniques/study/results/tidyRows.ts";
 import { CURVES, jobOf, planOf, recordsOfSites } from "../pooledTable.ts";
 import { runStudy } from "../wholeStudy.ts";
+import { studyFigures, tidyRows } from "./reporting.ts";
 
 const ANALYSES = [
 	{ kind: "propensity", name: "ipw", formula: "smoker ~ age" },

@@ -2,11 +2,10 @@
 import type { AnalysisResult } from "../../../../../src/techniques/study/contract/answer.ts";
 import { kindOf, settingOf } from "../../../../../src/techniques/study/job/analyses.ts";
 import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
-import { studyFigures } from "../../../../../src/techniques/study/results/figures.ts";
 import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
-import { tidyRows } from "../../../../../src/techniques/study/results/tidyRows.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import { jobOf, schemaOf } from "../trial/trying.ts";
+import { studyFigures, tidyRows } from "./reporting.ts";
 
 /** `site` numbers the row's organization from 0, and `id` names its person. */
 export type Row = Record<string, string | number | null>;

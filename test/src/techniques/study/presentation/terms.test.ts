@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
-import { studyFigures } from "../../../../../src/techniques/study/results/figures.ts";
 import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
-import { tidyRows } from "../../../../../src/techniques/study/results/tidyRows.ts";
+import { studyFigures, tidyRows } from "./reporting.ts";
 import { finishedStudy } from "./studies.ts";
 
 const { job, answer } = finishedStudy(

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { studyFigures } from "../../../../../src/techniques/study/results/figures.ts";
 import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
+import { studyFigures } from "./reporting.ts";
 import { finishedStudy } from "./studies.ts";
 
 const where = ["age > 29", "pnodes < 15"];

@@ -7,8 +7,8 @@ import type {
 	Pearson,
 	StudyAnswer,
 } from "../../../../../src/techniques/study/contract/answer.ts";
-import { contextsOf } from "../../../../../src/techniques/study/presentation/context.ts";
 import { describeDispersion } from "../../../../../src/techniques/study/presentation/dispersionText.ts";
+import { contextsOf } from "../../../../../src/techniques/study/results/contexts.ts";
 import { shownFields } from "../../../../../src/techniques/study/results/shownCounts.ts";
 import { studies } from "../../../../../src/techniques/study/technique.ts";
 import { fitOn, jobOn } from "../mixed/hospitals.ts";

@@ -2,9 +2,9 @@ import { expect, it } from "vitest";
 import type { MetaAnalysis } from "../../../../../src/techniques/study/contract/answer.ts";
 import type { AnalysisSpec } from "../../../../../src/techniques/study/contract/kind.ts";
 import { kindOf } from "../../../../../src/techniques/study/job/analyses.ts";
-import { studyFigures } from "../../../../../src/techniques/study/results/figures.ts";
 import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
 import { runExact, splitStudy } from "../harness.ts";
+import { studyFigures } from "../presentation/reporting.ts";
 import { finishedStudy } from "../presentation/studies.ts";
 
 it.each(["meta_analysis", "validation"])("counts the records at the excluded sites of a %s apart", (kind) => {

@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import { presentation } from "../../../../../node/api/jobs/presentation.ts";
 import { disclosureOf, presentJob } from "../../../../../src/catalog/techniques.ts";
-import { studyFigures } from "../../../../../src/techniques/study/results/figures.ts";
-import { tidyRows } from "../../../../../src/techniques/study/results/tidyRows.ts";
+import { studyFigures, tidyRows } from "../presentation/reporting.ts";
 import { finishedStudy } from "../presentation/studies.ts";
 
 const META = {

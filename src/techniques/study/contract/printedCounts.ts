@@ -1,0 +1,85 @@
+/** The counts that an analysis prints, and the rules by which a study hides those that would give a small cell away. */
+import type { StudySetting } from "./table.ts";
+
+/** Both ends are included. One is infinite if a few persons, who may have any number of records, are left out. */
+export interface Range {
+	readonly low: number;
+	readonly high: number;
+}
+
+export interface EventTotal {
+	readonly column: string;
+	/** Present in a Table 1. */
+	readonly level?: string;
+	readonly count: number;
+}
+
+/** The records of one group, level or site. */
+export interface GroupCount {
+	/** The column whose level `group` is, or `site()`. */
+	readonly by: string | undefined;
+	readonly group: string;
+	readonly records: number;
+	/** These are events of the first column in {@link PrintedCounts.events}. */
+	readonly events?: number;
+}
+
+/** What a table of several columns prints besides its groups. All of it is rounded if a range stands for its size. */
+export interface CellCounts {
+	/** For each column, what a reader can tell about the number of records that have a value. */
+	readonly present: readonly { readonly column: string; readonly range: Range }[];
+	/** The count of each level of `column` within each group. Any level may be another analysis's event. */
+	readonly levels: readonly {
+		readonly by: string | undefined;
+		readonly group: string;
+		readonly column: string;
+		readonly count: number | undefined;
+	}[];
+	/** The categories that have a hidden cell. */
+	readonly hiddenColumns: readonly string[];
+	/** The columns whose number of missing values is hidden. */
+	readonly hiddenMissing: readonly string[];
+}
+
+/** The counts that a reader could subtract from another analysis's, apart from the fields of `Counted`. */
+export interface PrintedCounts {
+	readonly groups: readonly GroupCount[];
+	/** The events of all groups together, by cause. */
+	readonly events: readonly EventTotal[];
+	readonly cells?: CellCounts;
+	/** The total of the records that it prints for sites that it excludes. */
+	readonly externalRecords?: number;
+}
+
+/** The ranges that stand for counts from which another analysis's could be subtracted. An exact count has none. */
+export interface Bounds {
+	/** For the analyzed records, whose parts are then rounded. It is a single value if only they need hiding. */
+	readonly size?: string | undefined;
+	/** Likewise for all events, whose parts are then hidden. */
+	readonly events?: string | undefined;
+	readonly flowTexts?: FlowTexts | undefined;
+}
+
+interface FlowTexts {
+	readonly cohort: string;
+	readonly selected: string;
+	/** These two are in the order of the flow's steps. */
+	readonly exclusions: readonly (string | undefined)[];
+	readonly dropped: readonly (string | undefined)[];
+	/** For the result's `dropped`. */
+	readonly incomplete: string | undefined;
+}
+
+export interface Rules extends Bounds {
+	readonly setting: StudySetting;
+	/** Noisy counts need no hiding. */
+	readonly isPrivate: boolean;
+	/** Whether the study has other analyses, which may print the events of all groups together. */
+	readonly hasOthers?: boolean;
+	/** The categories of which a Table 1 of the study hides a cell, or may do so later. */
+	readonly hiddenColumns?: readonly string[];
+	/** Likewise, the columns whose number of missing values it hides. */
+	readonly hiddenMissing?: readonly string[];
+	/** As in {@link PrintedCounts}. */
+	readonly externalRecords?: number | undefined;
+}

@@ -1,0 +1,30 @@
+/** What an analysis adds up, as the local trial sees it: sets of rows, each with the quantities that are summed over it. */
+import type { StudyTable } from "./table.ts";
+
+export interface Quantity {
+	readonly name: string;
+	/** Present if it is a column as it stands, or the indicator of one of its levels. */
+	readonly column?: string | undefined;
+	/** The values that mark a group of rows: none for a number, 1 for one of several levels, and otherwise 0 and 1. */
+	readonly groups: readonly number[];
+	/** Present if the sums list it, rounded up to `step`, with each row's event. That is the set's second quantity. */
+	readonly listed?: { readonly step: number | undefined } | undefined;
+	/** Present if it is an event up to a horizon. The set's first quantity is then the time. */
+	readonly cut?: { readonly horizon: number; readonly whole: Quantity } | undefined;
+	/** Returns one value per row. A row is in the set if none of the set's quantities is NaN. */
+	values(table: StudyTable): Float64Array;
+}
+
+export interface Summed {
+	/** A noun phrase that tells it from the analysis's other sets. */
+	readonly subject?: string;
+	/** Those that its quantities read. */
+	readonly columns: readonly string[];
+	/** Those of them that only divide a summary into groups. */
+	readonly by?: readonly string[];
+	readonly quantities: readonly Quantity[];
+	/** Whether the sums list each row's quantities together, and hold nothing else. */
+	readonly isCurve?: boolean;
+	/** Whether it is summed in place of the next set, if too few values are missing to impute any. */
+	readonly isFallback?: boolean;
+}

@@ -1,0 +1,11 @@
+/** The figures and tidy rows of a Cox model. */
+
+import type { CoxFit } from "../contract/answer.ts";
+import type { KindReport } from "../contract/presentation.ts";
+import { eventRows, fitRows } from "../presentation/commonRows.ts";
+import { forestFigures } from "../presentation/fitFigures.ts";
+
+export const coxReport: KindReport<CoxFit> = {
+	rows: (fit) => [...fitRows(fit), ...eventRows(fit.eventLevel)],
+	figures: forestFigures,
+};

@@ -1,0 +1,73 @@
+/** The section and the methods sentence of a Cox model. */
+
+import { capitalized } from "../../../jobs/results/presentation.ts";
+import type { CoxFit } from "../contract/answer.ts";
+import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
+import { type Context, levelClause } from "../presentation/context.ts";
+import {
+	countedText,
+	describeMeasures,
+	fitSection,
+	fitText,
+	horizonText,
+} from "../presentation/fitSection.ts";
+import { listModelEvents } from "../presentation/groupCounts.ts";
+import { listLateEventWarnings } from "../presentation/lateEvents.ts";
+import { testText } from "../presentation/numbers.ts";
+import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
+import type { CoxSpec } from "../survival/survivalKeys.ts";
+
+const BASELINES: Record<CoxFit["method"], string> = {
+	stratified: "It is stratified by organization.",
+	common_baseline: "All organizations share one baseline hazard.",
+	piecewise_exponential: "All organizations share one parametric baseline hazard.",
+};
+
+export const coxPresentation: KindPresentation<CoxSpec, CoxFit> = {
+	title: () => "Proportional hazards regression",
+	plainName: () => "survival regression",
+	section: (fit, context) =>
+		fitSection(fit, context, {
+			outcomeClause: levelClause(fit.eventLevel),
+			summary: [baselineText(fit)],
+			measures: describeFit(fit),
+		}),
+	method: (fit, context) => `fitted ${coxText(fit, context)}${fitText(fit, context)}`,
+	statesEvents: true,
+	sectionWarnings: (_, context) => listLateEventWarnings(context),
+	sortSites: sortSiteCoefficients,
+};
+
+export const coxCells: SmallCells<CoxFit> = {
+	listCounts: (fit) => ({ groups: [], events: listModelEvents(fit) }),
+	hideFields: () => ({}),
+};
+
+function baselineText({ method, clusterStrata }: CoxFit): string {
+	return clusterStrata ? `It is stratified by ${countedText(clusterStrata)}.` : BASELINES[method];
+}
+
+function describeFit({ concordance, logLikelihood, method, imputation, tests = [] }: CoxFit): string[] {
+	return [
+		...describeMeasures([
+			["concordance", concordance, 3],
+			["log partial likelihood", logLikelihood, 1],
+		]),
+		...(method === "stratified" && concordance === undefined && !imputation
+			? ["There is no concordance: it needs comparable pairs, and every organization's records in memory."]
+			: []),
+		...tests.map((test) => `${capitalized(test.name)} test: ${testText(test)}.`),
+	];
+}
+
+function coxText({ method, formula, intervals, clusterStrata }: CoxFit, context: Context): string {
+	if (method === "piecewise_exponential")
+		return `the proportional hazards model ${formula} with one piecewise Weibull baseline for all organizations in place of Cox's partial likelihood, by noisy Newton steps that bound each record's influence${horizonText(context)}`;
+	if (intervals !== undefined)
+		return `the Cox model ${formula}, with a baseline hazard common to all organizations${horizonText(context)}, by an approximation to the partial likelihood in which the events of each of ${intervals} adaptively chosen intervals share one risk set, weighted by each record's follow-up in the interval`;
+	const baseline =
+		method === "stratified"
+			? `stratified by ${clusterStrata ? countedText(clusterStrata) : "organization"}`
+			: `with a baseline hazard common to all organizations, on times rounded up to multiples of ${context.spec.step}`;
+	return `the Cox model ${formula}, ${baseline}${horizonText(context)}, using Efron's method for ties`;
+}

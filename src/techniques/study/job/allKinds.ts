@@ -1,0 +1,10 @@
+/** The kinds of analysis. To add one, export it here. Everything else finds it through kinds.ts. */
+
+export { coxKind } from "../cox/kind.ts";
+export { cumulativeIncidenceKind } from "../cumulativeIncidence/kind.ts";
+export { glmKind } from "../glm/kind.ts";
+export { kaplanMeierKind } from "../kaplanMeier/kind.ts";
+export { metaAnalysisKind } from "../metaAnalysis/kind.ts";
+export { propensityKind } from "../propensity/kind.ts";
+export { tableOneKind } from "../tableOne/kind.ts";
+export { validationKind } from "../validation/kind.ts";

@@ -1,0 +1,68 @@
+/** The figures and tidy rows of Kaplan-Meier curves. */
+
+import { type Figure, pagedFigures } from "../../../charts/figure.ts";
+import { survivalPlots } from "../../../charts/survivalPlot.ts";
+import type { KaplanMeier } from "../contract/answer.ts";
+import type { KindReport, TidyRow } from "../contract/presentation.ts";
+import { COUNTS, eventRows, fieldRows, pointRows, testRows } from "../presentation/commonRows.ts";
+import { type Context, labelOf, withUnit } from "../presentation/context.ts";
+import { pStatement, timeText } from "../presentation/numbers.ts";
+import { shownGroupEvents } from "../presentation/smallCells.ts";
+import { atRiskTexts, type Curves, groupLabel, lastTime, riskTimes, weightNotes } from "./section.ts";
+
+export const kaplanMeierReport: KindReport<KaplanMeier> = {
+	rows: (result, context) => [...curveRows(result, context), ...eventRows(result.eventLevel)],
+	figures: survivalFigures,
+};
+
+function survivalFigures(result: KaplanMeier, context: Context): Figure[] {
+	const { logRank } = result;
+	const [title, test] =
+		context.spec.weights === undefined
+			? ["Kaplan-Meier estimates", "Log-rank"]
+			: ["Weighted Kaplan-Meier estimates", "Weighted log-rank"];
+	return curveFigures(result, context, { title, test: logRank && `${test} ${pStatement(logRank.pValue)}` });
+}
+
+export function curveFigures(
+	result: Curves,
+	context: Context,
+	{ title, test, isIncidence }: { title: string; test: string | undefined; isIncidence?: boolean },
+): Figure[] {
+	const times = riskTimes(result, context);
+	const { by, curves } = result;
+	const pages = survivalPlots({
+		timeTitle: withUnit(result.time, context),
+		lastTime: lastTime(result),
+		ticks: times.map((value) => ({ value, label: timeText(value) })),
+		curves: curves.map((curve) => ({
+			label: groupLabel(result, curve, context),
+			points: curve.points,
+			atRisk: atRiskTexts(curve, times, context),
+		})),
+		hasSteps: !context.isPrivate,
+		isIncidence,
+		note: test && `${test}${curves.length > 2 ? ` (all ${curves.length} groups)` : ""}`,
+	});
+	const caption = context.isPrivate
+		? "Lines join the estimates at the ends of the grid's intervals, until the noise hides the number at risk. Bands are pointwise 95% intervals that include the noise."
+		: "Bands are pointwise 95% intervals. Ticks on a curve mark censoring.";
+	return pagedFigures(
+		`${title}${by === undefined ? "" : ` by ${labelOf(by, context)}`}`,
+		[caption, ...weightNotes(context)].join(" "),
+		pages,
+	);
+}
+
+function curveRows({ curves, logRank }: KaplanMeier, context: Context): TidyRow[] {
+	return [
+		...curves.flatMap((curve) => [
+			...pointRows(curve, "survival"),
+			{ quantity: "median", group: curve.group, ...curve.median },
+			...fieldRows({ ...curve, events: shownGroupEvents(curve, curves, context) }, COUNTS, {
+				group: curve.group,
+			}),
+		]),
+		...testRows(logRank),
+	];
+}

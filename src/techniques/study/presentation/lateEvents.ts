@@ -1,0 +1,15 @@
+/** The warning about a private survival analysis that ran as release 0.3 runs it. */
+
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { Context } from "./context.ts";
+
+const LATE_EVENTS = {
+	code: "study.outside_bounds",
+	message:
+		"This study ran as in a build without the capability `revised-studies`, where an event after the time's upper bound counts as an event at the bound. If follow-up can be longer, run it again once every member has upgraded.",
+};
+
+/** An exact study counts its clamped times, and warns itself. */
+export function listLateEventWarnings({ isPrivate, setting }: Context): AnswerWarning[] {
+	return isPrivate && !setting.behaviors.readsRecordedTimes ? [LATE_EVENTS] : [];
+}

@@ -1,0 +1,176 @@
+/** Describes the sums of a column, a curve or a model for the local trial. A kind returns these from `summed`. */
+
+import { cachedView } from "./contract/composition.ts";
+import type { AnalysisSpec } from "./contract/kind.ts";
+import type { Quantity, Summed } from "./contract/summed.ts";
+import type { StudyColumn, StudySetting, StudyTable } from "./contract/table.ts";
+import { columnOf, findColumn, type Grouping, groupingOf, groupsBy, MAX_LEVELS } from "./formula/columns.ts";
+import type { Design, Frame } from "./formula/types.ts";
+import type { Imputing } from "./imputation/imputeKey.ts";
+import type { CurveKeys } from "./survival/survivalKeys.ts";
+import type { SurvivalRecords } from "./survival/survivalRecords.ts";
+import { isBeyond } from "./survival/timeGrid.ts";
+
+const BOTH = [0, 1];
+
+export function summedColumn(column: StudyColumn, by?: ReturnType<typeof groupsBy>): Summed {
+	return {
+		subject: `\`${column.name}\``,
+		columns: [column.name, ...(by?.columns ?? [])],
+		by: by?.columns.filter((name) => name !== column.name) ?? [],
+		quantities: [...quantitiesOf(column), ...groupsOf(by)],
+	};
+}
+
+function quantitiesOf(column: StudyColumn): Quantity[] {
+	const { name } = column;
+	const hasLevels = column.kind === "category" ? column.levels.length <= MAX_LEVELS : "listed" in column;
+	if (hasLevels) return levelsOf(groupingOf(column), name);
+	return [
+		{
+			name,
+			column: name,
+			groups: column.kind === "yes-no" ? BOTH : [],
+			values: (table) => table.values(name),
+		},
+	];
+}
+
+/** All of a participant's rows are in one group of `site()`. */
+function groupsOf(by: ReturnType<typeof groupsBy> | undefined): Quantity[] {
+	return by?.columns.length ? levelsOf(by, by.name) : [];
+}
+
+function levelsOf({ name, levels, values }: Grouping, column: string | undefined): Quantity[] {
+	return levels.map((level, index) => ({
+		name: `${name} = ${level}`,
+		column,
+		groups: [1],
+		values: (table) => values(table).map((own) => (Number.isNaN(own) ? own : Number(own === index))),
+	}));
+}
+
+/** A curve lists every record up to its horizon, so comparing two horizons adds nothing. */
+export function listCurveSets<Spec extends CurveKeys>(
+	spec: Spec,
+	setting: StudySetting,
+	recordsOf: (spec: Spec, setting: StudySetting) => SurvivalRecords,
+): Summed[] {
+	const { columns, causes, read } = recordsOf({ ...spec, horizon: undefined }, setting);
+	const quantity = (name: string, field: "time" | "event" | "weight", groups: number[] = []): Quantity => ({
+		name,
+		column: findColumn(setting, name)?.name,
+		groups,
+		values(table) {
+			const own = read(table);
+			return own[field].map((value, row) => (Number.isNaN(own.group[row]) ? Number.NaN : value));
+		},
+	});
+
+	const weights = findColumn(setting, spec.weights ?? "");
+	const quantities = [
+		{ ...quantity(spec.time, "time"), listed: { step: spec.step } },
+		quantity(spec.event, "event", [...causes.keys(), causes.length]),
+		...(weights ? [{ ...quantity(weights.name, "weight"), listed: { step: undefined } }] : []),
+		...groupsOf(spec.by === undefined ? undefined : groupsBy(setting, spec.by)),
+	];
+	return [{ columns, quantities, isCurve: true }];
+}
+
+interface ModelKeys extends Imputing {
+	readonly horizon?: number | undefined;
+	/** A common baseline counts the events in each interval of `step`, or in bins that it narrows down. */
+	readonly baseline?: string | undefined;
+	readonly step?: number | undefined;
+}
+
+export function listModelSets(
+	design: Design,
+	spec: AnalysisSpec & ModelKeys,
+	setting: StudySetting,
+): Summed[] {
+	const complete = summedModel(design, spec);
+	if (!spec.impute) return [complete];
+
+	// Pooled counts decide which columns are imputed, so the fit may have either set of rows.
+	const imputed = [...new Set(design.terms.flatMap(({ columns }) => columns))];
+	const filled = cachedView((table) => withGapsFilled(table, imputed));
+	const ofFilled = (one: Quantity): Quantity => ({
+		...one,
+		cut: one.cut && { ...one.cut, whole: ofFilled(one.cut.whole) },
+		values: (table) => one.values(filled(table)),
+	});
+	const quantities = complete.quantities.map(ofFilled);
+	return [
+		{ ...complete, subject: "the complete table", isFallback: true },
+		{ ...complete, subject: "the imputed table", quantities },
+		...imputed.map((name) => summedColumn(columnOf(setting, name))),
+	];
+}
+
+/** Stands in for imputed values. A gap gets the value before it, because a constant could be an outlier. */
+function withGapsFilled(table: StudyTable, columns: readonly string[]): StudyTable {
+	const filled = new Map(
+		columns.map((name) => {
+			const values = table.values(name);
+			let last = values.findLast((value) => !Number.isNaN(value)) ?? Number.NaN;
+			const own = values.map((value) => {
+				if (!Number.isNaN(value)) last = value;
+				return last;
+			});
+			return [name, own];
+		}),
+	);
+	return { ...table, values: (name) => filled.get(name) ?? table.values(name) };
+}
+
+function summedModel(design: Design, { horizon, baseline, step }: ModelKeys): Summed {
+	const { terms, response, time, start, offset, weights, strata, columns } = design;
+	const quantity = (name: string, valueAt: (frame: Frame, row: number) => number, groups: number[] = []) => ({
+		name,
+		column: columns.find((column) => isPlain(name, column)),
+		groups,
+		values(table: StudyTable) {
+			const frame = design.frame(table);
+			const values = new Float64Array(table.rows).fill(Number.NaN);
+			for (let row = 0; row < frame.rows; row++) values[frame.sourceRows[row]!] = valueAt(frame, row);
+			return values;
+		},
+	});
+
+	const listed = baseline === "common" ? { step } : undefined;
+	const whole = quantity(response.name, ({ y }, row) => y[row]!, response.levels && BOTH);
+	const cutAt = ({ y, time }: Frame, row: number) => (isBeyond(time[row]!, horizon) ? 0 : y[row]!);
+	const outcome =
+		horizon === undefined || !time
+			? whole
+			: { ...quantity(`${whole.name} up to ${horizon}`, cutAt, whole.groups), cut: { horizon, whole } };
+	const quantities: Quantity[] = [
+		...(time ? [{ ...quantity(time.name, (frame, row) => frame.time[row]!), listed }] : []),
+		outcome,
+		...(start ? [quantity(start.name, (frame, row) => frame.start![row]!)] : []),
+		...(offset ? [quantity(offset.name, (frame, row) => frame.offset[row]!)] : []),
+		...(weights ? [quantity(weights.name, (frame, row) => frame.weight[row]!)] : []),
+		...(strata.length > 0 ? [quantity(stratumName(strata), (frame, row) => frame.stratum[row]!)] : []),
+		...terms.flatMap(({ name, levels, isIndicator, columns: own }, j) => {
+			if (own.length === 0) return [];
+			const factor = levels.length === 1 ? design.factors[levels[0]!.factor]! : undefined;
+			const isLevel = factor && name === factor.name + factor.levels[levels[0]!.level];
+			const groups = factor && factor.levels.length > 2 ? [1] : BOTH;
+			const term = quantity(name, ({ x }, row) => x[row * terms.length + j]!, isIndicator ? groups : []);
+			return { ...term, column: own.find((column) => isPlain(isLevel ? factor.name : name, column)) };
+		}),
+	];
+	return { columns, quantities };
+}
+
+/** Whether a part of a formula is a column, or a factor of its levels. */
+function isPlain(text: string, column: string): boolean {
+	const inner = /^(?:factor|as\.factor|C|relevel|strata)\((.*?)(?:, .*)?\)$/.exec(text)?.[1];
+	return inner === undefined ? text === column || text === `\`${column}\`` : isPlain(inner, column);
+}
+
+/** Turns `stage=II, sex=f` into `strata(stage:sex)`. */
+function stratumName([first]: readonly string[]): string {
+	return `strata(${first!.replace(/=[^=,]*(, |$)/g, ":").slice(0, -1)})`;
+}

@@ -1,0 +1,64 @@
+/** The tidy rows of a Table 1. */
+
+import type { LevelSummary, NumberSummary, TableOne } from "../contract/answer.ts";
+import type { KindReport, TidyRow } from "../contract/presentation.ts";
+import { COUNTS, fieldRows, testRows } from "../presentation/commonRows.ts";
+import { shownTable } from "./shownCells.ts";
+
+export const tableOneReport: KindReport<TableOne> = {
+	rows: (table, context) => tableRows(shownTable(table, context)),
+	startsWithCounts: true,
+};
+
+/** The rows for all records have no group. */
+function tableRows({ groups, rows }: TableOne): TidyRow[] {
+	const sizes = groups.flatMap((one) => fieldRows(one, COUNTS, { group: one.group }));
+	const summaries = rows.flatMap((row): TidyRow[] => {
+		const term = row.column;
+		if (row.kind === "withheld") return [{ quantity: "withheld", term, note: row.reason }];
+		const note = row.kind === "date" ? "Dates are days since 1970-01-01." : undefined;
+		return [
+			...[row.overall, ...row.groups].flatMap((one, at) =>
+				summaryRows(one, { term, group: groups[at - 1]?.group, note }).map((own) =>
+					withMissingNote(own, one),
+				),
+			),
+			...[...fieldRows(row, ["standardizedDifference"], { term }), ...testRows(row.test, term)].map((one) =>
+				withMissingNote(one, row.overall),
+			),
+			...(row.hasHidden ? [{ quantity: "hidden", term, note: "Empty values protect a small cell." }] : []),
+		];
+	});
+	return [...sizes, ...summaries];
+}
+
+/** Each row has the note, because readers filter rows. */
+function withMissingNote(row: TidyRow, summary: NumberSummary | LevelSummary): TidyRow {
+	if (!summary.hasFewMissing) return row;
+	const note = `Few values are missing. ${"levels" in summary ? "They count in the proportions' denominator" : "The mean, the standard deviation and the comparison are rounded"}.`;
+	return { ...row, note: row.note ? `${row.note} (${note})` : note };
+}
+
+function summaryRows(summary: NumberSummary | LevelSummary, place: Partial<TidyRow>): TidyRow[] {
+	const bounds = (interval?: readonly [number, number]) => ({ lower: interval?.[0], upper: interval?.[1] });
+	const counts = fieldRows(summary, ["count", "missing"], place);
+	if ("levels" in summary)
+		return [
+			...counts,
+			...summary.levels.flatMap(({ level, count, proportion, interval, withMissing }) => [
+				{ ...place, quantity: "count", level, estimate: count },
+				{ ...place, quantity: "proportion", level, estimate: proportion, ...bounds(interval) },
+				...Object.entries(withMissing ?? {}).map(([key, estimate]) => ({
+					...place,
+					quantity: `${key}WithMissing`,
+					level,
+					estimate,
+				})),
+			]),
+		];
+	return [
+		...counts,
+		{ ...place, quantity: "mean", estimate: summary.mean, ...bounds(summary.meanInterval) },
+		...fieldRows(summary, ["standardDeviation", "lowerQuartile", "median", "upperQuartile"], place),
+	];
+}

@@ -1,0 +1,30 @@
+/** The item of the disclosure statement that all models share, because they share most of what they reveal. */
+import type { AnalysisSpec, Member, SumsItem } from "../contract/kind.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { clusterHeadlines } from "../mixed/clusterDisclosures.ts";
+import { formulaOfTerms } from "../mixed/clusterTerm.ts";
+import { usesSite } from "../regression/fitDisclosures.ts";
+
+/** @param addition a noun phrase for what this kind reveals beyond a model's sums */
+export function discloseAsModel(addition?: string): SumsItem {
+	return { id: "model_sums", describe: describeModelSums, addition };
+}
+
+function describeModelSums(members: readonly Member[], setting: StudySetting): string {
+	const models = members.map(({ spec, kind }) => ({
+		...(spec as AnalysisSpec & { formula: string; baseline?: string }),
+		clusters: kind.clusters,
+	}));
+	const byKind = members.toSorted((a, b) => (a.spec.kind < b.spec.kind ? -1 : 1));
+	return [
+		"for each model, counts of levels and sums of products of its terms at every step, which reveal more than the coefficients, possibly one organization's totals or a single record's values",
+		...(models.some((model) => usesSite(formulaOfTerms(model.formula, model)))
+			? ["with site(), each organization's own totals"]
+			: []),
+		...clusterHeadlines(models, setting),
+		...new Set(byKind.flatMap(({ kind }) => kind.disclosedAs.addition ?? [])),
+		...(models.some(({ baseline }) => baseline === "common")
+			? ["with a common baseline, counts and sums of the terms in each time interval"]
+			: []),
+	].join("; ");
+}
