@@ -1,4 +1,8 @@
-/** The interface between the admin RPC and the rest of the daemon: one service per area. */
+/**
+ * The interface between the admin RPC and the rest of the daemon: one service per area. The package exports these types,
+ * so their members must stay. Add a member only if a handler calls it. A method that names a `service` needs none,
+ * because rpc/serviceCall.ts derives its type.
+ */
 
 import type { AuditLog } from "./compliance/auditLog.ts";
 import type { AuditProofService } from "./compliance/auditProofs.ts";

@@ -1,4 +1,4 @@
-/** Assembles the services of the admin RPC from the daemon's running parts. */
+/** Assembles the services of the admin RPC from the daemon's running parts. The compiler checks them against the method registry. */
 
 import { newestDelivery } from "../../src/privacy/budget/deliveries.ts";
 import { Evaluations } from "../analysis/evaluation/evaluations.ts";
@@ -17,6 +17,8 @@ import type { Federation } from "../federation/federation.ts";
 import { rosterOf } from "../federation/roster.ts";
 import { Inbox } from "../inbox/inbox.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
+import type { JobReports } from "../jobs/reporting/jobReports.ts";
+import type { Advisories } from "../monitoring/advisories/advisories.ts";
 import { asUnchecked, expiryChecks, routeChecks } from "../monitoring/alertChecks.ts";
 import { examineNode } from "../monitoring/doctor.ts";
 import { isolationChecks } from "../monitoring/isolationChecks.ts";
@@ -26,7 +28,9 @@ import { CERTIFICATE_CHECK, certificateChecks, proxyChecks } from "../outbound/c
 import { lapsedApprovalChecks, recoveryChecks } from "../recovery/checks.ts";
 import { ConfirmedBudgets } from "../recovery/confirmedBudgets.ts";
 import { callOnBehalf } from "../rpc/callOnBehalf.ts";
+import type { RpcServices } from "../rpc/methods/index.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
+import type { Trainings } from "../training/trainings.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
 import { Expiries } from "./expiries.ts";
@@ -48,14 +52,14 @@ export function servicesOf(
 		audits,
 		...onDemand
 	}: { tokens: TokenStore; audits: LedgerAudits } & Pick<
-		Services,
+		RpcServices,
 		"alerts" | "controls" | "disk" | "jointTrainings" | "mlflow" | "schedules"
 	>,
-): Services {
+): RpcServices {
 	const { directory, config, self } = node;
-	let jobReports: ReturnType<Services["jobReports"]> | undefined;
-	let advisories: ReturnType<Services["advisories"]> | undefined;
-	let trainings: ReturnType<Services["trainings"]> | undefined;
+	let jobReports: Promise<JobReports> | undefined;
+	let advisories: Promise<Advisories> | undefined;
+	let trainings: Promise<Trainings> | undefined;
 	const { store, pool, auditProofs, trainers, jobs } = parts;
 	const { datasets, budgets, models, privacy, tuning, forecastThread, approvals, curves } = parts.data;
 	const { federation, federationCommands, keys, keyUses: openings, recovery } = parts.membership;
@@ -80,7 +84,7 @@ export function servicesOf(
 		resources: () => resources.read(),
 		peers: () => peersOf(federation),
 	});
-	const services: Services = {
+	const services: RpcServices = {
 		node: {
 			status,
 			// Delayed so that the response is sent before the RPC server stops.

@@ -4,18 +4,18 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { NewEvent } from "../api/call.ts";
 import type { Role } from "../api/common.ts";
 import type { LocalRpc } from "../api/localRpc.ts";
-import type { AlertService } from "../api/operations/alerts.ts";
-import type { MlflowService } from "../api/operations/mlflow.ts";
 import { RESTART_THE_NODE } from "../api/restartText.ts";
 import type { NodeConfig } from "../config/schema.ts";
+import type { Alerts } from "./alerts/alerts.ts";
 import { startAlerts } from "./alerts/start.ts";
 import type { IntegrationParts } from "./integration.ts";
+import type { MlflowTracking } from "./mlflow/tracking.ts";
 
 export interface Integrations {
-	alerts(): Promise<AlertService>;
+	alerts(): Promise<Alerts>;
 	stop(): Promise<void>;
 	/** @throws AlthingError `mlflow.not_configured` */
-	mlflow(): Promise<MlflowService>;
+	mlflow(): Promise<MlflowTracking>;
 }
 
 /** The admin RPC, as the daemon offers it to integrations. */

@@ -1,13 +1,13 @@
 /**
- * The registry of admin RPC methods: one definition yields the endpoint, the permission
- * check, validation, the typed client and the OpenAPI document.
+ * The registry of admin RPC methods. One declaration yields the endpoint, the permission check, validation, the call of
+ * the service and its type, the typed client and the OpenAPI document. This method calls `services.jobs.status`:
  *
  * ```ts
  * defineMethod({
- *   name: "job.show", summary: "Show one job", roles: ["auditor"],
- *   params: z.strictObject({ job: z.string() }), result: schemas.jobDetail,
+ *   name: "job.status", summary: "Show a job's current round", roles: ["auditor"],
+ *   params: z.strictObject({ job: z.string() }), result: jobStatus,
  *   errors: ["job.not_found"],
- *   handler: (context, params) => context.services.jobs.show(params, context),
+ *   service: "jobs",
  * })
  * ```
  */
@@ -18,6 +18,7 @@ import type { Role } from "../api/common.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
 import type { ListedSession } from "../api/operations/sessions.ts";
 import type { Services } from "../api/services.ts";
+import { callService, type ServiceTarget } from "./serviceCall.ts";
 import type { TokenStore } from "./tokens.ts";
 
 /** The dashboard's sign-in links and sessions. */
@@ -43,11 +44,7 @@ export interface MethodContext extends CallContext {
 	readonly dashboard?: DashboardService;
 }
 
-export interface Method<
-	Name extends string = string,
-	Params extends z.ZodType = z.ZodType,
-	Result extends z.ZodType = z.ZodType,
-> {
+interface Declaration<Name extends string, Params extends z.ZodType, Result extends z.ZodType> {
 	/** `area.verb`, served at `POST /rpc/v1/<name>`. */
 	readonly name: Name;
 	readonly summary: string;
@@ -63,14 +60,67 @@ export interface Method<
 	readonly errors?: readonly string[];
 	/** Overrides the server's default time limit. The methods of api/untimedMethods.ts have none. */
 	readonly timeoutMs?: number;
+}
+
+export interface Method<
+	Name extends string = string,
+	Params extends z.ZodType = z.ZodType,
+	Result extends z.ZodType = z.ZodType,
+	Target extends ServiceTarget | undefined = ServiceTarget | undefined,
+> extends Declaration<Name, Params, Result> {
+	/** Undefined if the method has a handler of its own. */
+	readonly target: Target;
 	handler(context: MethodContext, params: z.output<Params>): Promise<z.input<Result>>;
 }
 
-/** Declares a method. This function exists only for type inference. */
-export function defineMethod<const Name extends string, Params extends z.ZodType, Result extends z.ZodType>(
-	method: Method<Name, Params, Result>,
-): Method<Name, Params, Result> {
-	return method;
+/**
+ * A method that one function of a service answers. The function takes `(params, context)`, or only `(context)` if the
+ * method has no parameters. It returns the result, or nothing if the result has no fields.
+ */
+interface ServiceChoice<Service, Operation, ResultKey> {
+	/** A key of the services that node/daemon/services.ts assembles. */
+	readonly service: Service;
+	/** The function's name. Defaults to the verb of the method's name. */
+	readonly operation?: Operation;
+	/** The only field of the result, if the function returns that field's value. */
+	readonly resultKey?: ResultKey;
+	readonly handler?: never;
+}
+
+/** A method that combines services, or that changes their arguments or results. */
+interface HandlerChoice<Params, Result> {
+	readonly service?: never;
+	handler(context: MethodContext, params: z.output<Params>): Promise<z.input<Result>>;
+}
+
+type Verb<Name> = Name extends `${string}.${infer Rest}` ? Rest : never;
+
+/** Declares a method. Give it either a `service` or a `handler`. */
+export function defineMethod<
+	const Name extends string,
+	Params extends z.ZodType,
+	Result extends z.ZodType,
+	const Service extends string = never,
+	const Operation extends string = Verb<Name>,
+	const ResultKey extends string = never,
+>(
+	declaration: Declaration<Name, Params, Result> &
+		(ServiceChoice<Service, Operation, ResultKey> | HandlerChoice<Params, Result>),
+): Method<
+	Name,
+	Params,
+	Result,
+	[Service] extends [never] ? undefined : ServiceTarget<Service, Operation, ResultKey>
+>;
+export function defineMethod(
+	declaration: Declaration<string, z.ZodType, z.ZodType> &
+		(ServiceChoice<string, string, string> | HandlerChoice<z.ZodType, z.ZodType>),
+): Method {
+	if (declaration.service === undefined) return { ...declaration, target: undefined };
+
+	const { service, operation = declaration.name.split(".")[1]!, resultKey, ...common } = declaration;
+	const method = { ...common, target: { service, operation, resultKey } };
+	return { ...method, handler: (context, params) => callService(method, context, params) };
 }
 
 /** True when a token of `role` may call `method`. */

@@ -4,7 +4,6 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { ControlService } from "../../api/compliance/controls.ts";
 import { reportedByWatch } from "../../audit/checkWatch.ts";
 import type { LocalControlService } from "./controlService.ts";
 import type { ControlParts } from "./parts.ts";
@@ -14,7 +13,7 @@ const PAUSE_MS = 10_000;
 const LONGEST_SLEEP_MS = 3_600_000;
 
 export interface Controls {
-	office(): Promise<ControlService>;
+	office(): Promise<LocalControlService>;
 	stop(): Promise<void>;
 }
 

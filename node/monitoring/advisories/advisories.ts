@@ -42,7 +42,12 @@ export class Advisories implements AdvisoryService {
 		this.#cache = new StoredCache(parts.store, "advisories", 1);
 	}
 
-	async list(late = AbortSignal.timeout(READING_MS)): Promise<AdvisoryReport> {
+	list(): Promise<AdvisoryReport> {
+		return this.listUntil(AbortSignal.timeout(READING_MS));
+	}
+
+	/** Returns an incomplete report if `late` aborts before the stored results have been read. */
+	async listUntil(late: AbortSignal): Promise<AdvisoryReport> {
 		const stored = await this.#inTurn(() => this.#read(late));
 		if (stored === undefined) return { complete: false, advisories: [] };
 

@@ -13,7 +13,7 @@ export const approvalMethods = [
 		params: approvalRequest,
 		result: approvalDetail,
 		errors: ["approval.invalid", "data.not_found", "federation.not_member", "federation.ambiguous_member"],
-		handler: (context, params) => context.services.approvals.grant(params, context),
+		service: "approvals",
 	}),
 	defineMethod({
 		name: "approval.list",
@@ -21,7 +21,8 @@ export const approvalMethods = [
 		roles: ["privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ approvals: z.array(approvalView) }),
-		handler: async (context) => ({ approvals: context.services.approvals.list() }),
+		service: "approvals",
+		resultKey: "approvals",
 	}),
 	defineMethod({
 		name: "approval.show",
@@ -30,7 +31,7 @@ export const approvalMethods = [
 		params: one,
 		result: approvalDetail,
 		errors: ["approval.not_found"],
-		handler: (context, params) => context.services.approvals.show(params),
+		service: "approvals",
 	}),
 	defineMethod({
 		name: "approval.revoke",
@@ -39,7 +40,7 @@ export const approvalMethods = [
 		params: one,
 		result: approvalDetail,
 		errors: ["approval.not_found"],
-		handler: (context, params) => context.services.approvals.revoke(params, context),
+		service: "approvals",
 	}),
 	defineMethod({
 		name: "approval.choices",
@@ -48,6 +49,6 @@ export const approvalMethods = [
 		params: z.strictObject({ job: z.string().min(4).max(128).optional() }),
 		result: approvalChoices,
 		errors: ["approval.invalid", "job.not_found", "data.not_found", "federation.not_member"],
-		handler: (context, params) => context.services.approvals.choices(params),
+		service: "approvals",
 	}),
 ] as const;

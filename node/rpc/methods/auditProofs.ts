@@ -22,7 +22,7 @@ export const auditProofMethods = [
 		params: whose,
 		result: checkpointView,
 		errors: ["audit.log_not_found", "audit.ambiguous"],
-		handler: ({ services }, params) => services.auditProofs.checkpoint(params),
+		service: "auditProofs",
 	}),
 	defineMethod({
 		name: "audit.policy",
@@ -31,7 +31,7 @@ export const auditProofMethods = [
 		params: whose,
 		result: z.object({ policy: z.string().describe("c2sp.org/tlog-policy") }),
 		errors: ["audit.log_not_found", "audit.ambiguous", "audit.not_ready"],
-		handler: ({ services }, params) => services.auditProofs.policy(params),
+		service: "auditProofs",
 	}),
 	defineMethod({
 		name: "audit.witnesses",
@@ -39,7 +39,7 @@ export const auditProofMethods = [
 		roles,
 		params: z.strictObject({}),
 		result: witnessingView,
-		handler: ({ services }) => services.auditProofs.witnesses(),
+		service: "auditProofs",
 	}),
 	defineMethod({
 		name: "audit.export",
@@ -59,7 +59,7 @@ export const auditProofMethods = [
 			.refine(isRange, notRange),
 		result: z.object({ header: z.string(), to: end, checkpoint: checkpointView }),
 		errors: ["audit.not_found", "audit.unsigned"],
-		handler: (context, params) => context.services.auditProofs.export(params, context),
+		service: "auditProofs",
 	}),
 	defineMethod({
 		name: "audit.leaves",
@@ -71,7 +71,7 @@ export const auditProofMethods = [
 			next: index.describe("Pass as `from` in the next call, until it equals `to`"),
 		}),
 		errors: ["audit.not_found"],
-		handler: ({ services }, params) => services.auditProofs.leaves(params),
+		service: "auditProofs",
 	}),
 	defineMethod({
 		name: "audit.prove",
@@ -80,7 +80,7 @@ export const auditProofMethods = [
 		params: z.strictObject({ index }),
 		result: z.object({ proof: z.string().describe("c2sp.org/tlog-proof"), checkpoint: checkpointView }),
 		errors: ["audit.not_found", "audit.unsigned"],
-		handler: ({ services }, params) => services.auditProofs.prove(params),
+		service: "auditProofs",
 	}),
 	defineMethod({
 		name: "audit.verify",
@@ -88,7 +88,7 @@ export const auditProofMethods = [
 		roles,
 		params: z.strictObject({}),
 		result: verificationView,
-		handler: ({ services }) => services.auditProofs.verify(),
+		service: "auditProofs",
 	}),
 	defineMethod({
 		name: "audit.checks",
@@ -96,6 +96,7 @@ export const auditProofMethods = [
 		roles,
 		params: z.strictObject({}),
 		result: z.object({ checks: z.array(checkView) }),
-		handler: async ({ services }) => ({ checks: services.auditProofs.checks() }),
+		service: "auditProofs",
+		resultKey: "checks",
 	}),
 ] as const;

@@ -36,7 +36,8 @@ export const budgetMethods = [
 		params: budgetQuery,
 		result: z.object({ budgets: z.array(budget) }),
 		errors: ["budget.not_found"],
-		handler: async (context, params) => ({ budgets: await context.services.budgets.show(params, context) }),
+		service: "budgets",
+		resultKey: "budgets",
 	}),
 	defineMethod({
 		name: "budget.tree",
@@ -61,7 +62,7 @@ export const budgetMethods = [
 		params: budgetLimits,
 		result: budget,
 		errors: ["budget.not_found", "budget.below_spent", "budget.delegated"],
-		handler: (context, params) => context.services.budgets.set(params, context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.open",
@@ -70,7 +71,7 @@ export const budgetMethods = [
 		params: budgetOpening,
 		result: budgetAccount,
 		errors: ["budget.account_exists", "budget.bad_place", "budget.not_found"],
-		handler: (context, params) => context.services.budgets.open(params, context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.place",
@@ -79,7 +80,7 @@ export const budgetMethods = [
 		params: z.strictObject({ account, parent: accountName }),
 		result: budgetAccount,
 		errors: ["budget.bad_place", "budget.in_use", "budget.not_found"],
-		handler: (context, params) => context.services.budgets.place(params, context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.delegate",
@@ -94,7 +95,7 @@ export const budgetMethods = [
 			"budget.bad_place",
 			"budget.not_found",
 		],
-		handler: (context, params) => context.services.budgets.delegate(params, context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.transfer",
@@ -103,9 +104,8 @@ export const budgetMethods = [
 		params: budgetTransfer,
 		result: z.object({ accounts: z.array(budgetAccount) }),
 		errors: ["budget.bad_transfer", "budget.below_spent", "budget.not_found"],
-		handler: async (context, params) => ({
-			accounts: await context.services.budgets.transfer(params, context),
-		}),
+		service: "budgets",
+		resultKey: "accounts",
 	}),
 	defineMethod({
 		name: "budget.freeze",
@@ -114,7 +114,7 @@ export const budgetMethods = [
 		params: z.strictObject({ account, reason: z.string().max(1000).default("") }),
 		result: budgetAccount,
 		errors: ["budget.not_found"],
-		handler: (context, params) => context.services.budgets.freeze(params, context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.unfreeze",
@@ -123,7 +123,7 @@ export const budgetMethods = [
 		params: budgetUnfreezing,
 		result: unfrozenAccount,
 		errors: ["budget.not_found", "budget.reports_missing"],
-		handler: (context, params) => context.services.budgets.unfreeze(params, context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.missed",
@@ -132,7 +132,8 @@ export const budgetMethods = [
 		roles: ["privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: recovery,
-		handler: (context) => context.services.recovery.show(),
+		service: "recovery",
+		operation: "show",
 	}),
 	defineMethod({
 		name: "budget.attribute",
@@ -141,7 +142,7 @@ export const budgetMethods = [
 		params: attribution,
 		result: recovery,
 		errors: ["budget.not_found", "budget.analyst_not_found"],
-		handler: (context, params) => context.services.recovery.attribute(params, context),
+		service: "recovery",
 	}),
 	defineMethod({
 		name: "budget.expire",
@@ -150,7 +151,7 @@ export const budgetMethods = [
 		params: z.strictObject({ account, expiresAt: time }),
 		result: budgetAccount,
 		errors: ["budget.not_found"],
-		handler: (context, params) => context.services.budgets.expire(params, context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.renew",
@@ -160,7 +161,7 @@ export const budgetMethods = [
 		params: z.strictObject({ account }),
 		result: budgetAccount,
 		errors: ["budget.bad_place", "budget.exceeded", "budget.not_found"],
-		handler: (context, params) => context.services.budgets.renew(params, context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.limit",
@@ -169,7 +170,7 @@ export const budgetMethods = [
 		params: z.strictObject({ account, analyst: analystName, epsilon: epsilon.optional() }),
 		result: budgetAccount,
 		errors: ["budget.not_found"],
-		handler: (context, params) => context.services.budgets.limit(params, context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.report",
@@ -179,7 +180,7 @@ export const budgetMethods = [
 		result: budgetReport,
 		errors: ["budget.not_found"],
 		timeoutMs: 120_000,
-		handler: (context, params) => context.services.budgets.report(params, context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.state",
@@ -189,7 +190,7 @@ export const budgetMethods = [
 		params: budgetStatementRequest,
 		result: statedBudget,
 		errors: ["budget.not_found", "budget.unprovable"],
-		handler: (context, params) => context.services.budgets.state(params, context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.clock",
@@ -197,7 +198,7 @@ export const budgetMethods = [
 		roles: everybody,
 		params: z.strictObject({}),
 		result: budgetTime,
-		handler: (context) => context.services.budgets.clock(context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.confirmClock",
@@ -205,7 +206,7 @@ export const budgetMethods = [
 		roles: ["privacy_officer"],
 		params: z.strictObject({}),
 		result: budgetTime,
-		handler: (context) => context.services.budgets.confirmClock(context),
+		service: "budgets",
 	}),
 	defineMethod({
 		name: "budget.audit",
@@ -213,6 +214,6 @@ export const budgetMethods = [
 		roles: ["privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: budgetAudit,
-		handler: (context) => context.services.budgets.audit(context),
+		service: "budgets",
 	}),
 ] as const;

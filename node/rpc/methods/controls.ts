@@ -15,7 +15,7 @@ export const controlMethods = [
 		params: schemas.liveStatusRequest,
 		result: schemas.assessmentView,
 		errors: ["compliance.scope_not_found", "compliance.bad_period"],
-		handler: async (context, params) => (await context.services.controls()).status(params, context),
+		service: "controls",
 	}),
 	defineMethod({
 		name: "compliance.attest",
@@ -24,7 +24,7 @@ export const controlMethods = [
 		params: schemas.attestRequest,
 		result: schemas.attestationView,
 		errors: ["compliance.attestation_not_found", "compliance.wrong_role", "compliance.bad_expiry"],
-		handler: async (context, params) => (await context.services.controls()).attest(params, context),
+		service: "controls",
 	}),
 	defineMethod({
 		name: "compliance.withdraw",
@@ -33,7 +33,7 @@ export const controlMethods = [
 		params: z.strictObject({ attestation: schemas.name }),
 		result: schemas.attestationView,
 		errors: ["compliance.attestation_not_found"],
-		handler: async (context, params) => (await context.services.controls()).withdraw(params, context),
+		service: "controls",
 	}),
 	defineMethod({
 		name: "compliance.profile",
@@ -41,7 +41,7 @@ export const controlMethods = [
 		...declaring,
 		params: profileSchema,
 		result: schemas.declared,
-		handler: async (context, params) => (await context.services.controls()).profile(params, context),
+		service: "controls",
 	}),
 	defineMethod({
 		name: "compliance.applicability",
@@ -51,7 +51,7 @@ export const controlMethods = [
 		params: z.strictObject({ subject: schemas.name, excludedBecause: reason.optional() }),
 		result: schemas.declared,
 		errors: ["compliance.control_not_found", "compliance.always_applies"],
-		handler: async (context, params) => (await context.services.controls()).applicability(params, context),
+		service: "controls",
 	}),
 	defineMethod({
 		name: "compliance.agreement",
@@ -60,7 +60,7 @@ export const controlMethods = [
 		params: schemas.agreementRequest,
 		result: schemas.declared,
 		errors: ["compliance.member_not_found", "compliance.bad_expiry"],
-		handler: async (context, params) => (await context.services.controls()).agreement(params, context),
+		service: "controls",
 	}),
 	defineMethod({
 		name: "compliance.review",
@@ -69,7 +69,7 @@ export const controlMethods = [
 		params: schemas.reviewRequest,
 		result: schemas.declared,
 		errors: ["audit.not_found"],
-		handler: async (context, params) => (await context.services.controls()).review(params, context),
+		service: "controls",
 	}),
 	defineMethod({
 		name: "compliance.records",
@@ -78,6 +78,6 @@ export const controlMethods = [
 		...reading,
 		params: schemas.recordsRequest,
 		result: schemas.recordPage,
-		handler: async (context, params) => (await context.services.controls()).records(params),
+		service: "controls",
 	}),
 ] as const;

@@ -12,6 +12,7 @@ export const curveMethods = [
 		params: z.strictObject({ job: z.string().min(4).max(128), first: z.int().nonnegative().default(0) }),
 		result: jobCurve,
 		errors: ["job.not_found"],
-		handler: (context, params) => context.services.curves.show(params, context),
+		service: "curves",
+		operation: "show",
 	}),
 ] as const;

@@ -142,7 +142,7 @@ export const dataMethods = [
 			"budget.delegated",
 		],
 		timeoutMs: DAY_MS,
-		handler: (context, params) => context.services.data.extend(params, context),
+		service: "data",
 	}),
 	defineMethod({
 		name: "data.list",
@@ -174,10 +174,7 @@ export const dataMethods = [
 		params: named,
 		result: z.object({}),
 		errors: ["data.not_found"],
-		handler: async (context, params) => {
-			await context.services.data.remove(params, context);
-			return {};
-		},
+		service: "data",
 	}),
 	defineMethod({
 		name: "data.passes",

@@ -12,7 +12,7 @@ export const diskMethods = [
 		params: z.strictObject({ jobs: z.int().min(0).default(10).describe("How many jobs to list.") }),
 		result: diskUse,
 		timeoutMs: DISK_CALL_MS,
-		handler: (context, params) => context.services.disk.show(params),
+		service: "disk",
 	}),
 	defineMethod({
 		name: "disk.free",
@@ -22,6 +22,6 @@ export const diskMethods = [
 		result: freedSpace,
 		errors: ["job.not_found", "job.in_use"],
 		timeoutMs: DISK_CALL_MS,
-		handler: (context, params) => context.services.disk.free(params, context),
+		service: "disk",
 	}),
 ] as const;

@@ -63,6 +63,7 @@ export const evaluationMethods = [
 		params: federatedEvaluationRequest,
 		result: jobSummary,
 		errors: [...errors, "evaluation.not_released", "job.invalid", "federation.none"],
-		handler: (context, params) => context.services.evaluations.propose(params, context),
+		service: "evaluations",
+		operation: "propose",
 	}),
 ] as const;

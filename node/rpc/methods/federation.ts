@@ -30,7 +30,7 @@ export const federationMethods = [
 		params: z.strictObject({ name: shortName, rules: jsonObject.default({}) }),
 		result: federationView,
 		errors: ["federation.already_member", "federation.bad_rules"],
-		handler: (context, params) => context.services.federation.create(params, context),
+		service: "federation",
 	}),
 	defineMethod({
 		name: "federation.invite",
@@ -40,7 +40,7 @@ export const federationMethods = [
 		params: z.strictObject({ organization, expiresInHours: z.int().min(1).max(720).default(72) }),
 		result: z.object({ ticket: z.string(), expiresAt: time }),
 		errors: ["federation.none"],
-		handler: (context, params) => context.services.federation.invite(params, context),
+		service: "federation",
 	}),
 	defineMethod({
 		name: "federation.join",
@@ -72,7 +72,7 @@ export const federationMethods = [
 			"federation.refused",
 		],
 		timeoutMs: 60_000,
-		handler: (context, params) => context.services.federation.join(params, context),
+		service: "federation",
 	}),
 	defineMethod({
 		name: "federation.confirm",
@@ -86,7 +86,7 @@ export const federationMethods = [
 		}),
 		result: federationView,
 		errors: ["federation.none", "federation.not_member", "federation.charter_mismatch"],
-		handler: (context, params) => context.services.federation.confirm(params, context),
+		service: "federation",
 	}),
 	defineMethod({
 		name: "federation.pending",
@@ -95,7 +95,8 @@ export const federationMethods = [
 		params: nothing,
 		result: z.object({ pending: z.array(pendingRequest) }),
 		errors: ["federation.none"],
-		handler: async (context) => ({ pending: await context.services.federation.pending(context) }),
+		service: "federation",
+		resultKey: "pending",
 	}),
 	defineMethod({
 		name: "federation.approve",
@@ -104,7 +105,7 @@ export const federationMethods = [
 		params: z.strictObject({ requestId }),
 		result: pendingRequest,
 		errors: ["federation.request_not_found", "federation.unworkable_rules"],
-		handler: (context, params) => context.services.federation.approve(params, context),
+		service: "federation",
 	}),
 	defineMethod({
 		name: "federation.reject",
@@ -113,7 +114,7 @@ export const federationMethods = [
 		params: z.strictObject({ requestId, reason: reason.optional() }),
 		result: pendingRequest,
 		errors: ["federation.request_not_found", "federation.already_approved"],
-		handler: (context, params) => context.services.federation.reject(params, context),
+		service: "federation",
 	}),
 	defineMethod({
 		name: "federation.show",
@@ -122,7 +123,7 @@ export const federationMethods = [
 		params: nothing,
 		result: federationView,
 		errors: ["federation.none"],
-		handler: (context) => context.services.federation.show(context),
+		service: "federation",
 	}),
 	defineMethod({
 		name: "federation.charter",
@@ -131,7 +132,7 @@ export const federationMethods = [
 		params: z.strictObject({ version: z.int().min(1).optional() }),
 		result: charterFile,
 		errors: ["federation.none", "federation.version_not_found"],
-		handler: (context, params) => context.services.federation.charter(params, context),
+		service: "federation",
 	}),
 	defineMethod({
 		name: "federation.rules",
@@ -140,7 +141,7 @@ export const federationMethods = [
 		params: nothing,
 		result: rulesFile,
 		errors: ["federation.none"],
-		handler: (context) => context.services.federation.rules(context),
+		service: "federation",
 	}),
 	defineMethod({
 		name: "federation.preview",
@@ -149,7 +150,7 @@ export const federationMethods = [
 		params: amendmentDraft,
 		result: amendmentPreview,
 		errors: ["federation.none", "federation.bad_rules", "federation.rules_changed"],
-		handler: (context, params) => context.services.federation.preview(params, context),
+		service: "federation",
 	}),
 	defineMethod({
 		name: "federation.amend",
@@ -165,7 +166,7 @@ export const federationMethods = [
 			"federation.no_change",
 			"federation.unworkable_rules",
 		],
-		handler: (context, params) => context.services.federation.amend(params, context),
+		service: "federation",
 	}),
 	defineMethod({
 		name: "federation.leave",
@@ -174,7 +175,7 @@ export const federationMethods = [
 		params: nothing,
 		result: requested,
 		errors: ["federation.none"],
-		handler: (context) => context.services.federation.leave(context),
+		service: "federation",
 	}),
 	defineMethod({
 		name: "federation.expel",
@@ -188,6 +189,6 @@ export const federationMethods = [
 			"federation.member_not_found",
 			"federation.ambiguous_member",
 		],
-		handler: (context, params) => context.services.federation.expel(params, context),
+		service: "federation",
 	}),
 ] as const;

@@ -15,7 +15,8 @@ export const inboxMethods = [
 		roles,
 		params: z.strictObject({}),
 		result: z.object({ requests: z.array(inboxItem) }),
-		handler: async (context) => ({ requests: await context.services.inbox.list(context) }),
+		service: "inbox",
+		resultKey: "requests",
 	}),
 	defineMethod({
 		name: "inbox.show",

@@ -82,7 +82,7 @@ export const jobMethods = [
 		}),
 		result: jobCheck,
 		timeoutMs: STARTING_CALL_MS,
-		handler: (context, params) => context.services.jobs.check(params, context),
+		service: "jobs",
 	}),
 	defineMethod({
 		name: "job.keys",
@@ -189,7 +189,7 @@ export const jobMethods = [
 		params: one,
 		result: jobStatus,
 		errors: ["job.not_found"],
-		handler: (context, params) => context.services.jobs.status(params, context),
+		service: "jobs",
 	}),
 	defineMethod({
 		name: "job.rounds",
@@ -232,7 +232,7 @@ export const jobMethods = [
 			"trainer.away",
 		],
 		timeoutMs: STARTING_CALL_MS,
-		handler: (context, params) => context.services.jobs.approve(params, context),
+		service: "jobs",
 	}),
 	defineMethod({
 		name: "job.reject",
@@ -241,7 +241,7 @@ export const jobMethods = [
 		params: oneWithReason,
 		result: jobSummary,
 		errors: ["job.not_found", "job.decided", "job.ended"],
-		handler: (context, params) => context.services.jobs.reject(params, context),
+		service: "jobs",
 	}),
 	defineMethod({
 		name: "job.abort",
@@ -250,7 +250,7 @@ export const jobMethods = [
 		params: oneWithReason,
 		result: jobSummary,
 		errors: ["job.not_found", "job.ended"],
-		handler: (context, params) => context.services.jobs.abort(params, context),
+		service: "jobs",
 	}),
 	defineMethod({
 		name: "job.resume",
@@ -259,7 +259,7 @@ export const jobMethods = [
 		params: one,
 		result: jobSummary,
 		errors: ["job.not_found", "job.ended"],
-		handler: (context, params) => context.services.jobs.resume(params, context),
+		service: "jobs",
 	}),
 	defineMethod({
 		name: "job.continue",
@@ -268,6 +268,6 @@ export const jobMethods = [
 		params: one,
 		result: jobSummary,
 		errors: ["job.not_found", "job.not_waiting"],
-		handler: (context, params) => context.services.jobs.continue(params, context),
+		service: "jobs",
 	}),
 ] as const;

@@ -31,7 +31,7 @@ export const jointTrainingMethods = [
 			"train.bad_declaration",
 		],
 		timeoutMs: READING_MS,
-		handler: (context, params) => context.services.jointTrainings.outline(params),
+		service: "jointTrainings",
 	}),
 	defineMethod({
 		name: "train.propose",
@@ -50,7 +50,7 @@ export const jointTrainingMethods = [
 			"budget.unit",
 		],
 		timeoutMs: READING_MS,
-		handler: (context, params) => context.services.jointTrainings.propose(params, context),
+		service: "jointTrainings",
 	}),
 	defineMethod({
 		name: "train.progress",
@@ -60,7 +60,7 @@ export const jointTrainingMethods = [
 		params: progressRequest,
 		result: jointProgress,
 		errors: ["job.not_found"],
-		handler: (context, params) => context.services.jointTrainings.progress(params),
+		service: "jointTrainings",
 	}),
 	defineMethod({
 		name: "job.file",
@@ -80,6 +80,7 @@ export const jointTrainingMethods = [
 			"budget.unit",
 		],
 		timeoutMs: READING_MS,
-		handler: (context, params) => context.services.jointTrainings.nameFile(params, context),
+		service: "jointTrainings",
+		operation: "nameFile",
 	}),
 ] as const;

@@ -13,7 +13,7 @@ export const keyMethods = [
 		params: nothing,
 		result: keyView,
 		errors: ["federation.none"],
-		handler: (context) => context.services.keys.show(context),
+		service: "keys",
 	}),
 	defineMethod({
 		name: "keys.refresh",
@@ -22,7 +22,7 @@ export const keyMethods = [
 		params: nothing,
 		result: keyView,
 		errors: ["federation.none", "keys.none", "keys.no_share"],
-		handler: (context) => context.services.keys.refresh(context),
+		service: "keys",
 	}),
 	defineMethod({
 		name: "keys.reshare",
@@ -31,7 +31,7 @@ export const keyMethods = [
 		params: keyRules,
 		result: z.object({ requestId: z.string() }),
 		errors: ["federation.none", "federation.not_member", "keys.bad_threshold", "keys.no_change", "keys.none"],
-		handler: (context, params) => context.services.keys.reshare(params, context),
+		service: "keys",
 	}),
 	defineMethod({
 		name: "keys.recover",
@@ -40,7 +40,7 @@ export const keyMethods = [
 		params: nothing,
 		result: keyView,
 		errors: ["federation.none", "keys.none"],
-		handler: (context) => context.services.keys.recover(context),
+		service: "keys",
 	}),
 	defineMethod({
 		name: "keys.approve",
@@ -49,6 +49,6 @@ export const keyMethods = [
 		params: z.strictObject({ member: z.string().min(1).max(200) }),
 		result: keyView,
 		errors: ["federation.none", "federation.ambiguous_member", "keys.no_repair"],
-		handler: (context, params) => context.services.keys.approve(params, context),
+		service: "keys",
 	}),
 ] as const;

@@ -11,7 +11,7 @@ export const mlflowMethods = [
 		params: z.strictObject({}),
 		result: mlflowStatus,
 		errors: ["mlflow.not_configured"],
-		handler: async ({ services }) => (await services.mlflow()).status(),
+		service: "mlflow",
 	}),
 	defineMethod({
 		name: "mlflow.test",
@@ -33,6 +33,6 @@ export const mlflowMethods = [
 			"egress.unreachable",
 		],
 		timeoutMs: 120_000,
-		handler: async ({ services }) => (await services.mlflow()).test(),
+		service: "mlflow",
 	}),
 ] as const;

@@ -91,7 +91,7 @@ export const modelMethods = [
 			"learning.invalid_model",
 			"learning.not_finite",
 		],
-		handler: (context, params) => context.services.models.import(params, context),
+		service: "models",
 	}),
 	defineMethod({
 		name: "model.export",

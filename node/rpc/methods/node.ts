@@ -15,7 +15,7 @@ export const nodeMethods = [
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: nothing,
 		result: nodeStatus,
-		handler: (context) => context.services.node.status(context),
+		service: "node",
 	}),
 	defineMethod({
 		name: "node.doctor",
@@ -42,7 +42,7 @@ export const nodeMethods = [
 		roles: ["privacy_officer", "auditor"],
 		params: nothing,
 		result: nodeResources,
-		handler: ({ services }) => services.node.resources(),
+		service: "node",
 	}),
 	defineMethod({
 		name: "node.expiries",
@@ -50,7 +50,8 @@ export const nodeMethods = [
 		roles: ["privacy_officer", "auditor"],
 		params: nothing,
 		result: z.object({ expiries: z.array(expiry) }),
-		handler: async ({ services }) => ({ expiries: await services.node.expiries() }),
+		service: "node",
+		resultKey: "expiries",
 	}),
 	defineMethod({
 		name: "node.stop",
@@ -73,7 +74,7 @@ export const nodeMethods = [
 		params: nothing,
 		result: advisoryReport,
 		timeoutMs: 60_000,
-		handler: async ({ services }) => (await services.advisories()).list(),
+		service: "advisories",
 	}),
 	defineMethod({
 		name: "peer.list",
@@ -81,6 +82,7 @@ export const nodeMethods = [
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: nothing,
 		result: z.object({ peers: z.array(peerView) }),
-		handler: async (context) => ({ peers: await context.services.peers.list(context) }),
+		service: "peers",
+		resultKey: "peers",
 	}),
 ] as const;

@@ -19,7 +19,7 @@ export const offerMethods = [
 		}),
 		result: publication,
 		errors: ["data.not_found", "federation.not_member", "offers.measured_schema", "offers.past_limit"],
-		handler: (context, params) => context.services.offers.publish(params, context),
+		service: "offers",
 	}),
 	defineMethod({
 		name: "data.unpublish",
@@ -28,10 +28,7 @@ export const offerMethods = [
 		params: named,
 		result: z.object({}),
 		errors: ["data.not_found"],
-		handler: async (context, params) => {
-			await context.services.offers.unpublish(params, context);
-			return {};
-		},
+		service: "offers",
 	}),
 	defineMethod({
 		name: "data.offers",
@@ -43,6 +40,7 @@ export const offerMethods = [
 		}),
 		result: federationDatasets,
 		errors: ["data.not_found"],
-		handler: (context, params) => context.services.offers.list(params),
+		service: "offers",
+		operation: "list",
 	}),
 ] as const;

@@ -14,7 +14,7 @@ export const openingMethods = [
 		params: sealedHeading,
 		result: openingView,
 		errors: ["keys.none", "seal.unreadable", "seal.other_federation", "seal.other_key"],
-		handler: async (context, params) => context.services.openings.request(params, context),
+		service: "openings",
 	}),
 	defineMethod({
 		name: "opening.withdraw",
@@ -23,7 +23,7 @@ export const openingMethods = [
 		params: z.strictObject({ request }),
 		result: openingView,
 		errors: ["opening.not_found"],
-		handler: async (context, params) => context.services.openings.withdraw(params, context),
+		service: "openings",
 	}),
 	defineMethod({
 		name: "opening.list",
@@ -31,7 +31,7 @@ export const openingMethods = [
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ own: z.array(openingView), waiting: z.array(openingRequest) }),
-		handler: async (context) => context.services.openings.list(context),
+		service: "openings",
 	}),
 	defineMethod({
 		name: "opening.approve",
@@ -40,7 +40,7 @@ export const openingMethods = [
 		params: z.strictObject({ request }),
 		result: openingRequest,
 		errors: ["opening.not_found"],
-		handler: (context, params) => context.services.openings.approve(params, context),
+		service: "openings",
 	}),
 	defineMethod({
 		name: "opening.reject",
@@ -49,7 +49,7 @@ export const openingMethods = [
 		params: z.strictObject({ request, reason: z.string().min(1).max(500).optional() }),
 		result: openingRequest,
 		errors: ["opening.not_found"],
-		handler: async (context, params) => context.services.openings.reject(params, context),
+		service: "openings",
 	}),
 	defineMethod({
 		name: "opening.log",
@@ -57,6 +57,7 @@ export const openingMethods = [
 		roles: ["privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ uses: z.array(keyUse) }),
-		handler: async (context) => ({ uses: await context.services.openings.log(context) }),
+		service: "openings",
+		resultKey: "uses",
 	}),
 ] as const;

@@ -27,7 +27,7 @@ export const privacyMethods = [
 		result: allocation,
 		errors: ["privacy.bad_plan", "privacy.unreachable_target"],
 		timeoutMs: PLANNING_TIMEOUT_MS,
-		handler: (context, params) => context.services.privacy.plan(params, context),
+		service: "privacy",
 	}),
 	defineMethod({
 		name: "privacy.cost",
@@ -38,7 +38,7 @@ export const privacyMethods = [
 		result: cost,
 		errors: ["data.not_found"],
 		timeoutMs: PLANNING_TIMEOUT_MS,
-		handler: (context, params) => context.services.privacy.cost(params, context),
+		service: "privacy",
 	}),
 	defineMethod({
 		name: "privacy.forecast",
@@ -48,7 +48,7 @@ export const privacyMethods = [
 		result: forecastView,
 		errors: ["data.not_found"],
 		timeoutMs: PLANNING_TIMEOUT_MS,
-		handler: (context, params) => context.services.privacy.forecast(params, context),
+		service: "privacy",
 	}),
 	defineMethod({
 		name: "privacy.exhaustion",
@@ -57,7 +57,7 @@ export const privacyMethods = [
 		params: forecastRequest.omit({ dataset: true }),
 		result: exhaustion,
 		timeoutMs: 120_000,
-		handler: (context, params) => context.services.privacy.exhaustion(params, context),
+		service: "privacy",
 	}),
 	defineMethod({
 		name: "privacy.optimize",
@@ -68,7 +68,7 @@ export const privacyMethods = [
 		result: optimization,
 		errors: ["privacy.bad_plan", "privacy.unreachable_target"],
 		timeoutMs: PLANNING_TIMEOUT_MS,
-		handler: (context, params) => context.services.privacy.optimize(params, context),
+		service: "privacy",
 	}),
 	defineMethod({
 		name: "privacy.audit",
@@ -80,6 +80,6 @@ export const privacyMethods = [
 		result: auditView,
 		errors: ["data.not_found", "job.invalid", "audit.nothing_claimed", "audit.unsupported"],
 		timeoutMs: 3_600_000,
-		handler: (context, params) => context.services.privacy.audit(params, context),
+		service: "privacy",
 	}),
 ] as const;

@@ -28,7 +28,7 @@ export const queryMethods = [
 		],
 		// The budget is charged before the records are read, so a timeout would waste the charge.
 		timeoutMs: 86_400_000,
-		handler: (context, params) => context.services.queries.ask(params, context),
+		service: "queries",
 	}),
 	defineMethod({
 		name: "query.release",
@@ -51,6 +51,6 @@ export const queryMethods = [
 		],
 		// The budget is charged before the records are read, so a timeout would waste the charge.
 		timeoutMs: 86_400_000,
-		handler: (context, params) => context.services.queries.release(params, context),
+		service: "queries",
 	}),
 ] as const;

@@ -77,7 +77,9 @@ export const registerMethods = [
 		roles: ["privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ requests: z.array(requestRecordSchema) }),
-		handler: async ({ services }) => ({ requests: await services.registers.requests() }),
+		service: "registers",
+		operation: "requests",
+		resultKey: "requests",
 	}),
 	defineMethod({
 		name: "erasure.list",
@@ -143,6 +145,6 @@ export const registerMethods = [
 			"policy.second_person",
 		],
 		timeoutMs,
-		handler: (context, params) => context.services.registers.retrain(params, context),
+		service: "registers",
 	}),
 ] as const;

@@ -15,7 +15,7 @@ export const scheduleMethods = [
 		result: addedSchedule,
 		errors: ["schedule.exists", "schedule.too_many", "schedule.no_privacy", "budget.exceeded", "job.invalid"],
 		timeoutMs: STARTING_CALL_MS,
-		handler: (context, params) => context.services.schedules.add(params, context),
+		service: "schedules",
 	}),
 	defineMethod({
 		name: "schedule.list",
@@ -23,7 +23,8 @@ export const scheduleMethods = [
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ schedules: z.array(scheduleView) }),
-		handler: async (context) => ({ schedules: await context.services.schedules.list() }),
+		service: "schedules",
+		resultKey: "schedules",
 	}),
 	defineMethod({
 		name: "schedule.show",
@@ -32,7 +33,7 @@ export const scheduleMethods = [
 		params: one,
 		result: scheduleView,
 		errors: ["schedule.not_found"],
-		handler: (context, params) => context.services.schedules.show(params),
+		service: "schedules",
 	}),
 	defineMethod({
 		name: "schedule.remove",
@@ -41,6 +42,6 @@ export const scheduleMethods = [
 		params: one,
 		result: scheduleView,
 		errors: ["schedule.not_found"],
-		handler: (context, params) => context.services.schedules.remove(params, context),
+		service: "schedules",
 	}),
 ] as const;

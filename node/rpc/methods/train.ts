@@ -51,7 +51,7 @@ export const trainMethods = [
 		result: plannedTraining,
 		errors: PLAN_ERRORS,
 		timeoutMs: 120_000,
-		handler: async (context, params) => (await context.services.trainings()).plan(params, context),
+		service: "trainings",
 	}),
 	defineMethod({
 		name: "train.start",
@@ -62,7 +62,7 @@ export const trainMethods = [
 		result: trainingProgress,
 		errors: [...PLAN_ERRORS, ...FILE_ERRORS, "train.busy"],
 		timeoutMs: OPEN_TIMEOUT_MS,
-		handler: async (context, params) => (await context.services.trainings()).start(params, context),
+		service: "trainings",
 	}),
 	defineMethod({
 		name: "train.continue",
@@ -72,7 +72,7 @@ export const trainMethods = [
 		result: trainingProgress,
 		errors: [...PLAN_ERRORS, ...FILE_ERRORS, "train.not_found", "train.cancelled"],
 		timeoutMs: OPEN_TIMEOUT_MS,
-		handler: async (context, params) => (await context.services.trainings()).continue(params, context),
+		service: "trainings",
 	}),
 	defineMethod({
 		name: "train.open",
@@ -89,7 +89,7 @@ export const trainMethods = [
 			"data.needs_stream",
 		],
 		timeoutMs: OPEN_TIMEOUT_MS,
-		handler: (context, params) => context.services.train.open(params),
+		service: "train",
 	}),
 	defineMethod({
 		name: "train.check",

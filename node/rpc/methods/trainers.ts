@@ -36,7 +36,7 @@ export const trainerMethods = [
 		}),
 		result: trainerView,
 		errors: ["trainer.exists", "trainer.unreadable_code"],
-		handler: (context, params) => context.services.trainers.add(params),
+		service: "trainers",
 	}),
 	defineMethod({
 		name: "trainer.list",
@@ -92,7 +92,7 @@ export const trainerMethods = [
 		params: requested,
 		result: version,
 		errors: ["inbox.not_found"],
-		handler: (context, params) => context.services.trainers.approve(params, context),
+		service: "trainers",
 	}),
 	defineMethod({
 		name: "trainer.reject",
@@ -101,7 +101,7 @@ export const trainerMethods = [
 		params: requested,
 		result: version,
 		errors: ["inbox.not_found"],
-		handler: (context, params) => context.services.trainers.reject(params, context),
+		service: "trainers",
 	}),
 	defineMethod({
 		name: "trainer.log",
@@ -111,7 +111,7 @@ export const trainerMethods = [
 		params: named,
 		result: z.object({ text: z.string() }),
 		errors: ["trainer.not_found"],
-		handler: (context, params) => context.services.trainers.log(params),
+		service: "trainers",
 	}),
 	defineMethod({
 		name: "trainer.remove",
@@ -120,9 +120,6 @@ export const trainerMethods = [
 		params: named,
 		result: z.object({}),
 		errors: ["trainer.not_found"],
-		handler: async (context, params) => {
-			await context.services.trainers.remove(params, context);
-			return {};
-		},
+		service: "trainers",
 	}),
 ] as const;

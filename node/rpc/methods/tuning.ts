@@ -21,7 +21,7 @@ export const tuningMethods = [
 			"budget.unit",
 			"policy.unit",
 		],
-		handler: (context, params) => context.services.tuning.start(params, context),
+		service: "tuning",
 	}),
 	defineMethod({
 		name: "tuning.show",
@@ -30,6 +30,6 @@ export const tuningMethods = [
 		params: z.strictObject({ tuning: z.string() }),
 		result: tuningView,
 		errors: ["tuning.not_found"],
-		handler: (context, params) => context.services.tuning.show(params),
+		service: "tuning",
 	}),
 ] as const;

@@ -167,7 +167,7 @@ describe("job submit", () => {
 	it("sends the file's content", async () => {
 		expect((await here("job", "submit", await file("job.yaml", spec("digits")))).code).toBe(exitCodes.ok);
 		expect(harness.fakes.calls.at(-1)).toMatchObject({
-			method: "submit",
+			method: "job.submit",
 			params: { name: "digits", training: { rounds: 5 }, data: { set: "digits" } },
 		});
 	});
@@ -217,7 +217,7 @@ describe("files of rules", () => {
 		const rules = await file("rules.yaml", "minimumCohort: 4\n");
 		expect((await here("federation", "create", "demo", "--rules", rules)).code).toBe(exitCodes.ok);
 		expect(harness.fakes.calls.at(-1)).toMatchObject({
-			method: "create",
+			method: "federation.create",
 			params: { rules: { minimumCohort: 4 } },
 		});
 	});

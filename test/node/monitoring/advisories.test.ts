@@ -213,7 +213,7 @@ describe("doctor", () => {
 		const none = { list: async () => [] } as never;
 		const parts = { store, jobs: none, datasets: none };
 
-		expect(await new Advisories(parts).list(AbortSignal.abort())).toEqual({
+		expect(await new Advisories(parts).listUntil(AbortSignal.abort())).toEqual({
 			complete: false,
 			advisories: [],
 		});

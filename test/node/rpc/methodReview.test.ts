@@ -5,28 +5,23 @@ import { ownsData, roles } from "../../../node/api/roles.ts";
 import { methods } from "../../../node/rpc/methods/index.ts";
 import { permits } from "../../../node/rpc/registry.ts";
 import { ENTRY_TYPES } from "../../../src/audit/entryTypes/index.ts";
-import { METHOD_REVIEWS } from "./methodReview.ts";
+import { REVIEWED_CALLS } from "./methodReview.ts";
 
 const words = (text: string) => text.trim().split(/\s+/);
-const reviewed = METHOD_REVIEWS.flatMap(({ methods: names, reveals }) =>
-	words(names).flatMap((method) =>
-		roles.flatMap((role) => (reveals[role] === undefined ? [] : { method, role, level: reveals[role] })),
-	),
-);
 
 it("has classified every method once for each role that may call it", () => {
 	const permitted = [...methods.values()].flatMap((method) =>
 		roles.filter((role) => permits(method, role)).map((role) => `${method.name} for ${role}`),
 	);
 	expect(
-		reviewed.map(({ method, role }) => `${method} for ${role}`).sort(),
+		REVIEWED_CALLS.map(({ method, role }) => `${method} for ${role}`).sort(),
 		"Say in test/node/rpc/methodReview.ts what the method reveals about records to each of its roles",
 	).toEqual(permitted.sort());
 });
 
 it("gives exact values only to the data's owner, and the contents of cells only to an admin", () => {
 	const rolesWith = (wanted: string) =>
-		new Set(reviewed.filter(({ level }) => level === wanted).map(({ role }) => role));
+		new Set(REVIEWED_CALLS.filter(({ level }) => level === wanted).map(({ role }) => role));
 	expect(rolesWith("exact")).toEqual(new Set(roles.filter(ownsData)));
 	expect(rolesWith("contents")).toEqual(new Set(["admin"]));
 });

@@ -10,6 +10,7 @@
  * | `contents` | Also the text of cells, or the lines that hold them |
  */
 import type { Role } from "../../../node/api/common.ts";
+import { roles } from "../../../node/api/roles.ts";
 
 type Level = "public" | "released" | "exact" | "contents";
 
@@ -19,7 +20,7 @@ interface Review {
 	readonly reveals: { readonly [One in Role]?: Level };
 }
 
-export const METHOD_REVIEWS: readonly Review[] = [
+const METHOD_REVIEWS: readonly Review[] = [
 	// Membership, keys, tokens, limits and declarations. None of these reads a record.
 	{
 		methods: `node.stop federation.create federation.invite federation.join federation.amend federation.leave
@@ -133,3 +134,12 @@ export const METHOD_REVIEWS: readonly Review[] = [
 		reveals: { admin: "contents" },
 	},
 ];
+
+/** Each method with each role that may call it. Tests compare the registry with this, so a permission is granted twice. */
+export const REVIEWED_CALLS = METHOD_REVIEWS.flatMap(({ methods, reveals }) =>
+	methods
+		.split(/\s+/)
+		.flatMap((method) =>
+			roles.flatMap((role) => (reveals[role] === undefined ? [] : { method, role, level: reveals[role] })),
+		),
+);
