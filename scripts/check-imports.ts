@@ -57,6 +57,14 @@ function problemOf(one: Import): string | undefined {
 		: (layerProblem(one) ?? importProblem(one) ?? extensionProblem(one));
 }
 
+/** The benchmarks use the scripts, so an import in the other direction would make the two folders a cycle. */
+function findBenchImports(root: string): string[] {
+	return readSources(root, ["scripts"])
+		.flatMap(importsOf)
+		.filter(({ target, isPackage }) => !isPackage && target.startsWith("bench/"))
+		.map(({ file, line, target }) => `${file}:${line}: scripts must not import from bench (${target})`);
+}
+
 function cycleText(cycle: readonly Import[]): string {
 	const steps = cycle.map(({ file, line, target }) => `${file}:${line} imports ${target}`);
 	return `cycle of ${cycle.map((step) => siblingsOf(step)[0]).join(", ")}: ${steps.join("; ")}`;
@@ -74,7 +82,7 @@ export function violations(root: string): string[] {
 	}
 
 	const ofTools = readSources(root, TOOL_FOLDERS).flatMap(importsOf);
-	return [...found, ...[permitted, ofTools].flatMap(cyclesOf).map(cycleText)];
+	return [...found, ...findBenchImports(root), ...[permitted, ofTools].flatMap(cyclesOf).map(cycleText)];
 }
 
 /** Returns one line for each gap in the lists of extensions, and of trusted and untrusted files. */

@@ -1,16 +1,16 @@
 /** Probes that compare the cost that a user is told with that of the noise. */
-import { hasCode } from "../../../crypto/error.ts";
-import { answerQuestion, costOfQuestion } from "../../../node/jobs/tasks/queryWork.ts";
-import { trainingJob } from "../../../node/training/trainingJob.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { composed, gaussian, selfComposed } from "../../../src/privacy/accounting/events.ts";
-import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
-import { tightAnswer } from "../../../src/privacy/budget/statement.ts";
-import { unseal } from "../../../src/privacy/kernel/sealing.ts";
-import { releaseEvent } from "../../../src/privacy/planning/severalSites.ts";
-import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
-import { sumRecords } from "../../../src/techniques/queries/streamedSums.ts";
-import { openSite, planJob, tableOf } from "../../../test/src/jobs/kernel/site.ts";
+import { hasCode } from "../../crypto/error.ts";
+import { answerQuestion, costOfQuestion } from "../../node/jobs/tasks/queryWork.ts";
+import { trainingJob } from "../../node/training/trainingJob.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
+import { composed, gaussian, selfComposed } from "../../src/privacy/accounting/events.ts";
+import { gaussianNoiseMultiplier } from "../../src/privacy/accounting/gaussian.ts";
+import { tightAnswer } from "../../src/privacy/budget/statement.ts";
+import { unseal } from "../../src/privacy/kernel/sealing.ts";
+import { releaseEvent } from "../../src/privacy/planning/severalSites.ts";
+import { parseQuerySpec } from "../../src/techniques/queries/spec.ts";
+import { sumRecords } from "../../src/techniques/queries/streamedSums.ts";
+import { openSite, planJob, tableOf } from "../../test/src/jobs/kernel/site.ts";
 import { PRIVACY, PURE, planSum, releaseSum, SET } from "./sumProbes.ts";
 
 const DELTA = 1e-6;

@@ -6,11 +6,11 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { parseArgs } from "node:util";
-import { importProblem } from "../../../scripts/imports/kernelBoundary.ts";
+import { importProblem } from "../imports/kernelBoundary.ts";
 import { LISTS, MISTAKES, withMistake } from "./mistakes.ts";
 import { type Mistake, OUTCOMES } from "./outcomes.ts";
 
-const ROOT = new URL("../../../", import.meta.url);
+const ROOT = new URL("../../", import.meta.url);
 
 function plant(mistake: Mistake): void {
 	const url = new URL(mistake.file, ROOT);

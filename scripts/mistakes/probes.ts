@@ -3,11 +3,11 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setRecorder } from "../../../src/privacy/mechanisms/recording.ts";
-import { MEASURING_ROUNDS } from "../../../src/techniques/training/job/automaticChoice.ts";
-import { compareTapes } from "../../../test/replay/harness/distances.ts";
-import { Tape } from "../../../test/replay/harness/tape.ts";
-import { openSite, type PlannedJob, planJob, tableOf } from "../../../test/src/jobs/kernel/site.ts";
+import { setRecorder } from "../../src/privacy/mechanisms/recording.ts";
+import { MEASURING_ROUNDS } from "../../src/techniques/training/job/automaticChoice.ts";
+import { compareTapes } from "../../test/replay/harness/distances.ts";
+import { Tape } from "../../test/replay/harness/tape.ts";
+import { openSite, type PlannedJob, planJob, tableOf } from "../../test/src/jobs/kernel/site.ts";
 import { COST_PROBES } from "./costProbes.ts";
 import { NEIGHBOR_PROBES } from "./neighborProbes.ts";
 import { SUM_PROBES } from "./sumProbes.ts";
@@ -68,9 +68,9 @@ async function inMemory(job: PlannedJob, rounds = 3): Promise<string> {
 /** Releases rounds from a file. Its samples are not replayed. */
 async function streamed(job: PlannedJob): Promise<undefined> {
 	const [{ stampOf }, { openLocation }, { JobStream }] = await Promise.all([
-		import("../../../node/data/sources/location.ts"),
-		import("../../../node/data/sources/openLocation.ts"),
-		import("../../../node/data/streaming/jobStream.ts"),
+		import("../../node/data/sources/location.ts"),
+		import("../../node/data/sources/openLocation.ts"),
+		import("../../node/data/streaming/jobStream.ts"),
 	]);
 	const { spec, planned, state } = job;
 	const { description } = spec.data;

@@ -1,19 +1,19 @@
 /** Probes of queries, evaluations and studies. Each pays a ledger for one round. */
-import { costOfQuestion } from "../../../node/jobs/tasks/queryWork.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import { JobCache } from "../../../src/jobs/jobCache.ts";
-import type { LocalJob } from "../../../src/jobs/localJob.ts";
-import type { SumPlan, SumTasks } from "../../../src/jobs/sumRounds.ts";
-import { sumCells } from "../../../src/privacy/kernel/sumCells.ts";
-import { isTallyPasses } from "../../../src/techniques/evaluation/passes.ts";
-import { tallyRule } from "../../../src/techniques/evaluation/tallyRule.ts";
-import { isQueryPasses } from "../../../src/techniques/queries/passes.ts";
-import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
-import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
-import { openLedger } from "../../../test/src/jobs/kernel/site.ts";
-import { VISITS, visitSource } from "../../../test/src/techniques/queries/visitsForTests.ts";
-import { dependentSums } from "../../../test/src/techniques/study/dependentSums.ts";
+import { costOfQuestion } from "../../node/jobs/tasks/queryWork.ts";
+import { checkAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
+import { techniqueOf } from "../../src/catalog/techniques.ts";
+import { JobCache } from "../../src/jobs/jobCache.ts";
+import type { LocalJob } from "../../src/jobs/localJob.ts";
+import type { SumPlan, SumTasks } from "../../src/jobs/sumRounds.ts";
+import { sumCells } from "../../src/privacy/kernel/sumCells.ts";
+import { isTallyPasses } from "../../src/techniques/evaluation/passes.ts";
+import { tallyRule } from "../../src/techniques/evaluation/tallyRule.ts";
+import { isQueryPasses } from "../../src/techniques/queries/passes.ts";
+import { parseQuerySpec } from "../../src/techniques/queries/spec.ts";
+import { streamedSums } from "../../src/techniques/queries/streamedSums.ts";
+import { openLedger } from "../../test/src/jobs/kernel/site.ts";
+import { VISITS, visitSource } from "../../test/src/techniques/queries/visitsForTests.ts";
+import { dependentSums } from "../../test/src/techniques/study/dependentSums.ts";
 
 const WHO = {
 	participants: 3,

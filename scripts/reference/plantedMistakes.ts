@@ -1,6 +1,6 @@
 /** The tables of docs/reference/planted-mistakes.md. */
-import { LISTS } from "../../bench/mutations/privacy/mistakes.ts";
-import { type Mistake, OUTCOMES } from "../../bench/mutations/privacy/outcomes.ts";
+import { LISTS } from "../mistakes/mistakes.ts";
+import { type Mistake, OUTCOMES } from "../mistakes/outcomes.ts";
 import { code, type Parts, table } from "./format.ts";
 
 function mistakeTable(mistakes: readonly Mistake[], earlier: readonly string[] = []): string {

@@ -29,6 +29,16 @@ describe("the direction of imports", () => {
 		expect(violations(root)).toEqual([]);
 	});
 
+	it("lets the benchmarks import the scripts, but not the reverse", () => {
+		file("bench/a.ts", `import "../scripts/build.ts";\n`);
+		expect(violations(root)).toEqual([]);
+
+		file("scripts/reference/b.ts", `import type { A } from "../../bench/a.ts";\n`);
+		expect(violations(root)).toEqual([
+			"scripts/reference/b.ts:1: scripts must not import from bench (bench/a.ts)",
+		]);
+	});
+
 	it.each([
 		["an import", `import { y } from "../node/c.ts";`],
 		["an import of several lines", `import {\n\ty,\n} from "../node/c.ts";`],

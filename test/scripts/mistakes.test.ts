@@ -1,9 +1,9 @@
 /** `npm run mistakes` takes minutes, so this only checks that its lists still fit the source. */
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { MISTAKES, withMistake } from "../../bench/mutations/privacy/mistakes.ts";
-import { OUTCOMES } from "../../bench/mutations/privacy/outcomes.ts";
 import { findPlace } from "../../scripts/imports/completeness.ts";
+import { MISTAKES, withMistake } from "../../scripts/mistakes/mistakes.ts";
+import { OUTCOMES } from "../../scripts/mistakes/outcomes.ts";
 
 it.each(MISTAKES)("can still plant: $name", (mistake) => {
 	const source = readFileSync(new URL(`../../${mistake.file}`, import.meta.url), "utf8");
