@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs ruff on every Python file and notebook, and strict mypy on the files that are not tests.
 # The files in python/exempt.txt predate these checks. Add none to it.
-# Then checks that the Python reference is complete and up to date.
+# Then checks that the Python package has no import cycle, and that its reference is complete and up to date.
 # Needs git, and Python 3.10 or newer with venv. The tools are installed into reports/.
 set -euo pipefail
 # shellcheck source=scripts/python/tools.sh
@@ -21,5 +21,6 @@ while IFS= read -r file; do
 		--no-error-summary --cache-dir "$tools/cache" "$file" || status=1
 done <<<"$files"
 
+"$tools/bin/python" -B "$settings/import_cycles.py" sdk/python/src/althing_node || status=1
 bash "$settings/reference.sh" --check || status=1
 exit "$status"

@@ -7,7 +7,7 @@ import logging
 import math
 import traceback
 import warnings
-from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator
+from typing import Any, Callable, Iterable, Iterator
 
 import numpy
 
@@ -15,10 +15,8 @@ from .generators import Generators
 from .isolation import FailedRecords, NotFinite, computable, describe
 from .persons import Persons
 from .step_seeds import StepSeeds, claim_thread
+from .trainable import Model
 from .uncapped import sum_uncapped
-
-if TYPE_CHECKING:
-    from .trainer import Model
 
 Facts = dict[str, Any]
 Arrays = dict[str, numpy.ndarray]

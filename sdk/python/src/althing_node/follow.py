@@ -8,14 +8,13 @@ from typing import TYPE_CHECKING, Any, Callable, Mapping, Sequence, cast
 
 from .errors import printable
 from .extras import require
+from .job_states import ENDED as ENDED
 from .smoothing import smoothed
 
 if TYPE_CHECKING:
     from .connection import Node
     from .methods import JobDetail
 
-# A failed or waiting job may go on; the others never do.
-ENDED = ("completed", "aborted", "rejected", "failed", "expired", "missed")
 CURVES = {"evaluationLoss": "loss", "accuracy": "accuracy", "meanError": "off by", "epsilonSpent": "epsilon"}
 # Only a final evaluation has these.
 SKILLS = {"auc": "AUC", "r2": "R squared"}

@@ -26,7 +26,7 @@ from .connection import Node, connect
 from .errors import AlthingError, printable
 from .event_files import Point, Run
 from .extras import require
-from .follow import ENDED
+from .job_states import ENDED
 
 POLL_SECONDS = 2
 TAGS = {"evaluationLoss": "loss", "accuracy": "accuracy", "meanError": "mean_error"}

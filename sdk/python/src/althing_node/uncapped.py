@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy
 
 from .isolation import FailedRecords
-
-if TYPE_CHECKING:
-    from .trainer import Model
+from .trainable import Model
 
 
 class EvaluationSums(tuple[float, float]):

@@ -1,8 +1,8 @@
 """The results of studies, as `node.glm`, `node.coxph`, `node.study` and `node.results` return them."""
 
 from .fits import CoxFit, Fit, GlmFit, Propensity
-from .results import Analysis, CumulativeIncidence, KaplanMeier, MetaAnalysis, TableOne, Validation
-from .study import Study
+from .results import CumulativeIncidence, KaplanMeier, MetaAnalysis, TableOne, Validation
+from .study import Analysis, Study
 from .summary import Summary
 
 __all__ = ["Analysis", "CoxFit", "CumulativeIncidence", "Fit", "GlmFit", "KaplanMeier", "MetaAnalysis", "Propensity", "Study", "Summary", "TableOne", "Validation"]

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Literal, Mapping, Sequence, TypedDict
 
 from ..errors import AlthingError, RefusedError, printable, warn, warn_about
 from ..events import PATIENCE_SECONDS
-from ..follow import ENDED
+from ..job_states import ENDED
 from .fits import CoxFit, GlmFit
 from .study import Study
 

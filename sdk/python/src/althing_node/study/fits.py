@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any, Literal, Mapping, Sequence
 from ..errors import AlthingError
 from ..extras import require
 from . import plots
-from .results import Analysis, data_frame
 from .rows import Answer, number, numbers
+from .study import Analysis, data_frame, register_kind
 
 if TYPE_CHECKING:
     import pandas
@@ -165,6 +165,7 @@ def _test_frame(terms: Sequence[Answer]) -> pandas.DataFrame:
     return data_frame(rows, index=list(tests))
 
 
+@register_kind("glm")
 class GlmFit(Fit):
     """A linear, logistic or Poisson regression. A measure of fit is NaN if the fit has none."""
 
@@ -206,6 +207,7 @@ class GlmFit(Fit):
         return self.answer.get("randomIntercepts")
 
 
+@register_kind("cox")
 class CoxFit(Fit):
     """A proportional hazards regression. With differential privacy, it is a piecewise exponential model."""
 
@@ -229,6 +231,7 @@ class CoxFit(Fit):
         return None if tests is None else _test_frame([*tests["terms"], {"term": "GLOBAL", "test": tests.get("global")}])
 
 
+@register_kind("propensity")
 class Propensity(Fit):
     """The logistic model of a treatment, from which later analyses take their weights."""
 

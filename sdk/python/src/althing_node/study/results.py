@@ -1,80 +1,18 @@
-"""The result of one analysis, and the kinds that are not a single fit."""
+"""The results of the kinds of analysis that are not a single fit."""
 
 from __future__ import annotations
 
-import os
-from pathlib import Path
-from typing import TYPE_CHECKING, Any, Sequence
+from typing import TYPE_CHECKING, Any
 
-from ..extras import require
 from . import plots
-from .rows import ESTIMATE, Answer, analysis_rows, curve_rows, labeled_curves, number, numbers, with_site_names
-from .summary import Summary
+from .rows import ESTIMATE, Answer, curve_rows, labeled_curves, numbers, with_site_names
+from .study import Analysis, data_frame, register_kind
 
 if TYPE_CHECKING:
     import pandas
 
-    from .study import Study
 
-
-def data_frame(rows: Sequence[Any], **options: Any) -> pandas.DataFrame:
-    """Builds a data frame. pandas is optional, so it is imported on first use."""
-    require("notebook", "pandas")
-    import pandas
-
-    return pandas.DataFrame(rows, **options)
-
-
-class Analysis:
-    """The result of one analysis. Only its data frames and series need pandas, and a withheld value in them is NaN.
-
-    Attributes:
-        job: the study that it belongs to.
-        answer: its entry in the `answer.analyses` of `job.show`, with organizations' names for their peer IDs.
-        nobs: the number of rows used. Like every count, it is noisy in a differentially private study.
-        dropped: the number of rows dropped for missing values. These attributes are exact, even if tables and frames hide them.
-    """
-
-    def __init__(self, job: Study, answer: Answer, summary: Summary, shown: Answer | None = None):
-        self.job, self.answer, self._summary = job, answer, summary
-        self._shown = shown or answer
-        self.nobs: float = number(answer.get("records"))
-        self.dropped: float = number(answer.get("dropped"))
-
-    def __repr__(self) -> str:
-        return self._summary.as_text()
-
-    def _repr_html_(self) -> str:
-        return self._summary.as_html()
-
-    def summary(self) -> Summary:
-        """Returns the tables as a paper would print them, with warnings and notes."""
-        return self._summary
-
-    def frame(self) -> pandas.DataFrame:
-        """Returns the unrounded numbers. Intervals are at 95%."""
-        return data_frame(analysis_rows(self._shown))
-
-    @property
-    def tables(self) -> dict[str, pandas.DataFrame]:
-        """The tables of `summary()` by their titles, such as the cohort flow. Their cells are rounded text."""
-        return {one["title"]: data_frame(one["rows"], columns=one["columns"]) for one in self._summary.tables}
-
-    def _by_site(self, frame: pandas.DataFrame) -> pandas.DataFrame:
-        """Lets peer IDs select the rows and columns whose labels name organizations."""
-        from .site_index import site_index
-
-        sites = self.job._sites
-        for axis, labels in enumerate(frame.axes):
-            if any(name in str(label) for label in labels for name in sites.values()):
-                frame = frame.set_axis(site_index(labels, sites, labels.name), axis=axis)
-        return frame
-
-    def report(self, path: str | os.PathLike[str]) -> Path:
-        """Writes the report of the whole study, as `Study.report` does."""
-        return self.job.report(path)
-
-
+@register_kind("table_one")
 class TableOne(Analysis):
     """Table 1. `frame()` has a row for each column, group and level. Rows without a `group` describe all records.
 
@@ -105,6 +43,7 @@ class Curves(Analysis):
         return ax
 
 
+@register_kind("kaplan_meier")
 class KaplanMeier(Curves):
     """Survival curves. `frame()` has a row for each group and time, with the number at risk and the 95% band."""
 
@@ -124,6 +63,7 @@ class KaplanMeier(Curves):
         return self.answer.get("logRank")
 
 
+@register_kind("cumulative_incidence")
 class CumulativeIncidence(Curves):
     """Each cause's probability under competing risks. `frame()` has a row for each cause, group and time."""
 
@@ -135,6 +75,7 @@ def _site_label(estimate: Answer) -> str:
     return f"{estimate['site']} (not adjusted for {omitted})" if omitted else str(estimate["site"])
 
 
+@register_kind("meta_analysis")
 class MetaAnalysis(Analysis):
     """Fits at each site, pooled. `frame()` has rows for each term: by `model`, each `site`, `fixed` and `random`.
 
@@ -159,6 +100,7 @@ class MetaAnalysis(Analysis):
         return ax
 
 
+@register_kind("validation")
 class Validation(Analysis):
     """A model's performance. `frame()` has a row for each `measure` and `sample`: `apparent`, `crossValidated`, a `site` or an `external` one."""
 

@@ -1,32 +1,43 @@
-"""A finished study."""
+"""A finished study, and the base class of its analyses. Each refers to the other."""
 
 from __future__ import annotations
 
 import base64
 import os
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Callable, Iterator, Mapping
+from typing import TYPE_CHECKING, Any, Callable, Iterator, Mapping, Sequence, TypeVar
 
 from ..errors import RefusedError, printable
-from .fits import CoxFit, GlmFit, Propensity
-from .results import Analysis, CumulativeIncidence, KaplanMeier, MetaAnalysis, TableOne, Validation, data_frame
-from .rows import Answer, study_rows, with_site_names
+from ..extras import require
+from .rows import Answer, analysis_rows, number, study_rows, with_site_names
 from .summary import Summary
 
 if TYPE_CHECKING:
     import pandas
 
 REPORT_SUFFIXES = (".html", ".pdf", ".docx", ".csv")
-KINDS = {
-    "table_one": TableOne,
-    "glm": GlmFit,
-    "kaplan_meier": KaplanMeier,
-    "cumulative_incidence": CumulativeIncidence,
-    "cox": CoxFit,
-    "propensity": Propensity,
-    "meta_analysis": MetaAnalysis,
-    "validation": Validation,
-}
+# The class for each `kind` of an answer. The package's `__init__.py` imports the modules that fill it.
+KINDS: dict[str, type[Analysis]] = {}
+
+_Result = TypeVar("_Result", bound="Analysis")
+
+
+def register_kind(kind: str) -> Callable[[type[_Result]], type[_Result]]:
+    """Returns a decorator that makes a class the result of the analyses of this kind."""
+
+    def register(result: type[_Result]) -> type[_Result]:
+        KINDS[kind] = result
+        return result
+
+    return register
+
+
+def data_frame(rows: Sequence[Any], **options: Any) -> pandas.DataFrame:
+    """Builds a data frame. pandas is optional, so it is imported on first use."""
+    require("notebook", "pandas")
+    import pandas
+
+    return pandas.DataFrame(rows, **options)
 
 
 class Study:
@@ -112,3 +123,53 @@ class Study:
             return f"Job {self.id}: exact, without differential privacy."
         epsilon, delta, unit = self._promise["epsilon"], self._promise["delta"], self._promise.get("unit", "record")
         return f"Job {self.id}: differentially private, with epsilon {epsilon} and delta {delta} per {unit}."
+
+
+class Analysis:
+    """The result of one analysis. Only its data frames and series need pandas, and a withheld value in them is NaN.
+
+    Attributes:
+        job: the study that it belongs to.
+        answer: its entry in the `answer.analyses` of `job.show`, with organizations' names for their peer IDs.
+        nobs: the number of rows used. Like every count, it is noisy in a differentially private study.
+        dropped: the number of rows dropped for missing values. These attributes are exact, even if tables and frames hide them.
+    """
+
+    def __init__(self, job: Study, answer: Answer, summary: Summary, shown: Answer | None = None):
+        self.job, self.answer, self._summary = job, answer, summary
+        self._shown = shown or answer
+        self.nobs: float = number(answer.get("records"))
+        self.dropped: float = number(answer.get("dropped"))
+
+    def __repr__(self) -> str:
+        return self._summary.as_text()
+
+    def _repr_html_(self) -> str:
+        return self._summary.as_html()
+
+    def summary(self) -> Summary:
+        """Returns the tables as a paper would print them, with warnings and notes."""
+        return self._summary
+
+    def frame(self) -> pandas.DataFrame:
+        """Returns the unrounded numbers. Intervals are at 95%."""
+        return data_frame(analysis_rows(self._shown))
+
+    @property
+    def tables(self) -> dict[str, pandas.DataFrame]:
+        """The tables of `summary()` by their titles, such as the cohort flow. Their cells are rounded text."""
+        return {one["title"]: data_frame(one["rows"], columns=one["columns"]) for one in self._summary.tables}
+
+    def _by_site(self, frame: pandas.DataFrame) -> pandas.DataFrame:
+        """Lets peer IDs select the rows and columns whose labels name organizations."""
+        from .site_index import site_index
+
+        sites = self.job._sites
+        for axis, labels in enumerate(frame.axes):
+            if any(name in str(label) for label in labels for name in sites.values()):
+                frame = frame.set_axis(site_index(labels, sites, labels.name), axis=axis)
+        return frame
+
+    def report(self, path: str | os.PathLike[str]) -> Path:
+        """Writes the report of the whole study, as `Study.report` does."""
+        return self.job.report(path)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import re
-from typing import TYPE_CHECKING, Sequence
+from typing import Sequence
 
 import numpy
 from torch import nn
@@ -15,10 +15,8 @@ from ..persons import Persons
 from ..trainer import digest
 from .digests import state_bytes_of
 from .ranks import Ranks
+from .replica import Replica
 from .state import unregistered_tensors
-
-if TYPE_CHECKING:
-    from .training import TorchModel
 
 # By name, because not every version of PyTorch has them all.
 _COMMUNICATING = {"DistributedDataParallel", "FullyShardedDataParallel", "FSDPModule", "SyncBatchNorm", "DTensor"}
@@ -41,7 +39,7 @@ def require_plain(model: nn.Module) -> None:
 
 
 def require_same(
-    ranks: Ranks, model: nn.Module, trained: TorchModel, hashes: tuple[Sequence[bytes], Sequence[int]], persons: Persons | None
+    ranks: Ranks, model: nn.Module, trained: Replica, hashes: tuple[Sequence[bytes], Sequence[int]], persons: Persons | None
 ) -> None:
     """Raises `trainer.ranks_differ` on every rank unless all hold the same. Trainable values come with each request."""
     layers = _ADDRESS_OR_DEVICE.sub("", repr(model)), [one.training for one in model.modules()]

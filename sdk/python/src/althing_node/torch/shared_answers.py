@@ -12,7 +12,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import warnings
-from typing import TYPE_CHECKING, Sequence
+from typing import Sequence
 
 import numpy
 from torch import nn
@@ -23,16 +23,14 @@ from ..isolation import FailedElsewhere, describe
 from ..packed_digests import words_of
 from ..persons import Persons
 from .ranks import Ranks
+from .replica import Replica
 from .shared_buffers import share_buffers
-
-if TYPE_CHECKING:
-    from .training import TorchModel
 
 
 class SharedAnswers(Answers):
     """The leader calls `answer` for each request and then `dismiss`. The other ranks call `follow`."""
 
-    def __init__(self, trained: TorchModel, module: nn.Module, held: Sequence[bytes] | Persons, ranks: Ranks, leader: int):
+    def __init__(self, trained: Replica, module: nn.Module, held: Sequence[bytes] | Persons, ranks: Ranks, leader: int):
         persons, digests = (held, held.digests) if isinstance(held, Persons) else (None, held)
         super().__init__(trained, persons)
         trained.rounds_sums = False
