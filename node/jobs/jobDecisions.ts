@@ -2,6 +2,7 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { BudgetLimits } from "../../protocols/agreement/index.ts";
 import { memberOf } from "../../protocols/federation/index.ts";
 import type { Share, StandingUse } from "../../src/audit/entryTypes/approvals.ts";
 import { keysQueriedOf } from "../../src/catalog/keysQueried.ts";
@@ -26,8 +27,8 @@ import { isUnforeseeable, judgeJob } from "./admission/acceptance.ts";
 import { costsOf, outlookOf, plannedJob, refusalByAccepted } from "./admission/budgetOutlook.ts";
 import { requireCharter } from "./admission/charterFloor.ts";
 import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
-import { affordableFor, pinnedIfPresent, WITHOUT_SPENT } from "./admission/deliveries.ts";
-import { type FollowUps, filterOf, filterText, withTrainingCosts } from "./admission/followUps.ts";
+import { affordableFor, pinnedIfPresent } from "./admission/deliveries.ts";
+import { type FollowUps, filterOf, withTrainingCosts } from "./admission/followUps.ts";
 import { foreseen } from "./admission/foresight.ts";
 import { holdOf, type Occasion } from "./admission/holdStates.ts";
 import { type Acceptance, type JobPolicy, type Planner, refuse } from "./admission/judgement.ts";
@@ -454,14 +455,21 @@ export class JobDecisions {
 	/**
 	 * Sends the answer, which takes effect immediately. Its audit entry is journaled before its write-ahead
 	 * record, and so before any peer receives it.
+	 * @param budgetLimits stated with the acceptance of a measurement
 	 */
-	async respond(job: JobRuntime, accepts: boolean, reason: string, decision: Decision): Promise<void> {
+	async respond(
+		job: JobRuntime,
+		accepts: boolean,
+		reason: string,
+		decision: Decision,
+		budgetLimits?: BudgetLimits,
+	): Promise<void> {
 		const entered = this.#parts.entries.logDecision(job, accepts, decision);
 		const dataset = accepts ? pinnedIfPresent(this.#options.datasets, job) : undefined;
 		// The others would take the result for one over all records.
 		const isPartial = (rangeField(dataset).deliveries?.first ?? 1) > 1;
-		const told = isPartial ? reason + WITHOUT_SPENT : reason;
-		job.respond(accepts, told, this.#ownSize(job.spec, dataset));
+		const facts = { budgetLimits, ...(isPartial && { omitsDeliveries: isPartial }) };
+		job.respond(accepts, reason, this.#ownSize(job.spec, dataset), facts);
 		await entered;
 	}
 
@@ -505,12 +513,12 @@ export class JobDecisions {
 	async #accept(job: JobRuntime, verdict: Acceptance, reason: string, decision: Decision): Promise<void> {
 		if (verdict.decision !== "refuse") this.#commit(verdict.planned);
 		const { spec } = job;
-		const limits = isMeasuring(spec) ? filterText(filterOf(this.#options.budgets.ledger, spec.data.set)) : "";
+		const limits = isMeasuring(spec) ? filterOf(this.#options.budgets.ledger, spec.data.set) : undefined;
 		const { notes, trials } = this.#parts;
 		const review = decision.by === "person" && isExactStudy(spec) ? trials.reviewOf(job) : undefined;
 		await Promise.all([
 			answersExactly(spec, job.self) && notes.addAcceptance(job.jobId, review),
-			this.respond(job, true, reason + limits, decision),
+			this.respond(job, true, reason, decision, limits),
 		]);
 	}
 

@@ -10,6 +10,7 @@ import { quorum } from "../decision/index.ts";
 import { EffectCollector } from "../effects.ts";
 import { decodeMembers } from "../memberSet.ts";
 import { ReplyQuota } from "../replyQuota.ts";
+import { type AcceptanceFacts, budgetLimitsSchema, pickFacts } from "./acceptanceFacts.ts";
 import {
 	type AgreementMessage,
 	type CertifiedStart,
@@ -28,14 +29,15 @@ import {
 	signReveal,
 	verifyAbort,
 	verifyProposal,
-	verifyResponse,
 } from "./messages.ts";
+import { appendFacts, extractFacts } from "./released/acceptanceText.ts";
 import { Resending } from "./resending.ts";
 import { StartDecision, type StartDecisionOptions } from "./startDecision.ts";
 import { StartFetch } from "./startFetch.ts";
 import {
 	acceptancesNeeded,
 	isCertifiedStart,
+	isValidResponse,
 	isValidStart,
 	namedMembers,
 	opensCommitment,
@@ -59,6 +61,7 @@ export type AgreementOutput =
 
 type Collector = EffectCollector<AgreementMessage, never, AgreementOutput, Uint8Array>;
 type Step = Effects<AgreementMessage, never, AgreementOutput>;
+type StatedReason = AcceptanceFacts & { readonly reason: string };
 
 export interface JobAgreementOptions extends StartRules {
 	readonly self: SigningKey;
@@ -235,8 +238,15 @@ export class JobAgreement {
 	 * Records this member's final answer. A member that accepts after the start joins in the next generation.
 	 * Does nothing once the job is over.
 	 * @param publicSize the number of records declared with an acceptance
+	 * @param facts stated with an acceptance
 	 */
-	respond(accept: boolean, reason: string, nowMs: number, publicSize?: number): Step {
+	respond(
+		accept: boolean,
+		reason: string,
+		nowMs: number,
+		publicSize?: number,
+		facts: AcceptanceFacts = {},
+	): Step {
 		const out = this.#collector();
 		if (this.ownResponse !== undefined || !this.isOpen) return {};
 		const { self, proposal, random, characteristics } = this.#options;
@@ -246,7 +256,7 @@ export class JobAgreement {
 			jobId: this.jobId,
 			accept,
 			commitment: commitmentTo(this.jobId, self.peer, nonce),
-			reason: shortenedReason(reason),
+			...this.#writeReason(reason, accept ? facts : {}),
 			...(accept && characteristics !== undefined ? { characteristics } : {}),
 			...(accept && publicSize !== undefined ? { publicSize } : {}),
 		});
@@ -255,6 +265,21 @@ export class JobAgreement {
 		out.sendAll(this.#others, { kind: "response", response });
 		this.#advance(out, nowMs);
 		return out.effects();
+	}
+
+	#writeReason(reason: string, facts: AcceptanceFacts): StatedReason {
+		if (!this.#options.hasFactFields) return { reason: shortenedReason(appendFacts(reason, facts)) };
+
+		// Members ignore limits outside this range in a sentence, but would reject the whole acceptance for such a field.
+		const budgetLimits = budgetLimitsSchema.safeParse(facts.budgetLimits).data;
+		return { reason: shortenedReason(reason), ...pickFacts({ ...facts, budgetLimits }) };
+	}
+
+	/** Returns the reason and the facts of a response to this job, whether it states them in fields or in a sentence. */
+	readReason(response: StatedReason & { readonly accept: boolean }): StatedReason {
+		const { accept, reason } = response;
+		if (accept && !this.#options.hasFactFields) return extractFacts(reason);
+		return { reason, ...pickFacts(response) };
 	}
 
 	/** Tells the members what keeps this one from accepting. It is not stored, so repeat it after a restart. */
@@ -388,7 +413,7 @@ export class JobAgreement {
 				break;
 			case "response":
 				if (this.#responses.has(message.response.peer)) break;
-				if (message.response.jobId === this.jobId && verifyResponse(this.proposal, message.response))
+				if (message.response.jobId === this.jobId && isValidResponse(this.#options, message.response))
 					this.#addResponse(out, message.response);
 				else this.#forged(out, from, "response");
 				break;

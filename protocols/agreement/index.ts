@@ -14,6 +14,12 @@
  * on output { kind: "started", start }: create the TrainingJob
  * ```
  */
+export {
+	type AcceptanceFacts,
+	acceptanceFactsSchema,
+	type BudgetLimits,
+	pickFacts,
+} from "./acceptanceFacts.ts";
 export { type AgreementOutput, JobAgreement, type JobAgreementOptions } from "./agreement.ts";
 export {
 	type AgreementMessage,

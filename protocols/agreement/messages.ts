@@ -20,6 +20,7 @@ import {
 	peerId,
 	signatureBytes,
 } from "../wire.ts";
+import { acceptanceFactsSchema } from "./acceptanceFacts.ts";
 
 /** A resolved job specification is text and small numbers; larger ones are refused. */
 export const MAX_SPEC_BYTES = 64 * 1024;
@@ -60,6 +61,8 @@ export const responseSchema = z.strictObject({
 	characteristics: characteristicsSchema.optional(),
 	/** The public size of the member's dataset in records, if it accepts a job whose plan depends on it. */
 	publicSize: z.int().min(0).optional(),
+	/** Only in an acceptance of a job that needs the capability `edition-5`. */
+	...acceptanceFactsSchema.shape,
 	signature: signatureBytes,
 });
 export type JobResponse = z.infer<typeof responseSchema>;
@@ -240,6 +243,9 @@ function responseBytes(scope: Scope, r: Omit<JobResponse, "signature">): Uint8Ar
 		r.reason,
 		...(r.characteristics === undefined ? [] : [{ ...r.characteristics }]),
 		...(r.publicSize === undefined ? [] : [r.publicSize]),
+		// These are lists, so that they cannot be mistaken for the map and the number above.
+		...(r.budgetLimits === undefined ? [] : [["budgetLimits", { ...r.budgetLimits }]]),
+		...(r.omitsDeliveries === undefined ? [] : [["omitsDeliveries"]]),
 	]);
 }
 

@@ -38,6 +38,8 @@ export interface StartRules {
 	 * and does not bind voters, whose connections differ. Defaults to `quorum`.
 	 */
 	readonly waitFor?: WaitFor | "connected" | undefined;
+	/** Whether the job needs the capability `edition-5`, so that acceptances state their facts in fields. Defaults to false. */
+	readonly hasFactFields?: boolean | undefined;
 }
 
 /** Returns the members without which the job cannot start. */
@@ -48,6 +50,16 @@ export function namedMembers({ waitFor }: StartRules): readonly PeerId[] {
 /** Returns the number of acceptances that a start requires. */
 export function acceptancesNeeded({ electorate, minimumCohort }: Omit<StartRules, "proposal">): number {
 	return Math.max(quorum(electorate), minimumCohort);
+}
+
+/**
+ * Whether a response is signed by its author, and has only the fields that its job allows. A member without the capability
+ * `edition-5` could not read a start that held an acceptance with facts in fields.
+ */
+export function isValidResponse({ proposal, hasFactFields }: StartRules, response: JobResponse): boolean {
+	const statesFacts = response.budgetLimits !== undefined || response.omitsDeliveries !== undefined;
+	if (statesFacts && !(hasFactFields && response.accept)) return false;
+	return verifyResponse(proposal, response);
 }
 
 /** True when the nonce is the one that the response committed to, revealed by its own author. */
@@ -98,7 +110,7 @@ export function isValidStart(
 				response.accept &&
 				response.jobId === jobId &&
 				(reveal.generation ?? 0) === generation &&
-				verifyResponse(proposal, response) &&
+				isValidResponse(rules, response) &&
 				opensCommitment(proposal, response, reveal)
 			);
 		})

@@ -11,9 +11,6 @@ import { declaredSize, sizedFor } from "./declaredSize.ts";
 import type { Judgement } from "./judgement.ts";
 import { refusalByPolicy } from "./policyChecks.ts";
 
-/** Ends the reason of an acceptance that leaves out deliveries. Other members recognize it, so it must not change. */
-export const WITHOUT_SPENT = ", without our oldest deliveries, whose budget is spent";
-
 /** Returns the deliveries that can pay for all rounds of a job, or all if it cannot be planned. */
 export async function affordableFor(
 	{

@@ -3,11 +3,11 @@
  * the approvals that were given with a file (node/training/joint).
  */
 import { AlthingError } from "../../../crypto/error.ts";
+import type { BudgetLimits } from "../../../protocols/agreement/index.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import { gaussian } from "../../../src/privacy/accounting/events.ts";
-import type { FilterLimits } from "../../../src/privacy/accounting/filter.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import type { PlannedJob } from "../../../src/privacy/budget/plans.ts";
 import { isMeasuring, type Measuring } from "../../../src/techniques/queries/followedBy.ts";
@@ -99,26 +99,9 @@ export function withTrainingCosts(
 }
 
 /** Returns the limits by which a dataset's account composes its charges. @throws AlthingError `budget.not_found` */
-export function filterOf(ledger: BudgetLedger, dataset: string): FilterLimits {
+export function filterOf(ledger: BudgetLedger, dataset: string): BudgetLimits {
 	const account = ledger.account(dataset);
 	if (account === undefined) throw new AlthingError("budget.not_found", `Dataset ${dataset} has no budget.`);
 	const { filterEpsilon, filterWeights = "peaked" } = account.period;
 	return { epsilonLimit: filterEpsilon, deltaLimit: account.limits.delta, weights: filterWeights };
-}
-
-/**
- * Ends the reason of a measurement's acceptance. Ledgers with other limits count the same training differently, and the
- * proposer fits it to all of them. {@link filterIn} reads it, so it must not change.
- */
-export function filterText({ epsilonLimit, deltaLimit, weights }: FilterLimits): string {
-	return `, under a ${weights} budget of epsilon ${epsilonLimit} at delta ${deltaLimit}`;
-}
-
-/** Returns undefined if another member's reason states no usable limits. */
-export function filterIn(reason = ""): FilterLimits | undefined {
-	const [, weights, epsilon, delta] =
-		/, under a (broad|peaked) budget of epsilon (\S+) at delta ([^\s,]+)/.exec(reason) ?? [];
-	const [epsilonLimit, deltaLimit] = [Number(epsilon), Number(delta)];
-	const isUsable = epsilonLimit > 0 && epsilonLimit <= 1e6 && deltaLimit >= 1e-30 && deltaLimit < 1;
-	return isUsable ? { epsilonLimit, deltaLimit, weights: weights as "broad" | "peaked" } : undefined;
 }

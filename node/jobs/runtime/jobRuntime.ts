@@ -5,6 +5,7 @@ import { AlthingError, codeOf } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import {
+	type AcceptanceFacts,
 	type AgreementMessage,
 	type AgreementOutput,
 	decodeAgreementMessage,
@@ -162,6 +163,7 @@ export class JobRuntime {
 			gatherMs: around.gatherMs,
 			needsAll: traitsOf(this.spec).fixedSet,
 			waitFor: waitForOf(this.spec),
+			hasFactFields: capabilitiesOf(this.spec).includes("edition-5"),
 			boundTo: around.boundTo,
 			hasExpired: () => this.hasExpired,
 			isOutdated: (peer) => this.#isOutdated(peer),
@@ -270,8 +272,8 @@ export class JobRuntime {
 	}
 
 	/** @param publicSize declared with an acceptance, in records */
-	respond(accept: boolean, reason: string, publicSize?: number): void {
-		this.#agreementDriver.step((nowMs) => this.agreement.respond(accept, reason, nowMs, publicSize));
+	respond(accept: boolean, reason: string, publicSize?: number, facts?: AcceptanceFacts): void {
+		this.#agreementDriver.step((nowMs) => this.agreement.respond(accept, reason, nowMs, publicSize, facts));
 	}
 
 	/** See {@link JobAgreement.hold}. */

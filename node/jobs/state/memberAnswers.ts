@@ -5,12 +5,16 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { JobResponse } from "../../../protocols/agreement/index.ts";
+import { acceptanceFactsSchema, type JobResponse, pickFacts } from "../../../protocols/agreement/index.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 
-const answerSchema = z.strictObject({ accept: z.boolean(), reason: z.string() });
+const answerSchema = z.strictObject({
+	accept: z.boolean(),
+	reason: z.string(),
+	...acceptanceFactsSchema.shape,
+});
 export type MemberAnswer = z.infer<typeof answerSchema>;
 const JOB_ANSWERS = defineCollection("job-answers", answerSchema, "discard");
 
@@ -21,24 +25,26 @@ export class MemberAnswers {
 		this.#stored = store.collection(JOB_ANSWERS);
 	}
 
-	async note({ jobId, peer, accept, reason }: JobResponse): Promise<void> {
+	async note(response: JobResponse): Promise<void> {
+		const { jobId, peer, accept, reason } = response;
 		const key = `${jobId}/${peer}`;
+		const answer = { accept, reason, ...pickFacts(response) };
 		// Members repeat their responses, which must not grow the journal.
-		if (!isDeepStrictEqual(await this.#stored.get(key), { accept, reason }))
-			await this.#stored.put(key, { accept, reason });
+		if (!isDeepStrictEqual(await this.#stored.get(key), answer)) await this.#stored.put(key, answer);
 	}
 
-	/** Returns a job's responses by peer. */
+	/** Returns a job's responses by peer. An acceptance's facts are in fields, even if it stated them in its reason. */
 	async of({
 		jobId,
 		agreement,
 	}: Pick<JobRuntime, "jobId" | "agreement">): Promise<Map<PeerId, MemberAnswer>> {
 		const answers = new Map<PeerId, MemberAnswer>();
+		const add = (peer: PeerId, answer: MemberAnswer) =>
+			answers.set(peer, { accept: answer.accept, ...agreement.readReason(answer) });
 		for await (const [key, answer] of this.#stored.entries(`${jobId}/`))
-			answers.set(key.slice(jobId.length + 1), answer);
+			add(key.slice(jobId.length + 1), answer);
 		const joined = agreement.started?.start.participants.map(({ response }) => response) ?? [];
-		for (const { peer, accept, reason } of [...joined, ...agreement.responses])
-			answers.set(peer, { accept, reason });
+		for (const response of [...joined, ...agreement.responses]) add(response.peer, response);
 		return answers;
 	}
 

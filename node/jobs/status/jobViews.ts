@@ -18,7 +18,6 @@ import { evaluationView } from "../../models/evaluationView.ts";
 import { selectStoredRound } from "../../models/storedMetrics.ts";
 import type { PeerState } from "../../network/port.ts";
 import { cohortSecurityOf } from "../admission/cohortSecurity.ts";
-import { WITHOUT_SPENT } from "../admission/deliveries.ts";
 import type { FinishedRound } from "../runs/run.ts";
 import { assumedCorruptIn, jobDisclosure } from "../runtime/jobDisclosure.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
@@ -104,9 +103,9 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 				peer,
 				organization,
 				decision: response === undefined ? "pending" : response.accept ? "accepted" : "rejected",
-				...(response === undefined || (response.accept && !isPartial(response) && !isMeasuring(job.spec))
+				...(response === undefined || (response.accept && !response.omitsDeliveries && !isMeasuring(job.spec))
 					? {}
-					: { reason: response.reason }),
+					: { reason: describeAnswer(response) }),
 				...(upgrade === undefined ? {} : { upgrade }),
 			};
 		}),
@@ -161,7 +160,7 @@ function coverageView(
 	const covered = coveredMembers(found);
 	const coverage = { ...found, ...(fewestContributors < covered.length && { fewestContributors }) };
 
-	const partial = covered.filter(({ peer }) => isPartial(answers.get(peer)));
+	const partial = covered.filter(({ peer }) => answers.get(peer)?.omitsDeliveries);
 	const spent = {
 		code: "spent_deliveries",
 		message: `The result leaves out the oldest deliveries of ${partial.map(({ peer }) => distinctName(members, peer)).join(", ")}, because too little of their budget is left.`,
@@ -173,8 +172,14 @@ function coverageView(
 	return { ...coverage, summary: coverageSummary(coverage), warnings };
 }
 
-function isPartial(answer: MemberAnswer | undefined): boolean {
-	return answer?.accept === true && answer.reason.endsWith(WITHOUT_SPENT);
+function describeAnswer({ reason, budgetLimits, omitsDeliveries }: MemberAnswer): string {
+	const parts = [reason];
+	if (budgetLimits !== undefined) {
+		const { weights, epsilonLimit, deltaLimit } = budgetLimits;
+		parts.push(`under a ${weights} budget of epsilon ${epsilonLimit} at delta ${deltaLimit}`);
+	}
+	if (omitsDeliveries) parts.push("without our oldest deliveries, whose budget is spent");
+	return parts.join(", ");
 }
 
 /** Repeats the coverage in the answer and in its presentation, which is all that most clients read. */

@@ -3,6 +3,7 @@
  * restart at any point only delays it.
  */
 import { AlthingError } from "../../../crypto/error.ts";
+import type { JobAgreement } from "../../../protocols/agreement/index.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { MAX_NAMED } from "../../../src/jobs/keys/waitingKeys.ts";
 import type { ColumnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
@@ -10,7 +11,7 @@ import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
 import type { CallContext } from "../../api/call.ts";
 import { isEnd, isFinal } from "../../api/jobs/jobEnds.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
-import { type Follower, filterIn } from "../../jobs/admission/followUps.ts";
+import type { Follower } from "../../jobs/admission/followUps.ts";
 import { coverOf } from "./cover.ts";
 import { compareFile } from "./ownComparison.ts";
 import { changeSchema } from "./ownFile.ts";
@@ -21,7 +22,7 @@ import { presentIn, settledSchema } from "./settledSchema.ts";
 import { planTraining } from "./trainingJob.ts";
 
 interface Measured {
-	readonly job: Follower & { readonly spec: Measuring };
+	readonly job: Follower & { readonly spec: Measuring; readonly agreement: JobAgreement };
 	readonly answer: ColumnsAnswer;
 	readonly detail: JobDetail;
 }
@@ -78,7 +79,7 @@ async function adoptSchema(
 async function submitTraining(
 	parts: JointParts,
 	{ dataset, proposal }: JointRun,
-	{ job: { jobId, spec: measurement }, answer, detail }: Measured,
+	{ job: { jobId, spec: measurement, agreement }, answer, detail }: Measured,
 	context: CallContext,
 ): Promise<void> {
 	const { runs, jobs } = parts;
@@ -91,7 +92,9 @@ async function submitTraining(
 	const members = detail.participants.filter(
 		({ peer, decision }) => cohort?.includes(peer) ?? decision === "accepted",
 	);
-	const ledgers = members.flatMap(({ reason }) => filterIn(reason) ?? []);
+	const ledgers = (agreement.started?.start.participants ?? [])
+		.filter(({ response }) => members.some(({ peer }) => peer === response.peer))
+		.flatMap(({ response }) => agreement.readReason(response).budgetLimits ?? []);
 	const charges = parts.ledger.jobs.timesCharged(jobId);
 	const planning = { measurement, choices: proposal!.choices, units, ledgers, charges };
 	const plan = await planTraining(parts, planning, context.caller);

@@ -1,6 +1,7 @@
 /** The job file of a federated query. */
 import { z } from "zod";
 import type { DatasetSchema } from "../../data/schema.ts";
+import { editionField } from "../../jobs/edition.ts";
 import {
 	assumedCorrupt,
 	cohortSize,
@@ -20,6 +21,7 @@ export const queryJobSchema = z.strictObject({
 	technique: z.literal("query"),
 	description: jobDescription,
 	...waitingKeys,
+	...editionField,
 	data: describedData,
 	query: federatedQuerySchema,
 	followedBy: followedBySchema.optional(),

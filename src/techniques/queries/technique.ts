@@ -16,6 +16,7 @@ import {
 	statementOf,
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
+import { stampEdition } from "../../jobs/edition.ts";
 import { type ContributionChoice, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { PersonBounds } from "../../jobs/keys/privacyUnit.ts";
@@ -62,6 +63,9 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 	name: "query",
 	schema: queryJobSchema,
 	validated: (spec, where) => unlessContradicted(spec, queryContradiction(spec.query), where),
+	// Only a measurement has an edition, so that its acceptances state their budget limits in fields.
+	proposed: (spec, allSupport) =>
+		stampEdition(spec, (capability) => isMeasuring(spec) && allSupport(capability)),
 	resolved: (spec, own) => {
 		const resolved = described(spec, own, "statistics");
 		requireAnswerable(resolved.query, resolved.data.description);

@@ -54,6 +54,7 @@ export class AgreementSimulation {
 			readonly boundTo?: readonly number[];
 			readonly isLarge?: boolean;
 			readonly needsAll?: boolean;
+			readonly hasFactFields?: boolean;
 			/** The member whose build cannot read the job. */
 			readonly outdated?: number;
 			/** The federation's key, as each member knows it. */
@@ -86,6 +87,7 @@ export class AgreementSimulation {
 			boundTo: () => settings.boundTo?.map((index) => this.peer(index)),
 			isLarge: settings.isLarge,
 			needsAll: settings.needsAll,
+			hasFactFields: settings.hasFactFields,
 			isOutdated: (peer) => this.peers.indexOf(peer) === settings.outdated,
 			random: this.#random,
 		};

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { costsOf } from "../../../../node/jobs/admission/budgetOutlook.ts";
-import { type Follower, filterIn, filterText } from "../../../../node/jobs/admission/followUps.ts";
+import type { Follower } from "../../../../node/jobs/admission/followUps.ts";
 import { requireWaitable } from "../../../../node/jobs/admission/waiting.ts";
 import { coverOf, FileApprovals } from "../../../../node/training/joint/cover.ts";
 import { measuringJob } from "../../../../node/training/joint/proposing.ts";
@@ -163,8 +163,6 @@ describe("an approval with a file", () => {
 	it("covers a job only if it was fitted to this member's ledger", async () => {
 		const { answer } = await member({}, STRICT);
 		expect(await answer(planned)).toContain("would cost");
-		expect(filterIn(`approved${filterText(STRICT)}`)).toEqual(STRICT);
-		expect(filterIn(filterText({ ...STRICT, deltaLimit: 2 }))).toBeUndefined();
 		expect(await answer(plannedFor("additive", STRICT))).toBe("measurement");
 	});
 
