@@ -10,6 +10,9 @@
  *
  * No form can imitate another: a token's name has no space or colon, and a person's name has no parenthesis.
  */
+import { SIGNED_IN, UNVERIFIED } from "./released/actorForms.ts";
+
+export { signedInActor, unverifiedActor } from "./released/actorForms.ts";
 
 /** The name of the token in `admin.token`. */
 export const OWNER_TOKEN_NAME = "data-directory";
@@ -17,8 +20,6 @@ export const OWNER_TOKEN_NAME = "data-directory";
 export const MLFLOW_ACTOR = "mlflow";
 export const MAX_NAME_CHARACTERS = 100;
 
-const UNVERIFIED = /^([^()]+) \(unverified\)$/;
-const SIGNED_IN = /^([^()]+) \(signed in, (sso:[0-9a-f]+)\)$/;
 /** A change to a budget also records the token's ID. */
 const TOKEN_WITH_ID = /^([^() ]+) \([0-9a-f]{12}\)$/;
 const VISIBLE = /[^\s\u2800\p{Default_Ignorable_Code_Point}]/u;
@@ -55,14 +56,4 @@ export function personName(text: string): string | undefined {
 	const spaced = text.normalize("NFKC").replace(/\s+/g, " ").trim();
 	const name = spaced.replaceAll("(", "[").replaceAll(")", "]");
 	return VISIBLE.test(name) && name.length <= MAX_NAME_CHARACTERS ? name : undefined;
-}
-
-/** @param name from {@link personName} */
-export function unverifiedActor(name: string): string {
-	return `${name} (unverified)`;
-}
-
-/** @param name from {@link personName} */
-export function signedInActor(name: string, id: string): string {
-	return `${name} (signed in, ${id})`;
 }

@@ -1,21 +1,11 @@
 /** The source folders named `released` do not change, and take no words from files that may. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
 import { digestFrozenFolders, explainDifferences, findBorrowedWords } from "./frozen/folders.ts";
+import { writeTree } from "./frozen/writeTree.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-
-function writeTree(files: Record<string, string>): string {
-	const root = mkdtempSync(join(tmpdir(), "althing-frozen-"));
-	onTestFinished(() => rmSync(root, { recursive: true }));
-	for (const [path, text] of Object.entries(files)) {
-		mkdirSync(dirname(join(root, path)), { recursive: true });
-		writeFileSync(join(root, path), text);
-	}
-	return root;
-}
 
 describe("the digest of a frozen folder", () => {
 	const FILE = "src/fit/released/words.ts";
@@ -50,6 +40,27 @@ describe("the words of a frozen folder", () => {
 	it("come from no editable file", () => {
 		const advice = "Frozen code uses this editable text. Give the released folder its own copy";
 		expect(findBorrowedWords(ROOT), advice).toEqual([]);
+	});
+
+	const COMPARED = "Members compare these bytes. Derive the text for display, or put it in a released folder";
+
+	it("are the only words in a query's certified answer", () => {
+		expect(findBorrowedWords(ROOT, ["src/techniques/queries/queryRound.ts#answerState"]), COMPARED).toEqual(
+			[],
+		);
+	});
+
+	it("are the only words that an exporter writes into a signed model file", () => {
+		const exporters = [
+			"src/learning/formats/onnx/onnx.ts#exportOnnx",
+			"src/learning/formats/layersModel.ts",
+			"src/learning/formats/recordsJson.ts",
+			"src/learning/formats/safetensors.ts#exportSafetensors",
+			"src/techniques/trees/formats/onnx.ts",
+			"src/techniques/trees/formats/xgboost.ts",
+		];
+		const ofExporters = findBorrowedWords(ROOT, exporters).filter((line) => /^\S+\/formats\//.test(line));
+		expect(ofExporters, COMPARED).toEqual([]);
 	});
 
 	it("are traced through re-exports and helpers, but not to errors or unused declarations", () => {

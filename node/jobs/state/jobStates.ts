@@ -1,10 +1,12 @@
 /** Stores each job's state at this node across restarts. */
+
 import { z } from "zod";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import { type JobState, jobState } from "../../api/jobs/jobs.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { ClosedJobs } from "./closedJobs.ts";
+import { isMissedReason } from "./released/missedReason.ts";
 
 const storedSchema = z.strictObject({
 	state: jobState,
@@ -21,7 +23,7 @@ const JOB_STATES = defineCollection("job-standing", storedSchema, "discard");
 
 /** A restart does not resume a job in these states. */
 const STOPPED: readonly JobState[] = ["aborted", "failed", "expired"];
-/** The reason of a `missed` job. Earlier releases stored it with the state `proposed`, so the wording must not change. */
+/** The reason of a `missed` job. */
 export const MISSED = "the others started it without this organization";
 
 export class JobStates {
@@ -50,7 +52,7 @@ export class JobStates {
 			const known = closed?.wasShelved(id) ? undefined : await states.#stored.get(id);
 			if (known === undefined) continue;
 			if (known.forgotten) states.#forgotten.add(id);
-			else states.#known.set(id, known.reason === MISSED ? { ...known, state: "missed" } : known);
+			else states.#known.set(id, isMissedReason(known.reason) ? { ...known, state: "missed" } : known);
 		}
 		return states;
 	}

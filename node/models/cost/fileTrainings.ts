@@ -4,6 +4,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { type Collection, defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
+import { readDescribedTerms } from "./released/describedTerms.ts";
 
 const termsSchema = z.strictObject({
 	/** The limit of the whole command. */
@@ -44,29 +45,11 @@ export class FileTrainings {
 	}
 
 	async find(dataset: string, description: string): Promise<FileTerms | undefined> {
-		return (await this.#terms.get(computeKey(dataset, description))) ?? readEarlierTerms(description);
+		const stored = await this.#terms.get(computeKey(dataset, description));
+		return stored ?? termsSchema.safeParse(readDescribedTerms(description)).data;
 	}
 }
 
 function computeKey(dataset: string, description: string): string {
 	return toHex(hashFields("althing/file-training/1", Buffer.from(dataset), Buffer.from(description)));
-}
-
-/** Releases up to 0.4.0 stored the terms only in the job's description, in these words. */
-function readEarlierTerms(description: string): FileTerms | undefined {
-	const total = /^Trained by althing train for epsilon (\S+)(?: per person)? at delta (\S+) in all;/.exec(
-		description,
-	);
-	if (total === null) return undefined;
-
-	const readEpsilon = (pattern: RegExp) => {
-		const text = pattern.exec(description)?.[1];
-		return text === undefined ? undefined : Number(text);
-	};
-	return termsSchema.safeParse({
-		epsilon: Number(total[1]),
-		delta: Number(total[2]),
-		sizeEpsilon: readEpsilon(/ Counting the \w+ took epsilon (\S+)\. /),
-		medianEpsilon: readEpsilon(/ rows per person took epsilon (\S+)\. /),
-	}).data;
 }

@@ -8,6 +8,7 @@ import { isRehearsalSchema } from "../../data/rehearsalSchema.ts";
 import { type DatasetSchema, labelSchema } from "../../data/schema.ts";
 import type { Model } from "../model.ts";
 import { DERIVATION_KEY, derivationJson } from "./derivationJson.ts";
+import { nameProbability } from "./released/exportedText.ts";
 
 /** The part of a dataset schema that a model depends on. */
 export type DescribedRecords = Pick<DatasetSchema, "features" | "label" | "derivation"> & {
@@ -24,7 +25,7 @@ export function outputNames(
 ): string[] {
 	if (label.kind !== "class") return [label.kind === "number" ? label.column : "value"];
 	const [, second = ""] = label.classes;
-	return (task === "binary" ? [second] : label.classes).map((name) => `probability of ${name}`);
+	return (task === "binary" ? [second] : label.classes).map(nameProbability);
 }
 
 /** The metadata key under which a model file describes its records. */

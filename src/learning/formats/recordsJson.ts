@@ -2,7 +2,7 @@
  * Describes feature encoding (data/features/featureEncoder.ts) and output decoding as JSON, for formats that
  * only hold weights.
  */
-import { BUCKET_BITS, BUCKETS, bucketOfText, NUMBER_MODULUS } from "../../data/features/buckets.ts";
+import { BUCKET_BITS, bucketOfText } from "../../data/features/buckets.ts";
 import {
 	type FeatureColumn,
 	type Features,
@@ -15,11 +15,11 @@ import {
 	rangeOf,
 	type ScaledInputs,
 } from "../../data/features/featureEncoder.ts";
-import { LINEAR_BELOW } from "../../data/features/logarithm.ts";
 import type { CycleName } from "../../data/features/timestamps.ts";
 import type { Model } from "../model.ts";
 import { derivationJson, needsDerivation } from "./derivationJson.ts";
 import { type DescribedRecords, outputNames, unitOf } from "./describedRecords.ts";
+import { DEFINITIONS } from "./released/exportedText.ts";
 import { OUTPUT_FUNCTION } from "./trainedModel.ts";
 
 /** One of the model's inputs: a scaled value, a 0/1 indicator, a bit of a code's bucket, or one number of an embedding. */
@@ -60,16 +60,6 @@ export interface RecordsJson {
 	/** For a regression: value = factor * output + offset, in the label's unit. */
 	readonly unit?: { readonly factor: number; readonly offset: number };
 }
-
-/** The definitions that the rules of timestamps, codes and logarithms refer to. */
-const DEFINITIONS = {
-	cycle:
-		"Of the wall clock as written: hour from 0, weekday from Monday = 0, month from January = 0. All 0 if the cell is missing.",
-	bucketOfText: `Take the cell in Unicode form NFD, in upper and then in lower case, with σ for ς and without surrounding blanks. Write a decimal with a point, a leading digit and no trailing zeros: 4,50 is 4.5 and 4.0 is 4. The bucket is MurmurHash3 (x86, 32 bits, seed 0, unsigned) of its UTF-8 bytes, modulo ${BUCKETS}. The texts #0000 to #4095 name their own buckets. A missing cell has none.`,
-	bucketOfNumber: `A whole number modulo ${NUMBER_MODULUS}, from 0, before clamping. A fraction or a missing cell has none.`,
-	bitOfBucket: "1 if this bit of the bucket is set, else -1. Bit 0 is the lowest. 0 without a bucket.",
-	logarithm: `sign(x) * log2(1 + ${1 / LINEAR_BELOW} * abs(x))`,
-};
 
 export function recordsJson(model: Model, records: DescribedRecords): RecordsJson {
 	const unit = unitOf(records);

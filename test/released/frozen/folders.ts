@@ -35,11 +35,12 @@ export function explainDifferences(pinned: Record<string, string>, found: Record
 }
 
 /**
- * Finds English text in editable files that frozen code uses, through any chain of top-level declarations and imports.
+ * Finds English text in editable files that the given code uses, through any chain of top-level declarations and imports.
  * The messages of errors do not count, because they never become part of a result.
+ * @param starts a file, or `FILE#NAME` for one of its declarations. Defaults to all frozen files
  * @returns one line for each text, with its file and declaration
  */
-export function findBorrowedWords(root: string): string[] {
+export function findBorrowedWords(root: string, starts = listSources(root, "**/released/**/*.ts")): string[] {
 	const trees = new Map<string, SyntaxNode>();
 	const followed = new Set<string>();
 	const found = new Set<string>();
@@ -79,7 +80,12 @@ export function findBorrowedWords(root: string): string[] {
 			return true;
 		});
 
-	for (const file of listSources(root, "**/released/**/*.ts")) follow(file, "*");
+	for (const start of starts) {
+		const [file = "", name = "*"] = start.split("#");
+		follow(file, name);
+		const declared = trees.get(file)!.body.flatMap(listDeclaredNames);
+		if (name !== "*" && !declared.includes(name)) throw new Error(`${file} does not declare ${name}.`);
+	}
 	return [...found];
 }
 

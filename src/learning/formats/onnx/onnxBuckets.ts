@@ -12,6 +12,7 @@ import {
 } from "../../engine/onnxProtobuf.ts";
 import { BLANKS } from "../cellPatterns.ts";
 import { characterTables, UNSETTLED } from "../characterTables.ts";
+import { GRAPH_ERRORS } from "../released/exportedText.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
 /** Joining halves the number of pieces this often. A text of more than 2^16 characters causes an inference error. */
@@ -66,11 +67,7 @@ class TextNodes {
 			this.#emit("ReduceSum", faults, this.integers(1)),
 			this.integers(0),
 		);
-		return this.#writer.unless(
-			isWrong,
-			characters,
-			`A code in ${columns.join(" or ")} has rare letters, or accents in an unusual order. Convert the file with: althing model inputs JOB FILE`,
-		);
+		return this.#writer.unless(isWrong, characters, GRAPH_ERRORS.code(columns));
 	}
 
 	/** Replaces each character by its part of the hashed text, which may be empty. */

@@ -18,6 +18,7 @@ import {
 } from "../../../data/features/featureColumns.ts";
 import { DOUBLE, FLOAT, INT64 } from "../../engine/onnxProtobuf.ts";
 import { BLANKS, type CellRule, cellRules } from "../cellPatterns.ts";
+import { GRAPH_ERRORS } from "../released/exportedText.ts";
 import { hourPatterns, writeDays } from "./onnxDates.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
@@ -107,7 +108,7 @@ function withHours(writer: OnnxWriter, input: string, days: string): string {
 	return writer.unless(
 		writer.emit("And", [isPresent, writer.emit("Less", [hours, writer.doubles([0])])]),
 		writer.emit("Add", [days, writer.emit("Div", [hours, writer.doubles([24])])]),
-		`Column ${input} has a time that is not written as 23:59 or 11:59 PM. Convert the file with: althing model inputs JOB FILE`,
+		GRAPH_ERRORS.time(input),
 	);
 }
 

@@ -4,6 +4,7 @@
  */
 import { ZONE_PATTERN } from "../../../data/features/timestamps.ts";
 import { FLOAT, INT64 } from "../../engine/onnxProtobuf.ts";
+import { GRAPH_ERRORS } from "../released/exportedText.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
 /** Days of the year before each month; January is the first. */
@@ -55,7 +56,7 @@ function requireIso(writer: OnnxWriter, column: string, texts: string): string {
 	return writer.unless(
 		writer.emit("Not", [writer.emit("RegexFullMatch", [texts], { pattern: ISO_DATE })]),
 		texts,
-		`Column ${column} has a date that is not written as 1980-12-31. Convert the file with: althing model inputs JOB FILE`,
+		GRAPH_ERRORS.date(column),
 	);
 }
 
