@@ -72,7 +72,10 @@ async function ask(url: URL, file: PartialFile, hub: Hub, stated: Stated): Promi
 		}
 	} catch (error) {
 		if (error instanceof OutboundError && mayPass(error))
-			return { kind: "transient", why: error.message.replace(/^The(.*)\.$/, "the$1") };
+			return {
+				kind: "transient",
+				why: error.message.replace(/^[A-Z](?=[a-z ])/, (first) => first.toLowerCase()).replace(/\.$/, ""),
+			};
 		if (error instanceof AlthingError || isOfDisk(error)) throw error;
 		return { kind: "transient", why: `${url.host} broke off` };
 	}

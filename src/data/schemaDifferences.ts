@@ -29,9 +29,12 @@ function normalized(_key: string, value: unknown): unknown {
 export function schemaDifferences(expected: RegisteredSchema, found: RegisteredSchema): SchemaDifference[] {
 	const [one, other] = [partsOf(expected, found), partsOf(found, expected)];
 	const parts = [...new Set([...one.keys(), ...other.keys()])];
+	const columns = new Set(
+		[expected, found].flatMap((schema) => [...namedColumns(schema).keys()].map(nameColumnPart)),
+	);
 	return parts
 		.filter((part) => !isSameValue(one.get(part), other.get(part)))
-		.sort((a, b) => Number(b.startsWith("column ")) - Number(a.startsWith("column ")))
+		.sort((a, b) => Number(columns.has(b)) - Number(columns.has(a)))
 		.map((part) => ({
 			part,
 			...(one.has(part) ? { expected: textOf(one.get(part)) } : {}),
@@ -51,13 +54,17 @@ function partsOf(schema: RegisteredSchema, other?: RegisteredSchema): Map<string
 	const columns = namedColumns(schema);
 	const others = other && namedColumns(other);
 	const parts: (readonly [string, unknown])[] = [
-		...[...columns].map(([name, column]) => [`column ${name}`, column] as const),
+		...[...columns].map(([name, column]) => [nameColumnPart(name), column] as const),
 		["the order of the columns", others && [...columns.keys()].filter((name) => others.has(name))],
 		["features", "columns" in features ? undefined : unnamed],
 		["features.scale", scale],
 		...Object.entries(keys),
 	];
 	return new Map(parts.filter(([, value]) => value !== undefined));
+}
+
+function nameColumnPart(name: string): string {
+	return `column ${name}`;
 }
 
 function namedColumns({ features }: RegisteredSchema): Map<string, object> {

@@ -12,6 +12,23 @@ import { admission } from "../federation/members.ts";
 
 type Mapped = { readonly mapping?: JsonObject };
 
+/** The errors of a file that does not fit its schema. */
+const MISFIT_CODES = [
+	"data.ambiguous_dates",
+	"data.ambiguous_numbers",
+	"data.bad_format",
+	"data.bad_mapping",
+	"data.missing_key_column",
+	"data.missing_label_column",
+	"data.missing_person_column",
+	"data.no_header",
+	"data.not_numeric",
+	"data.unknown_label",
+	"data.unlikely_values",
+	"data.wrong_columns",
+	"data.wrong_feature_count",
+];
+
 /**
  * Returns the schema that a member publishes for a dataset.
  * @param member a name, peer id or short id
@@ -102,7 +119,7 @@ export async function addWithoutOthers<Added>(
 
 /** The usual advice is to edit the schema, which this organization cannot do alone. */
 function explained(error: unknown): unknown {
-	if (!(error instanceof AlthingError) || !/schema/.test(error.message)) return error;
+	if (!(error instanceof AlthingError) || !MISFIT_CODES.includes(error.code)) return error;
 	const advice =
 		"The schema is another member's, and must be the same at every organization. If your file has other names, units or codes, pass --mapping FILE with lines such as `age: Alter`. Otherwise, ask that member to publish another schema.";
 	return new AlthingError(error.code, `${error.message}\n${advice}`, error.facts, { cause: error });

@@ -25,6 +25,7 @@ import {
 	jobStateEvent,
 } from "../../api/eventTypes.ts";
 import type { JobDetail, JobState, RoundView } from "../../api/jobs/jobs.ts";
+import { isTrainerNotice } from "../../api/jobs/trainerNotice.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { type ExitCode, exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
@@ -44,8 +45,6 @@ const exitCodeOfEnd: Partial<Record<JobState, ExitCode>> = {
 };
 /** These repeat for as long as a job waits, and would push its reason off the screen. */
 const ATTEMPT_EVENTS = new Set(["job.retry", "job.coordinator", "job.withdrawn"]);
-/** The notices that repeat an event of the type {@link JOB_TRAINER_ERROR_EVENT}. */
-const TRAINER_ERROR = /'s trainer raised /;
 const RETRY_FIRST_MS = 250;
 const RETRY_MAX_MS = 5_000;
 
@@ -175,8 +174,7 @@ class Progress {
 		for (const round of job.history) this.#round(round);
 		if (job.finalEvaluation !== undefined) this.#evaluated(job.finalEvaluation);
 		this.excess(job);
-		for (const message of job.notices?.filter((notice) => TRAINER_ERROR.test(notice)) ?? [])
-			this.#trainerError({ message });
+		for (const message of job.notices?.filter(isTrainerNotice) ?? []) this.#trainerError({ message });
 		if (job.held !== undefined) this.#noteHeld(job.held.message);
 		return this.#enter(job.state, job.reason);
 	}

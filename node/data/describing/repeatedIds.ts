@@ -100,18 +100,21 @@ export function isRepeatedId(name: string, texts: ReadonlyMap<string, number>): 
 	return cells.size >= MIN_UNNAMED_PERSONS && repeated >= MIN_REPEATED_SHARE * cells.size;
 }
 
+const BEFORE_COLUMN = "To protect persons, write `person: ";
+const AFTER_COLUMN = "` in the schema, or pass ";
+
 /** Says why a repeated id matters, and what to write. */
 export function personAdvice(column: string): string {
 	const written = /^[A-Za-z_]\w*$/.test(column) ? column : JSON.stringify(column);
-	return `Epsilon covers one row, not one person, and the guarantee for a person weakens quickly with their number of rows. To protect persons, write \`person: ${written}\` in the schema, or pass ${formatOption("--person", column)}.`;
+	return `Epsilon covers one row, not one person, and the guarantee for a person weakens quickly with their number of rows. ${BEFORE_COLUMN}${written}${AFTER_COLUMN}${formatOption("--person", column)}.`;
 }
 
 /** Replaces the steps that {@link personAdvice} gives, for a user who cannot edit the schema. Other warnings stay. */
 export function withPersonSteps(warning: string, steps: (column: string) => string): string {
-	return warning.replace(
-		/To protect persons, write `person: (.+)` in the schema, or pass --person[ =].+\.$/,
-		(_, column: string) => steps(column),
-	);
+	const start = warning.indexOf(BEFORE_COLUMN);
+	const end = warning.lastIndexOf(AFTER_COLUMN);
+	if (start < 0 || end < start) return warning;
+	return warning.slice(0, start) + steps(warning.slice(start + BEFORE_COLUMN.length, end));
 }
 
 export function repeatedIdWarning(column: string): string {

@@ -3,27 +3,25 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { lineTooLong } from "./limits.ts";
 import type { Fault } from "./textScan.ts";
 
-const FAULTS = {
-	cells: [
-		"has a different number of cells than the header",
-		"have a different number of cells than the header",
-	],
-	quote: ["has text after a closing quote", "have text after a closing quote"],
-	open: ["begins a quoted cell that is never closed", "begin quoted cells that are never closed"],
-} as const;
+/** Returns what is wrong with one line, and with several. */
+function describeFault(kind: Exclude<Fault["kind"], "long">, hasHeader: boolean): [string, string] {
+	const cells = `a different number of cells than ${hasHeader ? "the header" : "the others"}`;
+	if (kind === "cells") return [`has ${cells}`, `have ${cells}`];
+	if (kind === "quote") return ["has text after a closing quote", "have text after a closing quote"];
+	return ["begins a quoted cell that is never closed", "begin quoted cells that are never closed"];
+}
 
 export function malformed(path: string, faults: readonly Fault[], hasHeader: boolean): AlthingError {
 	const problems: string[] = [];
 	for (const { kind, count, lines } of faults) {
 		if (kind === "long") return lineTooLong(path, lines[0]!);
-		const [one, many] = FAULTS[kind];
+		const [one, many] = describeFault(kind, hasHeader);
 		const more = count > lines.length ? " ..." : "";
 		problems.push(
 			count === 1 ? `line ${lines[0]} ${one}` : `${count} lines ${many} (line ${lines.join(", ")}${more})`,
 		);
 	}
-	const what = problems.join("; ").replaceAll("the header", hasHeader ? "the header" : "the others");
-	return notWellFormed(path, `${what}. Correct it or export it again`, faults[0]?.lines[0]);
+	return notWellFormed(path, `${problems.join("; ")}. Correct it or export it again`, faults[0]?.lines[0]);
 }
 
 export function swallowedRecords(path: string, [first, last]: readonly [number, number]): AlthingError {

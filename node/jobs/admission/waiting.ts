@@ -1,8 +1,10 @@
 /** Whom a job's start waits for: the defaults, and what the submitting node checks. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { JobAgreementOptions } from "../../../protocols/agreement/index.ts";
 import { type Charter, memberOf } from "../../../protocols/federation/index.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { JOB_CAPABILITIES } from "../../../src/jobs/capabilities.ts";
 import { expiryMsOf } from "../../../src/jobs/keys/waitingKeys.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Network } from "../../network/port.ts";
@@ -53,7 +55,7 @@ export function requireWaitable(
 	const messages = outdated.map(({ message }) => message).join(" ");
 	throw new AlthingError(
 		"job.upgrade_needed",
-		`The job would wait for a member that cannot read it. ${messages} To run it before then, leave out waitFor and expires.`,
+		`The job would wait for a member that cannot read it. ${messages} To run it before then, ${JOB_CAPABILITIES.waiting.avoid}.`,
 		{ key: "waitFor", peers: outdated.map(({ peer }) => peer) },
 	);
 }

@@ -4,12 +4,14 @@
  *
  * A member speaks only for itself, and can only name places of the job's own code.
  */
+
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { JOB_TRAINER_ERROR_EVENT } from "../../api/eventTypes.ts";
+import { writeTrainerNotice } from "../../api/jobs/trainerNotice.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network } from "../../network/port.ts";
@@ -143,5 +145,5 @@ function isSame(one: ScriptError, other: ScriptError): boolean {
 }
 
 function noticeOf({ charter }: Job, peer: PeerId, error: ScriptError): string {
-	return `${organizationOf(charter, peer)}'s trainer raised ${scriptErrorText(error)}`;
+	return writeTrainerNotice(organizationOf(charter, peer), scriptErrorText(error));
 }

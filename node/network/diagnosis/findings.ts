@@ -89,7 +89,7 @@ export function helloFinding(error: unknown): Finding {
 		return {
 			step: "version",
 			// This node wrote the message, and validated the name of the peer's build in it.
-			reason: known.message.replace(/^The/, "the").replace(/\.$/, ""),
+			reason: known.message.replace(/^./, (first) => first.toLowerCase()).replace(/\.$/, ""),
 			advice: "The network needs no change. See docs/how-to/backup-and-upgrade.md.",
 		};
 	if (known?.code === "network.refused") return TURNED_AWAY;

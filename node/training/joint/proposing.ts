@@ -1,4 +1,5 @@
 /** Proposes the measurement of the members' files, with the terms of the training that follows it. */
+
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
@@ -7,6 +8,7 @@ import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
+import { JOB_CAPABILITIES } from "../../../src/jobs/capabilities.ts";
 import { DEFAULT_SAMPLED_ROWS } from "../../../src/jobs/keys/personLimits.ts";
 import { formatOption } from "../../../src/shell.ts";
 import { type Measuring, measuredColumnsOf } from "../../../src/techniques/queries/followedBy.ts";
@@ -149,7 +151,7 @@ async function checkMeasurement({ jobs }: JointParts, spec: object, context: Cal
 	if (problem === undefined) return cost!.participants * cost!.declaredSize!;
 
 	const message = problem.message.replace(
-		"leave out waitFor and expires",
+		JOB_CAPABILITIES.waiting.avoid,
 		"name the other members with --wait-for",
 	);
 	throw new AlthingError(problem.code, `The proposal would be refused: ${message.replace(/\.$/, "")}.`);

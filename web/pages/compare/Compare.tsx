@@ -8,7 +8,7 @@ import { href, navigate, type Route } from "../../route.ts";
 import { privacyText } from "../jobs/Disclosure.tsx";
 import { Charts } from "../jobs/History.tsx";
 import { JobState } from "../jobs/JobState.tsx";
-import { useJobColumns, useJobList } from "../jobs/Jobs.tsx";
+import { PROPOSER_TITLE, useJobColumns, useJobList } from "../jobs/Jobs.tsx";
 import { evaluatedRounds, headline, type Job, measuresIn } from "../jobs/rounds.ts";
 import { differences } from "../jobs/settings.ts";
 import { useJobs } from "../jobs/useJobs.ts";
@@ -19,7 +19,7 @@ const MAX_JOBS = 6;
 export function Compare({ query }: Route) {
 	const ids = [...new Set(query.get("jobs")?.split(",").filter(Boolean))].slice(0, MAX_JOBS);
 	const list = useJobList();
-	const columns = useJobColumns().filter(({ title }) => title !== "Proposed by");
+	const columns = useJobColumns().filter(({ title }) => title !== PROPOSER_TITLE);
 	const chosen = useJobs(ids);
 	const choice = ({ id, name }: Pick<Job, "id" | "name">) => {
 		const isChosen = ids.includes(id);

@@ -51,6 +51,8 @@ export function omittedCount({ omitted }: ResultOf<"job.list">): number {
 	return omitted === undefined ? 0 : omitted.completed + omitted.stopped;
 }
 
+export const PROPOSER_TITLE = "Proposed by";
+
 export function useJobColumns(): Column<Summary>[] {
 	const nameOf = useOrganizations();
 	return [
@@ -73,7 +75,7 @@ export function useJobColumns(): Column<Summary>[] {
 		{ title: "Rounds", value: (job) => job.round, cell: (job) => <JobProgress job={job} /> },
 		{ title: "Technique", value: (job) => techniqueName(job), secondary: true },
 		{ title: "Dataset", value: (job) => job.dataset, secondary: true },
-		{ title: "Proposed by", value: (job) => nameOf(job.proposer), secondary: true },
+		{ title: PROPOSER_TITLE, value: (job) => nameOf(job.proposer), secondary: true },
 		{
 			title: "Proposed",
 			value: (job) => job.createdAt,

@@ -5,6 +5,7 @@
  * polynomial. Products of shares are not. Their openings are hashed into a transcript that all parties
  * compare, and are verified before use (productCheck.ts).
  */
+
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Field } from "../../../../crypto/mpc/fields/field.ts";
@@ -14,6 +15,7 @@ import type { Parties } from "../../../../crypto/mpc/fields/setKeys.ts";
 import { openersOf } from "../../../../crypto/mpc/fields/zeroSummands.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { joined } from "./elements.ts";
+import { nameParties } from "./partyNames.ts";
 
 /**
  * An interactive computation. It yields its messages by recipient index, and is resumed with the messages
@@ -27,8 +29,7 @@ export type Exchange<Result> = Generator<readonly Uint8Array[], Result, readonly
  * @param places indices of the responsible parties, if they can be identified
  */
 export function cheating(code: string, what: string, places: readonly number[]): AlthingError {
-	const who =
-		places.length === 0 ? "an unidentified party" : `party ${places.map((place) => place + 1).join(", ")}`;
+	const who = places.length === 0 ? "an unidentified party" : nameParties(places);
 	return new AlthingError(`mpc.${code}`, `The MPC computation was aborted: ${who} ${what}.`, { places });
 }
 
