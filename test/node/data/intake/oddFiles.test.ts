@@ -121,7 +121,7 @@ describe("a file with many doubtful cells", () => {
 		const sparse = (value: number) => month(`${value},clear`, 10, 200, ",clear");
 		expect(await warningsOf({ "a.csv": sparse(0.5), "b.csv": sparse(50) }, COLUMNS)).toEqual([
 			expect.stringContaining('Many cells are empty: "humidity" (95%).'),
-			expect.stringContaining('clamped: "humidity" in b.csv (5%).'),
+			expect.stringContaining('clamped except in exact studies: "humidity" in b.csv (5%).'),
 		]);
 	});
 
