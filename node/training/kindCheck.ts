@@ -4,23 +4,23 @@
  */
 import { AlthingError } from "../../crypto/error.ts";
 import { codeNotice } from "../../src/data/survey/likelyCodes.ts";
-import { areCodes, LIMIT_ADVICE, lookOf, readerOf } from "../data/describing/columnLook.ts";
+import { areCodes, type ColumnLook, LIMIT_ADVICE, lookOf, readerOf } from "../data/describing/columnLook.ts";
 import { groupsOf } from "../data/describing/distinctValues.ts";
 import type { FileTallies } from "../data/measuring/fileTallies.ts";
 import type { Findings } from "../data/measuring/findings.ts";
 
+/** Infers the kind of a tallied column from its first cells, read with the file's decimal mark. */
+export function inspectFirstCells({ columns, formats }: FileTallies, name: string): ColumnLook {
+	return lookOf(name, columns.get(name)!.firstCells, formats.find(({ column }) => column === name)?.decimal);
+}
+
 /** Names the features that would be read otherwise than `althing data describe` reads them, or with a false value. */
-export function kindWarnings(
-	{ columns, formats }: FileTallies,
-	expected: Findings,
-	label: string | undefined,
-): string[] {
-	const decimals = new Map(formats.map(({ column, decimal }) => [column, decimal]));
-	return [...columns].flatMap(([name, { firstCells }]) => {
+export function kindWarnings(tallies: FileTallies, expected: Findings, label: string | undefined): string[] {
+	return [...tallies.columns.keys()].flatMap((name) => {
 		const kind = expected.get(name)?.kind;
 		if (name === label || (kind !== "number" && kind !== "date")) return [];
 
-		const look = lookOf(name, firstCells, decimals.get(name));
+		const look = inspectFirstCells(tallies, name);
 		if (look.kind === "category")
 			return `Column "${name}" will be read as ${kind}s, and its texts as missing. If they are categories, list all its values, with either --categories or a --schema. If they stand for a missing value, pass them to --missing-values.`;
 		return [

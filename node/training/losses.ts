@@ -8,13 +8,14 @@ import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { shortList } from "../../src/data/shortList.ts";
 import type { DatasetDetail } from "../api/data/datasets.ts";
-import { LIMIT_ADVICE, lookOf, readerOf } from "../data/describing/columnLook.ts";
+import { LIMIT_ADVICE, readerOf } from "../data/describing/columnLook.ts";
 import { missingCodesBeside, readingNotices } from "../data/describing/distinctValues.ts";
 import type { FileTallies } from "../data/measuring/fileTallies.ts";
 import { FORMS } from "../data/measuring/forms.ts";
 import { MAX_NUMERIC_CLASSES } from "../data/measuring/labelFinding.ts";
 import { labelFeatureOf } from "../data/measuring/measuredSchema.ts";
 import type { MeasuringPlan } from "../data/measuring/measuringPlan.ts";
+import { inspectFirstCells } from "./kindCheck.ts";
 import { leftOutWarnings, partlyUsedWarnings, unnamedValuesOf } from "./unusedColumns.ts";
 
 interface Estimate {
@@ -148,8 +149,7 @@ function misread({ plan, tallies, schema }: Estimate): string[] {
 			);
 		if (kind !== "number" && kind !== "date" && kind !== "timestamp") continue;
 		const unreadable = tallies.rows - kinds.missing - kinds[kind === "number" ? kind : "date"];
-		const hasLimits =
-			kind === "number" && unreadable > 0 && lookOf(name, tallies.columns.get(name)!.firstCells).hasLimits;
+		const hasLimits = kind === "number" && unreadable > 0 && inspectFirstCells(tallies, name).hasLimits;
 		if (unreadable > 0)
 			warnings.push(
 				`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing. ${hasLimits ? LIMIT_ADVICE : `If they are a code for that, pass it to --missing-values. ${advice}`}`,

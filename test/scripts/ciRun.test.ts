@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
+import { temporaryFolder } from "./temporaryFolder.ts";
 
 const COMMANDS = [
 	"install",
@@ -18,8 +18,7 @@ const COMMANDS = [
 
 /** Runs a copy of .ci/run with a mock of npm, which fails only the named command. */
 function runCi(failing: string) {
-	const root = mkdtempSync(join(tmpdir(), "althing-ci-"));
-	onTestFinished(() => rmSync(root, { recursive: true }));
+	const root = temporaryFolder();
 	cpSync(join(import.meta.dirname, "../../.ci/run"), join(root, ".ci/run"));
 	const npm = `[ "$1" != run ] || shift 2\necho "ran $1"\n[ "$1" != "${failing}" ]`;
 	for (const [name, body] of Object.entries({ npm, python3: "true" }))

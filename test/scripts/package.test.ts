@@ -1,8 +1,7 @@
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, mkdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import manifest from "../../package.json" with { type: "json" };
 import { copyFiles } from "../../scripts/package/contents.ts";
 import { embeddedIn, requireReviewed } from "../../scripts/package/embedded.ts";
@@ -11,14 +10,9 @@ import { allowedLicense, storedText } from "../../scripts/package/licenses.ts";
 import { NOTICES_FILE, noticesText } from "../../scripts/package/notices.ts";
 import { checkSchema, reviewInstallation } from "../../scripts/package/review.ts";
 import { SBOM_FILE, sbomText } from "../../scripts/package/sbom.ts";
+import { temporaryFolder } from "./temporaryFolder.ts";
 
 const checkout = join(import.meta.dirname, "../..");
-
-function temporaryFolder(): string {
-	const folder = mkdtempSync(join(tmpdir(), "althing é "));
-	onTestFinished(() => rmSync(folder, { recursive: true }));
-	return folder;
-}
 
 function write(path: string, text: string): void {
 	mkdirSync(dirname(path), { recursive: true });

@@ -1,6 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { commitText, STAMP_FILE, sourceCommit, stampedCommit } from "../../node/build.ts";
@@ -17,14 +16,9 @@ import {
 	VERSION_PLACES,
 	versionProblems,
 } from "../../scripts/releases/versions.ts";
+import { temporaryFolder } from "./temporaryFolder.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-
-function temporaryFolder(): string {
-	const folder = mkdtempSync(join(tmpdir(), "althing-release-"));
-	onTestFinished(() => rmSync(folder, { recursive: true }));
-	return folder;
-}
 
 describe("versions", () => {
 	const files = [...new Set(VERSION_PLACES.map(([file]) => file))];

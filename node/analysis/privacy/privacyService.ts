@@ -16,10 +16,9 @@ import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import { partitionsOf, withUnit } from "../../../src/privacy/budget/units.ts";
 import type { Strategy } from "../../../src/privacy/planning/allocation.ts";
 import type { BudgetState } from "../../../src/privacy/planning/forecast.ts";
-import { withNeutralGaps } from "../../../src/techniques/training/job/additiveChoice.ts";
-import { isAutomatic, withDefaultCalibration } from "../../../src/techniques/training/job/automaticChoice.ts";
+import { isAutomatic } from "../../../src/techniques/training/job/automaticChoice.ts";
+import { fillFittingDefaults } from "../../../src/techniques/training/job/fittingDefaults.ts";
 import { type ResolvedJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { withTightNoise } from "../../../src/techniques/training/job/privacyChoice.ts";
 import type { LocalData } from "../../../src/techniques/training/local/localData.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
@@ -216,7 +215,7 @@ export class Privacy implements PrivacyService {
 		);
 		// Applies the job's settings to the local dataset, whichever dataset the job names.
 		const data = { ...spec.data, set: dataset.name, description: dataset.description };
-		const proposed = withTightNoise(withNeutralGaps(withDefaultCalibration({ ...spec, data }, true), true));
+		const proposed = fillFittingDefaults({ ...spec, data }, () => true);
 		const resolved = isAlone ? described(proposed) : resolveJobSpec(proposed);
 		// The automatic optimizer's last rounds run other code than its first.
 		const { rounds = isAutomatic(spec) ? spec.training.rounds : MAX_AUDITED_ROUNDS } = params;

@@ -10,7 +10,12 @@ import { isTreeKind, requireOneModel, statedModel } from "../../training/models.
 import { headerLineOption, repeated } from "../common/arguments.ts";
 import type { Bind, Session } from "../common/session.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
-import { type FormatFlags, statedByFlags, withFormatOptions } from "../data/formatOptions.ts";
+import {
+	CELL_FORMAT_KEYS,
+	type FormatFlags,
+	statedByFlags,
+	withFormatOptions,
+} from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { waitForOption } from "../jobs/waitForOption.ts";
 import type { JointOptions } from "../train/joint/trainJointly.ts";
@@ -29,7 +34,8 @@ interface Options extends FileFlags, Omit<DatasetOptions, "data" | "force" | "na
 /** The flags that describe a file or start a node. A registered dataset has its schema, and its node is running. */
 const OF_A_FILE = [
 	...["person", "description", "mapping", "bounds", "categories", "ignore"],
-	...["decimal", "dateFormat", "missingValues", "sheet", "headerLine", "stream", "passphraseFile"],
+	...CELL_FORMAT_KEYS,
+	...["sheet", "headerLine", "stream", "passphraseFile"],
 	...GROUNDS,
 ];
 

@@ -36,7 +36,7 @@ import {
 	MIN_COPIED_ROWS,
 } from "./declaredColumns.ts";
 import { askSchema } from "./describeWizard.ts";
-import { type FormatFlags, statedByFlags } from "./formatOptions.ts";
+import { FORMAT_KEYS, type FormatFlags, spellFlag, statedByFlags } from "./formatOptions.ts";
 import { limitMapping } from "./limitMapping.ts";
 import { groundsArguments } from "./statement/completion.ts";
 import { askGrounds } from "./statement/questions.ts";
@@ -57,15 +57,7 @@ export interface DescribeOptions extends DeclaringFlags, FormatFlags {
 	readonly embedded?: readonly EmbeddedColumn[];
 }
 
-const READING_FLAGS = [
-	["credentials", "--credentials"],
-	["sheet", "--sheet"],
-	["decimal", "--decimal"],
-	["dateFormat", "--date-format"],
-	["missingValues", "--missing-values"],
-	["encoding", "--encoding"],
-	["layout", "--layout"],
-] as const;
+const READING_KEYS = ["credentials", "sheet", ...FORMAT_KEYS] as const;
 
 const NO_LABEL =
 	"The draft has no label, so each training job names the column to predict. To draft one, pass --label COLUMN.";
@@ -168,7 +160,7 @@ export async function describeFile(
 	const grounds =
 		isTerminal && output !== undefined ? await askingOnTerminal((ask) => askGrounds(ask, {}), "skip") : {};
 	const addFlags = [
-		...READING_FLAGS.flatMap(([key, flag]) => [options[key] ?? []].flat().flatMap((value) => [flag, value])),
+		...READING_KEYS.flatMap((key) => [options[key] ?? []].flat().flatMap((value) => [spellFlag(key), value])),
 		...(mapping ? ["--mapping", mapping.path] : []),
 		...groundsArguments(grounds),
 	]

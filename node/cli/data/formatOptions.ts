@@ -20,15 +20,27 @@ export interface InputFlags extends FormatFlags {
 }
 
 const FLAGS = {
-	decimal: ["--decimal", "[column=]mark", "decimal mark: point or comma"],
-	dateFormat: ["--date-format", "[column=]order", "order of day, month and year: dmy, mdy or ymd"],
-	missingValues: ["--missing-values", "[column=]codes", "codes for a missing value, such as -99,999"],
+	decimal: ["[column=]mark", "decimal mark: point or comma"],
+	dateFormat: ["[column=]order", "order of day, month and year: dmy, mdy or ymd"],
+	missingValues: ["[column=]codes", "codes for a missing value, such as -99,999"],
 } as const;
+
+/** The keys of the flags that can apply to one column. */
+export const CELL_FORMAT_KEYS = Object.keys(FLAGS) as readonly (keyof typeof FLAGS)[];
+/** The keys of all {@link FormatFlags}. */
+export const FORMAT_KEYS = [...CELL_FORMAT_KEYS, "encoding", "layout"] as const;
+
+/** Returns the flag that sets an option, such as `--date-format` for `dateFormat`. */
+export function spellFlag(key: string): string {
+	return `--${key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+}
 
 /** Creates the command-line option for a format flag. */
 function formatOption(key: keyof typeof FLAGS): Option {
-	const [flag, value, about] = FLAGS[key];
-	return new Option(`${flag} <${value}>`, `${about}; for all columns or one; repeatable`).argParser(repeated);
+	const [value, about] = FLAGS[key];
+	return new Option(`${spellFlag(key)} <${value}>`, `${about}; for all columns or one; repeatable`).argParser(
+		repeated,
+	);
 }
 
 function encodingOption(): Option {
@@ -84,7 +96,7 @@ export async function statedByFlags(flags: FormatFlags): Promise<StatedFormats> 
 		throw new AlthingError("usage.invalid", `--${String(issue.path[0])} ${issue.message}.`);
 
 	let [forAll, forOne]: [StatedFormats, StatedFormats] = [ofFile.data!, {}];
-	for (const key of Object.keys(FLAGS) as (keyof typeof FLAGS)[])
+	for (const key of CELL_FORMAT_KEYS)
 		for (const text of flags[key] ?? []) {
 			const equals = text.lastIndexOf("=");
 			const value = text.slice(equals + 1);
@@ -92,7 +104,7 @@ export async function statedByFlags(flags: FormatFlags): Promise<StatedFormats> 
 				[key]: key === "missingValues" ? value.split(",") : value,
 			});
 			if (data === undefined)
-				throw new AlthingError("usage.invalid", `${FLAGS[key][0]} ${text}: ${error.issues[0]?.message}.`);
+				throw new AlthingError("usage.invalid", `${spellFlag(key)} ${text}: ${error.issues[0]?.message}.`);
 			if (equals < 0) forAll = overriding(forAll, data);
 			else forOne = overriding(forOne, { formats: { [text.slice(0, equals)]: data } });
 		}

@@ -3,9 +3,8 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { type Encoding, encodingTitle, hidesAscii, isCodePage } from "../../../src/data/encodingNames.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { type EncodingSigns, encodingOf } from "../../../src/data/textEncoding.ts";
-import { BlanksToTabs } from "./blankSeparated.ts";
 import { guessCodePage, isLatinPage } from "./codePage.ts";
-import { type PackedText, unpacked } from "./textBytes.ts";
+import { convertChunks, type PackedText, unpacked } from "./textBytes.ts";
 
 export interface EncodingHints {
 	/** What the operator has declared. */
@@ -55,21 +54,19 @@ export async function* scannedBytes(
 ): AsyncGenerator<Buffer> {
 	const isWide = encoding.startsWith("utf-16");
 	const decoder = hidesAscii(encoding) ? new TextDecoder(encoding, { fatal: !isWide }) : undefined;
-	const decoded = (chunk?: Buffer) => {
-		try {
-			return Buffer.from(decoder!.decode(chunk, { stream: chunk !== undefined }));
-		} catch {
-			throw refusal(text, `has bytes that are not ${encodingTitle(encoding)}. ${NAME_IT}`);
+	async function* readChunks(): AsyncGenerator<Buffer> {
+		for await (const chunk of unpacked(text, true)) {
+			if (!isWide) signs.add(chunk);
+			yield chunk;
 		}
-	};
-	const blanks = text.blankSeparated && new BlanksToTabs();
-
-	for await (const chunk of unpacked(text, true)) {
-		if (!isWide) signs.add(chunk);
-		const bytes = decoder === undefined ? chunk : decoded(chunk);
-		yield blanks?.convert(bytes) ?? bytes;
 	}
-	if (decoder !== undefined) yield decoded();
+
+	try {
+		yield* convertChunks(text, readChunks(), decoder);
+	} catch (error) {
+		if ((error as NodeJS.ErrnoException).code !== "ERR_ENCODING_INVALID_ENCODED_DATA") throw error;
+		throw refusal(text, `has bytes that are not ${encodingTitle(encoding)}. ${NAME_IT}`);
+	}
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Heuristics that locate the header among the first rows of a delimited text file. */
 
 import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
+import { LIMIT_SIGNS } from "../../../src/data/features/numberTexts.ts";
 import { caseless, normalText } from "../../../src/data/features/text.ts";
 
 /** The header must be within this many rows of the start. */
@@ -13,7 +14,8 @@ const MAX_UNIQUE_SHARE = 0.02;
 const MAX_STRAY_SHARE = 0.1;
 /** Words that records have in place of a value, besides those that are read as missing. */
 const PLACEHOLDER = /^(?:unk(?:nown)?|missing|refused|declined|pending|inf(?:inity)?|not .+)$/i;
-const CENSORED = /^[<>≤≥~]=? ?[\d.,]+$/;
+/** This is not `isBeyondLimit`, because `65+` above plain numbers names an age group, and `~5` is a value. */
+const CENSORED = new RegExp(String.raw`^[${LIMIT_SIGNS}~]=? ?[\d.,]+$`);
 const WITH_UNIT = /^[\d.,]+ ?(?:%|\p{L}{1,2}|(?:years?|months?|days?|lbs))$/u;
 const NAME_WORD = /name|(?:\b|_)(?:id|code|date|address|text|notes?|type|label)(?:\b|_)/i;
 const SUBJECT_NAME = /^(?:\w*[_ ])?(?:id|name|group|arm|sample|subject|patient|treatment|condition|gene)$/i;

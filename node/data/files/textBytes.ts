@@ -52,14 +52,22 @@ export async function* unpacked(
 }
 
 /** The text for the engine. With `utf-8` nothing is decoded, so the bytes of a code page pass unchanged. */
-export async function* inUtf8(
-	text: PackedText,
-	encoding: Encoding,
-	isTransient = false,
-): AsyncGenerator<Buffer> {
+export function inUtf8(text: PackedText, encoding: Encoding): AsyncGenerator<Buffer> {
 	const decoder = encoding === "utf-8" ? undefined : new TextDecoder(encoding);
-	const blanks = text.blankSeparated && new BlanksToTabs();
-	for await (const chunk of unpacked(text, isTransient)) {
+	return convertChunks(text, unpacked(text), decoder);
+}
+
+/**
+ * Converts a text's chunks to UTF-8, and the blanks between its cells to tabs if it is separated by blanks.
+ * @param decoder undefined to leave the encoding as it is
+ */
+export async function* convertChunks(
+	{ blankSeparated }: PackedText,
+	chunks: AsyncIterable<Buffer>,
+	decoder: Pick<InstanceType<typeof TextDecoder>, "decode"> | undefined,
+): AsyncGenerator<Buffer> {
+	const blanks = blankSeparated && new BlanksToTabs();
+	for await (const chunk of chunks) {
 		const bytes = decoder === undefined ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
 		yield blanks?.convert(bytes) ?? bytes;
 	}

@@ -33,7 +33,9 @@ export function numberIn(text: string, decimal?: DecimalMark): number | undefine
 	return sign === "" || sign === "+" ? size : -size;
 }
 
-const BEYOND_LIMIT = /^(?:[<>≤≥]=?\s*[-+]?[\d.,]+|[\d.,]+\+|[-+]?inf)$/i;
+/** The signs that begin a result beyond a limit, for use in a character class. */
+export const LIMIT_SIGNS = "<>≤≥";
+const BEYOND_LIMIT = new RegExp(String.raw`^(?:[${LIMIT_SIGNS}]=?\s*[-+]?[\d.,]+|[\d.,]+\+|[-+]?inf)$`, "i");
 
 /** Whether a normalized text is a result beyond a limit, such as `> 89`, `<0.01` or `90+`. */
 export function isBeyondLimit(text: string): boolean {

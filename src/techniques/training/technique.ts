@@ -28,18 +28,19 @@ import {
 	withFinalEvaluation,
 } from "./evaluation/evaluationBudget.ts";
 import { finalMechanism, finalRing, tallyBytes, testRecordRoom } from "./evaluation/finalEvaluation.ts";
-import { cellsOf, isAdditive, scheduleOf, withNeutralGaps } from "./job/additiveChoice.ts";
-import { isAutomatic, MEASURING_ROUNDS, withDefaultCalibration } from "./job/automaticChoice.ts";
+import { cellsOf, isAdditive, scheduleOf } from "./job/additiveChoice.ts";
+import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
 import { unfitForCycles, withFilledVoidRounds } from "./job/correlationChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
+import { fillFittingDefaults } from "./job/fittingDefaults.ts";
 import { type JobSpec, jobFileSchema } from "./job/jobSchema.ts";
 import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./job/jobSpec.ts";
 import { flowerOf, isForApp, loopGuarantee, loopOf } from "./job/loopChoice.ts";
 import { requireTokens, withErrorReports } from "./job/modelChoice.ts";
 import { monitoredMetric } from "./job/monitoredMetric.ts";
 import { keepsLocalState } from "./job/personalizationChoice.ts";
-import { personBounds, recordRate, withTightNoise } from "./job/privacyChoice.ts";
+import { personBounds, recordRate } from "./job/privacyChoice.ts";
 import { requireNoRetiredOptions, withoutRetiredOptions } from "./job/retiredOptions.ts";
 import { argumentsText } from "./job/scriptArguments.ts";
 import { startingModelOf } from "./job/startingModel.ts";
@@ -79,10 +80,8 @@ export const training: TrainingTechnique = {
 	proposed: (spec, allSupport) => {
 		const stamped = stampEdition(spec, allSupport);
 		const evaluated = withSingleMomentum(withFinalEvaluation(stamped, allSupport("full-metrics")));
-		const calibrated = withDefaultCalibration(evaluated, allSupport("calibration"));
-		const filled = withFilledVoidRounds(calibrated, allSupport("filled-void-rounds"));
-		const neutral = withNeutralGaps(filled, allSupport("neutral-gaps"));
-		return withErrorReports(withTightNoise(neutral, allSupport("tight-noise")), allSupport("error-reports"));
+		const filled = withFilledVoidRounds(evaluated, allSupport("filled-void-rounds"));
+		return withErrorReports(fillFittingDefaults(filled, allSupport), allSupport("error-reports"));
 	},
 	resolved: resolveJobSpec,
 	hash: jobSpecHash,

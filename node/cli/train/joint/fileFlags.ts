@@ -1,7 +1,7 @@
 /** The flags with which a member names its file for a job. */
 import type { Command } from "commander";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { type FormatFlags, withFormatOptions } from "../../data/formatOptions.ts";
+import { FORMAT_KEYS, type FormatFlags, spellFlag, withFormatOptions } from "../../data/formatOptions.ts";
 import { GROUNDS, type Grounds, withGroundsFlags } from "../../data/statement/flags.ts";
 
 export interface FileFlags extends FormatFlags, Grounds {
@@ -12,20 +12,7 @@ export interface FileFlags extends FormatFlags, Grounds {
 	readonly prompt?: boolean | undefined;
 }
 
-const KEYS = [
-	...([
-		"mapping",
-		"sheet",
-		"stream",
-		"review",
-		"decimal",
-		"dateFormat",
-		"missingValues",
-		"encoding",
-		"layout",
-	] as const),
-	...GROUNDS,
-];
+const KEYS = ["mapping", "sheet", "stream", "review", ...FORMAT_KEYS, ...GROUNDS] as const;
 
 export function withFileFlags(command: Command): Command {
 	return withFormatOptions(withGroundsFlags(command))
@@ -38,6 +25,5 @@ export function withFileFlags(command: Command): Command {
 export function requireNoFileFlags(flags: FileFlags): void {
 	const key = KEYS.find((one) => flags[one] !== undefined);
 	if (key === undefined) return;
-	const flag = key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-	throw new AlthingError("usage.invalid", `--${flag} needs --file.`);
+	throw new AlthingError("usage.invalid", `${spellFlag(key)} needs --file.`);
 }

@@ -4,7 +4,7 @@ import { isMissingWord, valueReader } from "../../../../src/data/features/cellCo
 import { unlistedClusters } from "../../../../src/data/features/clusterColumns.ts";
 import { columnsOf, type FeatureColumn } from "../../../../src/data/features/featureColumns.ts";
 import { idColumnsOf } from "../../../../src/data/features/keyColumns.ts";
-import { numberIn } from "../../../../src/data/features/numberTexts.ts";
+import { LIMIT_SIGNS, numberIn } from "../../../../src/data/features/numberTexts.ts";
 import { caseless, normalText } from "../../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { typedColumn } from "../schemaFit.ts";
@@ -60,13 +60,16 @@ export function takesLabels(variable: LabelledVariable, schema: DatasetSchema | 
 	return isCategory || areNumbers || "codes" in column;
 }
 
+/** This is not `isBeyondLimit`, because a label may continue with words, as in `> 89 years`. */
+const STARTS_WITH_LIMIT = new RegExp(`^[${LIMIT_SIGNS}]`);
+
 /**
  * Whether the labels are a variable's numbers, and its codes only count them, as after Stata's `encode`. A few labels may
  * be words, and any number of them results such as `> 89`.
  */
 export function holdNumbers(labels: LabelledVariable["labels"]): boolean {
 	const texts = labels.map(([, label]) => label).filter((label) => numberIn(label) === undefined);
-	const words = texts.filter((label) => !isMissingWord(label) && !/^[<>≤≥]/.test(label));
+	const words = texts.filter((label) => !isMissingWord(label) && !STARTS_WITH_LIMIT.test(label));
 	return texts.length === 0 || labels.filter(renumbers).length > words.length;
 }
 

@@ -1,7 +1,6 @@
 /** Compiles a formula's arithmetic and comparisons, with R's rules for missing values, which are NaN. */
 
-import { bucketName } from "../../../data/features/bucketName.ts";
-import { bucketOfText } from "../../../data/features/buckets.ts";
+import { categoryLookup } from "../../../data/features/cellCodes.ts";
 import { wordsOf } from "../../../data/features/featureColumns.ts";
 import { normalText } from "../../../data/features/text.ts";
 import { exp, log, log1p, log2, log10, pow } from "../../../statistics/elementary.ts";
@@ -76,8 +75,8 @@ export function levelIndex(
 	levels: readonly string[],
 	level: string,
 ): number {
-	if (column?.kind === "category" && column.hashed && !levels.includes(level))
-		return levels.indexOf(bucketName(bucketOfText(level)));
+	if (column?.kind === "category" && column.hashed)
+		return categoryLookup({ values: levels, hashed: true })(level) ?? -1;
 	if (column?.kind !== "yes-no") return levels.findIndex((one) => normalText(one) === normalText(level));
 	const { no, yes } = wordsOf({});
 	return [no, yes].findIndex((words) => words.includes(level.toLowerCase()));
