@@ -81,3 +81,8 @@ export interface Services {
 	readonly openings: OpeningService;
 	readonly peers: PeerService;
 }
+
+/** The names of the services that are loaded when first needed. */
+export type OnDemandService = {
+	[Name in keyof Services]: Services[Name] extends () => unknown ? Name : never;
+}[keyof Services];

@@ -63,13 +63,15 @@ type Operations<Methods extends ServiceMethod> = {
 	>;
 };
 
-type PossiblyOnDemand<Service> = Service | (() => Promise<Service>);
+type ServiceNamed<Methods extends ServiceMethod, Name> = Operations<
+	Extract<Methods, { readonly target: { readonly service: Name } }>
+>;
 
-/** The services that a union of declared methods calls. A service may be given as a function that loads it. */
-export type ServicesFor<Methods extends ServiceMethod> = {
-	readonly [Service in Methods["target"]["service"]]: PossiblyOnDemand<
-		Operations<Extract<Methods, { readonly target: { readonly service: Service } }>>
-	>;
+/** The services that a union of declared methods calls. Those named in `OnDemand` are functions that load the service. */
+export type ServicesFor<Methods extends ServiceMethod, OnDemand = never> = {
+	readonly [Name in Methods["target"]["service"]]: Name extends OnDemand
+		? () => Promise<ServiceNamed<Methods, Name>>
+		: ServiceNamed<Methods, Name>;
 };
 
 type UntypedService = Readonly<Record<string, (...given: unknown[]) => unknown>>;
@@ -84,7 +86,7 @@ export async function callService(
 	params: unknown,
 ): Promise<unknown> {
 	const { service, operation, resultKey } = method.target;
-	const given: PossiblyOnDemand<UntypedService> = Reflect.get(context.services, service);
+	const given: UntypedService | (() => Promise<UntypedService>) = Reflect.get(context.services, service);
 	const loaded = typeof given === "function" ? await given() : given;
 	const answer = await loaded[operation]!(...(hasNoFields(method.params) ? [context] : [params, context]));
 	if (resultKey !== undefined) return { [resultKey]: answer };

@@ -1,7 +1,7 @@
 /** Every method of the admin RPC, and the types that clients and services derive from them. */
 
 import type { z } from "zod";
-import type { Services } from "../../api/services.ts";
+import type { OnDemandService, Services } from "../../api/services.ts";
 import type { Method } from "../registry.ts";
 import type { ServicesFor, ServiceTarget } from "../serviceCall.ts";
 import { alertMethods } from "./alerts.ts";
@@ -76,7 +76,8 @@ export type ParamsOf<Name extends MethodName> = z.input<Named<Name>["params"]>;
 export type ResultOf<Name extends MethodName> = z.output<Named<Name>["result"]>;
 
 /** What the daemon must provide: the interfaces that handlers use, and the function that each other method names. */
-export type RpcServices = Services & ServicesFor<Extract<Definition, { readonly target: ServiceTarget }>>;
+export type RpcServices = Services &
+	ServicesFor<Extract<Definition, { readonly target: ServiceTarget }>, OnDemandService>;
 
 /** All methods by name, in the order of the reference documentation. */
 export const methods: ReadonlyMap<string, Method> = new Map<string, Method>(

@@ -5,7 +5,7 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { CallContext } from "../../../node/api/call.ts";
-import type { Services } from "../../../node/api/services.ts";
+import type { OnDemandService, Services } from "../../../node/api/services.ts";
 import { methods } from "../../../node/rpc/methods/index.ts";
 import { exampleValue } from "./exampleValue.ts";
 import { createSampleState, type SampleState, sampleAnswers } from "./sampleAnswers.ts";
@@ -13,11 +13,7 @@ import { createSampleState, type SampleState, sampleAnswers } from "./sampleAnsw
 /** The error code of a call to a service function that has neither a sample answer nor an example. */
 export const NOT_FAKED = "fake.missing";
 
-type OnDemand = {
-	[Name in keyof Services]: Services[Name] extends () => unknown ? Name : never;
-}[keyof Services];
-
-const ON_DEMAND: Record<OnDemand, true> = {
+const ON_DEMAND: Record<OnDemandService, true> = {
 	advisories: true,
 	alerts: true,
 	controls: true,

@@ -64,7 +64,7 @@ it("accepts only a service that fits the schemas", () => {
 	}>().not.toExtend<Showing>();
 	expectTypeOf<{ show(params: { name: string }, all?: boolean): { text: string } }>().not.toExtend<Showing>();
 
-	type Listing = ServicesFor<typeof list>["notes"];
+	type Listing = ServicesFor<typeof list, "notes">["notes"];
 	expectTypeOf<() => Promise<{ all(context: CallContext): { text: string }[] }>>().toExtend<Listing>();
-	expectTypeOf<{ all(): { notes: { text: string }[] } }>().not.toExtend<Listing>();
+	expectTypeOf<() => Promise<{ all(): { notes: { text: string }[] } }>>().not.toExtend<Listing>();
 });
