@@ -106,6 +106,13 @@ it("measures and trains after one approval each, across restarts, and only once"
 	expect(details[2]!.fileWarnings!.join("\n")).toMatch(/"weight".*factor.*\n.*"sex".*"F".*probably "female"/);
 	expect(details[0]!.finalEvaluation?.auc).toBeGreaterThan(0.75);
 
+	// Under the edition, the acceptances state their budgets' limits in fields, which outlast the restarts.
+	const measured = await a.call("job.show", { job });
+	expect(measured.spec.edition).toBe(5);
+	expect(measured.participants.map(({ reason }) => reason)).toEqual(
+		fleet.nodes.map(() => expect.stringMatching(/budget of epsilon [\d.]+ at delta \S+$/)),
+	);
+
 	const shown = await Promise.all(fleet.nodes.map((node) => node.call("data.show", { name: dataset })));
 	expect(shown[1]!.records).toEqual(shown[0]!.records);
 	expect(shown[2]!.records).toEqual(shown[0]!.records);
