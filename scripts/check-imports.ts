@@ -1,12 +1,13 @@
 /**
  * Checks that imports point one way, type imports included: down the layers of imports/layers.ts, and without cycles in
  * any folder. Also keeps network and disk access out of the layers below node/, untrusted code outside the privacy
- * kernel, extensions out of the core, and the list of trusted files complete.
+ * kernel, extensions out of the core, src/ out of secure aggregation, and the list of trusted files complete.
  * Usage: `node scripts/check-imports.ts [ROOT] [--trusted]`. Prints each violation, and exits with 1 if there is one.
  * `--trusted` first lists the trusted files with their lines.
  */
 import { join, posix, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { findAggregationProblem } from "./imports/aggregationBoundary.ts";
 import { listingProblems, pathProblems, trustedLines } from "./imports/completeness.ts";
 import { extensionProblem, missingExtensions } from "./imports/extensions.ts";
 import { cyclesOf, type Import, importsOf, readSources, siblingsOf } from "./imports/graph.ts";
@@ -54,7 +55,7 @@ function problemOf(one: Import): string | undefined {
 	if (one.file.startsWith("web/")) return webProblem(one) ?? extensionProblem(one);
 	return one.isPackage
 		? packageProblem(one)
-		: (layerProblem(one) ?? importProblem(one) ?? extensionProblem(one));
+		: (layerProblem(one) ?? importProblem(one) ?? extensionProblem(one) ?? findAggregationProblem(one));
 }
 
 /** The benchmarks use the scripts, so an import in the other direction would make the two folders a cycle. */

@@ -279,3 +279,29 @@ describe("the boundary of the core", () => {
 		expect(paths.filter((path) => !existsSync(join(project, path)) || findExtension(path))).toEqual([]);
 	});
 });
+
+describe("the dependencies of secure aggregation", () => {
+	it("are crypto/, consensus and the files that all protocols share", () => {
+		const targets = [
+			"../../crypto/aggregation/limits.ts",
+			"../decision/index.ts",
+			"../wire.ts",
+			"./b.ts",
+			"zod",
+		];
+		file("protocols/aggregation/a.ts", targets.map((target) => `import "${target}";\n`).join(""));
+		file("protocols/training/a.ts", `import "../aggregation/a.ts";\nimport "../../src/jobs/a.ts";\n`);
+		expect(violations(root)).toEqual([]);
+	});
+
+	it.each([
+		["protocols/aggregation/sum/a.ts", "../../../src/jobs/b.ts"],
+		["protocols/aggregation/a.ts", "../training/b.ts"],
+		["protocols/aggregation/a.ts", "../runReleases.ts"],
+		["protocols/decision/a.ts", "../../src/jobs/b.ts"],
+		["protocols/wire.ts", "../src/jobs/b.ts"],
+	])("do not grow by a type that %s imports from %s", (from, target) => {
+		file(from, `import type { B } from "${target}";\n`);
+		expect(violations(root)).toEqual([expect.stringContaining(`${from}:1: secure aggregation`)]);
+	});
+});
