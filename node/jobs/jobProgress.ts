@@ -34,6 +34,7 @@ import type { MemberAnswers } from "./state/memberAnswers.ts";
 import type { RecordKeeping } from "./state/recordKeeping.ts";
 import type { RoundHistory } from "./state/roundHistory.ts";
 import { roundViewOf } from "./status/jobViews.ts";
+import type { ResultSplits } from "./status/resultSplits.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
 
 export interface JobProgressOptions extends CurrentRulesOptions {
@@ -61,6 +62,7 @@ interface Parts {
 	readonly runs: Runs;
 	readonly departures: Departures;
 	readonly withdrawals: Withdrawals;
+	readonly splits: ResultSplits;
 	/** Throws if a job's result cannot be presented. */
 	readonly requireResult: (job: JobRuntime) => Promise<void>;
 	/** Called when a job is proposed and needs a decision. */
@@ -159,6 +161,9 @@ export class JobProgress {
 				return;
 			case "rejoined":
 				withdrawals.forget(job.jobId, event.round);
+				return;
+			case "split":
+				this.#parts.splits.note(job, event.split);
 				return;
 			case "paid":
 				await keeping.recordRelease(

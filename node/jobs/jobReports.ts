@@ -41,6 +41,7 @@ interface Parts
 		| "withdrawals"
 		| "code"
 		| "trainerErrors"
+		| "splits"
 		| "notes"
 	> {
 	readonly decisions: JobDecisions;
@@ -104,7 +105,9 @@ export class JobReports {
 			deliveries = pinned,
 		} = (await this.#parts.decisions.outlook(job)) ?? {};
 		const excess = await this.#excess(job, state, known.history.at(-1)?.epsilonSpent ?? 0);
+		const split = this.#parts.splits.find(job);
 		const notices = [
+			...(split === undefined ? [] : [split.notice]),
 			...(here === undefined ? [] : this.#charterNotices(job)),
 			...noticesOf(job.spec, this.#options.datasets.get(job.spec.data.set)),
 			...foreseen,
@@ -133,6 +136,7 @@ export class JobReports {
 			...detail,
 			...people,
 			...(deliveries && { deliveries }),
+			...(split && { resultSplit: split.view }),
 			...(here === undefined ? {} : { here }),
 			...(notices.length === 0 ? {} : { notices }),
 		};
@@ -203,13 +207,15 @@ export class JobReports {
 			nowMs: this.#parts.clock.nowMs(),
 		};
 		const now = jobNow(job, known);
-		return {
-			...summary,
-			now: now && {
-				...now,
-				message: [this.#parts.code.notice(job) ?? now.message, ...this.#upgradeNotices(job)].join(" "),
-			},
-		};
+		if (now === undefined) return { ...summary, now };
+
+		const split = this.#parts.splits.find(job);
+		const sentences = [
+			this.#parts.code.notice(job) ?? now.message,
+			...(split?.isOpen ? [split.notice] : []),
+			...this.#upgradeNotices(job),
+		];
+		return { ...summary, now: { ...now, message: sentences.join(" ") } };
 	}
 
 	/** Names the members whose builds keep them out of the job. */

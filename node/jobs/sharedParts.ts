@@ -26,6 +26,7 @@ import { RoundHistory } from "./state/roundHistory.ts";
 import { SetAsideJobs } from "./state/setAsideJobs.ts";
 import { UnreadJobs } from "./state/unreadJobs.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
+import { ResultSplits } from "./status/resultSplits.ts";
 import { trainerDelayText } from "./status/trainerDelay.ts";
 import { LocalWork } from "./tasks/localWork.ts";
 
@@ -73,6 +74,7 @@ export async function openSharedParts(options: JobsOptions) {
 			trainerErrors,
 		),
 		trainerErrors,
+		splits: new ResultSplits(options, states),
 		withdrawals: new Withdrawals(),
 		clock: new AttendedClock(),
 		shutdown: new Shutdown(states, log),

@@ -82,6 +82,15 @@ export type TrainingTaskResult =
 	| { readonly kind: "drawn"; readonly beacon: Uint8Array }
 	| { readonly kind: "aggregated"; readonly result: AggregationTaskResult };
 
+/** A round for which participants have computed different results from the same sum. Hashes are hexadecimal. */
+export interface ResultSplit {
+	readonly round: number;
+	/** The result of this node, and of each participant that has named its own. */
+	readonly hashes: ReadonlyMap<PeerId, string>;
+	/** The result that a quorum has certified, if this node knows of one. */
+	readonly certifiedHash: string | undefined;
+}
+
 /** The outputs of a training job. */
 export type TrainingOutput =
 	/** The round's current coordinator. Iteration 0 has the first in line. */
@@ -134,6 +143,8 @@ export type TrainingOutput =
 	 * participant.
 	 */
 	| { readonly kind: "lost"; readonly round: number }
+	/** Repeated whenever this node learns more about the split. */
+	| { readonly kind: "split"; readonly split: ResultSplit }
 	/** The missing state has arrived. Its round was reported earlier. */
 	| { readonly kind: "recovered"; readonly content: RoundResult }
 	/** Peers refer to an unknown generation, which the driver should request from `holder`. */
@@ -231,6 +242,8 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly contributionTimeoutMs?: number | undefined;
 	/** Makes deadlines wait for participants that are still working (patience.ts). It excludes cohort trees. */
 	readonly patience?: PatienceOptions | undefined;
+	/** Enables reports of different results (resultComparison.ts). `isSpokenBy` tests for the capability `edition-5`. */
+	readonly comparison?: { readonly isSpokenBy: (peer: PeerId) => boolean } | undefined;
 	/** The beacon of the job's start. */
 	readonly seed: Uint8Array;
 	readonly initialState: JobState;

@@ -18,6 +18,7 @@ export { CertifiedRounds } from "./certifiedRounds.ts";
 export { blobsNamed, blobsNeeded, type NamedBlob } from "./checkpoint.ts";
 export type {
 	JobParticipants,
+	ResultSplit,
 	TrainingJobOptions,
 	TrainingOutput,
 	TrainingTask,

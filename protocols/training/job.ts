@@ -29,6 +29,7 @@ import type { TrainingMessage } from "./messages.ts";
 import { CatchUp } from "./recovery/catchUp.ts";
 import { Recovery } from "./recovery/recovery.ts";
 import type { RoundResult } from "./result.ts";
+import { COMPARISON_TIMER, ResultComparison } from "./resultComparison.ts";
 import { cohortsOf, quorumOf } from "./roundRules.ts";
 import { Consent } from "./rounds/consent.ts";
 import { RoundLifecycle } from "./rounds/lifecycle.ts";
@@ -48,6 +49,7 @@ export class TrainingJob
 	readonly #catchUp: CatchUp;
 	readonly #lifecycle: RoundLifecycle;
 	readonly #recovery: Recovery;
+	readonly #comparison: ResultComparison | undefined;
 	/** Absent if the deadlines are fixed. */
 	readonly #deadlines: Deadlines | undefined;
 	/** The last result that the journal proves, if the state after it was missing from disk at startup. */
@@ -81,14 +83,26 @@ export class TrainingJob
 		);
 		const consent = new Consent(hasNoise, { agreed, interrupted });
 		const rounds = new OpenRounds(options, membership, sums, (round) => consent.has(round));
+		const comparison =
+			options.comparison &&
+			new ResultComparison({ ...options.comparison, self: self.peer, membership, chain, catchUp });
 		this.#options = options;
+		this.#comparison = comparison;
 		this.#membership = membership;
 		this.#chain = chain;
 		this.#consent = consent;
 		this.#rounds = rounds;
 		this.#catchUp = catchUp;
 		this.#lost = lost;
-		this.#lifecycle = new RoundLifecycle(options, { membership, chain, rounds, consent, catchUp, closed });
+		this.#lifecycle = new RoundLifecycle(options, {
+			membership,
+			chain,
+			rounds,
+			consent,
+			catchUp,
+			comparison,
+			closed,
+		});
 		this.#recovery = new Recovery({ membership, chain, catchUp, rounds: this.#lifecycle });
 		const { input } = this.#lifecycle;
 		this.#deadlines =
@@ -199,6 +213,7 @@ export class TrainingJob
 		return this.#collect((out) => {
 			const lost = this.#lost;
 			const round = this.roundInFlight;
+			this.#comparison?.noteHead(out);
 			if (lost !== undefined) {
 				// Resuming from an earlier round would charge the budget for the same rounds again.
 				this.#catchUp.learn(lost);
@@ -263,7 +278,10 @@ export class TrainingJob
 			if (!this.#membership.isOther(from)) this.#receiveFromStranger(out, from);
 			else if (message.kind === "sum") this.#lifecycle.deliver(out, from, message, nowMs, blob);
 			else if (message.kind === "working") this.#deadlines?.noteBusy(from, message.activity, nowMs);
-			else this.#recovery.receive(out, from, message, nowMs, blob);
+			else {
+				this.#comparison?.receive(out, from, message);
+				if (message.kind !== "result") this.#recovery.receive(out, from, message, nowMs, blob);
+			}
 		});
 	}
 
@@ -274,10 +292,12 @@ export class TrainingJob
 	}
 
 	expired(timerId: string, nowMs: number): JobEffects {
+		const [kind, round, ...id] = timerId.split("/");
+		if (kind === COMPARISON_TIMER)
+			return this.#collect((out) => this.#comparison?.expired(out, Number(round)));
 		// A finished job only answers requests: a node that is behind fetches the final result and needs no sum.
 		if (this.done) return {};
 		if (timerId === "tick") return this.#collect((out) => this.#tick(out, nowMs));
-		const [, round, ...id] = timerId.split("/");
 		return this.#collect((out) => {
 			if (this.#deadlines?.postpone(out, timerId)) return;
 			this.#lifecycle.stepSum(out, Number(round), (sum) => sum.expired(id.join("/"), nowMs), nowMs);

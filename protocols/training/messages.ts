@@ -33,6 +33,16 @@ export const trainingMessageSchema = z.discriminatedUnion("kind", [
 	}),
 	/** The sender is busy, or waits as the leader (patience.ts). Needs the capability `working-notices`. */
 	z.strictObject({ kind: z.literal("working"), activity: z.enum([...ACTIVITIES, "waiting"]) }),
+	/** The released result that the sender computed for a round (resultComparison.ts). Needs the capability `edition-5`. */
+	z.strictObject({
+		kind: z.literal("result"),
+		round,
+		hash: hashBytes,
+		/** The hash of what the round's decision fixes: the previous result, the attempt and the survivors. */
+		basis: hashBytes,
+		/** Whether the receiver should reply with its own result. */
+		asks: z.boolean(),
+	}),
 	/** The last certified result, for a peer that is behind. */
 	z.strictObject({ kind: z.literal("certified"), result: certifiedResultSchema }),
 	/** Asks for the result with this hash and for the state after it. */

@@ -204,7 +204,7 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "compatibility",
 		minutes: 8,
-		tests: ["released/**", "daemon/{largeFederation,versions}"],
+		tests: ["released/**", "daemon/{differentBuilds,largeFederation,versions}"],
 		sources: ["node/{api,config,store}", "protocols/{version,wire}.ts", "test/released"],
 	},
 	{

@@ -68,7 +68,7 @@ export const JOB_CAPABILITIES = {
 	"true-centres": { what: "revision 4 of studies, or a schema with clusters" },
 	"filled-void-rounds": { what: "privacy.fillVoidRounds", avoid: "set privacy.fillVoidRounds to false" },
 	"neutral-gaps": { what: "model.neutralGaps", avoid: "set model.neutralGaps to false" },
-	// It covers every change of version 0.5: a job's edition (edition.ts), and revision 5 of studies.
+	// It covers every change of version 0.5: a job's edition (edition.ts), revision 5 of studies, and the comparison of results.
 	"edition-5": { what: "the computations of version 0.5" },
 } as const satisfies Record<string, JobFeature>;
 

@@ -1,6 +1,6 @@
 /** Adds the sample technique to a copy of the sources, as CONTRIBUTING.md describes, and runs it on three nodes. */
 import { execFile } from "node:child_process";
-import { appendFile, cp, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { appendFile, cp, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -8,10 +8,10 @@ import { afterAll, expect, it } from "vitest";
 import { parseConfig } from "../../node/config/loadConfig.ts";
 import { answerCellText, answerTables } from "../../web/pages/jobs/answerTables.ts";
 import { runCli } from "../node/cli/cli.ts";
+import { buildAltered } from "./alteredBuild.ts";
 import { Fleet } from "./fleet.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-const SOURCES = ["bin", "crypto", "src", "protocols", "node", "scripts", "testnet", "web"];
 const CATALOG_LINE = 'export { tally } from "../techniques/tally/technique.ts";\n';
 const JOB = "name: how-many\ntechnique: tally\ndata: { set: digits-8x8 }\n";
 
@@ -25,15 +25,10 @@ afterAll(async () => {
 });
 
 it("a technique needs one folder and one catalog line", async () => {
-	for (const entry of [...SOURCES, "package.json"])
-		await cp(join(ROOT, entry), join(copy, entry), { recursive: true });
-	for (const entry of ["node_modules", "configs", "data", "sdk"])
-		await symlink(join(ROOT, entry), join(copy, entry));
-
-	await cp(join(ROOT, "test/samples/tally"), join(copy, "src/techniques/tally"), { recursive: true });
-	await appendFile(join(copy, "src/catalog/allTechniques.ts"), CATALOG_LINE);
-	await node("--eval", 'import("./scripts/builtPackage.ts").then((build) => build.default())');
-	const program = join(copy, "reports/package/bin/althing.mjs");
+	const program = await buildAltered(copy, async () => {
+		await cp(join(ROOT, "test/samples/tally"), join(copy, "src/techniques/tally"), { recursive: true });
+		await appendFile(join(copy, "src/catalog/allTechniques.ts"), CATALOG_LINE);
+	});
 
 	// Only the changed copy accepts the name in a policy.
 	const policy = { techniques: ["tally"] };

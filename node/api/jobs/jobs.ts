@@ -173,6 +173,25 @@ export const jobDetail = jobSummary.extend({
 	deliveries: deliveryRange.optional(),
 	/** Notices for this organization. */
 	notices: z.array(z.string()).optional(),
+	resultSplit: z
+		.object({
+			round: count,
+			certifiedHash: z
+				.string()
+				.optional()
+				.describe("The result that a quorum certified, if this node knows it."),
+			members: z.array(
+				z.object({
+					peer: peerId,
+					organization: z.string(),
+					resultHash: z.string().optional().describe("Absent if the member has not named its result."),
+					software: z.string().optional().describe("The version that the member announces."),
+					build: z.string().optional().describe("The build that the member announces."),
+				}),
+			),
+		})
+		.optional()
+		.describe("The last round for which participants computed different results from the same sum."),
 	bucketNames: z
 		.array(z.object({ bucket: z.string(), text: z.string() }))
 		.optional()

@@ -11,6 +11,7 @@ import type { LeaderTiming } from "../../../protocols/aggregation/index.ts";
 import type { JobStart } from "../../../protocols/agreement/index.ts";
 import type { Fault } from "../../../protocols/contract.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
+import type { ResultSplit } from "../../../protocols/training/index.ts";
 import type { Wait } from "../../../protocols/wait.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
@@ -134,6 +135,8 @@ export type RunEvent =
 	| { readonly kind: "withdrawn"; readonly code: string; readonly reason: string; readonly round?: number }
 	/** This node has paid for a contribution to this round, so that any withdrawal up to it is over. */
 	| { readonly kind: "rejoined"; readonly round: number }
+	/** Participants have computed different results for a round. */
+	| { readonly kind: "split"; readonly split: ResultSplit }
 	/** This node irrevocably released something outside of a sum. */
 	| { readonly kind: "paid"; readonly payment: Payment }
 	/** With `postpone`, only the ledger is read at once, and the round is recorded later. */

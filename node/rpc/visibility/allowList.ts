@@ -202,6 +202,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		participants{ ${MEMBER} decision reason ${UPGRADE} } promise{ mechanism ${COST} unit sitesPerPerson }
 		${DISCLOSURE} disclosureCorrection{ message changes ${DISCLOSURE} }
 		assumedCorrupt keysQueried parameters ${RANGE} notices here{ refusal ${BUDGET} } ${ROUNDS} localMetrics
+		resultSplit{ round certifiedHash members{ ${MEMBER} resultHash software build } }
 		forecast{ ${FORECAST} outcome{ value interval releasedBy verdict } }
 		secureSum{ participants cohorts assumedCorrupt quorum minimumSurvivors graph shareHolders threshold
 			maskedNeighbours windowSurvivors }
@@ -267,6 +268,7 @@ export const EVENT_FIELDS: Readonly<Record<string, string>> = {
 	"job.coordinator": "message round term coordinator certified",
 	"job.stage": "message round attempt stage",
 	"job.retry": "message round attempt reason peer",
+	"job.results_differ": "message round",
 	"job.waits": "message round reason",
 	"job.skipped": "message from to",
 	"job.withdrawn": `${MESSAGE} round reason`,

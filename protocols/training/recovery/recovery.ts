@@ -40,7 +40,7 @@ export class Recovery {
 	receive(
 		out: Collector,
 		from: PeerId,
-		message: Exclude<TrainingMessage, { kind: "sum" | "working" }>,
+		message: Exclude<TrainingMessage, { kind: "sum" | "working" | "result" }>,
 		nowMs: number,
 		blob?: Uint8Array,
 	): void {

@@ -16,6 +16,7 @@ import type { Membership } from "../membership.ts";
 import type { TrainingMessage } from "../messages.ts";
 import type { CatchUp } from "../recovery/catchUp.ts";
 import { type RoundResult, resultHash } from "../result.ts";
+import type { ResultComparison } from "../resultComparison.ts";
 import { encodeWriteAhead, type TrainingWriteAhead } from "../writeAhead.ts";
 import type { Consent } from "./consent.ts";
 import { EarlyMessages } from "./earlyMessages.ts";
@@ -35,6 +36,7 @@ interface LifecycleParts {
 	readonly rounds: OpenRounds;
 	readonly consent: Consent;
 	readonly catchUp: Pick<CatchUp, "sendStatus" | "prove" | "proofOf">;
+	readonly comparison: ResultComparison | undefined;
 	/** The rounds whose sums this node had given up before it restarted. */
 	readonly closed: ReadonlySet<number>;
 }
@@ -183,6 +185,7 @@ export class RoundLifecycle {
 	/** Continues from a result that this node computed. The next round's decision certifies it. */
 	computed(out: Collector, content: RoundResult, state: JobState, nowMs: number): void {
 		const next = checkpointAfter(content, state);
+		this.#parts.comparison?.noteComputed(out, content);
 		if (this.#parts.chain.accepts(next)) this.advance(out, { kind: "computed", content }, next, nowMs);
 	}
 
@@ -206,13 +209,15 @@ export class RoundLifecycle {
 
 	/** Persists a result with its state, makes it the head, and starts the next round. */
 	advance(out: Collector, record: TrainingWriteAhead, next: Checkpoint, nowMs: number): void {
-		const { chain, rounds } = this.#parts;
+		const { chain, rounds, comparison } = this.#parts;
+		const before = chain.head.last;
 		const head = chain.offloaded(next);
 		const step = encodeWriteAhead(record, next.state instanceof Uint8Array ? next.state : undefined);
 		out.persist({ ...step, isBlobSpent: head !== next });
 		// A round's rules derive from its starting checkpoint, so the round is rebuilt when that is replaced.
 		if (chain.head.round === head.round) rounds.suspend(head.round);
 		chain.advance(head);
+		comparison?.noteHead(out, before);
 		rounds.dropBefore(out, head.round - 1);
 		this.certifyIfProven(out, record.kind === "certified");
 		if (!chain.done) this.enter(out, nowMs);
@@ -234,7 +239,7 @@ export class RoundLifecycle {
 
 	/** @param hash of the result that the current round's decision starts from */
 	#certify(out: Collector, hash: Uint8Array, proof: CertifiedResult["proof"]): void {
-		const { chain, membership, rounds, catchUp } = this.#parts;
+		const { chain, membership, rounds, catchUp, comparison } = this.#parts;
 		const { head } = chain;
 		const { last, previous } = head;
 		if (!equalBytes(previous, hash)) {
@@ -246,6 +251,7 @@ export class RoundLifecycle {
 		const { impliedResult } = chain;
 		if (impliedResult !== undefined) this.#report(out, impliedResult);
 		chain.certifyHead(proof);
+		comparison?.noteCertified(out);
 		if (head.round <= chain.recorded) out.output({ kind: "recovered", content: last });
 		else this.#report(out, last);
 		if (!chain.done) return;

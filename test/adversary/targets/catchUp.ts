@@ -129,6 +129,7 @@ export const target: Target<TrainingMessage> = {
 	machines: ["training/recovery/recovery.ts"],
 	schemas: [trainingMessageSchema],
 	unsent: {
+		result: "Only if results differ. It affects no decision, and resultComparison.test.ts sends false ones.",
 		working: "Only in a slow round. The training target sends it.",
 		sum: "The smallJobs target sends it.",
 		...{ state_offer: IN_PARTS, state_part_request: IN_PARTS, state_part: IN_PARTS },

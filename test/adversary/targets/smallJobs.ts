@@ -98,6 +98,7 @@ export const target: Target<TrainingMessage> = {
 	machines: ["training/job.ts"],
 	schemas: [trainingMessageSchema],
 	unsent: {
+		result: "Only if results differ. It affects no decision, and resultComparison.test.ts sends false ones.",
 		working: "Only in a slow round. The training target sends it.",
 		...{ certified: IN_CATCH_UP, state_request: IN_CATCH_UP, state: IN_CATCH_UP },
 		...{ state_offer: IN_PARTS, state_part_request: IN_PARTS, state_part: IN_PARTS },

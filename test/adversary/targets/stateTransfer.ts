@@ -109,7 +109,13 @@ const ELSEWHERE = "The training target sends it.";
 export const target: Target<TrainingMessage> = {
 	machines: ["training/recovery/recovery.ts"],
 	schemas: [trainingMessageSchema],
-	unsent: { sum: ELSEWHERE, working: ELSEWHERE, certified: ELSEWHERE, state: ELSEWHERE },
+	unsent: {
+		result: "Only if results differ. It affects no decision, and resultComparison.test.ts sends false ones.",
+		sum: ELSEWHERE,
+		working: ELSEWHERE,
+		certified: ELSEWHERE,
+		state: ELSEWHERE,
+	},
 	anyOrder: true,
 	deadlineMs: 2000,
 	sampledRuns: 20,

@@ -81,7 +81,12 @@ const IN_PARTS = "Only for a large state. The stateTransfer target sends it.";
 export const target: Target<TrainingMessage> = {
 	machines: ["training/job.ts"],
 	schemas: [trainingMessageSchema],
-	unsent: { state_offer: IN_PARTS, state_part_request: IN_PARTS, state_part: IN_PARTS },
+	unsent: {
+		result: "Only if results differ. It affects no decision, and resultComparison.test.ts sends false ones.",
+		state_offer: IN_PARTS,
+		state_part_request: IN_PARTS,
+		state_part: IN_PARTS,
+	},
 	anyOrder: true,
 	deadlineMs: 3000,
 	sampledRuns: 8,

@@ -87,6 +87,7 @@ export function machineOf(
 						new Map(network.peers().map(({ peer, bytesIn, bytesOut }) => [peer, bytesIn + bytesOut])),
 				}
 			: undefined,
+		comparison: { isSpokenBy: (peer) => announces(peer, "edition-5") },
 		seed,
 		initialState: isStored(initialState, plan) ? storedState(initialState, plan) : initialState,
 		// A state that holds a job's answer stays in memory, because it can be requested at any time.

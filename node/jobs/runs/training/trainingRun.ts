@@ -423,6 +423,7 @@ class TrainingRun implements Run {
 				await this.#reportRestored(output.content);
 				return;
 			case "withdrawn":
+			case "split":
 				await onEvent(output);
 				return;
 			case "generation_wanted":

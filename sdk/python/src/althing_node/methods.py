@@ -962,6 +962,20 @@ class JobDetailDisclosureCorrection(TypedDict):
     disclosure: SubmittedJobDisclosure
 
 
+class JobDetailResultSplitMembers(TypedDict):
+    peer: str
+    organization: str
+    resultHash: NotRequired[str]
+    software: NotRequired[str]
+    build: NotRequired[str]
+
+
+class JobDetailResultSplit(TypedDict):
+    round: int
+    certifiedHash: NotRequired[str]
+    members: List[JobDetailResultSplitMembers]
+
+
 class JobDetailBucketNames(TypedDict):
     bucket: str
     text: str
@@ -1215,6 +1229,7 @@ class JobDetail(TypedDict):
     parameters: NotRequired[int]
     deliveries: NotRequired[DataExtendReplace]
     notices: NotRequired[List[str]]
+    resultSplit: NotRequired[JobDetailResultSplit]
     bucketNames: NotRequired[List[JobDetailBucketNames]]
     fileWarnings: NotRequired[List[str]]
     here: NotRequired[JobDetailHere]

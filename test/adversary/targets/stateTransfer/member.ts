@@ -50,7 +50,7 @@ export class Member implements Machine<TrainingMessage, never, never, never> {
 	}
 
 	receive(from: PeerId, message: TrainingMessage, nowMs: number, blob?: Uint8Array): Step {
-		return message.kind === "sum" || message.kind === "working"
+		return message.kind === "sum" || message.kind === "working" || message.kind === "result"
 			? {}
 			: step((out) => this.#recovery.receive(out, from, message, nowMs, blob));
 	}
