@@ -7,12 +7,16 @@ const STUDIES = "src/techniques/study";
 
 /** The files whose text is shown to people, but never becomes part of a state. */
 const NOT_IN_STATES = [
-	"{held,job,kinds,passes,presentation,trial}/**",
+	"findings/**",
+	"{held,job,kinds,passes,presentation,results,trial}/**",
+	"*/{kind,section,clusterSection,wideBounds}.ts",
+	"!(privateRegression)/report.ts",
 	"{disclosure,technique,workerTasks}.ts",
 	"**/*Disclosures.ts",
 	"formula/!(design|followUp|response).ts",
-	"imputation/outdated.ts",
 	"mixed/clusterTerm.ts",
+	"terms/modelSums.ts",
+	"**/summedSets.ts",
 	"privateRegression/{analyses,foresee}.ts",
 	"rounds/{noisePlan,replay,studyState}.ts",
 ];
@@ -28,10 +32,10 @@ interface SyntaxNode {
 	readonly arguments?: readonly SyntaxNode[];
 }
 
-/** Returns the fixed parts of the sentences: string literals, and the text between a template's expressions. */
-export function findStudySentences(root: string): string[] {
+/** Returns the fixed parts of the sentences: string literals, and the text between a template's expressions. It skips the files that match `skipped`. */
+export function findStudySentences(root: string, skipped: readonly string[] = []): string[] {
 	const cwd = join(root, STUDIES);
-	const files = globSync("**/*.ts", { cwd, exclude: NOT_IN_STATES }).sort();
+	const files = globSync("**/*.ts", { cwd, exclude: [...NOT_IN_STATES, ...skipped] }).sort();
 	const texts = files.flatMap((file) =>
 		findTexts(parseAst(readFileSync(join(cwd, file), "utf8"), { lang: "ts" })),
 	);

@@ -23,10 +23,7 @@ const ALLOWED: Readonly<Record<string, number>> = {
 	"node/training/cohort.ts": 1,
 	"sdk/python/src/althing_node/study/calls.py": 1,
 	"sdk/python/src/althing_node/testnet.py": 3,
-	"sdk/r/R/study_results.R": 1,
 	"sdk/r/R/testnet.R": 4,
-	"src/techniques/study/held/studyPart.ts": 1,
-	"src/techniques/study/results/presentStudy.ts": 1,
 	"web/pages/compliance/Remedy.tsx": 1,
 	"web/pages/registers/refusals.ts": 1,
 

@@ -5,39 +5,46 @@
  * @module-tag core
  */
 import { globSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { describe, expect, it } from "vitest";
-import { findStudySentences } from "../../scripts/releases/studySentences.ts";
+import { createFinding } from "../../src/techniques/study/findings/shared.ts";
+import { writeReleasedSentence } from "../../src/techniques/study/released/writeAnswer.ts";
 import { readStudies, STUDIES_FILE } from "./studies/recording.ts";
+import { rewordCurrentTable } from "./studies/rewording.ts";
 import { runCase } from "./studies/run.ts";
 
-/** The warnings and refusals that no pinned study provokes, each by the beginnings of its fixed parts. */
+/** The warnings and refusals that no pinned study provokes. */
 const UNREACHED = [
 	// These need a streamed dataset, or more clusters than a small table has.
-	["An organization streams this dataset"],
-	["It streams its records"],
-	["The streamed dataset has events", " distinct times, the limit"],
-	["The streamed dataset has more than", " strata, or pairs of a stratum"],
-	["An organization has more than", '", the limit for this model', ". For persons, set the schema's key"],
+	createFinding("study.unsupported/streamed_persons"),
+	createFinding("study.too_many_times/at_site", {}),
+	createFinding("study.too_many_times/events", { limit: 500 }),
+	createFinding("study.too_many_times/strata", { limit: 500 }),
+	createFinding("study.too_many_clusters", { column: "ward", limit: 500, dependsOnTerms: true }),
 	// These need false totals.
-	["The analysis did not finish within"],
-	["The analysis cannot continue"],
-	["The counts that place a spline's knots"],
+	createFinding("study.too_many_sums", { maxSums: 40 }),
+	createFinding("study.failed/totals"),
+	createFinding("study.overflow/knots"),
 	// These need a numerical failure or a rare pattern, for which an earlier check refuses the generated tables.
-	["A sum is not finite"],
-	["A term cannot be computed from some imputed values"],
-	["Its fit did not converge"],
-	["Its predictions are too extreme"],
-	["Its variance is estimated as zero"],
-	["The events of some interval", " persons, whose columns a common baseline"],
-	["The fit did not converge"],
-	["The records' hazards differ too much"],
-	[" one has fewer than"],
+	createFinding("study.overflow/not_finite"),
+	createFinding("study.imputed_outside"),
+	createFinding("study.not_converged/at_site", {}),
+	createFinding("study.withheld/extreme_predictions"),
+	createFinding("study.withheld/zero_variance"),
+	createFinding("study.disclosive/chosen_interval", { smallestCell: 10 }),
+	createFinding("study.not_converged/fit"),
+	createFinding("study.overflow/hazards"),
+	createFinding("study.disclosive/errors_small_cluster", {
+		column: "ward",
+		minClusters: 12,
+		onlyScored: false,
+		smallestCell: 10,
+	}),
 	// These need an unlucky draw of noise.
-	["The estimate did not settle"],
-	["The privacy noise hides how", '" varies within its public bounds'],
-	["This level or its reference has too few"],
-].flat();
+	createFinding("study.withheld/not_converged"),
+	createFinding("study.withheld/unadjusted", { term: "age" }),
+	createFinding("study.withheld/rare_level"),
+];
 
 const commits = globSync(`*/${STUDIES_FILE}`, { cwd: import.meta.dirname }).map((file) => dirname(file));
 
@@ -45,6 +52,8 @@ describe.each(commits)("the studies of %s", (commit) => {
 	const { studies, sentences } = readStudies(commit);
 
 	it.each(studies)("end in the same state: $study.name, revision $study.revision", (recorded) => {
+		// The release wrote none of these words, so an equal state does not depend on the current table.
+		rewordCurrentTable();
 		const { answer, ...hashes } = runCase(recorded.study, recorded.description);
 		const { answer: recordedAnswer, ...recordedHashes } = recorded.outcome;
 
@@ -56,14 +65,10 @@ describe.each(commits)("the studies of %s", (commit) => {
 	const answers = JSON.stringify(studies.map(({ outcome }) => outcome.answer));
 	const unreached = sentences.filter((sentence) => !answers.includes(JSON.stringify(sentence).slice(1, -1)));
 
-	it("provoke every warning and refusal, except those listed", () => {
-		const beginnings = unreached.map((text) => UNREACHED.find((start) => text.startsWith(start)) ?? text);
-		expect(beginnings.toSorted()).toEqual(UNREACHED.toSorted());
-	});
-
-	it("keep the text of the warnings and refusals that they do not provoke", () => {
-		const current = findStudySentences(join(import.meta.dirname, "../.."));
-		expect(unreached.filter((sentence) => !current.includes(sentence))).toEqual([]);
+	it("leave only the listed findings unprovoked, which are written in the recorded words", () => {
+		const written = UNREACHED.map((finding) => writeReleasedSentence(finding, 4));
+		expect(unreached.filter((part) => !written.some((sentence) => sentence.includes(part)))).toEqual([]);
+		expect(written.filter((sentence) => !unreached.some((part) => sentence.includes(part)))).toEqual([]);
 	});
 });
 

@@ -54,7 +54,7 @@ function differenceOf(value: number | null, pooled: number | null): number {
 }
 
 function quantitiesOf(analysis: AnalysisAnswer): Quantity[] {
-	if ("refused" in analysis) throw new AlthingError("bench.wrong_result", analysis.refused.reason);
+	if ("refused" in analysis) throw new AlthingError("bench.wrong_result", analysis.refused.reason!);
 	switch (analysis.kind) {
 		case "table_one":
 			return [["records", analysis.records], ...analysis.rows.flatMap((row) => ofColumn(row, analysis))];

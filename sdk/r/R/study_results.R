@@ -14,7 +14,8 @@ study_of <- function(detail) {
   labels <- ifelse(is.na(named), vapply(answer$analyses, `[[`, "", "kind"), named)
   labels[order(is.na(named))] <- make.unique(labels[order(is.na(named))], "_")
   names(results) <- labels
-  for (one in answer$warnings) if (!startsWith(one$message, "analyses[")) warning(coded_caution(one))
+  # These are the warnings about the whole job. The answer's own list also repeats those of each analysis.
+  for (one in detail$presentation$result[["warnings"]]) warning(coded_caution(one))
   for (label in labels) warn_of_analysis(results[[label]], if (length(labels) > 1) paste0(label, ": "))
   structure(results, class = "althing_study", job = detail$id)
 }

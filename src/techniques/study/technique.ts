@@ -14,7 +14,7 @@ import { exp } from "../../statistics/elementary.ts";
 import type { StudyAnswer } from "./contract/answer.ts";
 import { chooseRevision, findBehaviors, listCapabilities } from "./contract/revisions.ts";
 import { studyDisclosure } from "./disclosure.ts";
-import { OUTDATED } from "./imputation/outdated.ts";
+import { describeOutdated } from "./imputation/outdated.ts";
 import { kindOf, studyContradiction, studyOf } from "./job/analyses.ts";
 import { analysisTitle } from "./job/analysisText.ts";
 import { clustersErrors, hasNewerKind, isReleased } from "./job/released.ts";
@@ -27,8 +27,8 @@ import {
 	studyJobSchema,
 } from "./job/studyJob.ts";
 import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
-import { addDiagnoses } from "./results/diagnoses.ts";
 import { presentStudy } from "./results/presentStudy.ts";
+import { showStudyAnswer } from "./results/shownAnswer.ts";
 import { NOISE_TAIL } from "./rounds/noisePlan.ts";
 import { maxRounds, planStudy, roundCharges, type StudyPlan, totalCharges } from "./rounds/studyPlan.ts";
 import { answerIn, runningState } from "./rounds/studyState.ts";
@@ -60,13 +60,13 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 		spec.privacy.mechanism === "none" && !findBehaviors(spec).hidesFewMissing ? OLDER_GUARDS : undefined,
 	capabilities: listNeededCapabilities,
 	disclosure: studyDisclosure,
-	showAnswer: (spec, answer) => addDiagnoses(spec, answer as StudyAnswer),
+	showAnswer: (spec, answer) => showStudyAnswer(spec, answer as StudyAnswer),
 	present: presentStudy,
 	reporting: async () => (await import("./results/reporting.ts")).loadReporting(),
 	plan: planStudy,
 	jobPlan: studyJobPlan,
 	foresee,
-	unfit: (spec, own) => (hasFixedSweeps(spec) ? OUTDATED : schemaMismatch(spec, own)),
+	unfit: (spec, own) => (hasFixedSweeps(spec) ? describeOutdated() : schemaMismatch(spec, own)),
 	workerTasks: async (cache) => (await import("./workerTasks.ts")).studyWorkerTasks(cache),
 };
 

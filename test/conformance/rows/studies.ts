@@ -21,7 +21,7 @@ async function fitOf(family: string, formula: string): Promise<GlmFit> {
 		parts.map((part) => offered(part, description)),
 	);
 	const fit = (await runStudy(spec, jobPlan as SumPlan, parts)).analyses[0]!;
-	if ("refused" in fit) throw new AlthingError(fit.refused.code as `study.${string}`, fit.refused.reason);
+	if ("refused" in fit) throw new AlthingError(fit.refused.code as `study.${string}`, fit.refused.reason!);
 	return fit as GlmFit;
 }
 

@@ -210,7 +210,7 @@ export class Run {
 /** A study completes even if it refuses its analyses, whose later sums would then escape the audit. */
 function refusedAnalyses({ answer }: JobDetail): string[] {
 	const { analyses = [] } = (answer ?? {}) as Partial<StudyAnswer>;
-	return analyses.flatMap((analysis) => ("refused" in analysis ? [analysis.refused.reason] : []));
+	return analyses.flatMap((analysis) => ("refused" in analysis ? [analysis.refused.reason!] : []));
 }
 
 async function untilEnded({ admin }: Node, job: string, mayStall: boolean): Promise<JobDetail> {

@@ -1,12 +1,13 @@
 /** The last sum of an exact analysis. It counts the rows that were left out, by step and by cause. */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { addTerms } from "../../../statistics/exactSummation.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult, CohortFlow, DropReason } from "../contract/answer.ts";
+import type { Finding } from "../contract/finding.ts";
 import type { Need } from "../contract/kind.ts";
 import { type Scans, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { createFinding } from "../findings/shared.ts";
 import { isSmall, unitsByPart, unitsTogether } from "../regression/smallCounts.ts";
 import { KEPT, type Selection } from "./selection.ts";
 
@@ -58,7 +59,7 @@ export function readFlow(
 	cohort: Cohort,
 	{ records: analyzed, sites }: Analyzed,
 	totals: Float64Array,
-): { flow: CohortFlow; contributors: number; warnings: AnswerWarning[] } {
+): { flow: CohortFlow; contributors: number; warnings: Finding[] } {
 	const { setting, selection } = cohort;
 	const [complete = 0, ties = 0, contributors = 0] = totals.subarray(-CLOSING_COUNTS);
 	const steps = partsIn(totals.subarray(0, 2 * selection.stepCount));
@@ -95,7 +96,7 @@ export function readFlow(
 		warnings: [
 			...(excludedAmong(sites).length > 0 ? [] : absenceWarnings(contributors, setting.organizations.length)),
 			...found.flatMap(({ index }) => lossWarnings(reasons[index]!)),
-			...(ties > 0 ? [TIED_ROWS] : []),
+			...(ties > 0 ? [createFinding("study.tied_rows")] : []),
 		],
 	};
 }
@@ -192,36 +193,13 @@ function withoutSmall(parts: readonly Part[], setting: StudySetting): Part[][] {
 	return groups;
 }
 
-function absenceWarnings(contributors: number, organizations: number): AnswerWarning[] {
+function absenceWarnings(contributors: number, organizations: number): Finding[] {
 	if (contributors >= organizations) return [];
-	return [
-		{
-			code: "study.absent_organizations",
-			message: `Only ${contributors} of ${organizations} organizations contributed records, so the result says nothing about the others. They have no selected record with all values, as when a column was not collected. A Table 1 with \`by: site()\` shows where values are missing.`,
-		},
-	];
+	return [createFinding("study.absent_organizations", { contributors, organizations })];
 }
 
 /** Warns of rows that had all their values. */
-function lossWarnings({ cause, subject }: DropReason): AnswerWarning[] {
-	if (cause === "not_a_level")
-		return [
-			{
-				code: "study.not_a_level",
-				message: `Records were dropped whose "${subject}" is not a level. ${levelsAdvice(subject!)}`,
-			},
-		];
-	if (cause !== "not_finite") return [];
-	const message = `Records were dropped in which ${subject} is not finite, as the logarithm of 0 is. Change the term, or exclude them with \`where\`.`;
-	return [{ code: "study.not_finite", message }];
+function lossWarnings({ cause, subject }: DropReason): Finding[] {
+	if (cause === "not_a_level") return [createFinding("study.not_a_level/dropped", { column: subject! })];
+	return cause === "not_finite" ? [createFinding("study.not_finite", { term: subject! })] : [];
 }
-
-export function levelsAdvice(column: string): string {
-	return `The levels of a number are the integers within its bounds, unless the job lists them, as in \`levels: {${column}: [0, 0.5, 1]}\`.`;
-}
-
-const TIED_ROWS: AnswerWarning = {
-	code: "study.tied_rows",
-	message:
-		"Some persons have several different rows with the first or last value of `onePerPerson`. One was chosen arbitrarily, and another analysis may have chosen another. Order the rows by a finer column.",
-};

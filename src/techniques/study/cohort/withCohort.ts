@@ -1,17 +1,19 @@
 /** Gives any kind of analysis the keys `where` and `onePerPerson`, and a cohort flow. */
 
 import type { z } from "zod";
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { isSameValue } from "../../../data/schemaDifferences.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactAnalysis, ExactSum, NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import { alongside, overView } from "../contract/composition.ts";
+import type { Finding } from "../contract/finding.ts";
 import type { AnalysisKind, AnalysisSpec, Member } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { adviseRefusal, createFinding } from "../findings/shared.ts";
+import { isRefusal } from "../findings/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { withoutSmallCounts } from "./countedWarnings.ts";
-import { type Cohort, flowLength, levelsAdvice, readFlow, sumFlow } from "./flow.ts";
+import { type Cohort, flowLength, readFlow, sumFlow } from "./flow.ts";
 import { valueIn, weightIn } from "./needs.ts";
 import { conditionsOf, type Selection, selectionKeys, selectionOf } from "./selection.ts";
 
@@ -138,9 +140,8 @@ function* advisingLevels<Result>(steps: Steps<ExactSum, Result>, cohort: Cohort)
 	try {
 		return yield* steps;
 	} catch (error) {
-		if (!hasCode(error, "study.empty_level")) throw error;
-		const advice = levelWarnings(cohort).map(({ message }) => message);
-		throw new AlthingError(error.code, [error.message, ...advice].join(" "), error.facts);
+		if (!isRefusal(error, "study.empty_level")) throw error;
+		throw adviseRefusal(error, levelWarnings(cohort));
 	}
 }
 
@@ -182,13 +183,12 @@ function sumOver(sum: NoisedSum, { view, placesOf }: Selection): NoisedSum {
 	};
 }
 
-function levelWarnings({ needs, setting }: Cohort): AnswerWarning[] {
+function levelWarnings({ needs, setting }: Cohort): Finding[] {
 	const grouped = new Set(needs.flatMap(({ subject, isGrouping }) => (isGrouping ? [subject] : [])));
 	return [...grouped].flatMap((name) => {
 		const column = findColumn(setting, name);
 		if (column?.kind !== "number" || column.listed !== undefined) return [];
-		const message = `If "${name}" has values that are not integers, their records are among the dropped ones. ${levelsAdvice(name)}`;
-		return [{ code: "study.not_a_level", message }];
+		return [createFinding("study.not_a_level/possible", { column: name })];
 	});
 }
 

@@ -9,7 +9,10 @@ export type Steps<Sum, Result> = Generator<Sum, Result, Float64Array>;
 
 /** A sum without noise. */
 export interface ExactSum extends LocalValues {
-	/** Identifies the step, so that nodes that disagree about it never add their vectors. */
+	/**
+	 * Identifies the step, so that nodes that disagree about it never add their vectors. It is hashed with the plan and
+	 * every state, so it is an identifier and not prose. Never rename a released one.
+	 */
 	readonly name: string;
 	readonly length: number;
 	/**
@@ -31,6 +34,7 @@ export interface ExactSum extends LocalValues {
 
 /** A sum with Gaussian noise. Each unit's vector is clipped to `bound` before it is added. */
 export interface NoisedSum {
+	/** As in {@link ExactSum.name}. */
 	readonly name: string;
 	readonly length: number;
 	/** The L2 bound on one unit's vector. */
@@ -51,7 +55,7 @@ export interface ExactAnalysis<Result> {
 	readonly maxLength: number;
 	/**
 	 * @param weights the inverse-probability weights that the analysis names, if any
-	 * @throws AlthingError with a `study.` code to refuse this analysis only, such as when a disclosure guard fails
+	 * @throws StudyRefusal to refuse this analysis only, such as when a disclosure guard fails
 	 */
 	steps(weights?: RowWeights): Steps<ExactSum, Result>;
 }
@@ -62,7 +66,7 @@ export interface PrivateAnalysis<Result> {
 	readonly maxLength: number;
 	/**
 	 * @param mu the noise of sum i has the standard deviation `bound / (mu * sqrt(shares[i]))` in each coordinate
-	 * @throws AlthingError as {@link ExactAnalysis.steps}
+	 * @throws StudyRefusal as {@link ExactAnalysis.steps}
 	 */
 	steps(mu: number): Steps<NoisedSum, Result>;
 }

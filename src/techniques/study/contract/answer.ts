@@ -1,5 +1,6 @@
 /** A study's answer, as `job.show` returns it. Intervals are at 95 %, and values are on the columns' own scale. */
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { Cause } from "./finding.ts";
 
 export type * from "./counts.ts";
 export type * from "./estimates.ts";
@@ -14,8 +15,13 @@ export interface StudyAnswer {
 	readonly organizations: number;
 	/** The number of secure aggregation rounds. */
 	readonly rounds: number;
-	/** The warnings and refusals of all analyses. Absent if there are none. */
-	readonly warnings?: readonly AnswerWarning[];
+	/** The job's view lists its own warnings here, and repeats the warnings and refusals of all analyses. Absent if there are none. */
+	readonly warnings?: readonly StudyWarning[];
+}
+
+export interface StudyWarning extends AnswerWarning {
+	/** The index in `analyses`. Absent if the warning is about the whole job. */
+	readonly analysis?: number;
 }
 
 /** Each kind's `kind.ts` adds its result to this interface, under the kind's name. */
@@ -31,5 +37,5 @@ export const HELD = "study.held";
 /** An analysis that a disclosure guard stopped, or that has no finite estimate. */
 export interface Refusal {
 	readonly kind: AnalysisResult["kind"];
-	readonly refused: { readonly code: string; readonly reason: string };
+	readonly refused: Cause;
 }

@@ -1,5 +1,5 @@
 /** The records that an analysis has used and left out. */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { Warning } from "./finding.ts";
 
 export interface Counted {
 	/** The number of rows used. Like every count, it is noisy in a differentially private study. */
@@ -10,7 +10,7 @@ export interface Counted {
 	/** The number of organizations with a complete record. Like `flow`, it is only in a revised exact study. */
 	readonly contributors?: number;
 	readonly flow?: CohortFlow;
-	readonly warnings: readonly AnswerWarning[];
+	readonly warnings: readonly Warning[];
 }
 
 /** How the study's cohort becomes the records of an analysis. A count below the smallest cell is joined with others. */

@@ -1,6 +1,7 @@
 /** The results of regression models. */
 import type { Counted } from "./counts.ts";
 import type { Estimate, HypothesisTest } from "./estimates.ts";
+import type { Remark } from "./finding.ts";
 import type { ModelTerms, ProportionalHazards } from "./modelTerms.ts";
 
 export interface Coefficient extends Estimate {
@@ -13,9 +14,9 @@ export interface Coefficient extends Estimate {
 	/** The exponential of the estimate and its interval, if the fit has a `ratio`. */
 	readonly ratio?: Estimate;
 	/** Why the coefficient has no interval. */
-	readonly withheld?: string;
+	readonly withheld?: Remark;
 	/** Why the coefficient may estimate something else than in an exact study. */
-	readonly caution?: string;
+	readonly caution?: Remark;
 	/** After imputation: those of its interval, and the share of its variance that is due to missing values. */
 	readonly degreesOfFreedom?: number;
 	readonly missingInformation?: number;

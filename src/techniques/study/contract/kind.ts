@@ -4,6 +4,7 @@ import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactAnalysis, PrivateAnalysis, RowWeights } from "./analysis.ts";
 import type { AnalysisResult, DropReason } from "./answer.ts";
+import type { FindingTable } from "./finding.ts";
 import type { KindPresentation, KindReport, SmallCells } from "./presentation.ts";
 import type { AnalysisSpec, ClusterUse } from "./spec.ts";
 import type { Summed } from "./summed.ts";
@@ -81,6 +82,8 @@ export interface AnalysisKind<
 	 * @throws AlthingError as {@link exact}
 	 */
 	private?(spec: Spec, setting: StudySetting, bounds: PersonBounds | undefined): PrivateAnalysis<Result>;
+	/** The findings that only this kind reports, from `defineFindings`. It can also use those of ../findings/shared.ts. */
+	readonly findings?: FindingTable;
 	/** Returns warnings about what the noise will leave of the result, before any budget is spent. */
 	foresee?(spec: Spec, setting: StudySetting, prospect: Prospect): readonly AnswerWarning[];
 

@@ -7,6 +7,8 @@ import type { JobCapability } from "../../../jobs/capabilities.ts";
 /** The values of a job's key `revision`. A job without the key has revision 1, which is that of release 0.3. */
 export const REVISIONS = [2, 3, 4, 5] as const;
 export type Revision = (typeof REVISIONS)[number];
+/** The revisions that certify sentences. Later ones certify findings. */
+export type ReleasedRevision = 1 | 2 | 3 | 4;
 
 /** The first revision that has each behavior. */
 const FIRST_REVISIONS = {
@@ -20,8 +22,6 @@ const FIRST_REVISIONS = {
 	marksSkewedTerms: 2,
 	/** Table 1 hides a small cell or group, instead of withholding the whole column. */
 	hidesSingleCells: 2,
-	/** Refusals and warnings name rare levels, and recommend keys and terms that release 0.3 lacks. */
-	advisesNewerKeys: 2,
 
 	/** An imputation sweeps until it settles, instead of five times. */
 	settlesImputation: 3,
@@ -36,8 +36,8 @@ const FIRST_REVISIONS = {
 	sharesRounds: 4,
 	/** A limit of streaming refuses one analysis, instead of stopping the participant. */
 	containsStreamingLimits: 4,
-	/** Refusals and warnings name the nearest analysis that is allowed, and the key `missingValues`. */
-	advisesAlternatives: 4,
+	/** The refusal of curves by organization does not name the small ones. */
+	hidesSmallSiteNames: 4,
 	/** The analyses that no member holds for a person can run ahead of the others. */
 	runsInParts: 4,
 	/** A person's approval also covers the same findings in later studies. */
@@ -55,16 +55,18 @@ interface Row {
 	/** By mode, the revision up to which the study has every behavior. */
 	readonly exact: number;
 	readonly private: number;
+	/** Present if the final state holds sentences, in either mode. */
+	readonly sentences?: ReleasedRevision;
 	/** What a member needs to take part. */
 	readonly capabilities: readonly JobCapability[];
 }
 
 /** No node proposes a private study of revision 4, but release 0.4.0 would run one as an exact study of that revision. */
 const TABLE: Readonly<Record<1 | Revision, Row>> = {
-	1: { exact: 1, private: 1, capabilities: [] },
-	2: { exact: 2, private: 2, capabilities: ["revised-studies"] },
-	3: { exact: 3, private: 3, capabilities: ["revised-studies", "settled-imputation"] },
-	4: { exact: 4, private: 4, capabilities: ["revised-studies", "true-centres"] },
+	1: { exact: 1, private: 1, sentences: 1, capabilities: [] },
+	2: { exact: 2, private: 2, sentences: 2, capabilities: ["revised-studies"] },
+	3: { exact: 3, private: 3, sentences: 3, capabilities: ["revised-studies", "settled-imputation"] },
+	4: { exact: 4, private: 4, sentences: 4, capabilities: ["revised-studies", "true-centres"] },
 	// A private study scales its sums by the bounds, so it keeps clamping. It budgets no sum for the dispersion.
 	5: { exact: 5, private: 3, capabilities: ["revised-studies", "true-centres", "edition-5"] },
 };
@@ -80,6 +82,13 @@ export function findBehaviors({ revision, privacy }: RevisedJob): Behaviors {
 	return Object.fromEntries(
 		Object.entries(FIRST_REVISIONS).map(([behavior, first]) => [behavior, first <= last]),
 	) as Behaviors;
+}
+
+/** Returns the revision whose sentences the final state holds, or undefined if it holds findings. */
+export function findReleasedRevision({
+	revision,
+}: Pick<RevisedJob, "revision">): ReleasedRevision | undefined {
+	return TABLE[revision ?? 1].sentences;
 }
 
 export function listCapabilities(revision: Revision | undefined): readonly JobCapability[] {

@@ -1,6 +1,7 @@
 /** The results that have a part for each site. */
 import type { Counted } from "./counts.ts";
 import type { Estimate } from "./estimates.ts";
+import type { Cause, Remark } from "./finding.ts";
 import type { Coefficient, CoxFit, Fit, GlmFit, Pearson } from "./fits.ts";
 import type { ModelTerms } from "./modelTerms.ts";
 
@@ -18,7 +19,7 @@ export interface SiteCounts {
 export interface ExcludedSite {
 	/** The organization's peer id. */
 	readonly site: string;
-	readonly excluded: { readonly code: string; readonly reason: string };
+	readonly excluded: Cause;
 }
 
 /** Its counts are those of the sites that are not excluded. */
@@ -97,7 +98,7 @@ export interface ValidatedSite {
 	/** Of the model without this site, on its records. */
 	readonly performance?: Performance;
 	/** Why the cross-validation has no performance for this site. */
-	readonly withheld?: string;
+	readonly withheld?: Remark;
 }
 
 /** A measure is absent if it does not apply to the model, or if the records cannot support it. */

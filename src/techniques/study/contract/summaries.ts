@@ -1,6 +1,7 @@
 /** The results that describe a cohort: curves and Table 1. */
 import type { Counted } from "./counts.ts";
 import type { Estimate, HypothesisTest } from "./estimates.ts";
+import type { Remark } from "./finding.ts";
 
 export interface TimedEstimate extends Estimate {
 	readonly time: number;
@@ -104,7 +105,7 @@ interface Summarized<Kind, Summary> {
 export type TableOneRow =
 	| Summarized<"number" | "date", NumberSummary>
 	| Summarized<"category", LevelSummary>
-	| { readonly column: string; readonly kind: "withheld"; readonly reason: string };
+	| { readonly column: string; readonly kind: "withheld"; readonly reason: Remark };
 
 export interface TableOne extends Counted {
 	readonly kind: "table_one";

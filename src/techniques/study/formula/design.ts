@@ -1,8 +1,7 @@
-/** Turns an R formula into a design. docs/reference/formulas.md has the language. */
-import { AlthingError } from "../../../../crypto/error.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
 import { combinations, type Part, productsOf } from "./contrasts.ts";
 import { frameOf } from "./frame.ts";
 import { productBounds } from "./intervals.ts";
@@ -121,16 +120,9 @@ function indicatorOf({ name, column, levels, expression }: Factor, level: number
 function occupied(factor: Variable & Factor, counts: ArrayLike<number>): Variable {
 	const kept = [...factor.levels.keys()].filter((level) => counts[level]! > 0);
 	if (kept.length === factor.levels.length) return factor;
-	if (kept.length < 2)
-		throw new AlthingError(
-			"study.empty_level",
-			`${factor.name} has fewer than two levels among the complete rows. Remove it from the formula.`,
-		);
+	if (kept.length < 2) throw createRefusal("study.empty_level/one_level", { factor: factor.name });
 	if (factor.isChosen && kept[0] !== 0)
-		throw new AlthingError(
-			"study.empty_level",
-			`No complete row has the reference level "${factor.levels[0]}" of ${factor.name}. Choose another one.`,
-		);
+		throw createRefusal("study.empty_level/reference", { factor: factor.name, level: factor.levels[0]! });
 	return withLevels(factor, kept);
 }
 

@@ -3,9 +3,11 @@
  * time is computed from the values as recorded. It is missing if it is negative. It is censored at its upper bound if
  * the sums cannot hold a later time, or if the study clamps other values.
  */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+
+import type { Finding } from "../contract/finding.ts";
 import type { Need } from "../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { createFinding } from "../findings/shared.ts";
 
 type Values = (table: StudyTable) => Float64Array;
 
@@ -25,7 +27,7 @@ export interface TimeFaults {
 	readonly needs: readonly Need[];
 	readonly length: number;
 	local(table: StudyTable): number[];
-	warnings(totals: ArrayLike<number>): AnswerWarning[];
+	warnings(totals: ArrayLike<number>): Finding[];
 }
 
 interface FollowUp {
@@ -36,9 +38,6 @@ interface FollowUp {
 	readonly faults: TimeFaults;
 	readonly isCensoredAtBound: boolean;
 }
-
-export const OUTSIDE_ADVICE =
-	"If they are real values, nothing needs to change. If they are codes for a missing value, such as -99, list them under `missingValues`. If they are errors, correct them, or exclude their records with `where`.";
 
 export const NO_FAULTS: TimeFaults = {
 	columns: [],
@@ -88,19 +87,10 @@ function faultsOf(
 	recorded: Values,
 	isCensoredAtBound: boolean,
 ): TimeFaults {
-	const records = (count: number) => (count === 1 ? "1 record" : `${count} records`);
-	const negative = (count: number) => ({
-		code: "study.negative_times",
-		message: `The time "${name}" is negative in ${records(count)}, which the analysis dropped. That is an error in the data, such as swapped dates. Correct it, or exclude such records with \`where\`.`,
-	});
-	const late = (count: number) => ({
-		code: "study.late_times",
-		message: `The time "${name}" is above its upper bound in ${records(count)}, so follow-up was censored at ${Number(upper.toPrecision(6))}. Raise the bound to use all of it.`,
-	});
-	const kept = () => ({
-		code: "study.outside_bounds",
-		message: `Some values of the time "${name}" are above its upper bound, and were used as recorded. ${OUTSIDE_ADVICE}`,
-	});
+	const negative = (records: number) => createFinding("study.negative_times", { time: name, records });
+	const late = (records: number) =>
+		createFinding("study.late_times", { time: name, records, bound: Number(upper.toPrecision(6)) });
+	const kept = () => createFinding("study.outside_bounds/time", { time: name });
 	const values: Values = (table) => recorded(table).map((time) => (time < 0 ? Number.NaN : 0));
 	return {
 		columns,

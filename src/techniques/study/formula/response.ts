@@ -1,5 +1,6 @@
 /** Compiles the left side of a formula: a number, a value with two levels, or `Surv()`. */
 import type { StudySetting } from "../contract/table.ts";
+import { createFinding } from "../findings/shared.ts";
 import { binaryOf, type Grouping } from "./columns.ts";
 import { followUpOf } from "./followUp.ts";
 import { columnAt, type Numeric, numericOf } from "./numbers.ts";
@@ -82,10 +83,8 @@ function withStart(
 	};
 
 	const { columns, length, local, warnings } = stop.faults;
-	const warning = (count: number) => ({
-		code: "study.bad_starts",
-		message: `The start "${start.name}" is negative${isBounded ? ", above its upper bound" : ""} or not before the stop in ${count === 1 ? "1 record" : `${count} records`}, which the analysis dropped. Correct the times${isBounded ? " or the bound" : ""}, or exclude such records with \`where\`.`,
-	});
+	const warning = (records: number) =>
+		createFinding("study.bad_starts", { start: start.name, records, isBounded });
 	const faults: Stop["faults"] = {
 		...stop.faults,
 		columns: [...columns, ...columnsIn(node, setting)],

@@ -5,8 +5,8 @@ import type { Specification } from "../../../jobs/specification.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
 import { findBehaviors } from "../contract/revisions.ts";
 import { kindOf } from "../job/analyses.ts";
+import { withLabeledWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
-import { labeledWarnings } from "../rounds/studyRun.ts";
 import { isExactStudy } from "../trial/question.ts";
 
 const NAME_SUFFIX = "-part";
@@ -74,8 +74,7 @@ export function partialAnswer(
 				refused: { code: HELD, reason },
 			},
 	);
-	const general = ofPart.warnings?.filter(({ message }) => !message.startsWith("analyses[")) ?? [];
-	return { ...ofPart, analyses, warnings: [...general, ...analyses.flatMap(labeledWarnings)] };
+	return withLabeledWarnings({ ...ofPart, analyses });
 }
 
 /** Counts from 1, as in `analyses 2 and 5`. */

@@ -8,6 +8,7 @@ import type { AnalysisResult, Fit, Pearson } from "../contract/answer.ts";
 import { cachedView, overView } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { createFinding, createRefusal } from "../findings/shared.ts";
 import { columnOf, findColumn, groupingOf } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
@@ -16,7 +17,6 @@ import { averageDispersions } from "../regression/dispersion.ts";
 import { type Completed, completedCopies } from "./chain.ts";
 import { DEFAULT_MAX_SWEEPS, type Imputing, imputeKey, imputingOf } from "./imputeKey.ts";
 import { chainLength, fixedLimits, limitsOf } from "./limits.ts";
-import { OUTDATED } from "./outdated.ts";
 import { pooledTable } from "./rubin.ts";
 import {
 	MAX_SURVEY_SUMS,
@@ -26,13 +26,7 @@ import {
 	surveyLength,
 	withPlaceholders,
 } from "./survey.ts";
-import {
-	curvedTermWarnings,
-	NOTHING_IMPUTED,
-	skewWarnings,
-	strongEffectWarnings,
-	unsettledWarnings,
-} from "./warnings.ts";
+import { curvedTermWarnings, skewWarnings, strongEffectWarnings, unsettledWarnings } from "./warnings.ts";
 
 type AnyFit = AnalysisResult & Fit & { readonly events?: number; readonly pearson?: Pearson };
 
@@ -169,9 +163,12 @@ function imputedFit<Result extends AnyFit>(
 			const surveyed = yield* survey(subject);
 			if (surveyed.variables.every(({ missing }) => missing === 0)) {
 				const complete = yield* overView(fit.steps(), surveyed.eligible);
-				return { ...complete, warnings: [...complete.warnings, ...surveyed.warnings, NOTHING_IMPUTED] };
+				return {
+					...complete,
+					warnings: [...complete.warnings, ...surveyed.warnings, createFinding("study.not_imputed/nothing")],
+				};
 			}
-			if (setting.hasFixedSweeps) throw new AlthingError(OUTDATED.code, OUTDATED.reason);
+			if (setting.hasFixedSweeps) throw createRefusal("study.unsupported/fixed_sweeps");
 
 			const completed = yield* completedCopies(surveyed, copies, limits);
 			const fits = yield* completed.onEachCopy(() => fit.steps());
@@ -189,11 +186,7 @@ function pooledFit<Result extends AnyFit>(
 	const first = fits[0]!;
 	const shapeOf = ({ records, coefficients }: Result) =>
 		JSON.stringify([records, coefficients.map(({ term }) => term)]);
-	if (fits.some((fit) => shapeOf(fit) !== shapeOf(first)))
-		throw new AlthingError(
-			"study.imputed_outside",
-			"A term cannot be computed from some imputed values, as when they have no logarithm. Compute the term in a derived column, which is then imputed itself.",
-		);
+	if (fits.some((fit) => shapeOf(fit) !== shapeOf(first))) throw createRefusal("study.imputed_outside");
 
 	const size = first.events ?? first.persons ?? first.records;
 	const completeDegrees = first.degreesOfFreedom ?? Math.max(1, size - first.coefficients.length);
@@ -201,7 +194,7 @@ function pooledFit<Result extends AnyFit>(
 		missing > 0 ? [{ column: column.name, missing }] : [],
 	);
 	const table = pooledTable(fits, completeDegrees);
-	const distinct = new Map(fits.flatMap((fit) => fit.warnings.map((one) => [one.message, one])));
+	const distinct = new Map(fits.flatMap((fit) => fit.warnings.map((one) => [JSON.stringify(one), one])));
 	return {
 		...Object.fromEntries(Object.entries(first).filter(([field]) => SHARED_FIELDS.includes(field))),
 		...table,

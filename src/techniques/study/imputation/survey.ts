@@ -1,10 +1,9 @@
-/** The first sums of an imputation: which columns have gaps, the guards on each column, and its scale. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { cachedView, overView, together, type View } from "../contract/composition.ts";
+import type { Finding } from "../contract/finding.ts";
 import { sumOverBlocks } from "../contract/scan.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
+import { createFinding, createRefusal } from "../findings/shared.ts";
 import { designOf } from "../formula/design.ts";
 import { textOf } from "../formula/syntax.ts";
 import type { Design, Frame } from "../formula/types.ts";
@@ -54,7 +53,7 @@ export interface Survey extends Pick<Subject, "adjustsForSites"> {
 	readonly eligible: View;
 	/** The sums that it took beyond {@link MAX_SURVEY_SUMS}. There is at most one for each column. */
 	readonly recounts: number;
-	readonly warnings: readonly AnswerWarning[];
+	readonly warnings: readonly Finding[];
 }
 
 /** Returns the values that a column's levels have, or undefined for a number or date that is no factor. */
@@ -93,10 +92,9 @@ export function* survey(subject: Subject): Steps<ExactSum, Survey> {
 		adjustsForSites: subject.adjustsForSites,
 		eligible,
 		recounts,
-		warnings: few.map(({ name }) => ({
-			code: "study.not_imputed",
-			message: `Fewer than ${setting.smallestCell} records or persons lack "${name}". Imputing it could reveal them, so they were dropped.`,
-		})),
+		warnings: few.map(({ name }) =>
+			createFinding("study.not_imputed/few_missing", { column: name, smallestCell: setting.smallestCell }),
+		),
 	};
 }
 
@@ -138,11 +136,7 @@ function* countGaps({ design, setting, columns, required }: Subject): Steps<Exac
 	};
 
 	// Persons reach the blocks in another order in every pass, so their imputed values would change.
-	if (totals[columns.length]! > 0)
-		throw new AlthingError(
-			"study.unsupported",
-			"An organization streams this dataset, whose schema names a person, so its values cannot be imputed. Remove `impute`, or have that organization load the dataset into memory.",
-		);
+	if (totals[columns.length]! > 0) throw createRefusal("study.unsupported/streamed_persons");
 	return totals;
 }
 

@@ -1,8 +1,8 @@
 /** The warnings of an imputed fit. */
 
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import { listText } from "../../../jobs/results/methods.ts";
 import type { Fit } from "../contract/answer.ts";
+import type { Finding } from "../contract/finding.ts";
+import { createFinding } from "../findings/shared.ts";
 import type { Completed } from "./chain.ts";
 import { MIN_SKEWNESS } from "./gappyNumber.ts";
 import { MAX_SWEEPS } from "./imputeKey.ts";
@@ -16,21 +16,20 @@ const [MIN_SHIFT, MIN_SHIFT_ERRORS] = [0.25, 2];
  */
 const [SHRINKAGE, MAX_BIAS_ERRORS] = [0.18, 0.5];
 
-export const NOTHING_IMPUTED: AnswerWarning = {
-	code: "study.not_imputed",
-	message: "No value was imputed, so this is the fit of the complete records.",
-};
-
-export function unsettledWarnings({ sweeps, unsettled }: Completed): AnswerWarning[] {
+export function unsettledWarnings({ sweeps, unsettled }: Completed): Finding[] {
 	if (unsettled.length === 0) return [];
 	const more = Math.min(MAX_SWEEPS, Math.max(50, 3 * sweeps));
-	const advice = sweeps < MAX_SWEEPS ? `Set \`impute.maxSweeps\` to ${more}, or leave` : "Leave";
-	const message = `The imputation of ${quoted(unsettled)} had not converged at its limit of ${sweeps} sweeps, so the estimates may be biased and the intervals too narrow. ${advice} out a column that the others nearly determine, or that is rarely recorded with them.`;
-	return [{ code: "study.imputation_unsettled", message }];
+	return [
+		createFinding("study.imputation_unsettled", {
+			columns: unsettled,
+			sweeps,
+			...(sweeps < MAX_SWEEPS && { advisedSweeps: more }),
+		}),
+	];
 }
 
 /** Warns of the terms that the imputation models lack. Those of a complete column bias the imputed ones too. */
-export function curvedTermWarnings({ variables, pool }: Survey): AnswerWarning[] {
+export function curvedTermWarnings({ variables, pool }: Survey): Finding[] {
 	const interactions = pool.design.terms.filter(
 		({ columns, label }) => columns.length > 1 && label.includes(":"),
 	);
@@ -38,19 +37,19 @@ export function curvedTermWarnings({ variables, pool }: Survey): AnswerWarning[]
 		levels ? interactions.some(({ columns }) => columns.includes(column.name)) : !scale.isLinear,
 	);
 	if (curved.length === 0) return [];
-	const message = `The model has an interaction, spline, threshold or other curve in ${quoted(curved.map(({ column }) => column.name))}, which the imputation lacks. Such terms and those of the imputed columns can be biased, usually toward 0. Compare them with a fit of the complete records.`;
-	return [{ code: "study.imputed_curve", message }];
+	return [createFinding("study.imputed_curve", { columns: curved.map(({ column }) => column.name) })];
 }
 
 /** Warns of skewed numbers whose gaps lie where donors are sparse, so that their values rest on the linear model. */
-export function skewWarnings({ shapes }: Completed): AnswerWarning[] {
+export function skewWarnings({ shapes }: Completed): Finding[] {
 	const skewed = shapes.filter(({ variable: { observed, missing }, skewness, shift }) => {
 		const least = Math.max(MIN_SHIFT, MIN_SHIFT_ERRORS * Math.sqrt(1 / observed + 1 / missing));
 		return Math.abs(skewness) > MIN_SKEWNESS && Math.abs(shift) > least;
 	});
 	if (skewed.length === 0) return [];
-	const message = `The values of ${quoted(skewed.map(({ variable }) => variable.column.name))} are skewed and the records that lack them differ from the others, so estimates can be off by a tenth or more, and intervals too narrow. If it suits the question, use a logarithm or square root that makes the values symmetric.`;
-	return [{ code: "study.imputed_skew", message }];
+	return [
+		createFinding("study.imputed_skew", { columns: skewed.map(({ variable }) => variable.column.name) }),
+	];
 }
 
 /**
@@ -62,7 +61,7 @@ export function strongEffectWarnings(
 	{ variables, pool }: Survey,
 	{ ratio }: Fit,
 	coefficients: Fit["coefficients"],
-): AnswerWarning[] {
+): Finding[] {
 	if (ratio !== "hazard" && ratio !== "rate") return [];
 
 	const effects = pool.design.terms.map(({ label, columns }, at) => {
@@ -78,10 +77,5 @@ export function strongEffectWarnings(
 		gappy && SHRINKAGE * share * variance * errors > MAX_BIAS_ERRORS ? [gappy.column.name] : [],
 	);
 	if (names.length === 0) return [];
-	const message = `The model's effects are strong, and the imputation of ${quoted([...new Set(names)])} only approximates them, so estimates can be biased toward 0 by more than their intervals allow for. Compare them with a fit of the complete records.`;
-	return [{ code: "study.imputed_strong_effect", message }];
-}
-
-function quoted(names: readonly string[]): string {
-	return listText(names.map((name) => `"${name}"`));
+	return [createFinding("study.imputed_strong_effect", { columns: [...new Set(names)] })];
 }

@@ -13,7 +13,12 @@ import { type KindWithCohort, requireWithin } from "../cohort/withCohort.ts";
 import type { ExactAnalysis, PrivateAnalysis } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec, WithWeights } from "../contract/kind.ts";
-import { findBehaviors, type RevisedJob } from "../contract/revisions.ts";
+import {
+	findBehaviors,
+	findReleasedRevision,
+	type ReleasedRevision,
+	type RevisedJob,
+} from "../contract/revisions.ts";
 import type { StudyColumn, StudySetting } from "../contract/table.ts";
 import { choicesFor, columnOf, findClusterColumn, findColumn, withListedLevels } from "../formula/columns.ts";
 import { analysisLabel } from "./analysisText.ts";
@@ -42,6 +47,8 @@ export interface Study {
 	readonly analyses: readonly BuiltAnalysis[];
 	/** The columns that any analysis reads. */
 	readonly columns: readonly StudyColumn[];
+	/** Present if the final state holds the sentences of this revision instead of findings. */
+	readonly releasedRevision?: ReleasedRevision | undefined;
 }
 
 /** The most values that all analyses together may add in one round. */
@@ -90,7 +97,12 @@ export function studyOf(job: ResolvedStudyJob, organizations: readonly string[] 
 			`The analyses add ${values} values in a round, and the limit is ${MAX_VALUES}. Use fewer analyses, terms or time intervals.`,
 			{ key: "analyses" },
 		);
-	return { setting, analyses, columns: [...new Set(analyses.flatMap(({ columns }) => columns))] };
+	return {
+		setting,
+		analyses,
+		releasedRevision: findReleasedRevision(job),
+		columns: [...new Set(analyses.flatMap(({ columns }) => columns))],
+	};
 }
 
 function built(job: ResolvedStudyJob, index: number, setting: StudySetting): BuiltAnalysis {

@@ -1,11 +1,12 @@
 /** A two-stage meta-analysis: the sites agree on reference levels, each fits the model alone, and all pool the estimates. */
 import { hasCode } from "../../../../crypto/error.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import { listText } from "../../../jobs/results/methods.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { FittedSite, MetaAnalysis, Pearson, SiteCounts } from "../contract/answer.ts";
+import type { Finding } from "../contract/finding.ts";
 import { sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { createFinding } from "../findings/shared.ts";
+import { withAdvice } from "../findings/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { NO_FAULTS } from "../formula/followUp.ts";
 import type { Design } from "../formula/types.ts";
@@ -105,13 +106,11 @@ function* stepsOf(
 		});
 		return effects.length === 0 ? [] : [poolTerm(name, effects, options)];
 	});
-	const advice = setting.behaviors.advisesAlternatives
-		? pooledAdvice(
-				spec,
-				model,
-				pooled.map(({ term }) => term),
-			)
-		: undefined;
+	const advice = pooledAdvice(
+		spec,
+		model,
+		pooled.map(({ term }) => term),
+	);
 	const isIndependent = !setting.hasPersons && weights === undefined;
 	return {
 		kind: "meta_analysis",
@@ -129,8 +128,10 @@ function* stepsOf(
 		warnings: [
 			...warnings,
 			...exclusionWarnings(sites, advice),
-			...omissionWarnings(included, included.length < sites.length ? undefined : advice),
-			...(spec.errors === "model" && !isIndependent ? [MODEL_ERRORS] : []),
+			...omissionWarnings(included, included.length < sites.length ? [] : advice),
+			...(spec.errors === "model" && !isIndependent
+				? [createFinding("study.model_errors/meta_analysis")]
+				: []),
 		],
 	};
 }
@@ -223,12 +224,16 @@ function omissionsIn(values: Float64Array, { terms }: Design, { behaviors }: Stu
 	return behaviors.keepsSmallSites && labels.length > 0 ? { notAdjustedFor: [...new Set(labels)] } : {};
 }
 
-function omissionWarnings(sites: readonly FittedSite[], advice = ""): AnswerWarning[] {
+function omissionWarnings(sites: readonly FittedSite[], advice: readonly Finding[]): Finding[] {
 	const omitting = sites.flatMap(({ notAdjustedFor }) => (notAdjustedFor ? [notAdjustedFor] : []));
 	if (omitting.length === 0) return [];
-	const terms = listText([...new Set(omitting.flat())].map((term) => `"${term}"`));
-	const message = `${omitting.length} of ${sites.length} fitted sites omitted terms that are rare or constant there: ${terms}. A site has no estimate of a term that it omits, and its other estimates are not adjusted for it. ${advice}`;
-	return [{ code: "study.terms_omitted", message: message.trim() }];
+	const terms = [...new Set(omitting.flat())];
+	return [
+		withAdvice(
+			createFinding("study.terms_omitted", { omitting: omitting.length, sites: sites.length, terms }),
+			advice,
+		),
+	];
 }
 
 /** A Cox model is stratified by organization anyway. */
@@ -236,15 +241,20 @@ function pooledAdvice(
 	spec: MetaAnalysisSpec,
 	{ design, type }: SiteModel,
 	estimated: readonly string[],
-): string {
+): Finding[] {
 	const hasSlopes = design.hasIntercept && design.terms.length > 1;
 	const formula = hasSlopes ? `${spec.formula} + strata(site())` : spec.formula;
-	const advice = `To keep every site and term, run this analysis instead, whose guards count all records together: ${pooledFitText({ ...spec, formula }, type)}`;
+	const advice = createFinding("study.advice/stratified_fit", {
+		analysis: pooledFitText({ ...spec, formula }, type),
+	});
 	const variesWithinSites = design.terms.every(({ name, label }) => label === "" || estimated.includes(name));
-	if (variesWithinSites || !(hasSlopes || type === "cox")) return advice;
+	if (variesWithinSites || !(hasSlopes || type === "cox")) return [advice];
 
 	const unstratified = { ...spec, ...(type === "cox" && { baseline: "common" }) };
-	return `${advice} If a term is constant within each site, use this one, which does not adjust for sites: ${pooledFitText(unstratified, type)}`;
+	return [
+		advice,
+		createFinding("study.advice/unadjusted_fit", { analysis: pooledFitText(unstratified, type) }),
+	];
 }
 
 function valuesPerSite({ type, design }: SiteModel, setting: StudySetting): number {
@@ -275,9 +285,3 @@ function surveyLength({ columns, factors, time }: Design): number {
 		columns.length + (time?.faults.length ?? 0),
 	);
 }
-
-const MODEL_ERRORS = {
-	code: "study.model_errors",
-	message:
-		"Model errors treat the records as independent, which is wrong for a person's repeated records and for propensity weights. Use `errors: robust`.",
-};

@@ -1,9 +1,10 @@
 /** One site's fit in a meta-analysis. It omits the terms that its records cannot support. None of its sums leaves the site. */
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "../../../../crypto/error.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { CoxFit, GlmFit } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
 import { findColumn } from "../formula/columns.ts";
 import { parseExpression } from "../formula/parse.ts";
 import { textOf } from "../formula/syntax.ts";
@@ -44,7 +45,9 @@ export function* fitOwnRecords(model: OwnModel): Steps<ExactSum, OwnFit> {
 	const rebased = shifted.flatMap(({ name }) => termsWith(name, design));
 	const omitted = constant.flatMap(({ name }) => termsWith(name, design));
 
-	let refusal: unknown = otherReference([...constant, ...shifted][0]?.name);
+	let refusal: unknown = createRefusal("study.empty_level/other_reference", {
+		subject: [...constant, ...shifted][0]?.name,
+	});
 	for (;;) {
 		const comparable = unaffectedBy([...omitted, ...rebased], design);
 		if (comparable.length === 0) throw refusal;
@@ -66,12 +69,8 @@ export function* fitOwnRecords(model: OwnModel): Steps<ExactSum, OwnFit> {
 function* fitAllTerms({ analysis, design, references, weights }: OwnModel): Steps<ExactSum, OwnFit> {
 	const fit = yield* analysis.steps(weights);
 	const other = references.find(({ level }, f) => fit.references[f]?.level !== level);
-	if (other) throw otherReference(other.column);
+	if (other) throw createRefusal("study.empty_level/other_reference", { subject: other.column });
 	return { fit, omitted: [], comparable: design.terms };
-}
-
-function otherReference(subject: string | undefined): AlthingError {
-	return new AlthingError("study.empty_level", "The reference differs.", subject ? { subject } : {});
 }
 
 /**

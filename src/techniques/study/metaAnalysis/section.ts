@@ -3,6 +3,7 @@ import { listText } from "../../../jobs/results/methods.ts";
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { FittedSite, MetaAnalysis, PooledTerm } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
+import { describeFinding } from "../findings/shared.ts";
 import { SITE } from "../formula/columns.ts";
 import { type Context, groupText, labelOf, type SectionBody } from "../presentation/context.ts";
 import {
@@ -211,7 +212,7 @@ function sitesTable(result: MetaAnalysis, context: Context): PrintedTable {
 		columns: ["Site", ...titles, "Status"],
 		rows: result.sites.map((one) =>
 			"excluded" in one
-				? [nameOf(one.site), ...titles.map(() => NO_VALUE), `Excluded. ${one.excluded.reason}`]
+				? [nameOf(one.site), ...titles.map(() => NO_VALUE), `Excluded. ${describeFinding(one.excluded)}`]
 				: [nameOf(one.site), ...countCells(shownCounts(one, result, context), context), statusOf(one)],
 		),
 	};

@@ -1,16 +1,16 @@
 /** Counts a model's clusters, refuses those that are too small or too few, and warns of what the count implies. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { RandomIntercepts } from "../contract/answer.ts";
+import type { Finding } from "../contract/finding.ts";
 import { sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createFinding, createRefusal } from "../findings/shared.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
 import type { Guarded } from "../regression/guards.ts";
 import { guardClusterStrata, guardRandomClusters, outcomeRange } from "../regression/localGuards.ts";
-import { refuseTerm } from "../regression/refusedTerm.ts";
-import { disclosive, isSmall, refuseManyParameters } from "../regression/smallCounts.ts";
+import { TermRefusal } from "../regression/refusedTerm.ts";
+import { isSmall, refuseManyParameters } from "../regression/smallCounts.ts";
 import type { Cluster } from "./clusterTerm.ts";
 
 const FEW_CLUSTERS = 10;
@@ -30,11 +30,10 @@ export function* countStrata({ data, family }: GlmModel): Steps<ExactSum, number
 }
 
 /** An intercept for each small cluster biases odds ratios (Neyman and Scott, 1948). */
-export function strataWarnings({ data, family }: GlmModel, strata: number): AnswerWarning[] {
+export function strataWarnings({ data, family }: GlmModel, strata: number): Finding[] {
 	const { grouping } = data.design;
 	if (grouping === undefined || family?.ratio !== "odds" || data.records >= SMALL_STRATUM * strata) return [];
-	const message = `The clusters have fewer than ${SMALL_STRATUM} records on average, so an intercept for each biases the odds ratios away from 1. Compare with (1 | ${grouping}).`;
-	return [{ code: "study.small_clusters", message }];
+	return [createFinding("study.small_clusters", { column: grouping, minRecords: SMALL_STRATUM })];
 }
 
 /** @throws AlthingError `study.disclosive`, `study.too_few_records` */
@@ -51,16 +50,10 @@ export function* countRandomClusters(model: GlmModel, cluster: Cluster): Steps<E
 		(units) => units > 0,
 		(units) => isSmall(units, smallestCell),
 	]);
-	const reason = `(1 | site) can reveal each organization's own totals, and an organization has fewer than ${smallestCell} complete records or persons.`;
 	if (small > 0)
-		throw data.behaviors.advisesAlternatives
-			? refuseTerm("random", reason)
-			: disclosive(`${reason} Write strata(site()) instead.`);
+		throw new TermRefusal("random", createRefusal("study.disclosive/random_sites", { smallestCell }));
 	if (sites >= 2) return sites;
-	throw new AlthingError(
-		"study.too_few_records",
-		"Only one organization has complete records. Remove (1 | site).",
-	);
+	throw createRefusal("study.too_few_records/random_sites");
 }
 
 /** Counts the organizations whose number of units passes each test. */
@@ -85,44 +78,26 @@ function* refuseSingleRows({ data, family }: GlmModel): Steps<ExactSum, void> {
 	};
 	const [repeated = 0] = yield { name: "clusters", length: 1, span: "counts", local };
 	if (isSmall(repeated, data.smallestCell))
-		throw disclosive(
-			`Fewer than ${data.smallestCell} persons have several complete records, so the sums would reveal them. Remove the random term.`,
-		);
+		throw createRefusal("study.disclosive/random_persons", { smallestCell: data.smallestCell });
 
 	const isCount =
 		family?.ratio === "rate" ||
 		(family !== undefined && data.design.weights !== undefined && data.design.response.levels === undefined);
 	if (repeated > 0 || isCount) return;
-	throw new AlthingError(
-		"study.too_few_records",
-		"No person has several complete records, so the intercepts cannot be told from the residuals. Remove the random term.",
-	);
+	throw createRefusal("study.too_few_records/random_persons");
 }
 
 export function randomWarnings(
 	{ cluster, column, clusters, standardDeviation }: RandomIntercepts,
 	data: Guarded,
-): AnswerWarning[] {
+): Finding[] {
+	const hasRepeats = data.units < data.records;
 	return [
-		standardDeviation === 0 && {
-			code: "study.singular",
-			message:
-				"The variance of the random intercepts is estimated as 0, so the coefficients are those of the model without them. This does not show that the clusters are alike.",
-		},
-		clusters < FEW_CLUSTERS && {
-			code: "study.few_clusters",
-			message: `With ${clusters} clusters, the intercepts' standard deviation is imprecise. The intervals of the intercept and of terms that vary mainly between clusters are too narrow.`,
-		},
-		cluster === "site" &&
-			data.units < data.records && {
-				code: "study.model_errors",
-				message:
-					"(1 | site) treats a person's repeated records as independent, so the intervals may be too narrow. Write site() + (1 | person), or strata(site()), whose errors are clustered by person.",
-			},
-		cluster === "column" &&
-			data.units < data.records && {
-				code: "study.model_errors",
-				message: `(1 | ${column}) treats a person's repeated records as independent, so the intervals may be too narrow. Write cluster(${column}), or strata(${column}), whose errors are clustered by person.`,
-			},
+		standardDeviation === 0 && createFinding("study.singular"),
+		clusters < FEW_CLUSTERS && createFinding("study.few_clusters/random", { clusters }),
+		hasRepeats && cluster === "site" && createFinding("study.model_errors/random_sites"),
+		hasRepeats &&
+			cluster === "column" &&
+			createFinding("study.model_errors/random_clusters", { column: column! }),
 	].filter((warning) => warning !== false);
 }

@@ -1,11 +1,13 @@
 /** A GLM in which each cluster has an intercept: a random one, or except for persons a fixed one. */
 
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { log, log1p } from "../../../statistics/elementary.ts";
 import { multiplyVector, sandwich } from "../../../statistics/matrices.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { adviseRefusal, createFinding, createRefusal } from "../findings/shared.ts";
+import { isRefusal } from "../findings/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import type { Design, DesignOptions } from "../formula/types.ts";
 import { countDispersionSums, findResiduals, measureDispersion } from "../regression/dispersion.ts";
@@ -133,10 +135,8 @@ function* withinStrata<Result>(
 	try {
 		return yield* steps;
 	} catch (error) {
-		if (!hasCode(error, "study.collinear")) throw error;
-		const groups = column === undefined ? "organizations" : "clusters";
-		const message = `${error.message} With strata(${column ?? "site()"}), only variation within ${groups} counts. For a term that describes ${groups}, write (1 | ${column ?? "site"}).`;
-		throw new AlthingError("study.collinear", message, error.facts);
+		if (!isRefusal(error, "study.collinear")) throw error;
+		throw adviseRefusal(error, [createFinding("study.advice/within_strata", { column })]);
 	}
 }
 
@@ -151,7 +151,7 @@ function* fitRandom(
 	const clusters = yield* countRandomClusters(model, cluster);
 	const pooled = yield* solve(model);
 	if (!family && Math.abs(pooled.logLikelihood) < 1e-20 * lossSize(model))
-		throw new AlthingError("study.outcome", "The terms fit the outcome perfectly. Remove the random term.");
+		throw createRefusal("study.outcome/random_perfect_fit");
 
 	const isRestricted = !family && spec.reml !== false;
 	const fit = family

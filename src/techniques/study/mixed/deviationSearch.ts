@@ -1,6 +1,5 @@
-/** Maximizes a likelihood over the standard deviation of random intercepts. Each evaluation takes one sum. */
-import { AlthingError } from "../../../../crypto/error.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import { createRefusal } from "../findings/shared.ts";
 
 export const MAX_SEARCH_SUMS = 40;
 /** A sum whose whitened information has a smaller pivot is repeated in better coordinates. */
@@ -68,10 +67,7 @@ export function* searchDeviation(start: Profile, maxDeviation: number): Steps<Ex
 		const hasFallen = decrement > 1e-2 && next.isResolved && next.logLikelihood < floor;
 		[here, share] = hasFallen ? [here, share / 3] : [next, 1];
 	}
-	throw new AlthingError(
-		"study.not_converged",
-		"The variance of the random intercepts has no finite estimate, or the fit did not converge. Check that the outcome varies within the clusters, or remove the random term.",
-	);
+	throw createRefusal("study.not_converged/random");
 }
 
 /**

@@ -1,10 +1,3 @@
-/**
- * The linear model with random intercepts, by REML or maximum likelihood (Bates and others, 2015). The deviation is
- * relative to the residual one, and γ is its square. With v = (terms, residual), a cluster of total weight W and mean m
- * adds its scatter around m, and λ m mᵀ with λ = W / (1 + γ W), to a matrix A. The coefficients and the residual
- * variance follow from A, and its derivatives in γ from the sums of λ² m mᵀ and λ³ m mᵀ.
- */
-import { AlthingError } from "../../../../crypto/error.ts";
 import { log, log1p } from "../../../statistics/elementary.ts";
 import {
 	addOuterProduct,
@@ -16,6 +9,7 @@ import {
 	unpackUpper,
 } from "../../../statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import { createRefusal } from "../findings/shared.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
 import { flooredCholesky, type Solution, whiten } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
@@ -100,7 +94,7 @@ function* evaluate(
 	) as [number, number, number];
 	const isResolved = leastPivot > RESOLVED_PIVOT;
 	const unexplained = isRestricted ? 1 + ofTerms[1] / total[1]! : 1;
-	if (isResolved && unexplained < 1e-7) throw confounded();
+	if (isResolved && unexplained < 1e-7) throw createRefusal("study.collinear/random");
 
 	const logLikelihood = -(deviance + degrees * (1 + log((2 * Math.PI) / degrees))) / 2;
 	return {
@@ -182,11 +176,4 @@ function estimatesOf(
 		standardDeviation: deviation * Math.sqrt(variance),
 		residualVariance: variance * model.weightUnit,
 	};
-}
-
-function confounded(): AlthingError {
-	return new AlthingError(
-		"study.collinear",
-		"The terms already give each cluster its own intercept, so none is left to be random. Remove the random term, or the terms that are constant within clusters.",
-	);
 }

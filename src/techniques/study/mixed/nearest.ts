@@ -1,14 +1,15 @@
 /** When a term is refused because of one organization or cluster, names the nearest model that does not depend on it. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import type { Finding } from "../contract/finding.ts";
 import type { ClusterUse } from "../contract/spec.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { adviseRefusal, createFinding } from "../findings/shared.ts";
 import { callsIn, findErrorClusters, findLocalStrata } from "../formula/clusterCalls.ts";
 import { SITE } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { isCall, quotedName, type Syntax, textOf } from "../formula/syntax.ts";
-import type { RefusedTerm } from "../regression/refusedTerm.ts";
+import { type RefusedTerm, TermRefusal } from "../regression/refusedTerm.ts";
 import { clusterTermOf, hasClusterTerm } from "./clusterTerm.ts";
 
 interface Keys extends ClusterUse {
@@ -28,19 +29,18 @@ export function* advisingNearest<Result>(
 	try {
 		return yield* steps;
 	} catch (error) {
-		if (!(error instanceof AlthingError) || error.facts.refusedTerm === undefined) throw error;
-		const advice = describeNearest(spec, error.facts.refusedTerm as RefusedTerm, setting);
-		throw new AlthingError(error.code, `${error.message} ${advice}`, error.facts);
+		if (!(error instanceof TermRefusal)) throw error;
+		throw adviseRefusal(error, adviseNearest(spec, error.term, setting));
 	}
 }
 
-function describeNearest(spec: Keys, refused: RefusedTerm, setting: StudySetting): string {
+function adviseNearest(spec: Keys, refused: RefusedTerm, setting: StudySetting): Finding[] {
 	const { response, predictors } = parseFormula(spec.formula!);
 	const rest = prune(predictors, (node) => isRefused(node, refused, spec, setting));
 	const terms = rest && prune(rest, (node) => node.kind === "number");
 	const hasCoefficient = terms && prune(terms, (node) => isCall(node, "offset", "strata", "cluster"));
 	if (!hasCoefficient && spec.clusters === "baselines")
-		return "For the pooled survival, use kaplan_meier without `by`.";
+		return [createFinding("study.advice/pooled_survival")];
 
 	const takesStrata =
 		hasCoefficient &&
@@ -61,33 +61,39 @@ function describeNearest(spec: Keys, refused: RefusedTerm, setting: StudySetting
 	const kept = isAdded ? prune(terms!, isSite) : refused === "site" ? terms : rest;
 	const formula = `${textOf(response)} ~ ${kept ? textOf(kept) : 1}${isAdded ? ` + strata(${strata})` : ""}`;
 
-	const keys =
-		spec.clusters === "baselines" && refused === "site"
-			? ", with `baseline: per_site`,"
-			: spec.reml !== undefined && !formula.includes("(1 |")
-				? ", without `reml`,"
-				: "";
-	const nearest = `nearest model that is allowed${keys} is: ${formula}`;
-	if (!hasCoefficient || spec.baseline === "common" || refused === "site" || refused === "grouping")
-		return `The ${nearest}`;
-	return `${describeUnstratified(spec, rest, refused, setting)} Otherwise, the ${nearest}`;
+	const isSecondChoice =
+		hasCoefficient !== undefined &&
+		spec.baseline !== "common" &&
+		refused !== "site" &&
+		refused !== "grouping";
+	const nearest = createFinding("study.advice/nearest_model", {
+		formula,
+		change: findChangedKey(spec, refused, formula),
+		isSecondChoice,
+	});
+	return isSecondChoice ? [adviseUnstratified(spec, rest!, refused, setting), nearest] : [nearest];
+}
+
+function findChangedKey(spec: Keys, refused: RefusedTerm, formula: string) {
+	if (spec.clusters === "baselines" && refused === "site") return "per_site_baseline";
+	return spec.reml !== undefined && !formula.includes("(1 |") ? "no_reml" : "none";
 }
 
 /** Strata absorb a term that describes the clusters. No sum has shown whether there is one, so the user must choose. */
-function describeUnstratified(spec: Keys, rest: Syntax, refused: RefusedTerm, setting: StudySetting): string {
+function adviseUnstratified(spec: Keys, rest: Syntax, refused: RefusedTerm, setting: StudySetting): Finding {
 	const terms = prune(rest, (node) => isGrouping(node, setting) || isSite(node));
 	const errors = refused === "manyRandom" ? ` + cluster(${chooseStrata(spec, refused, setting)})` : "";
 	const formula = `${textOf(parseFormula(spec.formula!).response)} ~ ${terms ? textOf(terms) : 1}${errors}`;
 
-	const unfit = (["reml", "proportionalHazardsTest", "errors"] as const).filter(
+	const removedKeys = (["reml", "proportionalHazardsTest", "errors"] as const).filter(
 		(key) => spec[key] !== undefined && (key !== "errors" || errors),
 	);
-	const keys = [
-		...(spec.clusters === "baselines" ? [" with `baseline: common`"] : []),
-		...unfit.map((key) => ` without \`${key}\``),
-	];
-	const caution = errors ? "" : ", whose intervals ignore the clusters and may be much too narrow";
-	return `If a term is constant within each cluster, or most clusters are tiny, fit \`${formula}\`${keys.join(" and")}${caution}.`;
+	return createFinding("study.advice/unstratified_model", {
+		formula,
+		needsCommonBaseline: spec.clusters === "baselines",
+		removedKeys,
+		ignoresClusters: errors === "",
+	});
 }
 
 function isRefused(

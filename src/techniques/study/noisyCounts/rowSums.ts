@@ -1,8 +1,9 @@
 /** Noised sums to which each row adds a bounded vector, and a person at most the weight of `rowsPerPerson` rows. */
 import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { NoisedSum, Steps } from "../contract/analysis.ts";
+import type { Finding } from "../contract/finding.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createFinding } from "../findings/shared.ts";
 
 export interface Noisy {
 	readonly totals: Float64Array;
@@ -95,12 +96,7 @@ export function designEffect(
 }
 
 /** The warning that counts are of weighted rows, if the unit of privacy is the person. */
-export function weightedPersons({ bounds }: Summing): AnswerWarning[] {
+export function weightedPersons({ bounds }: Summing): Finding[] {
 	if (bounds === undefined) return [];
-	return [
-		{
-			code: "study.weighted_persons",
-			message: `Each person counts for at most ${bounds.rowsPerPerson} of their rows: the rows of a person with more share that weight, in counts too. Intervals allow for dependence among a person's rows.`,
-		},
-	];
+	return [createFinding("study.weighted_persons", { rowsPerPerson: bounds.rowsPerPerson })];
 }

@@ -1,7 +1,9 @@
 /** The tidy rows that several kinds of analysis have. */
 
 import type { Curve, Fit, HypothesisTest } from "../contract/answer.ts";
+import type { Remark } from "../contract/finding.ts";
 import type { TidyRow } from "../contract/presentation.ts";
+import { describeFinding } from "../findings/shared.ts";
 
 export const COUNTS = ["records", "dropped", "persons", "events", "contributors"];
 const MEASURES = ["concordance", "logLikelihood", "deviance", "nullDeviance", "dispersion", "aic"];
@@ -28,10 +30,20 @@ export function fitRows(fit: Fit & { readonly tests?: readonly HypothesisTest[] 
 			quantity: "coefficient",
 			degreesOfFreedom,
 			...values,
-			note: withheld ?? caution,
+			note: describeRemark(withheld ?? caution),
 		})),
 		...coefficients.flatMap(({ term, ratio, pValue, withheld, caution }) =>
-			ratio ? [{ quantity: `${fit.ratio}Ratio`, term, ...ratio, pValue, note: withheld ?? caution }] : [],
+			ratio
+				? [
+						{
+							quantity: `${fit.ratio}Ratio`,
+							term,
+							...ratio,
+							pValue,
+							note: describeRemark(withheld ?? caution),
+						},
+					]
+				: [],
 		),
 		...coefficients.flatMap((one) => fieldRows(one, ["missingInformation"], { term: one.term })),
 		...fit.references.map(({ column, level }) => ({ quantity: "reference", term: column, level })),
@@ -50,4 +62,8 @@ export function pointRows({ group, points, atTimes = [] }: Curve, quantity: stri
 /** Returns the row that names the level which counts as the event, if there is one. */
 export function eventRows(level: string | undefined): TidyRow[] {
 	return level === undefined ? [] : [{ quantity: "event", level }];
+}
+
+function describeRemark(remark: Remark | undefined): string | undefined {
+	return remark === undefined ? undefined : describeFinding(remark);
 }

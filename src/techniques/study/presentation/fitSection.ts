@@ -3,6 +3,7 @@
 import { listText } from "../../../jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { ClusterCount, Coefficient, Fit } from "../contract/answer.ts";
+import { describeFinding } from "../findings/shared.ts";
 import { SITE } from "../formula/columns.ts";
 import type { Context, SectionBody } from "./context.ts";
 import { imputationMethod, imputationNotes } from "./imputationText.ts";
@@ -36,7 +37,11 @@ export function effectText(coefficient: Coefficient): string {
 
 /** Explains the marks of {@link effectText}. */
 export function cautionNotes({ coefficients }: Fit): string[] {
-	return [...new Set(coefficients.flatMap(({ caution }) => (caution === undefined ? [] : [`† ${caution}`])))];
+	return [
+		...new Set(
+			coefficients.flatMap(({ caution }) => (caution === undefined ? [] : [`† ${describeFinding(caution)}`])),
+		),
+	];
 }
 
 export function referenceText({ ratio }: Fit): string {
@@ -151,7 +156,7 @@ export function noInterceptNote(fit: Fit): string {
 
 function withheldNotes({ coefficients }: Fit, context: Context): string[] {
 	const withheld = coefficients.filter((one) => one.withheld !== undefined);
-	return [...Map.groupBy(withheld, (one) => one.withheld)].map(
+	return [...Map.groupBy(withheld, (one) => describeFinding(one.withheld!))].map(
 		([reason, group]) =>
 			`No interval for ${listText(group.map(({ term }) => namedTerm(term, context)))}: ${reason}`,
 	);

@@ -3,6 +3,7 @@
 import type { ForestRow } from "../../../charts/forestPlot.ts";
 import { capitalized } from "../../../jobs/results/presentation.ts";
 import type { Estimate, ExcludedSite, MetaAnalysis, SiteCounts, Validation } from "../contract/answer.ts";
+import { describeFinding } from "../findings/shared.ts";
 import { levelClause } from "./context.ts";
 import { partText } from "./sizes.ts";
 import { cellText, HIDDEN, type Rules } from "./smallCells.ts";
@@ -44,7 +45,7 @@ export function siteRows(
 	site: Counts | ExcludedSite,
 	group: string,
 ): { quantity: string; group: string; estimate?: number | null; note?: string }[] {
-	if ("excluded" in site) return [{ quantity: "excluded", group, note: site.excluded.reason }];
+	if ("excluded" in site) return [{ quantity: "excluded", group, note: describeFinding(site.excluded) }];
 	return [...COUNTS, "dropped" as const].flatMap((quantity) =>
 		site[quantity] === undefined ? [] : [{ quantity, group, estimate: site[quantity] }],
 	);

@@ -7,6 +7,7 @@ import { packedLength } from "../../../statistics/matrices.ts";
 import type { PrivateAnalysis } from "../contract/analysis.ts";
 import type { CoxFit, GlmFit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { createFinding } from "../findings/shared.ts";
 import type { Bounds, Design, DesignTerm } from "../formula/types.ts";
 import type { GlmSpec } from "../regression/keys.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
@@ -31,12 +32,6 @@ import { startSurvival } from "./survivalModel.ts";
 import { type Counts, countUnits, maxWeight, type Sample } from "./units.ts";
 
 const RATIOS = { gaussian: undefined, binomial: "odds", poisson: "rate" } as const;
-
-const NOT_COX = {
-	code: "study.piecewise_exponential",
-	message:
-		"With differential privacy, this is a piecewise exponential model on a fitted power of time, not Cox's partial likelihood. It has one common baseline hazard, and is not stratified by organization.",
-};
 
 type Keys = Pick<GlmSpec | CoxSpec, "errors" | "ridge">;
 
@@ -102,7 +97,9 @@ export function privateCox(
 		const start = startSurvival(sample, edges, { eventShare, exposure }, basis);
 		const { solution, ...findings } = yield* fitted(meter, keys, start, found);
 		const covariance = withPowerError(edges, solution.beta, solution.covariance);
-		const fit = fitOf({ ...findings, solution: { ...solution, covariance } }, "hazard", [NOT_COX]);
+		const fit = fitOf({ ...findings, solution: { ...solution, covariance } }, "hazard", [
+			createFinding("study.piecewise_exponential"),
+		]);
 		const events = { events: Math.round(counts.events), eventLevel: design.response.levels![1] };
 		return { kind: "cox", method: "piecewise_exponential", ...events, ...fit };
 	});

@@ -2,10 +2,11 @@
  * A generalized linear model with bounded derivatives. Each row is weighted so that its score fits the bound whatever its
  * outcome is. The weight never depends on the outcome, so the weighted score has mean zero at the true coefficients.
  */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { exp, log, log2, pow } from "../../../statistics/elementary.ts";
 import { addOuterProduct, sizeOf } from "../../../statistics/matrices.ts";
 import type { GlmFit } from "../contract/answer.ts";
+import type { Finding } from "../contract/finding.ts";
+import { createFinding } from "../findings/shared.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import { type Location, occupiedBins } from "./locate.ts";
 import { clamp, type Meter, type Noised } from "./meter.ts";
@@ -43,12 +44,11 @@ export function cutsResiduals({ response }: Design, family: Family): boolean {
 }
 
 /** The warning that residuals were cut at `cut` times {@link residualUnit}. */
-export function cutWarning(family: Family, cut: number): AnswerWarning {
-	const limit = `${Number(cut.toPrecision(2))}${family === "poisson" ? ` × (√mean + ${COUNT_FLOOR})` : ""}`;
-	return {
-		code: "study.cut_residuals",
-		message: `Residuals count as at most ±${limit}. Larger ones that are too few to show through the noise can bias the estimates, mostly the intercept, and the intervals do not include that.`,
-	};
+export function cutWarning(family: Family, cut: number): Finding {
+	return createFinding("study.cut_residuals", {
+		limit: Number(cut.toPrecision(2)),
+		...(family === "poisson" && { countFloor: COUNT_FLOOR }),
+	});
 }
 
 /** @param outcome of the response, less the offset in the gaussian family */

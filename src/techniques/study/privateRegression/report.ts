@@ -1,8 +1,9 @@
 /** Turns a solution into the fields of a fit, and decides which coefficients get no interval. It takes no sum. */
 
-import { type AnswerWarning, warningsField } from "../../../jobs/results/answerWarnings.ts";
 import { pow } from "../../../statistics/elementary.ts";
 import type { Fit } from "../contract/answer.ts";
+import type { Finding } from "../contract/finding.ts";
+import { createFinding } from "../findings/shared.ts";
 import type { DesignTerm } from "../formula/types.ts";
 import { waldTable } from "../regression/wald.ts";
 import { siblingsOf } from "./basis.ts";
@@ -26,18 +27,6 @@ const MAX_PREDICTOR_ERROR = 0.45;
 /** Beyond this standard error of the linear predictor, even the estimates are noise, and are left out. */
 const USELESS_PREDICTOR_ERROR = 1.5;
 
-const REMEDY = "Use exact mode, fewer terms or a larger epsilon.";
-const REASONS = {
-	unsupported: `The privacy noise hides the information about this term: it varies too little, or follows other terms too closely. ${REMEDY}`,
-	small: `There are too few records for this many terms under this privacy noise. ${REMEDY}`,
-	imprecise: `There are too few events for valid intervals under this privacy noise. ${REMEDY}`,
-	unconverged: `The estimate did not settle. The term may predict the outcome perfectly. ${REMEDY}`,
-	rare: "This level or its reference has too few records or events for a valid interval. Merge levels, or use exact mode or a larger epsilon.",
-};
-
-const SKEWED =
-	"The term is skewed, and a private fit weights its long tail down. This is the effect among typical values, which can differ from an exact fit's by more than the interval.";
-
 export interface Findings {
 	readonly mu: number;
 	readonly problem: Problem;
@@ -47,7 +36,7 @@ export interface Findings {
 }
 
 /** @param warnings those of the kind of model, which come first */
-export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonly AnswerWarning[] = []): Fit {
+export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonly Finding[] = []): Fit {
 	const { problem, solution } = findings;
 	const { design, hasPersons } = problem.sample;
 	const size = solution.beta.length;
@@ -79,12 +68,16 @@ export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonl
 		...(hasPersons && { persons: Math.round(problem.counts.units) }),
 		...table,
 		coefficients: table.coefficients.map((one) =>
-			skewed.includes(one.term) ? { ...one, caution: SKEWED } : one,
+			skewed.includes(one.term) ? { ...one, caution: createFinding("study.skewed_term/coefficient") } : one,
 		),
 		errors: hasPersons ? "clustered" : "robust",
 		...(ratio !== undefined && { ratio }),
 		references: design.references,
-		warnings: [...warnings, ...skewed.map(skewWarning), ...warningsOf(problem, table.coefficients)],
+		warnings: [
+			...warnings,
+			...skewed.map((term) => createFinding("study.skewed_term/fit", { term })),
+			...warningsOf(problem, table.coefficients),
+		],
 	};
 }
 
@@ -99,42 +92,37 @@ function skewedTerms({ problem, locations }: Findings): string[] {
 		.flatMap((term, at) => (locations[at]!.isSkewed && !isCovered(term) ? [term.name] : []));
 }
 
-function skewWarning(term: string): AnswerWarning {
-	return {
-		code: "study.skewed_term",
-		message: `"${term}" is skewed, and a private fit weights its long tail down. Unless its effect is linear, this fit estimates something else than an exact one, also for the terms that are adjusted for it. Transform it, as with log() or log1p(), or group its values.`,
-	};
-}
-
-function reasonToWithholdAll({ mu, problem, solution }: Findings, isRatio: boolean): string | undefined {
+function reasonToWithholdAll({ mu, problem, solution }: Findings, isRatio: boolean): Finding | undefined {
 	const { counts, meanWeight, eventShare, beta } = problem;
-	if (mu * counts.units * meanWeight < MIN_UNITS * pow(beta.length, 1.5)) return REASONS.small;
+	if (mu * counts.units * meanWeight < MIN_UNITS * pow(beta.length, 1.5))
+		return createFinding("study.withheld/few_records");
 	const hasEvents = mu * counts.units * meanWeight * eventShare >= MIN_EVENTS * beta.length;
 	return !isRatio || (hasEvents && solution.predictorError <= MAX_PREDICTOR_ERROR)
 		? undefined
-		: REASONS.imprecise;
+		: createFinding("study.withheld/few_events");
 }
 
 /** A term whose values the noise hides is left out of the fit in effect, which confounds the other coefficients. */
-function unadjusted({ problem, solution, locations }: Findings): string | undefined {
+function unadjusted({ problem, solution, locations }: Findings): Finding | undefined {
 	const lost = locations.findIndex(
 		({ isHidden }, term) => isHidden && !(solution.support.at(term - locations.length)! >= MIN_SUPPORT),
 	);
 	if (lost < 0) return undefined;
 	const { name } = problem.sample.design.terms.at(lost - locations.length)!;
-	return `The privacy noise hides how "${name}" varies within its public bounds, so the fit is not adjusted for it. Narrow its bounds in the schema, remove it, or use exact mode.`;
+	return createFinding("study.withheld/unadjusted", { term: name });
 }
 
 function reasonToWithhold({ problem, solution, locations }: Findings, index: number, isRatio: boolean) {
 	const size = solution.beta.length;
 	const error = Math.sqrt(solution.covariance[index * (size + 1)]!);
-	if (!(solution.support[index]! >= MIN_SUPPORT)) return REASONS.unsupported;
-	if (!(Math.abs(solution.correction[index]!) <= MAX_CORRECTION * error)) return REASONS.unconverged;
+	if (!(solution.support[index]! >= MIN_SUPPORT)) return createFinding("study.withheld/hidden_term");
+	if (!(Math.abs(solution.correction[index]!) <= MAX_CORRECTION * error))
+		return createFinding("study.withheld/not_converged");
 	const terms = problem.sample.design.terms.slice(problem.sample.design.terms.length - locations.length);
 	const term = index - (size - locations.length);
 	if (!isRatio || !terms[term]?.isIndicator) return undefined;
 	return error > MAX_RARE_ERROR && smallerShare(terms, locations, term) < RARE_SHARE
-		? REASONS.rare
+		? createFinding("study.withheld/rare_level")
 		: undefined;
 }
 
@@ -145,22 +133,11 @@ function smallerShare(terms: readonly DesignTerm[], locations: readonly Location
 	return Math.min(locations[term]!.center, reference);
 }
 
-function warningsOf({ sample, ridge }: Problem, coefficients: Fit["coefficients"]): readonly AnswerWarning[] {
-	const withheld = coefficients.filter((one) => one.withheld !== undefined).map(({ term }) => `"${term}"`);
-	const { warnings = [] } = warningsField([
-		withheld.length > 0 && {
-			code: "study.intervals_withheld",
-			message: `There is no interval for ${withheld.join(", ")}, and any estimates of them may be far off. ${REMEDY}`,
-		},
-		sample.hasPersons && {
-			code: "study.persons_weighted",
-			message: `A person with more than ${sample.rowsPerUnit} complete rows counts as ${sample.rowsPerUnit}, in the fit and in the counts. Standard errors are clustered by person.`,
-		},
-		ridge.some((factor) => factor > 0) && {
-			code: "study.private_ridge",
-			message:
-				"The ridge shrinks the estimates, and the intervals ignore that bias. It uses noisy standard deviations and a weighted likelihood, so it usually shrinks more than in exact mode.",
-		},
-	]);
-	return warnings;
+function warningsOf({ sample, ridge }: Problem, coefficients: Fit["coefficients"]): readonly Finding[] {
+	const terms = coefficients.filter((one) => one.withheld !== undefined).map(({ term }) => term);
+	return [
+		terms.length > 0 && createFinding("study.intervals_withheld", { terms }),
+		sample.hasPersons && createFinding("study.persons_weighted", { rowsPerPerson: sample.rowsPerUnit }),
+		ridge.some((factor) => factor > 0) && createFinding("study.private_ridge"),
+	].filter((warning) => warning !== false);
 }

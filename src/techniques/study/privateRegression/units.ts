@@ -1,8 +1,7 @@
-/** The units of privacy in a design's frame: their rows, their weights and their noisy counts. */
-import { AlthingError } from "../../../../crypto/error.ts";
 import type { NoisedSum } from "../contract/analysis.ts";
 import type { Behaviors } from "../contract/revisions.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import { clamp, type Meter, type Noised } from "./meter.ts";
 
@@ -88,11 +87,7 @@ export function* countUnits(
 	const bound = hasPersons ? Math.sqrt(3) : 1;
 	const { total, noise } = yield* meter.measure("counts", { length: 4, bound, local });
 	const units = hasPersons ? total[3]! : total[0]! + total[1]!;
-	if (!(units > MIN_UNITS_IN_NOISE * noise))
-		throw new AlthingError(
-			"study.too_few_records",
-			"The privacy noise hides even the number of complete records. Use exact mode, more records or a larger epsilon.",
-		);
+	if (!(units > MIN_UNITS_IN_NOISE * noise)) throw createRefusal("study.too_few_records/noise");
 	const records = Math.max(units, (total[0]! + total[1]!) * rowsPerUnit);
 	const edge = Math.min(noise * rowsPerUnit, records / 2);
 	const events = clamp(total[0]! * rowsPerUnit, edge, records - edge);

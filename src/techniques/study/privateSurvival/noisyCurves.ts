@@ -7,6 +7,7 @@ import { addOuterProduct, dot, packedLength, unpackUpper } from "../../../statis
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Estimate, HypothesisTest, SurvivalCurve, SurvivalPoint } from "../contract/answer.ts";
 import { CLEAR, shareInterval, shownCount, waldTest } from "../noisyCounts/estimates.ts";
+import { TEST_NAMES } from "../released/testNames.ts";
 import { type GroupCounts, numbersAtRisk } from "../survival/curves.ts";
 
 /** The curve before it is made monotone, with its variances. */
@@ -141,5 +142,5 @@ export function noisyLogRank(
 			);
 		}
 	}
-	return waldTest("log-rank test that includes the noise", excess, unpackUpper(covariance));
+	return waldTest(TEST_NAMES.noisyLogRank, excess, unpackUpper(covariance));
 }

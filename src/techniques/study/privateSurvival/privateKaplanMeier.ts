@@ -6,8 +6,10 @@ import { clamp } from "../../../statistics/clamp.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
+import type { Finding } from "../contract/finding.ts";
 import type { Prospect } from "../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { createFinding } from "../findings/shared.ts";
 import { CLEAR, shownIfClear } from "../noisyCounts/estimates.ts";
 import { type Summing, sumOfRows, weightedPersons } from "../noisyCounts/rowSums.ts";
 import { checkTimes, withTimes } from "../survival/chosenTimes.ts";
@@ -108,20 +110,16 @@ function warningsOf(
 	grid: TimeGrid,
 	noise: number,
 	hidden: readonly string[],
-): AnswerWarning[] {
-	const rule = dropsNegativeTimes
-		? " Records with a negative time are dropped."
-		: " Negative times count as 0.";
-	const negative = records.bounds[0] < 0 ? rule : "";
-	const noisy = {
-		code: "study.noisy_curves",
-		message: `Each interval's counts have noise with a standard deviation of about ${Math.ceil(noise)}, which the bands include. A curve ends at ${grid.timeOf(grid.cells - 1)}, or earlier where the noise hides the number at risk, and its median is interpolated.${negative}`,
-	};
-	const small = {
-		code: "study.small_groups",
-		message: `The noise hides these groups, so they have no curve and are in no test: ${hidden.join(", ")}. Use a larger step or epsilon, or fewer groups.`,
-	};
-	return hidden.length > 0 ? [noisy, small] : [noisy];
+): Finding[] {
+	const rule = dropsNegativeTimes ? "dropped" : "zero";
+	const noisy = createFinding("study.noisy_curves", {
+		noise: Math.ceil(noise),
+		end: grid.timeOf(grid.cells - 1),
+		negativeTimes: records.bounds[0] < 0 ? rule : "impossible",
+	});
+	return hidden.length > 0
+		? [noisy, createFinding("study.small_groups/curves", { groups: hidden })]
+		: [noisy];
 }
 
 function* steps(summing: Summing, plan: Plan): Steps<NoisedSum, KaplanMeier> {

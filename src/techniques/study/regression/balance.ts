@@ -1,14 +1,14 @@
 /** How well propensity weights balance the two treatment groups. */
 
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { log } from "../../../statistics/elementary.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Propensity } from "../contract/answer.ts";
+import type { Finding } from "../contract/finding.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createFinding, createRefusal } from "../findings/shared.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import type { Guarded } from "./guards.ts";
 import { preciseSum } from "./preciseSum.ts";
-import { disclosive } from "./smallCounts.ts";
 
 export const BALANCE_SUMS = 2;
 /** A propensity is extreme if its odds differ from the cohort's by more than this factor. */
@@ -51,9 +51,7 @@ export function* balanceOf(
 ): Steps<ExactSum, Pick<Propensity, "groups" | "balance" | "warnings">> {
 	const groups = yield* groupsOf(data, estimand, weightedOf);
 	if (groups.some(({ effectiveUnits }) => effectiveUnits < data.smallestCell - 1e-6))
-		throw disclosive(
-			`The weights leave a treatment group with an effective sample size below ${data.smallestCell}. Use \`estimand: overlap\`, or restrict the cohort to records that could have had either treatment.`,
-		);
+		throw createRefusal("study.disclosive/treatment_weights", { smallestCell: data.smallestCell });
 	const balance = yield* differences(data, estimand, groups, weightedOf);
 	const names = data.design.response.levels!;
 	return {
@@ -159,28 +157,22 @@ function groupMoments(
 	return sums;
 }
 
-function overlapWarning(groups: readonly Group[], records: number): AnswerWarning[] {
+function overlapWarning(groups: readonly Group[], records: number): Finding[] {
 	const extremeShare = (groups[0]!.extremes + groups[1]!.extremes) / records;
 	const effectiveShare = Math.min(...groups.map((group) => group.effectiveRecords / group.records));
 	if (extremeShare <= MAX_EXTREME_SHARE && effectiveShare >= MIN_EFFECTIVE_SHARE) return [];
-	const percent = (share: number) => `${Math.round(100 * share)}%`;
 	return [
-		{
-			code: "study.poor_overlap",
-			message: `The treatment groups overlap poorly: ${percent(extremeShare)} of the records have odds of treatment more than ${EXTREME_ODDS} times above or below the cohort's, and the weights reduce a group's effective size to ${percent(effectiveShare)}. Restrict the cohort, or prefer \`estimand: overlap\`.`,
-		},
+		createFinding("study.poor_overlap", {
+			extremePercent: Math.round(100 * extremeShare),
+			oddsFactor: EXTREME_ODDS,
+			effectivePercent: Math.round(100 * effectiveShare),
+		}),
 	];
 }
 
-function balanceWarning(balance: Propensity["balance"]): AnswerWarning[] {
-	const terms = balance
-		.filter(({ after }) => Math.abs(after) > MAX_DIFFERENCE)
-		.map(({ term }) => `"${term}"`);
-	if (terms.length === 0) return [];
-	return [
-		{
-			code: "study.imbalance",
-			message: `After weighting, the standardized difference of ${terms.join(", ")} exceeds ${MAX_DIFFERENCE}. Add interactions or nonlinear terms to the propensity model.`,
-		},
-	];
+function balanceWarning(balance: Propensity["balance"]): Finding[] {
+	const terms = balance.filter(({ after }) => Math.abs(after) > MAX_DIFFERENCE).map(({ term }) => term);
+	return terms.length === 0
+		? []
+		: [createFinding("study.imbalance", { terms, maxDifference: MAX_DIFFERENCE })];
 }

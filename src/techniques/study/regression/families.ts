@@ -19,11 +19,7 @@ export type Loss = (eta: number, y: number, into: Contribution, maxMean: number)
 export interface CountFamily {
 	readonly loss: Loss;
 	readonly ratio: "odds" | "rate";
-	/** Completes "the outcome must be". */
-	readonly support: string;
 	readonly largest: number;
-	/** What to do about outcomes that are not whole counts. */
-	readonly fractionRemedy: string;
 	link(mean: number): number;
 	variance(mean: number): number;
 	isWhole(y: number, weight: number): boolean;
@@ -51,9 +47,7 @@ export const logCountLoss: Loss = (eta, y, into) => {
 export const COUNT_FAMILIES: Readonly<Record<"binomial" | "poisson", CountFamily>> = {
 	binomial: {
 		ratio: "odds",
-		support: "between 0 and 1",
 		largest: 1,
-		fractionRemedy: "For proportions, give the number of trials as `weights`",
 		link: (mean) => log(mean / (1 - mean)),
 		variance: (mean) => mean * (1 - mean),
 		isWhole: (y, weight) => y === 0 || y === 1 || (isNearInteger(weight) && isNearInteger(y * weight)),
@@ -70,9 +64,7 @@ export const COUNT_FAMILIES: Readonly<Record<"binomial" | "poisson", CountFamily
 	},
 	poisson: {
 		ratio: "rate",
-		support: "0 or more",
 		largest: Number.POSITIVE_INFINITY,
-		fractionRemedy: "For rates, model the count with `offset: log(exposure)`",
 		link: log,
 		variance: (mean) => mean,
 		isWhole: (y) => isNearInteger(y),

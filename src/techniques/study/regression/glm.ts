@@ -1,11 +1,12 @@
 /** An exact GLM with its measures of fit, and what the keys of `glm` mean under the public schema. */
 
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { log } from "../../../statistics/elementary.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import { alongside, pastGuards } from "../contract/composition.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
+import { isRefusal } from "../findings/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import { parseFormula } from "../formula/parse.ts";
@@ -18,6 +19,7 @@ import { clusterGuardSums } from "./localGuards.ts";
 import { MAX_NEWTON_SUMS, MAX_START_SUMS, newtonLength } from "./newton.ts";
 import { notConverged } from "./noEstimate.ts";
 import { preciseSum } from "./preciseSum.ts";
+import { TermRefusal } from "./refusedTerm.ts";
 
 const MAX_NULL_SUMS = 3;
 /** The greatest relative rounding error of a null deviance that needs no further sum. */
@@ -40,7 +42,7 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 		maxLength: fitLength(design) + (sharesRounds ? newtonLength(1) : 0),
 		*steps(weights) {
 			const model = yield* guardGlm(spec, design, setting, weights);
-			const fitting = pastGuards(advisingStrata(fitModel(model, spec, setting, weights), setting));
+			const fitting = pastGuards(advisingStrata(fitModel(model, spec, setting, weights)));
 			const [fitted, nullSums] = yield* fitWithNull(fitting, model, {
 				hasRowWeights: weights !== undefined,
 				sharesRounds,
@@ -66,22 +68,14 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 }
 
 /** An organization without events has no finite intercept, which only `strata(site())` can do without. */
-function* advisingStrata(
-	steps: Steps<ExactSum, FittedGlm>,
-	{ behaviors }: StudySetting,
-): Steps<ExactSum, FittedGlm> {
+function* advisingStrata(steps: Steps<ExactSum, FittedGlm>): Steps<ExactSum, FittedGlm> {
 	try {
 		return yield* steps;
 	} catch (error) {
-		if (!behaviors.advisesNewerKeys || !hasCode(error, "study.separation")) throw error;
-		if (!(error.facts.terms as string[]).some((term) => term.startsWith("site()"))) throw error;
-		if (behaviors.advisesAlternatives)
-			throw new AlthingError(error.code, `${error.message} An organization may have no events.`, {
-				...error.facts,
-				refusedTerm: "site",
-			});
-		const message = `${error.message} If an organization has no events, write strata(site()) instead of site().`;
-		throw new AlthingError("study.separation", message, error.facts);
+		if (!isRefusal(error, "study.separation")) throw error;
+		const terms = error.facts.terms as readonly string[];
+		if (!terms.some((term) => term.startsWith("site()"))) throw error;
+		throw new TermRefusal("site", createRefusal("study.separation/sites", { terms }));
 	}
 }
 

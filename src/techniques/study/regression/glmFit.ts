@@ -1,11 +1,11 @@
 /** An exact GLM from its guards to its table of coefficients. */
 
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { identity, multiply, multiplyVector, transpose } from "../../../statistics/matrices.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { Fit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { createFinding, createRefusal } from "../findings/shared.ts";
+import { isRefusal } from "../findings/table.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import { COUNT_FAMILIES, type CountFamily } from "./families.ts";
 import { type GlmModel, glmModel, lossSize, solve } from "./glmModel.ts";
@@ -14,7 +14,6 @@ import type { GlmSpec } from "./keys.ts";
 import { guardErrorClusters, outcomeRange } from "./localGuards.ts";
 import { MAX_NEWTON_SUMS, MAX_START_SUMS, newtonLength, type Solution, whitenedPenalty } from "./newton.ts";
 import { MAX_ROBUST_SUMS, robustCovariance } from "./robustErrors.ts";
-import { disclosive } from "./smallCounts.ts";
 import { waldTable } from "./wald.ts";
 
 export const MAX_FIT_SUMS = MAX_GUARD_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + MAX_ROBUST_SUMS;
@@ -62,23 +61,20 @@ export function* guardGlm(
 	const extra = { length: 2, local: (frame: Frame) => unfitOutcomes(frame, family, weights !== undefined) };
 	try {
 		const data = yield* guard({ design, setting, weights, extra });
-		refuseOutcome(data, spec, family, errorsOf(spec, design, setting, weights).isRobust);
+		refuseOutcome(data, spec, errorsOf(spec, design, setting, weights).isRobust);
 		const range = spec.hasStrata ? outcomeRange(family) : undefined;
 		return glmModel(yield* guardErrorClusters(data, { design, setting, weights }, range), family, spec.ridge);
 	} catch (error) {
 		const { name } = design.response;
-		if (
-			!setting.behaviors.advisesNewerKeys ||
-			!hasCode(error, "study.disclosive") ||
-			error.facts.subject !== name ||
-			error.facts.isFarOutside
-		)
-			throw error;
+		if (!isRefusal(error, "study.disclosive") || error.facts.subject !== name) throw error;
+		const { variant } = error.finding.facts;
+		if (variant === "far_values") throw error;
 		// The usual advice is to leave the column out.
-		throw disclosive(
-			`The outcome "${name}" has the same value for all but fewer than ${setting.smallestCell} records or persons, so the sums would reveal them. Widen the cohort, or define a more balanced outcome. For a time to an event, use a cox analysis.`,
-			name,
-		);
+		throw createRefusal("study.disclosive/rare_outcome", {
+			subject: name,
+			smallestCell: setting.smallestCell,
+			guard: variant!,
+		});
 	}
 }
 
@@ -110,15 +106,15 @@ export function* fitModel(
 	const usualDegrees = family ? undefined : errors === "clustered" ? data.units - 1 : residualDegrees;
 	const degreesOfFreedom = errorClusters ? errorClusters.clusters - 1 : usualDegrees;
 	const terms = data.design.terms.map(({ name }) => name);
-	const withheld = isPerfect ? terms.map(() => "The model fits the outcome perfectly.") : undefined;
+	const withheld = isPerfect ? terms.map(() => createFinding("study.withheld/perfect_fit")) : undefined;
 	const diagonal = terms.map((_, j) => j * terms.length + j);
 	const shifts = diagonal.map((at) => solution.error * Math.sqrt(inverse[at]! / covariance[at]!));
 	const isImprecise = !isPerfect && Math.max(error, ...shifts) > PRECISION;
 	const warnings = [
-		isImprecise && IMPRECISE,
-		(spec.ridge ?? 0) > 0 && RIDGE,
-		needsRobust && !isRobust && MODEL_ERRORS,
-		weights !== undefined && KNOWN_WEIGHTS,
+		isImprecise && createFinding("study.imprecise"),
+		(spec.ridge ?? 0) > 0 && createFinding("study.ridge"),
+		needsRobust && !isRobust && createFinding("study.model_errors/glm"),
+		weights !== undefined && createFinding("study.known_weights"),
 	];
 	const fit: Fit = {
 		formula: data.design.formula,
@@ -158,27 +154,17 @@ function unfitOutcomes({ rows, y, weight }: Frame, family: CountFamily | undefin
 	return [outside, fractional];
 }
 
-function refuseOutcome(
-	data: Guarded,
-	spec: FitSpec,
-	family: CountFamily | undefined,
-	isRobust: boolean,
-): void {
-	const refusal = (problem: string) =>
-		new AlthingError("study.outcome", `The outcome "${data.design.response.name}" ${problem}.`);
+function refuseOutcome(data: Guarded, spec: FitSpec, isRobust: boolean): void {
+	const outcome = data.design.response.name;
 	const [outside, fractional] = data.extra;
-	if (family && outside! > 0)
-		throw refusal(
-			`must be ${family.support} in the ${spec.family} family. Recode it, or choose another family`,
-		);
-	// With robust errors, the estimates need only the model of the mean to be right.
-	if (family && fractional! > 0 && !isRobust)
-		throw refusal(
-			`has fractional values, which the ${spec.family} family cannot have. ${family.fractionRemedy}, or set \`errors: robust\` for a quasi-likelihood fit`,
-		);
+	if (spec.family !== "gaussian") {
+		if (outside! > 0) throw createRefusal("study.outcome/out_of_range", { outcome, family: spec.family });
+		// With robust errors, the estimates need only the model of the mean to be right.
+		if (fractional! > 0 && !isRobust)
+			throw createRefusal("study.outcome/fractional", { outcome, family: spec.family });
+	}
 	const isRate = spec.family === "poisson" && data.response.mean > 0 && data.offset.spread > 0;
-	if (data.response.spread === 0 && !isRate)
-		throw refusal("has the same value in every complete record. Check the cohort and the formula");
+	if (data.response.spread === 0 && !isRate) throw createRefusal("study.outcome/constant", { outcome });
 }
 
 /** Returns the matrix that maps the coefficients of centered columns to those of the columns themselves. */
@@ -193,26 +179,3 @@ function effectiveParameters({ penalty }: GlmModel, { basis }: Solution): number
 	const shrinkage = whitenedPenalty(penalty, basis);
 	return penalty.reduce((sum, _, j) => sum + 1 - shrinkage[j * penalty.length + j]!, 0);
 }
-
-const IMPRECISE: AnswerWarning = {
-	code: "study.imprecise",
-	message:
-		"Rounding may have moved the estimates or their standard errors by more than 1e-5 standard errors. The fit is almost perfect, or the weights or outcomes are extreme.",
-};
-
-const RIDGE: AnswerWarning = {
-	code: "study.ridge",
-	message:
-		"Ridge shrinks the estimates toward 0, so the intervals and p-values do not have their usual coverage. Model errors describe the posterior under a normal prior, and robust errors the scatter of the shrunken estimates.",
-};
-
-const MODEL_ERRORS: AnswerWarning = {
-	code: "study.model_errors",
-	message:
-		"Model errors treat the records as independent and the weights as precisions, which is wrong for a person's repeated records and for propensity weights. Use `errors: robust`.",
-};
-
-const KNOWN_WEIGHTS: AnswerWarning = {
-	code: "study.known_weights",
-	message: "The standard errors treat the propensity weights as known, although they were estimated.",
-};

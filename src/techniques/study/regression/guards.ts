@@ -4,24 +4,23 @@
  */
 
 import { hasCode } from "../../../../crypto/error.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
+import type { Finding } from "../contract/finding.ts";
 import type { ClusterCount } from "../contract/fits.ts";
 import type { Behaviors } from "../contract/revisions.ts";
 import { type Scans, scansOf, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { createFinding, createRefusal } from "../findings/shared.ts";
 import { findColumn, formsGroups } from "../formula/columns.ts";
-import { NO_FAULTS, OUTSIDE_ADVICE } from "../formula/followUp.ts";
+import { NO_FAULTS } from "../formula/followUp.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import type { Moments } from "./moments.ts";
-import { refuseTerm } from "./refusedTerm.ts";
+import { TermRefusal } from "./refusedTerm.ts";
 import {
-	disclosive,
 	factorPartitions,
 	isSmall,
 	nonzeroPartition,
 	type Partition,
-	rareLevelsReason,
 	refuseFewUnits,
 	refuseManyParameters,
 	unitsByPart,
@@ -66,7 +65,7 @@ export interface Guarded extends Pool {
 	readonly response: Moments;
 	readonly offset: Moments;
 	readonly weight: Moments;
-	readonly warnings: readonly AnswerWarning[];
+	readonly warnings: readonly Finding[];
 }
 
 const ZERO: Moments = { mean: 0, spread: 0 };
@@ -180,20 +179,14 @@ function* count(options: GuardOptions) {
 	};
 }
 
-/** @param units for each partition, the units in each part. Those of the design's factors come first. */
+/** @param units for each partition, the units in each part */
 function refuseSmallParts(
-	{ design, setting: { smallestCell, behaviors } }: GuardOptions,
+	{ setting: { smallestCell } }: GuardOptions,
 	partitions: readonly Partition[],
 	units: readonly Float64Array[],
 ): void {
 	const failed = units.findIndex((parts) => parts.some((count) => isSmall(count, smallestCell)));
-	if (failed < 0) return;
-
-	const { subject, reason } = partitions[failed]!;
-	const factor = design.factors[failed];
-	if (behaviors.advisesNewerKeys && factor)
-		throw disclosive(rareLevelsReason(factor, units[failed]!, smallestCell), subject);
-	throw disclosive(reason(smallestCell), subject);
+	if (failed >= 0) throw partitions[failed]!.refuse(smallestCell, units[failed]!);
 }
 
 /** Each organization applies the rules to its own records. The sum reveals only how many failed, and on which column. */
@@ -223,18 +216,12 @@ export function* guardEachOrganization(options: GuardOptions): Steps<ExactSum, v
 	};
 	const first = failures.findIndex((organizations) => organizations > 0);
 	if (first < 0) return;
-	const fault =
-		first === 0
-			? "has too few records or persons for this model"
-			: `has a level or value of "${subjects[first - 1]}" that singles out fewer than ${options.setting.smallestCell} records or persons`;
-	const reason = `With site(), each organization's own totals are revealed, and an organization ${fault}.`;
-	if (options.setting.behaviors.advisesAlternatives) throw refuseTerm("site", reason);
-
-	const advice =
-		options.setting.behaviors.advisesNewerKeys && options.design.time === undefined
-			? "In a glm, write strata(site()) instead, which adjusts for organizations without reporting their intercepts. Otherwise, remove"
-			: "Remove";
-	throw disclosive(`${reason} ${advice} site(), or simplify the model.`);
+	const refusal = createRefusal("study.disclosive/site_term", {
+		term: subjects[first - 1],
+		smallestCell: options.setting.smallestCell,
+		isSurvival: options.design.time !== undefined,
+	});
+	throw new TermRefusal("site", refusal);
 }
 
 function variablesOf({ design, weights, guardsResponse = design.time === undefined }: GuardOptions) {
@@ -260,29 +247,17 @@ function listOf({ terms, response, offset, weight }: ReturnType<typeof variables
 }
 
 /** Returns a warning for each column that has values outside the schema. */
-export function outsideWarnings(columns: readonly string[], setting: StudySetting): AnswerWarning[] {
-	return columns.map((column) => ({
-		code: "study.outside_bounds",
-		message: describeOutside(column, setting),
-	}));
+export function outsideWarnings(columns: readonly string[], setting: StudySetting): Finding[] {
+	return columns.map((column) => reportOutside(column, setting));
 }
 
-function describeOutside(name: string, setting: StudySetting): string {
-	const { advisesAlternatives, keepsOutsideValues } = setting.behaviors;
-	const advice = advisesAlternatives
-		? "If they are codes for a missing value, such as -99, list them under `missingValues`. If they are real values, widen the schema."
-		: "Widen the schema to use them as they are.";
-	if (!keepsOutsideValues)
-		return `Some values of "${name}" are outside the schema. Numbers were clamped to their bounds, and unlisted categories count as missing. ${advice}`;
+function reportOutside(name: string, setting: StudySetting): Finding {
+	if (!setting.behaviors.keepsOutsideValues)
+		return createFinding("study.outside_bounds/clamped", { column: name });
 
 	const column = findColumn(setting, name);
 	if (column === undefined || !("bounds" in column))
-		return `Some values of "${name}" are not among those that the schema lists, and count as missing. ${advice}`;
-	if (column.listed !== undefined)
-		return `Some values of "${name}" are outside its bounds or its \`levels\`. Where the column forms groups, a value that is not listed under \`levels\` counts as missing. Elsewhere it was used as recorded.`;
-
-	const asGroups = formsGroups(column)
-		? " Where the column forms groups or marks an event, they count as missing instead, unless the job lists them under `levels`."
-		: "";
-	return `Some values of "${name}" are outside its bounds, and were used as recorded. ${OUTSIDE_ADVICE}${asGroups}`;
+		return createFinding("study.outside_bounds/category", { column: name });
+	if (column.listed !== undefined) return createFinding("study.outside_bounds/listed", { column: name });
+	return createFinding("study.outside_bounds/number", { column: name, formsGroups: formsGroups(column) });
 }

@@ -1,16 +1,16 @@
 /** The guards of `cluster()`, and of intercepts and strata for a column of clusters. See ../mixed/README.md. */
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "../../../../crypto/error.ts";
 import { MAX_CLUSTERS } from "../../../data/features/clusterColumns.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { packedLength } from "../../../statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { ClusterCount } from "../contract/fits.ts";
 import { type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
+import { createFinding, createRefusal } from "../findings/shared.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import type { CountFamily } from "./families.ts";
 import { type Guarded, type GuardOptions, guardEachOrganization } from "./guards.ts";
 import { type ClusterRole, indexClusters, sumByCluster } from "./localClusters.ts";
-import { refuseTerm } from "./refusedTerm.ts";
+import { TermRefusal } from "./refusedTerm.ts";
 import { isSmall, refuseManyParameters, unitsByPart } from "./smallCounts.ts";
 
 /** Among fewer clusters, none may be small. */
@@ -45,43 +45,36 @@ export function* guardErrorClusters(
 		selects: ({ units, hasScore }) => hasScore && units < smallestCell,
 		range,
 	});
-	const counted = scored < clusters ? "clusters that add to the fit" : "clusters";
+	const onlyScored = scored < clusters;
 	if (scored < 2)
-		throw refuseTerm(
+		throw new TermRefusal(
 			"errors",
-			`cluster(${column}) needs two ${scored < clusters ? counted : "clusters with complete records"}.`,
-			"study.too_few_records",
+			createRefusal("study.too_few_records/error_clusters", { column, onlyScored }),
 		);
 
-	const many = clustersThatHideScores(data);
-	if (scored < many) {
-		const reason = `With fewer than ${many} ${counted}, cluster(${column}) can reveal each one's own totals, and`;
+	const minClusters = clustersThatHideScores(data);
+	if (scored < minClusters) {
+		const facts = { column, minClusters, onlyScored };
 		if (selected > 0)
-			throw refuseTerm("errors", `${reason} one has fewer than ${smallestCell} complete records or persons.`);
+			throw new TermRefusal(
+				"errors",
+				createRefusal("study.disclosive/errors_small_cluster", { ...facts, smallestCell }),
+			);
 		try {
 			yield* guardEachOrganization(options);
 		} catch (error) {
 			if (!hasCode(error, "study.disclosive")) throw error;
-			throw refuseTerm(
-				"errors",
-				`${reason} an organization has too few records or persons, in all or with some level or value.`,
-			);
+			throw new TermRefusal("errors", createRefusal("study.disclosive/errors_small_site", facts));
 		}
 	}
 
-	const warnings = scored < RELIABLE_CLUSTERS ? [fewClusters(`${scored} ${counted}`)] : [];
+	const few = { clusters: scored, onlyScored, minClusters: RELIABLE_CLUSTERS };
+	const warnings = scored < RELIABLE_CLUSTERS ? [createFinding("study.few_clusters/errors", few)] : [];
 	return { ...data, errorClusters: { column, clusters }, warnings: [...data.warnings, ...warnings] };
 }
 
 function clustersThatHideScores({ terms }: Guarded): number {
 	return Math.max(MANY_CLUSTERS, terms.length + 2);
-}
-
-function fewClusters(clusters: string): AnswerWarning {
-	return {
-		code: "study.few_clusters",
-		message: `With ${clusters}, fewer than ${RELIABLE_CLUSTERS}, clustered errors tend to be too small, especially if the clusters differ in size.`,
-	};
 }
 
 /**
@@ -97,21 +90,19 @@ export function* guardRandomClusters(data: Guarded): Steps<ExactSum, number> {
 		countsSites: true,
 	});
 
-	const term = `(1 | ${design.grouping})`;
-	const few = `fewer than ${smallestCell} complete records or persons`;
-	const refused = clusters < clustersThatHideScores(data) ? "random" : "manyRandom";
-	const refuse = (fault: string) =>
-		refuseTerm(refused, `${term} can reveal a cluster's own totals, and ${fault}.`);
-	if (smallSites > 0) throw refuse(`an organization has ${few}`);
-	if (selected > 0 && clusters < MANY_CLUSTERS) throw refuse(`one of only ${clusters} clusters has ${few}`);
-	if (isSmall(selected, smallestCell)) throw refuse(`the small clusters together have ${few}`);
+	const facts = { column: design.grouping!, smallestCell };
+	const term = clusters < clustersThatHideScores(data) ? "random" : "manyRandom";
+	if (smallSites > 0) throw new TermRefusal(term, createRefusal("study.disclosive/random_small_site", facts));
+	if (selected > 0 && clusters < MANY_CLUSTERS)
+		throw new TermRefusal(
+			term,
+			createRefusal("study.disclosive/random_small_cluster", { ...facts, clusters }),
+		);
+	if (isSmall(selected, smallestCell))
+		throw new TermRefusal(term, createRefusal("study.disclosive/random_small_clusters", facts));
 	// The sums within clusters cover only the records beyond each one's first.
 	if (clusters >= 2 && data.records - clusters >= smallestCell) return clusters;
-	throw refuseTerm(
-		"grouping",
-		`${term} needs two clusters, and at least ${smallestCell} more complete records than clusters.`,
-		"study.too_few_records",
-	);
+	throw new TermRefusal("grouping", createRefusal("study.too_few_records/random_clusters", facts));
 }
 
 /**
@@ -124,9 +115,9 @@ export function* guardClusterStrata(data: Guarded, range: Range): Steps<ExactSum
 	const selects = ({ hasScore }: OwnCluster) => hasScore;
 	const { clusters, selected } = yield* countClusters(data, "grouping", { selects, range });
 	if (selected < data.smallestCell)
-		throw refuseTerm(
+		throw new TermRefusal(
 			"grouping",
-			`strata(${column}) compares outcomes within clusters, and fewer than ${data.smallestCell} records or persons are in a cluster that allows it.`,
+			createRefusal("study.disclosive/cluster_strata", { column, smallestCell: data.smallestCell }),
 		);
 
 	refuseManyParameters(data.terms.length, selected);
@@ -167,11 +158,11 @@ function* countClusters(data: Guarded, role: ClusterRole, counting: Counting) {
 
 	const [overfull = 0, clusters = 0, selected = 0, smallSites = 0, scored = 0] = totals;
 	if (overfull === 0) return { clusters, selected, smallSites, scored };
-	throw new AlthingError(
-		"study.too_many_clusters",
-		`An organization has more than ${limit} clusters in "${data.design[role]}", the limit for this model. Use larger clusters${limit < MAX_CLUSTERS ? " or fewer terms" : ""}. For persons, set the schema's key \`person\`.`,
-		{ limit },
-	);
+	throw createRefusal("study.too_many_clusters", {
+		column: data.design[role]!,
+		limit,
+		dependsOnTerms: limit < MAX_CLUSTERS,
+	});
 }
 
 function* countOwnClusters(

@@ -1,5 +1,4 @@
-/** The refusal of one term of a formula, to which ../mixed/nearest.ts adds the nearest model that is allowed. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { StudyRefusal } from "../findings/table.ts";
 
 /**
  * `site()`, `cluster()`, random intercepts that strata can replace, so many that `cluster()` can too, or a grouping that
@@ -7,10 +6,12 @@ import { AlthingError } from "../../../../crypto/error.ts";
  */
 export type RefusedTerm = "site" | "errors" | "random" | "manyRandom" | "grouping";
 
-export function refuseTerm(
-	refusedTerm: RefusedTerm,
-	reason: string,
-	code: AlthingError["code"] = "study.disclosive",
-): AlthingError {
-	return new AlthingError(code, reason, { refusedTerm });
+/** Only the advice that follows from `term` is stored, because the term itself can show how many clusters there are. */
+export class TermRefusal extends StudyRefusal {
+	readonly term: RefusedTerm;
+
+	constructor(term: RefusedTerm, { finding, message }: StudyRefusal) {
+		super(finding, message);
+		this.term = term;
+	}
 }

@@ -1,6 +1,5 @@
-/** The disclosure rules on counts: DataSHIELD's (dsBase 6.3), with the study's smallest cell. With persons, they count persons. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { listText } from "../../../jobs/results/methods.ts";
+import { createRefusal } from "../findings/shared.ts";
+import type { StudyRefusal } from "../findings/table.ts";
 import type { Bounds, Design, DesignFactor, Frame } from "../formula/types.ts";
 
 const MAX_PARAMETERS_PER_100_UNITS = 33;
@@ -18,8 +17,8 @@ export interface Variable {
 export interface Partition {
 	readonly subject: string;
 	readonly parts: number;
-	/** What is wrong if a part is small, and what to do. */
-	reason(smallestCell: number): string;
+	/** Returns the refusal for a partition with a small part, given the units in each part. */
+	refuse(smallestCell: number, units: Float64Array): StudyRefusal;
 	/** Returns -1 for a row that is in no part. */
 	partOf(frame: Frame, row: number): number;
 }
@@ -31,11 +30,6 @@ export function isSmall(count: number, smallestCell: number): boolean {
 /** Returns the fewest units that several cells can have together. A person may be in all of them. */
 export function unitsTogether(cells: readonly number[], hasPersons: boolean): number {
 	return cells.reduce((all, units) => (hasPersons ? Math.max(all, units) : all + units), 0);
-}
-
-/** @param subject the term or column at fault */
-export function disclosive(reason: string, subject?: string): AlthingError {
-	return new AlthingError("study.disclosive", reason, subject === undefined ? {} : { subject });
 }
 
 /** Returns the number of units that have a row in each part. */
@@ -63,13 +57,13 @@ export function factorPartitions({ factors, terms }: Design): Partition[] {
 	const sets = [...factors.map((_, f) => [f]), ...new Map(crossed.map((set) => [set.join(), set])).values()];
 	return sets.map((set) => {
 		const subject = set.map((f) => factors[f]!.name).join(":");
-		const [part, remedy] =
-			set.length === 1 ? ["level", "remove the term"] : ["combination of levels", "remove the interaction"];
 		return {
 			subject,
 			parts: set.reduce((cells, f) => cells * factors[f]!.levels.length, 1),
-			reason: (smallestCell) =>
-				`A ${part} of "${subject}" has fewer than ${smallestCell} records or persons. Merge levels, exclude the rare ones with \`where\`, or ${remedy}.`,
+			refuse: (smallestCell, units) =>
+				set.length === 1
+					? refuseRareLevels(factors[set[0]!]!, units, smallestCell)
+					: createRefusal("study.disclosive/rare_combination", { subject, smallestCell }),
 			partOf: (frame, row) =>
 				set.reduce((cell, f) => cell * factors[f]!.levels.length + frame.levels[f]![row]!, 0),
 		};
@@ -77,20 +71,18 @@ export function factorPartitions({ factors, terms }: Design): Partition[] {
 }
 
 /** Names the rare levels of a factor, whose counts the participants have seen. */
-export function rareLevelsReason(
+function refuseRareLevels(
 	{ name, levels }: DesignFactor,
 	units: Float64Array,
 	smallestCell: number,
-): string {
-	const rare = levels.filter((_, level) => isSmall(units[level]!, smallestCell)).map((level) => `"${level}"`);
-	const listed = listText(
-		rare.length > MAX_NAMED_LEVELS ? [...rare.slice(0, MAX_NAMED_LEVELS), "others"] : rare,
-	);
-	const [subject, them] =
-		rare.length === 1
-			? [`The level ${listed} of "${name}" has`, "it"]
-			: [`The levels ${listed} of "${name}" each have`, "them"];
-	return `${subject} fewer than ${smallestCell} records or persons. Exclude ${them} with \`where\`, or merge levels in a derived column or with a comparison, as in I(grade >= 2).`;
+): StudyRefusal {
+	const rare = levels.filter((_, level) => isSmall(units[level]!, smallestCell));
+	return createRefusal("study.disclosive/rare_levels", {
+		subject: name,
+		smallestCell,
+		levels: rare.slice(0, MAX_NAMED_LEVELS),
+		hasMore: rare.length > MAX_NAMED_LEVELS,
+	});
 }
 
 /** Its first part holds the rows in which the variable is not 0. An indicator's second part holds the others. */
@@ -98,25 +90,17 @@ export function nonzeroPartition({ name, isIndicator, at }: Variable): Partition
 	return {
 		subject: name,
 		parts: isIndicator ? 2 : 1,
-		reason: (smallestCell) => rareValueReason(name, smallestCell),
+		refuse: (smallestCell) => createRefusal("study.disclosive/rare_value", { subject: name, smallestCell }),
 		partOf: (frame, row) => (at(frame, row) !== 0 ? 0 : isIndicator ? 1 : -1),
 	};
 }
 
-export function rareValueReason(name: string, smallestCell: number): string {
-	return `"${name}" has the same value for all but fewer than ${smallestCell} records or persons, so the sums would reveal them. Leave it out, or widen the cohort.`;
-}
-
 export function refuseFewUnits(units: number, smallestCell: number): void {
 	if (units >= smallestCell) return;
-	throw disclosive(
-		`Fewer than ${smallestCell} records or persons have a value in every column of the model. Widen the cohort, or remove columns with many missing values.`,
-	);
+	throw createRefusal("study.disclosive/few_units", { smallestCell });
 }
 
 export function refuseManyParameters(parameters: number, units: number): void {
 	if (100 * parameters <= MAX_PARAMETERS_PER_100_UNITS * units) return;
-	throw disclosive(
-		`The model has more than ${MAX_PARAMETERS_PER_100_UNITS / 100} parameters per record or person, so its sums could reveal them. Remove terms, or widen the cohort.`,
-	);
+	throw createRefusal("study.disclosive/many_parameters", { maxPerUnit: MAX_PARAMETERS_PER_100_UNITS / 100 });
 }

@@ -1,14 +1,14 @@
 /** The disclosure rules that need a variable's mean: numbers with only two values, and concentrated weights. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Behaviors } from "../contract/revisions.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
-import { describeFarValues, isBeyondBounds } from "./farValues.ts";
+import { isBeyondBounds } from "./farValues.ts";
 import { type Moments, momentsOf } from "./moments.ts";
 import { preciseSum } from "./preciseSum.ts";
-import { disclosive, isSmall, rareValueReason, unitsByPart, type Variable } from "./smallCounts.ts";
+import { isSmall, unitsByPart, type Variable } from "./smallCounts.ts";
 
 /** A term such as `exp(x)` can have bounds that are far wider than its values. */
 const MAX_MOMENT_SUMS = 8;
@@ -37,17 +37,14 @@ export function* measure(variables: readonly Variable[], pool: Pool): Steps<Exac
 	const moments = yield* momentsOf(samples, pool.organizations, MAX_MOMENT_SUMS);
 	return moments.map(({ mean, spread, isFinal }, j) => {
 		if (isFinal) return { ...variables[j]!, mean, spread };
-		throw new AlthingError(
-			"study.underflow",
-			`The values of "${variables[j]!.name}" are too small for their bounds. Rescale them, or narrow the bounds.`,
-		);
+		throw createRefusal("study.underflow/values", { column: variables[j]!.name });
 	});
 }
 
 /**
  * Refuses a number that has two values, of which one is rare. It counts the units on each side of the mean. If one side
  * is small, a second sum shows whether all of the variance lies between the sides. A few values far outside the
- * bounds have the same effect, and their error has the fact `isFarOutside`.
+ * bounds have the same effect, and have a finding of their own.
  */
 export function* refuseRareValues(
 	variables: readonly Measured[],
@@ -81,11 +78,8 @@ export function* refuseRareValues(
 
 		const sideMeans = [above, above - pool.records].map((rows) => mean + (spread * total[2 * j + 1]!) / rows);
 		if (keepsOutsideValues && sideMeans.some((value) => isBeyondBounds(value, bounds, 1)))
-			throw new AlthingError("study.disclosive", describeFarValues(name, pool.smallestCell), {
-				subject: name,
-				isFarOutside: true,
-			});
-		throw disclosive(rareValueReason(name, pool.smallestCell), name);
+			throw createRefusal("study.disclosive/far_values", { subject: name, smallestCell: pool.smallestCell });
+		throw createRefusal("study.disclosive/rare_value", { subject: name, smallestCell: pool.smallestCell });
 	}
 }
 
@@ -115,8 +109,5 @@ export function* refuseConcentratedWeights({ name, mean }: Measured, pool: Pool)
 	};
 	const { total } = yield* preciseSum({ name: "weights", length: 1, span: 2, local }, pool.organizations);
 	if (total[0]! * pool.smallestCell <= 1 + 1e-9) return;
-	throw disclosive(
-		`The weights put nearly all of their mass on a few records or persons: the effective sample size is below ${pool.smallestCell}. Cap the weights, or for a propensity model use \`estimand: overlap\`.`,
-		name,
-	);
+	throw createRefusal("study.disclosive/weights", { subject: name, smallestCell: pool.smallestCell });
 }

@@ -3,6 +3,8 @@
 import { studentQuantile, studentTail } from "../../../statistics/distributions.ts";
 import { exp } from "../../../statistics/elementary.ts";
 import type { Coefficient, Fit } from "../contract/answer.ts";
+import type { Remark } from "../contract/finding.ts";
+import { createFinding } from "../findings/shared.ts";
 
 export interface WaldOptions {
 	/** Uses Student's t instead of the normal distribution. */
@@ -10,7 +12,7 @@ export interface WaldOptions {
 	/** Adds the exponential of each estimate and interval. */
 	readonly hasRatio?: boolean;
 	/** For each term, why it gets no interval. Its row and column of the covariance become null. */
-	readonly withheld?: readonly (string | undefined)[] | undefined;
+	readonly withheld?: readonly (Remark | undefined)[] | undefined;
 }
 
 /** @param covariance shape [terms, terms] */
@@ -22,7 +24,7 @@ export function waldTable(
 ): Pick<Fit, "coefficients" | "covariance"> {
 	const entry = (i: number, j: number) => covariance[i * terms.length + j]!;
 	const reasons = terms.map(
-		(_, j) => withheld[j] ?? (entry(j, j) > 0 ? undefined : "Its variance is estimated as zero."),
+		(_, j) => withheld[j] ?? (entry(j, j) > 0 ? undefined : createFinding("study.withheld/zero_variance")),
 	);
 	const quantile = studentQuantile(0.975, degreesOfFreedom);
 	const coefficients = terms.map((term, j): Coefficient => {

@@ -7,12 +7,13 @@ import {
 	type ResultSection,
 	type ResultView,
 } from "../../../jobs/results/presentation.ts";
-import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
 import { studyDisclosure } from "../disclosure.ts";
+import { describeFinding } from "../findings/shared.ts";
 import { analysesText } from "../held/studyPart.ts";
 import { kindOf } from "../job/analyses.ts";
 import { analysisText, analysisTitle } from "../job/analysisText.ts";
+import { listGeneralWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, countsText } from "../presentation/context.ts";
 import { flowTables, repeatedFlows, selectionSentences, selectionText } from "../presentation/flowSection.ts";
@@ -21,9 +22,9 @@ import { sizeNotes } from "../presentation/sizes.ts";
 import { namedTerm } from "../presentation/termRows.ts";
 import { termNotes, termTables } from "../presentation/termSection.ts";
 import { contextsOf, inOrderOfNames } from "./contexts.ts";
-import { addDiagnoses } from "./diagnoses.ts";
 import { studyMethods } from "./methods.ts";
-import { shownFields, withoutSize } from "./shownCounts.ts";
+import { showStudyAnswer } from "./shownAnswer.ts";
+import { listShownWarnings, shownFields, withoutSize } from "./shownCounts.ts";
 
 const NOISY = "All values include privacy noise, so counts may not add up.";
 
@@ -42,7 +43,7 @@ export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presen
 				value: levels.join(", "),
 			})),
 		],
-		result: answer && readable(resultOf(job, addDiagnoses(job, answer), outcome), outcome),
+		result: answer && readable(resultOf(job, showStudyAnswer(job, answer), outcome), outcome),
 		...(contributors.length > 0 && { fewestContributors: Math.min(...contributors) }),
 	};
 }
@@ -60,7 +61,7 @@ function resultOf(job: ResolvedStudyJob, answer: StudyAnswer, outcome: JobOutcom
 	const repeated = repeatedFlows(answer.analyses, contexts);
 	return {
 		// The warnings of an analysis are in its section.
-		warnings: answer.warnings?.filter(({ message }) => !message.startsWith("analyses[")),
+		warnings: answer.warnings && listGeneralWarnings(answer),
 		sections: answer.analyses.map((one, at) => {
 			const context = contexts[at]!;
 			const shown = withoutSize(inOrderOfNames(one, context), context);
@@ -95,7 +96,8 @@ function sectionOf(
 	sameFlowAt: number | undefined,
 ): ResultSection {
 	if ("refused" in answer) {
-		const { code, reason } = answer.refused;
+		const { code } = answer.refused;
+		const reason = describeFinding(answer.refused);
 		const warnings = [{ code, message: code === HELD ? reason : `This analysis was refused: ${reason}` }];
 		return { title, warnings, summary: [`Requested: ${analysisText(context.spec)}.`], tables: [], notes: [] };
 	}
@@ -104,7 +106,7 @@ function sectionOf(
 	return {
 		title,
 		warnings: [
-			...withoutSmallCounts(answer, context.setting),
+			...listShownWarnings(answer, context.setting),
 			...storedImputationWarnings(answer),
 			...(presentation.sectionWarnings?.(answer, context) ?? []),
 		],

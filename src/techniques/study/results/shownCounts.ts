@@ -1,9 +1,18 @@
-/** An analysis's counts as the tables show them, for the CSV and the SDKs' frames. A count that is not exact there is null. */
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
 import type { AnalysisAnswer, AnalysisResult } from "../contract/answer.ts";
+import { describeFinding } from "../findings/shared.ts";
 import { kindOf } from "../job/analyses.ts";
 import { type Context, countsText } from "../presentation/context.ts";
 import { hasFewDropped, shownEvents } from "../presentation/smallCells.ts";
+
+/** Returns a result's warnings as sentences, which are written after the small counts are removed. */
+export function listShownWarnings(result: AnalysisResult, setting: Context["setting"]): AnswerWarning[] {
+	return withoutSmallCounts(result, setting).map((one) => ({
+		code: one.code,
+		message: describeFinding(one),
+	}));
+}
 
 /** Returns the fields that the tables hide, apart from the size. */
 export function hiddenFields(result: AnalysisResult, context: Context): Record<string, unknown> {
@@ -20,7 +29,7 @@ export function hiddenFields(result: AnalysisResult, context: Context): Record<s
 export function shownFields(result: AnalysisResult, context: Context): Record<string, unknown> {
 	return {
 		countsText: countsText(result, context),
-		warnings: withoutSmallCounts(result, context.setting),
+		warnings: listShownWarnings(result, context.setting),
 		...hiddenFields(result, context),
 		...(context.size && { records: null, persons: null }),
 	};

@@ -2,9 +2,9 @@
 
 import type { CsvValue } from "../../../csv.ts";
 import type { Answered } from "../../../jobs/results/reporting.ts";
-import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
 import type { AnalysisAnswer, AnalysisResult, StudyAnswer } from "../contract/answer.ts";
 import { type KindReport, TIDY_COLUMNS, type TidyRow } from "../contract/presentation.ts";
+import { describeFinding } from "../findings/shared.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { COUNTS, fieldRows } from "../presentation/commonRows.ts";
 import type { Context } from "../presentation/context.ts";
@@ -13,8 +13,8 @@ import { hidesDegrees, partText } from "../presentation/sizes.ts";
 import { namedTerm } from "../presentation/termRows.ts";
 import { termTidyRows } from "../presentation/termSection.ts";
 import { contextsOf } from "./contexts.ts";
-import { addDiagnoses } from "./diagnoses.ts";
-import { hiddenFields, withoutSize } from "./shownCounts.ts";
+import { showStudyAnswer } from "./shownAnswer.ts";
+import { hiddenFields, listShownWarnings, withoutSize } from "./shownCounts.ts";
 
 const SIZES = [
 	"records",
@@ -34,7 +34,7 @@ export function tidyRows(
 ): CsvValue[][] {
 	const contexts = contextsOf(job, answer as StudyAnswer, outcome);
 	const named = (cell: TidyRow["term"]) => (typeof cell === "string" ? namedTerm(cell, outcome) : cell);
-	const rows = addDiagnoses(job, answer as StudyAnswer).analyses.flatMap((one, at) =>
+	const rows = showStudyAnswer(job, answer as StudyAnswer).analyses.flatMap((one, at) =>
 		[
 			...rowsOf(withoutSize(one, contexts[at]!), contexts[at]!, reports.get(one.kind)!),
 			...termTidyRows(one),
@@ -74,8 +74,8 @@ function hiddenSize(
 }
 
 function rowsOf(answer: AnalysisAnswer, context: Context, report: KindReport<AnalysisResult>): TidyRow[] {
-	if ("refused" in answer) return [{ quantity: "refused", note: answer.refused.reason }];
-	const warnings = withoutSmallCounts(answer, context.setting).map(({ message }) => ({
+	if ("refused" in answer) return [{ quantity: "refused", note: describeFinding(answer.refused) }];
+	const warnings = listShownWarnings(answer, context.setting).map(({ message }) => ({
 		quantity: "warning",
 		note: message,
 	}));

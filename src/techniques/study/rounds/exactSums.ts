@@ -6,12 +6,13 @@
  * one overflowed, but not which or how many. An overflow goes unnoticed with probability 2^-32.
  */
 
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "../../../../crypto/error.ts";
 import { WIDE_BITS, wordCount } from "../../../../crypto/masking/wideRing.ts";
 import { systemWords } from "../../../privacy/samplers/randomWords.ts";
 import type { ExactAnalysis, ExactSum, RowWeights } from "../contract/analysis.ts";
 import { type Scans, scansOf } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
 import { countGrid, type Grid, preciseGrid, realGrid, wideCountGrid, wideGrid } from "./exactGrids.ts";
 import { type Request, type Requests, requirePlanned, type StudyBits, unusableTotals } from "./request.ts";
 
@@ -64,10 +65,7 @@ function* summed(
 		if (coarsening !== 1) sum.widened?.(coarsening);
 		return { totals: new Float64Array(sum.length).map((_, i) => grid.totalOf(words, i)), repetitions };
 	}
-	throw new AlthingError(
-		"study.overflow",
-		"A participant's values are too large for the secure sum. Rescale the columns, weights or offset, or narrow their bounds.",
-	);
+	throw createRefusal("study.overflow/sum");
 }
 
 function requestOf(sum: ExactSum, grid: Grid, factor: number, bits: StudyBits): Request {

@@ -1,10 +1,11 @@
 /** An analysis as the ring sees it: a generator of requests for words, whichever encoding is behind them. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 import type { ExactSum, NoisedSum } from "../contract/analysis.ts";
 import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
+import type { StudyRefusal } from "../findings/table.ts";
 
 /** A value takes one word of the 32-bit ring, and two words of the 64-bit ring. */
 export type StudyBits = 32 | 64;
@@ -54,18 +55,11 @@ export function requirePlanned(
 	index: number,
 	{ maxSums, maxLength }: { readonly maxSums: number; readonly maxLength: number },
 ): void {
-	if (index >= maxSums)
-		throw new AlthingError(
-			"study.too_many_sums",
-			`The analysis did not finish within its ${maxSums} sums. Simplify the model.`,
-		);
+	if (index >= maxSums) throw createRefusal("study.too_many_sums", { maxSums });
 	if (!(Number.isInteger(sum.length) && sum.length >= 0 && sum.length <= maxLength)) throw unusableTotals();
 	sum.local(NO_RECORDS);
 }
 
-export function unusableTotals(): AlthingError {
-	return new AlthingError(
-		"study.failed",
-		"The analysis cannot continue from the revealed totals. Simplify it, and check that every participant runs an unmodified node of the same version.",
-	);
+export function unusableTotals(): StudyRefusal {
+	return createRefusal("study.failed/totals");
 }

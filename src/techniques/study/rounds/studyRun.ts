@@ -4,20 +4,15 @@
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
-import { type AnswerWarning, warningsField } from "../../../jobs/results/answerWarnings.ts";
 import type { RowWeights } from "../contract/analysis.ts";
-import {
-	type AnalysisAnswer,
-	type AnalysisResult,
-	HELD,
-	type Refusal,
-	type StudyAnswer,
-} from "../contract/answer.ts";
+import type { AnalysisAnswer, AnalysisResult, Refusal, StudyAnswer } from "../contract/answer.ts";
+import type { Finding } from "../contract/finding.ts";
 import type { WithWeights } from "../contract/kind.ts";
 import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createFinding } from "../findings/shared.ts";
+import { isRefusal, withAdvice } from "../findings/table.ts";
 import { kindOf, type Study } from "../job/analyses.ts";
-import { analysisLabel } from "../job/analysisText.ts";
 import { containedScans } from "./containedScans.ts";
 import { exactRequests } from "./exactSums.ts";
 import { type NoisedRequest, noisedRequests } from "./noisedSums.ts";
@@ -38,11 +33,6 @@ type Progress =
 			readonly result: AnalysisResult | Refusal;
 			readonly rowWeights?: RowWeights | undefined;
 	  };
-
-const FAR_OUTSIDE =
-	"Or a value is far outside its column's bounds. Then list it under `missingValues`, exclude its record with `where`, or widen the bounds.";
-const TOO_MANY_TIMES =
-	"Or a participant streams its records, and has too many distinct event times. Then round the time in a derived column, or use `baseline: common`.";
 
 export interface Encoding {
 	readonly modulusBits: StudyBits;
@@ -119,7 +109,7 @@ export class StudyRun {
 		this.#startReady();
 	}
 
-	/** Undefined until every analysis has a result or is refused. */
+	/** Undefined until every analysis has a result or is refused. It holds findings, and no sentence. */
 	get answer(): StudyAnswer | undefined {
 		const results = this.#progress.flatMap((one) => (one.stage === "done" ? [one.result] : []));
 		if (results.length < this.#progress.length) return undefined;
@@ -131,7 +121,6 @@ export class StudyRun {
 			analyses,
 			organizations: this.#study.setting.organizations.length,
 			rounds: this.#rounds,
-			...warningsField(analyses.flatMap(labeledWarnings)),
 		};
 	}
 
@@ -156,7 +145,8 @@ export class StudyRun {
 			if (this.#progress[index]!.stage !== "waiting") continue;
 			const source = weightsFrom === undefined ? undefined : this.#progress[weightsFrom]!;
 			if (source !== undefined && source.stage !== "done") continue;
-			if (source !== undefined && source.rowWeights === undefined) this.#refuse(index, noWeights());
+			if (source !== undefined && source.rowWeights === undefined)
+				this.#refuse(index, createFinding("study.no_weights"));
 			else this.#step(index, this.#requestsOf(index, source?.rowWeights));
 		}
 	}
@@ -178,35 +168,20 @@ export class StudyRun {
 			} else this.#progress[index] = { stage: "summing", requests, request: step.value };
 		} catch (error) {
 			// The text of any other error may differ between machines, and the answer must not.
-			const isRefusal = error instanceof AlthingError && error.code.startsWith("study.");
-			this.#refuse(index, isRefusal ? error : unusableTotals());
+			this.#refuse(index, (isRefusal(error) ? error : unusableTotals()).finding);
 		}
 	}
 
-	#refuse(index: number, { code, message }: AlthingError): void {
+	#refuse(index: number, finding: Finding): void {
 		const { spec } = this.#study.analyses[index]!;
 		const { keepsOutsideValues, containsStreamingLimits } = this.#study.setting.behaviors;
 		const otherCauses = [
-			...(keepsOutsideValues ? [FAR_OUTSIDE] : []),
-			...(containsStreamingLimits && kindOf(spec).fitsHazards?.(spec) ? [TOO_MANY_TIMES] : []),
+			...(keepsOutsideValues ? [createFinding("study.advice/far_values")] : []),
+			...(containsStreamingLimits && kindOf(spec).fitsHazards?.(spec)
+				? [createFinding("study.advice/many_event_times")]
+				: []),
 		];
-		const reason = code === "study.overflow" ? [message, ...otherCauses].join(" ") : message;
-		this.#progress[index] = { stage: "done", result: { kind: spec.kind, refused: { code, reason } } };
+		const refused = finding.code === "study.overflow" ? withAdvice(finding, otherCauses) : finding;
+		this.#progress[index] = { stage: "done", result: { kind: spec.kind, refused } };
 	}
-}
-
-function noWeights(): AlthingError {
-	return new AlthingError(
-		"study.no_weights",
-		"The propensity analysis that its weights come from was refused. Correct that analysis first.",
-	);
-}
-
-export function labeledWarnings(answer: AnalysisAnswer, index: number): AnswerWarning[] {
-	const label = analysisLabel(answer, index);
-	if ("refused" in answer) {
-		const { code, reason } = answer.refused;
-		return [{ code, message: `${label} ${code === HELD ? "has no result" : "was refused"}: ${reason}` }];
-	}
-	return answer.warnings.map(({ code, message }) => ({ code, message: `${label}: ${message}` }));
 }

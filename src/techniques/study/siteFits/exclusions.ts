@@ -1,20 +1,19 @@
-/** Why a site is excluded. It tells the others with two numbers: a cause, and the term at fault. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import type { ExcludedSite } from "../contract/answer.ts";
+import type { Finding } from "../contract/finding.ts";
+import { createFinding } from "../findings/shared.ts";
+import { isRefusal, withAdvice } from "../findings/table.ts";
 import type { Design } from "../formula/types.ts";
 import { factorPartitions } from "../regression/smallCounts.ts";
 
-/** By the code of the site's error. The first is that of a site without rows, and the last that of any other refusal. */
+/** The codes of a site's error. The first is that of a site without rows, and the last that of any other refusal. */
 const CAUSES = [
-	["study.disclosive", "It has too few records, persons or events for this model."],
-	["study.empty_level", "It lacks the reference level of a factor, or has only one level."],
-	["study.collinear", "A term is constant there, or follows from others."],
-	["study.separation", "It has no finite estimate, because a term predicts the outcome perfectly."],
-	["study.not_converged", "Its fit did not converge."],
-	["study.outcome", "Its outcome is constant, or has values that the model cannot have."],
-	["study.too_many_times", "It streams its records, and has too many distinct event times."],
-	["study.failed", "Its records have values that the fit cannot use, such as extreme ones."],
+	"study.disclosive",
+	"study.empty_level",
+	"study.collinear",
+	"study.separation",
+	"study.not_converged",
+	"study.outcome",
+	"study.too_many_times",
+	"study.failed",
 ] as const;
 
 /** The verdict of a site that takes part. */
@@ -25,14 +24,10 @@ export const VERDICT_VALUES = INCLUDED.length;
 export const EXCLUDED_RECORDS =
 	"the numbers of complete and dropped records of all excluded organizations together, however small, which may be one organization's";
 
-export function isRefusal(error: unknown): error is AlthingError {
-	return error instanceof AlthingError && error.code.startsWith("study.");
-}
-
 /** @throws the error, unless it refuses an analysis */
 export function verdictOf(error: unknown, design: Design): number[] {
 	if (!isRefusal(error)) throw error;
-	const cause = CAUSES.findIndex(([code]) => code === error.code);
+	const cause = (CAUSES as readonly string[]).indexOf(error.code);
 	const { subject, terms } = error.facts as { subject?: string; terms?: string[] };
 	return [
 		cause < 0 ? CAUSES.length - 1 : cause,
@@ -45,28 +40,24 @@ export function exclusionOf(
 	[cause = 0, place = 0]: Iterable<number>,
 	design: Design,
 	smallestCell: number,
-): ExcludedSite["excluded"] | undefined {
+): Finding | undefined {
 	if (cause === INCLUDED[0]) return undefined;
-	const [code, reason] = CAUSES[cause] ?? CAUSES.at(-1)!;
-	const subject = subjectsOf(design)[place - 1];
-	if (subject === undefined) return { code, reason };
-	if (code !== "study.disclosive") return { code, reason: `${reason} See "${subject}".` };
-	return {
-		code,
-		reason: `A level or value of "${subject}" has fewer than ${smallestCell} records or persons there.`,
-	};
+	const code = CAUSES[cause] ?? CAUSES.at(-1)!;
+	const term = subjectsOf(design)[place - 1];
+	if (code === "study.disclosive") return createFinding("study.disclosive/at_site", { term, smallestCell });
+	return createFinding(`${code}/at_site`, { term });
 }
 
-/** @param advice is absent before revision 4 */
-export function exclusionWarnings(
-	sites: readonly object[],
-	advice = "Merge rare levels or remove terms to include more.",
-): AnswerWarning[] {
-	const count = sites.filter((site) => "excluded" in site).length;
-	if (count === 0) return [];
-	const results = sites.some((site) => "excluded" in site && "performance" in site) ? "fits" : "results";
-	const message = `${count} of ${sites.length} sites ${count === 1 ? "is" : "are"} excluded, so the ${results} describe only the others. The table of sites says why. ${advice}`;
-	return [{ code: "study.sites_excluded", message }];
+export function exclusionWarnings(sites: readonly object[], advice: readonly Finding[]): Finding[] {
+	const excluded = sites.filter((site) => "excluded" in site).length;
+	if (excluded === 0) return [];
+	const hasExternalTests = sites.some((site) => "excluded" in site && "performance" in site);
+	return [
+		withAdvice(
+			createFinding("study.sites_excluded", { excluded, sites: sites.length, hasExternalTests }),
+			advice,
+		),
+	];
 }
 
 function subjectsOf(design: Design): string[] {

@@ -1,9 +1,8 @@
-/** Lets each site run a computation on its own records alone, and reveals only its result. */
-import { AlthingError } from "../../../../crypto/error.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { scopedScans } from "../contract/composition.ts";
 import { raiseMaximum, type Scans, scansOf } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
 
 /** A double travels as four counts of 16 bits, so it needs no span and loses no digit. One site writes each count. */
 const PIECES = 4;
@@ -79,5 +78,5 @@ function* scanAlone<Result>(steps: Steps<ExactSum, Result>): Scans<Result> {
 
 function requireFinite(values: Float64Array): Float64Array {
 	if (values.every(Number.isFinite)) return values;
-	throw new AlthingError("study.overflow", "A sum is not finite. Rescale the columns, weights or offset.");
+	throw createRefusal("study.overflow/not_finite");
 }

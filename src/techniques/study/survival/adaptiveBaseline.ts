@@ -1,6 +1,7 @@
 /** One baseline hazard for all organizations, on intervals that the study chooses. README.md has the method. */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import type { Finding } from "../contract/finding.ts";
+import { createFinding } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
 import { type Baselines, cached } from "./baselines.ts";
@@ -43,16 +44,10 @@ export function* adaptiveBaseline(pool: Guarded, end: number, events: number): S
 	};
 }
 
-function coarseWarnings(strataStarts: readonly number[]): AnswerWarning[] {
+function coarseWarnings(strataStarts: readonly number[]): Finding[] {
 	const [intervals, strata] = [strataStarts.at(-1)!, new Set(strataStarts).size - 1];
 	if (intervals >= FEW_INTERVALS * strata) return [];
-	const count = `${intervals === 1 ? "1 interval" : `${intervals} intervals`}${strata > 1 ? ` in ${strata} strata` : ""}`;
-	return [
-		{
-			code: "study.coarse_baseline",
-			message: `The events allow only ${count}, so a strong effect can differ from Cox's estimate by most of a standard error. ${strata > 1 ? "Use fewer strata, or compare" : "Compare"} with \`baseline: per_site\`, which is exact.`,
-		},
-	];
+	return [createFinding("study.coarse_baseline", { intervals, strata })];
 }
 
 /** Converts between the sums of efron.ts's groups and those of whole risk sets, each of `width` values. */

@@ -1,6 +1,6 @@
 /** What a Cox model needs from its baseline hazards, and each organization's own. commonBaseline.ts has the other kind. */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import type { Finding } from "../contract/finding.ts";
 import { type Scans, scanTable } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Guarded } from "../regression/guards.ts";
@@ -17,7 +17,7 @@ export interface LocalRisks {
 }
 
 export interface Baselines {
-	readonly warnings: readonly AnswerWarning[];
+	readonly warnings: readonly Finding[];
 	/** Present if the study chose intervals. */
 	readonly intervals?: number;
 	/** @param isFinal whether the point is the solution, whose risks must be precise */

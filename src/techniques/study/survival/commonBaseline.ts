@@ -1,14 +1,13 @@
-/** One baseline hazard for all organizations: its sums of risks, and its form on the grid of a `step`. */
-import { AlthingError } from "../../../../crypto/error.ts";
 import { addTerms } from "../../../statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Tally } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Point } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
-import { disclosive, isSmall, unitsByPart } from "../regression/smallCounts.ts";
+import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import { type Baselines, cached, type LocalRisks } from "./baselines.ts";
 import type { CellTotals } from "./efron.ts";
 import { groupSums, predictorsOf, risksOf } from "./partialLikelihood.ts";
@@ -33,19 +32,12 @@ export function commonLength(cells: number, terms: number): number {
  * Guards the grid, and returns a baseline that adds each occupied cell's risks at every point.
  * @throws AlthingError `study.disclosive` if a cell has only a few events or censorings
  */
-export function* commonBaseline(
-	pool: Guarded,
-	grid: TimeGrid,
-	advisesNewerKeys: boolean,
-): Steps<ExactSum, Baselines> {
+export function* commonBaseline(pool: Guarded, grid: TimeGrid): Steps<ExactSum, Baselines> {
 	const { design, frameOf, terms, offset, organizations } = pool;
 	const strata = Math.max(1, design.strata.length);
 	const cellOf = (frame: Frame, row: number) =>
 		frame.stratum[row]! * grid.cells + grid.cellOf(frame.time[row]!);
-	const advice = advisesNewerKeys
-		? "Remove `step`, and the study chooses intervals that are long enough."
-		: "Use a coarser step, an earlier horizon or `baseline: per_site`.";
-	const { rows, rounded } = yield* guardCells(pool, grid, strata * grid.cells, cellOf, advice);
+	const { rows, rounded } = yield* guardCells(pool, grid, strata * grid.cells, cellOf);
 
 	const occupied = Array.from({ length: strata * grid.cells }, (_, cell) => cell).filter(
 		(cell) => rows[2 * cell]! + rows[2 * cell + 1]! > 0,
@@ -96,7 +88,6 @@ function* guardCells(
 	grid: TimeGrid,
 	cells: number,
 	cellOf: (frame: Frame, row: number) => number,
-	advice: string,
 ): Steps<ExactSum, { rows: Float64Array; rounded: number }> {
 	const parts = 2 * cells;
 	const partOf = (frame: Frame, row: number) => 2 * cellOf(frame, row) + 1 - frame.y[row]!;
@@ -111,10 +102,9 @@ function* guardCells(
 	const total = yield { name: "cells", length: 2 * parts + 1, span: "counts", local };
 	const small = total.subarray(0, parts).findIndex((units) => isSmall(units, smallestCell));
 	if (small < 0) return { rows: total.subarray(parts, 2 * parts), rounded: total[2 * parts]! };
-	const [ends, time] = [small % 2 === 0 ? "events" : "censorings", grid.timeOf((small >> 1) % grid.cells)];
-	throw disclosive(
-		`The ${ends} of the interval that ends at ${time} belong to fewer than ${smallestCell} records or persons, whose columns a common baseline would reveal. ${advice}`,
-	);
+	const ends = small % 2 === 0 ? "events" : "censorings";
+	const time = grid.timeOf((small >> 1) % grid.cells);
+	throw createRefusal("study.disclosive/grid_interval", { ends, time, smallestCell });
 }
 
 interface CommonCells {
@@ -157,7 +147,7 @@ export function* commonRisks(
 	for (const [group, rows] of sizes.entries()) {
 		const [risk, error] = [sums[group * width]!, rounding * span[group * width]!];
 		const isVague = layout.isDivisor(group) && error > MAX_ROUNDING * risk;
-		if (isFinal && (isVague || risk > MAX_MEAN_RISK * rows)) throw unevenRisks();
+		if (isFinal && (isVague || risk > MAX_MEAN_RISK * rows)) throw createRefusal("study.overflow/hazards");
 		sums[group * width] = Math.max(risk, error);
 	}
 	const totals = { ...cells.totals, sums: layout.unpack(sums) };
@@ -169,11 +159,4 @@ export function* commonRisks(
 			return { p: beta.length, totals, ownWeight: own.sums, risksIn: risksAt };
 		},
 	};
-}
-
-function unevenRisks(): AlthingError {
-	return new AlthingError(
-		"study.overflow",
-		"The records' hazards differ too much to add them precisely. Look for extreme values in the terms and the offset, or use `baseline: per_site`.",
-	);
 }

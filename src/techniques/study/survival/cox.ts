@@ -1,12 +1,13 @@
 /** The exact Cox model: the guards, Newton's method on the partial likelihood, and a last sum for errors and tests. */
 
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "../../../../crypto/error.ts";
 import { log } from "../../../statistics/elementary.ts";
 import { packedLength, unpackUpper } from "../../../statistics/matrices.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { CoxFit } from "../contract/answer.ts";
 import { pastGuards } from "../contract/composition.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
 import { clusterGuardSums, guardClusterStrata, guardErrorClusters } from "../regression/localGuards.ts";
@@ -20,7 +21,7 @@ import {
 	type Solution,
 } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
-import { disclosive, unitsByPart } from "../regression/smallCounts.ts";
+import { unitsByPart } from "../regression/smallCounts.ts";
 import { type Baselines, type LocalRisks, ownBaselines } from "./baselines.ts";
 import { type CoxModel, coxModelOf } from "./coxModel.ts";
 import { type CoxSummary, coxResult } from "./coxResult.ts";
@@ -70,9 +71,7 @@ function* stepsOf(model: CoxModel, weights: RowWeights | undefined): Steps<Exact
 	});
 	const [events = 0, eventUnits = 0, fractions = 0] = guarded.extra;
 	if (eventUnits < setting.smallestCell)
-		throw disclosive(
-			`Fewer than ${setting.smallestCell} records or persons have an event, so the sums could reveal them. Widen the cohort or the horizon.`,
-		);
+		throw createRefusal("study.disclosive/few_events", { smallestCell: setting.smallestCell });
 	// With a mean weight of 1, every sum has a known size. The result undoes the scaling.
 	const frameOf = (table: StudyTable) => {
 		const frame = censored(guarded.frameOf(table), spec.horizon);
@@ -165,19 +164,17 @@ function* maximize(fit: Fitting): Steps<ExactSum, { solution: Solution; initial:
 function inCoxTerms(error: unknown, { common, design }: CoxModel): unknown {
 	if (!hasCode(error, "study.collinear") && !hasCode(error, "study.separation")) return error;
 	const terms = error.facts.terms as readonly string[];
-	const names = terms.map((term) => `"${term}"`).join(", ");
-	const strata = [
-		...(common ? [] : ["organization"]),
-		...(design.strata.length > 0 || design.grouping ? ["stratum"] : []),
+	if (error.code === "study.separation") return createRefusal("study.separation/cox", { terms });
+
+	const within = [
+		...(common ? [] : ["organization" as const]),
+		...(design.strata.length > 0 || design.grouping ? ["stratum" as const] : []),
 	];
-	const where = `among the records at risk${strata.length > 0 ? ` within each ${strata.join(" and ")}` : ""}`;
-	const message =
-		error.code === "study.separation"
-			? `There is no finite estimate for ${names}: the partial likelihood keeps rising, as when a level has no events. Merge levels, remove the term, or set a larger \`ridge\`.`
-			: terms.length > 1
-				? `The terms ${names} are collinear ${where}. Remove one of them from the formula, or set \`ridge\`.`
-				: `The term ${names} is constant ${where}, so the baseline hazard absorbs it. Remove it${common || design.grouping ? "" : ", or use `baseline: common` to compare organizations"}.`;
-	return new AlthingError(error.code, message, error.facts);
+	return createRefusal("study.collinear/cox", {
+		terms,
+		within,
+		allowsCommonBaseline: !common && !design.grouping,
+	});
 }
 
 function* summarize(

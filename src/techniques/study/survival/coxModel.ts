@@ -80,13 +80,12 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 			"`proportionalHazardsTest` needs each organization's own baseline, and no `ridge`. Test in a second analysis without those keys.",
 		);
 	checkHorizon(design.time!.bounds, spec.horizon);
-	return { spec, setting, design, common: commonOf(spec, design, setting) };
+	return { spec, setting, design, common: commonOf(spec, design) };
 }
 
 function commonOf(
 	{ baseline, step, horizon }: CoxSpec,
 	{ time, terms, strata }: Design,
-	{ behaviors }: StudySetting,
 ): CommonBaseline | undefined {
 	if (baseline !== "common") {
 		if (step === undefined) return undefined;
@@ -100,7 +99,7 @@ function commonOf(
 		return {
 			maxSums: 2,
 			maxLength: commonLength(grid.cells * count, p),
-			prepare: (pool) => commonBaseline(pool, grid, behaviors.advisesNewerKeys),
+			prepare: (pool) => commonBaseline(pool, grid),
 		};
 	}
 

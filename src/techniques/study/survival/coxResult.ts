@@ -1,6 +1,5 @@
 /** The answer of an exact Cox model, from its totals. */
 
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { log } from "../../../statistics/elementary.ts";
 import {
 	dot,
@@ -10,9 +9,11 @@ import {
 	sandwich,
 } from "../../../statistics/matrices.ts";
 import type { CoxFit, HypothesisTest } from "../contract/answer.ts";
+import { createFinding } from "../findings/shared.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Solution } from "../regression/newton.ts";
 import { waldTable } from "../regression/wald.ts";
+import { TEST_NAMES } from "../released/testNames.ts";
 import { contrastTest } from "../terms/jointTests.ts";
 import type { Baselines } from "./baselines.ts";
 import type { CoxModel } from "./coxModel.ts";
@@ -37,12 +38,6 @@ interface Fitted {
 	readonly hasCaseWeights: boolean;
 	readonly baselines: Baselines;
 }
-
-const MODEL_ERRORS: AnswerWarning = {
-	code: "study.model_errors",
-	message:
-		"Model-based errors and tests treat every record, and every unit of weight, as an independent observation. That does not hold here. Use `errors: robust`.",
-};
 
 export function coxResult(fitted: Fitted): CoxFit {
 	const { model, pool, solution, summary } = fitted;
@@ -80,7 +75,11 @@ export function coxResult(fitted: Fitted): CoxFit {
 		...(concordance === undefined ? {} : { concordance }),
 		// A penalty changes the distribution of both statistics.
 		tests: model.spec.ridge ? [] : tests,
-		warnings: [...pool.warnings, ...warnings, ...(isIndependent || scatter ? [] : [MODEL_ERRORS])],
+		warnings: [
+			...pool.warnings,
+			...warnings,
+			...(isIndependent || scatter ? [] : [createFinding("study.model_errors/cox")]),
+		],
 	};
 }
 
@@ -94,7 +93,9 @@ function testsOf(
 	const ratio = Math.max(0, 2 * pool.weight.mean * (logLikelihood - summary.nullLogLikelihood));
 	const precision = invertPositiveDefinite(covariance);
 	return [
-		...(hasRatio ? [chiSquaredTest("likelihood ratio", ratio, beta.length)] : []),
-		...(precision ? [chiSquaredTest("Wald", dot(beta, multiplyVector(precision, beta)), beta.length)] : []),
+		...(hasRatio ? [chiSquaredTest(TEST_NAMES.likelihoodRatio, ratio, beta.length)] : []),
+		...(precision
+			? [chiSquaredTest(TEST_NAMES.wald, dot(beta, multiplyVector(precision, beta)), beta.length)]
+			: []),
 	];
 }

@@ -6,6 +6,7 @@ import { exp, log, pow } from "../../../statistics/elementary.ts";
 import { dot } from "../../../statistics/matrices.ts";
 import { normalQuantile } from "../../../statistics/normal.ts";
 import type { Estimate, HypothesisTest, SurvivalCurve, SurvivalPoint } from "../contract/answer.ts";
+import { TEST_NAMES } from "../released/testNames.ts";
 
 /** A product of fractions that equals one half may come out slightly above it. */
 const HALF = 0.5 + 1e-10;
@@ -91,7 +92,7 @@ function excessEvents(groups: readonly GroupCounts[]): { excess: Float64Array; c
 export function logRankTest(groups: readonly GroupCounts[]): HypothesisTest | undefined {
 	if (groups.length < 2) return undefined;
 	const { excess, covariance } = excessEvents(groups);
-	return scoreTest("log-rank", excess, covariance);
+	return scoreTest(TEST_NAMES.logRank, excess, covariance);
 }
 
 /** Tests the groups' scores, whose covariance is singular. Returns undefined if it is 0. */

@@ -1,7 +1,6 @@
-/** Finds where in time a Cox model's events lie, from their pooled counts, and no more finely than its intervals need. */
-import { AlthingError } from "../../../../crypto/error.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
 import type { Pool } from "../regression/valueGuards.ts";
 
 /** Each sum cuts a crowded bin into this many equal parts. */
@@ -56,10 +55,7 @@ export function* eventBins(pool: Pool, end: number, events: number, crowd: numbe
 
 	const found = bins.map(({ from, to, events }) => ({ from, to, isTie: events >= crowd }));
 	if (found.some(({ from, to, isTie }) => isTie && MIN_RESOLUTION * (to - from) > found.at(-1)!.to))
-		throw new AlthingError(
-			"study.underflow",
-			"The times of the events are too small for their upper bound to tell them apart. Set a horizon, or narrow the bounds.",
-		);
+		throw createRefusal("study.underflow/times");
 	return found;
 }
 

@@ -1,14 +1,13 @@
 /** The sums of exact survival curves: the groups' sizes, and then who leaves when and why, on a time grid. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { CurveAnalysis } from "../contract/answer.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { createFinding, createRefusal } from "../findings/shared.ts";
 import { SITE } from "../formula/columns.ts";
 import { outsideWarnings } from "../regression/guards.ts";
 import { momentsOf } from "../regression/moments.ts";
-import { disclosive, isSmall, unitsByPart } from "../regression/smallCounts.ts";
+import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import { checkTimes } from "./chosenTimes.ts";
 import type { CurveKeys } from "./survivalKeys.ts";
 import type { SurvivalRecords } from "./survivalRecords.ts";
@@ -140,18 +139,8 @@ function summaryOf({ spec, records, grid, setting }: Plan, rows: number, tail: F
 				columns.filter((name, at) => outside[at]! > 0 && !faults.columns.includes(name)),
 				setting,
 			),
-			...(units < rows ? [repeatedPersons(setting)] : []),
+			...(units < rows ? [createFinding("study.repeated_persons/curves")] : []),
 		],
-	};
-}
-
-function repeatedPersons({ behaviors }: StudySetting): AnswerWarning {
-	const [tests, key] = behaviors.advisesNewerKeys
-		? ["tests", "`onePerPerson`"]
-		: ["log-rank test", "data.where"];
-	return {
-		code: "study.repeated_persons",
-		message: `Some persons have several records, which the bands and the ${tests} treat as independent. Select one record per person with ${key}, or use a Cox model, which clusters its errors by person.`,
 	};
 }
 
@@ -166,20 +155,14 @@ function guardGroups(
 	{ spec, records, setting: { hasPersons, smallestCell, behaviors } }: Plan,
 	sizes: Float64Array,
 ): void {
-	const few = `fewer than ${smallestCell} ${hasPersons ? "persons" : "records"} with a time and an event status`;
-	if (behaviors.advisesAlternatives && spec.by === SITE && sizes.some((size) => isSmall(size, smallestCell)))
-		throw disclosive(
-			`With \`by: site()\`, each organization's own records are listed, and an organization has ${few}. The nearest analysis that is allowed is the pooled curve: remove \`by\`, or name a column there.`,
-		);
+	const few = { smallestCell, unit: hasPersons ? "persons" : "records" } as const;
+	if (behaviors.hidesSmallSiteNames && spec.by === SITE && sizes.some((size) => isSmall(size, smallestCell)))
+		throw createRefusal("study.disclosive/curve_sites", few);
 	if (sizes.every((size) => size < smallestCell))
-		throw disclosive(
-			`${spec.by === undefined ? "The cohort" : `Every group of "${spec.by}"`} has ${few}. Widen the cohort.`,
-		);
+		throw createRefusal("study.disclosive/curve_cohort", { by: spec.by, ...few });
 	const small = records.groups.filter((_, group) => isSmall(sizes[group]!, smallestCell));
 	if (small.length > 0)
-		throw disclosive(
-			`These groups of "${spec.by}" have ${few}: ${small.join(", ")}. Merge them with others in a derived column, or leave them out with data.where.`,
-		);
+		throw createRefusal("study.disclosive/curve_groups", { by: spec.by!, groups: small, ...few });
 }
 
 /**
@@ -200,15 +183,12 @@ function* guardWeights(plan: Plan, sizes: Float64Array): Steps<ExactSum, [number
 	for (const [at, { mean, spread, isFinal }] of moments.entries()) {
 		const group = occupied[at]!;
 		const [total, squares] = [sizes[group]! * mean, sizes[group]! * (mean * mean + spread * spread)];
-		if (!isFinal || !(mean > 0))
-			throw new AlthingError(
-				"study.underflow",
-				"The weights are too small for their bounds. Rescale them, or narrow the bounds.",
-			);
+		if (!isFinal || !(mean > 0)) throw createRefusal("study.underflow/weights");
 		if (total * total * (1 + 1e-9) < setting.smallestCell * squares)
-			throw disclosive(
-				`The weights put nearly all of the mass of the group "${records.groups[group]}" on a few records or persons: its effective size is below ${setting.smallestCell}. Cap the weights, or for a propensity model use \`estimand: overlap\`.`,
-			);
+			throw createRefusal("study.disclosive/curve_weights", {
+				group: records.groups[group]!,
+				smallestCell: setting.smallestCell,
+			});
 		scales[group] = [total, squares];
 	}
 	return scales;

@@ -1,6 +1,7 @@
 /** Gray's (1988) test that groups have the same cumulative incidence of one cause, with the weight function 1. */
 import { addOuterProduct, packedLength, unpackUpper } from "../../../statistics/matrices.ts";
 import type { HypothesisTest } from "../contract/answer.ts";
+import { TEST_NAMES } from "../released/testNames.ts";
 import { scoreTest } from "./curves.ts";
 import type { GroupExits } from "./exits.ts";
 import { totalsAtRisk } from "./jackknife.ts";
@@ -34,7 +35,7 @@ export function grayTest(groups: readonly GroupExits[], cause: number): Hypothes
 	const pooled = times.map((states) => (incidence += totalOf(states, "own") / totalOf(states, "size")));
 	const covariance = new Float64Array(packedLength(groups.length));
 	for (const g of groups.keys()) addCovariance(covariance, times, pooled, g);
-	return scoreTest("Gray's test", score, unpackUpper(covariance));
+	return scoreTest(TEST_NAMES.gray, score, unpackUpper(covariance));
 }
 
 function totalOf(states: readonly GroupAt[], key: keyof GroupAt): number {

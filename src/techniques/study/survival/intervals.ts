@@ -7,9 +7,10 @@ import { clamp } from "../../../statistics/clamp.ts";
 import { log1p } from "../../../statistics/elementary.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
-import { disclosive, unitsByPart } from "../regression/smallCounts.ts";
+import { unitsByPart } from "../regression/smallCounts.ts";
 import { type Bin, binAt, eventBins, isBefore, MAX_BIN_SUMS, MAX_BINS } from "./eventBins.ts";
 
 /** Over all strata, besides one for each stratum with few events. */
@@ -82,17 +83,13 @@ export function* chooseIntervals(pool: Guarded, end: number, events: number): St
 		if (small < 0) return intervals;
 
 		const stratum = intervals.strataStarts.findLastIndex((start) => start <= small);
-		if (isOnly(intervals, stratum)) throw fewAtRisk(pool.design.strata[stratum], smallestCell);
+		if (isOnly(intervals, stratum))
+			throw createRefusal("study.disclosive/few_at_risk", {
+				stratum: pool.design.strata[stratum],
+				smallestCell,
+			});
 	}
-	throw disclosive(
-		`The events of some interval belong to fewer than ${smallestCell} persons, whose columns a common baseline would reveal. Set an earlier horizon, or use \`baseline: per_site\`.`,
-	);
-}
-
-function fewAtRisk(stratum: string | undefined, smallestCell: number) {
-	return disclosive(
-		`Fewer than ${smallestCell} records or persons are at risk at the events${stratum === undefined ? "" : ` of the stratum ${stratum}`}, so a common baseline would reveal their columns. Merge strata, or leave these records out with \`where\`.`,
-	);
+	throw createRefusal("study.disclosive/chosen_interval", { smallestCell });
 }
 
 function isOnly({ strataStarts }: Intervals, stratum: number): boolean {

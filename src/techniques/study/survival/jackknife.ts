@@ -4,6 +4,7 @@
  */
 import { addOuterProduct, packedLength, unpackUpper } from "../../../statistics/matrices.ts";
 import type { Curve, Estimate, HypothesisTest, SurvivalCurve } from "../contract/answer.ts";
+import { TEST_NAMES } from "../released/testNames.ts";
 import { logLogInterval, medianOf, scoreTest } from "./curves.ts";
 import type { ByExit, GroupExits } from "./exits.ts";
 
@@ -113,5 +114,5 @@ export function weightedLogRank(groups: readonly GroupExits[]): HypothesisTest |
 				);
 		}
 	}
-	return scoreTest("weighted log-rank", excess, unpackUpper(scatter));
+	return scoreTest(TEST_NAMES.weightedLogRank, excess, unpackUpper(scatter));
 }

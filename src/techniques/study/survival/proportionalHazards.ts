@@ -3,7 +3,6 @@
  * the fit, for adding each term times a function g of time. With a baseline for each organization, every risk set is
  * local, so the score and the information are exact sums.
  */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { log } from "../../../statistics/elementary.ts";
 import {
 	invertLower,
@@ -15,13 +14,16 @@ import {
 	unpackUpper,
 } from "../../../statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import type { Finding } from "../contract/finding.ts";
 import type { ProportionalHazards } from "../contract/modelTerms.ts";
 import { type LocalValues, sumOverBlocks } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createFinding } from "../findings/shared.ts";
 import type { Guarded } from "../regression/guards.ts";
 import { momentsOf } from "../regression/moments.ts";
 import type { Point } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
+import { TEST_NAMES } from "../released/testNames.ts";
 import { quadraticTest } from "../terms/jointTests.ts";
 import type { LocalRisks } from "./baselines.ts";
 import type { CellTotals } from "./efron.ts";
@@ -44,7 +46,7 @@ interface Fitted {
 
 export interface HazardsTest {
 	readonly proportionalHazards?: ProportionalHazards;
-	readonly warnings: readonly AnswerWarning[];
+	readonly warnings: readonly Finding[];
 }
 
 /** Returns the words of the longest sum of {@link testHazards}, for `maxLength`. */
@@ -62,8 +64,7 @@ export function* testHazards(fit: Fitted, transform: Transform): Steps<ExactSum,
 		const local = (table: StudyTable) =>
 			Float64Array.of(eventTimes(table).filter((time) => time <= 0).length);
 		const [zeros] = yield { name: "events at time 0", length: 1, span: "counts", local };
-		if (zeros !== 0)
-			return untested("an event at time 0 has no logarithm. Use `proportionalHazardsTest: true`");
+		if (zeros !== 0) return { warnings: [createFinding("study.untested_hazards/time_zero")] };
 	}
 
 	// Standardizing g changes no test, and gives the sums a known size.
@@ -76,7 +77,7 @@ export function* testHazards(fit: Fitted, transform: Transform): Steps<ExactSum,
 		MAX_MOMENT_SUMS,
 	);
 	const { mean, spread } = moments!;
-	if (spread === 0) return untested("all events are at one time");
+	if (spread === 0) return { warnings: [createFinding("study.untested_hazards/one_time")] };
 
 	const p = solution.beta.length;
 	const span = new Float64Array(hazardsTestLength(p) / 2).fill(64).fill(16 * Math.sqrt(events), 0, p);
@@ -84,11 +85,6 @@ export function* testHazards(fit: Fitted, transform: Transform): Steps<ExactSum,
 	const sum = { name: "proportional hazards", length: span.length, span, ...local };
 	const { total } = yield* preciseSum(sum, pool.organizations);
 	return { proportionalHazards: { transform, ...testsOf(fit, total) }, warnings: [] };
-}
-
-function untested(reason: string): HazardsTest {
-	const message = `Proportional hazards were not tested, because ${reason}.`;
-	return { warnings: [{ code: "study.untested_hazards", message }] };
 }
 
 /** The score of the terms times g, and the packed information weighted by g and by g². */
@@ -155,7 +151,7 @@ function testsOf({ pool, solution }: Fitted, total: Float64Array): Omit<Proporti
 		if (places.some((j) => information[j * p + j]! < MIN_INFORMATION * own[j * p + j]!)) return undefined;
 		const block = Float64Array.from(places.flatMap((i) => places.map((j) => information[i * p + j]!)));
 		return quadraticTest(
-			"score",
+			TEST_NAMES.score,
 			Float64Array.from(places, (j) => score[j]!),
 			block,
 		);

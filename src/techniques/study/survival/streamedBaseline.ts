@@ -1,12 +1,9 @@
-/**
- * A participant's own baseline hazards from streamed records. Records that end between the same two event times belong
- * to the same risk sets, so one cell for each stratum and event time gives the exact partial likelihood.
- */
-import { AlthingError } from "../../../../crypto/error.ts";
 import { exp } from "../../../statistics/elementary.ts";
 import { addTerm } from "../../../statistics/exactSummation.ts";
 import { addToSet, raiseMaximum, type Scans, type Tally } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
+import type { StudyRefusal } from "../findings/table.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Point } from "../regression/newton.ts";
 import { predictorsOf, risksOf, type StreamedRisks } from "./partialLikelihood.ts";
@@ -104,12 +101,7 @@ function* layoutOf(pool: Guarded, strata: number): Scans<Layout> {
 	};
 	const times = sets[0]!;
 	if (isSparse && times.length > maxTimes) throw tooManyCells(maxTimes);
-	if (times.length > maxTimes)
-		throw new AlthingError(
-			"study.too_many_times",
-			`The streamed dataset has events at more than ${maxTimes} distinct times, the limit for a Cox model with these terms and strata. Round the time in a derived column, or use \`baseline: common\`.`,
-			{ limit: maxTimes },
-		);
+	if (times.length > maxTimes) throw createRefusal("study.too_many_times/events", { limit: maxTimes });
 	const centers = new Float64Array(strata * p).map((_, at) => {
 		const [least, largest, { mean }] = [-maxima[rangeAt(at)]!, maxima[rangeAt(at) + 1]!, terms[at % p]!];
 		return least > largest ? mean : Math.max(least, Math.min(largest, mean));
@@ -144,12 +136,8 @@ function* findOwnCells(
 	return Float64Array.from([...firsts, ...sets[0]!]).sort();
 }
 
-function tooManyCells(limit: number): AlthingError {
-	return new AlthingError(
-		"study.too_many_times",
-		`The streamed dataset has more than ${limit} strata, or pairs of a stratum and an event time, the limit for a Cox model with these terms. Round the time in a derived column, or use fewer terms or strata.`,
-		{ limit },
-	);
+function tooManyCells(limit: number): StudyRefusal {
+	return createRefusal("study.too_many_times/strata", { limit });
 }
 
 /** Returns the log risk against which each cell measures its risks. Only extreme coefficients take a scan. */

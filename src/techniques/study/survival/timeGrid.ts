@@ -4,8 +4,9 @@
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { log10 } from "../../../statistics/elementary.ts";
+import type { Finding } from "../contract/finding.ts";
+import { createFinding } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
 
 /** A multiple of the step may miss it by this share after a division, or after storage as float32. */
@@ -95,12 +96,6 @@ export function timeGridOf(
 }
 
 /** The warning that the times of `rounded` records were not on the grid. */
-export function roundedTimes(rounded: number, { step }: TimeGrid): AnswerWarning[] {
-	if (rounded === 0) return [];
-	return [
-		{
-			code: "study.rounded_times",
-			message: `The times of ${rounded} of the records were rounded up to multiples of ${step}, and count as tied within each interval. A smaller step is more accurate, but reveals more.`,
-		},
-	];
+export function roundedTimes(rounded: number, { step }: TimeGrid): Finding[] {
+	return rounded === 0 ? [] : [createFinding("study.rounded_times", { records: rounded, step })];
 }

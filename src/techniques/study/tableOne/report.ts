@@ -2,6 +2,7 @@
 
 import type { LevelSummary, NumberSummary, TableOne } from "../contract/answer.ts";
 import type { KindReport, TidyRow } from "../contract/presentation.ts";
+import { describeFinding } from "../findings/shared.ts";
 import { COUNTS, fieldRows, testRows } from "../presentation/commonRows.ts";
 import { shownTable } from "./shownCells.ts";
 
@@ -15,7 +16,7 @@ function tableRows({ groups, rows }: TableOne): TidyRow[] {
 	const sizes = groups.flatMap((one) => fieldRows(one, COUNTS, { group: one.group }));
 	const summaries = rows.flatMap((row): TidyRow[] => {
 		const term = row.column;
-		if (row.kind === "withheld") return [{ quantity: "withheld", term, note: row.reason }];
+		if (row.kind === "withheld") return [{ quantity: "withheld", term, note: describeFinding(row.reason) }];
 		const note = row.kind === "date" ? "Dates are days since 1970-01-01." : undefined;
 		return [
 			...[row.overall, ...row.groups].flatMap((one, at) =>

@@ -4,6 +4,7 @@ import { listText } from "../../../jobs/results/methods.ts";
 import type { LevelSummary, NumberSummary, TableOne, TableOneRow } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { KindPresentation } from "../contract/presentation.ts";
+import { describeFinding } from "../findings/shared.ts";
 import { SITE } from "../formula/columns.ts";
 import {
 	type Context,
@@ -226,7 +227,9 @@ function notesOf(table: TableOne, printed: readonly Line[], context: Context): s
 			: []),
 		...(tests.length === 0 ? [] : [`Tests: ${tests.join("; ")}.`]),
 		...table.rows.flatMap((row) =>
-			row.kind === "withheld" ? [`${labelOf(row.column, context)} is withheld: ${row.reason}`] : [],
+			row.kind === "withheld"
+				? [`${labelOf(row.column, context)} is withheld: ${describeFinding(row.reason)}`]
+				: [],
 		),
 	];
 }

@@ -10,6 +10,7 @@ import {
 import type { Fit, HypothesisTest } from "../contract/answer.ts";
 import type { TermTest } from "../contract/modelTerms.ts";
 import type { Design } from "../formula/types.ts";
+import { TEST_NAMES } from "../released/testNames.ts";
 
 export type Estimates = Pick<Fit, "coefficients" | "covariance" | "degreesOfFreedom" | "errorClusters">;
 
@@ -65,13 +66,18 @@ export function contrastTest(
 	// The clusters' scores add up to 0, so their covariance has a lower rank than their number.
 	if (fit.errorClusters && estimates.length >= fit.errorClusters.clusters) return undefined;
 
-	const test = quadraticTest("Wald", estimates, covariance);
+	const test = quadraticTest(TEST_NAMES.wald, estimates, covariance);
 	const residual = residualDegrees(fit, places);
 	if (test === undefined || residual === Number.POSITIVE_INFINITY) return test;
 
 	const statistic = test.statistic / estimates.length;
 	const degreesOfFreedom = [estimates.length, residual] as const;
-	return { name: "Wald F", statistic, degreesOfFreedom, pValue: fTail(statistic, ...degreesOfFreedom) };
+	return {
+		name: TEST_NAMES.waldF,
+		statistic,
+		degreesOfFreedom,
+		pValue: fTail(statistic, ...degreesOfFreedom),
+	};
 }
 
 /** After imputation each coefficient has its own degrees of freedom, and several together get the least of them. */

@@ -1,14 +1,10 @@
-/**
- * Places a spline's knots near pooled quantiles, from counts between round numbers. Only a bin that holds a knot and many
- * records is split further, and a knot is the lower edge of its bin. A boundary knot in a wide bin is estimated.
- */
-import { AlthingError } from "../../../../crypto/error.ts";
 import { clamp } from "../../../statistics/clamp.ts";
 import { log10 } from "../../../statistics/elementary.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { createRefusal } from "../findings/shared.ts";
 import { MAX_SPLINE_DEGREES, type Spline } from "../formula/splines.ts";
-import { disclosive, unitsByPart } from "../regression/smallCounts.ts";
+import { unitsByPart } from "../regression/smallCounts.ts";
 
 const MAX_SPLITS = 16;
 export const MAX_KNOT_SUMS = 1 + MAX_SPLITS;
@@ -49,10 +45,7 @@ export function* placeKnots(
 
 	const [rows = 0, units = 0] = yield countSum(valuesOf);
 	const least = SPLIT_CELLS * smallestCell;
-	if (units < least)
-		throw disclosive(
-			`Fewer than ${least} records or persons have a value for ${spline.name}, too few to place its knots. Write the knots, or widen the cohort.`,
-		);
+	if (units < least) throw createRefusal("study.disclosive/knots", { spline: spline.name, minUnits: least });
 
 	const isFull = (bin: Bin) => bin.rows * units >= least * rows;
 	// The first bin reaches a little further, so that it holds the values at the upper bound.
@@ -72,10 +65,7 @@ export function* placeKnots(
 	const chosen = knotBins(bins, spline, isFull).map((bin) => bin.low);
 	if (chosen.length === binsNeeded(spline))
 		return spline.states.boundary ? [low, ...chosen, high] : withTails(chosen, bins, isFull);
-	throw new AlthingError(
-		"study.collinear",
-		`Too few values differ to place the knots of ${spline.name}. Use fewer degrees of freedom, write the knots, or use factor().`,
-	);
+	throw createRefusal("study.collinear/knots", { spline: spline.name });
 }
 
 function binsNeeded({ knots, states }: Spline): number {
@@ -183,7 +173,7 @@ function* splitBins(
 		.map((part, index) => ({ ...part, rows: counts[index]! }))
 		.filter(({ rows }) => rows > 0);
 	if (filled.length > 0) return filled;
-	throw new AlthingError("study.overflow", "The counts that place a spline's knots contradict each other.");
+	throw createRefusal("study.overflow/knots");
 }
 
 /** Divides a bin at the multiples of a power of ten. */

@@ -1,14 +1,10 @@
-/**
- * Which sites take part. A fit without one site differs from the fit of all by that site's totals, so each site must pass
- * the guards alone. One that fails is in no fit: the other sites' totals would otherwise expose it by subtraction.
- */
-import { AlthingError } from "../../../../crypto/error.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
-import type { ExcludedSite } from "../contract/answer.ts";
 import { overView } from "../contract/composition.ts";
+import type { Finding } from "../contract/finding.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { adviseRefusal, createRefusal } from "../findings/shared.ts";
 import { guard } from "../regression/guards.ts";
-import { disclosive, unitsByPart } from "../regression/smallCounts.ts";
+import { unitsByPart } from "../regression/smallCounts.ts";
 import { exclusionOf, INCLUDED, VERDICT_VALUES, verdictOf } from "../siteFits/exclusions.ts";
 import { ownResults } from "../siteFits/ownResults.ts";
 import { classesOf, type Scoring, scoredView } from "./scores.ts";
@@ -24,14 +20,14 @@ export interface Admission {
 	/** Whether at least two sites pass the guards alone, and cross-validation is asked for. */
 	readonly canCrossValidate: boolean;
 	/** By site: why it fails, if it does. Without cross-validation, it may still be among `sites`. */
-	readonly failures: readonly (ExcludedSite["excluded"] | undefined)[];
+	readonly failures: readonly (Finding | undefined)[];
 }
 
 /** @throws AlthingError `study.disclosive` if no site can take part */
 export function* admitSites(
 	scoring: Scoring,
 	wantsCrossValidation: boolean,
-	advice: string | undefined,
+	advice: Finding,
 ): Steps<ExactSum, Admission> {
 	const { design, setting } = scoring;
 	function* steps(site: number): Steps<ExactSum, number[]> {
@@ -58,17 +54,13 @@ export function* admitSites(
 		return { sites: passing, external, canCrossValidate: true, failures };
 	}
 	if (sites.length > 0) return { sites, external: [], canCrossValidate: false, failures };
-	if (failures.some((failure) => failure?.code === "study.outcome")) throw notBinary();
-	throw disclosive(
-		`No site has ${setting.smallestCell} ${NEEDS[scoring.type]}.${advice ? ` ${advice}` : ""}`,
+	if (failures.some((failure) => failure?.code === "study.outcome"))
+		throw createRefusal("study.outcome/not_binary");
+	throw adviseRefusal(
+		createRefusal("study.disclosive/no_site", { model: scoring.type, smallestCell: setting.smallestCell }),
+		[advice],
 	);
 }
-
-const NEEDS = {
-	gaussian: "complete records or persons. Widen the cohort",
-	binomial: "complete records or persons with each outcome. Widen the cohort",
-	cox: "records or persons with an event by the horizon, and as many who are followed until then without one. Choose another horizon",
-};
 
 function* guardOutcomes(scoring: Scoring): Steps<ExactSum, void> {
 	const classes = classesOf(scoring);
@@ -81,14 +73,7 @@ function* guardOutcomes(scoring: Scoring): Steps<ExactSum, void> {
 		return unitsByPart(table, { parts: 3, partOf });
 	};
 	const units = yield { name: "outcomes", length: 3, span: "counts", local };
-	if (units[2]! > 0) throw notBinary();
+	if (units[2]! > 0) throw createRefusal("study.outcome/not_binary");
 	if (Math.min(...units.subarray(0, classes.count)) < scoring.setting.smallestCell)
-		throw disclosive("Too few outcomes.");
-}
-
-function notBinary(): AlthingError {
-	return new AlthingError(
-		"study.outcome",
-		"The outcome must be 0 or 1. Recode it, or set `family: gaussian`.",
-	);
+		throw createRefusal("study.disclosive/few_outcomes");
 }

@@ -5,6 +5,7 @@ import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
 import { qualityCurves } from "../../../charts/qualityCurves.ts";
 import type { Performance, Validation } from "../contract/answer.ts";
 import type { KindReport } from "../contract/presentation.ts";
+import { describeFinding } from "../findings/shared.ts";
 import { fitRows } from "../presentation/commonRows.ts";
 import type { Context } from "../presentation/context.ts";
 import { timeText } from "../presentation/numbers.ts";
@@ -117,7 +118,7 @@ function validationRows(result: Validation) {
 			if ("excluded" in one) return siteRows(one, one.site);
 			return one.withheld === undefined
 				? []
-				: [{ quantity: "withheld", group: one.site, note: one.withheld }];
+				: [{ quantity: "withheld", group: one.site, note: describeFinding(one.withheld) }];
 		}),
 	];
 }

@@ -4,6 +4,7 @@ import type { PrintedTable } from "../../../jobs/results/presentation.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Estimate, Performance, Validation } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
+import { describeFinding } from "../findings/shared.ts";
 import { SITE } from "../formula/columns.ts";
 import type { Context, SectionBody } from "../presentation/context.ts";
 import { coefficientTable } from "../presentation/fitSection.ts";
@@ -129,10 +130,12 @@ function unvalidatedTables({ sites }: Validation, { nameOf }: Context): PrintedT
 			return [
 				[
 					nameOf(one.site),
-					`${one.performance ? "In no fit, but tests the others' model" : "Excluded"}. ${one.excluded.reason}`,
+					`${one.performance ? "In no fit, but tests the others' model" : "Excluded"}. ${describeFinding(one.excluded)}`,
 				],
 			];
-		return one.withheld === undefined ? [] : [[nameOf(one.site), `Not left out. ${one.withheld}`]];
+		return one.withheld === undefined
+			? []
+			: [[nameOf(one.site), `Not left out. ${describeFinding(one.withheld)}`]];
 	});
 	return rows.length === 0 ? [] : [{ title: "Sites", columns: ["Site", "Status"], rows }];
 }

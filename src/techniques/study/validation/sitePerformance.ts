@@ -1,7 +1,7 @@
 /** Each site measures the predictions for its own records, and reveals only the measures. */
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Estimate, Performance } from "../contract/answer.ts";
-import { isRefusal } from "../siteFits/exclusions.ts";
+import { isRefusal } from "../findings/table.ts";
 import { ownResults } from "../siteFits/ownResults.ts";
 import { MAX_GROUPS } from "./calibration.ts";
 import { MEASURES } from "./performance.ts";

@@ -1,12 +1,14 @@
 /** Validates a prediction model: on its own records, and by leaving out one site at a time (Royston and others, 2004). */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { CoxFit, GlmFit, Performance, Validation } from "../contract/answer.ts";
 import { overView, together } from "../contract/composition.ts";
+import type { Finding } from "../contract/finding.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { createFinding } from "../findings/shared.ts";
+import { isRefusal, withAdvice } from "../findings/table.ts";
 import { MAX_GUARD_SUMS } from "../regression/guards.ts";
 import { pooledFitText } from "../siteFits/alternatives.ts";
-import { exclusionWarnings, isRefusal } from "../siteFits/exclusions.ts";
+import { exclusionWarnings } from "../siteFits/exclusions.ts";
 import { ownResultsLength } from "../siteFits/ownResults.ts";
 import { invalid, type SiteModel, siteModelOf } from "../siteFits/siteModel.ts";
 import { type Admission, admitSites } from "./admission.ts";
@@ -24,7 +26,7 @@ interface Trained extends Predictor {
 }
 
 /** The model without one site, or why there is none. */
-type Fold = Trained | string;
+type Fold = Trained | Finding;
 
 /** @throws AlthingError `job.invalid` for a bad formula or combination of keys */
 export function exactValidation(spec: ValidationSpec, setting: StudySetting): ExactAnalysis<Validation> {
@@ -33,9 +35,7 @@ export function exactValidation(spec: ValidationSpec, setting: StudySetting): Ex
 	// Only their coefficients are used, so these fits save the sums of robust errors.
 	const foldFitter = siteModelOf({ ...spec, errors: "model" }, setting).analysis;
 	const folds = spec.crossValidation === false ? 0 : setting.organizations.length;
-	const advice = setting.behaviors.advisesAlternatives
-		? `This analysis fits the model to every site, without measuring its performance: ${pooledFitText(spec, model.type)}`
-		: undefined;
+	const advice = createFinding("study.advice/unvalidated_fit", { analysis: pooledFitText(spec, model.type) });
 	const limits = performanceLimits(scoring);
 	return {
 		// Computations in shared sums wait while others count.
@@ -66,7 +66,7 @@ function* stepsOf(
 	scoring: Scoring,
 	fitter: Fitter,
 	foldFitter: Fitter | undefined,
-	advice: string | undefined,
+	advice: Finding,
 ): Steps<ExactSum, Validation> {
 	const admission = yield* admitSites(scoring, foldFitter !== undefined, advice);
 	const { sites, canCrossValidate } = admission;
@@ -106,10 +106,10 @@ function* stepsOf(
 		sites: reported,
 		warnings: [
 			...fit.warnings,
-			...exclusionWarnings(reported, advice && exclusionAdvice(admission, advice)),
-			...(foldFitter && !measured.crossValidated ? [NOT_CROSS_VALIDATED] : []),
+			...exclusionWarnings(reported, exclusionAdvice(admission, advice)),
+			...(foldFitter && !measured.crossValidated ? [createFinding("study.not_cross_validated")] : []),
 			...(measured.crossValidated && measured.crossValidated.records < records
-				? [PARTLY_CROSS_VALIDATED]
+				? [createFinding("study.partly_cross_validated")]
 				: []),
 		],
 	};
@@ -138,14 +138,14 @@ function* trainWithout(
 			sites.filter((other) => other !== site),
 		);
 	} catch (error) {
-		if (isRefusal(error)) return `The fit without it was refused: ${error.message}`;
+		if (isRefusal(error)) return createFinding("study.withheld/fold_refused", { refusal: error.finding });
 		throw error;
 	}
 }
 
 function comparable(fold: Fold, whole: Trained): Fold {
-	if (typeof fold === "string" || fold.fit.coefficients.length === whole.fit.coefficients.length) return fold;
-	return "It has a level that no other site has, so their model cannot predict its records.";
+	if ("code" in fold || fold.fit.coefficients.length === whole.fit.coefficients.length) return fold;
+	return createFinding("study.withheld/own_level");
 }
 
 function* measureAll(
@@ -155,7 +155,7 @@ function* measureAll(
 	folds: ReadonlyMap<number, Fold>,
 ) {
 	const predictors = new Map(
-		[...folds].flatMap(([site, fold]) => (typeof fold === "string" ? [] : [[site, fold] as const])),
+		[...folds].flatMap(([site, fold]) => ("code" in fold ? [] : [[site, fold] as const])),
 	);
 	const [own, foreign] = [
 		scoredView(scoring, new Map(sites.map((site) => [site, whole]))),
@@ -177,12 +177,12 @@ function* measureAll(
 	return { apparent, crossValidated, bySite: (results[pooled.length] ?? []) as (Performance | undefined)[] };
 }
 
-function exclusionAdvice({ sites, external, failures }: Admission, pooledFit: string): string {
+function exclusionAdvice({ sites, external, failures }: Admission, pooledFit: Finding): Finding[] {
 	const nearest =
 		sites.length + external.length === failures.length
-			? "With `crossValidation: false`, every site is in the fit and in its apparent performance."
+			? createFinding("study.advice/no_cross_validation")
 			: pooledFit;
-	return `A second fit that includes them reveals their totals by subtraction, so ask them first. ${nearest}`;
+	return [createFinding("study.advice/ask_excluded_sites"), nearest];
 }
 
 function siteOutcome(
@@ -195,25 +195,10 @@ function siteOutcome(
 	if (failure && external.includes(site))
 		return performance
 			? { excluded: failure, performance }
-			: { excluded: { ...failure, reason: `${failure.reason} ${NOT_TESTED}` } };
+			: { excluded: withAdvice(failure, [createFinding("study.advice/not_tested")]) };
 	if (!sites.includes(site)) return { excluded: failure! };
-	if (failure) return { withheld: failure.reason };
+	if (failure) return { withheld: failure };
 	if (fold === undefined) return {};
-	if (typeof fold === "string") return { withheld: fold };
-	return performance ? { performance } : { withheld: "Its predictions are too extreme to measure." };
+	if ("code" in fold) return { withheld: fold };
+	return performance ? { performance } : { withheld: createFinding("study.withheld/extreme_predictions") };
 }
-
-const NOT_TESTED =
-	"It cannot test the others' model either: it has a level that they lack, or the measures would describe a few of its records.";
-
-const NOT_CROSS_VALIDATED: AnswerWarning = {
-	code: "study.not_cross_validated",
-	message:
-		"No site could be left out, so there is only the apparent performance, which is optimistic. Cross-validation needs two sites that pass the disclosure guards alone, and a fit without one of them. Merge rare levels, or remove terms.",
-};
-
-const PARTLY_CROSS_VALIDATED: AnswerWarning = {
-	code: "study.partly_cross_validated",
-	message:
-		"Some sites could not be left out, so the cross-validated performance covers fewer records than the apparent one.",
-};

@@ -1,6 +1,7 @@
 /**
  * Runs one analysis in one process, through the encoding, clipping and noise that nodes use. Only the masks are left
- * out. Unlike a node, it rethrows every error of the analysis. Benchmarks use it too, so it does not import vitest.
+ * out. Unlike a node, it rethrows every error of the analysis, and gives findings the current sentences at every revision.
+ * Benchmarks use it too, so it does not import vitest.
  */
 import { addWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
 import { unseal } from "../../../../src/privacy/kernel/sealing.ts";
@@ -13,6 +14,7 @@ import type {
 	RowWeights,
 	Steps,
 } from "../../../../src/techniques/study/contract/analysis.ts";
+import type { StudyAnswer } from "../../../../src/techniques/study/contract/answer.ts";
 import {
 	type Behaviors,
 	findBehaviors,
@@ -24,6 +26,9 @@ import type {
 	StudySetting,
 	StudyTable,
 } from "../../../../src/techniques/study/contract/table.ts";
+import { writeSentences } from "../../../../src/techniques/study/findings/writeSentences.ts";
+import type { Study } from "../../../../src/techniques/study/job/analyses.ts";
+import { withLabeledWarnings } from "../../../../src/techniques/study/job/labeledWarnings.ts";
 import { exactRequests } from "../../../../src/techniques/study/rounds/exactSums.ts";
 import {
 	type AnalysisNoise,
@@ -33,6 +38,7 @@ import {
 import { calibrateStudy, planNoise } from "../../../../src/techniques/study/rounds/noisePlan.ts";
 import { contributePrivately } from "../../../../src/techniques/study/rounds/privateSums.ts";
 import type { Request, StudyBits } from "../../../../src/techniques/study/rounds/request.ts";
+import { answerIn, finalState } from "../../../../src/techniques/study/rounds/studyState.ts";
 import { studyTable } from "../../../../src/techniques/study/rounds/studyTable.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 
@@ -124,7 +130,7 @@ export function runExact<Result>(
 	const { maxSums, maxLength } = analysis;
 	const { weights, bits = WIDE_BITS, blockUnits } = options;
 	const requests = exactRequests({ maxSums, maxLength, steps }, tables.length, weights, bits);
-	return run(requests, tables, seededWordsForTests(1), errors, { bits, blockUnits });
+	return writeSentences(run(requests, tables, seededWordsForTests(1), errors, { bits, blockUnits }));
 }
 
 export interface PrivateRun extends Observed {
@@ -150,7 +156,17 @@ export function runPrivate<Result>(
 	const steps = (mu: number) => mapped(analysis.steps(mu), watched, options);
 	const { shares, maxLength } = analysis;
 	const requests = noisedRequests({ shares, maxLength, steps }, noiseOf(analysis, tables, options));
-	return run(requests, tables, seededWordsForTests(options.seed), errors);
+	return writeSentences(run(requests, tables, seededWordsForTests(options.seed), errors));
+}
+
+/** Adds the sentences to a certified answer, as the job's view does. */
+export function describeAnswer(answer: StudyAnswer): StudyAnswer {
+	return withLabeledWarnings(writeSentences(answer));
+}
+
+/** Returns the answer of a finished run, in the words of its revision. */
+export function certifyAnswer(answer: StudyAnswer, { releasedRevision }: Study): StudyAnswer {
+	return describeAnswer(answerIn(finalState(answer, releasedRevision))!);
 }
 
 const multipliers = new Map<string, number>();

@@ -1,12 +1,19 @@
 import { describe, expect, test } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { z } from "zod";
 import type { ExactSum, RowWeights, Steps } from "../../../../src/techniques/study/contract/analysis.ts";
 import type { AnalysisSpec } from "../../../../src/techniques/study/contract/kind.ts";
+import { defineFindings } from "../../../../src/techniques/study/findings/table.ts";
 import type { BuiltAnalysis, Study } from "../../../../src/techniques/study/job/analyses.ts";
 import { Replay } from "../../../../src/techniques/study/rounds/replay.ts";
 import { StudyRun } from "../../../../src/techniques/study/rounds/studyRun.ts";
 import { answerIn, runningIn, runningState } from "../../../../src/techniques/study/rounds/studyState.ts";
 import { splitStudy } from "./harness.ts";
+
+const OWN = defineFindings(
+	{ "study.odd": {}, "study.small_count": { smallestCell: z.number() } },
+	{ "study.odd": () => "Look.", "study.small_count": () => "Too few." },
+);
+const tooFew = () => OWN.refuse("study.small_count", { smallestCell: 10 });
 
 const LENGTH = 16;
 const { setting, tables } = splitStudy([
@@ -52,7 +59,7 @@ const propensity = analysis({ kind: "propensity", name: "p" }, function* () {
 const weighted = analysis(
 	{ kind: "glm", weights: "p" },
 	function* (weights) {
-		const warnings = [{ code: "study.odd", message: "Look." }];
+		const warnings = [OWN.create("study.odd")];
 		return { kind: "glm", records: yield* total(weights), dispersion: Number.NaN, warnings };
 	},
 	0,
@@ -90,32 +97,27 @@ test("a table clamps numbers, drops unlisted categories and counts both", () => 
 
 describe("a study's run", () => {
 	test("hands weights to the analysis that waits for them, and refuses only what fails", () => {
-		const guard = failing("cox", new AlthingError("study.small_count", "Too few."));
+		const guard = failing("cox", tooFew());
 		const answer = answerOf(
 			studyWith(propensity, guard, weighted, failing("table_one", new RangeError("secret"))),
 		);
 		expect(answer).toEqual({
 			analyses: [
 				{ name: "p", kind: "propensity", records: 50, warnings: [] },
-				{ kind: "cox", refused: { code: "study.small_count", reason: "Too few." } },
-				{ kind: "glm", records: 1250, dispersion: null, warnings: [{ code: "study.odd", message: "Look." }] },
+				{ kind: "cox", refused: { code: "study.small_count", facts: { smallestCell: 10 } } },
+				{ kind: "glm", records: 1250, dispersion: null, warnings: [{ code: "study.odd", facts: {} }] },
 				{
 					kind: "table_one",
-					refused: { code: "study.failed", reason: expect.not.stringContaining("secret") },
+					refused: { code: "study.failed", facts: { variant: "totals" } },
 				},
 			],
 			organizations: 3,
 			rounds: 3,
-			warnings: [
-				{ code: "study.small_count", message: "analyses[1] (cox) was refused: Too few." },
-				{ code: "study.odd", message: "analyses[2] (glm): Look." },
-				{ code: "study.failed", message: expect.stringContaining("analyses[3]") },
-			],
 		});
 	});
 
 	test("refuses an analysis whose propensity analysis was refused", () => {
-		const answer = answerOf(studyWith(failing("propensity", new AlthingError("study.x", "No.")), weighted));
+		const answer = answerOf(studyWith(failing("propensity", tooFew()), weighted));
 		expect(answer).toMatchObject({ rounds: 1, analyses: [{}, { refused: { code: "study.no_weights" } }] });
 	});
 });

@@ -9,10 +9,12 @@ import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { composed } from "../../../../src/privacy/accounting/events.ts";
 import { gaussianEpsilon } from "../../../../src/privacy/accounting/gaussian.ts";
 import { pldEpsilon } from "../../../../src/privacy/accounting/pld/index.ts";
+import type { StudyAnswer } from "../../../../src/techniques/study/contract/answer.ts";
 import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
 import { studies } from "../../../../src/techniques/study/technique.ts";
 import { sampleSize } from "../../../sampleSize.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
+import { describeAnswer } from "./harness.ts";
 import { participantsOf, runStudy } from "./wholeStudy.ts";
 
 const SHIPPED = parse(readFileSync(new URL("../../../../configs/jobs/study.yaml", import.meta.url), "utf8"));
@@ -200,7 +202,7 @@ describe("nodes on different processors", () => {
 				for (const [round, sum] of sums.entries())
 					({ state } = (await tasks.apply(job, { round, state, sum, survivors: 3 })).result);
 			});
-			expect(plan.answer!(state)).toEqual(answer);
+			expect(describeAnswer(plan.answer!(state) as StudyAnswer)).toEqual(answer);
 		},
 	);
 

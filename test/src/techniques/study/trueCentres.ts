@@ -3,7 +3,7 @@ import { studyOf } from "../../../../src/techniques/study/job/analyses.ts";
 import { StudyRun } from "../../../../src/techniques/study/rounds/studyRun.ts";
 import { centreFiles, PAPERS } from "../../../journeys/centres/papers.ts";
 import { columnOf, readTable } from "../../../journeys/tables.ts";
-import { addInRing, splitStudy } from "./harness.ts";
+import { addInRing, certifyAnswer, splitStudy } from "./harness.ts";
 import { jobOf, schemaOf, type Table } from "./trial/trying.ts";
 
 export function openPaper(name: string, analyses: readonly object[] = PAPERS[name]!.analyses) {
@@ -46,5 +46,5 @@ export function runPaper({ centres, job }: ReturnType<typeof openPaper>) {
 		for (const table of tables) addInRing(total, run.contribute(table, total.length).words, 64);
 		run.advance(total);
 	}
-	return run.answer;
+	return certifyAnswer(run.answer, study);
 }

@@ -11,7 +11,7 @@ import type { StudyRound } from "../../../../src/techniques/study/passes/questio
 import type { StudyPlan } from "../../../../src/techniques/study/rounds/studyPlan.ts";
 import { studyWorkerTasks } from "../../../../src/techniques/study/workerTasks.ts";
 import { vectorOf } from "../../privacy/kernel/unpaid.ts";
-import { addInRing } from "./harness.ts";
+import { addInRing, describeAnswer } from "./harness.ts";
 
 /** Makes the passes of a participant that streams its records. */
 export type Streamed = (round: StudyRound) => Promise<Float64Array>;
@@ -56,7 +56,7 @@ export async function runStudy(
 		});
 		state = result.state;
 		if (state.length > plan.messageBytes) throw new Error("a state is larger than planned");
-		if (result.finished) return plan.answer!(state) as StudyAnswer;
+		if (result.finished) return describeAnswer(plan.answer!(state) as StudyAnswer);
 	}
 	throw new Error("the study did not finish within its rounds");
 }

@@ -2,13 +2,15 @@
 import { addTerms } from "../../../../statistics/exactSummation.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
+import type { Finding } from "../../contract/finding.ts";
 import type { Behaviors } from "../../contract/revisions.ts";
 import { addToSet, type Scans, type Tally, valuesFrom } from "../../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../../contract/table.ts";
+import { createFinding, createRefusal } from "../../findings/shared.ts";
 import { SITE } from "../../formula/columns.ts";
-import { describeFarValues, isBeyondBounds } from "../../regression/farValues.ts";
+import { isBeyondBounds } from "../../regression/farValues.ts";
 import { preciseSum } from "../../regression/preciseSum.ts";
-import { disclosive, isSmall, unitsByPart } from "../../regression/smallCounts.ts";
+import { isSmall, unitsByPart } from "../../regression/smallCounts.ts";
 import type { Layout, LevelColumn, NumberColumn } from "../layout.ts";
 import { leavesOneMissing } from "./fewMissing.ts";
 
@@ -27,7 +29,7 @@ interface Division {
 
 export interface ColumnCounts {
 	/** Why no further sum is taken for the column. */
-	readonly withheld?: string;
+	readonly withheld?: Finding;
 	/** Whether each group has too few values, or too few that differ. No further sum covers it. */
 	readonly hasFew: readonly boolean[];
 	/** The number of values in each group. */
@@ -92,10 +94,6 @@ function* tally(
 		return { rows: byGroup(own), units, hasSmall };
 	});
 	return { tallies, extra: [...totals] };
-}
-
-function fewText({ smallestCell }: Layout): string {
-	return `1 to ${smallestCell - 1} records or persons`;
 }
 
 /**
@@ -168,7 +166,7 @@ function countUnlisted(layout: Layout, table: StudyTable, column: string): numbe
 }
 
 /** Withholds a column if no group is left, or, as release 0.3 does, if any has few values. */
-function withFew(counts: ColumnCounts, reason: string, { hidesSingleCells }: Behaviors): ColumnCounts {
+function withFew(counts: ColumnCounts, reason: Finding, { hidesSingleCells }: Behaviors): ColumnCounts {
 	const isWithheld = counts.hasFew.includes(true) && (!hidesSingleCells || openValues(counts) === 0);
 	return isWithheld ? { ...counts, withheld: reason } : counts;
 }
@@ -205,17 +203,15 @@ function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
 		),
 	);
 	const [units = 0, dropped = 0, ...flags] = extra;
-	if (units < layout.smallestCell)
-		throw disclosive(`The table has fewer than ${layout.smallestCell} records or persons. Widen the cohort.`);
+	if (units < layout.smallestCell) throw createRefusal("study.disclosive/table_cohort", { smallestCell });
 	const hasSmallGroup = tallies[0]!.hasSmall.includes(true);
 	if (hasSmallGroup && by === SITE)
-		throw disclosive(`An organization has ${fewText(layout)}. Widen the cohort, or leave out \`by\`.`, by);
-	if (hasSmallGroup)
-		throw disclosive(
-			`A group of "${by}" has ${fewText(layout)}. Merge groups in a derived column, or exclude the small ones with \`where\`.`,
-			by,
-		);
-	const reason = `In a group, only ${fewText(layout)} have a value${behaviors.hidesFewMissing ? ", or lack one" : ""}. Use fewer groups, or widen the cohort.`;
+		throw createRefusal("study.disclosive/table_site", { subject: by, smallestCell });
+	if (hasSmallGroup) throw createRefusal("study.disclosive/table_group", { subject: by!, smallestCell });
+	const reason = createFinding("study.withheld/few_values", {
+		smallestCell,
+		guardsMissing: behaviors.hidesFewMissing,
+	});
 	const sizes = tallies[0]!.rows.flat();
 	const firstGap = 1 + columns.length;
 	const gapTallies = tallies.slice(firstGap, firstGap + gaps.length);
@@ -232,7 +228,12 @@ function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
 		);
 		if (layout.exposed?.includes(name)) hasFew[hasFew.length - 1] = true;
 		if (dominated.some((column) => column.name === name))
-			return { values, hasFew, fewMissing, withheld: describeFarValues(name, smallestCell) };
+			return {
+				values,
+				hasFew,
+				fewMissing,
+				withheld: createFinding("study.disclosive/far_values", { subject: name, smallestCell }),
+			};
 		return withFew({ values, hasFew, fewMissing }, reason, behaviors);
 	});
 	const varied = layout.numbers.filter((_, n) => flags[names.length + n]! > 0);
@@ -302,10 +303,10 @@ export function* guardedCounts(layout: Layout, setting: StudySetting): Steps<Exa
 	return { ...counts, columns };
 }
 
-export function rareValueReason(layout: Layout): string {
-	return `The column has very few distinct values, and ${fewText(layout)} in a group differ from the rest. Use fewer groups, or widen the cohort.`;
+export function rareValueReason({ smallestCell }: Layout): Finding {
+	return createFinding("study.withheld/rare_value", { smallestCell });
 }
 
-export function smallLevelReason(layout: Layout): string {
-	return `A level has ${fewText(layout)} in a group. Merge levels in a derived column, or use fewer groups.`;
+export function smallLevelReason({ smallestCell }: Layout): Finding {
+	return createFinding("study.withheld/small_level", { smallestCell });
 }

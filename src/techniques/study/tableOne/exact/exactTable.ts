@@ -1,9 +1,10 @@
 /** Table 1 without noise: guarded counts, then moments, then the search for quartiles. */
-import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../../contract/analysis.ts";
 import type { NumberSummary, TableOne, TableOneRow } from "../../contract/answer.ts";
+import type { Finding } from "../../contract/finding.ts";
 import type { StudySetting } from "../../contract/table.ts";
+import { createFinding } from "../../findings/shared.ts";
 import { SITE } from "../../formula/columns.ts";
 import { outsideWarnings } from "../../regression/guards.ts";
 import type { Sample } from "../../regression/moments.ts";
@@ -124,7 +125,7 @@ function cellsOf({ levels }: LevelColumn, counts: ColumnCounts, sizes: readonly 
 	}));
 }
 
-function withheldIfBlank(row: TableOneRow, reason: string): TableOneRow {
+function withheldIfBlank(row: TableOneRow, reason: Finding): TableOneRow {
 	if (row.kind !== "category") return row;
 	const cells = [row.overall, ...row.groups].flatMap(({ levels }) => levels);
 	const isBlank = cells.every(({ count, withMissing }) => count === null && withMissing === undefined);
@@ -154,11 +155,15 @@ function* steps(stated: Layout, setting: StudySetting): Steps<ExactSum, TableOne
 			);
 		}
 		const { row, isSparse } = categoryRow(column, cellsOf(column, own, sizes), shown, setting);
-		if (isSparse) warnings.push(smallExpected(column.name));
+		if (isSparse)
+			warnings.push(
+				createFinding("study.small_expected_counts", { column: column.name, minExpected: MIN_EXPECTED }),
+			);
 		return withheldIfBlank(row, smallLevelReason(layout));
 	});
-	if (layout !== stated) warnings.push(joinedSites(setting));
-	if (counts.units < records) warnings.push(repeatedPersons(setting));
+	if (layout !== stated)
+		warnings.push(createFinding("study.sites_joined", { smallestCell: setting.smallestCell }));
+	if (counts.units < records) warnings.push(createFinding("study.repeated_persons/table"));
 	return {
 		kind: "table_one",
 		...(layout.by !== undefined && { by: layout.by }),
@@ -168,27 +173,6 @@ function* steps(stated: Layout, setting: StudySetting): Steps<ExactSum, TableOne
 		groups: shown.map((group) => ({ group: layout.groups[group]!, records: sizes[group]! })),
 		rows,
 		warnings,
-	};
-}
-
-function smallExpected(column: string): AnswerWarning {
-	return {
-		code: "study.small_expected_counts",
-		message: `The chi-squared test of "${column}" has an expected count below ${MIN_EXPECTED}, so its p-value may be inaccurate. Merge levels in a derived column.`,
-	};
-}
-
-function joinedSites({ smallestCell }: StudySetting): AnswerWarning {
-	return {
-		code: "study.sites_joined",
-		message: `Organizations with fewer than ${smallestCell} records or persons have no column of their own. They share one with the next larger ones, because its members can subtract their own records.`,
-	};
-}
-
-function repeatedPersons({ behaviors }: StudySetting): AnswerWarning {
-	return {
-		code: "study.repeated_persons",
-		message: `Some persons have several records. The table counts records, and its tests treat them as independent, so p-values may be too small. Select one record per person with ${behaviors.advisesNewerKeys ? "`onePerPerson`" : "data.where"}.`,
 	};
 }
 

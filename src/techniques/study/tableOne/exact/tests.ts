@@ -2,6 +2,7 @@
 import { fTail, studentTail } from "../../../../statistics/distributions.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { HypothesisTest } from "../../contract/answer.ts";
+import { TEST_NAMES } from "../../released/testNames.ts";
 import { chiSquaredTest } from "../../survival/curves.ts";
 import { type Moments, pooledMoments } from "./moments.ts";
 
@@ -10,7 +11,7 @@ function welchTest(one: Moments, other: Moments): HypothesisTest {
 	const statistic = (one.mean - other.mean) / Math.sqrt(a + b);
 	const degrees = (a + b) ** 2 / (a ** 2 / (one.count - 1) + b ** 2 / (other.count - 1));
 	const pValue = 2 * studentTail(Math.abs(statistic), degrees);
-	return { name: "Welch's t-test", statistic, degreesOfFreedom: [degrees], pValue };
+	return { name: TEST_NAMES.welch, statistic, degreesOfFreedom: [degrees], pValue };
 }
 
 function anova(groups: readonly Moments[]): HypothesisTest {
@@ -20,7 +21,7 @@ function anova(groups: readonly Moments[]): HypothesisTest {
 	const within = sumOf(groups.map(({ count, variance }) => (count - 1) * variance)) / degrees[1];
 	const statistic = between / within;
 	return {
-		name: "one-way ANOVA",
+		name: TEST_NAMES.anova,
 		statistic,
 		degreesOfFreedom: degrees,
 		pValue: fTail(statistic, ...degrees),
@@ -53,7 +54,7 @@ export function testOfCounts(
 			statistic += Math.max(0, Math.abs(group[level]! - expected) - correction) ** 2 / expected;
 			leastExpected = Math.min(leastExpected, expected);
 		}
-	const name = `chi-squared test ${correction > 0 ? "with" : "without"} continuity correction`;
+	const name = correction > 0 ? TEST_NAMES.chiSquaredCorrected : TEST_NAMES.chiSquaredUncorrected;
 	return { test: chiSquaredTest(name, statistic, degrees), leastExpected };
 }
 

@@ -2,6 +2,7 @@
 import { dot, invertPositiveDefinite, multiplyVector } from "../../../../statistics/matrices.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { HypothesisTest } from "../../contract/answer.ts";
+import { TEST_NAMES } from "../../released/testNames.ts";
 import { chiSquaredTest } from "../../survival/curves.ts";
 import { differenceOfMeans, differenceOfProportions } from "../differences.ts";
 import { type NoisyMoments, type NoisyShares, proportionsOf, varianceOfMean } from "./summaries.ts";
@@ -30,7 +31,7 @@ function homogeneity(vectors: Float64Array[], covariances: Float64Array[]): Hypo
 	const statistic = sumOf(
 		residuals.map((residual, g) => dot(residual, multiplyVector(weights[g]!, residual))),
 	);
-	return chiSquaredTest("Wald test that includes the noise", statistic, size * (vectors.length - 1));
+	return chiSquaredTest(TEST_NAMES.noisyWald, statistic, size * (vectors.length - 1));
 }
 
 export function compareMeans(groups: readonly NoisyMoments[]): Comparison {

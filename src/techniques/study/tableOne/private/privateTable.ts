@@ -5,7 +5,9 @@ import { clamp } from "../../../../statistics/clamp.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { NoisedSum, PrivateAnalysis, Steps } from "../../contract/analysis.ts";
 import type { TableOne, TableOneRow } from "../../contract/answer.ts";
+import type { Finding } from "../../contract/finding.ts";
 import type { Prospect } from "../../contract/kind.ts";
+import { createFinding } from "../../findings/shared.ts";
 import { CLEAR, shownCount, shownIfClear, Z_95 } from "../../noisyCounts/estimates.ts";
 import { weightedPersons } from "../../noisyCounts/rowSums.ts";
 import type { Layout } from "../layout.ts";
@@ -54,25 +56,17 @@ function* numberTotals(summing: TableSumming, shares: Shares): Steps<NoisedSum, 
 	});
 }
 
-function warningsOf(summing: TableSumming, totals: readonly NumberTotals[], noise: number): AnswerWarning[] {
+function warningsOf(summing: TableSumming, totals: readonly NumberTotals[], noise: number): Finding[] {
 	const { numbers, by } = summing.layout;
 	const narrowed = numbers
 		.map(({ name, bounds }, c) => ({ name, bounds, window: totals[c]!.location.window }))
 		.filter(({ bounds, window }) => window.some((edge, side) => edge !== bounds[side]));
 	const warnings = [
-		{
-			code: "study.noisy_table",
-			message: `A group's counts have noise with a standard deviation of about ${Math.ceil(noise)}, so a few missing values show as 0. Quartiles and standard deviations are approximate, and values that the noise dominates are left out.`,
-		},
+		createFinding("study.noisy_table", { noise: Math.ceil(noise) }),
 		...weightedPersons(summing),
 	];
 	if (narrowed.length > 0) warnings.push(narrowedWarning(narrowed));
-	if (by !== undefined && summing.bounds !== undefined)
-		warnings.push({
-			code: "study.no_tests",
-			message:
-				"The table has no tests: one person can have rows in several groups, so the groups may not be independent.",
-		});
+	if (by !== undefined && summing.bounds !== undefined) warnings.push(createFinding("study.no_tests"));
 	return warnings;
 }
 
@@ -103,14 +97,8 @@ function* steps(summing: TableSumming, shares: Shares): Steps<NoisedSum, TableOn
 	// A level of `by` that nobody has must not prevent comparing the others.
 	const present = shown.filter((group) => sizes[group]! > CLEAR * records.noise);
 	const warnings = warningsOf(summing, totals, records.noise);
-	const absent = shown
-		.filter((group) => !present.includes(group))
-		.map((group) => `"${layout.groups[group]}"`);
-	if (absent.length > 0)
-		warnings.push({
-			code: "study.small_groups",
-			message: `Tests and standardized differences leave out the groups that the noise hides: ${absent.join(", ")}.`,
-		});
+	const absent = shown.filter((group) => !present.includes(group)).map((group) => layout.groups[group]!);
+	if (absent.length > 0) warnings.push(createFinding("study.small_groups/table", { groups: absent }));
 	return {
 		kind: "table_one",
 		...(layout.by !== undefined && { by: layout.by }),

@@ -7,7 +7,7 @@ import type { StudyAnswer } from "../../../../../src/techniques/study/contract/a
 import { studyOf } from "../../../../../src/techniques/study/job/analyses.ts";
 import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
 import { StudyRun } from "../../../../../src/techniques/study/rounds/studyRun.ts";
-import { addInRing, splitStudy } from "../harness.ts";
+import { addInRing, certifyAnswer, splitStudy } from "../harness.ts";
 import { category, numeric } from "../survival/tables.ts";
 
 const vector = (name: string) => readFileSync(new URL(`../../../../vectors/study/${name}`, import.meta.url));
@@ -51,11 +51,12 @@ export function jobOf(analyses: readonly object[], keys: object = {}): ResolvedS
 }
 
 export function answerTo(job: ResolvedStudyJob): StudyAnswer {
-	const run = new StudyRun(studyOf(job, PEERS), { modulusBits: 64 });
+	const study = studyOf(job, PEERS);
+	const run = new StudyRun(study, { modulusBits: 64 });
 	while (run.answer === undefined) {
 		const total = new Uint32Array(run.usedWords);
 		for (const table of tables) addInRing(total, run.contribute(table, total.length).words, 64);
 		run.advance(total);
 	}
-	return run.answer;
+	return certifyAnswer(run.answer, study);
 }

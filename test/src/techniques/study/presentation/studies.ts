@@ -4,7 +4,7 @@ import type { StudyAnswer } from "../../../../../src/techniques/study/contract/a
 import { studyOf } from "../../../../../src/techniques/study/job/analyses.ts";
 import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
 import { StudyRun } from "../../../../../src/techniques/study/rounds/studyRun.ts";
-import { runPrivate } from "../harness.ts";
+import { certifyAnswer, runPrivate } from "../harness.ts";
 import { gbsg2 } from "../survival/tables.ts";
 
 export const ANALYSES = [
@@ -50,5 +50,5 @@ export function finishedStudy(analyses: readonly object[], epsilon?: number, key
 			for (const [at, word] of run.contribute(table, total.length).words.entries()) total[at]! += word;
 		run.advance(total);
 	}
-	return { job, answer: run.answer };
+	return { job, answer: certifyAnswer(run.answer, study) };
 }

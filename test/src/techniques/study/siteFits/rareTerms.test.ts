@@ -76,7 +76,7 @@ describe("a meta-analysis", () => {
 		(formula) => {
 			const rows = hospitals(60).map((row) => ({ ...row, beds: 100 * Number(row.site) }));
 			const { warnings } = publish(rows, { kind: "meta_analysis", formula }).result;
-			const { text } = publish(rows, parse(/\{[^{]*$/.exec(warnings.at(-1)!.message)![0]));
+			const { text } = publish(rows, parse(/\{[^{]*$/.exec(warnings.at(-1)!.message!)![0]));
 			expect(text).toContain("\nbeds |");
 		},
 	);
@@ -85,7 +85,7 @@ describe("a meta-analysis", () => {
 		"of %s names an analysis that keeps all sites",
 		(formula) => {
 			const { warnings } = run(formula, 9, { where: ["age > 31"], reference: { sex: "woman" } }).result;
-			const { result } = publish(hospitals(9), parse(/\{.*/.exec(warnings.at(-1)!.message)![0]));
+			const { result } = publish(hospitals(9), parse(/\{.*/.exec(warnings.at(-1)!.message!)![0]));
 			expect(result).toMatchObject({
 				records: hospitals(9).filter(({ age }) => Number(age) > 31).length,
 				references: [{ level: "woman" }],

@@ -1,0 +1,50 @@
+/** The sentences about the records that an analysis dropped or changed. They are in no certified state, so you can reword them. */
+import type { SharedSentences } from "../facts.ts";
+
+const describeLevels = (column: string) =>
+	`The levels of a number are the integers within its bounds, unless the job lists them, as in \`levels: {${column}: [0, 0.5, 1]}\`.`;
+
+function countRecords(records: number | undefined): string {
+	if (records === undefined) return "some records";
+	return records === 1 ? "1 record" : `${records} records`;
+}
+
+const WIDEN_ADVICE =
+	"If they are codes for a missing value, such as -99, list them under `missingValues`. If they are real values, widen the schema.";
+const KEPT_ADVICE =
+	"If they are real values, nothing needs to change. If they are codes for a missing value, such as -99, list them under `missingValues`. If they are errors, correct them, or exclude their records with `where`.";
+
+export const COHORT_SENTENCES = {
+	"study.outside_bounds/clamped": ({ column }) =>
+		`Some values of "${column}" are outside the schema. Numbers were clamped to their bounds, and unlisted categories count as missing. ${WIDEN_ADVICE}`,
+	"study.outside_bounds/category": ({ column }) =>
+		`Some values of "${column}" are not among those that the schema lists, and count as missing. ${WIDEN_ADVICE}`,
+	"study.outside_bounds/listed": ({ column }) =>
+		`Some values of "${column}" are outside its bounds or its \`levels\`. Where the column forms groups, a value that is not listed under \`levels\` counts as missing. Elsewhere it was used as recorded.`,
+	"study.outside_bounds/number": ({ column, formsGroups }) => {
+		const asGroups = formsGroups
+			? " Where the column forms groups or marks an event, they count as missing instead, unless the job lists them under `levels`."
+			: "";
+		return `Some values of "${column}" are outside its bounds, and were used as recorded. ${KEPT_ADVICE}${asGroups}`;
+	},
+	"study.outside_bounds/time": ({ time }) =>
+		`Some values of the time "${time}" are above its upper bound, and were used as recorded. ${KEPT_ADVICE}`,
+	"study.negative_times": ({ time, records }) =>
+		`The time "${time}" is negative in ${countRecords(records)}, which the analysis dropped. That is an error in the data, such as swapped dates. Correct it, or exclude such records with \`where\`.`,
+	"study.late_times": ({ time, records, bound }) =>
+		`The time "${time}" is above its upper bound in ${countRecords(records)}, so follow-up was censored at ${bound}. Raise the bound to use all of it.`,
+	"study.rounded_times": ({ records, step }) =>
+		`The times of ${records ?? "some"} of the records were rounded up to multiples of ${step}, and count as tied within each interval. A smaller step is more accurate, but reveals more.`,
+	"study.bad_starts": ({ start, records, isBounded }) =>
+		`The start "${start}" is negative${isBounded ? ", above its upper bound" : ""} or not before the stop in ${countRecords(records)}, which the analysis dropped. Correct the times${isBounded ? " or the bound" : ""}, or exclude such records with \`where\`.`,
+	"study.absent_organizations": ({ contributors, organizations }) =>
+		`Only ${contributors} of ${organizations} organizations contributed records, so the result says nothing about the others. They have no selected record with all values, as when a column was not collected. A Table 1 with \`by: site()\` shows where values are missing.`,
+	"study.not_a_level/dropped": ({ column }) =>
+		`Records were dropped whose "${column}" is not a level. ${describeLevels(column)}`,
+	"study.not_a_level/possible": ({ column }) =>
+		`If "${column}" has values that are not integers, their records are among the dropped ones. ${describeLevels(column)}`,
+	"study.not_finite": ({ term }) =>
+		`Records were dropped in which ${term} is not finite, as the logarithm of 0 is. Change the term, or exclude them with \`where\`.`,
+	"study.tied_rows": () =>
+		"Some persons have several different rows with the first or last value of `onePerPerson`. One was chosen arbitrarily, and another analysis may have chosen another. Order the rows by a finer column.",
+} satisfies Partial<SharedSentences>;

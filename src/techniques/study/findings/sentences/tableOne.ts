@@ -1,0 +1,25 @@
+/** The sentences about an exact Table 1. They are in no certified state, so you can reword them. */
+import type { SharedSentences } from "../facts.ts";
+
+const describeFew = (smallestCell: number) => `1 to ${smallestCell - 1} records or persons`;
+
+export const TABLE_ONE_SENTENCES = {
+	"study.disclosive/table_cohort": ({ smallestCell }) =>
+		`The table has fewer than ${smallestCell} records or persons. Widen the cohort.`,
+	"study.disclosive/table_site": ({ smallestCell }) =>
+		`An organization has ${describeFew(smallestCell)}. Widen the cohort, or leave out \`by\`.`,
+	"study.disclosive/table_group": ({ subject, smallestCell }) =>
+		`A group of "${subject}" has ${describeFew(smallestCell)}. Merge groups in a derived column, or exclude the small ones with \`where\`.`,
+	"study.withheld/few_values": ({ smallestCell, guardsMissing }) =>
+		`In a group, only ${describeFew(smallestCell)} have a value${guardsMissing ? ", or lack one" : ""}. Use fewer groups, or widen the cohort.`,
+	"study.withheld/rare_value": ({ smallestCell }) =>
+		`The column has very few distinct values, and ${describeFew(smallestCell)} in a group differ from the rest. Use fewer groups, or widen the cohort.`,
+	"study.withheld/small_level": ({ smallestCell }) =>
+		`A level has ${describeFew(smallestCell)} in a group. Merge levels in a derived column, or use fewer groups.`,
+	"study.small_expected_counts": ({ column, minExpected }) =>
+		`The chi-squared test of "${column}" has an expected count below ${minExpected}, so its p-value may be inaccurate. Merge levels in a derived column.`,
+	"study.sites_joined": ({ smallestCell }) =>
+		`Organizations with fewer than ${smallestCell} records or persons have no column of their own. They share one with the next larger ones, because its members can subtract their own records.`,
+	"study.repeated_persons/table": () =>
+		"Some persons have several records. The table counts records, and its tests treat them as independent, so p-values may be too small. Select one record per person with `onePerPerson`.",
+} satisfies Partial<SharedSentences>;

@@ -1,0 +1,34 @@
+/** The list of warnings at the top of a study's answer, which repeats those of its analyses. */
+import { warningsField } from "../../../jobs/results/answerWarnings.ts";
+import { type AnalysisAnswer, HELD, type StudyAnswer, type StudyWarning } from "../contract/answer.ts";
+import { describeFinding } from "../findings/shared.ts";
+import { readAnalysisIndex } from "../released/readAnswer.ts";
+import { analysisLabel } from "./analysisText.ts";
+
+/** Returns the warnings that are about the whole job. */
+export function listGeneralWarnings({ warnings = [] }: StudyAnswer): StudyWarning[] {
+	return warnings.filter((warning) => readAnalysisIndex(warning) === undefined);
+}
+
+/** Lists the general warnings, and then the warnings and refusals of the answer's analyses. */
+export function withLabeledWarnings(answer: StudyAnswer): StudyAnswer {
+	const { warnings: _, ...rest } = answer;
+	return {
+		...rest,
+		...warningsField([...listGeneralWarnings(answer), ...answer.analyses.flatMap(labelWarnings)]),
+	};
+}
+
+function labelWarnings(answer: AnalysisAnswer, analysis: number): StudyWarning[] {
+	const label = analysisLabel(answer, analysis);
+	if (!("refused" in answer))
+		return answer.warnings.map((one) => ({
+			code: one.code,
+			message: `${label}: ${describeFinding(one)}`,
+			analysis,
+		}));
+
+	const { code } = answer.refused;
+	const outcome = code === HELD ? "has no result" : "was refused";
+	return [{ code, message: `${label} ${outcome}: ${describeFinding(answer.refused)}`, analysis }];
+}

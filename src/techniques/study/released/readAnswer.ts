@@ -1,0 +1,45 @@
+/** Recovers facts from the sentences in answers of revisions 1 to 4. No other code may read a message's text. */
+import type { StudyWarning } from "../contract/answer.ts";
+import type { Facts, Warning } from "../contract/finding.ts";
+
+const NEGATIVE_TIMES = /^The time "(.*)" is negative in (?:(\d+)|some) records?, which the analysis dropped/s;
+const LATE_TIMES =
+	/^The time "(.*)" is above its upper bound in (?:(\d+)|some) records?, so follow-up was censored at (\S+)\. /s;
+const ROUNDED_TIMES = /^The times of (?:(\d+)|some) of the records were rounded up to multiples of ([^,]+),/;
+const NARROWED_COLUMN = /(?<=are of clamped values: |\], )"(.*?)" to \[([^,\]]+), ([^,\]]+)\]/gs;
+const ANALYSIS_LABEL = /^analyses\[(\d+)\]/;
+
+/** Returns a warning's own facts, or those that are needed from its stored sentence. Most sentences have none. */
+export function readFacts({ code, facts, message = "" }: Warning): Facts | undefined {
+	if (facts !== undefined) return facts;
+
+	if (code === "study.negative_times") {
+		const found = NEGATIVE_TIMES.exec(message);
+		return found ? { time: found[1], ...readCount(found[2]) } : undefined;
+	}
+	if (code === "study.late_times") {
+		const found = LATE_TIMES.exec(message);
+		return found ? { time: found[1], ...readCount(found[2]), bound: Number(found[3]) } : undefined;
+	}
+	if (code === "study.rounded_times") {
+		const found = ROUNDED_TIMES.exec(message);
+		return found ? { ...readCount(found[1]), step: Number(found[2]) } : undefined;
+	}
+	if (code !== "study.narrowed_bounds") return undefined;
+
+	const entries = [...message.matchAll(NARROWED_COLUMN)];
+	return {
+		columns: entries.map(([, column, low, high]) => ({ column, low: Number(low), high: Number(high) })),
+	};
+}
+
+function readCount(digits: string | undefined): { readonly records?: number } {
+	return digits === undefined ? {} : { records: Number(digits) };
+}
+
+/** Returns the index of the analysis that one of a study's warnings repeats, or undefined if it is about the whole job. */
+export function readAnalysisIndex({ analysis, message }: StudyWarning): number | undefined {
+	if (analysis !== undefined) return analysis;
+	const found = ANALYSIS_LABEL.exec(message);
+	return found ? Number(found[1]) : undefined;
+}

@@ -1,0 +1,61 @@
+/** The sentences of revisions 1 to 4 about fitting a model, and about the sums of any analysis. */
+import { quoteAll, type ReleasedSentences } from "../wording.ts";
+
+const describeSeparation = (terms: readonly string[]) =>
+	`There is no finite estimate for ${quoteAll(terms)}, because the outcome is predicted perfectly for some records. Merge levels, remove a term, or set a larger \`ridge\`.`;
+
+export const FIT_SENTENCES: ReleasedSentences = {
+	"study.outcome/out_of_range": ({ outcome, family }) =>
+		`The outcome "${outcome}" must be ${family === "binomial" ? "between 0 and 1" : "0 or more"} in the ${family} family. Recode it, or choose another family.`,
+	"study.outcome/fractional": ({ outcome, family }) => {
+		const remedy =
+			family === "binomial"
+				? "For proportions, give the number of trials as `weights`"
+				: "For rates, model the count with `offset: log(exposure)`";
+		return `The outcome "${outcome}" has fractional values, which the ${family} family cannot have. ${remedy}, or set \`errors: robust\` for a quasi-likelihood fit.`;
+	},
+	"study.outcome/constant": ({ outcome }) =>
+		`The outcome "${outcome}" has the same value in every complete record. Check the cohort and the formula.`,
+	"study.collinear/terms": ({ terms }) =>
+		terms.length === 1
+			? `The term ${quoteAll(terms)} does not vary. Remove it from the formula, or set \`ridge\`.`
+			: `The terms ${quoteAll(terms)} are collinear. Remove one of them from the formula, or set \`ridge\`.`,
+	"study.collinear/knots": ({ spline }) =>
+		`Too few values differ to place the knots of ${spline}. Use fewer degrees of freedom, write the knots, or use factor().`,
+	"study.separation/terms": ({ terms }) => describeSeparation(terms),
+	"study.separation/sites": ({ terms }, { advisesNewerKeys, advisesAlternatives }) => {
+		const reason = describeSeparation(terms);
+		if (advisesAlternatives) return `${reason} An organization may have no events.`;
+		return advisesNewerKeys
+			? `${reason} If an organization has no events, write strata(site()) instead of site().`
+			: reason;
+	},
+	"study.not_converged/fit": () =>
+		"The fit did not converge. Look for extreme values and for terms that almost separate the outcomes, or set `ridge`.",
+	"study.withheld/perfect_fit": () => "The model fits the outcome perfectly.",
+	"study.withheld/zero_variance": () => "Its variance is estimated as zero.",
+	"study.imprecise": () =>
+		"Rounding may have moved the estimates or their standard errors by more than 1e-5 standard errors. The fit is almost perfect, or the weights or outcomes are extreme.",
+	"study.ridge": () =>
+		"Ridge shrinks the estimates toward 0, so the intervals and p-values do not have their usual coverage. Model errors describe the posterior under a normal prior, and robust errors the scatter of the shrunken estimates.",
+	"study.model_errors/glm": () =>
+		"Model errors treat the records as independent and the weights as precisions, which is wrong for a person's repeated records and for propensity weights. Use `errors: robust`.",
+	"study.known_weights": () =>
+		"The standard errors treat the propensity weights as known, although they were estimated.",
+	"study.no_weights": () =>
+		"The propensity analysis that its weights come from was refused. Correct that analysis first.",
+	"study.poor_overlap": ({ extremePercent, oddsFactor, effectivePercent }) =>
+		`The treatment groups overlap poorly: ${extremePercent}% of the records have odds of treatment more than ${oddsFactor} times above or below the cohort's, and the weights reduce a group's effective size to ${effectivePercent}%. Restrict the cohort, or prefer \`estimand: overlap\`.`,
+	"study.imbalance": ({ terms, maxDifference }) =>
+		`After weighting, the standardized difference of ${quoteAll(terms)} exceeds ${maxDifference}. Add interactions or nonlinear terms to the propensity model.`,
+	"study.overflow/sum": () =>
+		"A participant's values are too large for the secure sum. Rescale the columns, weights or offset, or narrow their bounds.",
+	"study.overflow/not_finite": () => "A sum is not finite. Rescale the columns, weights or offset.",
+	"study.overflow/knots": () => "The counts that place a spline's knots contradict each other.",
+	"study.advice/many_event_times": () =>
+		"Or a participant streams its records, and has too many distinct event times. Then round the time in a derived column, or use `baseline: common`.",
+	"study.too_many_sums": ({ maxSums }) =>
+		`The analysis did not finish within its ${maxSums} sums. Simplify the model.`,
+	"study.failed/totals": () =>
+		"The analysis cannot continue from the revealed totals. Simplify it, and check that every participant runs an unmodified node of the same version.",
+};

@@ -1,0 +1,23 @@
+/** Turns a certified answer into the one that clients get. Nothing here is certified, so its words may differ between builds. */
+import type { AnalysisAnswer, StudyAnswer } from "../contract/answer.ts";
+import { findBehaviors } from "../contract/revisions.ts";
+import { writeSentences } from "../findings/writeSentences.ts";
+import { kindOf } from "../job/analyses.ts";
+import { withLabeledWarnings } from "../job/labeledWarnings.ts";
+import type { ResolvedStudyJob } from "../job/studyJob.ts";
+
+/** Writes each finding's sentence, and adds the warnings that follow from the numbers. A second call changes nothing. */
+export function showStudyAnswer(job: ResolvedStudyJob, answer: StudyAnswer): StudyAnswer {
+	const analyses = answer.analyses.map((one, index) =>
+		addDiagnoses(job, writeSentences(one, kindOf(one).findings), index),
+	);
+	return withLabeledWarnings({ ...answer, analyses });
+}
+
+function addDiagnoses(job: ResolvedStudyJob, answer: AnalysisAnswer, index: number): AnalysisAnswer {
+	if ("refused" in answer) return answer;
+	const found =
+		kindOf(answer).presentation.diagnose?.(answer, job.analyses[index]!, findBehaviors(job)) ?? [];
+	const added = found.filter(({ code }) => !answer.warnings.some((known) => known.code === code));
+	return { ...answer, warnings: [...answer.warnings, ...added] };
+}
