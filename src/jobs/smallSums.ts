@@ -50,5 +50,3 @@ export function withOwnNoise(statement: Disclosure): Disclosure {
 	});
 	return { ...statement, items };
 }
-
-export { PAIR };

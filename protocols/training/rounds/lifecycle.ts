@@ -2,10 +2,11 @@
  * The round lifecycle: start the round after the head, drive its sum, record the result as the new head, and certify
  * that result when the next round's decision names it.
  */
+
+import { PAIR } from "../../../crypto/aggregation/limits.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { blobName } from "../../../crypto/primitives/blobName.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { PAIR } from "../../../src/jobs/smallSums.ts";
 import type { RoundEffects, RoundSum, SumOutput, SumValue } from "../../aggregation/index.ts";
 import { type CertifiedResult, proofOf } from "../certified.ts";
 import { type Checkpoint, checkpointAfter } from "../checkpoint.ts";
