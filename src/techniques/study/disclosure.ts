@@ -16,6 +16,7 @@ import { isDivisible } from "./held/studyPart.ts";
 import { kindOf, settingOf } from "./job/analyses.ts";
 import { analysisText } from "./job/analysisText.ts";
 import type { ResolvedStudyJob } from "./job/studyJob.ts";
+import { isSurvivalModel } from "./siteFits/siteModel.ts";
 import { MAX_FLAGGED_STUDIES } from "./trial/question.ts";
 
 const INDIRECT = [
@@ -90,8 +91,7 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 				`small counts, ${isWide ? "" : "totals of coarsely rounded parts, "}the magnitude of sums that overflow and, by subtraction, sums that can cover a single organization or record`,
 				[
 					...INDIRECT,
-					...(setting.behaviors.containsStreamingLimits &&
-					analyses.some((spec) => kindOf(spec).fitsHazards?.(spec))
+					...(setting.behaviors.containsStreamingLimits && analyses.some(isSurvivalModel)
 						? [MANY_TIMES]
 						: []),
 					...(setting.behaviors.keepsOutsideValues ? [OUTSIDE_VALUES] : []),

@@ -7,7 +7,7 @@ import type { ExactAnalysis, ExactSum, NoisedSum, PrivateAnalysis, Steps } from 
 import type { AnalysisResult } from "../contract/answer.ts";
 import { alongside, overView } from "../contract/composition.ts";
 import type { Finding } from "../contract/finding.ts";
-import type { AnalysisKind, AnalysisSpec, Member } from "../contract/kind.ts";
+import type { AnalysisKind, AnalysisSpec, SpecWithKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { adviseRefusal, createFinding } from "../findings/shared.ts";
 import { isRefusal } from "../findings/table.ts";
@@ -91,7 +91,7 @@ function flowReveals({ where, onePerPerson }: AnalysisSpec): string[] {
 /** The flow is counted after the guards, so that an analysis which one of them refuses reveals none of it. */
 function exactOver<Result extends AnalysisResult>(
 	analysis: ExactAnalysis<Result>,
-	{ spec, kind }: Member,
+	{ spec, kind }: SpecWithKind,
 	cohort: Cohort,
 ): ExactAnalysis<Result> {
 	const weightedBy = (weights: Parameters<typeof weightIn>[1]): Cohort => ({

@@ -42,7 +42,7 @@ export interface Prospect {
 }
 
 /** An analysis of a study, with its kind. */
-export interface Member {
+export interface SpecWithKind {
 	readonly spec: AnalysisSpec;
 	readonly kind: AnalysisKind;
 }
@@ -51,7 +51,7 @@ export interface Member {
 export interface SumsItem {
 	readonly id: `${string}_sums`;
 	/** Returns a noun phrase that admits the worst that its analyses reveal, because a paper's methods quote only this. */
-	describe(members: readonly Member[], setting: StudySetting): string;
+	describe(analyses: readonly SpecWithKind[], setting: StudySetting): string;
 	/** What one kind adds to the headline of a shared item. `describe` must include it. */
 	readonly addition?: string | undefined;
 }
@@ -105,8 +105,6 @@ export interface AnalysisKind<
 	readonly excludesSites?: true;
 	/** Whether its formula may have `Surv(start, stop, event)`. */
 	readonly takesStart?: true;
-	/** Whether it fits a Cox model, for which a participant that streams can have too many distinct event times. */
-	fitsHazards?(spec: Spec): boolean;
 	/** Returns how many further fits keep their matrices until it ends, if it refits its model. The plan reserves memory for them. */
 	countRefits?(spec: Spec, setting: StudySetting): number;
 }

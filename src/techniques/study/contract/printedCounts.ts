@@ -15,7 +15,7 @@ export interface EventTotal {
 }
 
 /** The records of one group, level or site. */
-export interface GroupCount {
+interface GroupCount {
 	/** The column whose level `group` is, or `site()`. */
 	readonly by: string | undefined;
 	readonly group: string;

@@ -36,7 +36,6 @@ const ofCompleteRecords: AnalysisKind<CoxSpec, CoxFit> = {
 	summed: (spec, setting) => listModelSets(coxDesignOf(spec, setting), spec, setting),
 	clusters: "baselines",
 	takesStart: true,
-	fitsHazards: () => true,
 	smallCells: coxCells,
 	presentation: coxPresentation,
 	loadReport: async () => (await import("./report.ts")).coxReport,

@@ -6,7 +6,7 @@ import type { StudySetting } from "../contract/table.ts";
 import { countDispersionSums } from "../regression/dispersion.ts";
 import { describeDispersionSum } from "../regression/fitDisclosures.ts";
 import { EXCLUDED_RECORDS } from "../siteFits/exclusions.ts";
-import { isSurvival, modelNeeds, siteModelOf, withModelFamily } from "../siteFits/siteModel.ts";
+import { modelNeeds, siteModelOf, withModelFamily } from "../siteFits/siteModel.ts";
 import { listModelSets } from "../summedSets.ts";
 import { discloseAsModel } from "../terms/modelSums.ts";
 import { type MetaAnalysisSpec, metaAnalysisKeys } from "./keys.ts";
@@ -32,7 +32,6 @@ export const metaAnalysisKind: AnalysisKind<MetaAnalysisSpec, MetaAnalysis> = {
 	),
 	summed: (spec, setting) => listModelSets(siteModelOf(spec, setting).design, spec, setting),
 	excludesSites: true,
-	fitsHazards: ({ formula }) => isSurvival(formula),
 	smallCells: metaAnalysisCells,
 	presentation: metaAnalysisPresentation,
 	loadReport: async () => (await import("./report.ts")).metaAnalysisReport,

@@ -12,7 +12,8 @@ import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
 import { isRefusal, withAdvice } from "../findings/table.ts";
-import { kindOf, type Study } from "../job/analyses.ts";
+import type { Study } from "../job/analyses.ts";
+import { isSurvivalModel } from "../siteFits/siteModel.ts";
 import { containedScans } from "./containedScans.ts";
 import { exactRequests } from "./exactSums.ts";
 import { type NoisedRequest, noisedRequests } from "./noisedSums.ts";
@@ -177,7 +178,7 @@ export class StudyRun {
 		const { keepsOutsideValues, containsStreamingLimits } = this.#study.setting.behaviors;
 		const otherCauses = [
 			...(keepsOutsideValues ? [createFinding("study.advice/far_values")] : []),
-			...(containsStreamingLimits && kindOf(spec).fitsHazards?.(spec)
+			...(containsStreamingLimits && isSurvivalModel(spec)
 				? [createFinding("study.advice/many_event_times")]
 				: []),
 		];

@@ -3,7 +3,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
 import type { ExactAnalysis } from "../contract/analysis.ts";
 import type { CoxFit, GlmFit, ModelType } from "../contract/answer.ts";
-import type { Need } from "../contract/kind.ts";
+import type { AnalysisSpec, Need } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { isCall } from "../formula/syntax.ts";
@@ -27,6 +27,11 @@ export interface SiteModel {
 
 export function isSurvival(formula: string): boolean {
 	return isCall(parseFormula(formula).response, "Surv");
+}
+
+/** Whether an analysis of any kind models a time to an event. */
+export function isSurvivalModel({ formula }: AnalysisSpec & { readonly formula?: string }): boolean {
+	return formula !== undefined && isSurvival(formula);
 }
 
 /** @throws AlthingError `job.invalid` for a bad formula or combination of keys */

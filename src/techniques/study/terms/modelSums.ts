@@ -1,5 +1,5 @@
 /** The item of the disclosure statement that all models share, because they share most of what they reveal. */
-import type { AnalysisSpec, Member, SumsItem } from "../contract/kind.ts";
+import type { AnalysisSpec, SpecWithKind, SumsItem } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { clusterHeadlines } from "../mixed/clusterDisclosures.ts";
 import { formulaOfTerms } from "../mixed/clusterTerm.ts";
@@ -10,12 +10,12 @@ export function discloseAsModel(addition?: string): SumsItem {
 	return { id: "model_sums", describe: describeModelSums, addition };
 }
 
-function describeModelSums(members: readonly Member[], setting: StudySetting): string {
-	const models = members.map(({ spec, kind }) => ({
+function describeModelSums(analyses: readonly SpecWithKind[], setting: StudySetting): string {
+	const models = analyses.map(({ spec, kind }) => ({
 		...(spec as AnalysisSpec & { formula: string; baseline?: string }),
 		clusters: kind.clusters,
 	}));
-	const byKind = members.toSorted((a, b) => (a.spec.kind < b.spec.kind ? -1 : 1));
+	const byKind = analyses.toSorted((a, b) => (a.spec.kind < b.spec.kind ? -1 : 1));
 	return [
 		"for each model, counts of levels and sums of products of its terms at every step, which reveal more than the coefficients, possibly one organization's totals or a single record's values",
 		...(models.some((model) => usesSite(formulaOfTerms(model.formula, model)))

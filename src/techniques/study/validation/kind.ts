@@ -33,7 +33,6 @@ export const validationKind: AnalysisKind<ValidationSpec, Validation> = {
 	),
 	summed: (spec, setting) => listModelSets(siteModelOf(spec, setting).design, spec, setting),
 	excludesSites: true,
-	fitsHazards: ({ formula }) => isSurvival(formula),
 	countRefits: ({ crossValidation }, { organizations }) =>
 		crossValidation === false ? 0 : organizations.length,
 	smallCells: validationCells,
