@@ -27,7 +27,7 @@ import type {
 	StudyTable,
 } from "../../../../src/techniques/study/contract/table.ts";
 import { writeSentences } from "../../../../src/techniques/study/findings/writeSentences.ts";
-import type { Study } from "../../../../src/techniques/study/job/analyses.ts";
+import { kindOf, type Study } from "../../../../src/techniques/study/job/analyses.ts";
 import { withLabeledWarnings } from "../../../../src/techniques/study/job/labeledWarnings.ts";
 import { exactRequests } from "../../../../src/techniques/study/rounds/exactSums.ts";
 import {
@@ -161,7 +161,8 @@ export function runPrivate<Result>(
 
 /** Adds the sentences to a certified answer, as the job's view does. */
 export function describeAnswer(answer: StudyAnswer): StudyAnswer {
-	return withLabeledWarnings(writeSentences(answer));
+	const analyses = answer.analyses.map((one) => writeSentences(one, kindOf(one).findings));
+	return withLabeledWarnings({ ...answer, analyses });
 }
 
 /** Returns the answer of a finished run, in the words of its revision. */

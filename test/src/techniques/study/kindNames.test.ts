@@ -10,6 +10,7 @@ const STUDY = "src/techniques/study";
 /** The files that may name kinds, with the reason why a new kind need not touch them. */
 const EXCEPTIONS = {
 	[`${STUDY}/job/released.ts`]: "It lists what earlier releases contain.",
+	[`${STUDY}/released/writeAnswer.ts`]: "It lists the kinds whose sentences earlier releases certify.",
 	"src/compliance/reporting/sections/statements.ts":
 		"Signed reports keep their text, and show any other kind by its name.",
 	"web/pages/newJob/analysis.ts":
@@ -22,7 +23,7 @@ const COMMENTS = /\/\*[\s\S]*?\*\/|^\s*\/\/.*/gm;
 const DECLARATIONS = new RegExp(`(\\bkind: |\\.literal\\()"(${NAMES})"`, "g");
 /** "cox" is also a type of model, beside the families of a GLM. */
 const MODEL_TYPES =
-	/\b(type|model|family) === "cox"|(\["family"\] \| |type: |"poisson",\s*)"cox"|(?<=poisson: .*\s*)cox:/g;
+	/\b(type|model|family) === "cox"|(\["family"\] \| |type: |"(binomial|poisson)",\s*)"cox"|(?<=(binomial|poisson): .*\s*)cox:/g;
 /** A name as a string, as a key that is not a typed parameter, or as an entry of the registry. */
 const TESTS = new RegExp(
 	`"(${NAMES})"|(?<=^\\s*|[{,] )(${NAMES}):(?! [A-Z][a-z])|\\bKINDS\\.(${NAMES})\\b`,
