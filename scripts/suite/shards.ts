@@ -203,8 +203,8 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "compatibility",
-		minutes: 8,
-		tests: ["released/**", "daemon/{differentBuilds,largeFederation,versions}"],
+		minutes: 11,
+		tests: ["released/**", "daemon/{differentBuilds,largeFederation,rewordedBuild,versions}"],
 		sources: ["node/{api,config,store}", "protocols/{version,wire}.ts", "test/released"],
 	},
 	{

@@ -29,7 +29,7 @@ const linkPath = (organization: string) => join(fleet.base, `${organization}.mjs
 
 async function alterSources(copy: string): Promise<void> {
 	await replaceInSources(
-		join(copy, "src/techniques/study"),
+		join(copy, "src/techniques/study/released"),
 		"the estimates toward 0",
 		"the estimates towards 0",
 	);

@@ -3,10 +3,16 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
+import type { StudyAnswer } from "../../src/techniques/study/contract/answer.ts";
+import { CASES } from "../released/studies/cases.ts";
 import { describeTable, generateRows, type Layout } from "../released/studies/tables.ts";
 import type { Fleet, FleetNode } from "./fleet.ts";
+import { EXACT_RESULTS } from "./rollingUpgrade.ts";
 
 const ENDS = ["completed", "failed", "rejected", "aborted"];
+
+/** The rules of a charter that allows these studies. */
+export const STUDY_RULES = { privacyFloor: { ...EXACT_RESULTS.privacyFloor, maximumEpsilon: 100 } };
 
 /** The settings of a node that takes part in many such studies. */
 export const STUDY_SETTINGS = {
@@ -37,7 +43,7 @@ function describeWithGaps(layout: Layout): Description {
 }
 
 /** Gives each node its rows of a generated table. The layout must have one entry for each node. */
-export async function addGeneratedTable({ nodes }: Fleet, name: string, layout: Layout): Promise<void> {
+async function addGeneratedTable({ nodes }: Fleet, name: string, layout: Layout): Promise<void> {
 	const description = { ...describeWithGaps(layout), name };
 	const { person, clusters, features } = description;
 	const header = [...Object.keys(features.columns), ...clusters, ...(person === undefined ? [] : [person])];
@@ -93,10 +99,50 @@ export async function completeEverywhere(
 }
 
 /** Returns the hash of the state that a completed job has certified last. The node must not have restarted since. */
-export function findFinalStateHash(node: FleetNode, job: string): string {
+function findFinalStateHash(node: FleetNode, job: string): string {
 	const hash = node.eventsOf("job.round", job).at(-1)?.data.stateHash;
 	assert.ok(typeof hash === "string", `${node.organization} has not reported a round of job ${job}.`);
 	return hash;
+}
+
+export interface CompletedStudy {
+	readonly revision: unknown;
+	readonly isExact: boolean;
+	/** What each node shows. */
+	readonly answers: readonly StudyAnswer[];
+}
+
+/**
+ * Runs a pinned study on four nodes, which must all certify the same final state.
+ * @param set the name of a new dataset, so that no earlier study affects the budget or the trial
+ */
+export async function completePinnedStudy(
+	fleet: Fleet,
+	submitter: FleetNode,
+	caseName: string,
+	set: string,
+): Promise<CompletedStudy> {
+	const { job, sites, rowsPerPerson } = CASES.findLast(({ name }) => name === caseName)!;
+	// The pinned studies have three organizations.
+	await addGeneratedTable(fleet, set, {
+		sites: [...sites, sites[0]!],
+		...(rowsPerPerson && { rowsPerPerson }),
+	});
+	const views = await completeEverywhere(fleet, submitter, {
+		name: set,
+		technique: "study",
+		data: { set },
+		...job,
+	});
+
+	const { id, spec, promise } = views[0]!;
+	const hashes = new Set(fleet.nodes.map((node) => findFinalStateHash(node, id)));
+	assert.equal(hashes.size, 1, `The study "${caseName}" has different final states.`);
+	return {
+		revision: spec.revision,
+		isExact: promise === undefined,
+		answers: views.map(({ answer }) => answer as unknown as StudyAnswer),
+	};
 }
 
 /** Returns an answer without the sentences of its warnings and refusals, which each build words for itself. */
