@@ -94,7 +94,7 @@ const STEPS: Record<string, Step> = {
 		},
 	},
 	upgrade: {
-		purpose: `a federation of ${PREVIOUS_RELEASE} upgrades to the tarball during a job`,
+		purpose: `a federation of ${PREVIOUS_RELEASE} upgrades to the tarball during a job, and both builds finish studies together`,
 		run() {
 			const tarball = join(verifiedCandidate(), TARBALL);
 			execute(process.execPath, "scripts/rolling-upgrade.ts", PREVIOUS_RELEASE, "--tarball", tarball);

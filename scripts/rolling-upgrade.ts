@@ -1,7 +1,7 @@
 /**
  * Upgrades four daemons from a commit to this checkout or a tarball, one at a time, during a private job. Fails unless
  * the job completes with one model, a new job runs, the ledgers and audit logs verify, and no node blames another. Then
- * starts new jobs in a federation that has both builds.
+ * runs new jobs, with every kind of study, in a federation that has two nodes of each build.
  * Usage: `node scripts/rolling-upgrade.ts COMMIT [ROUNDS] [--tarball FILE]`.
  */
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
@@ -12,7 +12,7 @@ import { commitText } from "../node/build.ts";
 import { digitsJob, Fleet } from "../test/daemon/fleet.ts";
 import { ORGANIZATIONS, rollingUpgrade } from "../test/daemon/rollingUpgrade.ts";
 import { install } from "./package/installation.ts";
-import { checkOut, programOf, ROOT } from "./releases/earlierBuild.ts";
+import { buildCommit, programOf, ROOT } from "./releases/earlierBuild.ts";
 import { runEverywhere, verifyRecords } from "./releases/fleetChecks.ts";
 import { type Programs, tryMixedFederation } from "./releases/mixedFederation.ts";
 
@@ -81,8 +81,7 @@ async function upgradeDuringJob({ earlier, current }: Programs): Promise<void> {
 }
 
 try {
-	checkOut(commit, join(folder, "checkout"));
-	const programs = { earlier: await programOf(join(folder, "checkout")), current: await prepareCurrent() };
+	const programs = { earlier: await buildCommit(commit), current: await prepareCurrent() };
 
 	console.log(`# Four nodes upgrade from ${commit} during a private job`);
 	await upgradeDuringJob(programs);

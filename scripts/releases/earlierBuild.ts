@@ -1,6 +1,7 @@
 /** Builds an earlier commit of this repository, with the dependencies that are installed here. */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, symlinkSync } from "node:fs";
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join, relative } from "node:path";
 import { pathToFileURL } from "node:url";
 import { builtProgram } from "../builtPackage.ts";
@@ -20,4 +21,27 @@ export async function programOf(checkout: string): Promise<string> {
 	const { default: build } = await import(pathToFileURL(join(checkout, "scripts/builtPackage.ts")).href);
 	await build();
 	return join(checkout, relative(ROOT, builtProgram("althing.mjs")));
+}
+
+/** Returns the `althing.mjs` of a commit. The build is kept in reports/release/earlier until the dependencies change. */
+export async function buildCommit(commit: string): Promise<string> {
+	const hash = execFileSync("git", ["rev-parse", "--verify", `${commit}^{commit}`], {
+		cwd: ROOT,
+		encoding: "utf8",
+	});
+	const lockHash = createHash("sha256")
+		.update(readFileSync(join(ROOT, "package-lock.json")))
+		.digest("hex");
+	const parent = join(ROOT, "reports/release/earlier");
+	const checkout = join(parent, `${hash.slice(0, 12)}-${lockHash.slice(0, 12)}`);
+
+	if (!existsSync(checkout)) {
+		// An interrupted run must not leave a partial checkout under the final name.
+		const partial = `${checkout}.partial`;
+		rmSync(partial, { recursive: true, force: true });
+		mkdirSync(parent, { recursive: true });
+		checkOut(commit, partial);
+		renameSync(partial, checkout);
+	}
+	return programOf(checkout);
 }

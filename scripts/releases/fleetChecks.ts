@@ -1,35 +1,21 @@
 /** What the trials of an upgrade ask of every node. Each check prints its result, and throws on failure. */
 import assert from "node:assert/strict";
 import type { Fleet, FleetNode } from "../../test/daemon/fleet.ts";
-
-const ENDS = ["completed", "failed", "rejected", "aborted"];
-
-/** Each round has its own deadline, so a slow job passes and a stalled one fails. */
-async function untilEnded(node: FleetNode, job: string) {
-	let last = await node.untilJob(job, () => true);
-	while (!ENDS.includes(last.state))
-		last = await node.untilJob(job, ({ state, round }) => state !== last.state || round !== last.round);
-	return last;
-}
+import { completeEverywhere } from "../../test/daemon/generatedStudies.ts";
 
 /** Runs a job, in which all nodes must take part and get the same model or answer. */
 export async function runEverywhere(
-	{ nodes }: Fleet,
+	fleet: Fleet,
 	submitter: FleetNode,
 	spec: Record<string, unknown>,
 ): Promise<void> {
-	const { id, name } = await submitter.call("job.submit", { spec: { ...spec, waitFor: "all" } });
+	const views = await completeEverywhere(fleet, submitter, spec);
 
-	const results: unknown[] = [];
-	for (const node of nodes) {
-		const { state, reason, answer, participants } = await untilEnded(node, id);
-		assert.equal(state, "completed", `${name} is ${state} at ${node.organization}: ${reason}`);
-		assert.equal(participants.length, nodes.length);
-		results.push(answer ?? (await node.modelHash(id)));
-	}
-
+	const results = await Promise.all(
+		views.map(({ id, answer }, index) => answer ?? fleet.node(index).modelHash(id)),
+	);
 	for (const result of results) assert.deepEqual(result, results[0]);
-	console.log(`${name}, from ${submitter.organization}: the same result at ${nodes.length} nodes`);
+	console.log(`${spec.name}, from ${submitter.organization}: the same result at ${results.length} nodes`);
 }
 
 /** Audits each ledger against its journal, and verifies each audit log. */

@@ -2,9 +2,11 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Fleet, type FleetNode } from "../../test/daemon/fleet.ts";
-import { addSlices, EXACT_RESULTS, STUDY, stopBlameless } from "../../test/daemon/rollingUpgrade.ts";
+import { STUDY_RULES, STUDY_SETTINGS } from "../../test/daemon/generatedStudies.ts";
+import { addSlices, STUDY, stopBlameless } from "../../test/daemon/rollingUpgrade.ts";
 import { run } from "../containers/programs.ts";
 import { runEverywhere, verifyRecords } from "./fleetChecks.ts";
+import { finishStudies, refuseNewestRevision } from "./mixedStudies.ts";
 
 /** The `althing.mjs` of each build. */
 export interface Programs {
@@ -15,10 +17,8 @@ export interface Programs {
 const { data } = STUDY;
 const COST = { epsilon: 1, delta: 1e-6 };
 const privacy = { mechanism: "distributed_gaussian", ...COST };
-const analyses = [...STUDY.analyses, { kind: "glm", family: "binomial", formula: "outcome ~ arm + age" }];
 const PRIVATE_JOBS = [
 	{ name: "count", technique: "query", data, query: { kind: "count", privacy: COST } },
-	{ ...STUDY, name: "private-study", analyses, privacy },
 	{
 		name: "additive-model",
 		technique: "federated_learning",
@@ -28,7 +28,6 @@ const PRIVATE_JOBS = [
 		privacy,
 	},
 ];
-const EXACT_STUDY = { ...STUDY, name: "exact-study" };
 
 function althing(program: string, { directory }: FleetNode, command: string): Promise<string> {
 	return run(process.execPath, [program, "--data-dir", directory, ...command.split(" ")], directory);
@@ -43,20 +42,23 @@ async function verifyEarlierReport({ earlier, current }: Programs, node: FleetNo
 	console.log(await althing(current, node, "compliance verify report.html log.bundle --policy policy.txt"));
 }
 
-/** Runs three nodes, of which one has the earlier build. Throws on failure. */
+/** Runs two nodes of each build. Throws on failure. */
 export async function tryMixedFederation(programs: Programs): Promise<void> {
-	const fleet = await Fleet.start(3, (index) =>
-		index === 0
-			? { organization: "Earlier", program: programs.earlier }
-			: { organization: `Upgraded ${index}`, program: programs.current },
-	);
+	const fleet = await Fleet.start(4, (index) => ({
+		...STUDY_SETTINGS,
+		organization: index < 2 ? `Earlier ${index + 1}` : `Upgraded ${index - 1}`,
+		program: index < 2 ? programs.earlier : programs.current,
+	}));
 	try {
-		const [earlier, upgraded] = [fleet.node(0), fleet.node(1)];
-		await fleet.found(EXACT_RESULTS);
+		const builds = { earlier: fleet.nodes.slice(0, 2), current: fleet.nodes.slice(2) };
+		const [earlier, upgraded] = [fleet.node(0), fleet.node(2)];
+		await fleet.found(STUDY_RULES);
 		await addSlices(fleet, data.set);
 		console.log(`$ althing peers\n${await althing(programs.current, upgraded, "peers")}\n`);
 
-		for (const spec of [EXACT_STUDY, ...PRIVATE_JOBS])
+		await refuseNewestRevision(builds);
+		await finishStudies(fleet, builds);
+		for (const spec of PRIVATE_JOBS)
 			for (const submitter of [earlier, upgraded]) await runEverywhere(fleet, submitter, spec);
 
 		await verifyRecords(fleet, 2 * PRIVATE_JOBS.length);
