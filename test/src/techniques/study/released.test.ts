@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import { KINDS } from "../../../../src/techniques/study/job/kinds.ts";
+import { writeReleasedAnswer } from "../../../../src/techniques/study/released/writeAnswer.ts";
 import { runExact, runPrivate, splitStudy } from "./harness.ts";
 
 const ROWS = Array.from({ length: 900 }, (_, row) => row);
@@ -34,5 +35,8 @@ test.each([
 		mode === "exact"
 			? runExact(kind.exact(spec, setting), tables)
 			: runPrivate(kind.private!(spec, setting, bounds), tables, { epsilon: 10, seed: 1 });
-	expect(createHash("sha256").update(JSON.stringify(result)).digest("hex").slice(0, 16)).toBe(digest);
+	const { analyses } = JSON.parse(
+		writeReleasedAnswer({ analyses: [result], organizations: 3, rounds: 1 }, 1),
+	);
+	expect(createHash("sha256").update(JSON.stringify(analyses[0])).digest("hex").slice(0, 16)).toBe(digest);
 });

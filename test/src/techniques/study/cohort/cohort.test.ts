@@ -178,6 +178,7 @@ describe("the cohort flow", () => {
 		];
 		expect(analyze(spec, columns).warnings).toContainEqual({
 			code: "study.not_a_level",
+			facts: { variant: "dropped", column: "dose" },
 			message: expect.stringContaining("levels: {dose:"),
 		});
 	});

@@ -1,4 +1,6 @@
 import { describe, expect, it } from "vitest";
+import type { StudyRefusal } from "../../../../../src/techniques/study/findings/table.ts";
+import { writeReleasedSentence } from "../../../../../src/techniques/study/released/writeAnswer.ts";
 import type { FilledColumn } from "../harness.ts";
 import { fitOn, model } from "../mixed/hospitals.ts";
 import { number } from "./cases.ts";
@@ -14,10 +16,11 @@ describe("a refusal's advice", () => {
 		levels: [..."abcdefghi"],
 		values: column((row) => (row < rare ? 2 + row : row % 2)),
 	});
-	const refusal = (rare: number, revision: 1 | 4 = 4) =>
+	const refuse = (rare: number, revision: 1 | 4 = 4) =>
 		refusalOf(() =>
 			fitted({ family: "gaussian", formula: "y ~ grade" }, [number("y", noise), grades(rare)], { revision }),
-		)?.message;
+		) as StudyRefusal;
+	const refusal = (rare: number) => refuse(rare).message;
 
 	it("names up to five rare levels", () => {
 		expect(refusal(1)).toMatch(/^The level "c" of "grade" has fewer than 10 .* Exclude it with `where`/);
@@ -26,7 +29,7 @@ describe("a refusal's advice", () => {
 	});
 
 	it("keeps the text of release 0.3 in its studies", () => {
-		expect(refusal(1, 1)).toMatch(/^A level of "grade" has fewer than 10/);
+		expect(writeReleasedSentence(refuse(1, 1).finding, 1)).toMatch(/^A level of "grade" has fewer than 10/);
 	});
 
 	it("does not propose leaving out the outcome", () => {
@@ -51,7 +54,8 @@ describe("a refusal's advice", () => {
 		const error = refusalOf(() =>
 			fitted({ family: "binomial", formula: "died ~ x + site()" }, columns, split),
 		);
-		expect(error).toMatchObject({ code, message: expect.stringContaining("strata(site())") });
+		expect(error).toMatchObject({ code });
+		expect(writeReleasedSentence((error as StudyRefusal).finding, 2)).toContain("strata(site())");
 
 		const node = column(split.siteOf);
 		expect(() => fitOn({ x: noise, died, node, h: node }, model("died ~ x + site()"))).toThrow(

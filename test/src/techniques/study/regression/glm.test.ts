@@ -68,7 +68,7 @@ describe("an exact GLM", () => {
 					"score ~ age + z",
 					age.map(() => constant),
 				)?.facts,
-			).toEqual({ terms: ["z"] });
+			).toEqual({ variant: "terms", terms: ["z"] });
 		expect(refusal("binomial", "died ~ age + year + z", sum, { ridge: 1 })).toBeUndefined();
 	});
 

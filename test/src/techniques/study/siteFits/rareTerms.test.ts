@@ -146,7 +146,10 @@ describe("a site that cannot join a validation's fits", () => {
 	])("reveals no measure if %s", (_, formula, rows) => {
 		expect(run(formula, {}, rows).result.sites[2]).toEqual({
 			site: "site-2",
-			excluded: { code: "study.disclosive", reason: expect.stringContaining("cannot test") },
+			excluded: expect.objectContaining({
+				code: "study.disclosive",
+				reason: expect.stringContaining("cannot test"),
+			}),
 		});
 	});
 

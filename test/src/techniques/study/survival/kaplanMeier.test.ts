@@ -64,7 +64,11 @@ describe("Kaplan-Meier curves", () => {
 			[10, 2, 2],
 		]);
 		expect(result.warnings).toEqual([
-			{ code: "study.rounded_times", message: expect.stringContaining(" 7 ") },
+			{
+				code: "study.rounded_times",
+				facts: { records: 7, step: 4 },
+				message: expect.stringContaining(" 7 "),
+			},
 		]);
 	});
 

@@ -47,7 +47,7 @@ describe("the test of proportional hazards", () => {
 		const fit = fitOf(tableOf("lung", { change }), LUNG, { proportionalHazardsTest });
 		expect(fit.coefficients).toHaveLength(2);
 		expect(fit).not.toHaveProperty("proportionalHazards");
-		expect(fit.warnings).toEqual([
+		expect(fit.warnings).toMatchObject([
 			{ code: "study.untested_hazards", message: expect.stringContaining(reason) },
 		]);
 	});
