@@ -54,9 +54,20 @@ export function dateParts(written: string, order?: DateOrder): DateParts | undef
 /** Returns what follows the date in a text that {@link dateParts} accepts. */
 export function textAfterDate(written: string): string {
 	const text = halfWidth(written);
-	const date =
+	return text.slice(matchDate(text)?.length);
+}
+
+/** Whether a text that {@link dateParts} accepts, in any order, has a two-digit year. */
+export function omitsCentury(written: string): boolean {
+	const date = matchDate(halfWidth(written));
+	return date !== undefined && !/\d{4}/.test(date);
+}
+
+/** Returns the date at the start of a text, without checking it against the calendar. */
+function matchDate(text: string): string | undefined {
+	const match =
 		NUMERIC.exec(text) ?? EIGHT_DIGITS.exec(text) ?? MONTH_BETWEEN.exec(text) ?? MONTH_FIRST.exec(text);
-	return text.slice(date?.[0].length);
+	return match?.[0];
 }
 
 function ofEightDigits(digits: string, order: DateOrder | undefined): DateParts | undefined {

@@ -5,9 +5,11 @@
 import { categoryIndex } from "./categories.ts";
 import { type CellCode, isMissingMark, missingCodesOf, type ReadColumn, withoutBlanks } from "./cellCodes.ts";
 import type { ColumnFormat } from "./columnFormat.ts";
+import { omitsCentury } from "./dateTexts.ts";
 import { isEmbedded } from "./embeddedColumns.ts";
 import { isDated, isLenient } from "./featureColumns.ts";
 import { normalText } from "./text.ts";
+import { withoutTimeComma } from "./timestamps.ts";
 
 export const WRITTEN = {
 	/** Empty, or a mark such as `NA`. */
@@ -46,7 +48,7 @@ function valueJudge(column: ReadColumn): (text: string) => number {
 	if (isDated(column)) {
 		const losesTime = column.kind === "date" ? hasTime : hasMinutes;
 		return (text) => {
-			if (SHORT_YEAR.test(text)) return WRITTEN.shortYear;
+			if (omitsCentury(withoutTimeComma(text))) return WRITTEN.shortYear;
 			return losesTime(text) ? WRITTEN.converted : WRITTEN.plain;
 		};
 	}
@@ -65,7 +67,6 @@ function valueJudge(column: ReadColumn): (text: string) => number {
 	};
 }
 
-const SHORT_YEAR = /^(?:\d\d?[./-]\d\d?[./-]|\d\d?\W*[a-z]{3,9}\W*|[a-z]{3,9}\W+\d\d?\W+)\d\d(?!\d)/i;
 /** SAS puts a colon between the year and the time, which must not pass for one between hours and minutes. */
 const MINUTES = /(?:\dT|\d[ ,]+|[A-Za-z]{3}\d{2,4}:)\d\d?:(?!00(?::00|(?!:)))\d\d/i;
 const AFTER_MIDNIGHT = /(?:\dT|\d[ ,]+|[A-Za-z]{3}\d{2,4}:)(?!0?0:|12:00(?::00)? ?AM)\d\d?:\d\d/i;

@@ -132,6 +132,25 @@ describe("cells made missing, merged and converted", { tags: "slow" }, () => {
 		expect(warnings).toContainEqual(expect.stringMatching(/two-digit years.* 1930-01-01 and 2029-12-31/));
 	});
 
+	it.each([
+		["date", "ymd", "24-1-5"],
+		["date", "dmy", "１７.０３.１６"],
+		["timestamp", "mdy", "3/17/16, 10:00"],
+	])(
+		"include a %s in the order %s whose two-digit year is written as in %s",
+		async (kind, dateFormat, cell) => {
+			const description = schemaOf({ x: { kind, bounds: ["1930-01-01", "2029-12-31"] } }, { ignore: ["id"] });
+			const path = saved(csv([`"${cell}"`]));
+			const { warnings } = await datasets.add({
+				name: `${kind}-${dateFormat}`,
+				path,
+				description,
+				dateFormat,
+			} as never);
+			expect(warnings).toContainEqual(expect.stringContaining("two-digit years"));
+		},
+	);
+
 	it.each([undefined, ["-99"]])(
 		"omit a code within the bounds, which is named unless it is in %j",
 		async (missingValues) => {
