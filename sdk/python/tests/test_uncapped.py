@@ -54,6 +54,17 @@ class TestPlainModel(unittest.TestCase):
         named = {"count:value": 2, "total:value": 1e12 - 3, "squares:value": 1e24}
         self.assertEqual(evaluate(Plain([1e12, None, -3]), 3, metrics=METRICS), expected | named)
 
+    def test_marks_a_loss_of_zero_as_measured_once_it_has_had_another(self):
+        model = Plain([0])
+        answers = Answers(model, None)
+        request = {"kind": "evaluate", "private": False, "uncapped": True, "bound": NO_CAP}
+        arrays = {"parameters": model.read(), "records": numpy.zeros(1, numpy.uint32)}
+        marks = []
+        for loss in (0, 2, 0):
+            model.values = [loss]
+            marks.append([key for key in answers.answer(request, arrays)[0] if key.startswith("measured:")])
+        self.assertEqual(marks, [[], [], ["measured:lossSum"]])
+
     def test_reports_a_sum_that_is_not_finite_as_the_bound(self):
         for value in (math.nan, math.inf, -math.inf):
             said = evaluate(Plain([1, value]), 2, metrics=METRICS)

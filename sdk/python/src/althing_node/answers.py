@@ -16,7 +16,7 @@ from .isolation import FailedRecords, NotFinite, computable, describe
 from .persons import Persons
 from .step_seeds import StepSeeds, claim_thread
 from .trainable import Model
-from .uncapped import sum_uncapped
+from .uncapped import MeasuredSums, sum_uncapped
 
 Facts = dict[str, Any]
 Arrays = dict[str, numpy.ndarray]
@@ -56,6 +56,7 @@ class Answers:
         self._has_buffers = False
         # "none", "hits" or "graded", as in the node's scoreKind.ts. None if the model does not say.
         self._score_kind: str | None = getattr(model, "score_kind", None)
+        self._measured = MeasuredSums()
         self._generators: Generators | None = None
         # The kinds of request in which the script has set a seed twice.
         self._repeats_seeds: set[str] = set()
@@ -170,7 +171,7 @@ class Answers:
         def compute(chosen: numpy.ndarray) -> tuple[Facts, Arrays]:
             if facts["kind"] == "evaluate" and facts.get("uncapped"):
                 names = [metric["name"] for metric in facts.get("metrics", [])]
-                return sum_uncapped(self._model, self._failed, chosen, facts["bound"], names), {}
+                return self._measured.mark_zeros(sum_uncapped(self._model, self._failed, chosen, facts["bound"], names)), {}
             if facts["kind"] == "evaluate":
                 return self._evaluation(chosen, facts["bound"], facts.get("metrics", [])), {}
             values, within = self._clipped_sum(chosen, facts["norm"], facts.get("norms", {}))

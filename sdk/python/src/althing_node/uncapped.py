@@ -29,6 +29,19 @@ class EvaluationSums(tuple[float, float]):
         return sums
 
 
+class MeasuredSums:
+    """Tells a true sum of 0 from the 0 that a model may return for a loss or score that it never computes."""
+
+    def __init__(self) -> None:
+        self._was_nonzero: set[str] = set()
+
+    def mark_zeros(self, facts: dict[str, Any]) -> dict[str, Any]:
+        """Returns the facts of `sum_uncapped`, with `measured:KEY` for each sum that is 0 and once was not."""
+        zeros = {key for key in ("lossSum", "correct") if facts[key] == 0}
+        self._was_nonzero |= {"lossSum", "correct"} - zeros
+        return facts | {f"measured:{key}": True for key in zeros & self._was_nonzero}
+
+
 def sum_uncapped(
     model: Model, failed: FailedRecords, records: numpy.ndarray, bound: float, names: Iterable[str]
 ) -> dict[str, Any]:

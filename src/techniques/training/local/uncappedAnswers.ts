@@ -3,7 +3,8 @@
  *
  * The request has the bound `NO_LOSS_CAP` and the fact `uncapped`. A current process answers with `evaluated`, the number
  * of records in its sums, with `lossSum` and `correct`, and perhaps with `lossSquares` and `correctSquares`. Each named
- * metric has `count:NAME`, `total:NAME` and `squares:NAME`.
+ * metric has `count:NAME`, `total:NAME` and `squares:NAME`. A model may return 0 for what it never computes, so the process
+ * adds `measured:lossSum` or `measured:correct` to a sum of 0 that was not 0 in an earlier evaluation.
  *
  * An earlier process ignores `uncapped`. It counts a negative loss as 0, clamps named metrics to their bounds, and reports
  * zeros for a score that it does not measure. A second request shows whether it has clamped anything. If so, the metric is
@@ -61,7 +62,7 @@ export function readUncappedAnswer(answer: Facts, asked: AskedEvaluation, probe?
 	const isCounted = isCurrent || failed === 0 || named.length === 0;
 
 	const isLossWhole = isCurrent || !asked.isRegression || hasNoClampedLoss(loss, probe);
-	const isLossStated = loss.sum !== 0 || loss.squares !== undefined;
+	const isLossStated = loss.sum !== 0 || loss.squares !== undefined || answer["measured:lossSum"] === true;
 	const keep = (moments: Moments, isKept: boolean): Moments => {
 		if (count === 0) return NO_RECORDS;
 		return isKept && isCounted ? moments : { count, sum: undefined };
@@ -93,7 +94,7 @@ function isScoreMeasured(
 	const kind = readScoreKind(answer);
 	if (kind !== undefined) return measuresQuality(kind, isRegression);
 	if (isRegression && answer.evaluated === undefined) return sum >= MIN_UNCLAMPED_SCORE * count;
-	return sum !== 0;
+	return sum !== 0 || answer["measured:correct"] === true;
 }
 
 function readNamed(answer: Facts, { name }: NamedMetric, examples: number): Moments {
