@@ -62,7 +62,7 @@ class TestPlainModel(unittest.TestCase):
         marks = []
         for loss in (0, 2, 0):
             model.values = [loss]
-            marks.append([key for key in answers.answer(request, arrays)[0] if key.startswith("measured:")])
+            marks.append([key for key in answers.answer(request, dict(arrays))[0] if key.startswith("measured:")])
         self.assertEqual(marks, [[], [], ["measured:lossSum"]])
 
     def test_reports_a_sum_that_is_not_finite_as_the_bound(self):
