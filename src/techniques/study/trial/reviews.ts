@@ -9,7 +9,10 @@ import { type TriedJob, triedStudy, underSchema } from "./parts.ts";
 /** A review is stored as one record. Further findings are asked about again. */
 const MAX_KEYS = 10_000;
 
-/** Returns digests of the findings' texts, which name analyses and counts but no record. */
+/**
+ * Returns digests of the findings' texts, which name analyses and counts but no record. Approvals are stored with them, so
+ * rewording a text makes those approvals lapse. test/released/trialKeys.test.ts pins the released ones.
+ */
 export function findingKeys(findings: readonly Finding[]): string[] {
 	return [...new Set(findings.map(keyOf))].slice(0, MAX_KEYS);
 }
