@@ -65,10 +65,11 @@ describe("the stored answers of release 0.4.0", () => {
 		),
 	);
 
-	/** How that release hid a count. */
+	/** How that release hid a count. It showed that of invalid starts, which now follows the same rule. */
 	function hideByText(warning: Warning, { records, flow }: AnalysisResult, setting: StudySetting): string {
 		const patterns: Record<string, [RegExp, string]> = {
 			"study.negative_times": [/(\d+) records?(?=, which the analysis dropped)/, "some records"],
+			"study.bad_starts": [/(\d+) records?(?=, which the analysis dropped)/, "some records"],
 			"study.late_times": [/(\d+) records?(?=, so follow-up was censored)/, "some records"],
 			"study.rounded_times": [/(?<=^The times of )(\d+)/, "some"],
 		};
@@ -110,7 +111,13 @@ describe("the stored answers of release 0.4.0", () => {
 		);
 		expect(recovered.map(({ written }) => written)).toEqual(recovered.map(({ message }) => message));
 		expect(new Set(recovered.map(({ code }) => code))).toEqual(
-			new Set(["study.negative_times", "study.late_times", "study.rounded_times", "study.narrowed_bounds"]),
+			new Set([
+				"study.negative_times",
+				"study.late_times",
+				"study.rounded_times",
+				"study.bad_starts",
+				"study.narrowed_bounds",
+			]),
 		);
 	});
 

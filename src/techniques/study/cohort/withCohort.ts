@@ -12,7 +12,7 @@ import type { StudySetting } from "../contract/table.ts";
 import { adviseRefusal, createFinding } from "../findings/shared.ts";
 import { isRefusal } from "../findings/table.ts";
 import { findColumn } from "../formula/columns.ts";
-import { withoutSmallCounts } from "./countedWarnings.ts";
+import { listCertifiedHidden, withoutSmallCounts } from "./countedWarnings.ts";
 import { type Cohort, flowLength, readFlow, sumFlow } from "./flow.ts";
 import { valueIn, weightIn } from "./needs.ts";
 import { conditionsOf, type Selection, selectionKeys, selectionOf } from "./selection.ts";
@@ -123,7 +123,9 @@ function exactOver<Result extends AnalysisResult>(
 
 /** A field of the result can be a result with warnings of its own, as the fit of a validation is. */
 function hideSmallCounts<Result extends AnalysisResult>(result: Result, setting: StudySetting): Result {
-	const hidden = ({ warnings }: AnalysisResult) => withoutSmallCounts({ ...result, warnings }, setting);
+	const codes = listCertifiedHidden(setting.behaviors);
+	const hidden = ({ warnings }: AnalysisResult) =>
+		withoutSmallCounts({ ...result, warnings }, setting, codes);
 	const inner = Object.entries(result).flatMap(([field, value]) =>
 		Array.isArray(value?.warnings) ? [[field, { ...value, warnings: hidden(value) }]] : [],
 	);

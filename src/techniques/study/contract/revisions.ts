@@ -47,6 +47,8 @@ const FIRST_REVISIONS = {
 	measuresDispersion: 5,
 	/** Numbers and dates outside their bounds are used as recorded, instead of being clamped. */
 	keepsOutsideValues: 5,
+	/** The warning about invalid start times hides its count, as those about other times do. */
+	hidesFewBadStarts: 5,
 } as const satisfies Record<string, Revision>;
 
 export type Behaviors = Readonly<Record<keyof typeof FIRST_REVISIONS, boolean>>;

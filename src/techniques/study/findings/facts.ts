@@ -116,7 +116,7 @@ const COHORT_FACTS = {
 	"study.negative_times": { time: name, records: hideableCount },
 	"study.late_times": { time: name, records: hideableCount, bound: number },
 	"study.rounded_times": { records: hideableCount, step: number },
-	"study.bad_starts": { start: name, records: number, isBounded: flag },
+	"study.bad_starts": { start: name, records: hideableCount, isBounded: flag },
 	"study.absent_organizations": { contributors: number, organizations: number },
 	"study.not_a_level/dropped": { column },
 	"study.not_a_level/possible": { column },

@@ -6,6 +6,8 @@ const NEGATIVE_TIMES = /^The time "(.*)" is negative in (?:(\d+)|some) records?,
 const LATE_TIMES =
 	/^The time "(.*)" is above its upper bound in (?:(\d+)|some) records?, so follow-up was censored at (\S+)\. /s;
 const ROUNDED_TIMES = /^The times of (?:(\d+)|some) of the records were rounded up to multiples of ([^,]+),/;
+const BAD_STARTS =
+	/^The start "(.*)" is negative(, above its upper bound)? or not before the stop in (\d+) records?, which the analysis dropped/s;
 const NARROWED_COLUMN = /(?<=are of clamped values: |\], )"(.*?)" to \[([^,\]]+), ([^,\]]+)\]/gs;
 const ANALYSIS_LABEL = /^analyses\[(\d+)\]/;
 
@@ -24,6 +26,10 @@ export function readFacts({ code, facts, message = "" }: Warning): Facts | undef
 	if (code === "study.rounded_times") {
 		const found = ROUNDED_TIMES.exec(message);
 		return found ? { ...readCount(found[1]), step: Number(found[2]) } : undefined;
+	}
+	if (code === "study.bad_starts") {
+		const found = BAD_STARTS.exec(message);
+		return found ? { start: found[1], ...readCount(found[3]), isBounded: found[2] !== undefined } : undefined;
 	}
 	if (code !== "study.narrowed_bounds") return undefined;
 
