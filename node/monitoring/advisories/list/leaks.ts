@@ -585,4 +585,15 @@ export const LEAKS: readonly Advisory[] = [
 		concerns: [["flare"], ["flower"]],
 		unchecked: "The node does not record the version of the Python or R package.",
 	},
+	{
+		id: "ALT-134",
+		since: "0.3.0+store9",
+		fixed: "0.5.0",
+		fixes: ["a57f33dc"],
+		subject: "an exact study of start and stop times that warned of invalid starts, and published its report",
+		fault: "a count of such records below the smallest cell",
+		remedy: "Export the report again, which [hides it](../how-to/small-cells.md).",
+		concerns: [["study", "exact", "survival"]],
+		isLocal: true,
+	},
 ];
