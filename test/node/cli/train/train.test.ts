@@ -49,6 +49,7 @@ function trainWith(
 		"train.open": () => ({ publicTrainingRows: 2400, filter: FILTER, warnings: [] }),
 		"job.show": () => ({ spec: { data: {} } }),
 		"budget.show": () => ({ budgets: [] }),
+		"budget.tree": () => ({ accounts: [] }),
 		"query.ask": () => ({ answer: { counts: [1500, 1500] } }),
 		// The node's steps run on this thread, where the scripted answers are.
 		"train.start": async (request) => {
