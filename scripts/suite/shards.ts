@@ -232,7 +232,7 @@ export const SHARDS: readonly Shard[] = [
 		name: "robustness",
 		minutes: 4,
 		tests: ["daemon/{clear,cohortTree*,fastTurnedOff,normBound,reputation,selection*}"],
-		sources: ["protocols/aggregation", "src/techniques/training/{robustness,selection}"],
+		sources: ["{crypto,protocols}/aggregation", "src/techniques/training/{robustness,selection}"],
 	},
 	{
 		name: "training",
