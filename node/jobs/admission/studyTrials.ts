@@ -17,6 +17,7 @@ import {
 	runnableWithout,
 } from "../../../src/techniques/study/held/studyPart.ts";
 import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+import { nameJob } from "../../../src/techniques/study/released/trialNames.ts";
 import {
 	isExactStudy,
 	MAX_FLAGGED_STUDIES,
@@ -339,7 +340,7 @@ function rowsOf({
 }
 
 function titleOf({ jobId, spec }: Job): string {
-	return `job ${spec.name} (${jobId.slice(0, 12)})`;
+	return nameJob(spec.name, jobId);
 }
 
 function reportOf(

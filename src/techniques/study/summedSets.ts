@@ -7,6 +7,7 @@ import type { StudyColumn, StudySetting, StudyTable } from "./contract/table.ts"
 import { columnOf, findColumn, type Grouping, groupingOf, groupsBy, MAX_LEVELS } from "./formula/columns.ts";
 import type { Design, Frame } from "./formula/types.ts";
 import type { Imputing } from "./imputation/imputeKey.ts";
+import { nameCutEvent, nameLevel, nameStrata } from "./released/trialNames.ts";
 import type { CurveKeys } from "./survival/survivalKeys.ts";
 import type { SurvivalRecords } from "./survival/survivalRecords.ts";
 import { isBeyond } from "./survival/timeGrid.ts";
@@ -15,7 +16,7 @@ const BOTH = [0, 1];
 
 export function summedColumn(column: StudyColumn, by?: ReturnType<typeof groupsBy>): Summed {
 	return {
-		subject: `\`${column.name}\``,
+		subject: { column: column.name },
 		columns: [column.name, ...(by?.columns ?? [])],
 		by: by?.columns.filter((name) => name !== column.name) ?? [],
 		quantities: [...quantitiesOf(column), ...groupsOf(by)],
@@ -43,7 +44,7 @@ function groupsOf(by: ReturnType<typeof groupsBy> | undefined): Quantity[] {
 
 function levelsOf({ name, levels, values }: Grouping, column: string | undefined): Quantity[] {
 	return levels.map((level, index) => ({
-		name: `${name} = ${level}`,
+		name: nameLevel(name, level),
 		column,
 		groups: [1],
 		values: (table) => values(table).map((own) => (Number.isNaN(own) ? own : Number(own === index))),
@@ -102,8 +103,8 @@ export function listModelSets(
 	});
 	const quantities = complete.quantities.map(ofFilled);
 	return [
-		{ ...complete, subject: "the complete table", isFallback: true },
-		{ ...complete, subject: "the imputed table", quantities },
+		{ ...complete, subject: { table: "complete" }, isFallback: true },
+		{ ...complete, subject: { table: "imputed" }, quantities },
 		...imputed.map((name) => summedColumn(columnOf(setting, name))),
 	];
 }
@@ -144,14 +145,14 @@ function summedModel(design: Design, { horizon, baseline, step }: ModelKeys): Su
 	const outcome =
 		horizon === undefined || !time
 			? whole
-			: { ...quantity(`${whole.name} up to ${horizon}`, cutAt, whole.groups), cut: { horizon, whole } };
+			: { ...quantity(nameCutEvent(whole.name, horizon), cutAt, whole.groups), cut: { horizon, whole } };
 	const quantities: Quantity[] = [
 		...(time ? [{ ...quantity(time.name, (frame, row) => frame.time[row]!), listed }] : []),
 		outcome,
 		...(start ? [quantity(start.name, (frame, row) => frame.start![row]!)] : []),
 		...(offset ? [quantity(offset.name, (frame, row) => frame.offset[row]!)] : []),
 		...(weights ? [quantity(weights.name, (frame, row) => frame.weight[row]!)] : []),
-		...(strata.length > 0 ? [quantity(stratumName(strata), (frame, row) => frame.stratum[row]!)] : []),
+		...(strata.length > 0 ? [quantity(nameStrata(strata), (frame, row) => frame.stratum[row]!)] : []),
 		...terms.flatMap(({ name, levels, isIndicator, columns: own }, j) => {
 			if (own.length === 0) return [];
 			const factor = levels.length === 1 ? design.factors[levels[0]!.factor]! : undefined;
@@ -168,9 +169,4 @@ function summedModel(design: Design, { horizon, baseline, step }: ModelKeys): Su
 function isPlain(text: string, column: string): boolean {
 	const inner = /^(?:factor|as\.factor|C|relevel|strata)\((.*?)(?:, .*)?\)$/.exec(text)?.[1];
 	return inner === undefined ? text === column || text === `\`${column}\`` : isPlain(inner, column);
-}
-
-/** Turns `stage=II, sex=f` into `strata(stage:sex)`. */
-function stratumName([first]: readonly string[]): string {
-	return `strata(${first!.replace(/=[^=,]*(, |$)/g, ":").slice(0, -1)})`;
 }

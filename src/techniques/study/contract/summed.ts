@@ -2,6 +2,7 @@
 import type { StudyTable } from "./table.ts";
 
 export interface Quantity {
+	/** It enters the keys of stored approvals, so never rename a released one. */
 	readonly name: string;
 	/** Present if it is a column as it stands, or the indicator of one of its levels. */
 	readonly column?: string | undefined;
@@ -16,8 +17,8 @@ export interface Quantity {
 }
 
 export interface Summed {
-	/** A noun phrase that tells it from the analysis's other sets. */
-	readonly subject?: string;
+	/** Distinguishes it from the analysis's other sets: the column that it summarizes, or the version of a model's table. */
+	readonly subject?: { readonly column: string } | { readonly table: "complete" | "imputed" };
 	/** Those that its quantities read. */
 	readonly columns: readonly string[];
 	/** Those of them that only divide a summary into groups. */

@@ -8,7 +8,7 @@ export function analysisLabel({ kind, name }: AnalysisSpec, index: number): stri
 
 /** Counts from 1, as the disclosure statement and the report do. Such as `analysis 2 (glm)`. */
 export function analysisTitle(
-	{ kind, name }: AnalysisSpec,
+	{ kind, name }: { readonly kind: string; readonly name?: string | undefined },
 	index: number,
 	details: readonly string[] = [],
 ): string {

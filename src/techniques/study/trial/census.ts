@@ -1,5 +1,6 @@
 /** The measured parts of a study and of the jobs that it is compared with, as all checks see them. */
 import type { StudySetting } from "../contract/table.ts";
+import type { UnitCount } from "./facts.ts";
 import { requireRoomForPairs } from "./limits.ts";
 import type { Part, Value } from "./parts.ts";
 import type { Passes } from "./records.ts";
@@ -142,9 +143,8 @@ export class Census {
 			.join();
 	}
 
-	/** Such as `2 of your records`. */
-	unitsText(units: number): string {
-		return `${units} of your ${this.#given.hasPersons ? "persons" : "records"}`;
+	countUnits(count: number): UnitCount {
+		return { count, hasPersons: this.#given.hasPersons };
 	}
 }
 

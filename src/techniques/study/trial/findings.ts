@@ -1,9 +1,8 @@
 /** What a person accepts with a finding, and how findings about the same units read as one. */
-import { listText } from "../../../jobs/results/methods.ts";
 import type { Census } from "./census.ts";
 import type { Difference } from "./differences.ts";
-
-const MAX_NAMED = 4;
+import type { FindingFacts } from "./facts.ts";
+import { describeFinding } from "./sentences.ts";
 
 /** The units that a finding singles out. */
 export interface Exposure extends Pick<Difference, "units" | "chosen"> {
@@ -14,7 +13,7 @@ export interface Exposure extends Pick<Difference, "units" | "chosen"> {
 }
 
 export interface Finding extends Exposure, Pick<Difference, "sides"> {
-	readonly text: string;
+	readonly facts: FindingFacts;
 	/** Findings on one topic read as one, even if their units differ. */
 	readonly topic: string;
 }
@@ -74,18 +73,14 @@ export function describeFindings(findings: readonly Finding[], census: Census): 
 	}
 
 	return groups.map((group) => {
-		const [{ text, chosen, isOfAnyUnit, origin }] = group;
-		const analyses = group.flatMap(({ sides }) => sides.flat().filter(({ isNew }) => isNew));
-		const others = [
-			...new Set(analyses.sort((one, other) => one.place - other.place).map(({ analysis }) => analysis)),
-		].filter((analysis) => !text.replaceAll(`${analysis} of `, "").includes(analysis));
+		const [{ facts, chosen, isOfAnyUnit, origin }] = group;
+		const parts = group.flatMap(({ sides }) => sides.flat().filter(({ isNew }) => isNew));
+		const analyses = new Set(
+			parts.sort((one, other) => one.place - other.place).map(({ name }) => name.analysis),
+		);
 		const units = unitsIn(group);
 		const isCounted = units === chosen.length || (isOfAnyUnit && group.every((one) => one.origin === origin));
-		return [
-			text,
-			...(others.length > 0 ? [`This also concerns ${shortList(others)}.`] : []),
-			...(!isCounted ? [`With similar sums, ${census.unitsText(units)} are singled out.`] : []),
-		].join(" ");
+		return describeFinding(facts, [...analyses], isCounted ? undefined : census.countUnits(units));
 	});
 }
 
@@ -93,10 +88,4 @@ export function describeFindings(findings: readonly Finding[], census: Census): 
 function unitsIn(findings: readonly Finding[]): number {
 	const byTag = new Map(findings.flatMap(({ chosen }) => [...Map.groupBy(chosen, (tag) => tag)]));
 	return [...byTag.values()].flat().length;
-}
-
-function shortList(names: readonly string[]): string {
-	return listText(
-		names.length > MAX_NAMED ? [...names.slice(0, MAX_NAMED), `${names.length - MAX_NAMED} more`] : names,
-	);
 }

@@ -5,10 +5,11 @@ import type { RegisteredSchema } from "../../../data/schema.ts";
 import { listText } from "../../../jobs/results/methods.ts";
 import type { StudyColumn } from "../contract/table.ts";
 import type { Census } from "./census.ts";
-import { type Readings, type Rows, settingFor, type TriedJob, type Value } from "./parts.ts";
+import { type Part, type Readings, type Rows, settingFor, type TriedJob, type Value } from "./parts.ts";
 import type { Passes } from "./records.ts";
+import { describePart, describeUnits, describeValue } from "./sentences.ts";
 import type { Slice } from "./slice.ts";
-import { isDifferent, isSame, valueText } from "./values.ts";
+import { isDifferent, isSame, nameValue } from "./values.ts";
 
 const DAY_MS = 86_400_000;
 /** Moves nearly every date to another day of the month, and to another month. */
@@ -38,15 +39,15 @@ export function* findIdentifying(
 /** A use is fine if moving every value to the start of its bin changes nothing. */
 class MarkedColumns {
 	readonly #study: TriedJob;
-	readonly #marked: readonly { name: string; bins: Bins; users: Map<string, string> }[];
+	readonly #marked: readonly { name: string; bins: Bins; users: Map<Part | string, string> }[];
 
 	/** @param identifying as in the schema */
 	constructor(study: TriedJob, identifying: Readonly<Record<string, Bins>> = {}) {
 		this.#study = study;
 		this.#marked = Object.entries(identifying).flatMap(([name, bins]) => {
 			const users = study.parts.filter((part) => part.sources.has(name) || part.conditions.has(name));
-			const known = bins === "never" ? users.map(({ label }) => [label, label] as const) : [];
-			return users.length === 0 ? [] : { name, bins, users: new Map(known) };
+			const known = bins === "never" ? users.map((part) => [part, describePart(part.name)] as const) : [];
+			return users.length === 0 ? [] : { name, bins, users: new Map<Part | string, string>(known) };
 		});
 	}
 
@@ -58,11 +59,11 @@ class MarkedColumns {
 			for (const part of this.#study.parts) {
 				const [{ isIn }, changed] = [slice.read(part), readings.get(part)!];
 				if (isIn.some((own, row) => own !== changed.isIn[row]))
-					users.set(part.label, `the rows of ${part.label}`);
+					users.set(part, `the rows of ${describePart(part.name)}`);
 				for (const value of part.values) {
 					const others = changed.values[value.index]!;
 					if (slice.valuesOf(value).some((own, row) => isDifferent(own, others[row]!)))
-						users.set(value.key, valueText(value));
+						users.set(value.key, describeValue(nameValue(value)));
 				}
 			}
 		}
@@ -157,7 +158,7 @@ class ListedDates {
 			const isMostly = movedEvents > events / 2 || moved > MOST_UNITS * this.#census.sizeOf(part).units;
 			if (!isMostly && !(hasDate && steady.size <= MAX_CONSTANTS)) return [];
 			const dates = listText([...part.sources.intersection(this.#dates)].map((name) => `\`${name}\``));
-			return `The sums list ${valueText(value)} and the event for ${this.#census.unitsText(moved)}. It is a calendar date, computed from ${dates}, and not a duration.`;
+			return `The sums list ${describeValue(nameValue(value))} and the event for ${describeUnits(this.#census.countUnits(moved))}. It is a calendar date, computed from ${dates}, and not a duration.`;
 		});
 	}
 }

@@ -1,14 +1,14 @@
 /** Finds values of which some linear combination is nearly zero in all units but one. Its sum is then that unit's. */
-import { listText } from "../../../jobs/results/methods.ts";
 import { type Census, distinctBy } from "./census.ts";
 import { isAlreadyRevealed } from "./differences.ts";
 import type { Finding } from "./findings.ts";
 import { MAX_MATRIX_BYTES, requireRoom, unfinished } from "./limits.ts";
 import type { Part, Value } from "./parts.ts";
 import type { Passes } from "./records.ts";
+import { describePart } from "./sentences.ts";
 import type { Slice } from "./slice.ts";
 import { Span } from "./span.ts";
-import { valueText } from "./values.ts";
+import { nameValue } from "./values.ts";
 
 const HIGH_LEVERAGE = 0.98;
 /** A unit does not count if the leading values alone give it this leverage. */
@@ -17,7 +17,6 @@ const EXPOSED_LEVERAGE = 0.9;
 const MAX_CODE_RANGE = 10;
 /** Among so few units, ordinary models single out now one and now another. */
 const MAX_CROWDED_UNITS = 40;
-const MAX_NAMED = 4;
 
 /** Values over the rows of one part, after an intercept. */
 interface Matrix {
@@ -57,7 +56,8 @@ function* findIn(matrices: readonly Matrix[], census: Census): Passes<LeverageFi
 		for (const [at, matrix] of matrices.entries())
 			visitUnits(matrix, slice, (vector, tag) => {
 				const { leverage, leading, involved } = measures[at]!(vector);
-				if (Number.isNaN(leverage)) throw unfinished(`the values of ${matrix.part.label} are too large`);
+				if (Number.isNaN(leverage))
+					throw unfinished(`the values of ${describePart(matrix.part.name)} are too large`);
 				if (leverage <= HIGH_LEVERAGE || leading >= EXPOSED_LEVERAGE) return;
 				findings.push(
 					findingOf(
@@ -116,21 +116,22 @@ function columnsOf(
 }
 
 function findingOf(census: Census, part: Part, values: readonly Value[], tag: number): LeverageFinding {
-	const more = values.length > MAX_NAMED ? [`${values.length - MAX_NAMED} more`] : [];
-	const names = listText([...values.slice(-MAX_NAMED).map(valueText), ...more]);
-	const text = `The values of ${names} single out ${census.unitsText(1)}, whose leverage is above ${HIGH_LEVERAGE}.`;
-
 	// Where there is room for it to stand out, an expression that singles out a unit may be aimed at it.
 	const { eligibleUnits, eligibleUnitsPrint } = census.sizeOf(part);
 	const isPlain = values.every(({ registered }) => registered);
 	const isOfAnyUnit = eligibleUnits <= MAX_CROWDED_UNITS && (isPlain || eligibleUnits < census.smallestCell);
-	const crowded = `The analysis has only ${census.unitsText(eligibleUnits)}, and other terms can do the same to any of them, so all count as singled out.`;
 	return {
 		values,
 		sides: [census.partsLike(part), ...values.map((value) => census.partsWith(value))],
 		units: 1,
 		chosen: [tag],
-		text: isOfAnyUnit ? `${text} ${crowded}` : text,
+		facts: {
+			code: "high_leverage",
+			units: census.countUnits(1),
+			values: values.map(nameValue),
+			threshold: HIGH_LEVERAGE,
+			crowded: isOfAnyUnit ? census.countUnits(eligibleUnits) : undefined,
+		},
 		topic: keyOf(values),
 		origin: `${isOfAnyUnit ? "any" : "one"} of ${eligibleUnitsPrint}`,
 		isOfAnyUnit,

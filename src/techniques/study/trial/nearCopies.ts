@@ -2,11 +2,12 @@
 import { isBeyond } from "../survival/timeGrid.ts";
 import type { Census } from "./census.ts";
 import { type Difference, isAlreadyRevealed } from "./differences.ts";
+import type { FindingFacts } from "./facts.ts";
 import type { Finding } from "./findings.ts";
 import type { Value } from "./parts.ts";
 import type { Passes } from "./records.ts";
 import type { Slice } from "./slice.ts";
-import { isDifferent, isSame, valueText } from "./values.ts";
+import { isDifferent, isSame, nameValue } from "./values.ts";
 
 /** Two rare indicators differ in few rows by chance, so near copies must agree this many times as often on 0 and on 1. */
 const AGREEMENT = 4;
@@ -44,14 +45,15 @@ export function* findNearCopies(census: Census): Passes<(Finding & { readonly va
 	return suspects
 		.filter((one) => !isAlreadyRevealed(one, known))
 		.map((difference) => {
-			const { values, units, subject } = difference;
+			const { values, subject } = difference;
 			const [one, other] = values;
-			const text = other
-				? `The values of ${valueText(one)} and of ${valueText(other)} differ for only ${census.unitsText(units)}.`
-				: `The value of ${valueText(one)} is the same for all but ${census.unitsText(units)}.`;
+			const units = census.countUnits(difference.units);
+			const facts: FindingFacts = other
+				? { code: "near_copy", units, one: nameValue(one), other: nameValue(other) }
+				: { code: "near_constant", units, value: nameValue(one) };
 			return {
 				...difference,
-				text,
+				facts,
 				topic: subject,
 				origin: subject + census.originOf(values.map(({ part }) => part)),
 			};

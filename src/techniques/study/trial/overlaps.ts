@@ -1,7 +1,7 @@
 /** Finds a few units that sums and differences of three or more sets isolate, such as all but the younger and the older. */
-import { listText } from "../../../jobs/results/methods.ts";
 import { type Census, distinctBy } from "./census.ts";
 import { type Difference, isAlreadyRevealed, sharedColumns } from "./differences.ts";
+import { digestOf } from "./digest.ts";
 import { Elimination, randomWeights, ZERO } from "./elimination.ts";
 import type { Finding } from "./findings.ts";
 import { requireRoom, unfinished } from "./limits.ts";
@@ -52,9 +52,9 @@ export function* findOverlaps(census: Census): Passes<Finding[]> {
 	return all
 		.filter((one) => one.parts.some(({ isNew }) => isNew) && !isAlreadyRevealed(one, all))
 		.map(({ parts, ...difference }) => {
-			const labels = listText(parts.map(({ label }) => label));
-			const text = `Adding and subtracting the rows of ${labels} leaves ${census.unitsText(difference.units)}.`;
-			return { ...difference, text, topic: labels, origin: census.originOf(parts) };
+			const units = census.countUnits(difference.units);
+			const facts = { code: "overlapping_sets", units, parts: parts.map(({ name }) => name) } as const;
+			return { ...difference, facts, topic: digestOf(facts.parts), origin: census.originOf(parts) };
 		});
 }
 

@@ -14,14 +14,13 @@ import type { Quantity, Summed } from "../contract/summed.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { kindOf, settingOf } from "../job/analyses.ts";
-import { analysisTitle } from "../job/analysisText.ts";
 import { findWeightSource } from "../job/kinds.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { placeInRecord, studyTable } from "../rounds/studyTable.ts";
 import { summedColumn } from "../summedSets.ts";
 import { digestOf } from "./digest.ts";
+import type { AnalysisName, PartName } from "./facts.ts";
 import type { OtherJob } from "./question.ts";
-import { selectionPhrases } from "./selectionText.ts";
 import { summedBy } from "./summed.ts";
 
 /** Some units of the registered dataset, with the codes of the columns that any job needs. */
@@ -37,9 +36,7 @@ export interface Part {
 	readonly key: string;
 	/** The index of its analysis in the job. */
 	readonly place: number;
-	/** How findings name its analysis, and the part itself. */
-	readonly analysis: string;
-	readonly label: string;
+	readonly name: PartName;
 	/** Whether it belongs to the study on trial. */
 	readonly isNew: boolean;
 	/** Whether it belongs to a job that this organization has accepted. */
@@ -91,7 +88,7 @@ export interface TriedJob {
 interface Analysis {
 	/** All that decides its rows and values, other than the schema. */
 	readonly definition: unknown;
-	readonly label: string;
+	readonly name: AnalysisName;
 	readonly sets: readonly Summed[];
 	readonly selection?: Selection;
 	/** The index of the analysis whose rows alone have weights. */
@@ -121,8 +118,8 @@ export function triedOther(other: OtherJob, registered: RegisteredSchema): Tried
 		other.columns?.flatMap((name) => findColumn(setting, name) ?? []) ??
 		setting.columns.filter((column) => !("isCluster" in column));
 	const sets = read.map((column) => summedColumn(column));
-	const label = [other.title, ...selectionPhrases(description.derivation?.where)].join(" ");
-	return triedJob(description, setting, [{ definition: read.map(({ name }) => name), label, sets }], other);
+	const name = { job: other.title, entry: undefined, conditions: listConditions(description) };
+	return triedJob(description, setting, [{ definition: read.map(({ name }) => name), name, sets }], other);
 }
 
 /** @param other undefined for the study on trial */
@@ -132,16 +129,24 @@ export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 		const { columns, selection } = kindOf(spec).cohort(spec, setting);
 		const weightsFrom = findWeightSource(spec, job.analyses);
 		const sources = weightsFrom === undefined ? [] : job.analyses.slice(0, weightsFrom + 1);
-		const selected = selectionPhrases(job.data.description.derivation?.where, spec);
 		return {
 			definition: [spec, sources, job.levels, job.revision, job.smallestCell],
-			label: analysisTitle(spec, index, selected) + (other ? ` of ${other.title}` : ""),
+			name: {
+				job: other?.title,
+				entry: { index, kind: spec.kind, name: spec.name },
+				conditions: listConditions(job.data.description, spec.where),
+				onePerPerson: spec.onePerPerson,
+			},
 			sets: summedBy(spec, setting, columns),
 			selection,
 			weightsFrom,
 		};
 	});
 	return triedJob(job.data.description, setting, analyses, other);
+}
+
+function listConditions({ derivation }: DatasetSchema, own: string | readonly string[] = []): string[] {
+	return [derivation?.where ?? [], own].flat();
 }
 
 function triedJob(
@@ -153,11 +158,18 @@ function triedJob(
 	const standing = { isNew: other === undefined, isAccepted: other?.isAccepted === true };
 	const origins = originsIn(schema);
 	const derivation = digestOf(derivationKeysOf(schema));
-	const parts = analyses.map(({ definition, label, sets, selection }, place) => {
+	const parts = analyses.map(({ definition, name, sets, selection }, place) => {
 		const conditions = origins.sourcesOf([...origins.cohortColumns, ...(selection?.columns ?? [])]);
 		const key = digestOf([derivation, definition]);
-		const shared = { ...standing, place, analysis: label, conditions, readJob: read };
-		return sets.map((set, at) => partOf(set, { ...shared, key: key + at }, origins, setting));
+		const shared = { ...standing, place, conditions, readJob: read };
+		return sets.map((set, at) =>
+			partOf(
+				set,
+				{ ...shared, key: key + at, name: { analysis: name, subject: set.subject } },
+				origins,
+				setting,
+			),
+		);
 	});
 	const names = analyses.flatMap(({ sets, selection }) => [
 		...sets.flatMap(({ columns }) => columns),
@@ -220,15 +232,14 @@ function originsIn(schema: DatasetSchema) {
 }
 
 function partOf(
-	{ subject, columns, by = [], quantities, isCurve = false, isFallback = false }: Summed,
-	shared: Pick<Part, "key" | "place" | "readJob" | "analysis" | "isNew" | "isAccepted" | "conditions">,
+	{ columns, by = [], quantities, isCurve = false, isFallback = false }: Summed,
+	shared: Pick<Part, "key" | "place" | "readJob" | "name" | "isNew" | "isAccepted" | "conditions">,
 	{ isDerived, sourcesOf, definitionsOf }: ReturnType<typeof originsIn>,
 	setting: StudySetting,
 ): Part {
 	const values: Value[] = [];
-	const label = subject === undefined ? shared.analysis : `${subject} in ${shared.analysis}`;
 	const summarized = sourcesOf(columns.filter((name) => !by.includes(name)));
-	const part = { ...shared, label, isCurve, isFallback, values, sources: sourcesOf(columns), summarized };
+	const part = { ...shared, isCurve, isFallback, values, sources: sourcesOf(columns), summarized };
 	for (const [index, { name, column, groups, listed, cut }] of quantities.entries()) {
 		const registered = column === undefined || isDerived(column) ? undefined : findColumn(setting, column);
 		const read = column === undefined ? columns : [column];

@@ -1,24 +1,29 @@
 /** Finds the units that persons have accepted, by repeating the trials that they read. So no record is ever stored. */
+import { encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { findBehaviors } from "../contract/revisions.ts";
 import { checkStudy, type TriedDataset } from "./checks.ts";
 import { digestOf } from "./digest.ts";
+import type { FindingFacts } from "./facts.ts";
 import type { Exposure, Finding } from "./findings.ts";
 import type { ComparedJob } from "./memory.ts";
 import { type TriedJob, triedStudy, underSchema } from "./parts.ts";
+import { writeReleasedText } from "./released/findingText.ts";
 
 /** A review is stored as one record. Further findings are asked about again. */
 const MAX_KEYS = 10_000;
 
-/**
- * Returns digests of the findings' texts, which name analyses and counts but no record. Approvals are stored with them, so
- * rewording a text makes those approvals lapse. test/released/trialKeys.test.ts pins the released ones.
- */
+/** Returns the keys with which an approval of these findings is stored. */
 export function findingKeys(findings: readonly Finding[]): string[] {
-	return [...new Set(findings.map(keyOf))].slice(0, MAX_KEYS);
+	return [...new Set(findings.map(({ facts }) => deriveFindingKey(facts)))].slice(0, MAX_KEYS);
 }
 
-function keyOf({ text }: Finding): string {
-	return digestOf([text]).slice(0, 22);
+/**
+ * Returns a digest of the facts, in which neither their order nor undefined ones count. For the codes that release 0.4.0
+ * had, it digests that release's text instead, so that its approvals stay valid.
+ */
+export function deriveFindingKey(facts: FindingFacts): string {
+	const content = writeReleasedText(facts) ?? toHex(encodeCanonical(JSON.parse(JSON.stringify(facts))));
+	return digestOf([content]).slice(0, 22);
 }
 
 /**
@@ -44,7 +49,7 @@ export async function replayReviews(
 				const { findings } = await checkStudy(study, earlier, dataset, async () => accepted);
 				// A job that was aborted or has aged since may have hidden a finding from the person.
 				const keys = other.findingKeys && new Set(other.findingKeys);
-				const shown = findings.filter((finding) => keys?.has(keyOf(finding)) ?? true);
+				const shown = findings.filter((finding) => keys?.has(deriveFindingKey(finding.facts)) ?? true);
 				reviews.set(
 					history,
 					shown.map(({ units, chosen, origin, isOfAnyUnit = false }) => ({

@@ -1,11 +1,12 @@
 /** Finds sets of rows that are small, or that differ by a few units for another reason than missing values. */
 import type { Census } from "./census.ts";
 import { type Difference, isAlreadyRevealed } from "./differences.ts";
+import { digestOf } from "./digest.ts";
 import type { Finding } from "./findings.ts";
 import type { Part, Value } from "./parts.ts";
 import type { Passes } from "./records.ts";
 import type { Slice } from "./slice.ts";
-import { valueText } from "./values.ts";
+import { nameValue } from "./values.ts";
 
 /** A part's rows, or those in which one of its indicators has a level. */
 interface RowSet {
@@ -43,9 +44,9 @@ export function* findSmallSets(census: Census): Passes<Finding[]> {
 	};
 	return small.map(({ part, ...difference }) => ({
 		...difference,
-		text: `The sums of ${part.label} cover only ${census.unitsText(difference.units)}.`,
+		facts: { code: "small_set", units: census.countUnits(difference.units), part: part.name },
 		// Each column of a Table 1 would repeat the finding.
-		topic: part.analysis,
+		topic: digestOf(part.name.analysis),
 		origin: census.originOf([part]),
 	}));
 }
@@ -63,14 +64,23 @@ export function* findNearSets(
 
 	const findings = suspects
 		.filter((one) => !isAlreadyRevealed(one, known))
-		.map(({ one, other, sides, units, chosen }) => ({
-			sides,
-			units,
-			chosen,
-			text: `The rows of ${one.label} and of ${setText(other)} differ by ${census.unitsText(units)}, ${chosen.length === units ? "and" : `${chosen.length} of them`} not because of missing values.`,
-			topic: one.analysis + other.part.analysis,
-			origin: [census.originOf([one, other.part]), other.group?.value.key, other.group?.level].join(),
-		}));
+		.map(
+			({ one, other, sides, units, chosen }): Finding => ({
+				sides,
+				units,
+				chosen,
+				facts: {
+					code: "near_sets",
+					units: census.countUnits(units),
+					one: one.name,
+					other: other.part.name,
+					group: other.group && { value: nameValue(other.group.value), level: other.group.level },
+					chosen: chosen.length,
+				},
+				topic: digestOf(one.name.analysis) + digestOf(other.part.name.analysis),
+				origin: [census.originOf([one, other.part]), other.group?.value.key, other.group?.level].join(),
+			}),
+		);
 	return {
 		findings,
 		hasOrdinaryDifferences: own.some(({ other, chosen }) => !other.group && chosen.length === 0),
@@ -180,9 +190,4 @@ function pickedColumns(census: Census, part: Part, slice: Slice, isExcused: Uint
 			isIn[row] === 0 && isExcused[row] === 0 && (isSelected[row] === 1 || part.conditions.has(name));
 		return slice.gaps.get(name)?.some(isLeftOut);
 	});
-}
-
-function setText({ part, group }: RowSet): string {
-	if (group === undefined) return part.label;
-	return `the group ${group.level === 1 ? "with" : "without"} ${valueText(group.value)}`;
 }

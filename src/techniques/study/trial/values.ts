@@ -1,4 +1,5 @@
 /** Compares and names the values that analyses sum. */
+import type { ValueName } from "./facts.ts";
 import type { Value } from "./parts.ts";
 
 /** Values count as equal within this share of their size, which covers the rounding of a few operations. */
@@ -14,6 +15,6 @@ export function isDifferent(one: number, other: number): boolean {
 	return Math.abs(one - other) > TOLERANCE * Math.abs(one);
 }
 
-export function valueText({ name, part }: Value): string {
-	return `\`${name}\` in ${part.analysis}`;
+export function nameValue({ name, part }: Value): ValueName {
+	return { name, analysis: part.name.analysis };
 }

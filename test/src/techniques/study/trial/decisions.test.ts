@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { isAccepted } from "../../../../../src/techniques/study/trial/findings.ts";
 import type { OtherJob } from "../../../../../src/techniques/study/trial/question.ts";
-import { selectionPhrases } from "../../../../../src/techniques/study/trial/selectionText.ts";
+import { describeAnalysis } from "../../../../../src/techniques/study/trial/sentences.ts";
 import { randomTable } from "./histories.ts";
 import { jobOf, schemaOf, siteOf, tryOn } from "./trying.ts";
 
@@ -59,13 +59,15 @@ describe("findings", () => {
 	});
 
 	it("quote each condition on one line, and say if it is shortened", () => {
-		expect(selectionPhrases("a > 1", { where: ["b\n= '\u202E'"], onePerPerson: { last: "day" } })).toEqual([
-			"where `a > 1` and `b = '\uFFFD'`",
-			"each person's last row by `day`",
-		]);
+		const name = { job: undefined, entry: { index: 0, kind: "glm", name: undefined } };
+		expect(
+			describeAnalysis({ ...name, conditions: ["a > 1", "b\n= '\u202E'"], onePerPerson: { last: "day" } }),
+		).toBe("analysis 1 (glm, where `a > 1` and `b = '\uFFFD'`, each person's last row by `day`)");
 		const longest = "a".repeat(100);
-		expect(selectionPhrases(longest)).toEqual([`where \`${longest}\``]);
-		expect(selectionPhrases(`${longest}a`)).toEqual([`where \`${longest}\` [shortened]`]);
+		expect(describeAnalysis({ ...name, conditions: [longest] })).toContain(`\`${longest}\`)`);
+		expect(describeAnalysis({ ...name, conditions: [`${longest}a`] })).toContain(
+			`\`${longest}\` [shortened])`,
+		);
 	});
 
 	it("include those that a waiting job would hide", async () => {

@@ -1,0 +1,103 @@
+/** The sentences in which approvers read the trial's findings. They are for display only, and you may reword them. */
+import { listText } from "../../../jobs/results/methods.ts";
+import { analysisTitle, oneLine } from "../job/analysisText.ts";
+import type { AnalysisName, FindingFacts, PartName, UnitCount, ValueName } from "./facts.ts";
+
+/** Every finding repeats a condition, which may list thousands of values. The job's details have all of it. */
+const MAX_QUOTED_CHARACTERS = 100;
+const MAX_NAMED = 4;
+
+/**
+ * Describes a finding that stands for several similar ones.
+ * @param concerned the analyses of all those findings. The text lists the ones that it has not named yet
+ * @param total the units of all those findings, if the first one does not count them all
+ */
+export function describeFinding(
+	facts: FindingFacts,
+	concerned: readonly AnalysisName[],
+	total: UnitCount | undefined,
+): string {
+	const named = new Set<string>();
+	const sentence = writeSentence(facts, (analysis) => {
+		const text = describeAnalysis(analysis);
+		named.add(text);
+		return text;
+	});
+	const others = [...new Set(concerned.map(describeAnalysis)).difference(named)];
+	return [
+		sentence,
+		...(others.length > 0
+			? [`This also concerns ${listSome(others.slice(0, MAX_NAMED), others.length)}.`]
+			: []),
+		...(total ? [`With similar sums, ${describeUnits(total)} are singled out.`] : []),
+	].join(" ");
+}
+
+function writeSentence(facts: FindingFacts, describe: typeof describeAnalysis): string {
+	const part = (name: PartName) => describePart(name, describe);
+	const value = (name: ValueName) => describeValue(name, describe);
+	const units = describeUnits(facts.units);
+
+	switch (facts.code) {
+		case "small_set":
+			return `The sums of ${part(facts.part)} cover only ${units}.`;
+		case "near_sets": {
+			const { one, other, group, chosen } = facts;
+			const relation = group?.level === 1 ? "with" : "without";
+			const second = group ? `the group ${relation} ${value(group.value)}` : part(other);
+			const which = chosen === facts.units.count ? "and" : `${chosen} of them`;
+			return `The rows of ${part(one)} and of ${second} differ by ${units}, ${which} not because of missing values.`;
+		}
+		case "overlapping_sets":
+			return `Adding and subtracting the rows of ${listText(facts.parts.map(part))} leaves ${units}.`;
+		case "near_copy":
+			return `The values of ${value(facts.one)} and of ${value(facts.other)} differ for only ${units}.`;
+		case "near_constant":
+			return `The value of ${value(facts.value)} is the same for all but ${units}.`;
+		case "high_leverage": {
+			const { values, threshold, crowded } = facts;
+			const names = listSome(values.slice(-MAX_NAMED).map(value), values.length);
+			const sentence = `The values of ${names} single out ${units}, whose leverage is above ${threshold}.`;
+			if (crowded === undefined) return sentence;
+			return `${sentence} The analysis has only ${describeUnits(crowded)}, and other terms can do the same to any of them, so all count as singled out.`;
+		}
+	}
+}
+
+/** Returns a phrase such as "2 of your records". */
+export function describeUnits({ count, hasPersons }: UnitCount): string {
+	return `${count} of your ${hasPersons ? "persons" : "records"}`;
+}
+
+export function describeValue({ name, analysis }: ValueName, describe = describeAnalysis): string {
+	return `\`${name}\` in ${describe(analysis)}`;
+}
+
+export function describePart({ subject, analysis }: PartName, describe = describeAnalysis): string {
+	if (subject === undefined) return describe(analysis);
+	const set = "column" in subject ? `\`${subject.column}\`` : `the ${subject.table} table`;
+	return `${set} in ${describe(analysis)}`;
+}
+
+/** Returns a phrase such as "analysis 2 (glm, where `los <= 45`)". */
+export function describeAnalysis({ job, entry, conditions, onePerPerson }: AnalysisName): string {
+	const selection = [
+		...(conditions.length > 0 ? [`where ${listText(conditions.map(quote))}`] : []),
+		...Object.entries(onePerPerson ?? {}).map(
+			([end, column]) => `each person's ${end} row by ${quote(column)}`,
+		),
+	];
+	if (entry === undefined) return [job, ...selection].join(" ");
+	const title = analysisTitle(entry, entry.index, selection);
+	return job === undefined ? title : `${title} of ${job}`;
+}
+
+function quote(text: string): string {
+	const characters = [...oneLine(text)];
+	const rest = characters.length > MAX_QUOTED_CHARACTERS ? " [shortened]" : "";
+	return `\`${characters.slice(0, MAX_QUOTED_CHARACTERS).join("")}\`${rest}`;
+}
+
+function listSome(names: readonly string[], total: number): string {
+	return listText(total > names.length ? [...names, `${total - names.length} more`] : names);
+}
