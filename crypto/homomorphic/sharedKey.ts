@@ -25,6 +25,7 @@
  */
 import type { Ciphertext, Evaluator, Plaintext } from "node-seal";
 import { AlthingError } from "../error.ts";
+import { createPartyError } from "../partyFault.ts";
 import { randomBytes } from "../primitives/random.ts";
 import {
 	bytesOf,
@@ -266,9 +267,8 @@ export function readFrom<Result>(place: number, read: () => Result): Result {
 		return read();
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
-		// The MPC protocol replaces "party N", in lowercase, with that party's peer ID.
-		const message = `The data from party ${place + 1} is unusable: ${error.message}`;
-		throw new AlthingError(error.code, message, { places: [place] });
+		const fault = { before: "The data from", after: `is unusable: ${error.message}` };
+		throw createPartyError(error.code, [place], fault);
 	}
 }
 

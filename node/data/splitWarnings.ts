@@ -12,7 +12,7 @@ import {
 	type FileSamples,
 	repetitionsAmong,
 } from "../../src/data/survey/repeatedRecords.ts";
-import { personAdvice } from "./describing/repeatedIds.ts";
+import { warnOfPersons } from "./describing/repeatedIds.ts";
 import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
 import { type RegisteredDataset, splitKind } from "./registered.ts";
 import { fileName } from "./sources/folders/shownPaths.ts";
@@ -26,9 +26,8 @@ export function repeatedKeyWarning(
 	{ keys, maxRows, isPartial }: RepeatedKeys,
 ): RowWarning {
 	const atLeast = isPartial ? "at least " : "";
-	const advice = personAdvice(columns.length === 1 ? columns[0]! : "COLUMN");
-	const message = `The key "${columns.join(", ")}" repeats: ${atLeast}${keys} ${keys === 1 ? "key has" : "keys have"} more than one row, and the most frequent has ${atLeast}${maxRows}. Jobs that join records by key refuse repeated keys. ${advice}`;
-	return { kind: "repeatedKey", message };
+	const finding = `The key "${columns.join(", ")}" repeats: ${atLeast}${keys} ${keys === 1 ? "key has" : "keys have"} more than one row, and the most frequent has ${atLeast}${maxRows}. Jobs that join records by key refuse repeated keys.`;
+	return warnOfPersons("repeatedKey", finding, columns.length === 1 ? columns[0]! : "COLUMN");
 }
 
 /** Whether two different records are unlikely to have equal rows. */

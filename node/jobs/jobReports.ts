@@ -5,6 +5,7 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
 import { partOf } from "../../src/techniques/study/held/studyPart.ts";
 import type { Caller } from "../api/call.ts";
+import { JOB_TRAINER_ERROR_EVENT } from "../api/eventTypes.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobState, JobSummary } from "../api/jobs/jobs.ts";
@@ -106,12 +107,17 @@ export class JobReports {
 		} = (await this.#parts.decisions.outlook(job)) ?? {};
 		const excess = await this.#excess(job, state, known.history.at(-1)?.epsilonSpent ?? 0);
 		const split = this.#parts.splits.find(job);
+		const trainerErrors = this.#parts.trainerErrors.notices(job);
+		const codedNotices = [
+			...trainerErrors.map((message) => ({ code: JOB_TRAINER_ERROR_EVENT, message })),
+			...(excess === undefined ? [] : [{ code: "job.epsilon_exceeded", message: excess }]),
+		];
 		const notices = [
 			...(split === undefined ? [] : [split.notice]),
 			...(here === undefined ? [] : this.#charterNotices(job)),
 			...noticesOf(job.spec, this.#options.datasets.get(job.spec.data.set)),
 			...foreseen,
-			...this.#parts.trainerErrors.notices(job),
+			...trainerErrors,
 			...spentNotices(job.spec.data.set, deliveries),
 			...(this.#parts.states.hasEnded(job.jobId) ? [] : this.#upgradeNotices(job)),
 			...(excess === undefined ? [] : [excess]),
@@ -139,6 +145,7 @@ export class JobReports {
 			...(split && { resultSplit: split.view }),
 			...(here === undefined ? {} : { here }),
 			...(notices.length === 0 ? {} : { notices }),
+			...(codedNotices.length === 0 ? {} : { codedNotices }),
 		};
 	}
 

@@ -1,7 +1,7 @@
 /** Converts the error that stops a computation into an {@link End}, and decides which party to blame. */
 import { AlthingError } from "../../crypto/error.ts";
+import { describeFault, type Fault } from "../../crypto/partyFault.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { nameParties } from "../../src/techniques/mpc/execution/partyNames.ts";
 import type { End } from "./messages.ts";
 
 /**
@@ -28,8 +28,8 @@ export function blameFor(error: Error, parties: readonly PeerId[]): Blame {
 	if (places === undefined) return { end: { code, reason: error.message }, faulty: [] };
 	const named = places.map((place) => parties[place] as PeerId);
 	// The worker thread knows parties only by index.
-	const reason =
-		named.length === 0 ? error.message : error.message.replace(nameParties(places), named.join(", "));
+	const fault = facts?.fault as Fault | undefined;
+	const reason = fault === undefined ? error.message : describeFault(fault, named.join(", "));
 	if (!SUSPECTED.includes(code) || named.length === 0)
 		return { end: { code, reason, cheaters: CERTAIN.includes(code) ? named : [] }, faulty: named };
 	const doubt = "That is certain only if no other party cheated to make it look so.";

@@ -153,9 +153,8 @@ function sharedTopics(spec: Specification, items: readonly DisclosedItem[]): str
 }
 
 /** Returns the ids of further items that an item amounts to. */
-function impliedBy(spec: Specification, { id, what }: DisclosedItem): string[] {
-	// Some analyses of a study report on each organization.
-	if (id.endsWith("_sums") && what.includes("each organization")) return ["own_totals"];
+function impliedBy(spec: Specification, { id, showsOwnTotals }: DisclosedItem): string[] {
+	if (showsOwnTotals) return ["own_totals"];
 	if (id !== "aggregate") return [];
 	if (traitsOf(spec).model !== undefined) return ["model"];
 	return spec.technique === "study" ? ["result"] : [];

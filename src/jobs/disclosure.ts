@@ -43,6 +43,8 @@ export interface DisclosedItem {
 	readonly what: string;
 	/** The particulars, if `what` would be too long with them. `what` still admits the worst that they do. */
 	readonly details?: readonly string[];
+	/** Whether some of its sums are those of a single organization by design. `what` must say so too. */
+	readonly showsOwnTotals?: boolean;
 	readonly to: Audience;
 	readonly protection: Protection;
 	/** Conditions without which more is revealed, such as "semi-honest parties". */

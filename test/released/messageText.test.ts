@@ -21,7 +21,6 @@ const ALLOWED: Readonly<Record<string, number>> = {
 	"node/cli/train/result/following.ts": 1,
 	"node/jobs/status/jobCheck.ts": 1,
 	"node/training/cohort.ts": 1,
-	"sdk/python/src/althing_node/study/calls.py": 1,
 	"sdk/python/src/althing_node/testnet.py": 3,
 	"sdk/r/R/testnet.R": 4,
 	"web/pages/compliance/Remedy.tsx": 1,
@@ -29,8 +28,6 @@ const ALLOWED: Readonly<Record<string, number>> = {
 
 	// A compliance report shortens the statements that an audit log holds, and its text must not change.
 	"src/compliance/reporting/sections/statements.ts": 2,
-	// A study's disclosure statement has no fact for an organization's own totals. test/node/inbox/jobBrief.test.ts checks the outcome.
-	"src/catalog/plainDisclosure.ts": 1,
 };
 
 it("no code outside the released folders searches our messages for words", { tags: ["core"] }, () => {

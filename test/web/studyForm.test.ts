@@ -169,6 +169,14 @@ it("shows the node's problems at the field or analysis that has them", async () 
 	]);
 });
 
+it("shows a conflict with the study's privacy at its analysis", async () => {
+	const meta = { kind: "meta_analysis", model: "binomial", outcome: "died", predictors: ["age"] };
+	const typed = { ...entered({ columns: ["age"] }, meta), "privacy.mechanism": "distributed_gaussian" };
+	expect(await problemsIn(TRIAL, typed)).toMatchObject([
+		{ text: expect.stringMatching(/^Analysis 2: kind meta_analysis has no differentially private form/) },
+	]);
+});
+
 it("forgets the analyses with their dataset", () => {
 	expect(withTyped(entered({ kind: "cox" }, {}), "data.set", "other")).toEqual({
 		...EXACT,

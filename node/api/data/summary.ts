@@ -41,6 +41,12 @@ export const summary = z.object({
 			z.object({
 				kind: z.enum(["totals", "notes", "repeatedKey", "repeatedId", "repeatedRecords"]),
 				message: z.string(),
+				person: z
+					.object({ column: z.string(), problem: z.string() })
+					.optional()
+					.describe(
+						"Present if the message advises naming this column as the person. `problem` is the message without that advice.",
+					),
 			}),
 		)
 		.optional(),

@@ -58,6 +58,12 @@ export const jobCheck = z.object({
 			/** The dotted path of the key at fault, such as `privacy.epsilon`. */
 			key: z.string().optional(),
 			line: count.optional(),
+			analysis: z
+				.object({ index: count, message: z.string() })
+				.optional()
+				.describe(
+					"Present if the message names a study's analysis: its index from 0, and the message without its name.",
+				),
 		}),
 	),
 	/**

@@ -173,6 +173,12 @@ export const jobDetail = jobSummary.extend({
 	deliveries: deliveryRange.optional(),
 	/** Notices for this organization. */
 	notices: z.array(z.string()).optional(),
+	codedNotices: z
+		.array(z.object({ code: z.string(), message: z.string() }))
+		.optional()
+		.describe(
+			"The `notices` that repeat an event, with its type as the code: `job.trainer_error` or `job.epsilon_exceeded`.",
+		),
 	resultSplit: z
 		.object({
 			round: count,

@@ -131,7 +131,8 @@ export async function describeFile(
 			`warning: ${copiedNote(copied)} Categories in fewer than ${MIN_COPIED_ROWS} rows are left out${exception}.`,
 		);
 	if (choice.person === undefined)
-		for (const look of looks) if (look.isRepeatedId) out.note(`warning: ${repeatedIdWarning(look.name)}`);
+		for (const look of looks)
+			if (look.isRepeatedId) out.note(`warning: ${repeatedIdWarning(look.name).message}`);
 	for (const notice of draftNotices(choice, cells)) out.note(`warning: ${printable(notice)}`);
 	for (const { name } of looks.filter(({ isDuration }) => isDuration)) {
 		const drafted = choice.columns.find((column) => column.name === name && name !== choice.label.column);

@@ -5,7 +5,7 @@ import { ignoredBy, mappingShape } from "../../../src/data/mapping/keys.ts";
 import { registeredSchemaShape } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
-import { suggestsPerson, withPersonSteps } from "../../data/describing/repeatedIds.ts";
+import { formatPersonKey, suggestsPerson } from "../../data/describing/repeatedIds.ts";
 import { printable } from "../common/text.ts";
 
 /** Says what epsilon covers under a member's schema. */
@@ -23,13 +23,16 @@ export function unitText(schema: JsonObject, member: string): string {
  * looks for repeated ids only if the schema names no person, so under any other schema columns are judged by their names.
  */
 export function publishedWarnings(
-	{ name, mapping, warnings = [] }: Pick<DatasetDetail, "name" | "mapping" | "warnings">,
+	{ name, mapping, summary, warnings = [] }: Pick<DatasetDetail, "name" | "mapping" | "summary" | "warnings">,
 	schema: JsonObject,
 	member: string,
 ): string[] {
 	const steps = (column: string) =>
-		`To protect persons, run \`althing data rm ${name}\`, ask ${member} to publish a schema with \`person: ${column}\`, and add the file again.`;
-	const ofNode = warnings.map((warning) => withPersonSteps(warning, steps));
+		`To protect persons, run \`althing data rm ${name}\`, ask ${member} to publish a schema with \`${formatPersonKey(column)}\`, and add the file again.`;
+	const ofNode = warnings.map((warning) => {
+		const advised = summary?.rowWarnings?.find(({ message }) => message === warning)?.person;
+		return advised ? `${advised.problem} ${steps(advised.column)}` : warning;
+	});
 
 	const { person, key, ignore = [] } = registeredSchemaShape.parse(schema);
 	if (person === undefined) return ofNode;

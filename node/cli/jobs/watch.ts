@@ -8,7 +8,6 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../../../crypto/error.ts";
-import { isExcessNotice } from "../../../src/privacy/budget/excess.ts";
 import {
 	lacksInterval,
 	metricsText,
@@ -25,7 +24,6 @@ import {
 	jobStateEvent,
 } from "../../api/eventTypes.ts";
 import type { JobDetail, JobState, RoundView } from "../../api/jobs/jobs.ts";
-import { isTrainerNotice } from "../../api/jobs/trainerNotice.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { type ExitCode, exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
@@ -174,14 +172,15 @@ class Progress {
 		for (const round of job.history) this.#round(round);
 		if (job.finalEvaluation !== undefined) this.#evaluated(job.finalEvaluation);
 		this.excess(job);
-		for (const message of job.notices?.filter(isTrainerNotice) ?? []) this.#trainerError({ message });
+		for (const { code, message } of job.codedNotices ?? [])
+			if (code === JOB_TRAINER_ERROR_EVENT) this.#trainerError({ message });
 		if (job.held !== undefined) this.#noteHeld(job.held.message);
 		return this.#enter(job.state, job.reason);
 	}
 
 	/** Prints the job's notice that it has exceeded its epsilon, if there is one. */
-	excess({ notices }: Pick<JobDetail, "notices">): void {
-		const message = notices?.find(isExcessNotice);
+	excess({ codedNotices }: Pick<JobDetail, "codedNotices">): void {
+		const message = codedNotices?.find(({ code }) => code === "job.epsilon_exceeded")?.message;
 		if (message === undefined || message === this.#excess) return;
 		this.#excess = message;
 		this.#out.line({ type: "job.epsilon_exceeded", data: { message } }, () => printable(message));

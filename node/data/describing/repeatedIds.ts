@@ -9,6 +9,7 @@ import { caseless } from "../../../src/data/features/text.ts";
 import { textHashes } from "../../../src/data/hashing/textHash.ts";
 import { matchesNobody } from "../../../src/data/keys/fields.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { RowWarning } from "../../../src/data/survey/recordSurvey.ts";
 import { RepeatScreen } from "../../../src/data/survey/repeatScreen.ts";
 import { formatOption } from "../../../src/shell.ts";
 import { BottomK, type SamplePart } from "../overlap/bottomK.ts";
@@ -100,25 +101,28 @@ export function isRepeatedId(name: string, texts: ReadonlyMap<string, number>): 
 	return cells.size >= MIN_UNNAMED_PERSONS && repeated >= MIN_REPEATED_SHARE * cells.size;
 }
 
-const BEFORE_COLUMN = "To protect persons, write `person: ";
-const AFTER_COLUMN = "` in the schema, or pass ";
+const ROW_ONLY =
+	"Epsilon covers one row, not one person, and the guarantee for a person weakens quickly with their number of rows.";
+
+/** Returns the line of a schema that names a column as the person. */
+export function formatPersonKey(column: string): string {
+	return `person: ${/^[A-Za-z_]\w*$/.test(column) ? column : JSON.stringify(column)}`;
+}
 
 /** Says why a repeated id matters, and what to write. */
 export function personAdvice(column: string): string {
-	const written = /^[A-Za-z_]\w*$/.test(column) ? column : JSON.stringify(column);
-	return `Epsilon covers one row, not one person, and the guarantee for a person weakens quickly with their number of rows. ${BEFORE_COLUMN}${written}${AFTER_COLUMN}${formatOption("--person", column)}.`;
+	return `${ROW_ONLY} To protect persons, write \`${formatPersonKey(column)}\` in the schema, or pass ${formatOption("--person", column)}.`;
 }
 
-/** Replaces the steps that {@link personAdvice} gives, for a user who cannot edit the schema. Other warnings stay. */
-export function withPersonSteps(warning: string, steps: (column: string) => string): string {
-	const start = warning.indexOf(BEFORE_COLUMN);
-	const end = warning.lastIndexOf(AFTER_COLUMN);
-	if (start < 0 || end < start) return warning;
-	return warning.slice(0, start) + steps(warning.slice(start + BEFORE_COLUMN.length, end));
+/** Returns a warning that ends with {@link personAdvice}, and has the facts to give other advice instead. */
+export function warnOfPersons(kind: RowWarning["kind"], finding: string, column: string): RowWarning {
+	const person = { column, problem: `${finding} ${ROW_ONLY}` };
+	return { kind, message: `${finding} ${personAdvice(column)}`, person };
 }
 
-export function repeatedIdWarning(column: string): string {
-	return `Column "${column}" looks like an identifier that occurs in several rows, but the schema names no person. ${personAdvice(column)}`;
+export function repeatedIdWarning(column: string): RowWarning {
+	const finding = `Column "${column}" looks like an identifier that occurs in several rows, but the schema names no person.`;
+	return warnOfPersons("repeatedId", finding, column);
 }
 
 /** Runs {@link idSamplesIn} on each shard of a source, and hands over the answers in their order. */

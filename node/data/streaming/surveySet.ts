@@ -222,10 +222,7 @@ async function repetitionWarnings(
 ): Promise<RowWarning[]> {
 	const key = keyColumnsOf(description);
 	const ids = await repeatedIdsIn(source, screen.suspects(), signal, sampler);
-	return [
-		...(repeatedKeys ? [repeatedKeyWarning(key, repeatedKeys)] : []),
-		...ids.map((column) => ({ kind: "repeatedId", message: repeatedIdWarning(column) }) as const),
-	];
+	return [...(repeatedKeys ? [repeatedKeyWarning(key, repeatedKeys)] : []), ...ids.map(repeatedIdWarning)];
 }
 
 /** A delivery's mapping may rename the person column, and the split stays the same. */

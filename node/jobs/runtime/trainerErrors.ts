@@ -11,7 +11,6 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { JOB_TRAINER_ERROR_EVENT } from "../../api/eventTypes.ts";
-import { writeTrainerNotice } from "../../api/jobs/trainerNotice.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network } from "../../network/port.ts";
@@ -145,5 +144,5 @@ function isSame(one: ScriptError, other: ScriptError): boolean {
 }
 
 function noticeOf({ charter }: Job, peer: PeerId, error: ScriptError): string {
-	return writeTrainerNotice(organizationOf(charter, peer), scriptErrorText(error));
+	return `${organizationOf(charter, peer)}'s trainer raised ${scriptErrorText(error)}`;
 }

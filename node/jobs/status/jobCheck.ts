@@ -157,9 +157,13 @@ export async function judgeDraft(
 }
 
 function problemsOf({ code, message, facts }: AlthingError): Problem[] {
-	const { problems, key, line } = facts as Partial<Problem> & { problems?: Omit<Problem, "code">[] };
+	const { problems, key, line, analysis } = facts as Partial<Problem> & {
+		problems?: Omit<Problem, "code">[];
+	};
 	if (code === "job.invalid_file" && problems !== undefined) return problems.map((one) => ({ ...one, code }));
-	return [{ code, message: message.replace(/^job(:\d+:\d+)?: /, ""), key, line }];
+	return [
+		{ code, message: message.replace(/^job(:\d+:\d+)?: /, ""), key, line, ...(analysis && { analysis }) },
+	];
 }
 
 function withKey(problem: Problem, spec: JsonObject): Problem {

@@ -187,7 +187,8 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"erasure.retrain": `job{ ${JOB} notices } withOwnRecords`,
 
 	"job.submit": `${JOB} ${DISCLOSURE} notices cannotRun{ ${MESSAGE} } plan{ ${PLAN} }`,
-	"job.check": `notices notes unapprovedNote cannotRun{ ${MESSAGE} } problems{ ${MESSAGE} key line } *spec plan{ ${PLAN} }
+	"job.check": `notices notes unapprovedNote cannotRun{ ${MESSAGE} } *spec plan{ ${PLAN} }
+		problems{ ${MESSAGE} key line analysis{ index message } }
 		schemas{ members{ ${MEMBER} self fit message ${DIFFERENCES} } needed enough summary }
 		cost{ participants rounds finishesEarly parameters messageBytes promise{ ${COST} unit sitesPerPerson }
 			${DISCLOSURE} derivation{ label value } ${BUDGET} ledgerEpsilon declaredSize }`,
@@ -202,6 +203,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		participants{ ${MEMBER} decision reason ${UPGRADE} } promise{ mechanism ${COST} unit sitesPerPerson }
 		${DISCLOSURE} disclosureCorrection{ message changes ${DISCLOSURE} }
 		assumedCorrupt keysQueried parameters ${RANGE} notices here{ refusal ${BUDGET} } ${ROUNDS} localMetrics
+		codedNotices{ ${MESSAGE} }
 		resultSplit{ round certifiedHash members{ ${MEMBER} resultHash software build } }
 		forecast{ ${FORECAST} outcome{ value interval releasedBy verdict } }
 		secureSum{ participants cohorts assumedCorrupt quorum minimumSurvivors graph shareHolders threshold

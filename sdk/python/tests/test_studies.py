@@ -17,6 +17,7 @@ from pathlib import Path
 from unittest import mock
 
 import althing_node as althing
+from althing_node.study import calls
 from numpy.testing import assert_allclose
 
 STORED = json.loads(gzip.decompress(Path(__file__).with_name("answers.json.gz").read_bytes()))
@@ -147,6 +148,15 @@ class TestCalls(unittest.TestCase):
         rejected = {"id": "3f2a", "technique": "study", "state": "rejected", "reason": "Not this year"}
         self.assertRaisesRegex(althing.RefusedError, "Not this year", quietly, rejected)
         self.assertRaisesRegex(althing.AlthingError, "not a study", quietly, {**rejected, "technique": "query"})
+
+    def test_names_the_key_of_a_problem_unless_it_names_its_analysis(self):
+        analysis = {"index": 0, "message": "No such column."}
+        problems = [
+            {"code": "job.invalid", "key": "analyses.0", "message": "The first: No such column.", "analysis": analysis},
+            {"code": "job.invalid", "key": "analyses.1.by", "message": "Expected text."},
+        ]
+        lines = str(calls._refusal(problems)).splitlines()
+        self.assertEqual(lines[:2], ["The first: No such column.", "analyses.1.by: Expected text."])
 
     def test_says_whom_it_waits_for(self):
         node = StoredNode({"id": "3f2a", "technique": "study", "state": "proposed", "now": {"message": "Waiting for Cork."}})

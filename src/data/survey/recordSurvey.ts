@@ -43,6 +43,8 @@ export interface ColumnSummary {
 export interface RowWarning {
 	readonly kind: NonRecordFinding["kind"] | "repeatedKey" | "repeatedId" | "repeatedRecords";
 	readonly message: string;
+	/** Present if the message advises naming this column as the person. `problem` is the message without that advice. */
+	readonly person?: { readonly column: string; readonly problem: string };
 }
 
 export interface DataSummary {

@@ -4,7 +4,6 @@ import { isStanding } from "./settlement.ts";
 
 /** Allows for the different grids that calibration and reporting use. */
 const TOLERANCE = 1.001;
-const OPENING = "This job has cost epsilon";
 
 /**
  * Returns the warning, or undefined if the job is within its epsilon or states none.
@@ -15,16 +14,11 @@ const OPENING = "This job has cost epsilon";
  */
 export function excessNotice(epsilonSpent: number, statedEpsilon: number | undefined): string | undefined {
 	if (statedEpsilon === undefined || !isExcess(epsilonSpent, statedEpsilon)) return undefined;
-	return `${OPENING} ${Number(epsilonSpent.toPrecision(4))} at this node, more than the ${statedEpsilon} it states. A contribution was charged again after a restart or a lost round, and nothing proves that the first was never released. Report the higher value; it may exceed policy.maximumEpsilon.`;
+	return `This job has cost epsilon ${Number(epsilonSpent.toPrecision(4))} at this node, more than the ${statedEpsilon} it states. A contribution was charged again after a restart or a lost round, and nothing proves that the first was never released. Report the higher value; it may exceed policy.maximumEpsilon.`;
 }
 
 export function isExcess(epsilonSpent: number, statedEpsilon: number): boolean {
 	return epsilonSpent > statedEpsilon * TOLERANCE;
-}
-
-/** Whether a job's notice came from {@link excessNotice}. */
-export function isExcessNotice(notice: string): boolean {
-	return notice.startsWith(OPENING);
 }
 
 /** A cheap precheck: only a job with a held or standing charge can exceed its plan. */

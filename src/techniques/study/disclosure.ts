@@ -82,7 +82,10 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 			item("aggregate", `sums over the participants for ${count}, which can reveal single records`, listed),
 			...families.map(([id, members]) =>
 				assuming(
-					item(id, describeSums(members, setting) + bySite(members), factsOf(members, setting)),
+					{
+						...item(id, describeSums(members, setting) + bySite(members), factsOf(members, setting)),
+						...(members.some(([, spec]) => showsOwnTotals(spec, setting)) && { showsOwnTotals: true }),
+					},
 					ASSUMPTIONS.noFalseTotals,
 				),
 			),
@@ -111,9 +114,19 @@ function describeSums(numbered: readonly Numbered[], setting: StudySetting): str
 	return members[0]!.kind.disclosedAs.describe(members, setting);
 }
 
+function showsOwnTotals(spec: AnalysisSpec, setting: StudySetting): boolean {
+	const kind = kindOf(spec);
+	return isBySite(spec) || kind.disclosedAs.showsOwnTotals?.({ spec, kind }, setting) === true;
+}
+
+function isBySite(spec: AnalysisSpec): boolean {
+	return "by" in spec && spec.by === SITE;
+}
+
 function bySite(members: readonly Numbered[]): string {
-	const isBySite = members.some(([, spec]) => "by" in spec && spec.by === SITE);
-	return isBySite ? "; with `by: site()`, all of this for each organization alone" : "";
+	return members.some(([, spec]) => isBySite(spec))
+		? "; with `by: site()`, all of this for each organization alone"
+		: "";
 }
 
 /** States each fact once, and names its analyses unless it holds for all of these. */

@@ -1,7 +1,6 @@
 /** A study as a technique: several analyses of one cohort, computed together from rounds of secure aggregation. */
 
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
 import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { capabilitiesWhere, type JobCapability } from "../../jobs/capabilities.ts";
@@ -15,7 +14,7 @@ import type { StudyAnswer } from "./contract/answer.ts";
 import { chooseRevision, findBehaviors, listCapabilities } from "./contract/revisions.ts";
 import { studyDisclosure } from "./disclosure.ts";
 import { describeOutdated } from "./imputation/outdated.ts";
-import { kindOf, studyContradiction, studyOf } from "./job/analyses.ts";
+import { kindOf, requireConsistentStudy, studyOf } from "./job/analyses.ts";
 import { analysisTitle } from "./job/analysisText.ts";
 import { clustersErrors, hasNewerKind, isReleased } from "./job/released.ts";
 import {
@@ -43,9 +42,8 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	name: "study",
 	schema: studyJobSchema,
 	validated: (spec, where) => {
-		const contradiction = studyContradiction(spec);
-		if (contradiction === undefined) return spec;
-		throw new AlthingError("job.invalid", `${where}: ${contradiction}`, { where });
+		requireConsistentStudy(spec, where);
+		return spec;
 	},
 	resolved: (spec, own) => {
 		const job = described(spec, own, "statistics");

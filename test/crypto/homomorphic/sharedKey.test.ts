@@ -41,7 +41,7 @@ it("opens the sum with everybody's part, and nothing without", {
 	expect(() => key.encrypt(BigUint64Array.of(2n ** 47n - 1n))).toThrow(code("too_large"));
 
 	const named = (name: string) =>
-		expect.objectContaining({ code: `encryption.${name}`, facts: { places: [1] } });
+		expect.objectContaining({ code: `encryption.${name}`, facts: expect.objectContaining({ places: [1] }) });
 	const keyWith = (second: Proven) => PublicKeyOfAll.create(context, [publicParts[0], second], 0);
 	for (const content of [randomBytes(50), randomBytes(publicParts[1].content.length)]) {
 		await expect(openSum(128, sum, [decrypted[0], content])).rejects.toThrow(named("malformed"));

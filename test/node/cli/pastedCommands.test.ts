@@ -9,7 +9,7 @@ import { invitationsText } from "../../../node/cli/federation/founding.ts";
 import { dimensionOf } from "../../../node/cli/jobs/queryArguments.ts";
 import { buildProgram } from "../../../node/cli/main.ts";
 import { withTemplate } from "../../../node/cli/train/declaring.ts";
-import { personAdvice, withPersonSteps } from "../../../node/data/describing/repeatedIds.ts";
+import { personAdvice } from "../../../node/data/describing/repeatedIds.ts";
 import { declarationsOf } from "../../../node/training/declarations.ts";
 import { codeNotice } from "../../../src/data/survey/likelyCodes.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
@@ -40,7 +40,6 @@ describe.each(AWKWARD_NAMES)("the name %j", (name) => {
 		const advice = personAdvice(name);
 		const [, flag] = /or pass (.*)\.$/.exec(advice)!;
 		expect(paste(`${TRAIN} ${flag}`).opts().person).toBe(name);
-		expect(withPersonSteps(advice, () => "Ask.")).toMatch(/rows\. Ask\.$/);
 	});
 
 	it("reaches --missing-values", async () => {

@@ -187,11 +187,20 @@ describe("a brief", () => {
 
 	it.each([
 		{ kind: "meta_analysis", formula: "outcome ~ age" },
+		{ kind: "validation", formula: "outcome ~ age" },
 		{ kind: "glm", formula: "outcome ~ age + site()" },
 		{ kind: "glm", formula: "age ~ months + (1 | site)" },
 		{ kind: "table_one", columns: ["age"], by: "site()" },
 	])("counts own totals as shared in %j", (analysis) => {
 		expect(briefOf(studyOf(analysis))["Shared exactly"]).toContain("your organization's own totals");
+	});
+
+	it.each([
+		{ kind: "glm", formula: "outcome ~ age" },
+		{ kind: "glm", formula: "age ~ months + strata(site())" },
+		{ kind: "table_one", columns: ["age"], by: "arm" },
+	])("does not count own totals as shared in %j", (analysis) => {
+		expect(briefOf(studyOf(analysis))["Shared exactly"]).not.toContain("your organization's own totals");
 	});
 
 	it("says if the requester selects rows, and if no record is read", () => {

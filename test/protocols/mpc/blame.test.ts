@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import { readFrom } from "../../../crypto/homomorphic/sharedKey.ts";
+import { createPartyError } from "../../../crypto/partyFault.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { blameFor } from "../../../protocols/mpc/blame.ts";
 import { cheating } from "../../../src/techniques/mpc/execution/openings.ts";
@@ -27,6 +28,15 @@ test.each([
 	expect(faulty).toEqual(["peer-b"]);
 	expect(end.reason).toContain("peer-b");
 	expect(end.reason).not.toMatch(/party 2/i);
+});
+
+test("only the parties are renamed, whatever the words around them", () => {
+	const error = createPartyError("mpc.malformed", [1], {
+		before: "Unlike party 2 of a pair,",
+		after: "lied.",
+	});
+	expect(error.message).toBe("Unlike party 2 of a pair, party 2 lied.");
+	expect(blameFor(error, parties).end.reason).toBe("Unlike party 2 of a pair, peer-b lied.");
 });
 
 test("a party's own failure names no other party", () => {

@@ -12,14 +12,12 @@ export interface PlacedProblem {
 
 /** @param groups the form that wrote the file, unless the file was edited as text */
 export function placeProblem(
-	{ key, line, message: stated }: ResultOf<"job.check">["problems"][number],
+	{ key, line, message: stated, analysis: named }: ResultOf<"job.check">["problems"][number],
 	groups: readonly Group[] = [],
 ): PlacedProblem {
-	// The file counts analyses from 0, and the form from 1.
-	const [start = "", counted] = /^analyses\[(\d+)\] \([^)]*\): /.exec(stated) ?? [];
-	const index = counted ?? /^analyses\.(\d+)/.exec(key ?? "")?.[1];
+	const index = named?.index ?? /^analyses\.(\d+)/.exec(key ?? "")?.[1];
 	const analysis = groups.find((group) => group.analysis === Number(index));
-	const isWhole = analysis !== undefined && counted !== undefined;
+	const isWhole = analysis !== undefined && named !== undefined;
 	const field =
 		isWhole || key === undefined
 			? undefined
@@ -31,7 +29,7 @@ export function placeProblem(
 	const place = field ?? analysis;
 	const names = place ? [analysis?.title, field?.label] : [line && `Line ${line}`, key];
 	const where = names.filter(Boolean).join(", ");
-	const message = requestFor(field) ?? (isWhole ? stated.slice(start.length) : stated);
+	const message = requestFor(field) ?? (isWhole ? named.message : stated);
 	return { place, message, text: where ? `${where}: ${message}` : message };
 }
 

@@ -4,7 +4,7 @@ import { type LineFinder, placeNamer, RecordTally } from "../../../../src/data/r
 import type { RowWarning } from "../../../../src/data/survey/recordSurvey.ts";
 import { COUNTED_TWICE } from "../../../../src/data/survey/repeatedRecords.ts";
 import { dicomFactsOf, isDeepImage, isDicom } from "../../../encoders/images.ts";
-import { personAdvice } from "../../describing/repeatedIds.ts";
+import { warnOfPersons } from "../../describing/repeatedIds.ts";
 
 /** Bounds the memory, to about 200 MB. Later images are still compared with these. */
 const MAX_REMEMBERED = 2 ** 21;
@@ -82,9 +82,10 @@ export class ImageFindings {
 			warnings.push({ kind: "repeatedRecords", message });
 		}
 		if (this.#patients.later.count > 0) {
-			const message = `Records whose DICOM file has the PatientID of an earlier one: ${textOf(this.#patients)}. ${personAdvice("PatientID")} The table of a folder has that column.`;
+			const finding = `Records whose DICOM file has the PatientID of an earlier one: ${textOf(this.#patients)}.`;
 			// Unlike a column that looks like an id, this is certain, so a training asks before it goes on.
-			warnings.push({ kind: "repeatedRecords", message });
+			const warning = warnOfPersons("repeatedRecords", finding, "PatientID");
+			warnings.push({ ...warning, message: `${warning.message} The table of a folder has that column.` });
 		}
 		return warnings;
 	}

@@ -512,9 +512,15 @@ class DatasetDetailSummaryPersons(TypedDict):
     maxRows: int
 
 
+class DatasetDetailSummaryRowWarningsPerson(TypedDict):
+    column: str
+    problem: str
+
+
 class DatasetDetailSummaryRowWarnings(TypedDict):
     kind: Literal["totals", "notes", "repeatedKey", "repeatedId", "repeatedRecords"]
     message: str
+    person: NotRequired[DatasetDetailSummaryRowWarningsPerson]
 
 
 class DatasetDetailSummary(TypedDict):
@@ -761,11 +767,17 @@ class SubmittedJob(TypedDict):
     plan: NotRequired[SubmittedJobPlan]
 
 
+class JobCheckResultProblemsAnalysis(TypedDict):
+    index: int
+    message: str
+
+
 class JobCheckResultProblems(TypedDict):
     code: str
     message: str
     key: NotRequired[str]
     line: NotRequired[int]
+    analysis: NotRequired[JobCheckResultProblemsAnalysis]
 
 
 class JobCheckResultSchemasMembers(TypedDict):
@@ -1229,6 +1241,7 @@ class JobDetail(TypedDict):
     parameters: NotRequired[int]
     deliveries: NotRequired[DataExtendReplace]
     notices: NotRequired[List[str]]
+    codedNotices: NotRequired[List[SubmittedJobCannotRun]]
     resultSplit: NotRequired[JobDetailResultSplit]
     bucketNames: NotRequired[List[JobDetailBucketNames]]
     fileWarnings: NotRequired[List[str]]

@@ -13,9 +13,9 @@ import type { PseudorandomSharing } from "../../../../crypto/mpc/fields/pseudora
 import { reconstruct } from "../../../../crypto/mpc/fields/reconstruction.ts";
 import type { Parties } from "../../../../crypto/mpc/fields/setKeys.ts";
 import { openersOf } from "../../../../crypto/mpc/fields/zeroSummands.ts";
+import { createPartyError, describeFault } from "../../../../crypto/partyFault.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { joined } from "./elements.ts";
-import { nameParties } from "./partyNames.ts";
 
 /**
  * An interactive computation. It yields its messages by recipient index, and is resumed with the messages
@@ -29,8 +29,9 @@ export type Exchange<Result> = Generator<readonly Uint8Array[], Result, readonly
  * @param places indices of the responsible parties, if they can be identified
  */
 export function cheating(code: string, what: string, places: readonly number[]): AlthingError {
-	const who = places.length === 0 ? "an unidentified party" : nameParties(places);
-	return new AlthingError(`mpc.${code}`, `The MPC computation was aborted: ${who} ${what}.`, { places });
+	const fault = { before: "The MPC computation was aborted:", after: `${what}.` };
+	if (places.length > 0) return createPartyError(`mpc.${code}`, places, fault);
+	return new AlthingError(`mpc.${code}`, describeFault(fault, "an unidentified party"), { places });
 }
 
 /**

@@ -54,6 +54,8 @@ export interface SumsItem {
 	describe(analyses: readonly SpecWithKind[], setting: StudySetting): string;
 	/** What one kind adds to the headline of a shared item. `describe` must include it. */
 	readonly addition?: string | undefined;
+	/** Whether an analysis reveals each organization's own totals, other than through `by: site()`. */
+	showsOwnTotals?(analysis: SpecWithKind, setting: StudySetting): boolean;
 }
 
 /**

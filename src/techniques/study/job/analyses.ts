@@ -60,17 +60,26 @@ export function kindOf({ kind }: AnalysisSpec): KindWithCohort {
 	return KINDS[kind];
 }
 
-/** Returns the first conflict among the keys that shows without the schema. */
-export function studyContradiction({ privacy, analyses }: StudyJob): string | undefined {
+/**
+ * @param where the job's file or other origin, with which the message starts
+ * @throws AlthingError `job.invalid` for the first conflict among the keys that shows without the schema
+ */
+export function requireConsistentStudy({ privacy, analyses }: StudyJob, where: string): void {
+	const refuse = (problem: string, facts?: object) =>
+		new AlthingError("job.invalid", `${where}: ${problem}`, { where, ...facts });
 	for (const [index, spec] of analyses.entries()) {
-		const label = analysisLabel(spec, index);
+		const refuseAnalysis = (message: string) =>
+			refuse(`${analysisLabel(spec, index)}: ${message}`, { analysis: { index, message } });
 		const first = analyses.findIndex(({ name }) => name === spec.name);
 		if (spec.name !== undefined && first < index)
-			return `${label}: analyses[${first}] has the same name. Rename one of them.`;
+			throw refuseAnalysis(`analyses[${first}] has the same name. Rename one of them.`);
 		if (privacy.mechanism !== "none" && kindOf(spec).private === undefined)
-			return `${label}: kind ${spec.kind} has no differentially private form. Remove it, or set privacy.mechanism to none.`;
+			throw refuseAnalysis(
+				`kind ${spec.kind} has no differentially private form. Remove it, or set privacy.mechanism to none.`,
+			);
 	}
-	return privacy.mechanism === "none" ? undefined : unitContradiction(privacy);
+	const contradiction = privacy.mechanism === "none" ? undefined : unitContradiction(privacy);
+	if (contradiction !== undefined) throw refuse(contradiction);
 }
 
 /**
@@ -87,7 +96,8 @@ export function studyOf(job: ResolvedStudyJob, organizations: readonly string[] 
 		} catch (cause) {
 			if (!(cause instanceof AlthingError)) throw cause;
 			const message = `${analysisLabel(spec, index)}: ${cause.message}`;
-			throw new AlthingError("job.invalid", message, { key: `analyses.${index}` }, { cause });
+			const facts = { key: `analyses.${index}`, analysis: { index, message: cause.message } };
+			throw new AlthingError("job.invalid", message, facts, { cause });
 		}
 	});
 	const values = analyses.reduce((sum, { analysis }) => sum + analysis.maxLength, 0);

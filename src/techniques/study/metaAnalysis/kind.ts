@@ -27,9 +27,12 @@ export const metaAnalysisKind: AnalysisKind<MetaAnalysisSpec, MetaAnalysis> = {
 	needs: modelNeeds,
 	exact: exactMetaAnalysis,
 	reveals: listRevealed,
-	disclosedAs: discloseAsModel(
-		"in a meta-analysis, each organization's own counts, estimates and standard errors, by name",
-	),
+	disclosedAs: {
+		...discloseAsModel(
+			"in a meta-analysis, each organization's own counts, estimates and standard errors, by name",
+		),
+		showsOwnTotals: () => true,
+	},
 	summed: (spec, setting) => listModelSets(siteModelOf(spec, setting).design, spec, setting),
 	excludesSites: true,
 	smallCells: metaAnalysisCells,

@@ -28,9 +28,12 @@ export const validationKind: AnalysisKind<ValidationSpec, Validation> = {
 	needs: modelNeeds,
 	exact: exactValidation,
 	reveals,
-	disclosedAs: discloseAsModel(
-		"in a validation, histograms of the predictions by outcome and, with cross-validation, each organization's own totals and performance, by name",
-	),
+	disclosedAs: {
+		...discloseAsModel(
+			"in a validation, histograms of the predictions by outcome and, with cross-validation, each organization's own totals and performance, by name",
+		),
+		showsOwnTotals: () => true,
+	},
 	summed: (spec, setting) => listModelSets(siteModelOf(spec, setting).design, spec, setting),
 	excludesSites: true,
 	countRefits: ({ crossValidation }, { organizations }) =>

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { publishedWarnings, unitText } from "../../../../node/cli/data/publishedUnit.ts";
 import { repeatedIdWarning } from "../../../../node/data/describing/repeatedIds.ts";
+import { reportOf } from "../../../../node/data/report.ts";
 import { repeatedKeyWarning } from "../../../../node/data/splitWarnings.ts";
 
 const BY_ROW = {
@@ -35,13 +36,22 @@ describe("the unit of privacy of a published schema", () => {
 	});
 
 	it("is corrected by the member, not with --person", () => {
-		const warnings = [
+		const repetitions = [
 			repeatedIdWarning("patient no"),
-			repeatedKeyWarning(["mrn"], { keys: 2, maxRows: 3, isPartial: false }).message,
-			"Another warning.",
+			{
+				...repeatedKeyWarning(["mrn"], { keys: 2, maxRows: 3, isPartial: false }),
+				message: "Reworded: pass --person.",
+			},
 		];
+		const report = reportOf({
+			rows: 9,
+			columns: [],
+			unseenClasses: [],
+			repetitions,
+			warnings: ["Another warning."],
+		});
 
-		const advised = publishedWarnings({ name: "visits", warnings }, BY_ROW, "A");
+		const advised = publishedWarnings({ name: "visits", ...report }, BY_ROW, "A");
 
 		expect(advised).toEqual([
 			expect.stringContaining('ask A to publish a schema with `person: "patient no"`'),

@@ -92,7 +92,11 @@ describe("job watch", () => {
 		async (when) => {
 			const notice = excessNotice(3, 1)!;
 			const exceed = () => {
-				harness.fakes.job = { ...harness.fakes.job, notices: [notice] };
+				harness.fakes.job = {
+					...harness.fakes.job,
+					notices: [notice],
+					codedNotices: [{ code: "job.epsilon_exceeded", message: notice }],
+				};
 			};
 			if (when === "before") exceed();
 			const cli = watch();
@@ -103,6 +107,17 @@ describe("job watch", () => {
 			expect(lines.filter((line) => line === notice)).toHaveLength(1);
 		},
 	);
+
+	it("prints a trainer's earlier error by its code, whatever its words", async () => {
+		const [message, other] = ["The code of Lakeside failed.", "Nobody's trainer raised this."];
+		const codedNotices = [{ code: "job.trainer_error", message }];
+		harness.fakes.job = { ...harness.fakes.job, notices: [other, message], codedNotices };
+		const cli = watch();
+		await cli.printed("running");
+		enter("failed");
+		const lines = (await cli.ended).stdout.split("\n");
+		expect(lines.filter((line) => line === message || line === other)).toEqual([message]);
+	});
 
 	it("states epsilon at the job's delta", async () => {
 		harness.fakes.job = {

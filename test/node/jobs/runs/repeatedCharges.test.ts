@@ -77,7 +77,7 @@ it("reports the excess of a PSI job that ends without a result", { timeout: 60_0
 	await budgets.charge([{ ...cost, jobId: id, attempt: 0, chargeId: "again" }]);
 	await jobs.abort({ job: id, reason: "asked too often" });
 	await vi.waitUntil(async () => (await jobs.show({ job: id })).state === "aborted");
-	expect((await jobs.show({ job: id })).notices).toEqual([
-		expect.stringContaining("more than the 1 it states"),
-	]);
+	const { notices, codedNotices } = await jobs.show({ job: id });
+	expect(notices).toEqual([expect.stringContaining("more than the 1 it states")]);
+	expect(codedNotices).toEqual([{ code: "job.epsilon_exceeded", message: notices![0] }]);
 });

@@ -36,7 +36,10 @@ it("checks every bit, on either side of a batch's end", () => {
 	for (const [party, length] of LENGTHS.entries())
 		for (let index = 0; index < length; index++)
 			expect(() => count(3, { party, index })).toThrow(
-				expect.objectContaining({ code: "mpc.bad_input", facts: { places: [party] } }),
+				expect.objectContaining({
+					code: "mpc.bad_input",
+					facts: expect.objectContaining({ places: [party] }),
+				}),
 			);
 });
 
@@ -47,6 +50,6 @@ it.each([-1, 1])("names a party whose second turn of inputs is off by %i byte", 
 			? messages.map(() => new Uint8Array(20 + change))
 			: messages;
 	expect(() => count(3, undefined, { tamper })).toThrow(
-		expect.objectContaining({ code: "mpc.malformed", facts: { places: [1] } }),
+		expect.objectContaining({ code: "mpc.malformed", facts: expect.objectContaining({ places: [1] }) }),
 	);
 });

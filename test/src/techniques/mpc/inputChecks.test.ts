@@ -32,7 +32,7 @@ it("names who shares another number in place of a bit, and opens nothing", () =>
 		[0, 1, -1],
 	].map((bits) => ({ bits: Float64Array.from(bits) }));
 	expect(() => opened(bitsOfThree, inputs)).toThrow(
-		expect.objectContaining({ code: "mpc.bad_input", facts: { places: [1, 2] } }),
+		expect.objectContaining({ code: "mpc.bad_input", facts: expect.objectContaining({ places: [1, 2] }) }),
 	);
 });
 
@@ -51,7 +51,8 @@ it("lets nobody speak against others by answering wrongly", () => {
 });
 
 const RANGE = { least: -5n, largest: 1000n };
-const naming = (...places: number[]) => expect.objectContaining({ code: "mpc.bad_input", facts: { places } });
+const naming = (...places: number[]) =>
+	expect.objectContaining({ code: "mpc.bad_input", facts: expect.objectContaining({ places }) });
 
 /** Outputs one input of the last owner. */
 function echo(parties: number, owners: number) {
@@ -131,7 +132,7 @@ it("ends where a number is not what it is required to be, by coins that follow t
 	const shared = (x: number[], same = x) => ({ x: Float64Array.from(x), same: Float64Array.from(same) });
 	expect(opened(built, [shared([1, 2]), shared([3, 4]), shared([5, 6])]).sum).toEqual([9n, 12n]);
 	expect(() => opened(built, [shared([1, 2]), shared([3, 4]), shared([5, 6], [6, 5])])).toThrow(
-		expect.objectContaining({ code: "mpc.bad_input", facts: { places: [2] } }),
+		expect.objectContaining({ code: "mpc.bad_input", facts: expect.objectContaining({ places: [2] }) }),
 	);
 });
 

@@ -82,7 +82,10 @@ describe("two parties", () => {
 			const tamper = (at: number, party: number, messages: readonly Uint8Array[]) =>
 				at !== round || party !== from ? messages : messages.map((message) => changed(message));
 			expect(() => opened(built, shared, { ring, tamper })).toThrow(
-				expect.objectContaining({ code: "mpc.malformed", facts: { places: [from] } }),
+				expect.objectContaining({
+					code: "mpc.malformed",
+					facts: expect.objectContaining({ places: [from] }),
+				}),
 			);
 		}
 	});

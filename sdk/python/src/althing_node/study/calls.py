@@ -260,11 +260,13 @@ def _given(**keys: Any) -> dict[str, Any]:
 
 def _refusal(problems: Sequence[Mapping[str, Any]]) -> AlthingError:
     code = problems[0]["code"]
-    lines = [printable(_problem_text(one["message"], one.get("key", ""))) for one in problems]
+    lines = [printable(_problem_text(one)) for one in problems]
     error = RefusedError if code.startswith(("policy.", "budget.")) else AlthingError
     return error("\n".join([*lines, "Nothing was proposed or spent."]), code=code, facts={"problems": problems})
 
 
-def _problem_text(message: str, key: str) -> str:
+def _problem_text(problem: Mapping[str, Any]) -> str:
+    message: str = problem["message"]
+    key = problem.get("key", "")
     # A message about an analysis names it already.
-    return message if key in message or message.startswith("analyses[") else f"{key}: {message}"
+    return message if key in message or "analysis" in problem else f"{key}: {message}"

@@ -5,6 +5,7 @@ import { forEachChunk } from "../../../../../crypto/masking/maskStream.ts";
 import type { BooleanCircuit } from "../../../../../crypto/mpc/circuits/circuit.ts";
 import { type Evaluation, type Garbling, SUMS } from "../../../../../crypto/mpc/circuits/garbling.ts";
 import { LABEL_BYTES, type LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";
+import { createPartyError } from "../../../../../crypto/partyFault.ts";
 import { hashFields } from "../../../../../crypto/primitives/hash.ts";
 import type { Garbler, WrittenCircuit } from "../programCircuit.ts";
 import { bitRows } from "./bits.ts";
@@ -104,9 +105,8 @@ export function sized(received: readonly Uint8Array[], from: number, bytes: numb
 
 /** @param from the index of the responsible party */
 export function cheating(code: string, what: string, from: number): AlthingError {
-	return new AlthingError(`mpc.${code}`, `The garbled computation was aborted: party ${from + 1} ${what}.`, {
-		places: [from],
-	});
+	const fault = { before: "The garbled computation was aborted:", after: `${what}.` };
+	return createPartyError(`mpc.${code}`, [from], fault);
 }
 
 /** @param isTold the parties were exchanging outputs, so the cheater may have the result */

@@ -212,7 +212,10 @@ it("opens the sum alone, in several ciphertexts where one is too small", async (
 		expect.objectContaining({ code: "encryption.noise_exhausted" }),
 	);
 	await expect(open([...disclosed.slice(0, 2), randomBytes(99)])).rejects.toThrow(
-		expect.objectContaining({ code: "encryption.malformed", facts: { places: [2] } }),
+		expect.objectContaining({
+			code: "encryption.malformed",
+			facts: expect.objectContaining({ places: [2] }),
+		}),
 	);
 }, 60_000);
 
@@ -264,7 +267,8 @@ it("does not open a sum that was stored for another circuit", async () => {
 
 it("names who sends another key or other numbers than it announced, or what is none", async () => {
 	const circuit = circuitOf("sum");
-	const named = (code: string) => expect.objectContaining({ code, facts: { places: [2] } });
+	const named = (code: string) =>
+		expect.objectContaining({ code, facts: expect.objectContaining({ places: [2] }) });
 	for (const turn of [0, 4]) {
 		const changed: Change = (message, count) => (count === turn ? randomBytes(message.length) : message);
 		await expect(together(circuit, changed)).rejects.toThrow(named("encryption.changed"));

@@ -14,7 +14,8 @@ import { opened, openedByCommittee } from "../parties.ts";
 
 const { modulus } = FIELDS.p127;
 const HALF = (modulus + 1n) / 2n;
-const naming = (...places: number[]) => expect.objectContaining({ code: "mpc.bad_input", facts: { places } });
+const naming = (...places: number[]) =>
+	expect.objectContaining({ code: "mpc.bad_input", facts: expect.objectContaining({ places }) });
 
 describe("counts of records", () => {
 	const circuit = new StageCircuit("p127", { parties: 3, contributors: 3, isPrivate: false });

@@ -84,7 +84,10 @@ describe.each([
 		const { name, range } = own.at(-1)!;
 		const hostile = { ...honest, [name]: honest[name]!.with(-1, Number(range!.least) - 1) };
 		expect(() => opened(circuit, [honest, hostile, honest])).toThrow(
-			expect.objectContaining({ code: "mpc.bad_input", facts: { places: [CHEATER] } }),
+			expect.objectContaining({
+				code: "mpc.bad_input",
+				facts: expect.objectContaining({ places: [CHEATER] }),
+			}),
 		);
 	});
 

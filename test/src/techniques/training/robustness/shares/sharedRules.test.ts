@@ -137,7 +137,9 @@ it.each([
 		aggregated(SHARED_RULES[rule], vectorsFor(3, 0, 1), 1, (site, inputs) =>
 			site === 1 ? { [name]: inputs[name]!.fill(value) } : inputs,
 		),
-	).toThrow(expect.objectContaining({ code: "mpc.bad_input", facts: { places: [1] } }));
+	).toThrow(
+		expect.objectContaining({ code: "mpc.bad_input", facts: expect.objectContaining({ places: [1] }) }),
+	);
 });
 
 describe("multi-Krum on shares", () => {
@@ -176,7 +178,9 @@ describe("multi-Krum on shares", () => {
 			aggregated(SHARED_RULES.multi_krum, vectors, 1, (site, inputs) =>
 				site === 3 ? { update: inputs.update!.map((value, i) => (i === 0 ? 2 ** 52 : value)) } : inputs,
 			),
-		).toThrow(expect.objectContaining({ code: "mpc.bad_input", facts: { places: [3] } }));
+		).toThrow(
+			expect.objectContaining({ code: "mpc.bad_input", facts: expect.objectContaining({ places: [3] }) }),
+		);
 	});
 
 	describe("among ten", () => {
