@@ -203,7 +203,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "compatibility",
-		minutes: 11,
+		minutes: 9.6,
 		tests: ["released/**", "daemon/{differentBuilds,largeFederation,rewordedBuild,versions}"],
 		sources: ["node/{api,config,store}", "protocols/{version,wire}.ts", "test/released"],
 	},
