@@ -24,7 +24,14 @@ const hideableCount = number.optional();
 const GUARD_FACTS = {
 	"study.disclosive/few_units": { smallestCell },
 	"study.disclosive/many_parameters": { maxPerUnit: number },
-	"study.disclosive/rare_levels": { subject, smallestCell, levels: names, hasMore: flag },
+	/** `comparison` is a term that merges the rare levels with a common one. */
+	"study.disclosive/rare_levels": {
+		subject,
+		smallestCell,
+		levels: names,
+		hasMore: flag,
+		comparison: name.optional(),
+	},
 	"study.disclosive/rare_combination": { subject, smallestCell },
 	"study.disclosive/rare_value": { subject, smallestCell },
 	/** `guard` is the variant of the guard that failed. */

@@ -32,7 +32,7 @@ function designFrom(model: Model): Design {
 		...(start && { start: described(start) }),
 		...(offset && { offset: described(offset) }),
 		...(weights && { weights: described(weights) }),
-		factors: factors.map(({ name, levels }) => ({ name, levels })),
+		factors: factors.map(({ name, levels, column }) => ({ name, levels, ...(column && { column }) })),
 		references: factors
 			.filter((factor) => hasReference(model.variables.indexOf(factor), products))
 			.map(({ name, column, levels }) => ({ column: column?.name ?? name, level: levels[0]! })),

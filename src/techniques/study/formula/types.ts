@@ -1,7 +1,7 @@
 /** A design is what a formula means under the public schema. A frame holds one participant's values of it. */
 import type { RowWeights } from "../contract/analysis.ts";
 import type { Expression } from "../contract/modelTerms.ts";
-import type { StudyTable } from "../contract/table.ts";
+import type { StudyColumn, StudyTable } from "../contract/table.ts";
 import type { TimeFaults } from "./followUp.ts";
 
 /** The least and the greatest possible value. Either may be infinite, as for `log(x)` if x can be 0. */
@@ -50,6 +50,8 @@ export interface DesignFactor {
 	readonly name: string;
 	/** The reference level first. */
 	readonly levels: readonly string[];
+	/** The column whose values are the levels, if there is one. */
+	readonly column?: StudyColumn;
 }
 
 export interface Response extends Quantity {

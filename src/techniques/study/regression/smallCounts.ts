@@ -1,5 +1,6 @@
 import { createRefusal } from "../findings/shared.ts";
 import type { StudyRefusal } from "../findings/table.ts";
+import { quotedName } from "../formula/syntax.ts";
 import type { Bounds, Design, DesignFactor, Frame } from "../formula/types.ts";
 
 const MAX_PARAMETERS_PER_100_UNITS = 33;
@@ -71,18 +72,32 @@ export function factorPartitions({ factors, terms }: Design): Partition[] {
 }
 
 /** Names the rare levels of a factor, whose counts the participants have seen. */
-function refuseRareLevels(
-	{ name, levels }: DesignFactor,
-	units: Float64Array,
-	smallestCell: number,
-): StudyRefusal {
+function refuseRareLevels(factor: DesignFactor, units: Float64Array, smallestCell: number): StudyRefusal {
+	const { name, levels } = factor;
+	const comparison = suggestComparison(factor, units, smallestCell);
 	const rare = levels.filter((_, level) => isSmall(units[level]!, smallestCell));
 	return createRefusal("study.disclosive/rare_levels", {
 		subject: name,
 		smallestCell,
 		levels: rare.slice(0, MAX_NAMED_LEVELS),
 		hasMore: rare.length > MAX_NAMED_LEVELS,
+		...(comparison !== undefined && { comparison }),
 	});
+}
+
+/**
+ * Returns a term that compares one common level with all others, such as `I(stage == 'II')`. Returns undefined unless
+ * a second level is common too, because the others could then still be rare together.
+ */
+function suggestComparison(
+	{ column, levels }: DesignFactor,
+	units: Float64Array,
+	smallestCell: number,
+): string | undefined {
+	const [level, second] = levels.filter((_, index) => units[index]! >= smallestCell);
+	if (column === undefined || level === undefined || second === undefined) return undefined;
+	const literal = column.kind === "category" ? `'${level.replace(/['\\]/g, "\\$&")}'` : level;
+	return `I(${quotedName(column.name)} == ${literal})`;
 }
 
 /** Its first part holds the rows in which the variable is not 0. An indicator's second part holds the others. */

@@ -8,13 +8,17 @@ export const GUARD_SENTENCES = {
 		`Fewer than ${smallestCell} records or persons have a value in every column of the model. Widen the cohort, or remove columns with many missing values.`,
 	"study.disclosive/many_parameters": ({ maxPerUnit }) =>
 		`The model has more than ${maxPerUnit} parameters per record or person, so its sums could reveal them. Remove terms, or widen the cohort.`,
-	"study.disclosive/rare_levels": ({ subject, smallestCell, levels, hasMore }) => {
+	"study.disclosive/rare_levels": ({ subject, smallestCell, levels, hasMore, comparison }) => {
 		const listed = listText([...levels.map(quote), ...(hasMore ? ["others"] : [])]);
 		const [start, them] =
 			levels.length === 1
 				? [`The level ${listed} of "${subject}" has`, "it"]
 				: [`The levels ${listed} of "${subject}" each have`, "them"];
-		return `${start} fewer than ${smallestCell} records or persons. Exclude ${them} with \`where\`, or merge levels in a derived column or with a comparison, as in I(grade >= 2).`;
+		const remedy =
+			comparison === undefined
+				? `Remove the term, or widen the cohort. If at least two levels would remain, you can also exclude ${them} with \`where\`, or merge levels in a derived column.`
+				: `Exclude ${them} with \`where\`, or merge levels in a derived column or with a comparison, as in ${comparison}.`;
+		return `${start} fewer than ${smallestCell} records or persons. ${remedy}`;
 	},
 	"study.disclosive/rare_combination": ({ subject, smallestCell }) =>
 		`A combination of levels of "${subject}" has fewer than ${smallestCell} records or persons. Merge levels, exclude the rare ones with \`where\`, or remove the interaction.`,

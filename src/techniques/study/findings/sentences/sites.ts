@@ -31,9 +31,9 @@ export const SITE_SENTENCES = {
 	"study.model_errors/meta_analysis": () =>
 		"Model errors treat the records as independent, which is wrong for a person's repeated records and for propensity weights. Use `errors: robust`.",
 	"study.advice/stratified_fit": ({ analysis }) =>
-		`To keep every site and term, run this analysis instead, whose guards count all records together: ${analysis}`,
+		`One fit of all records keeps every site and term. The disclosure guards may still refuse it, for example if a level is rare in all sites together. Then merge or exclude the levels that the refusal names, or remove the term. To try it, run this analysis: ${analysis}`,
 	"study.advice/unadjusted_fit": ({ analysis }) =>
-		`If a term is constant within each site, use this one, which does not adjust for sites: ${analysis}`,
+		`If a term is constant within each site, try this one, which does not adjust for sites and has the same guards against rare levels: ${analysis}`,
 	"study.advice/unvalidated_fit": ({ analysis }) =>
 		`This analysis fits the model to every site, without measuring its performance: ${analysis}`,
 	"study.advice/ask_excluded_sites": () =>

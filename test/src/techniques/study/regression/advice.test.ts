@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { createFinding, describeFinding } from "../../../../../src/techniques/study/findings/shared.ts";
 import type { StudyRefusal } from "../../../../../src/techniques/study/findings/table.ts";
 import { writeReleasedSentence } from "../../../../../src/techniques/study/released/writeAnswer.ts";
 import type { FilledColumn } from "../harness.ts";
@@ -26,6 +27,37 @@ describe("a refusal's advice", () => {
 		expect(refusal(1)).toMatch(/^The level "c" of "grade" has fewer than 10 .* Exclude it with `where`/);
 		expect(refusal(5)).toMatch(/^The levels "c", "d", "e", "f" and "g" of "grade" each have/);
 		expect(refusal(6)).toMatch(/"g" and others of "grade"/);
+	});
+
+	it.each([
+		["grade", { ...grades(1) }, "I(grade == 'a')"],
+		[
+			"`age group`",
+			{ ...grades(1), name: "age group", levels: ["it's", "b", "c"] },
+			"I(`age group` == 'it\\'s')",
+		],
+		[
+			"factor(grade)",
+			{ name: "grade", kind: "number", bounds: [0, 2], values: grades(1).values },
+			"I(grade == 0)",
+		],
+	])("gives a comparison that can replace %s", (term, factor, comparison) => {
+		const columns = [number("y", noise), factor as FilledColumn];
+		const fitTo = (right: string) => fitted({ family: "gaussian", formula: `y ~ ${right}` }, columns);
+		expect(refusalOf(() => fitTo(term))!.message).toContain(`as in ${comparison}.`);
+		expect(fitTo(comparison).coefficients).toHaveLength(2);
+	});
+
+	it("gives no comparison if only one level is common", () => {
+		const columns = [number("y", noise), { ...grades(0), values: column((row) => Number(row < 3)) }];
+		const { message } = refusalOf(() => fitted({ family: "gaussian", formula: "y ~ grade" }, columns))!;
+		expect(message).toContain("Remove the term");
+		expect(message).not.toContain("I(");
+	});
+
+	it("says what to do if the guards refuse the pooled fit too", () => {
+		const advice = createFinding("study.advice/stratified_fit", { analysis: "{ kind: glm }" });
+		expect(describeFinding(advice)).toMatch(/may still refuse it.* merge or exclude .*: \{ kind: glm \}$/);
 	});
 
 	it("keeps the text of release 0.3 in its studies", () => {
