@@ -9,6 +9,7 @@ import { mayDisclose } from "../../../src/jobs/disclose.ts";
 import { personNotice } from "../../../src/jobs/keyedPersons.ts";
 import { warningsField, warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import { coverageSummary, coverageWarnings, coveredMembers } from "../../../src/jobs/results/coverage.ts";
+import type { ResultPart } from "../../../src/jobs/results/presentation.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
 import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
 import { partOf } from "../../../src/techniques/study/held/studyPart.ts";
@@ -122,7 +123,7 @@ export function detailWithResult(job: JobRuntime, known: Known): Detail {
 	const shown = stored.answer && techniqueOf(job.spec).showAnswer?.(job.spec, stored.answer);
 	const detail = shown ? { ...stored, answer: shown as JsonObject } : stored;
 
-	const { fewestContributors, ...presentation } = presentJob(job.spec, {
+	const { parts, ...presentation } = presentJob(job.spec, {
 		answer: detail.answer,
 		earlier: known.earlier,
 		contributors: detail.history.at(-1)?.survivors.length ?? 0,
@@ -131,7 +132,7 @@ export function detailWithResult(job: JobRuntime, known: Known): Detail {
 	});
 	if (detail.answer === undefined && detail.model === undefined) return { ...detail, presentation };
 
-	const coverage = coverageView(job, detail, known, fewestContributors);
+	const coverage = coverageView(job, detail, known, parts);
 	const covered = { ...detail, presentation, ...(coverage && { coverage }) };
 	// A model in training is not a result yet.
 	return detail.answer !== undefined || known.hasEnded ? withCoverageShown(covered) : covered;
@@ -145,7 +146,7 @@ function coverageView(
 	{ spec, agreement, participants = [] }: JobRuntime,
 	{ participants: members, history, finalEvaluation }: Detail,
 	{ answers }: Known,
-	fewestContributors = Number.POSITIVE_INFINITY,
+	parts: readonly ResultPart[] = [],
 ): Detail["coverage"] {
 	if (techniqueOf(spec).alone) return undefined;
 	const firstParticipants =
@@ -158,6 +159,7 @@ function coverageView(
 		finalEvaluation,
 	});
 	const covered = coveredMembers(found);
+	const fewestContributors = Math.min(...parts.map(({ contributors }) => contributors));
 	const coverage = { ...found, ...(fewestContributors < covered.length && { fewestContributors }) };
 
 	const partial = covered.filter(({ peer }) => answers.get(peer)?.omitsDeliveries);
@@ -169,7 +171,7 @@ function coverageView(
 	const ifLate =
 		sums === "synchronous" && run === "training" && techniqueOf(spec).trains ? IF_LATE : undefined;
 	const warnings = [...coverageWarnings(coverage, true, ifLate), ...(partial.length === 0 ? [] : [spent])];
-	return { ...coverage, summary: coverageSummary(coverage), warnings };
+	return { ...coverage, summary: coverageSummary(coverage, parts), warnings };
 }
 
 function describeAnswer({ reason, budgetLimits, omitsDeliveries }: MemberAnswer): string {

@@ -2,6 +2,7 @@
 import { distinctName } from "../../audit/memberNames.ts";
 import type { AnswerWarning } from "./answerWarnings.ts";
 import { listText } from "./methods.ts";
+import { capitalized, type ResultPart } from "./presentation.ts";
 
 /** Why a result covers a member in part or not at all. */
 export const GAPS = {
@@ -45,10 +46,11 @@ export function coveredMembers({ members }: Coverage): CoveredMember[] {
 	return members.filter(({ extent }) => extent === "whole" || extent === "part");
 }
 
-/** Such as "Covers 3 of 4 organizations: A, B and C." */
-export function coverageSummary(coverage: Coverage): string {
-	const { members, isPartlySeen, fewestContributors } = coverage;
+/** Such as "Covers 3 of 4 organizations: A, B and C." It also names the `parts` that have records of fewer. */
+export function coverageSummary(coverage: Coverage, parts: readonly ResultPart[] = []): string {
+	const { members, isPartlySeen } = coverage;
 	const covered = coveredMembers(coverage);
+	const narrower = parts.filter(({ contributors }) => contributors < covered.length);
 	const asked = members.filter(({ extent }) => extent !== "not_asked").length;
 	const count =
 		covered.length < asked
@@ -56,15 +58,24 @@ export function coverageSummary(coverage: Coverage): string {
 			: asked === members.length && asked > 2
 				? `all ${asked}`
 				: asked;
-	const verb = fewestContributors === undefined ? "Covers" : "Draws on";
+	const verb = narrower.length === 0 ? "Covers" : "Draws on";
 	return [
 		`${verb} ${count} ${asked === 1 ? "organization" : "organizations"}: ${namesOf(coverage, covered)}.`,
 		covered.some(({ rounds }) => rounds !== undefined) && "Not every round used all of them.",
-		fewestContributors !== undefined && `An analysis has records of only ${fewestContributors} of them.`,
+		...describeNarrowerParts(narrower),
 		isPartlySeen && "This node did not see who contributed to every round.",
 	]
 		.filter(Boolean)
 		.join(" ");
+}
+
+/** Returns one sentence for each number of contributors. */
+function describeNarrowerParts(parts: readonly ResultPart[]): string[] {
+	return [...new Set(parts.map(({ contributors }) => contributors))].map((count) => {
+		const titles = parts.filter(({ contributors }) => contributors === count).map(({ title }) => title);
+		const verb = titles.length === 1 ? "has" : "have";
+		return `${capitalized(listText(titles))} ${verb} records of only ${count} of them.`;
+	});
 }
 
 /**

@@ -83,8 +83,15 @@ export interface Presentation {
 	readonly derivation?: readonly { readonly label: string; readonly value: string }[] | undefined;
 	/** Present once this organization has an answer. */
 	readonly result?: ResultView | undefined;
-	/** The fewest organizations with records in any part of the result, if the answer reveals that. For coverage.ts. */
-	readonly fewestContributors?: number | undefined;
+	/** The parts of the result whose numbers of contributors the answer reveals. For coverage.ts. */
+	readonly parts?: readonly ResultPart[] | undefined;
+}
+
+export interface ResultPart {
+	/** Such as `analysis 2 (glm)`. */
+	readonly title: string;
+	/** The number of organizations with records in it. */
+	readonly contributors: number;
 }
 
 /** The node's knowledge of a job, apart from its specification. */

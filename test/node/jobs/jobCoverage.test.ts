@@ -112,8 +112,19 @@ describe("a result's coverage", () => {
 	});
 
 	it("does not claim members that had no record for an analysis", () => {
-		const coverage = { ...coverageOf(SUMS, courseOf("abcd", ["abcd"])), fewestContributors: 2 };
-		expect(coverageSummary(coverage)).toMatch(/^Draws on all 4 .* records of only 2 of them\.$/);
+		const coverage = coverageOf(SUMS, courseOf("abcd", ["abcd"]));
+		const summarize = (...counts: number[]) =>
+			coverageSummary(
+				coverage,
+				counts.map((contributors, index) => ({ title: `analysis ${index + 1} (glm)`, contributors })),
+			);
+		expect(summarize(4, 4)).toBe(coverageSummary(coverage));
+		expect(summarize(4, 2)).toMatch(
+			/^Draws on all 4 [^.]*\. Analysis 2 \(glm\) has records of only 2 of them\.$/,
+		);
+		expect(summarize(3, 2, 3)).toContain(
+			"Analysis 1 (glm) and analysis 3 (glm) have records of only 3 of them. Analysis 2 (glm) has records of only 2",
+		);
 	});
 
 	it("names ten members, and counts the rest", () => {

@@ -14,6 +14,7 @@ import {
 import { listModelEvents } from "../presentation/groupCounts.ts";
 import { listLateEventWarnings } from "../presentation/lateEvents.ts";
 import { testText } from "../presentation/numbers.ts";
+import { diagnoseRidge } from "../presentation/ridgeWarning.ts";
 import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
 
@@ -35,6 +36,7 @@ export const coxPresentation: KindPresentation<CoxSpec, CoxFit> = {
 	method: (fit, context) => `fitted ${coxText(fit, context)}${fitText(fit, context)}`,
 	statesEvents: true,
 	sectionWarnings: (_, context) => listLateEventWarnings(context),
+	diagnose: diagnoseRidge,
 	sortSites: sortSiteCoefficients,
 };
 

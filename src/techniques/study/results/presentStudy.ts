@@ -31,8 +31,10 @@ const NOISY = "All values include privacy noise, so counts may not add up.";
 export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presentation {
 	const { analyses, partOf } = job;
 	const answer = outcome.answer as StudyAnswer | undefined;
-	const contributors =
-		answer?.analyses.flatMap((one) => ("contributors" in one ? (one.contributors ?? []) : [])) ?? [];
+	const parts = (answer?.analyses ?? []).flatMap((one, index) => {
+		const contributors = "contributors" in one ? one.contributors : undefined;
+		return contributors === undefined ? [] : [{ title: analysisTitle(one, index), contributors }];
+	});
 	return {
 		subject: analyses.length === 1 ? "1 analysis" : `${analyses.length} analyses`,
 		settings: [
@@ -44,7 +46,7 @@ export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presen
 			})),
 		],
 		result: answer && readable(resultOf(job, showStudyAnswer(job, answer), outcome), outcome),
-		...(contributors.length > 0 && { fewestContributors: Math.min(...contributors) }),
+		...(parts.length > 0 && { parts }),
 	};
 }
 

@@ -1,4 +1,5 @@
 /** A validation as tables and a methods sentence. */
+
 import { listText } from "../../../jobs/results/methods.ts";
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
@@ -10,6 +11,7 @@ import type { Context, SectionBody } from "../presentation/context.ts";
 import { coefficientTable } from "../presentation/fitSection.ts";
 import { listModelEvents } from "../presentation/groupCounts.ts";
 import { decimalsOf, fixed, NO_VALUE, timeText } from "../presentation/numbers.ts";
+import { diagnoseRidge } from "../presentation/ridgeWarning.ts";
 import { sortBySite } from "../presentation/siteOrder.ts";
 import { countCells, countTitles, modelSentence, modelText } from "../presentation/siteTables.ts";
 import { partText } from "../presentation/sizes.ts";
@@ -41,6 +43,7 @@ export const validationPresentation: KindPresentation<ValidationSpec, Validation
 	plainName: () => "validated model",
 	section: validationSection,
 	method: validationText,
+	diagnose: diagnoseRidge,
 	sortSites: (result, context) => ({ ...result, sites: sortBySite(result.sites, context) }),
 };
 

@@ -121,3 +121,48 @@ describe("the view of an answer", () => {
 		fc.assert(property, { seed: 1, numRuns: 1000 });
 	});
 });
+
+describe("the warning about a ridge", () => {
+	const cox = { kind: "cox", formula: "Surv(time, cens) ~ age + pnodes" };
+	const listRidgeCodes = ({ job, answer }: ReturnType<typeof finishedStudy>) => {
+		const shown = showStudyAnswer(job, showStudyAnswer(job, answer));
+		return (shown.warnings ?? []).flatMap(({ code, analysis }) =>
+			code.endsWith("ridge") ? [[analysis, code]] : [],
+		);
+	};
+
+	it.each([4, 5])("is shown once for every exact fit with a penalty, at revision %i", (revision) => {
+		const penalized = [
+			cox,
+			{ ...cox, baseline: "common" },
+			{ ...cox, kind: "validation", horizon: 1000, crossValidation: false },
+			{ kind: "validation", formula: "age ~ pnodes", crossValidation: false },
+			{ kind: "glm", formula: "age ~ pnodes + strata(site())" },
+		].map((one) => ({ ...one, ridge: 1 }));
+		const study = finishedStudy([...penalized, cox, { ...cox, ridge: 0 }], undefined, { revision });
+		expect(listRidgeCodes(study)).toEqual(penalized.map((_, index) => [index, "study.ridge"]));
+
+		const { result } = presentStudy(study.job, { answer: study.answer, contributors: 3, nameOf: String });
+		expect(result!.sections![0]!.warnings).toContainEqual({
+			code: "study.ridge",
+			message: describeFinding(createFinding("study.ridge")),
+		});
+	});
+
+	it("is not added to that of a private fit", () => {
+		expect(listRidgeCodes(finishedStudy([{ ...cox, ridge: 1 }], 10))).toEqual([[0, "study.private_ridge"]]);
+	});
+});
+
+it("reports how many organizations have records in each analysis, by its title", () => {
+	const { job, answer } = finishedStudy([
+		{ kind: "glm", formula: "age ~ pnodes" },
+		{ kind: "glm", name: "second", formula: "age ~ pnodes" },
+	]);
+	const analyses = answer.analyses.map((one, index) => ({ ...one, contributors: 3 - index }));
+	const { parts } = presentStudy(job, { answer: { ...answer, analyses }, contributors: 3, nameOf: String });
+	expect(parts).toEqual([
+		{ title: "analysis 1 (glm)", contributors: 3 },
+		{ title: "analysis 2 (second)", contributors: 2 },
+	]);
+});
