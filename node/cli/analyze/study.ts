@@ -61,7 +61,7 @@ const SYNTHETIC_TEST_RECORDS = 2000;
  * @throws AlthingError `usage.*`, `job.*`, `data.*`, `analysis.*`
  */
 export async function readStudy(
-	out: Pick<Output, "note">,
+	out: Pick<Output, "alwaysNote">,
 	paths: readonly string[],
 	options: StudyOptions,
 	levels: Space,
@@ -93,7 +93,7 @@ export async function readStudy(
 }
 
 async function readJobs(
-	out: Pick<Output, "note">,
+	out: Pick<Output, "alwaysNote">,
 	paths: readonly string[],
 	descriptionPath: string | undefined,
 ): Promise<Study["files"]> {
@@ -106,7 +106,7 @@ async function readJobs(
 	const files: Study["files"][number][] = [];
 	for (const path of paths) {
 		const text = await readInput(path);
-		const written = parseAnyJob(text, path, (note) => out.note(`warning: ${path}: ${note}`));
+		const written = parseAnyJob(text, path, (note) => out.alwaysNote(`warning: ${path}: ${note}`));
 		const key = unsimulatedKey(written);
 		if (key !== undefined) throw unsimulated(key);
 		if ((written.data.description ?? own ?? catalog.get(written.data.set)) === undefined)

@@ -26,7 +26,7 @@ import { schemaProblems } from "../data/offerText.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
 import type { FitOptions } from "../jobs/fitArguments.ts";
-import { jobCheckText } from "../jobs/jobCheckText.ts";
+import { describeProblem, jobCheckText } from "../jobs/jobCheckText.ts";
 import { resultText } from "../jobs/resultText.ts";
 import { type WaitForFlag, waitForKey, waitForOption } from "../jobs/waitForOption.ts";
 
@@ -114,13 +114,17 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 			{ notices: found.notices },
 		);
 	const { id } = await client.call("job.submit", { spec });
-	if (check.unapprovedNote !== undefined) out.note(`warning: ${submittedUnapproved(shortId(id))}`);
+	const unapproved = check.unapprovedNote === undefined ? [] : [submittedUnapproved(shortId(id))];
+	// With --json too, because the remedy cannot wait for the result, and an error would replace the notices.
+	for (const warning of unapproved) out.alwaysNote(`warning: ${warning}`);
+	const earlier = [...(check.notices ?? []), ...unapproved];
 	const proposed = await client.call("job.show", { job: id });
 	const about = {
 		job: id,
 		family: familyOf(proposed),
 		exact: options.epsilon === undefined,
-		notices: check.notices,
+		notices: earlier,
+		notes: check.notes,
 	};
 	out.note(choicesText(proposed, options));
 	if (!options.wait) {
@@ -136,7 +140,6 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 	const detail = await answeredJob(session, id, options.timeout);
 	if (detail === undefined) return exitCodes.interrupted;
 	const answer = detail.answer as unknown as StudyAnswer;
-	const { notices: earlier = [] } = check;
 	const later = (detail.notices ?? []).filter((notice) => !earlier.includes(notice));
 	for (const notice of later) out.note(`warning: ${printable(notice)}`);
 	out.result({ ...about, notices: [...earlier, ...later], answer }, () => fitText(detail, out));
@@ -150,12 +153,11 @@ function withWarnings(check: JobCheck, out: Output): JobCheck {
 	return { ...check, notices };
 }
 
-function refusalOf({ problems }: JobCheck): AlthingError {
-	const lines = problems.map(({ key, message }) =>
-		key?.startsWith("analyses") === false && !message.includes(key) ? `${key}: ${message}` : message,
-	);
+function refusalOf({ problems, notices }: JobCheck): AlthingError {
+	const lines = problems.map(describeProblem);
 	return new AlthingError(problems[0]!.code, [...lines, "Nothing was proposed or spent."].join("\n"), {
 		problems,
+		notices,
 	});
 }
 

@@ -75,7 +75,8 @@ export function registerJob(program: Command, bind: Bind): void {
 			for (const notice of submitted.notices ?? []) out.note(`warning: ${notice}`);
 			if (submitted.plan) out.note(planText(submitted.plan));
 			const held = out.json ? undefined : await heldHere(await client(), submitted);
-			out.result(submitted, (job) =>
+			const fileNotice = warning !== undefined && { notices: [warning, ...(submitted.notices ?? [])] };
+			out.result({ ...submitted, ...fileNotice }, (job) =>
 				[jobLine({ ...job, ...held }), ...disclosureBlocks(job.disclosure, out)].join("\n\n"),
 			);
 			if (submitted.cannotRun === undefined) {

@@ -14,7 +14,7 @@ export function jobCheckText(check: JobCheck, out: Output): string {
 	const verdict =
 		problems.length === 0
 			? "This organization can submit the job. Other members decide for themselves. Nothing was proposed or spent."
-			: fields(problems.map((problem) => ["Problem", problemText(problem)]));
+			: fields(problems.map((problem) => ["Problem", `${describeProblem(problem)} (${problem.code})`]));
 	if (cost === undefined) return verdict;
 	const { disclosure, participants, rounds, budget, derivation = [] } = cost;
 	const costs = fields([
@@ -34,6 +34,9 @@ export function jobCheckText(check: JobCheck, out: Output): string {
 	].join("\n\n");
 }
 
-function problemText({ code, message, key }: JobCheck["problems"][number]): string {
-	return `${key === undefined || message.includes(key) ? "" : `${key}: `}${message} (${code})`;
+/** Puts the problem's key before its message, unless the message names the key or its analysis already. */
+export function describeProblem({ message, key, analysis }: JobCheck["problems"][number]): string {
+	return key === undefined || analysis !== undefined || message.includes(key)
+		? message
+		: `${key}: ${message}`;
 }

@@ -178,6 +178,8 @@ describe("job submit", () => {
 		const text = spec("digits").replace(/^( +)set: .*$/m, `$&\n$1description: ${description}`);
 		const run = await here("job", "submit", await file("counted.yaml", text));
 		expect(run).toMatchObject({ code: exitCodes.ok, stderr: expect.stringContaining("columns: { NAME:") });
+		const { stdout } = await here("job", "submit", await file("counted.yaml", text), "--json");
+		expect(JSON.parse(stdout).notices).toEqual([expect.stringContaining("columns: { NAME:")]);
 		expect((await here("job", "submit", await file("job.yaml", spec("digits")))).stderr).toBe("");
 	});
 

@@ -71,3 +71,49 @@ it("shows in a check that nobody will approve the job", () => {
 	const check = { problems: [], cost, unapprovedNote: "Nobody will approve it." };
 	expect(jobCheckText(check, stubSession({}).session.out)).toContain(check.unapprovedNote);
 });
+
+it("keeps the warning about a missing approval with --json", async () => {
+	const { session } = stubSession({
+		"data.show": () => ({ records: {} }),
+		"job.check": () => ({
+			problems: [],
+			notices: ["Few records."],
+			notes: ["A note."],
+			unapprovedNote: "No.",
+		}),
+		"job.submit": () => job,
+		"job.show": () => job,
+		"job.status": () => job,
+	});
+	const [stdout, stderr]: [string[], string[]] = [[], []];
+	const out = createOutput(true, {
+		stdout: { write: (text) => stdout.push(text) },
+		stderr: { write: (text) => stderr.push(text) },
+	});
+	const program = new Command();
+	registerFit(program, (command, handler) =>
+		command.action(async () => {
+			await handler({ ...session, out }, command.args, command.opts() as never);
+		}),
+	);
+	await program.parseAsync(["fit", "died ~ age", "--data", "icu", "--no-wait"], { from: "user" });
+
+	const unapproved = expect.stringContaining("without a second person's approval");
+	expect(JSON.parse(stdout.join(""))).toMatchObject({
+		notices: ["Few records.", unapproved],
+		notes: ["A note."],
+	});
+	expect(stderr).toEqual([unapproved]);
+});
+
+it("names the place of a problem once", () => {
+	const describe = (problem: object) =>
+		jobCheckText({ problems: [{ code: "job.invalid", ...problem }] } as never, stubSession({}).session.out);
+	const analysis = { index: 0, message: "No such column." };
+	expect(describe({ key: "analyses.0", message: "analyses[0] (glm): No such column.", analysis })).toMatch(
+		/^Problem:\s+analyses\[0\] \(glm\): No such column\. \(job\.invalid\)$/,
+	);
+	expect(describe({ key: "analyses.0.ridge", message: "Too small." })).toContain(
+		"analyses.0.ridge: Too small.",
+	);
+});
