@@ -48,6 +48,14 @@ class TestFits(unittest.TestCase):
         self.assertRaisesRegex(ValueError, "type must be", predict, NEW, "terms")
         self.assertRaisesRegex(althing.AlthingError, "revised-studies", quietly(STUDIES["exact"])[1].predict, NEW)
 
+    def test_says_why_a_term_has_no_test(self) -> None:
+        fit = quietly(copy.deepcopy(JOB))["size"]
+        for term in fit.answer["terms"]:
+            del term["test"]
+        self.assertWarnsRegex(althing.AnswerWarning, "withheld or singular", fit.anova)
+        fit.answer["warnings"].append({"code": "study.ridge", "message": ""})
+        self.assertWarnsRegex(althing.AnswerWarning, "fit without `ridge`", fit.anova)
+
     def test_tests_terms_as_r_does(self) -> None:
         assert_allclose(STUDY["size"].anova().loc[["tgrade", "age"], "statistic"], IN_R["f"], rtol=1e-5)
         assert_allclose(STUDY["hazards"].proportional_hazards["statistic"], IN_R["zph"], rtol=1e-4)

@@ -13,7 +13,7 @@
 #' @return `predict` returns a vector, or with `se.fit` a list of `fit` and `se.fit`. Random intercepts count as 0.
 #'
 #'   `anova` of one fit has a Wald test of each term, given all others, like `car::Anova(type = 3)`. Of several fits, it has
-#'   likelihood ratio tests, or F tests for least squares.
+#'   likelihood ratio tests, or F tests for least squares. It warns if a term has no test, as in a ridge fit.
 #' @name study_predict
 #' @importFrom stats anova predict
 NULL
@@ -109,7 +109,18 @@ anova.althing_fit <- function(object, ...) {
   if (length(others) < ...length()) stop("anova() of a study's fits takes only other fits.", call. = FALSE)
   if (length(others) > 0) return(compared_fits(c(list(object), others)))
   if (is.null(object$answer[["terms"]])) stop(unsupported_by_fit("tests of terms, because it"))
-  test_table(object$answer$terms, "Wald tests of each term, given all others")
+  table <- test_table(object$answer$terms, "Wald tests of each term, given all others")
+  untested <- rownames(table)[is.na(table$Df)]
+  if (length(untested) == 0) return(table)
+
+  reason <- if (isTRUE(object$penalized)) {
+    "A ridge fit has no tests of terms, because the penalty biases the estimates. To test them, fit without `ridge`."
+  } else {
+    paste0("There is no test of ", printable(toString(untested)), ", because the coefficients' covariance is withheld or singular.")
+  }
+  warning(caution(reason, "study.no_tests"))
+  attr(table, "heading") <- c(attr(table, "heading"), paste0(reason, "\n"))
+  table
 }
 
 # terms: rows with a `term` and perhaps a `test`.

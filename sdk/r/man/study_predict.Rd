@@ -36,7 +36,7 @@ a Cox model compares with a row whose terms are all 0, as \code{predict.coxph(re
 \code{predict} returns a vector, or with \code{se.fit} a list of \code{fit} and \code{se.fit}. Random intercepts count as 0.
 
 \code{anova} of one fit has a Wald test of each term, given all others, like \code{car::Anova(type = 3)}. Of several fits, it has
-likelihood ratio tests, or F tests for least squares.
+likelihood ratio tests, or F tests for least squares. It warns if a term has no test, as in a ridge fit.
 }
 \description{
 Both work in this session, from the coefficients and their covariance. Nothing is sent or spent.

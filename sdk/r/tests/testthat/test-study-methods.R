@@ -40,6 +40,16 @@ test_that("anova() and the test of proportional hazards agree with R's", {
   expect_identical(rownames(study$hazards$proportional_hazards), c("tgrade", "ns(age, 3)", "GLOBAL"))
 })
 
+test_that("anova() says why a term has no test", {
+  expect_silent(anova(study$size))
+  fit <- study$size
+  fit$answer$terms <- lapply(fit$answer$terms, `[`, "term")
+  expect_warning(anova(fit), "no test of .*age.*withheld or singular", class = "study.no_tests")
+  fit$penalized <- TRUE
+  expect_warning(anova(fit), "fit without `ridge`", class = "study.no_tests")
+  expect_output(print(suppressWarnings(anova(fit))), "A ridge fit has no tests")
+})
+
 test_that("each coefficient of an imputed fit has its own degrees of freedom", {
   job$answer$analyses[[5]]$coefficients <- Map(c, job$answer$analyses[[5]]$coefficients, degreesOfFreedom = c(3, 30))
   fit <- suppressWarnings(study_of(job))$sizeByAge

@@ -5,7 +5,7 @@ from __future__ import annotations
 from statistics import NormalDist
 from typing import TYPE_CHECKING, Any, Literal, Mapping, Sequence
 
-from ..errors import AlthingError
+from ..errors import AlthingError, warn
 from ..extras import require
 from . import plots
 from .rows import Answer, number, numbers
@@ -105,7 +105,16 @@ class Fit(Analysis):
             AlthingError: `study.unsupported` for a study that ran with a build without the capability
                 `revised-studies`.
         """
-        return _test_frame(self._field("terms", "tests of terms, because it"))
+        terms = self._field("terms", "tests of terms, because it")
+        untested = [one["term"] for one in terms if not one.get("test")]
+        if untested:
+            warn(self._explain_untested(untested), "study.no_tests")
+        return _test_frame(terms)
+
+    def _explain_untested(self, terms: Sequence[str]) -> str:
+        if any(one["code"] in ("study.ridge", "study.private_ridge") for one in self.answer.get("warnings", ())):
+            return "A ridge fit has no tests of terms, because the penalty biases the estimates. To test them, fit without `ridge`."
+        return f"There is no test of {', '.join(terms)}, because the coefficients' covariance is withheld or singular."
 
     def plot(self, term: str | None = None, ax: Any = None) -> Any:
         """Draws a forest plot, or a spline's curve, with 95% intervals, and returns matplotlib's axes.
