@@ -19,7 +19,7 @@ export const ERRORS: Record<Fit["errors"], string> = {
 	clustered: "robust standard errors clustered by person",
 };
 
-export function errorsText({ errors, errorClusters }: Pick<Fit, "errors" | "errorClusters">): string {
+function errorsText({ errors, errorClusters }: Pick<Fit, "errors" | "errorClusters">): string {
 	if (errorClusters === undefined) return ERRORS[errors];
 	return `cluster-robust standard errors over G = ${countedText(errorClusters)}, with the variance factor G/(G − 1)`;
 }
