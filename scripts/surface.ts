@@ -109,7 +109,12 @@ export interface Surface {
 /** Returns the public surface of the current code. */
 export function surface(): Surface {
 	const source = ["bin", "crypto", "src", "protocols", "node"].flatMap(sourceTexts).join("\n");
-	const dotted = new Set([...source.matchAll(/"([a-z]+\.[a-z_]+)"/g)].map(([, word = ""]) => word));
+	const literals = [
+		...source.matchAll(/"([a-z]+\.[a-z_]+)"/g),
+		// The code of a study's refusal may be followed by the variant of its sentence.
+		...source.matchAll(/createRefusal\(\s*"([a-z]+\.[a-z_]+)\//g),
+	];
+	const dotted = new Set(literals.map(([, word = ""]) => word));
 	const isFile = (word: string) => /\.(json|lock|sock|token|yaml)$/.test(word);
 	const events = Object.values<unknown>(eventTypes).filter((one) => typeof one === "string");
 	const errors = [...dotted].filter((word) => !isFile(word) && !methods.has(word) && !events.includes(word));

@@ -73,7 +73,8 @@ const AREAS: Readonly<Record<string, string>> = {
 	workers: "Worker threads and their limits.",
 };
 
-const LITERAL = /"([a-z]+\.[a-z_]+)"/g;
+/** The code of a study's refusal may be followed by the variant of its sentence. */
+const LITERAL = /"([a-z]+\.[a-z_]+)(?:\/[a-z_]+)?"/g;
 /** Every code in these areas is an error, but most reach the constructor through a variable. */
 const INDIRECT = /^(policy|config)\./;
 
@@ -94,9 +95,10 @@ function errorCodes(source: string): string[] {
 	const firstArguments = [...source.matchAll(/new (?:AlthingError|StoreFailure)\(\s*([^,]+),/g)].map(
 		([, argument = ""]) => constants.get(argument) ?? argument,
 	);
+	const refusals = source.match(/createRefusal\(\s*"[^"]+"/g) ?? [];
 	const mapped = source.match(/"[a-z_.]+": (exitCodes\.|EXIT\.|[45]\d\d,)/g) ?? [];
 	const found = new Set([
-		...literalsIn([...firstArguments, ...mapped].join()),
+		...literalsIn([...firstArguments, ...refusals, ...mapped].join()),
 		...literalsIn(source).filter((literal) => INDIRECT.test(literal)),
 		...[...methods.values()].flatMap(({ errors = [] }) => errors),
 	]);

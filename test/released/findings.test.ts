@@ -39,7 +39,7 @@ describe("with every current sentence reworded", () => {
 		expect(run()).toEqual(outcome);
 
 		// Text with a space is a test's name, or is built from the job's formulas and the participants' names.
-		const fromJob = ["formula", "term", "terms", "subject", "spline", "analysis", "group"];
+		const fromJob = ["formula", "term", "terms", "subject", "spline", "analysis", "group", "comparison"];
 		const identifiers: string[] = Object.values(TEST_NAMES);
 		const texts = listStrings(outcome.answer).filter(
 			([key, text]) => text.includes(" ") && !fromJob.includes(key) && !identifiers.includes(text),

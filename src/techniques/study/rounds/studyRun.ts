@@ -10,7 +10,7 @@ import type { Finding } from "../contract/finding.ts";
 import type { WithWeights } from "../contract/kind.ts";
 import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
-import { createFinding } from "../findings/shared.ts";
+import { createFinding, createRefusal } from "../findings/shared.ts";
 import { isRefusal, withAdvice } from "../findings/table.ts";
 import type { Study } from "../job/analyses.ts";
 import { isSurvivalModel } from "../siteFits/siteModel.ts";
@@ -147,7 +147,7 @@ export class StudyRun {
 			const source = weightsFrom === undefined ? undefined : this.#progress[weightsFrom]!;
 			if (source !== undefined && source.stage !== "done") continue;
 			if (source !== undefined && source.rowWeights === undefined)
-				this.#refuse(index, createFinding("study.no_weights"));
+				this.#refuse(index, createRefusal("study.no_weights").finding);
 			else this.#step(index, this.#requestsOf(index, source?.rowWeights));
 		}
 	}
