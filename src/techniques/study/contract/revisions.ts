@@ -49,6 +49,8 @@ const FIRST_REVISIONS = {
 	keepsOutsideValues: 5,
 	/** The warning about invalid start times hides its count, as those about other times do. */
 	hidesFewBadStarts: 5,
+	/** A private survival model groups the times by a life table, instead of assuming a power of time. */
+	groupsPrivateTimes: 5,
 } as const satisfies Record<string, Revision>;
 
 export type Behaviors = Readonly<Record<keyof typeof FIRST_REVISIONS, boolean>>;
@@ -57,6 +59,8 @@ interface Row {
 	/** By mode, the revision up to which the study has every behavior. */
 	readonly exact: number;
 	readonly private: number;
+	/** Later behaviors that the study has in either mode. */
+	readonly also?: readonly (keyof Behaviors)[];
 	/** Present if the final state holds sentences, in either mode. */
 	readonly sentences?: ReleasedRevision;
 	/** What a member needs to take part. */
@@ -70,7 +74,12 @@ const TABLE: Readonly<Record<1 | Revision, Row>> = {
 	3: { exact: 3, private: 3, sentences: 3, capabilities: ["revised-studies", "settled-imputation"] },
 	4: { exact: 4, private: 4, sentences: 4, capabilities: ["revised-studies", "true-centres"] },
 	// A private study scales its sums by the bounds, so it keeps clamping. It budgets no sum for the dispersion.
-	5: { exact: 5, private: 3, capabilities: ["revised-studies", "true-centres", "edition-5"] },
+	5: {
+		exact: 5,
+		private: 3,
+		also: ["groupsPrivateTimes"],
+		capabilities: ["revised-studies", "true-centres", "edition-5"],
+	},
 };
 
 /** The keys of a job that decide its behaviors. */
@@ -80,9 +89,14 @@ export interface RevisedJob {
 }
 
 export function findBehaviors({ revision, privacy }: RevisedJob): Behaviors {
-	const last = TABLE[revision ?? 1][privacy.mechanism === "none" ? "exact" : "private"];
+	const row = TABLE[revision ?? 1];
+	const also: readonly string[] = row.also ?? [];
+	const last = row[privacy.mechanism === "none" ? "exact" : "private"];
 	return Object.fromEntries(
-		Object.entries(FIRST_REVISIONS).map(([behavior, first]) => [behavior, first <= last]),
+		Object.entries(FIRST_REVISIONS).map(([behavior, first]) => [
+			behavior,
+			first <= last || also.includes(behavior),
+		]),
 	) as Behaviors;
 }
 

@@ -1,5 +1,6 @@
 /** The section and the methods sentence of a Cox model. */
 
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { capitalized } from "../../../jobs/results/presentation.ts";
 import type { CoxFit } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
@@ -21,7 +22,7 @@ import type { CoxSpec } from "../survival/survivalKeys.ts";
 const BASELINES: Record<CoxFit["method"], string> = {
 	stratified: "It is stratified by organization.",
 	common_baseline: "All organizations share one baseline hazard.",
-	piecewise_exponential: "All organizations share one parametric baseline hazard.",
+	piecewise_exponential: "All organizations share one piecewise baseline hazard.",
 };
 
 export const coxPresentation: KindPresentation<CoxSpec, CoxFit> = {
@@ -36,7 +37,7 @@ export const coxPresentation: KindPresentation<CoxSpec, CoxFit> = {
 	method: (fit, context) => `fitted ${coxText(fit, context)}${fitText(fit, context)}`,
 	statesEvents: true,
 	sectionWarnings: (_, context) => listLateEventWarnings(context),
-	diagnose: diagnoseRidge,
+	diagnose: (fit, spec) => [...diagnoseRidge(fit, spec), ...diagnoseBaseline(fit)],
 	sortSites: sortSiteCoefficients,
 };
 
@@ -44,6 +45,21 @@ export const coxCells: SmallCells<CoxFit> = {
 	listCounts: (fit) => ({ groups: [], events: listModelEvents(fit) }),
 	hideFields: () => ({}),
 };
+
+/** A private fit before revision 5 has this warning. Later ones group the times. */
+function assumesPowerOfTime({ warnings }: CoxFit): boolean {
+	return warnings.some(({ code }) => code === "study.piecewise_exponential");
+}
+
+/** An answer does not show the shape of the hazard, so every fit that assumed one gets the warning. */
+function diagnoseBaseline(fit: CoxFit): AnswerWarning[] {
+	if (!assumesPowerOfTime(fit)) return [];
+	const message =
+		"This fit used the private survival model of versions before 0.5.0, as a study does until every member has upgraded. " +
+		"If most events occur early in a long follow-up, its hazard ratios can be far too large, and its intervals can miss. " +
+		"Check the Kaplan-Meier curves for a plateau, and repeat the fit once every member has upgraded, or use exact mode.";
+	return [{ code: "study.baseline_bias", message }];
+}
 
 function baselineText({ method, clusterStrata }: CoxFit): string {
 	return clusterStrata ? `It is stratified by ${countedText(clusterStrata)}.` : BASELINES[method];
@@ -62,9 +78,13 @@ function describeFit({ concordance, logLikelihood, method, imputation, tests = [
 	];
 }
 
-function coxText({ method, formula, intervals, clusterStrata }: CoxFit, context: Context): string {
+function coxText(fit: CoxFit, context: Context): string {
+	const { method, formula, intervals, clusterStrata } = fit;
+	const model = assumesPowerOfTime(fit)
+		? "with one piecewise Weibull baseline"
+		: "on grouped times, with one baseline";
 	if (method === "piecewise_exponential")
-		return `the proportional hazards model ${formula} with one piecewise Weibull baseline for all organizations in place of Cox's partial likelihood, by noisy Newton steps that bound each record's influence${horizonText(context)}`;
+		return `the proportional hazards model ${formula} ${model} for all organizations in place of Cox's partial likelihood, by noisy Newton steps that bound each record's influence${horizonText(context)}`;
 	if (intervals !== undefined)
 		return `the Cox model ${formula}, with a baseline hazard common to all organizations${horizonText(context)}, by an approximation to the partial likelihood in which the events of each of ${intervals} adaptively chosen intervals share one risk set, weighted by each record's follow-up in the interval`;
 	const baseline =

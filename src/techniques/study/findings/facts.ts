@@ -214,6 +214,7 @@ const IMPUTATION_FACTS = {
 const NOISE_FACTS = {
 	"study.too_few_records/noise": {},
 	"study.piecewise_exponential": {},
+	"study.grouped_times": { intervals: number },
 	/** `limit` has two significant digits. Only a model of counts has `countFloor`. */
 	"study.cut_residuals": { limit: number, countFloor: number.optional() },
 	"study.withheld/hidden_term": {},

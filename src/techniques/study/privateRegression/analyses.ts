@@ -5,7 +5,7 @@ import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
 import { exp } from "../../../statistics/elementary.ts";
 import { packedLength } from "../../../statistics/matrices.ts";
 import type { PrivateAnalysis } from "../contract/analysis.ts";
-import type { CoxFit, GlmFit } from "../contract/answer.ts";
+import type { CoxFit, Fit, GlmFit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
 import type { Bounds, Design, DesignTerm } from "../formula/types.ts";
@@ -23,6 +23,8 @@ import {
 } from "./baseline.ts";
 import { startingBasis } from "./basis.ts";
 import { cutsResiduals, cutWarning, RESIDUAL_BINS, startGlm } from "./glmModel.ts";
+import { addSkewError, startGrouped } from "./groupedModel.ts";
+import { MAX_TABLE_LENGTH, measureLifeTable } from "./lifeTable.ts";
 import { locate, type Variable, WINDOW_BINS } from "./locate.ts";
 import { Meter, type Needs, type Noised, scheduleOf } from "./meter.ts";
 import type { Start } from "./model.ts";
@@ -86,23 +88,44 @@ export function privateCox(
 		isBinary: false,
 		value: (frame, row) => timeOf(sample, frame, row),
 	});
-	const needs = { hasBaseline: true, cutsResiduals: false };
+	const hasLifeTable = setting.behaviors.groupsPrivateTimes;
+	const needs = { hasBaseline: true, hasLifeTable, cutsResiduals: false };
 	return analysisOf(variables, needs, design.terms.length + MAX_INTERVALS, function* (meter) {
 		const counts = yield* countUnits(meter, sample, (frame, row) => isEvent(sample, frame, row));
 		const found = yield* survey(meter, sample, variables, counts);
-		const eventShare = counts.events / counts.records;
-		const edges = yield* chooseEdges(meter, sample, found.main, { units: counts.units, eventShare });
-		const basis = startingBasis(design.terms, found.locations, edges.length - 1);
-		const exposure = found.main.center * exp(found.offset);
-		const start = startSurvival(sample, edges, { eventShare, exposure }, basis);
-		const { solution, ...findings } = yield* fitted(meter, keys, start, found);
-		const covariance = withPowerError(edges, solution.beta, solution.covariance);
-		const fit = fitOf({ ...findings, solution: { ...solution, covariance } }, "hazard", [
-			createFinding("study.piecewise_exponential"),
-		]);
+		const fit = yield* (hasLifeTable ? fitGroupedTimes : fitPowerOfTime)(meter, keys, sample, found);
 		const events = { events: Math.round(counts.events), eventLevel: design.response.levels![1] };
 		return { kind: "cox", method: "piecewise_exponential", ...events, ...fit };
 	});
+}
+
+function* fitGroupedTimes(meter: Meter, keys: Keys, sample: FollowUp, found: Survey): Noised<Fit> {
+	const { units, events, records } = found.counts;
+	const eventShare = events / records;
+	const table = yield* measureLifeTable(meter, sample, found.main, { units, eventShare });
+	const intervals = table.cuts.length - 1;
+	const basis = startingBasis(sample.design.terms, found.locations, intervals);
+	const start = startGrouped(sample, table, { eventShare, offset: found.offset }, basis);
+	const { solution, ...findings } = yield* fitted(meter, keys, start, found);
+	const covariance = addSkewError(sample.design, solution);
+	return fitOf({ ...findings, solution: { ...solution, covariance } }, "hazard", [
+		createFinding("study.grouped_times", { intervals }),
+	]);
+}
+
+/** The model of revisions 1 to 4. It is biased if the hazard is far from a power of time within an interval. */
+function* fitPowerOfTime(meter: Meter, keys: Keys, sample: FollowUp, found: Survey): Noised<Fit> {
+	const { units, events, records } = found.counts;
+	const eventShare = events / records;
+	const edges = yield* chooseEdges(meter, sample, found.main, { units, eventShare });
+	const basis = startingBasis(sample.design.terms, found.locations, edges.length - 1);
+	const exposure = found.main.center * exp(found.offset);
+	const start = startSurvival(sample, edges, { eventShare, exposure }, basis);
+	const { solution, ...findings } = yield* fitted(meter, keys, start, found);
+	const covariance = withPowerError(edges, solution.beta, solution.covariance);
+	return fitOf({ ...findings, solution: { ...solution, covariance } }, "hazard", [
+		createFinding("study.piecewise_exponential"),
+	]);
 }
 
 function refuse(what: string, remedy: string): never {
@@ -172,7 +195,7 @@ function analysisOf<Result>(
 			packedLength(maxParameters) + 1,
 			variables.length * WINDOW_BINS,
 			RESIDUAL_BINS,
-			MAX_TIME_BINS,
+			needs.hasLifeTable ? MAX_TABLE_LENGTH : MAX_TIME_BINS,
 		),
 		steps: (mu) => steps(new Meter(schedule, mu)),
 	};

@@ -1,6 +1,6 @@
 /**
- * The baseline hazard of a private survival model. It is constant within each interval on the scale time^power, so it
- * contains every Weibull hazard. An interval's coefficient is the logarithm of the hazard that accumulates over it.
+ * The follow-up of a private survival model, and its baseline hazard before revision 5. That hazard is constant within
+ * each interval on the scale time^power. An interval's coefficient is the logarithm of the hazard that accumulates over it.
  */
 import { exp, log, pow } from "../../../statistics/elementary.ts";
 import { sandwich } from "../../../statistics/matrices.ts";
@@ -74,7 +74,7 @@ export function* chooseEdges(
 }
 
 /** Returns as many intervals as the events or the units support, because too few bias the coefficients. */
-function intervalsFor(mu: number, terms: number, units: number, eventShare: number): number {
+export function intervalsFor(mu: number, terms: number, units: number, eventShare: number): number {
 	const byEvents = 1 + (mu * Math.sqrt((eventShare * units) / (terms + 1))) / 2;
 	const byUnits = Math.min(
 		pow((mu * units) / UNITS_PER_PARAMETER, 2 / 3) - terms,
@@ -85,7 +85,7 @@ function intervalsFor(mu: number, terms: number, units: number, eventShare: numb
 }
 
 /** Returns the position, from 0 to 1, below which a share of a histogram's positive counts lies. */
-function quantileOf(counts: Float64Array, share: number): number {
+export function quantileOf(counts: Float64Array, share: number): number {
 	let left = share * counts.reduce((sum, count) => sum + count, 0);
 	let bin = 0;
 	while (bin < counts.length - 1 && left > counts[bin]!) left -= counts[bin++]!;

@@ -24,8 +24,10 @@ const WEIGHTS = {
 	centers: 25,
 	spreads: 15,
 	"event times": 15,
+	"life table": 45,
 	sizes: 5,
 	variance: 40,
+	tilt: 15,
 } as const;
 /** The last cut of residuals decides the bias from a long tail. */
 const RESIDUAL_WEIGHTS = { early: 8, last: 70 };
@@ -39,11 +41,17 @@ export type Schedule = readonly { readonly name: SumName; readonly share: number
 export interface Needs {
 	readonly hasNumbers: boolean;
 	readonly hasBaseline: boolean;
+	readonly hasLifeTable?: boolean;
 	readonly cutsResiduals: boolean;
 }
 
 /** Returns every sum of a fit in order, with its share of mu². The shares add up to 1. */
-export function scheduleOf({ hasNumbers, hasBaseline, cutsResiduals }: Needs): Schedule {
+export function scheduleOf({
+	hasNumbers,
+	hasBaseline,
+	hasLifeTable = false,
+	cutsResiduals,
+}: Needs): Schedule {
 	const sums = (name: SumName, count: number, weight: number) =>
 		Array.from({ length: count }, () => ({ name, weight }));
 	const fixed = (name: keyof typeof WEIGHTS, count = 1) => sums(name, count, WEIGHTS[name]);
@@ -53,6 +61,7 @@ export function scheduleOf({ hasNumbers, hasBaseline, cutsResiduals }: Needs): S
 		...fixed("centers"),
 		...fixed("spreads", Number(hasNumbers)),
 		...fixed("event times", Number(hasBaseline)),
+		...fixed("life table", Number(hasLifeTable)),
 		...[...EARLY_STAGES, LAST_STAGE].flatMap((stage) => [
 			...sums("residuals", Number(cutsResiduals), RESIDUAL_WEIGHTS[stage === LAST_STAGE ? "last" : "early"]),
 			...fixed("sizes"),
@@ -62,6 +71,7 @@ export function scheduleOf({ hasNumbers, hasBaseline, cutsResiduals }: Needs): S
 		...sums("information", 1, LAST_STAGE.information),
 		...fixed("variance"),
 		...sums("scatter", 1, SCATTER_WEIGHTS[cutsResiduals ? "cut" : "bounded"]),
+		...fixed("tilt", Number(hasLifeTable)),
 	];
 	const total = all.reduce((sum, { weight }) => sum + weight, 0);
 	return all.map(({ name, weight }) => ({ name, share: weight / total }));

@@ -20,11 +20,15 @@ export interface Derivatives {
 	 * @param isVariance squares the weights, which are at most 1. This gives the score's variance under the model.
 	 */
 	information(beta: Float64Array, bounds: Sizes, isVariance: boolean): UnitWriter;
+	/** Writes the change of its score under the tilt of a life table. It is present if the model has a `tiltShare`. */
+	tilt?(beta: Float64Array, bounds: Sizes): UnitWriter;
 }
 
 export interface Model {
 	/** The scale of the largest residual. */
 	readonly reach: number;
+	/** The relative size of the noise in its life table, if it has one. */
+	readonly tiltShare?: number;
 	/** Returns the model with its cut adapted to an estimate. Absent if it cuts no residuals. */
 	adapted?(meter: Meter, beta: Float64Array, units: number): Noised<Model>;
 	derivatives(frame: Frame, basis: Float64Array): Derivatives;
@@ -45,6 +49,11 @@ export interface Start {
 	readonly hasUnitDispersion: boolean;
 	/** The least bound of a unit's information, as a multiple of the typical size. */
 	readonly informationSlack: number;
+	/**
+	 * If present, that bound follows the events instead of the typical size, which understates a small group of high risk.
+	 * It is then events × mu, divided by this many times parameters^1.5.
+	 */
+	readonly informationCost?: number;
 	/** The limit of a step, as the root mean square of the change in the linear predictor. */
 	readonly maxStep: number;
 }

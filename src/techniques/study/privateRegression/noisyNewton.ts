@@ -39,6 +39,8 @@ export interface Solution extends Uncertainty {
 	readonly beta: Float64Array;
 	/** The last change of each coefficient. It is small if the steps converged. */
 	readonly correction: Float64Array;
+	/** The part of `covariance` that is due to the noise in the scores. */
+	readonly noiseCovariance: Float64Array;
 	/** The last stage's `Model.reach`. */
 	readonly reach: number;
 }
@@ -47,6 +49,7 @@ export interface Solution extends Uncertainty {
 interface Prepared {
 	readonly model: Model;
 	readonly stage: Stage;
+	readonly sizes: Sizes;
 	readonly bounds: Sizes;
 	readonly information: NoisyMatrix;
 }
@@ -73,10 +76,9 @@ function* prepare(meter: Meter, problem: Problem, { beta, basis, ...before }: Pr
 	const stage = new Stage(meter, problem.sample, model, basis);
 	const sizes = yield* stage.typicalSizes(beta, before.sizes, problem.counts.units);
 	const room = roomOf(meter.mu, problem);
-	const bounds = {
-		score: room.score * sizes.score * model.reach,
-		information: room.information * sizes.information,
-	};
+	const score = room.score * sizes.score * model.reach;
+	const information = boundByEvents(meter.mu, problem, sizes, score) ?? room.information * sizes.information;
+	const bounds = { score, information };
 	return { model, stage, sizes, bounds, information: yield* stage.matrix("information", beta, bounds) };
 }
 
@@ -88,6 +90,17 @@ function roomOf(mu: number, { counts, meanWeight, signal, beta, informationSlack
 	const score = Math.sqrt(Math.max(1, mu * Math.min(forScore, typicalSquares / SCATTER_COST)));
 	const affordable = (mu * units) / pow(beta.length, 1.5) / INFORMATION_COST;
 	return { score, information: informationSlack * clamp(affordable, 1, 2 * score ** 2) };
+}
+
+/** Returns the information's bound for a model with an `informationCost`. No unit needs much more than its score's square. */
+function boundByEvents(mu: number, problem: Problem, typical: Sizes, scoreBound: number): number | undefined {
+	const { counts, meanWeight, beta, informationSlack, informationCost } = problem;
+	if (informationCost === undefined) return undefined;
+	const affordable = (mu * counts.events * meanWeight) / pow(beta.length, 1.5) / informationCost;
+	// Few rows need a bound above 1, so further budget mostly goes to a more precise information.
+	const rows = counts.records / counts.units;
+	const useful = Math.min(affordable, rows * pow(affordable / rows, 1 / 3), scoreBound ** 2);
+	return Math.max(informationSlack * typical.information, useful);
 }
 
 /** Takes one step per rate. Returns the points, from the first to the last, and the score at each but the last. */
@@ -142,14 +155,32 @@ function* finish(problem: Problem, prepared: Prepared, from: Float64Array): Nois
 	const variance = yield* stage.matrix("variance", path.at(-1)!, bounds);
 	const scatter = yield* stage.scatter(path.at(-1)!, bounds);
 	const sampling = scoreCovariance(variance, scatter, problem.hasUnitDispersion);
+	const tilted = yield* addTiltError(prepared, path.at(-1)!, sampling);
 	// The step is solved with a noisy matrix, which acts like this much more noise in the score.
 	const meanNoise = Math.sqrt(noise ** 2 / scores.length + (information.noise ** 2 * dot(step, step)) / 2);
+	const propagate = (covariance: Float64Array) =>
+		uncertaintyOf(stage.basis, curvature, covariance, meanNoise);
 	return {
 		beta,
 		correction,
 		reach: model.reach,
-		...uncertaintyOf(stage.basis, curvature, sampling, meanNoise),
+		noiseCovariance: propagate(new Float64Array(sampling.length)).covariance,
+		...propagate(sampling),
+		// The tilt mostly moves the baseline, so it does not count toward the error of the linear predictor.
+		covariance: propagate(tilted).covariance,
 	};
+}
+
+/** Returns the score's covariance with the noise of a life table, which matters if censoring depends on the terms. */
+function* addTiltError(
+	{ model, stage, sizes, bounds }: Prepared,
+	beta: Float64Array,
+	covariance: Float64Array,
+) {
+	if (model.tiltShare === undefined) return covariance;
+	const largest = Math.min(bounds.score, 2 * Math.sqrt(bounds.information * sizes.information));
+	const tilt = yield* stage.tilt(beta, bounds, model.tiltShare * largest);
+	return covariance.map((entry, at) => entry + tilt[Math.floor(at / tilt.length)]! * tilt[at % tilt.length]!);
 }
 
 function penalized({ ridge }: Problem, { basis }: Stage, information: NoisyMatrix): Curvature {

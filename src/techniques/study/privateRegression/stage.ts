@@ -101,6 +101,20 @@ export class Stage {
 		return { matrix: this.#unpack(total), noise, trace: total[entries]! };
 	}
 
+	/** Returns the change of the total score under the tilt of a life table. A unit's part is clipped to `bound`. */
+	*tilt(beta: Float64Array, bounds: Sizes, bound: number): Noised<Float64Array> {
+		const local = overUnits(this.#sample, (frame) => {
+			const write = this.#on(frame).tilt!(beta, bounds);
+			return (from, to, vector) => {
+				write(from, to, vector);
+				const factor = Math.min(1, bound / Math.sqrt(dot(vector, vector)));
+				for (let i = 0; i < vector.length; i++) vector[i]! *= factor;
+			};
+		});
+		const { total } = yield* this.#meter.measure("tilt", { length: beta.length, bound, local });
+		return total;
+	}
+
 	#on(frame: Frame): Derivatives {
 		const derivatives = this.#derivatives.get(frame) ?? this.#model.derivatives(frame, this.basis);
 		this.#derivatives.set(frame, derivatives);

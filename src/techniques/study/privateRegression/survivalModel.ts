@@ -2,6 +2,7 @@
  * A proportional hazards model with bounded derivatives. A row's score is its event less its expected events, both
  * weighted. The weight at each time, and the time at which the row stops counting, depend only on its columns and on
  * having survived so far. The score is therefore a martingale, with mean zero at the true coefficients.
+ * That needs the right shape of the hazard, so revision 5 uses groupedModel.ts instead.
  */
 import { exp, log } from "../../../statistics/elementary.ts";
 import { addOuterProduct, sizeOf, transpose } from "../../../statistics/matrices.ts";

@@ -60,6 +60,14 @@ export function exactBehaviors(revision: 1 | Revision): Behaviors {
 	return findBehaviors({ revision: revision === 1 ? undefined : revision, privacy: { mechanism: "none" } });
 }
 
+/** Returns the setting of a private study of this revision. */
+export function makePrivate(setting: StudySetting, revision: Revision): StudySetting {
+	return {
+		...setting,
+		behaviors: findBehaviors({ revision, privacy: { mechanism: "distributed_gaussian" } }),
+	};
+}
+
 /** Splits pooled columns among participants. Values are clamped to their bounds, as at a node. */
 export function splitStudy(
 	filled: readonly FilledColumn[],

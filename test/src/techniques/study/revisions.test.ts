@@ -28,13 +28,14 @@ it("revises a study unless that would shut out a member", () => {
 	expect(revisionOf({ smallestCell: 20 }, false)).toBe(2);
 });
 
-it("gives an exact study of revision 5 every behavior, and a private one only those that it had", () => {
+it("gives an exact study of revision 5 every behavior, and a private one only its own", () => {
 	const [exact, noised] = [{ mechanism: "none" }, { mechanism: "distributed_gaussian" }];
 	expect(Object.values(findBehaviors({ revision: 5, privacy: exact }))).not.toContain(false);
 	expect(Object.values(findBehaviors({ privacy: exact }))).not.toContain(true);
-	expect(findBehaviors({ revision: 5, privacy: noised })).toEqual(
-		findBehaviors({ revision: 3, privacy: noised }),
-	);
+	expect(findBehaviors({ revision: 5, privacy: noised })).toEqual({
+		...findBehaviors({ revision: 3, privacy: noised }),
+		groupsPrivateTimes: true,
+	});
 });
 
 it("keeps the plan and the sums of a study without a revision", async () => {

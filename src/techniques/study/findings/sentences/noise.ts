@@ -9,6 +9,8 @@ export const NOISE_SENTENCES = {
 		"The privacy noise hides even the number of complete records. Use exact mode, more records or a larger epsilon.",
 	"study.piecewise_exponential": () =>
 		"With differential privacy, this is a piecewise exponential model on a fitted power of time, not Cox's partial likelihood. It has one common baseline hazard, and is not stratified by organization.",
+	"study.grouped_times": ({ intervals }) =>
+		`With differential privacy, this is a proportional hazards model for times grouped into ${intervals === 1 ? "one period" : `${intervals} periods`}, not Cox's partial likelihood. It has one common baseline hazard, and is not stratified by organization.`,
 	"study.cut_residuals": ({ limit, countFloor }) =>
 		`Residuals count as at most ±${limit}${countFloor === undefined ? "" : ` × (√mean + ${countFloor})`}. Larger ones that are too few to show through the noise can bias the estimates, mostly the intercept, and the intervals do not include that.`,
 	"study.withheld/hidden_term": () =>

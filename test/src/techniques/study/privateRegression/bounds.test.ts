@@ -7,7 +7,7 @@ import { coxKind } from "../../../../../src/techniques/study/cox/kind.ts";
 import { glmKind } from "../../../../../src/techniques/study/glm/kind.ts";
 import { seededRandomForTests } from "../../../../../testnet/simulate/seededRandom.ts";
 import { sampleSize } from "../../../../sampleSize.ts";
-import { splitStudy } from "../harness.ts";
+import { makePrivate, splitStudy } from "../harness.ts";
 
 const SPECS = [
 	{ kind: "glm", family: "binomial", formula: "event ~ x * group", weights: "w" },
@@ -19,6 +19,11 @@ const SPECS = [
 	{ kind: "cox", formula: "Surv(time, event) ~ x + group", weights: "w" },
 	{ kind: "cox", formula: "Surv(time, event) ~ x", horizon: 2 },
 ] as const;
+/** Revision 5 has another survival model. */
+const CASES = [
+	...SPECS.map((spec) => ({ spec, revision: 3 as const })),
+	...SPECS.filter(({ kind }) => kind === "cox").map((spec) => ({ spec, revision: 5 as const })),
+];
 
 const valueWithin = (low: number, high: number) =>
 	fc.oneof(fc.constantFrom(low, high, 0, 1e-9, Number.NaN), fc.double({ min: low, max: high, noNaN: true }), {
@@ -62,14 +67,15 @@ function vectorsOf(sum: NoisedSum, table: StudyTable): Float64Array[] {
 	});
 }
 
-it.each(SPECS)("keeps every unit within each bound, and spends fixed shares: $formula", (spec) => {
+it.each(CASES)("keeps units within bounds, and spends fixed shares: $spec.formula, $revision", (one) => {
+	const { spec, revision } = one;
 	const kind: AnalysisKind = spec.kind === "cox" ? coxKind : glmKind;
 	const rowsArbitrary = fc.array(rowArbitrary, { minLength: 12, maxLength: 24 });
 	const limitArbitrary = fc.constantFrom(undefined, 1, 3);
 	const property = fc.property(rowsArbitrary, limitArbitrary, fc.nat(), (rows, rowsPerPerson, seed) => {
 		const { setting, tables } = studyOf(rows, rowsPerPerson !== undefined);
 		const bounds = rowsPerPerson === undefined ? undefined : { rowsPerPerson, sitesPerPerson: 1 };
-		const analysis = kind.private!(spec as AnalysisSpec, setting, bounds);
+		const analysis = kind.private!(spec as AnalysisSpec, makePrivate(setting, revision), bounds);
 		expect(analysis.shares.reduce((sum, share) => sum + share)).toBeCloseTo(1, 12);
 		const random = seededRandomForTests(seed);
 		const steps = analysis.steps(0.5);
@@ -94,14 +100,14 @@ it.each(SPECS)("keeps every unit within each bound, and spends fixed shares: $fo
 
 it("writes a unit's vector from its own rows alone", () => {
 	const rows = fc.sample(rowArbitrary, { seed: 1, numRuns: 40 });
-	for (const spec of SPECS) {
+	for (const { spec, revision } of CASES) {
 		const kind: AnalysisKind = spec.kind === "cox" ? coxKind : glmKind;
 		const all = studyOf(rows, true);
 		const others = studyOf(
 			rows.filter(({ person }) => person !== 0),
 			true,
 		);
-		const steps = kind.private!(spec as AnalysisSpec, all.setting, {
+		const steps = kind.private!(spec as AnalysisSpec, makePrivate(all.setting, revision), {
 			rowsPerPerson: 2,
 			sitesPerPerson: 1,
 		}).steps(1);
