@@ -785,4 +785,15 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		remedy: "Draft the schema again, register the dataset again, and repeat its jobs.",
 		unchecked: "The node cannot tell which codes you meant as missing.",
 	},
+	{
+		id: "ALT-135",
+		since: "0.3.0+store8",
+		fixed: "0.5.0",
+		fixes: ["b5059099"],
+		subject: "a private Cox model, above all with early events in a long follow-up",
+		fault: "hazard ratios could be twice too large, with intervals that missed the true value",
+		remedy: "Upgrade every member, and repeat the fit.",
+		concerns: [["study", "private", "survival", "regression"]],
+		keptBy: "beforeEdition5",
+	},
 ];
