@@ -3,6 +3,7 @@
  * the hazard is spread within each of them. It assumes no shape of the hazard.
  */
 import { pow } from "../../../statistics/elementary.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import { type FollowUp, intervalsFor, isEvent, MAX_TIME_BINS, quantileOf, timeOf } from "./baseline.ts";
 import type { Location } from "./locate.ts";
 import { clamp, type Meter, type Noised } from "./meter.ts";
@@ -66,7 +67,7 @@ export function* measureLifeTable(
 
 	const isSparse = (bin: number) =>
 		atRisk[bin]! < MIN_SHARE_AT_RISK * size.units &&
-		addUp(events.subarray(bin)) < MAX_EVENTS_CUT * addUp(events);
+		sumOf(events.subarray(bin)) < MAX_EVENTS_CUT * sumOf(events);
 	let kept = bins;
 	while (kept > 1 && isSparse(kept - 1)) kept--;
 
@@ -95,7 +96,7 @@ function findTilts(events: Float64Array, hazards: Float64Array, cuts: readonly n
 			const moved = (noise * (bin - (first + end - 1) / 2)) / norm;
 			tilts[bin + 1] = tilts[bin]! + (moved / events[bin]!) * (hazards[bin + 1]! - hazards[bin]!);
 		}
-		tiltShare = Math.max(tiltShare, (noise * Math.sqrt(bins - 1)) / 2 / addUp(events.subarray(first, end)));
+		tiltShare = Math.max(tiltShare, (noise * Math.sqrt(bins - 1)) / 2 / sumOf(events.subarray(first, end)));
 	}
 	return { tilts, tiltShare };
 }
@@ -145,7 +146,7 @@ function countExits(
 
 /** Returns the edges of at most this many intervals. There are fewer if the events fall into few bins. */
 function chooseCuts(events: Float64Array, noise: number, intervals: number): number[] {
-	const before = Array.from({ length: events.length + 1 }, (_, edge) => addUp(events.subarray(0, edge)));
+	const before = Array.from({ length: events.length + 1 }, (_, edge) => sumOf(events.subarray(0, edge)));
 	const all = before.at(-1)!;
 	const hasEvents = (first: number, end: number) =>
 		before[end]! - before[first]! >=
@@ -158,8 +159,4 @@ function chooseCuts(events: Float64Array, noise: number, intervals: number): num
 		if (hasEvents(cuts.at(-1)!, edge) && hasEvents(edge, events.length)) cuts.push(edge);
 	}
 	return [...cuts, events.length];
-}
-
-function addUp(counts: Float64Array): number {
-	return counts.reduce((sum, count) => sum + count, 0);
 }
