@@ -19,6 +19,9 @@ export function readAnswers(commit: ReleasedCommit): Record<string, Record<strin
 function lasting(answer: unknown): object {
 	return JSON.parse(JSON.stringify(answer), (key, value) => {
 		if (key === "path") return expect.stringMatching(new RegExp(`/${value}$`));
+		// A study and its part have the same creation time, so a dataset may list either of them first.
+		if (key === "jobs" && typeof value?.[0] === "string")
+			return expect.toSatisfy((ids: string[]) => ids.toSorted().join() === value.toSorted().join());
 		// A job that runs says so, and after a while alone that it waits for the others.
 		return key === "state" && value === "running" ? expect.stringMatching(/^(running|waiting)$/) : value;
 	});
