@@ -32,7 +32,7 @@ export const FIT_SENTENCES = {
 	"study.imprecise": () =>
 		"Rounding may have moved the estimates or their standard errors by more than 1e-5 standard errors. The fit is almost perfect, or the weights or outcomes are extreme.",
 	"study.ridge": () =>
-		"Ridge shrinks the estimates toward 0, so the intervals and p-values do not have their usual coverage. Model errors describe the posterior under a normal prior, and robust errors the scatter of the shrunken estimates.",
+		"Ridge shrinks the estimates toward 0, so the intervals and p-values do not have their usual coverage. Model-based standard errors are those of a Bayesian fit with a normal prior. Robust standard errors measure how the estimates vary between samples, but not their bias.",
 	"study.model_errors/glm": () =>
 		"Model errors treat the records as independent and the weights as precisions, which is wrong for a person's repeated records and for propensity weights. Use `errors: robust`.",
 	"study.known_weights": () =>
