@@ -13,7 +13,7 @@ import { localRpc, type ServedRpc } from "../rpc/localRpc.ts";
 import { createRpcServer } from "../rpc/server.ts";
 import { openTokenStore, type TokenStore } from "../rpc/tokens.ts";
 import { Schedules } from "../schedules/schedules.ts";
-import { JointTrainings } from "../training/joint/jointTrainings.ts";
+import { JointTrainings } from "../training/jointTrainings.ts";
 import { VERSION } from "../version.ts";
 import type { NodeContext } from "./context.ts";
 import { threadMemoryMiB } from "./data.ts";

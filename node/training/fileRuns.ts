@@ -9,8 +9,8 @@ import type { FileTrainings } from "../models/cost/fileTrainings.ts";
 import type { MethodName } from "../rpc/methods/index.ts";
 import { describeError, restoreError } from "../workers/messages.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
-import type { FileRequest } from "./fileTraining.ts";
 import type { FileHalt, FileTask } from "./fileWorker.ts";
+import type { FileRequest } from "./pipeline.ts";
 import { nothingSpent, withCost } from "./spending.ts";
 
 /** Calls a method with the rights of a call's caller. */

@@ -8,7 +8,7 @@ import type { RpcClient } from "../rpc/client.ts";
 import type { MethodName } from "../rpc/methods/index.ts";
 import { describeError, restoreError, type TransferredError } from "../workers/messages.ts";
 import { serveTasks } from "../workers/serveTasks.ts";
-import { type FileRequest, startOnFile } from "./fileTraining.ts";
+import { type FileRequest, startOnFile } from "./pipeline.ts";
 import { nothingSpent } from "./spending.ts";
 
 export type FileTask =

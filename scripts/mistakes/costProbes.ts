@@ -1,7 +1,7 @@
 /** Probes that compare the cost that a user is told with that of the noise. */
 import { hasCode } from "../../crypto/error.ts";
 import { answerQuestion, costOfQuestion } from "../../node/jobs/tasks/queryWork.ts";
-import { trainingJob } from "../../node/training/trainingJob.ts";
+import { trainingJob } from "../../node/training/train/trainingJob.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { composed, gaussian, selfComposed } from "../../src/privacy/accounting/events.ts";
 import { gaussianNoiseMultiplier } from "../../src/privacy/accounting/gaussian.ts";

@@ -11,7 +11,7 @@ import { requireEnoughUpgraded } from "../../node/jobs/admission/upgrades.ts";
 import { requireWaitable } from "../../node/jobs/admission/waiting.ts";
 import { proposedJob } from "../../node/jobs/proposedJob.ts";
 import { decodeFrame, FRAME } from "../../node/network/libp2p/wire/frames.ts";
-import { measuringJob } from "../../node/training/joint/proposing.ts";
+import { measuringJob } from "../../node/training/agree/proposing.ts";
 import { CharterChain, parseTicket } from "../../protocols/federation/index.ts";
 import { lackedBy, newestOf, SPOKEN, type Spoken } from "../../protocols/version.ts";
 import { type Example, surface } from "../../scripts/surface.ts";

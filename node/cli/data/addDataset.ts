@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import { type JsonObject, shortName } from "../../api/common.ts";
-import { withPerson } from "../../training/schemaPerson.ts";
+import { withPerson } from "../../training/read/schemaPerson.ts";
 import type { Session } from "../common/session.ts";
 import { isDictionary } from "./redcap.ts";
 import { registeredSchema } from "./registeredSchema.ts";

@@ -7,7 +7,7 @@ import type { JsonObject } from "../../api/common.ts";
 import type { TrainStartRequest } from "../../api/jobs/trainings.ts";
 import { isAddress } from "../../data/sources/address.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import type { Undeclared } from "../../training/smallTable.ts";
+import type { Undeclared } from "../../training/read/smallTable.ts";
 import { nothingSpent, withCost } from "../../training/spending.ts";
 import { readInput } from "../common/inputFile.ts";
 import { isInteractive } from "../common/prompt.ts";

@@ -24,7 +24,7 @@ import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
 import { MODEL_KINDS } from "../../api/jobs/modelKinds.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { type Follower, type FollowUps, filterOf } from "../../jobs/admission/followUps.ts";
-import type { Cover, JointRun, JointRuns } from "./runs.ts";
+import type { Cover, JointRun, JointRuns } from "../agree/runs.ts";
 
 interface Parts {
 	readonly runs: JointRuns;

@@ -19,10 +19,10 @@ import {
 } from "../../../src/techniques/queries/columnGrids.ts";
 import type { OwnFindings } from "../../api/jobs/jointTraining.ts";
 import { PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
+import { percent, quoted } from "../agree/warningText.ts";
+import { MIN_NAMED_ROWS } from "../propose/openSchema.ts";
 import type { SeenFile } from "./fileFit.ts";
-import { MIN_NAMED_ROWS } from "./openSchema.ts";
 import { otherUnitOf } from "./unitFactor.ts";
-import { percent, quoted } from "./warningText.ts";
 
 /** This organization's texts by column and bucket. */
 export type OwnTexts = ReadonlyMap<string, ReadonlyMap<number, string>>;

@@ -16,7 +16,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { readerOf } from "../../data/describing/columnLook.ts";
 import { valuesAmong } from "../../data/describing/distinctValues.ts";
 import type { FileLook } from "../../data/describing/fileLook.ts";
-import { percent, quoted } from "./warningText.ts";
+import { percent, quoted } from "../agree/warningText.ts";
 
 /** A few stray labels are left out with a warning. More mean that a class is spelled otherwise. */
 const STRAY_LABELS = 0.02;

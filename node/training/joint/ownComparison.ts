@@ -4,9 +4,9 @@ import { VALUE_STEPS } from "../../../src/privacy/kernel/cells.ts";
 import { type ColumnsAnswer, columnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
 import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
 import { mappingOf, type RegisteredDataset } from "../../data/registered.ts";
+import type { JointParts } from "../agree/parts.ts";
 import { bucketLabelsOf, differencesOf, ownTextsOf } from "./differences.ts";
 import { firstCellsOf } from "./ownFile.ts";
-import type { JointParts } from "./parts.ts";
 
 /** Its outcome must not decide whether the run continues, because the other members would see that. */
 export async function compareFile(

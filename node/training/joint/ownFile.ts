@@ -17,7 +17,7 @@ import {
 	personColumnOf,
 	type RegisteredDataset,
 } from "../../data/registered.ts";
-import type { JointParts } from "./parts.ts";
+import type { JointParts } from "../agree/parts.ts";
 
 type GivenFile = Omit<NameFileRequest, "job" | "review">;
 

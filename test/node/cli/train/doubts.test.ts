@@ -6,8 +6,8 @@ import { askingOnTerminal, isInteractive } from "../../../../node/cli/common/pro
 import { answerTo } from "../../../../node/cli/train/fileSteps.ts";
 import { isClearHeader } from "../../../../node/data/describing/clearHeader.ts";
 import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
-import { confirmHeader } from "../../../../node/training/fileFormat.ts";
-import { planFile } from "../../../../node/training/filePlan.ts";
+import { confirmHeader } from "../../../../node/training/read/fileFormat.ts";
+import { planFile } from "../../../../node/training/read/filePlan.ts";
 import { refusal, scratch } from "../../data/files/tables.ts";
 
 vi.mock("../../../../node/cli/common/prompt.ts");

@@ -2,7 +2,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
-import { planFile } from "../../../../node/training/filePlan.ts";
+import { planFile } from "../../../../node/training/read/filePlan.ts";
 import { scratch } from "../../data/files/tables.ts";
 
 const { folder, saved } = scratch();

@@ -9,8 +9,8 @@ import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies
 import { rehearseColumns } from "../../../../node/data/measuring/findings.ts";
 import { schemaOf } from "../../../../node/data/measuring/measuredSchema.ts";
 import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
-import { kindWarnings } from "../../../../node/training/kindCheck.ts";
-import { lossWarnings } from "../../../../node/training/losses.ts";
+import { lossWarnings } from "../../../../node/training/propose/losses.ts";
+import { kindWarnings } from "../../../../node/training/read/kindCheck.ts";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";
 import { columnsOf, type FeatureColumn } from "../../../../src/data/features/featureColumns.ts";
 import { parseOptions } from "../../../../testnet/options.ts";

@@ -5,9 +5,9 @@ import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies
 import { measureColumns } from "../../../../node/data/measuring/findings.ts";
 import { looksMeasured, schemaOf } from "../../../../node/data/measuring/measuredSchema.ts";
 import { measuringShareOf } from "../../../../node/data/measuring/measuringPlan.ts";
-import { planFile } from "../../../../node/training/filePlan.ts";
-import { lossWarnings } from "../../../../node/training/losses.ts";
 import type { TrainOptions } from "../../../../node/training/options.ts";
+import { lossWarnings } from "../../../../node/training/propose/losses.ts";
+import { planFile } from "../../../../node/training/read/filePlan.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";

@@ -7,8 +7,8 @@ import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Datasets } from "../../../../node/data/datasets.ts";
 import { accountOf } from "../../../../node/data/registered.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
+import { TASKS } from "../../../../node/training/agree/tasks.ts";
 import { checkFile, registerFile } from "../../../../node/training/joint/ownFile.ts";
-import { TASKS } from "../../../../node/training/joint/tasks.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 
 const folder = await mkdtemp(join(tmpdir(), "althing-"));

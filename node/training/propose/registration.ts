@@ -2,26 +2,26 @@
 
 import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError, hasCode } from "../../crypto/error.ts";
-import { catalog } from "../../src/data/catalog.ts";
-import { readableColumns } from "../../src/data/derivation/compile.ts";
-import { normalText } from "../../src/data/features/text.ts";
-import { sharedSchema } from "../../src/data/formats/statedFormats.ts";
-import { mappingShapeFor } from "../../src/data/mapping/check.ts";
-import { ignoredBy, mappingShape } from "../../src/data/mapping/keys.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
-import { readYaml } from "../../src/yaml/read.ts";
-import type { JsonObject } from "../api/common.ts";
-import type { Dataset } from "../api/data/datasets.ts";
-import type { TrainStartRequest } from "../api/jobs/trainings.ts";
-import { schemaFrom } from "../data/declarations.ts";
-import { addDataset } from "../rpc/addDataset.ts";
-import type { ParamsOf } from "../rpc/methods/index.ts";
-import { fileLabel, omittedLabelWarnings, reusedSchema, trainedSchema } from "./cohort.ts";
-import type { TrainOptions } from "./options.ts";
-import { withPerson } from "./schemaPerson.ts";
-import { sharesOf } from "./shares.ts";
-import { checkRequest } from "./trainingJob.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { catalog } from "../../../src/data/catalog.ts";
+import { readableColumns } from "../../../src/data/derivation/compile.ts";
+import { normalText } from "../../../src/data/features/text.ts";
+import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
+import { mappingShapeFor } from "../../../src/data/mapping/check.ts";
+import { ignoredBy, mappingShape } from "../../../src/data/mapping/keys.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import { readYaml } from "../../../src/yaml/read.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { Dataset } from "../../api/data/datasets.ts";
+import type { TrainStartRequest } from "../../api/jobs/trainings.ts";
+import { schemaFrom } from "../../data/declarations.ts";
+import { addDataset } from "../../rpc/addDataset.ts";
+import type { ParamsOf } from "../../rpc/methods/index.ts";
+import { fileLabel, omittedLabelWarnings, reusedSchema, trainedSchema } from "../cohort.ts";
+import type { TrainOptions } from "../options.ts";
+import { withPerson } from "../read/schemaPerson.ts";
+import { sharesOf } from "../shares.ts";
+import { checkRequest } from "../train/trainingJob.ts";
 
 /** What a caller states about a file, beyond the options that shape its training. */
 export type Stated = Pick<
@@ -29,11 +29,9 @@ export type Stated = Pick<
 	"name" | "schema" | "mapping" | "statement"
 >;
 
-import { countQuery } from "./countQuery.ts";
-import { showFormat } from "./fileFormat.ts";
-import { requireImages } from "./imageCheck.ts";
-import { describedLosses } from "./losses.ts";
-import { addMeasured } from "./measuredDataset.ts";
+import { countQuery } from "../measure/countQuery.ts";
+import { showFormat } from "../read/fileFormat.ts";
+import { requireImages } from "../read/imageCheck.ts";
 import {
 	fitsFlags,
 	formatOptionsOf,
@@ -43,8 +41,10 @@ import {
 	registrationsOf,
 	requireSamePersons,
 	reuseWarnings,
-} from "./reuse.ts";
-import { check, confirmRows, isBySize, type Prepared, type Run, rowWarnings } from "./run.ts";
+} from "../read/reuse.ts";
+import { check, confirmRows, isBySize, type Prepared, type Run, rowWarnings } from "../run.ts";
+import { describedLosses } from "./losses.ts";
+import { addMeasured } from "./measuredDataset.ts";
 
 /**
  * Returns the dataset to train on, reusing the file's registration if one matches. The purpose and legal basis are

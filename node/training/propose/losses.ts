@@ -3,19 +3,19 @@
  * must never reach a job, a model or its card.
  */
 
-import { codeOf } from "../../src/data/features/cellCodes.ts";
-import { columnsOf } from "../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../src/data/schema.ts";
-import { shortList } from "../../src/data/shortList.ts";
-import type { DatasetDetail } from "../api/data/datasets.ts";
-import { LIMIT_ADVICE, readerOf } from "../data/describing/columnLook.ts";
-import { missingCodesBeside, readingNotices } from "../data/describing/distinctValues.ts";
-import type { FileTallies } from "../data/measuring/fileTallies.ts";
-import { FORMS } from "../data/measuring/forms.ts";
-import { MAX_NUMERIC_CLASSES } from "../data/measuring/labelFinding.ts";
-import { labelFeatureOf } from "../data/measuring/measuredSchema.ts";
-import type { MeasuringPlan } from "../data/measuring/measuringPlan.ts";
-import { inspectFirstCells } from "./kindCheck.ts";
+import { codeOf } from "../../../src/data/features/cellCodes.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { shortList } from "../../../src/data/shortList.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
+import { LIMIT_ADVICE, readerOf } from "../../data/describing/columnLook.ts";
+import { missingCodesBeside, readingNotices } from "../../data/describing/distinctValues.ts";
+import type { FileTallies } from "../../data/measuring/fileTallies.ts";
+import { FORMS } from "../../data/measuring/forms.ts";
+import { MAX_NUMERIC_CLASSES } from "../../data/measuring/labelFinding.ts";
+import { labelFeatureOf } from "../../data/measuring/measuredSchema.ts";
+import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
+import { inspectFirstCells } from "../read/kindCheck.ts";
 import { leftOutWarnings, partlyUsedWarnings, unnamedValuesOf } from "./unusedColumns.ts";
 
 interface Estimate {

@@ -1,8 +1,8 @@
 /** The description of the job of a training on a file, which its model card repeats. */
 
-import { type DatasetSchema, privacyUnitOf } from "../../src/data/schema.ts";
-import type { TrainOptions } from "./options.ts";
-import type { Shares } from "./shares.ts";
+import { type DatasetSchema, privacyUnitOf } from "../../../src/data/schema.ts";
+import type { TrainOptions } from "../options.ts";
+import type { Shares } from "../shares.ts";
 
 /**
  * Returns the job's description. The card continues the last sentence with the schema's name. It states every term of

@@ -1,6 +1,6 @@
 /** Adds the person of `--person` to a stated schema. */
-import { AlthingError } from "../../crypto/error.ts";
-import type { JsonObject } from "../api/common.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { JsonObject } from "../../api/common.ts";
 
 /**
  * Returns the schema that other organizations get by moving the column from `ignore` to `person`.

@@ -9,8 +9,8 @@ import type { Caller } from "../../api/call.ts";
 import type { TrainingChoices } from "../../api/jobs/jointTraining.ts";
 import type { TrainingPlanView } from "../../api/jobs/trainingPlan.ts";
 import { filterOf } from "../../jobs/admission/followUps.ts";
+import type { JointParts } from "../agree/parts.ts";
 import { wishesOf } from "../models.ts";
-import type { JointParts } from "./parts.ts";
 
 interface Planning {
 	readonly measurement: Pick<Measuring, "name" | "data" | "query" | "followedBy">;

@@ -18,11 +18,11 @@ import { isFinal } from "../../api/jobs/jobEnds.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { Proposed, ProposeRequest, TrainingChoices } from "../../api/jobs/jointTraining.ts";
 import { schemaFrom } from "../../data/declarations.ts";
-import { isOpen, jobNameFor } from "./openSchema.ts";
-import { checkFile, registerFile } from "./ownFile.ts";
+import { checkFile, registerFile } from "../joint/ownFile.ts";
+import { isOpen, jobNameFor } from "../propose/openSchema.ts";
+import { planTraining } from "../train/jointJob.ts";
 import type { JointParts } from "./parts.ts";
 import { type JointRun, storedCaller } from "./runs.ts";
-import { planTraining } from "./trainingJob.ts";
 
 /** Gaussian releases compose about by their squares, so this share costs the training a twentieth of its epsilon. */
 const MEASUREMENT_SHARE = { epsilon: 0.3, delta: 0.1 };

@@ -5,14 +5,14 @@ import {
 	type PlannedJob,
 	plannedJob,
 	type TrainingRequest,
-} from "../../src/techniques/training/job/plannedJob.ts";
-import type { JsonObject } from "../api/common.ts";
-import type { ParamsOf } from "../rpc/methods/index.ts";
+} from "../../../src/techniques/training/job/plannedJob.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { ParamsOf } from "../../rpc/methods/index.ts";
+import { wishesOf } from "../models.ts";
+import type { TrainOptions } from "../options.ts";
+import type { Prepared } from "../run.ts";
+import { releasesOf } from "../shares.ts";
 import { cardText } from "./cardText.ts";
-import { wishesOf } from "./models.ts";
-import type { TrainOptions } from "./options.ts";
-import type { Prepared } from "./run.ts";
-import { releasesOf } from "./shares.ts";
 
 /** What the noisy queries found. */
 export type Counted = Pick<TrainingRequest, "countedRows" | "rowsPerPerson">;

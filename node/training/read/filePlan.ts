@@ -1,29 +1,29 @@
 /** Plans the measurement of a file without a schema, and rejects what would fail after its charge. */
 
-import { AlthingError } from "../../crypto/error.ts";
-import { tokensOf } from "../../src/data/expressions/tokens.ts";
-import { caseless } from "../../src/data/features/text.ts";
-import { isIdentifierName } from "../../src/data/identifierNames.ts";
-import type { DatasetSchema } from "../../src/data/schema.ts";
-import { networkFormats } from "../api/jobs/modelFormats.ts";
-import { MAX_DESCRIBED_COLUMNS, tooManyToDescribe } from "../data/files/limits.ts";
-import type { FileTallies, UndescribedFile } from "../data/measuring/fileTallies.ts";
-import { rehearseColumns } from "../data/measuring/findings.ts";
-import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../data/measuring/measuredSchema.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { tokensOf } from "../../../src/data/expressions/tokens.ts";
+import { caseless } from "../../../src/data/features/text.ts";
+import { isIdentifierName } from "../../../src/data/identifierNames.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { networkFormats } from "../../api/jobs/modelFormats.ts";
+import { MAX_DESCRIBED_COLUMNS, tooManyToDescribe } from "../../data/files/limits.ts";
+import type { FileTallies, UndescribedFile } from "../../data/measuring/fileTallies.ts";
+import { rehearseColumns } from "../../data/measuring/findings.ts";
+import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../../data/measuring/measuredSchema.ts";
 import {
 	type Declaration,
 	type MeasuringPlan,
 	measuringShareOf,
 	planMeasuring,
 	undeclaredFeatures,
-} from "../data/measuring/measuringPlan.ts";
-import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchema } from "./cohort.ts";
+} from "../../data/measuring/measuringPlan.ts";
+import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchema } from "../cohort.ts";
+import { derivedColumnOf } from "../derivationArguments.ts";
+import { labelKindFor, statedModel } from "../models.ts";
+import type { TrainOptions } from "../options.ts";
+import { shortConditionOf } from "../shortConditions.ts";
 import { badDeclaration, declarationsOf, noColumn } from "./declarations.ts";
-import { derivedColumnOf } from "./derivationArguments.ts";
 import { kindWarnings, requireNoCodes } from "./kindCheck.ts";
-import { labelKindFor, statedModel } from "./models.ts";
-import type { TrainOptions } from "./options.ts";
-import { shortConditionOf } from "./shortConditions.ts";
 import { openColumns, tooFewRecords } from "./smallTable.ts";
 
 /**

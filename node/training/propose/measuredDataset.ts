@@ -3,38 +3,38 @@
  * differential privacy. Only the final schema reaches the node's store.
  */
 
-import type { ColumnFormat } from "../../src/data/features/columnFormat.ts";
-import { isEmbedded } from "../../src/data/features/embeddedColumns.ts";
-import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
-import { MAX_DRAFTED_IGNORED_COLUMNS } from "../../src/data/features/sourceColumns.ts";
-import type { DatasetSchema } from "../../src/data/schema.ts";
-import { isFraction } from "../../src/techniques/training/job/additiveChoice.ts";
-import type { JsonObject } from "../api/common.ts";
-import type { DatasetDetail } from "../api/data/datasets.ts";
-import { missingCodesBeside } from "../data/describing/distinctValues.ts";
-import { type FileTallies, withUndescribedFile } from "../data/measuring/fileTallies.ts";
-import { type Findings, measureColumns, rehearseColumns } from "../data/measuring/findings.ts";
+import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
+import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
+import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
+import { MAX_DRAFTED_IGNORED_COLUMNS } from "../../../src/data/features/sourceColumns.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { isFraction } from "../../../src/techniques/training/job/additiveChoice.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
+import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
+import { type FileTallies, withUndescribedFile } from "../../data/measuring/fileTallies.ts";
+import { type Findings, measureColumns, rehearseColumns } from "../../data/measuring/findings.ts";
 import {
 	MAX_CATEGORIES,
 	schemaOf,
 	withDurationUnit,
 	withLabelAsFeature,
 	withNamedClassesOnly,
-} from "../data/measuring/measuredSchema.ts";
-import { addDataset } from "../rpc/addDataset.ts";
-import type { ParamsOf } from "../rpc/methods/index.ts";
-import { fileLabel, isCohortError, trainedSchema } from "./cohort.ts";
-import { countQuery } from "./countQuery.ts";
-import { sketchDeclaredSchema } from "./declarations.ts";
+} from "../../data/measuring/measuredSchema.ts";
+import { addDataset } from "../../rpc/addDataset.ts";
+import type { ParamsOf } from "../../rpc/methods/index.ts";
+import { fileLabel, isCohortError, trainedSchema } from "../cohort.ts";
+import { countQuery } from "../measure/countQuery.ts";
+import { sketchDeclaredSchema } from "../read/declarations.ts";
 import {
 	confirmHeader,
 	hiddenKeysWarning,
 	inheritanceFrom,
 	measuredLayout,
 	showFormat,
-} from "./fileFormat.ts";
-import { LUCKY_SIGMAS, planFile } from "./filePlan.ts";
-import { lossWarnings } from "./losses.ts";
+} from "../read/fileFormat.ts";
+import { LUCKY_SIGMAS, planFile } from "../read/filePlan.ts";
+import { tooFewRecords, undeclaredColumns } from "../read/smallTable.ts";
 import {
 	check,
 	confirmRows,
@@ -44,10 +44,10 @@ import {
 	paying,
 	type Run,
 	rowWarnings,
-} from "./run.ts";
-import { sharesOf } from "./shares.ts";
-import { tooFewRecords, undeclaredColumns } from "./smallTable.ts";
-import { checkRequest } from "./trainingJob.ts";
+} from "../run.ts";
+import { sharesOf } from "../shares.ts";
+import { checkRequest } from "../train/trainingJob.ts";
+import { lossWarnings } from "./losses.ts";
 
 const CATEGORY_LIMITS = [MAX_CATEGORIES, 100, 10, 1];
 

@@ -3,12 +3,12 @@
  * its file and approves once. The nodes then measure the columns together, register the measured schema, and train.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
-import type { CallContext, NodeEvent } from "../../api/call.ts";
-import type { JsonObject } from "../../api/common.ts";
-import { isEnd } from "../../api/jobs/jobEnds.ts";
+import { AlthingError, hasCode } from "../../crypto/error.ts";
+import { columnsOf } from "../../src/data/features/featureColumns.ts";
+import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
+import type { CallContext, NodeEvent } from "../api/call.ts";
+import type { JsonObject } from "../api/common.ts";
+import { isEnd } from "../api/jobs/jobEnds.ts";
 import type {
 	JointProgress,
 	JointTrainingService,
@@ -18,18 +18,18 @@ import type {
 	OwnFindings,
 	Proposed,
 	ProposeRequest,
-} from "../../api/jobs/jointTraining.ts";
-import { oneAtATime } from "../../api/oneAtATime.ts";
-import { isStoreFailure } from "../../store/index.ts";
-import { createWorkerPool } from "../../workers/workerPool.ts";
-import { advance, isUnderWay } from "./advancing.ts";
-import { openColumnText } from "./openSchema.ts";
-import { labelBuckets } from "./ownComparison.ts";
-import { checkFile, registerFile } from "./ownFile.ts";
-import type { JointParts } from "./parts.ts";
-import { propose, statusIfKnown } from "./proposing.ts";
-import { type JointRun, storedCaller } from "./runs.ts";
-import type { RunTask, Task } from "./tasks.ts";
+} from "../api/jobs/jointTraining.ts";
+import { oneAtATime } from "../api/oneAtATime.ts";
+import { isStoreFailure } from "../store/index.ts";
+import { createWorkerPool } from "../workers/workerPool.ts";
+import type { JointParts } from "./agree/parts.ts";
+import { propose, statusIfKnown } from "./agree/proposing.ts";
+import { type JointRun, storedCaller } from "./agree/runs.ts";
+import type { RunTask, Task } from "./agree/tasks.ts";
+import { labelBuckets } from "./joint/ownComparison.ts";
+import { checkFile, registerFile } from "./joint/ownFile.ts";
+import { advance, isUnderWay } from "./measure/advancing.ts";
+import { openColumnText } from "./propose/openSchema.ts";
 
 interface Options extends Omit<JointParts, "run"> {
 	readonly events: { follow(signal: AbortSignal): AsyncIterable<NodeEvent> };
@@ -58,7 +58,7 @@ export class JointTrainings implements JointTrainingService {
 	readonly #failedMs = new Map<string, number>();
 
 	constructor({ events, maximumMemoryMiB, report, ...parts }: Options) {
-		const script = new URL("./jointWorker.ts", import.meta.url);
+		const script = new URL("./agree/jointWorker.ts", import.meta.url);
 		this.#thread = createWorkerPool<Task, unknown>({
 			script,
 			threads: 1,

@@ -4,23 +4,23 @@
  * suggest.
  */
 
-import { AlthingError } from "../../crypto/error.ts";
-import { categoryIndex } from "../../src/data/features/categories.ts";
-import { isDoubtfulWord } from "../../src/data/features/cellCodes.ts";
-import { DEFAULT_TIME_UNIT } from "../../src/data/features/durations.ts";
-import { isEmbedded } from "../../src/data/features/embeddedColumns.ts";
-import { MIDDLE } from "../../src/data/features/middles.ts";
-import { isCodeName, isIdentifierName } from "../../src/data/identifierNames.ts";
-import { sumOf } from "../../src/statistics/sumOf.ts";
-import { valuesAmong } from "../data/describing/distinctValues.ts";
-import { type ColumnChoice, labelChoice, proposalText } from "../data/describing/proposal.ts";
-import { isYesOrNo, PUBLIC_WORDS } from "../data/describing/publicWords.ts";
-import type { ColumnTally } from "../data/measuring/columnTally.ts";
-import { type Findings, ROW_NUMBER_PAIRS } from "../data/measuring/featureFinding.ts";
-import type { FileTallies } from "../data/measuring/fileTallies.ts";
-import { MAX_NUMERIC_CLASSES } from "../data/measuring/labelFinding.ts";
-import { labelOf, schemaOf, UNNAMED_CLASS } from "../data/measuring/measuredSchema.ts";
-import type { MeasuringPlan } from "../data/measuring/measuringPlan.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { categoryIndex } from "../../../src/data/features/categories.ts";
+import { isDoubtfulWord } from "../../../src/data/features/cellCodes.ts";
+import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
+import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
+import { MIDDLE } from "../../../src/data/features/middles.ts";
+import { isCodeName, isIdentifierName } from "../../../src/data/identifierNames.ts";
+import { sumOf } from "../../../src/statistics/sumOf.ts";
+import { valuesAmong } from "../../data/describing/distinctValues.ts";
+import { type ColumnChoice, labelChoice, proposalText } from "../../data/describing/proposal.ts";
+import { isYesOrNo, PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
+import type { ColumnTally } from "../../data/measuring/columnTally.ts";
+import { type Findings, ROW_NUMBER_PAIRS } from "../../data/measuring/featureFinding.ts";
+import type { FileTallies } from "../../data/measuring/fileTallies.ts";
+import { MAX_NUMERIC_CLASSES } from "../../data/measuring/labelFinding.ts";
+import { labelOf, schemaOf, UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
+import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 
 /** A column that needs a declaration, with the most common kind among its cells. */
 export interface OpenColumn {

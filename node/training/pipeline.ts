@@ -8,11 +8,11 @@ import type { JsonObject } from "../api/common.ts";
 import type { StartedTraining, TrainStartRequest } from "../api/jobs/trainings.ts";
 import type { FileTraining } from "../models/cost/fileTrainings.ts";
 import { balanceOf } from "./balance.ts";
-import { medianRows, noisySize } from "./countQuery.ts";
+import { medianRows, noisySize } from "./measure/countQuery.ts";
 import type { TrainOptions } from "./options.ts";
-import { prepare } from "./registration.ts";
+import { prepare } from "./propose/registration.ts";
 import { check, type Prepared, paying, type Run } from "./run.ts";
-import { type Counted, requestOf, trainingJob } from "./trainingJob.ts";
+import { type Counted, requestOf, trainingJob } from "./train/trainingJob.ts";
 
 export type FileRequest = TrainStartRequest & {
 	readonly file: NonNullable<TrainStartRequest["file"]>;

@@ -1,10 +1,10 @@
 /** The noisy queries from which a training on a file chooses its settings. Both read only the cohort. */
-import { derivationKeysOf } from "../../src/data/derivation/effectiveSchema.ts";
-import type { DatasetSchema } from "../../src/data/schema.ts";
-import type { RowCountsAnswer } from "../../src/techniques/queries/rowCounts.ts";
-import { parseQuerySpec } from "../../src/techniques/queries/spec.ts";
-import type { JsonObject } from "../api/common.ts";
-import { type Prepared, paying, type Run } from "./run.ts";
+import { derivationKeysOf } from "../../../src/data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { RowCountsAnswer } from "../../../src/techniques/queries/rowCounts.ts";
+import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
+import type { JsonObject } from "../../api/common.ts";
+import { type Prepared, paying, type Run } from "../run.ts";
 
 /** More rows in a person's mean cost time and gain little. */
 const MAX_MEDIAN_ROWS = 32;

@@ -1,13 +1,13 @@
 /** The format of the file that a training reads: what it inherits, and what its owner is shown. */
-import { AlthingError } from "../../crypto/error.ts";
-import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
-import type { EarlierFormat } from "../../src/data/formats/decideFormats.ts";
-import { shortList } from "../../src/data/shortList.ts";
-import type { DatasetDetail } from "../api/data/datasets.ts";
-import type { FileFormat } from "../api/data/fileFormat.ts";
-import type { InheritedFormat } from "../data/files/textFormat.ts";
-import { MIN_KEY_ROWS, type UndescribedFile } from "../data/measuring/fileTallies.ts";
-import type { Run } from "./run.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
+import { shortList } from "../../../src/data/shortList.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
+import type { FileFormat } from "../../api/data/fileFormat.ts";
+import type { InheritedFormat } from "../../data/files/textFormat.ts";
+import { MIN_KEY_ROWS, type UndescribedFile } from "../../data/measuring/fileTallies.ts";
+import type { Run } from "../run.ts";
 
 /** Shows how the file is read, before anything is charged. @param header the names that were found without a schema */
 export async function showFormat(

@@ -12,14 +12,14 @@ import type { CallContext } from "../../api/call.ts";
 import { isEnd, isFinal } from "../../api/jobs/jobEnds.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { Follower } from "../../jobs/admission/followUps.ts";
-import { coverOf } from "./cover.ts";
-import { compareFile } from "./ownComparison.ts";
-import { changeSchema } from "./ownFile.ts";
-import type { JointParts } from "./parts.ts";
-import { abandon, statusIfKnown } from "./proposing.ts";
-import type { JointRun } from "./runs.ts";
+import type { JointParts } from "../agree/parts.ts";
+import { abandon, statusIfKnown } from "../agree/proposing.ts";
+import type { JointRun } from "../agree/runs.ts";
+import { coverOf } from "../joint/cover.ts";
+import { compareFile } from "../joint/ownComparison.ts";
+import { changeSchema } from "../joint/ownFile.ts";
+import { planTraining } from "../train/jointJob.ts";
 import { presentIn, settledSchema } from "./settledSchema.ts";
-import { planTraining } from "./trainingJob.ts";
 
 interface Measured {
 	readonly job: Follower & { readonly spec: Measuring; readonly agreement: JobAgreement };

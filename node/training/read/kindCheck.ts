@@ -2,12 +2,18 @@
  * Compares the kinds that a private measurement is expected to find with those of the exact cells, before it is paid for.
  * The exact kinds reach only the operator, and never the schema.
  */
-import { AlthingError } from "../../crypto/error.ts";
-import { codeNotice } from "../../src/data/survey/likelyCodes.ts";
-import { areCodes, type ColumnLook, LIMIT_ADVICE, lookOf, readerOf } from "../data/describing/columnLook.ts";
-import { groupsOf } from "../data/describing/distinctValues.ts";
-import type { FileTallies } from "../data/measuring/fileTallies.ts";
-import type { Findings } from "../data/measuring/findings.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { codeNotice } from "../../../src/data/survey/likelyCodes.ts";
+import {
+	areCodes,
+	type ColumnLook,
+	LIMIT_ADVICE,
+	lookOf,
+	readerOf,
+} from "../../data/describing/columnLook.ts";
+import { groupsOf } from "../../data/describing/distinctValues.ts";
+import type { FileTallies } from "../../data/measuring/fileTallies.ts";
+import type { Findings } from "../../data/measuring/findings.ts";
 
 /** Infers the kind of a tallied column from its first cells, read with the file's decimal mark. */
 export function inspectFirstCells({ columns, formats }: FileTallies, name: string): ColumnLook {
