@@ -184,7 +184,12 @@ export class TrainAccounts implements TrainService {
 		if (refusal !== undefined) throw refused(refusal);
 	}
 
-	async charge({ dataset, measurement }: Params<"charge">, analyst: string, actor = analyst): Promise<void> {
+	/** @returns the ID of the measurement in the ledger */
+	async charge(
+		{ dataset, measurement }: Params<"charge">,
+		analyst: string,
+		actor = analyst,
+	): Promise<string> {
 		const { budgets, store } = this.#options;
 		const opened = await this.#unchanged(dataset);
 		const id = `schema-${toHex(randomBytes(8))}`;
@@ -215,6 +220,7 @@ export class TrainAccounts implements TrainService {
 		await store.audit.append(
 			localReleaseEntry(subject, { kind: "query", mechanism: MECHANISM, epsilonSpent: epsilon }),
 		);
+		return id;
 	}
 
 	/** @throws AlthingError `data.not_found`, `data.changed` */

@@ -3,6 +3,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { CodedRecords } from "../../src/data/dataset.ts";
+import type { SchemaSources } from "../../src/data/fieldSources.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
 import { isLegacySplit } from "../../src/data/split/split.ts";
@@ -46,6 +47,7 @@ import {
 	trainerOf,
 } from "./registered.ts";
 import { requireLikely } from "./report.ts";
+import { SchemaHistory } from "./schemaHistory.ts";
 import { SharedWhileHeld } from "./sharedWhileHeld.ts";
 import { locate } from "./sources/locate.ts";
 import { RegisteredFiles } from "./sources/registeredFiles.ts";
@@ -86,6 +88,7 @@ export class Datasets implements DataService {
 	readonly #embeddings: EmbeddingStore;
 	readonly durations: StoredDurations;
 	readonly deliveries: DeliveryStore;
+	readonly #schemas: SchemaHistory;
 	readonly #budgets: Budgets | undefined;
 	/** The grown datasets whose locations were handed to passes. */
 	readonly #grownAt = new WeakMap<object, RegisteredDataset>();
@@ -107,6 +110,7 @@ export class Datasets implements DataService {
 		budgets: Budgets | undefined,
 	) {
 		this.deliveries = new DeliveryStore(store);
+		this.#schemas = new SchemaHistory(store);
 		this.#budgets = budgets;
 		this.#collection = store.collection(DATASETS);
 		this.#audit = store.audit;
@@ -394,6 +398,7 @@ export class Datasets implements DataService {
 	): Promise<RegisteredDataset> {
 		requireCapacity(read.dataset);
 		return this.#assignBudgetAndKeep(read, params, context, async (added) => {
+			await this.#schemas.record(added, params.sources);
 			const entry = dataAdded(added, { actor: actorOf(context?.caller) });
 			await Promise.all([this.#audit.append(entry), this.#collection.put(added.name, added)]);
 			// Before any job can find the dataset, so that its first use already has a purpose.
@@ -434,6 +439,15 @@ export class Datasets implements DataService {
 	latest(name: string): RegisteredDataset | undefined {
 		const latest = this.#latest(name);
 		return latest && this.deliveries.whole(latest);
+	}
+
+	/**
+	 * Returns the sources of a dataset's schema, or undefined if a release up to 0.4.0 registered it.
+	 * @throws AlthingError `data.not_found`
+	 */
+	async findSources(name: string): Promise<SchemaSources | undefined> {
+		const { description, addedAt } = this.require(name);
+		return (await this.#schemas.find(name, description, addedAt))?.sources;
 	}
 
 	/** The job interface of the trainers that hold datasets. */
@@ -556,7 +570,9 @@ export class Datasets implements DataService {
 		const summary = context?.caller.role === "admin" ? this.#summaries.get(name) : undefined;
 		if (reading === undefined) {
 			const dataset = this.require(name);
-			return withDurations(this.#detail(dataset, summary, context), await this.durations.find(dataset));
+			const sources = await this.findSources(name);
+			const detail = { ...this.#detail(dataset, summary, context), ...(sources && { sources }) };
+			return withDurations(detail, await this.durations.find(dataset));
 		}
 		if (reading.error === null) return this.#detail(beingRead(reading.unread));
 		// The error has exact counts and line numbers.

@@ -8,6 +8,7 @@ import { catalog } from "../../src/data/catalog.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { descriptionsIn } from "../../src/data/features/descriptions.ts";
 import { withMiddles } from "../../src/data/features/middles.ts";
+import type { SchemaSources } from "../../src/data/fieldSources.ts";
 import { formatsIn, overriding, sharedSchema } from "../../src/data/formats/statedFormats.ts";
 import { mappingShapeFor } from "../../src/data/mapping/check.ts";
 import { withFileNames } from "../../src/data/mapping/fileFormats.ts";
@@ -17,6 +18,7 @@ import { type DatasetSchema, registeredSchemaShape } from "../../src/data/schema
 import { explainIssues, issueText } from "../../src/yaml/issues.ts";
 import type { BudgetOverride } from "./accounts/budgetChoice.ts";
 import type { UnreadDataset } from "./firstReading.ts";
+import { requireCompleteSources } from "./schemaHistory.ts";
 import { isAddress } from "./sources/address.ts";
 
 export interface NewDataset extends BudgetOverride, StatedFormats {
@@ -38,6 +40,8 @@ export interface NewDataset extends BudgetOverride, StatedFormats {
 	readonly accept?: boolean | undefined;
 	/** Fields of the dataset's record of processing. */
 	readonly statement?: Statement | undefined;
+	/** Where the fields come from, if the node made the schema. */
+	readonly sources?: SchemaSources | undefined;
 }
 
 /** The mapping is stored with the location that the first pass finds. */
@@ -47,6 +51,7 @@ export type DeclaredDataset = UnreadDataset & { readonly mapping: Mapping | unde
 export function declaredDataset(params: NewDataset, splitKey: Uint8Array): DeclaredDataset {
 	const { name, path, description, capacity, safeHarbor } = params;
 	const schema = schemaFrom(description);
+	if (params.sources !== undefined) requireCompleteSources(schema, params.sources);
 	const mapping = mappingFrom(params.mapping, schema);
 	const stated = overriding(formatsIn(fileSchema(schema, mapping)), withFileNames(params, mapping));
 	const columnDescriptions = descriptionsIn(schema);

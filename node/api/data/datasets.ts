@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
 import { TIME_UNITS } from "../../../src/data/features/durations.ts";
+import { schemaSourcesSchema } from "../../../src/data/fieldSources.ts";
 import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import { count, jsonObject, shortName, time } from "../common.ts";
@@ -56,6 +57,9 @@ export const datasetDetail = dataset.extend({
 	columns: z.array(z.object({ name: z.string(), kind: z.string(), description: z.string().optional() })),
 	/** The public schema: bounds, classes and categories. */
 	records: jsonObject.optional(),
+	sources: schemaSourcesSchema
+		.optional()
+		.describe("Where the fields of the schema come from. Absent if a release up to 0.4.0 registered it."),
 	jobs: z.array(z.string()),
 	/** These two are about a dataset that the members measured together. Only roles that approve get them. */
 	fileWarnings: z.array(z.string()).optional(),

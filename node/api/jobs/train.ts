@@ -72,5 +72,5 @@ export interface TrainService {
 	open(params: z.output<typeof trainOpenRequest>): Promise<z.output<typeof trainOpened>>;
 	/** Throws the error that would refuse the job, the query or the measurement. Charges nothing. */
 	check(params: z.output<typeof trainCheckRequest>, caller: string): Promise<void>;
-	charge(params: z.output<typeof trainChargeRequest>, analyst: string, actor?: string): Promise<void>;
+	charge(params: z.output<typeof trainChargeRequest>, analyst: string, actor?: string): Promise<string>;
 }

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { statementSchema } from "../../../src/audit/declarations/statement.ts";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
+import { schemaSourcesSchema } from "../../../src/data/fieldSources.ts";
 import {
 	isRehearsalSchema,
 	REHEARSAL_FEDERATION,
@@ -78,6 +79,11 @@ export const dataMethods = [
 			mapping: jsonObject.optional(),
 			/** The purpose, legal basis and other fields of the record of processing, as for `processing.state`. */
 			statement: statementSchema.optional(),
+			/**
+			 * Where each field of the schema comes from. By default, a field that was copied from a schema that this node
+			 * measured keeps its source, and any other counts as declared.
+			 */
+			sources: schemaSourcesSchema.optional(),
 		}),
 		result: datasetDetail,
 		errors: [

@@ -119,11 +119,10 @@ export const trainMethods = [
 		summary: "Charge the measurement of a file's schema to the budget of its records",
 		roles: [],
 		params: trainChargeRequest,
-		result: z.object({}),
+		result: z.object({ release: z.string().describe("The ID of the measurement in the ledger.") }),
 		errors: ["data.not_found", "data.changed", "budget.exceeded", "budget.unit", "policy.unit"],
-		handler: async (context, params) => {
-			await context.services.train.charge(params, tokenHolderOf(context.caller), actorOf(context.caller));
-			return {};
-		},
+		handler: async ({ services, caller }, params) => ({
+			release: await services.train.charge(params, tokenHolderOf(caller), actorOf(caller)),
+		}),
 	}),
 ] as const;

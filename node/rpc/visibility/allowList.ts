@@ -173,7 +173,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"data.show": `${DATASET} -fileWarnings -bucketLabels reading columns{ name kind description } *records jobs
 		deliveries{ first last addedAt capacity accounts disjoint epsilonSpent epsilonRemaining delta
 			-formats -fileFormats -mapping }
-		durations{ name unit hasFactor isAsStored }
+		durations{ name unit hasFactor isAsStored } sources{ source{ kind release member } field columns }
 		stated{ ${FORMAT} *formats -encoding -layout } mapped warnings -formats -fileFormats -mapping -summary`,
 	"data.passes": "~passes",
 	"data.offers": `members{ ${MEMBER} self known connected } datasets{ name reference{ ${MEMBER} self }
