@@ -245,7 +245,7 @@ function createModels(
 		largestStartBytes: jobPayloadBytes(config.network.limits),
 		predict: async (spec, parameters, features, form = "predict") =>
 			answerOf(await pool.run({ kind: "predict", form, spec, parameters, features }), "predictions").outputs,
-		onTrees: async (task) => answerOf(await pool.run({ kind: "trees", task }), "trees").answer,
+		onModel: async (task) => answerOf(await pool.run({ kind: "model", task }), "model").answer,
 		header: ({ set, description }) => {
 			const own = datasets.get(set);
 			return own?.description.name === description.name ? own.columns : [];

@@ -7,8 +7,6 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import { protocolRounds } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
 import { namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
 import { isForApp } from "../../src/techniques/training/job/loopChoice.ts";
-import { networkJobOf } from "../../src/techniques/training/plan/opaque.ts";
-import { treeJobOf } from "../../src/techniques/trees/job/opaque.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import { logModel } from "../compliance/registers/descent.ts";
 import { jobPayloadBytes } from "../config/payloads.ts";
@@ -18,6 +16,7 @@ import type { JobsOptions } from "../jobs/jobsOptions.ts";
 import { nobodyElse, ownCharter, ownFederationId } from "../jobs/singleOrganization.ts";
 import { RoundHistory } from "../jobs/state/roundHistory.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
+import { findModelSpec } from "../models/families.ts";
 import { evaluatesFinalModel } from "../models/recordedModels.ts";
 import { removedJobs } from "../models/removedJobs.ts";
 import { appOutcome } from "../trainers/apps.ts";
@@ -142,7 +141,7 @@ function modelRecorder(
 		epsilonSpent,
 	) => {
 		const { model, promise, personalizes } = traitsOf(job.spec);
-		const spec = networkJobOf(model) ?? treeJobOf(model);
+		const spec = findModelSpec(model);
 		if (spec === undefined) return;
 		const isEvaluation = evaluatesFinalModel({ spec, round, metrics: commonMetrics });
 		if (isUncertified && isEvaluation) return;

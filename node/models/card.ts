@@ -24,12 +24,10 @@ import type { ModelCost } from "../../src/learning/formats/modelCost.ts";
 import type { Model } from "../../src/learning/model.ts";
 import { informative } from "../../src/techniques/training/evaluation/metricText.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
-import { modelOf } from "../../src/techniques/training/plan/plan.ts";
-import { tableOf } from "../../src/techniques/trees/job/table.ts";
-import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
 import { SOFTWARE } from "../version.ts";
 import { cardMetrics, choiceNotes, metricNotes } from "./cardMetrics.ts";
+import { findFamily } from "./families.ts";
 import type { ModelSpec } from "./jobModel.ts";
 import type { LoadedModel } from "./recordedModels.ts";
 import { factsOf, shownMetrics } from "./records.ts";
@@ -53,17 +51,18 @@ export function cardFacts(
 	const { description } = spec.data;
 	const shown = informative(shownMetrics(facts, spec));
 	const isSingleOrganization = facts.participants === 1;
+	const { modelKind, task, isBinned } = findFamily(spec).describe(spec);
 	const card: ModelCardFacts = {
 		job: { name: job.name, id: job.jobId },
 		federation: { name: job.federation, members: facts.participants },
-		...(!isTreeJob(spec) && { modelKind: spec.model.kind }),
+		...(modelKind !== undefined && { modelKind }),
 		rounds: { completed: record.round, planned: spec.training.rounds },
 		data: {
 			description: `${spec.description ?? `Dataset "${spec.data.set}"`}, with schema "${description.name}"; the records stayed ${isSingleOrganization ? "at the organization" : `with the ${facts.participants} participants`}.`,
 			...(coverage && { coverage: coverageLines(coverage) }),
 			...derivationLines(description),
-			features: featureLines(description, isTreeJob(spec)),
-			label: labelLine(description, isTreeJob(spec) ? tableOf(spec) : modelOf(spec)),
+			features: featureLines(description, isBinned),
+			label: labelLine(description, { task }),
 		},
 		privacy: privacyOf(spec, cost),
 		cost,

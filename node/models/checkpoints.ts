@@ -2,11 +2,7 @@
 
 import { z } from "zod";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
-import {
-	improvesOn,
-	type Monitored,
-	monitoredMetric,
-} from "../../src/techniques/training/job/monitoredMetric.ts";
+import { improvesOn, type Monitored } from "../../src/techniques/training/job/monitoredMetric.ts";
 import {
 	markTrainingMetric,
 	omitTrainingValues,
@@ -16,11 +12,11 @@ import {
 	type ReportingJob,
 	selectReportable,
 } from "../../src/techniques/training/release/reportableMetrics.ts";
-import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import { defineCollection } from "../store/collection.ts";
 import type { Collection, Model, Store } from "../store/index.ts";
 import { modelSchema } from "../store/records.ts";
 import { roundKey } from "../store/roundKeys.ts";
+import { findFamily } from "./families.ts";
 import type { ModelSpec } from "./jobModel.ts";
 import { evaluationFacts, factsOf, modelId, recordedFacts } from "./records.ts";
 
@@ -40,7 +36,7 @@ export interface BestInState {
 
 /** Returns the metric that chooses a job's best model, or undefined if it keeps none. */
 export function monitoredBy(spec: ModelSpec): Monitored | undefined {
-	return isTreeJob(spec) ? undefined : monitoredMetric(spec);
+	return findFamily(spec).monitor?.(spec);
 }
 
 export class Checkpoints {

@@ -1,4 +1,4 @@
-/** The interface to a job's model, implemented by each model family (networks/ and trees/). */
+/** The interface to a job's model, implemented by each model family (families.ts). */
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { Figure } from "../../src/charts/figure.ts";

@@ -10,7 +10,6 @@ import { disclose, mayDisclose } from "../../src/jobs/disclose.ts";
 import type { ModelCost } from "../../src/learning/formats/modelCost.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
-import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { FederationSignature } from "../api/federation/membership.ts";
@@ -29,11 +28,13 @@ import type { ReleasedModel } from "../threshold/requests/released/statements.ts
 import { cardFacts, type JobMembers, UNCERTIFIED } from "./card.ts";
 import { type CostOptions, ModelCosts } from "./cost/modelCosts.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";
+import { findFamily } from "./families.ts";
+import type { FamilyOptions } from "./family.ts";
 import { GapCounter, gapsWarning } from "./inputGaps.ts";
 import { noPersonalModel } from "./jobModel.ts";
 import { type KeptModel, KeptModels } from "./keptModels.ts";
 import { encoderArtifacts } from "./networks/embeddedInputs.ts";
-import { JobNetwork, type NetworkOptions } from "./networks/jobNetwork.ts";
+import { JobNetwork } from "./networks/jobNetwork.ts";
 import { incompleteModelWarning, viewPersonalMetrics } from "./networks/personal.ts";
 import {
 	type FinishedRound,
@@ -46,11 +47,10 @@ import { factsOf, shownMetrics } from "./records.ts";
 import { outsideCohort } from "./rows.ts";
 import { StartingModels } from "./startingModels.ts";
 import { StoredModels } from "./storedModels.ts";
-import { JobTrees, type TreeOptions } from "./trees/jobTrees.ts";
 
 type KnownJob = JobMembers & Pick<JobDetail, "state" | "rounds">;
 
-export interface ModelsOptions extends RecordedModelsOptions, CostOptions, NetworkOptions, TreeOptions {
+export interface ModelsOptions extends RecordedModelsOptions, CostOptions, FamilyOptions {
 	readonly store: RecordedModelsOptions["store"] & CostOptions["store"];
 	/** Returns the federation's signature on a job's model, if it exists. */
 	readonly signature?: (jobId: string) => Promise<FederationSignature | undefined>;
@@ -123,11 +123,7 @@ export class Models implements ModelService {
 		this.#signature = signature;
 		this.#job = options.job;
 		this.#encodersFolder = options.encoders?.folder;
-		this.#recorded = new RecordedModels(options, ({ spec, ...source }) =>
-			isTreeJob(spec)
-				? new JobTrees({ ...source, spec }, options)
-				: new JobNetwork({ ...source, spec }, options),
-		);
+		this.#recorded = new RecordedModels(options, (source) => findFamily(source.spec).open(source, options));
 		this.#kept = new KeptModels(this.#recorded);
 		this.evaluated = new EvaluatedModels(this.#recorded);
 		this.stored = new StoredModels(this.#recorded, this.starting);

@@ -14,7 +14,7 @@ import type {
 	PlannedJob,
 	TrainingRequest,
 } from "../../../src/techniques/training/job/plannedJob.ts";
-import type { TreeAnswers, TreeTask } from "../../models/trees/treeTasks.ts";
+import type { ModelAnswer, ModelTask } from "../../models/workerModel.ts";
 import type { KeyTasks } from "./keyTasks.ts";
 import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "./queryWork.ts";
 
@@ -40,8 +40,8 @@ export type WorkerTask =
 			readonly parameters: Float32Array;
 			readonly features: Float32Array;
 	  }
-	/** Exports, describes or runs a stored tree model. */
-	| { readonly kind: "trees"; readonly task: TreeTask }
+	/** Exports, describes or runs a model that is stored as an encoded state. */
+	| { readonly kind: "model"; readonly task: ModelTask }
 	/** A local query: first its cost, then its answer. */
 	| { readonly kind: "costOfQuestion"; readonly data: QueriedData; readonly question: Question }
 	| {
@@ -62,7 +62,7 @@ export type WorkerResult =
 	| { readonly kind: "accounted"; readonly stated: Stated }
 	| { readonly kind: "keys"; readonly result: unknown }
 	| { readonly kind: "predictions"; readonly outputs: Float32Array }
-	| { readonly kind: "trees"; readonly answer: TreeAnswers[keyof TreeAnswers] }
+	| { readonly kind: "model"; readonly answer: ModelAnswer }
 	| { readonly kind: "questionCost"; readonly cost: QuestionCost }
 	| { readonly kind: "questionAnswer"; readonly answer: Noised<QuestionAnswer> }
 	| { readonly kind: "done" };

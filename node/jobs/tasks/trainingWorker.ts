@@ -101,9 +101,13 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 				await trainer.dispose();
 			}
 		}
-		case "trees": {
-			const { performOnTrees } = await uninterrupted(() => import("../../models/trees/treeTasks.ts"));
-			return { result: { kind: "trees", answer: performOnTrees(task.task) } };
+		case "model": {
+			const { findFamily } = await uninterrupted(() => import("../../models/families.ts"));
+			const family = findFamily(task.task.spec);
+			const perform = await uninterrupted(async () => await family.loadTasks?.());
+			if (perform === undefined)
+				throw new AlthingError("workers.protocol", `the model family ${family.name} has no tasks`);
+			return { result: { kind: "model", answer: perform(task.task) } };
 		}
 		case "costOfQuestion": {
 			const { costOfQuestion } = await uninterrupted(() => import("./queryWork.ts"));

@@ -1,7 +1,6 @@
 /** Worker tasks for a stored tree model: exports, the model card with its explanation, and predictions. */
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { Figure } from "../../../src/charts/figure.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
 import {
 	cardMarkdown,
@@ -18,41 +17,13 @@ import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.
 import { leavesOf, predict, type TreeModel } from "../../../src/techniques/trees/model/treeModel.ts";
 import { modelIn, summaryIn } from "../../../src/techniques/trees/state/treeState.ts";
 import { treeFormats } from "../../api/jobs/modelFormats.ts";
-import type { ModelArtifact } from "../../api/jobs/models.ts";
+import type { ModelArtifact, ModelFormat } from "../../api/jobs/models.ts";
 import { explanationFiles } from "../explanationFiles.ts";
 import { BINARY, cardFiles, hashesOf, qualityFiles, textFile } from "../exportedFiles.ts";
-
-type TreeFormat = (typeof treeFormats)[number];
-
-export type TreeRequest =
-	| { readonly kind: "card"; readonly facts: ModelCardFacts }
-	| { readonly kind: "artifacts"; readonly format: TreeFormat; readonly facts: ModelCardFacts }
-	| { readonly kind: "fileHashes" }
-	| { readonly kind: "figures" }
-	/** [rows, columns] */
-	| { readonly kind: "predict"; readonly codes: Float64Array };
-
-export interface TreeAnswers {
-	readonly card: string;
-	readonly artifacts: ModelArtifact[];
-	readonly fileHashes: Record<string, string>;
-	readonly figures: Figure[];
-	readonly predict: Float64Array;
-}
-
-export interface TreeTask {
-	readonly spec: ResolvedTreeJob;
-	readonly state: Uint8Array;
-	/**
-	 * Column names for the explanation, used when the schema gives only a count. They never enter a signed
-	 * file.
-	 */
-	readonly header: readonly string[];
-	readonly question: TreeRequest;
-}
+import type { ModelAnswer, ModelTask } from "../workerModel.ts";
 
 /** @throws AlthingError `training.bad_state`, `learning.not_finite` */
-export function performOnTrees(task: TreeTask): TreeAnswers[keyof TreeAnswers] {
+export function performOnTrees(task: ModelTask<ResolvedTreeJob>): ModelAnswer {
 	const { spec, state, header, question } = task;
 	const model = modelIn(state, spec);
 	if (question.kind === "predict") return predict(model, question.codes);
@@ -79,7 +50,7 @@ export function performOnTrees(task: TreeTask): TreeAnswers[keyof TreeAnswers] {
 	return isExported ? [...files, ...cardFiles(card, markdown)] : markdown;
 }
 
-function modelFile(model: TreeModel, { data }: ResolvedTreeJob, format: TreeFormat): ModelArtifact {
+function modelFile(model: TreeModel, { data }: ResolvedTreeJob, format: ModelFormat): ModelArtifact {
 	return format === "onnx"
 		? { name: "model.onnx", mediaType: BINARY, bytes: exportTreesOnnx(model, data.description) }
 		: textFile("model.xgboost.json", "application/json", exportXgboost(model, data.description));

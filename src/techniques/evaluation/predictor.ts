@@ -7,10 +7,31 @@ import type { ResolvedTreeJob } from "../trees/job/treeJob.ts";
 import { predict } from "../trees/model/treeModel.ts";
 import { modelIn } from "../trees/state/treeState.ts";
 
-/** A model as plain data for a worker thread: a network's parameters or an encoded tree state. */
+/** Computes the outputs of a {@link Predictor} from a row-major [rows, columns] matrix of codes. */
+type CodePredictor = (codes: Float64Array) => Float64Array;
+
+/** For each family that stores its model as an encoded state, the function that decodes it. */
+const READERS = {
+	trees(state: Uint8Array, spec: ResolvedTreeJob): CodePredictor {
+		const trees = modelIn(state, spec);
+		return (codes) => predict(trees, codes);
+	},
+};
+
+type Readers = typeof READERS;
+
+export type EncodedModel = {
+	[Family in keyof Readers]: {
+		readonly family: Family;
+		readonly spec: Parameters<Readers[Family]>[1];
+		readonly state: Uint8Array;
+	};
+}[keyof Readers];
+
+/** A model as plain data for a worker thread: a network's parameters or an encoded state. */
 export type PortableModel =
 	| { readonly spec: ResolvedJobSpec; readonly parameters: Float32Array; readonly backend?: BackendName }
-	| { readonly spec: ResolvedTreeJob; readonly state: Uint8Array };
+	| EncodedModel;
 
 export interface Predictor {
 	/** @returns outputs laid out as in `Predictions`, with values in the label's unit */
@@ -21,8 +42,8 @@ export interface Predictor {
 /** @throws AlthingError `training.bad_state`, `learning.*` */
 export async function predictorOf(portable: PortableModel): Promise<Predictor> {
 	if ("state" in portable) {
-		const trees = modelIn(portable.state, portable.spec);
-		return { outputs: async ({ codes }) => predict(trees, codes), dispose: async () => {} };
+		const run = READERS[portable.family](portable.state, portable.spec as never);
+		return { outputs: async ({ codes }) => run(codes), dispose: async () => {} };
 	}
 	const { spec, parameters, backend = "onnx" } = portable;
 	const trainer = await createTrainer({ model: modelOf(spec), backend });

@@ -115,7 +115,7 @@ let clock = 0;
 let kept: Uint8Array | undefined;
 const own = async () => kept;
 
-const noTrees = { onTrees: () => expect.fail("these are networks"), header: () => [] };
+const noTrees = { onModel: () => expect.fail("these are networks"), header: () => [] };
 
 beforeEach(async () => {
 	kept = undefined;

@@ -23,8 +23,3 @@ export function isHistogramPasses(passes: Passes): passes is HistogramPasses {
 export function treeJobModel(spec: ResolvedTreeJob, parameters: () => number): JobModel {
 	return { family: "trees", spec, parameters };
 }
-
-/** Returns the job that trains a model, if the model is made of trees. */
-export function treeJobOf(model: JobModel | undefined): ResolvedTreeJob | undefined {
-	return model?.family === "trees" ? (model.spec as ResolvedTreeJob) : undefined;
-}

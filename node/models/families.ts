@@ -1,0 +1,26 @@
+/** The model families, and the one place that finds a job's family. */
+
+import { AlthingError } from "../../crypto/error.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
+import type { JobTraits } from "../../src/jobs/traits.ts";
+import type { ModelFamily } from "./family.ts";
+import type { ModelSpec } from "./jobModel.ts";
+import { networkFamily } from "./networks/family.ts";
+import { treeFamily } from "./trees/family.ts";
+
+function listFamilies() {
+	return [networkFamily, treeFamily];
+}
+
+/** Returns the job under which the node records a model, or undefined if the job leaves none. */
+export function findModelSpec(model: JobTraits["model"]): ModelSpec | undefined {
+	return listFamilies().some(({ name }) => name === model?.family) ? (model?.spec as ModelSpec) : undefined;
+}
+
+/** @throws AlthingError `model.not_found` if the job leaves no model */
+export function findFamily(spec: ModelSpec): ModelFamily {
+	const { model } = traitsOf(spec);
+	const family = listFamilies().find(({ name }) => name === model?.family);
+	if (family !== undefined) return family as ModelFamily;
+	throw new AlthingError("model.not_found", `Job ${spec.name} does not train a model.`, { model: spec.name });
+}

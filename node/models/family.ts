@@ -1,0 +1,29 @@
+/** The contract of a model family. Each family is one folder here and one line in families.ts. */
+
+import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
+import type { Model } from "../../src/learning/model.ts";
+import type { Monitored } from "../../src/techniques/training/job/monitoredMetric.ts";
+import type { JobModel, ModelSource, ModelSpec } from "./jobModel.ts";
+import type { NetworkOptions } from "./networks/jobNetwork.ts";
+import type { ModelAnswer, ModelTask, WorkerModelOptions } from "./workerModel.ts";
+
+/** What the node supplies to the models of all families. */
+export interface FamilyOptions extends NetworkOptions, WorkerModelOptions {}
+
+/** The parts of a card that depend on the family, and follow from the job alone. */
+export interface FamilyFacts extends Pick<ModelCardFacts, "modelKind"> {
+	readonly task: Model["task"];
+	/** Whether the model reads binned values instead of scaled ones. */
+	readonly isBinned: boolean;
+}
+
+export interface ModelFamily<Spec extends ModelSpec = ModelSpec> {
+	/** The `model.family` in the traits of the family's jobs. */
+	readonly name: string;
+	open(source: ModelSource<Spec>, options: FamilyOptions): JobModel;
+	describe(spec: Spec): FamilyFacts;
+	/** Returns the metric that chooses a job's best model. Absent if the family keeps only the latest one. */
+	monitor?(spec: Spec): Monitored | undefined;
+	/** Loads the function that answers a `WorkerModel`'s tasks. Only worker threads call it. */
+	loadTasks?(): Promise<(task: ModelTask<Spec>) => ModelAnswer>;
+}
