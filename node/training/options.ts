@@ -17,6 +17,12 @@ export interface CommonOptions extends CohortOptions, ModelFlags {
 	readonly rowsPerPerson?: number | undefined;
 	/** The total epsilon of the command. */
 	readonly epsilon: number;
+	/** Train without noise. */
+	readonly exact?: boolean | undefined;
+	/** For a survival model: the time column, the event column or `COLUMN=VALUE`, and the times to predict risks at. */
+	readonly time?: string | undefined;
+	readonly event?: string | undefined;
+	readonly horizons?: readonly number[] | undefined;
 	readonly delta: number;
 }
 

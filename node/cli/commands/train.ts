@@ -25,6 +25,7 @@ type FileFlags = Omit<TrainOptions, "label" | "force" | keyof FormatFlags> & For
 
 interface Options extends FileFlags, Omit<DatasetOptions, "data" | "force" | "name"> {
 	data?: string;
+	again?: string;
 	force?: true;
 	name?: string;
 	yes?: true;
@@ -39,14 +40,19 @@ const OF_A_FILE = [
 	...GROUNDS,
 ];
 
+/** The flags that mean nothing without noise, or that choose another model than the exact default. */
+const OF_NOISE = ["epsilon", "delta", "rowsPerPerson", "sitesPerPerson", "model", "hidden"];
+
 export function registerTrain(program: Command, bind: Bind): void {
 	bind<Options>(
 		withFormatOptions(withGroundsFlags(withEmbeddingFlags(program.command("train [file]"))))
-			.description(
-				"train a differentially private model on a file, a folder of images or a registered dataset, and export it",
-			)
+			.description("train a model on a file, a folder of images or a registered dataset, and export it")
 			.addOption(
 				new Option("--data <name>", "registered dataset to train on, instead of a file").conflicts(OF_A_FILE),
+			)
+			.option(
+				"--again <name>",
+				"repeat an earlier training with its choices, after adding the file as a new delivery",
 			)
 			.option("--federation", "train together with the other members; for a file, each of them names its own")
 			.option(
@@ -56,7 +62,30 @@ export function registerTrain(program: Command, bind: Bind): void {
 			.option("--yes", "with a file and --federation, do not ask before publishing its columns and classes")
 			.addOption(waitForOption())
 			.option("--label <column>", "column to predict, from the records or --derive; required for a file")
-			.requiredOption(
+			.addOption(
+				new Option(
+					"--time <column>",
+					"for a survival model, instead of --label: the time to the event or to censoring",
+				).conflicts("label"),
+			)
+			.addOption(
+				new Option(
+					"--event <column[=value]>",
+					"with --time: the column that says whether the event occurred",
+				).conflicts("label"),
+			)
+			.option(
+				"--horizons <times>",
+				"with --time: the times at which to predict risks, such as 365,1825",
+				times,
+			)
+			.addOption(
+				new Option(
+					"--exact",
+					"train without noise, and so without differential privacy, instead of --epsilon",
+				).conflicts(OF_NOISE),
+			)
+			.option(
 				"--epsilon <number>",
 				"maximum privacy loss per record, or per person if a column identifies persons: 1 is strong, 8 is weak",
 				positive,
@@ -151,6 +180,14 @@ function requireOneForm(file: string | undefined, flags: Omit<Options, "force">)
 	if ((file === undefined) === (data === undefined)) throw misuse("Give either a file or --data NAME.");
 	if (sitesPerPerson !== undefined && !federation) throw misuse("--sites-per-person needs --federation.");
 	if (flags.waitFor !== undefined && !federation) throw misuse("--wait-for needs --federation.");
+	if (flags.epsilon === undefined && !flags.exact)
+		throw misuse(
+			"Give --epsilon NUMBER to train with differential privacy, or --exact to train without noise.",
+		);
+	if ((flags.time === undefined) !== (flags.event === undefined))
+		throw misuse("A survival model needs both --time and --event.");
+	if (flags.horizons !== undefined && flags.time === undefined)
+		throw misuse("--horizons needs --time and --event.");
 	requireOneModel(flags);
 }
 
@@ -226,6 +263,10 @@ function rowCount(text: string): number {
 	const value = Number(text);
 	if (Number.isInteger(value) && value >= 1 && value <= MAX_ROWS_PER_PERSON) return value;
 	throw new InvalidArgumentError(`It must be a whole number from 1 to ${MAX_ROWS_PER_PERSON}.`);
+}
+
+function times(text: string): number[] {
+	return text.split(",").map(positive);
 }
 
 function positive(text: string): number {

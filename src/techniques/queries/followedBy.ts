@@ -1,6 +1,6 @@
 /**
- * A query that measures the members' files for a training. Its schema is *open*: it names the columns, their kinds and the
- * label's classes, and leaves bounds and categories to the query. One approval covers the query and one training within
+ * A query that measures the members' files for a training. Its schema is *open*: it names the columns, their kinds, the
+ * frequent categories and the label's classes, and leaves the bounds to the query. One approval covers the query and one training within
  * the terms of `followedBy`.
  */
 import { z } from "zod";
@@ -9,13 +9,15 @@ import type { DatasetSchema } from "../../data/schema.ts";
 import { isSameValue } from "../../data/schemaDifferences.ts";
 import { aggregated, type StatedPrivacy } from "../../jobs/commonDisclosures.ts";
 import type { DisclosedItem } from "../../jobs/disclosure.ts";
+import type { WithEdition } from "../../jobs/edition.ts";
 import { MAX_ROWS_PER_PERSON } from "../../jobs/keys/personLimits.ts";
+import { type ProposedRange, proposedRangesSchema } from "../../jobs/keys/proposedRanges.ts";
 import type { Specification } from "../../jobs/specification.ts";
 import { columnName, type FederatedQuery, type GriddedColumn } from "./spec.ts";
 
 export const followedBySchema = z
 	.strictObject({
-		label: columnName.describe("The column that the model predicts."),
+		label: columnName.describe("The column that the model predicts. With `event`, it is the time."),
 		epsilon: z.number().positive().max(100).describe("The epsilon of the query and the training together."),
 		delta: z.number().positive().max(1e-2).describe("Their delta."),
 		rowsPerPerson: z
@@ -24,6 +26,16 @@ export const followedBySchema = z
 			.max(MAX_ROWS_PER_PERSON)
 			.optional()
 			.describe("The most rows of a person that a round of the training averages."),
+		event: columnName
+			.optional()
+			.describe("For a survival model: the event column, or `COLUMN=VALUE`, as in `data.event`."),
+		horizons: z
+			.array(z.number().positive())
+			.min(1)
+			.max(100)
+			.optional()
+			.describe("For a survival model: the times at which it predicts risks, as in `data.horizons`."),
+		ranges: proposedRangesSchema.optional(),
 	})
 	.describe(
 		"The terms of one training on the measured columns, which the approval of this query also covers. `althing train FILE --federation` writes it.",
@@ -32,14 +44,57 @@ export const followedBySchema = z
 export type TrainingTerms = z.infer<typeof followedBySchema>;
 
 /** A resolved query with the key `followedBy`. */
-export type Measuring = Specification & {
-	readonly data: { readonly description: DatasetSchema };
-	readonly query: Extract<FederatedQuery, { kind: "columns" }>;
-	readonly followedBy: TrainingTerms;
-};
+export type Measuring = Specification &
+	WithEdition & {
+		readonly data: { readonly description: DatasetSchema };
+		readonly query: Extract<FederatedQuery, { kind: "columns" }>;
+		readonly followedBy: TrainingTerms;
+	};
 
 export function isMeasuring(spec: Specification): spec is Measuring {
 	return spec.technique === "query" && (spec as Partial<Measuring>).followedBy !== undefined;
+}
+
+/** What a job that asks for files gives a member to compare its own file with. */
+export interface Proposal {
+	/** The schema to register the file with. Its last columns are the targets, and every column may be missing. */
+	readonly schema: DatasetSchema;
+	/** The label, or the time column and the event column. A file must have them. */
+	readonly targets: readonly string[];
+	/** Empty if a member runs version 0.4.0, and without the columns whose histograms showed too little. */
+	readonly ranges: readonly ProposedRange[];
+}
+
+/** Returns the proposal of a resolved job, or undefined if the job takes no file. */
+export function proposalIn(spec: Specification): Proposal | undefined {
+	if (!isMeasuring(spec)) return undefined;
+	const { description: schema } = spec.data;
+	const { label, event, ranges = [] } = spec.followedBy;
+	return { schema, targets: listTargets(schema, label, event), ranges };
+}
+
+function listTargets({ features }: DatasetSchema, label: string, event: string | undefined): string[] {
+	if (event === undefined) return [label];
+	const names = columnsOf(features).map(({ name }) => name);
+	return [label, names.includes(event) ? event : event.split("=")[0]!];
+}
+
+/** Returns the keys of a training job's `data` that choose what these terms predict. */
+export function buildTargetKeys({
+	label,
+	event,
+	horizons,
+}: Pick<TrainingTerms, "label" | "event" | "horizons">) {
+	return event === undefined ? { label } : { time: label, event, ...(horizons && { horizons }) };
+}
+
+/** Returns a new query without the ranges, unless it has the edition from which every member reads them. */
+export function dropUnreadRanges<
+	Spec extends WithEdition & { readonly followedBy?: TrainingTerms | undefined },
+>(spec: Spec): Spec {
+	if (spec.edition !== undefined || spec.followedBy === undefined) return spec;
+	const { ranges: _, ...followedBy } = spec.followedBy;
+	return { ...spec, followedBy };
 }
 
 /** Returns the columns of an open schema that are measured, with their grids. */

@@ -31,7 +31,13 @@ import { slackDelta } from "../../privacy/noiseShares.ts";
 import { slackEpsilon } from "../../privacy/slack.ts";
 import { requireAnswerable } from "./answerable.ts";
 import { withCaveats } from "./caveats.ts";
-import { followingItems, isMeasuring, measuringContradiction, wholePrivacyOf } from "./followedBy.ts";
+import {
+	dropUnreadRanges,
+	followingItems,
+	isMeasuring,
+	measuringContradiction,
+	wholePrivacyOf,
+} from "./followedBy.ts";
 import { namedColumns } from "./namedColumns.ts";
 import { queryPasses } from "./passes.ts";
 import { planQuery, type QueryPlan, withPlannedCap } from "./plan.ts";
@@ -65,7 +71,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 	validated: (spec, where) => unlessContradicted(spec, queryContradiction(spec.query), where),
 	// Only a measurement has an edition, so that its acceptances state their budget limits in fields.
 	proposed: (spec, allSupport) =>
-		stampEdition(spec, (capability) => isMeasuring(spec) && allSupport(capability)),
+		dropUnreadRanges(stampEdition(spec, (capability) => isMeasuring(spec) && allSupport(capability))),
 	resolved: (spec, own) => {
 		const resolved = described(spec, own, "statistics");
 		requireAnswerable(resolved.query, resolved.data.description);
@@ -74,8 +80,9 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 			: resolved;
 	},
 	hash: queryJobHash,
-	capabilities: ({ query, aggregation }) =>
+	capabilities: ({ query, aggregation, followedBy }) =>
 		capabilitiesWhere({
+			"edition-5": (followedBy?.event ?? followedBy?.ranges) !== undefined,
 			"wide-sums": needsWideSums(aggregation, query.maximumRecordsPerSite),
 			"measured-columns": query.kind === "columns",
 		}),
