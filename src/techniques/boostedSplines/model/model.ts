@@ -1,0 +1,170 @@
+/**
+ * A boosted-splines model: an intercept, a piecewise-linear curve for each number, a table for each category, and trees.
+ * Their sum is a record's scores. Its input is a record's codes (src/data/features/featureEncoder.ts).
+ */
+import { bucketOfNumber } from "../../../data/features/buckets.ts";
+import { type CycleName, placeInCycle } from "../../../data/features/timestamps.ts";
+import type { Task } from "../../../learning/model.ts";
+import {
+	applyLink,
+	binOf,
+	type ColumnBins,
+	edgesUpTo,
+	leafOf,
+	type Tree,
+} from "../../trees/model/treeModel.ts";
+
+/** What a part of the model reads from one column. See {@link readSource}. */
+export interface Source {
+	/** The column's index in the schema. */
+	readonly column: number;
+	readonly reads: "value" | "category" | "bucket" | CycleName;
+}
+
+/** A function of a column's value that is linear between its knots, and flat beyond the outer ones. */
+export interface Curve {
+	readonly column: number;
+	/** At least two strictly ascending float32 codes. */
+	readonly knots: readonly number[];
+	/** [knots, outputs], row-major. */
+	readonly scores: readonly number[];
+	/** The scores of a missing value, one for each output. */
+	readonly missing: readonly number[];
+	/** The share of the records near each knot, and last that of the missing values. A share of few records is 0. */
+	readonly shares: readonly number[];
+	/** The codes between which nearly all values lie. The outer knots may lie beyond them. */
+	readonly range: readonly [number, number];
+}
+
+/** A score for each frequent category, bucket of a number, or place in a cycle. */
+export interface Table extends Source {
+	/** Strictly ascending integers that {@link readSource} returns. */
+	readonly keys: readonly number[];
+	/** [keys, outputs], row-major. */
+	readonly scores: readonly number[];
+	/** The scores of any other key and of a missing value, one for each output. */
+	readonly other: readonly number[];
+	/** The share of the records with each key, and last that of all others. A share of few records is 0. */
+	readonly shares: readonly number[];
+}
+
+/** A variable that trees split on. */
+export interface TreeInput extends Source {
+	/**
+	 * If present, the input is `codes[i]` for the key `keys[i]`, and is missing for any other key. The keys are strictly
+	 * ascending. An input with categorical bins always has a lookup.
+	 */
+	readonly lookup?: { readonly keys: readonly number[]; readonly codes: readonly number[] } | undefined;
+}
+
+/** Scores are the log-odds of the second class, the logits of all classes, a log hazard ratio, or a prediction. */
+export interface BoostedSplinesModel {
+	readonly task: Task | "survival";
+	/** The number of columns in the schema. */
+	readonly columns: number;
+	/** One for each output. */
+	readonly intercept: readonly number[];
+	readonly curves: readonly Curve[];
+	readonly tables: readonly Table[];
+	readonly inputs: readonly TreeInput[];
+	/** The bins of each input, at most 64 with the one for missing values. */
+	readonly bins: readonly ColumnBins[];
+	/** The `column` of a split is an index into `inputs` and `bins`. Leaf values are float32. */
+	readonly trees: readonly Tree[];
+	/** Present if a regression predicts exp(min(score, maxScore)). Otherwise its score is in the label's unit. */
+	readonly logLink?: { readonly maxScore: number } | undefined;
+	/** Present for survival. */
+	readonly baseline?: { readonly times: readonly number[]; readonly cumulative: readonly number[] } | undefined;
+}
+
+/**
+ * Returns a code as float32, a category's code (-1 if it is missing, and below that for an unlisted value's bucket), a
+ * whole number's bucket, or a timestamp's place in a cycle. Except for a category, NaN means that there is none.
+ */
+export function readSource(reads: Source["reads"], code: number): number {
+	if (reads === "value") return Math.fround(code);
+	if (reads === "category") return Number.isNaN(code) ? -1 : code;
+	if (reads === "bucket") return bucketOfNumber(code) ?? Number.NaN;
+	return Number.isFinite(code) ? placeInCycle(reads, code) : Number.NaN;
+}
+
+/** Returns the index of a key among ascending keys, or their number if it is not among them. */
+export function findKey(keys: readonly number[], key: number): number {
+	const index = edgesUpTo(keys, key) - 1;
+	return index >= 0 && keys[index] === key ? index : keys.length;
+}
+
+/** Returns a value's position among the knots, from 0 to the last index. Its fraction is the weight of the next knot. */
+export function locateOnKnots(knots: readonly number[], value: number): number {
+	const next = edgesUpTo(knots, value);
+	if (next === 0) return 0;
+	if (next === knots.length) return next - 1;
+	return next - 1 + (value - knots[next - 1]!) / (knots[next]! - knots[next - 1]!);
+}
+
+/** Returns the value of a trees' input, which is NaN if it is missing. */
+export function readInput({ reads, lookup }: TreeInput, code: number): number {
+	const key = readSource(reads, code);
+	return lookup === undefined ? key : (lookup.codes[findKey(lookup.keys, key)] ?? Number.NaN);
+}
+
+/** Adds a curve's scores for one code of its column. */
+export function addCurve({ knots, scores, missing }: Curve, code: number, into: Float64Array): void {
+	const outputs = into.length;
+	if (Number.isNaN(code)) {
+		for (let k = 0; k < outputs; k++) into[k]! += missing[k]!;
+		return;
+	}
+	const position = locateOnKnots(knots, Math.fround(code));
+	const knot = Math.min(Math.floor(position), knots.length - 2);
+	const weight = position - knot;
+	for (let k = 0; k < outputs; k++)
+		into[k]! += (1 - weight) * scores[knot * outputs + k]! + weight * scores[(knot + 1) * outputs + k]!;
+}
+
+/** Adds a table's scores for one code of its column. */
+export function addTable({ reads, keys, scores, other }: Table, code: number, into: Float64Array): void {
+	const index = findKey(keys, readSource(reads, code));
+	for (let k = 0; k < into.length; k++)
+		into[k]! += index === keys.length ? other[k]! : scores[index * into.length + k]!;
+}
+
+/**
+ * @param codes [rows, columns]
+ * @returns [rows, outputs], before the link
+ */
+export function computeScores(model: BoostedSplinesModel, codes: ArrayLike<number>): Float64Array {
+	const outputs = model.intercept.length;
+	const rows = codes.length / model.columns;
+	const scores = new Float64Array(rows * outputs);
+	const own = new Float64Array(outputs);
+	const bins = new Uint16Array(model.inputs.length);
+	for (let row = 0, first = 0; row < rows; row++, first += model.columns) {
+		own.set(model.intercept);
+		for (const curve of model.curves) addCurve(curve, codes[first + curve.column]!, own);
+		for (const table of model.tables) addTable(table, codes[first + table.column]!, own);
+		for (const [i, input] of model.inputs.entries())
+			bins[i] = binOf(model.bins[i]!, readInput(input, codes[first + input.column]!));
+		for (const tree of model.trees) {
+			const { values } = leafOf(tree, bins, 0);
+			for (let k = 0; k < outputs; k++) own[k]! += values[k]!;
+		}
+		scores.set(own, row * outputs);
+	}
+	return scores;
+}
+
+/**
+ * @param codes [rows, columns]
+ * @returns [rows, outputs]: the probability of the second class, of each class, or the value in the label's unit. A
+ *   survival model returns its score, which `predictRisks` turns into risks.
+ */
+export function predict(model: BoostedSplinesModel, codes: ArrayLike<number>): Float64Array {
+	const { task, logLink, intercept } = model;
+	const scores = computeScores(model, codes);
+	if (logLink !== undefined) return scores.map((score) => Math.exp(Math.min(score, logLink.maxScore)));
+	if (task === "survival" || task === "regression") return scores;
+	for (let at = 0; at < scores.length; at += intercept.length)
+		applyLink(task, scores.subarray(at, at + intercept.length));
+	return scores;
+}
