@@ -28,7 +28,7 @@ export function columnMeanings(
 			holds: holdsText(column),
 		})),
 	];
-	if (label.kind !== "none") {
+	if (label.kind === "class" || label.kind === "number") {
 		const holds = label.kind === "class" ? valuesText(label.classes) : "a number";
 		known.push({ name: label.column, description: label.description, holds });
 	}

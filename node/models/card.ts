@@ -107,7 +107,7 @@ function ofTrainer(card: ModelCardFacts, { label }: DatasetSchema): ModelCardFac
 		data: { ...card.data, features, label: text },
 	});
 	if (label.kind === "none") return stated("unknown", "none in the schema");
-	if (label.kind === "number") return stated("regression", `${label.column}, a number`);
+	if (label.kind !== "class") return stated("regression", `${label.column}, a number`);
 	const task = label.classes.length === 2 ? "binary" : "multiclass";
 	return stated(task, `${label.column}, one of ${listed(label.classes)}`);
 }
@@ -276,6 +276,8 @@ function listed(values: readonly string[]): string {
 /** Describes the label and the outputs, in the order of the exported files. */
 function labelLine({ label }: DatasetSchema, model: Pick<Model, "task">): string {
 	if (label.kind === "none") return "none";
+	if (label.kind === "survival")
+		return `the time until ${label.event}, in the unit of ${label.column} and censored at ${label.bounds[1]}`;
 	const outputs = outputNames(model, { label });
 	if (label.kind === "class") {
 		const given = outputs.length === 1 ? `one output: ${outputs[0]}` : `outputs: ${outputs.join(", ")}`;

@@ -44,6 +44,8 @@ export interface JobModel {
 	readonly formats: readonly ModelFormat[];
 	/** Whether all participants end with the same state. */
 	readonly isCommon: boolean;
+	/** Whether it is a survival model. Only then do {@link artifacts} and {@link predict} get horizons. */
+	readonly hasHorizons?: boolean;
 	/** Returns the model's identity. @param hash if it is known, which saves reading and hashing a large model */
 	identity(hash?: Uint8Array): Promise<ModelIdentity>;
 	/** Renders the model card as Markdown. */
@@ -54,23 +56,28 @@ export interface JobModel {
 	personalEvaluation(): Promise<Partial<PersonalEvaluation> | undefined>;
 	/**
 	 * Exports the model, with the main file first.
-	 * @throws AlthingError `model.wrong_format`, `learning.not_finite`
+	 * @throws AlthingError `model.wrong_format`, `learning.not_finite`, `model.bad_horizon`
 	 */
 	artifacts(
 		format: ModelFormat,
 		facts: ModelCardFacts,
 		personal: boolean,
 		showsOwnMetrics: boolean,
+		horizons?: readonly number[],
 	): Promise<ModelArtifact[]>;
 	/**
-	 * Returns the hex SHA-256 of the files of all formats, which the federation signs. Undefined if the job has
+	 * Returns the hex SHA-256 of the files of all formats, at the default horizons, which the federation signs. Undefined if the job has
 	 * several models.
 	 */
 	fileHashes(): Promise<Record<string, string> | undefined>;
 	/** Returns the model in a form that can be sent to a worker thread. */
 	portable(personal: boolean): Promise<PortableModel>;
-	/** @throws AlthingError `model.bad_input`, `model.not_finite` */
-	predict(rows: readonly PredictedRow[], personal: boolean): Promise<Predictions>;
+	/** @throws AlthingError `model.bad_input`, `model.not_finite`, `model.bad_horizon` */
+	predict(
+		rows: readonly PredictedRow[],
+		personal: boolean,
+		horizons?: readonly number[],
+	): Promise<Predictions>;
 }
 
 export function noPersonalModel(jobId: string, why: string): AlthingError {

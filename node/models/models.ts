@@ -21,7 +21,6 @@ import type {
 	ModelFormat,
 	ModelService,
 	ModelSummary,
-	PredictedRow,
 	Predictions,
 } from "../api/jobs/models.ts";
 import type { ReleasedModel } from "../threshold/requests/released/statements.ts";
@@ -30,6 +29,7 @@ import { type CostOptions, ModelCosts } from "./cost/modelCosts.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";
 import { findFamily } from "./families.ts";
 import type { FamilyOptions } from "./family.ts";
+import { requireHorizons, splitHorizons } from "./horizons.ts";
 import { GapCounter, gapsWarning } from "./inputGaps.ts";
 import { noPersonalModel } from "./jobModel.ts";
 import { type KeptModel, KeptModels } from "./keptModels.ts";
@@ -200,7 +200,7 @@ export class Models implements ModelService {
 	/**
 	 * Returns a model's exported files.
 	 * @param params.model a model id, job id or unambiguous job id prefix; append `-personal` for the personal
-	 *   model
+	 *   model, or use `appendHorizons`
 	 * @throws AlthingError `model.not_found`, `model.no_personal`, `model.clustered`, `model.wrong_format`,
 	 *   `model.removed`, `job.not_disclosed`
 	 */
@@ -208,11 +208,12 @@ export class Models implements ModelService {
 		params: { model: string; format: ModelFormat },
 		asker = LEAST,
 	): Promise<readonly ModelFile[]> {
-		const { model, format } = params;
+		const { format } = params;
+		const { model, horizons } = splitHorizons(params.model);
 		const asked = model.endsWith(PERSONAL);
 		const { role } = asker.caller;
 		// A personal model is cached only for the role that it was disclosed to.
-		const variant = asked ? `${format}/${role}` : format;
+		const variant = asked ? `${format}/${role}` : `${format}/${horizons ?? ""}`;
 		if (this.#latest?.key === `${model}/${variant}`) {
 			const { jobId, artifacts } = this.#latest;
 			await this.#recorded.refuseRemoved(jobId);
@@ -224,11 +225,16 @@ export class Models implements ModelService {
 		const key = `${id}/${variant}`;
 		// After the job ends, a personal model can change while the global one does not.
 		if (!asked && this.#latest?.key === key) return this.#latest.artifacts;
+		requireHorizons(loaded.model, horizons);
 		const source = asked ? personalSource(loaded, asker) : loaded.model;
 		const showsOwnMetrics = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
 		const cost = await this.costs.compute(loaded);
-		const facts = { ...cardFacts(loaded, cost, await this.#job?.(loaded.record.jobId)), ...signed };
-		const files = await source.artifacts(format, facts, asked, showsOwnMetrics);
+		// The federation signed the files with the default horizons.
+		const facts = {
+			...cardFacts(loaded, cost, await this.#job?.(loaded.record.jobId)),
+			...(horizons === undefined && signed),
+		};
+		const files = await source.artifacts(format, facts, asked, showsOwnMetrics, horizons);
 		if (format === "onnx" && this.#encodersFolder !== undefined)
 			files.push(...(await encoderArtifacts(loaded.spec.data.description, this.#encodersFolder)));
 		const artifacts = files.map((file) => ({ ...file, model: id, job: loaded.record.jobId }));
@@ -238,12 +244,13 @@ export class Models implements ModelService {
 
 	/** @param params.personal whether to use the personal model; errors are as for {@link artifacts} */
 	async predict(
-		{ job, rows, personal = false }: { job: string; rows: PredictedRow[]; personal?: boolean | undefined },
+		{ job, rows, personal = false, horizons }: Parameters<ModelService["predict"]>[0],
 		asker = LEAST,
 	): Promise<Predictions> {
 		const loaded = await this.#kept.find(job);
 		const source = personal ? personalSource(loaded, asker) : loaded.model;
-		const predictions = await source.predict(rows, personal);
+		requireHorizons(source, horizons);
+		const predictions = await source.predict(rows, personal, horizons);
 		const outside = outsideCohort(rows, loaded.spec.data.description);
 		const { gaps } = new GapCounter(loaded.spec.data.description).add(rows);
 		const warning = personal ? undefined : incompleteModelWarning(loaded.spec);

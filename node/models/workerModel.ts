@@ -5,6 +5,7 @@
 
 import type { Figure } from "../../src/charts/figure.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
+import type { SurvivalForm } from "../../src/learning/survival/survivalForm.ts";
 import type { EncodedModel, PortableModel } from "../../src/techniques/evaluation/predictor.ts";
 import { fittingFormat } from "../api/jobs/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../api/jobs/models.ts";
@@ -16,12 +17,18 @@ import {
 	type ModelSpec,
 	noPersonalModel,
 } from "./jobModel.ts";
+import { buildRiskPredictions } from "./riskPredictions.ts";
 import { codesOf, namedPredictions } from "./rows.ts";
 
 type ModelRequest =
 	| { readonly kind: "card"; readonly facts: ModelCardFacts }
 	/** The format is one of the family's. */
-	| { readonly kind: "artifacts"; readonly format: ModelFormat; readonly facts: ModelCardFacts }
+	| {
+			readonly kind: "artifacts";
+			readonly format: ModelFormat;
+			readonly facts: ModelCardFacts;
+			readonly horizons?: readonly number[] | undefined;
+	  }
 	| { readonly kind: "fileHashes" }
 	| { readonly kind: "figures" }
 	/** [rows, columns] */
@@ -32,7 +39,8 @@ interface ModelAnswers {
 	readonly artifacts: ModelArtifact[];
 	readonly fileHashes: Record<string, string>;
 	readonly figures: Figure[];
-	readonly predict: Float64Array;
+	/** The outputs, or the scores of a survival model. */
+	readonly predict: Float64Array | { readonly scores: Float64Array; readonly form: SurvivalForm };
 }
 
 export type ModelAnswer = ModelAnswers[keyof ModelAnswers];
@@ -65,12 +73,14 @@ interface EncodedFamily {
 export class WorkerModel implements JobModel {
 	readonly formats: readonly ModelFormat[];
 	readonly isCommon = true;
+	readonly hasHorizons: boolean;
 	readonly #family: EncodedFamily;
 	readonly #source: ModelSource<ModelSpec>;
 	readonly #options: WorkerModelOptions;
 
 	constructor(family: EncodedFamily, source: ModelSource<ModelSpec>, options: WorkerModelOptions) {
 		this.formats = family.formats;
+		this.hasHorizons = source.spec.data.description.label.kind === "survival";
 		this.#family = family;
 		this.#source = source;
 		this.#options = options;
@@ -92,9 +102,20 @@ export class WorkerModel implements JobModel {
 		return undefined;
 	}
 
-	async artifacts(format: ModelFormat, facts: ModelCardFacts, personal: boolean): Promise<ModelArtifact[]> {
+	async artifacts(
+		format: ModelFormat,
+		facts: ModelCardFacts,
+		personal: boolean,
+		_showsOwnMetrics?: boolean,
+		horizons?: readonly number[],
+	): Promise<ModelArtifact[]> {
 		if (personal) throw this.#noPersonal();
-		return await this.#ask({ kind: "artifacts", format: fittingFormat(format, this.formats), facts });
+		return await this.#ask({
+			kind: "artifacts",
+			format: fittingFormat(format, this.formats),
+			facts,
+			horizons,
+		});
 	}
 
 	fileHashes(): Promise<Record<string, string>> {
@@ -107,10 +128,15 @@ export class WorkerModel implements JobModel {
 		return { family, spec: this.#source.spec, state: await this.#source.state() } as EncodedModel;
 	}
 
-	async predict(rows: readonly PredictedRow[], personal: boolean): Promise<Predictions> {
+	async predict(
+		rows: readonly PredictedRow[],
+		personal: boolean,
+		horizons?: readonly number[],
+	): Promise<Predictions> {
 		if (personal) throw this.#noPersonal();
 		const { description } = this.#source.spec.data;
 		const outputs = await this.#ask({ kind: "predict", codes: codesOf(rows, description) });
+		if ("form" in outputs) return buildRiskPredictions(outputs.form, outputs.scores, horizons);
 		return namedPredictions(outputs, rows.length, description);
 	}
 

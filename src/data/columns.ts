@@ -20,7 +20,7 @@ export interface ColumnChunk {
 	readonly file?: number;
 	/** One array per feature column, holding the codes that features/featureEncoder.ts accepts. */
 	readonly columns: readonly Float64Array[];
-	/** Numeric labels or class indices, with -1 for an unlisted class and NaN for a missing label. */
+	/** Numeric labels, signed times (survivalLabel.ts) or class indices, with -1 for an unlisted class and NaN for a missing label. */
 	readonly labels: Float64Array;
 	/**
 	 * On request, the raw codes of all columns in the order of their names, for overlap sketches and the legacy `raw`
@@ -218,7 +218,7 @@ export class RecordShaper {
 	 * Writes the scaled features of one record of a chunk.
 	 * @param record its number in the pass, from 0: named in errors
 	 * @param into room for `width` numbers
-	 * @returns its label: a class index, or scaled like features
+	 * @returns its label: a class index, a number scaled like features, or a signed time (survivalLabel.ts)
 	 * @throws AlthingError `data.not_numeric`, `data.missing_label`, `data.unknown_label`
 	 */
 	shape(chunk: ColumnChunk, row: number, record: number, into: Float32Array): number {
@@ -230,6 +230,7 @@ export class RecordShaper {
 				throw this.#notNumeric(record, this.#source.columns[i]!);
 		}
 		const label = this.#float32Codes ? Math.fround(chunk.labels[row]!) : chunk.labels[row]!;
+		if (kind.kind === "survival") return Math.fround(label);
 		if (kind.kind === "number") {
 			if (!Number.isFinite(label)) throw this.#notNumeric(record, kind.column);
 			return Math.fround(scaledLabel(label, kind.bounds, features.scale));

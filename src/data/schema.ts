@@ -23,6 +23,7 @@ import { identifyingKey, unfitBins } from "./features/identifyingColumns.ts";
 import { keyColumnsOf } from "./features/keyColumns.ts";
 import { requireFeatureCount } from "./features/sourceColumns.ts";
 import { normalizedText, normalText, publicText } from "./features/text.ts";
+import { survivalLabelSchema } from "./survivalLabel.ts";
 
 /** The label that a model predicts. */
 export const labelSchema = z.discriminatedUnion("kind", [
@@ -51,6 +52,7 @@ export const labelSchema = z.discriminatedUnion("kind", [
 		decimal: decimalSchema.optional(),
 		missingValues: missingValuesSchema.optional(),
 	}),
+	survivalLabelSchema,
 	z.strictObject({
 		kind: z
 			.literal("none")
@@ -109,7 +111,17 @@ export const registeredSchemaShape = z
 		features: featuresSchema.describe("The columns that models use as inputs."),
 	})
 	.superRefine(
-		({ label, key, person, clusters = [], ignore = [], identifying = {}, features }, { addIssue }) => {
+		(
+			{ label, key, person, clusters = [], ignore = [], identifying = {}, features, ...others },
+			{ addIssue },
+		) => {
+			if (label.kind === "survival" && !("derivation" in others && others.derivation !== undefined))
+				addIssue({
+					code: "custom",
+					path: ["label", "kind"],
+					message:
+						"cannot be survival. List the time and the event as features, and name them in a job with data.time and data.event",
+				});
 			if (label.kind === "class" && label.otherwise !== undefined && !label.classes.includes(label.otherwise))
 				addIssue({ code: "custom", path: ["label", "otherwise"], message: "must be one of the classes" });
 			// Refinements also run after other checks fail, so `columns` may not have been transformed yet.
@@ -170,7 +182,7 @@ export const datasetSchemaShape = registeredSchemaShape.safeExtend({
 	derivation: derivationSchema
 		.optional()
 		.describe(
-			"Filled in by the node from data.where, data.derive, data.label and data.features. A registered schema cannot have it.",
+			"Filled in by the node from data.where, data.derive, data.label, data.time, data.event and data.features. A registered schema cannot have it.",
 		),
 });
 
@@ -222,7 +234,7 @@ export function unknownLabel(row: number, description: string, classes: readonly
 
 /**
  * Encodes records using only the public schema. Class labels become indices into the public list, and numeric
- * labels are scaled like features.
+ * labels are scaled like features. A survival label stays as it is.
  * @param dataset unscaled codes (features/featureEncoder.ts)
  * @throws AlthingError `data.wrong_feature_count`, `data.not_numeric` for a missing value without a
  *   replacement, `data.unknown_label` for an unlisted class, `job.model_mismatch` for text or images without `embeddings`
@@ -269,6 +281,7 @@ function labelReader(
 	{ name, label, features }: DatasetSchema,
 ): { readonly labelOf: (code: number, row: number) => number; readonly labelNames: readonly string[] } {
 	if (label.kind === "none") return { labelOf: (code) => code, labelNames };
+	if (label.kind === "survival") return { labelOf: (code) => code, labelNames: [] };
 	if (label.kind === "number")
 		return { labelOf: (code) => scaledLabel(code, label.bounds, features.scale), labelNames: [] };
 	const classOf = labelNames.map(categoryIndex(label.classes));

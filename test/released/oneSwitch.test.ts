@@ -47,6 +47,10 @@ function listKeys(schema: unknown, path = ""): string[] {
 	];
 }
 
+/** The keys of a survival model, those of the label that they become in a schema, and those of a proposed training. */
+const FEATURE_KEY =
+	/^data\.(time|event|horizons)$|\.label\.(event|horizons)$|^followedBy\.(event|horizons|ranges)/;
+
 describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {
 	it("one capability, and no protocol version", () => {
 		expect(lackedBy(previous, SPOKEN.capabilities)).toEqual(["edition-5"]);
@@ -61,7 +65,7 @@ describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {
 		expect(REVISIONS).toEqual([...schemas["study job"].properties.revision.enum, 5]);
 	});
 
-	it("no job key but the edition", () => {
+	it("no job key but the edition and those of new features", () => {
 		const { files } = surface();
 		const added = JOB_KINDS.flatMap((kind) => {
 			const before = new Set(listKeys(schemas[kind]));
@@ -69,7 +73,11 @@ describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {
 		});
 		const advice =
 			"A fix applies to every job of the new edition or revision. List here only the key of a new feature";
-		expect([...new Set(added)], advice).toEqual(["edition"]);
+		expect([...new Set(added)], advice).toEqual(expect.arrayContaining(["edition"]));
+		expect(
+			added.filter((key) => key !== "edition" && !FEATURE_KEY.test(key)),
+			advice,
+		).toEqual([]);
 	});
 });
 

@@ -138,10 +138,12 @@ const cell = z.union([z.number(), z.string(), z.boolean(), z.null()]);
 export const predictedRow = z.union([z.array(cell).min(1), z.record(z.string(), cell)]);
 
 export const predictions = z.object({
-	/** The name of each output: a class, or the label for regression. */
+	/** The name of each output: a class, the label for regression, or a risk such as `risk of died by days=365`. */
 	names: z.array(z.string()).optional(),
-	/** One row of outputs (class probabilities, or the regression value) for each input row. */
+	/** One row of outputs (class probabilities, the regression value, or risks) for each input row. */
 	outputs: z.array(z.array(z.number())),
+	/** For a survival model, the time by which each output gives the risk of the event. */
+	horizons: z.array(z.number()).optional(),
 	/** For classifiers, the predicted class of each row. */
 	classes: z.array(z.union([z.string(), z.number()])).optional(),
 	/**
@@ -158,7 +160,7 @@ export const predictions = z.object({
 		.optional(),
 	/** Present with `inputGaps`, which it puts in words. */
 	inputWarning: z.string().optional(),
-	/** Present if the model lacks the layers that each organization trained for itself. */
+	/** Present if the model lacks the layers that each organization trained for itself, or one of its training's horizons. */
 	warning: z.string().optional(),
 });
 
@@ -202,7 +204,7 @@ export interface ModelService {
 	progress(params: { job: string }): Promise<Pick<ModelDetail, "job" | "unfinishedWarning">>;
 	/**
 	 * Returns all files of a format, main file first (for tfjs: model.json, then weights.bin). `model` is a
-	 * model ID, optionally followed by `-personal`.
+	 * model ID, optionally followed by `-personal`, or by horizons as in `-at-365_1825`.
 	 */
 	artifacts(
 		params: { model: string; format: ModelFormat },
@@ -213,7 +215,12 @@ export interface ModelService {
 	 * `model.no_personal`, `model.clustered` or `job.not_disclosed` as `artifacts` does.
 	 */
 	predict(
-		params: { job: string; rows: PredictedRow[]; personal?: boolean | undefined },
+		params: {
+			job: string;
+			rows: PredictedRow[];
+			personal?: boolean | undefined;
+			horizons?: number[] | undefined;
+		},
 		context: CallContext,
 	): Promise<Predictions>;
 }

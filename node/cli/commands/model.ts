@@ -19,7 +19,7 @@ import { bytesText, figure, printable, shortId, table, timeText } from "../commo
 import type { WrittenFile } from "../models/modelExport.ts";
 import { warnAboutModel } from "../models/modelWarnings.ts";
 import { registerEvaluate } from "./evaluate.ts";
-import { registerPredict } from "./predict.ts";
+import { createHorizonsOption, registerPredict } from "./predict.ts";
 
 export function registerModel(program: Command, bind: Bind): void {
 	const model = program.command("model").description("inspect, evaluate and export trained models");
@@ -92,16 +92,24 @@ export function registerModel(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ format?: ModelFormat; output: string; force?: boolean; personal?: boolean; round?: Round }>(
+	bind<{
+		format?: ModelFormat;
+		output: string;
+		force?: boolean;
+		personal?: boolean;
+		round?: Round;
+		horizons?: number[];
+	}>(
 		model
 			.command("export <job>")
 			.description("export a job's latest model, or a checkpoint")
 			.addOption(roundOption())
 			.addOption(formatOption("file format"))
+			.addOption(createHorizonsOption())
 			.option("--output <directory>", "output directory", ".")
 			.option("--personal", "use this organization's personalized model instead of the global model")
 			.option("--force", "overwrite existing files"),
-		async ({ client, out }, [named = ""], { format: given, output, force, personal, round }) => {
+		async ({ client, out }, [named = ""], { format: given, output, force, personal, round, horizons }) => {
 			const { defaultFormatOf, exportModel } = await import("../models/modelExport.ts");
 			const { exportWarnings } = await import("../models/exportWarnings.ts");
 			const node = await client();
@@ -113,8 +121,10 @@ export function registerModel(program: Command, bind: Bind): void {
 				directory: output,
 				replace: force === true,
 				personal: personal === true,
+				...(horizons && { horizons }),
 			});
-			const warnings = await exportWarnings(node, job, format, personal === true ? [] : written);
+			const isDefault = personal !== true && horizons === undefined;
+			const warnings = await exportWarnings(node, job, format, isDefault ? written : []);
 			for (const warning of warnings) out.note(`warning: ${warning}`);
 			out.result({ files: written, ...(warnings.length === 0 ? {} : { warnings }) }, filesText);
 		},

@@ -16,6 +16,14 @@ export function parsePositive(text: string): number {
 	return value;
 }
 
+/** Parses the times of `--horizons`, and sorts them. */
+export function parseHorizons(text: string): number[] {
+	const times = text.split(",").map(Number);
+	if (!times.every((time) => Number.isFinite(time) && time > 0))
+		throw new InvalidArgumentError("It must be positive numbers with commas between them, such as 365,1825.");
+	return [...new Set(times)].sort((a, b) => a - b);
+}
+
 /** Parses a number that is 0 or more. */
 export function parseNonNegative(text: string): number {
 	if (text.trim() !== "" && Number.isFinite(Number(text)) && Number(text) >= 0) return Number(text);

@@ -25,10 +25,17 @@ export async function defaultFormatOf(client: RpcClient, job: string): Promise<M
  */
 export async function exportModel(
 	client: RpcClient,
-	request: { job: string; format: ModelFormat; directory: string; replace: boolean; personal: boolean },
+	request: {
+		job: string;
+		format: ModelFormat;
+		directory: string;
+		replace: boolean;
+		personal: boolean;
+		horizons?: number[];
+	},
 ): Promise<WrittenFile[]> {
-	const { job, format, directory, replace, personal } = request;
-	const { files } = await client.call("model.export", { job, format, personal });
+	const { directory, replace, ...params } = request;
+	const { files } = await client.call("model.export", params);
 	const targets = files.map((file) => ({ ...file, target: join(directory, safeName(file.name)) }));
 	const paths = targets.map(({ target }) => target);
 	for (const path of paths) refuseExisting(path, replace);

@@ -16,6 +16,7 @@ import { cellOf, cellWriter } from "../../models/cells.ts";
 import { gapsWarning } from "../../models/inputGaps.ts";
 import { codesOf, inputCodesOf } from "../../models/rows.ts";
 import type { RpcClient } from "../../rpc/client.ts";
+import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { jsonText, type Output } from "../common/output.ts";
 import { figure, printable } from "../common/text.ts";
 import type { InputFlags } from "../data/formatOptions.ts";
@@ -45,6 +46,9 @@ interface Request {
 	readonly options: FileOptions;
 }
 
+/** The parameters of `model.predict` that say which predictions are wanted. */
+type ModelChoice = Omit<ParamsOf<"model.predict">, "job" | "rows">;
+
 interface OpenedRows extends CheckedRows {
 	readonly modelId: string;
 	/** The name of each row, if the rows are image files. */
@@ -53,7 +57,7 @@ interface OpenedRows extends CheckedRows {
 }
 
 /** @throws AlthingError the errors of `withRows` and of the RPC method `model.predict` */
-export function printPredictions(request: Request, personal: boolean): Promise<void> {
+export function printPredictions(request: Request, choice: ModelChoice): Promise<void> {
 	const { node, out, job } = request;
 	return withModelRows(request, async (opened) => {
 		const hasEmbeddings = embeddedColumnsOf(opened.schema.features).length > 0;
@@ -65,7 +69,7 @@ export function printPredictions(request: Request, personal: boolean): Promise<v
 		async function* answers(): AsyncIterable<Predictions> {
 			let isFirst = true;
 			for await (const rows of inCalls(sent, perCall, hasEmbeddings)) {
-				const answer = await node.call("model.predict", { job: model, rows, personal });
+				const answer = await node.call("model.predict", { job: model, rows, ...choice });
 				if (isFirst && answer.warning !== undefined) out.note(`warning: ${answer.warning}`);
 				isFirst = false;
 				yield answer;
@@ -178,8 +182,11 @@ async function printJson(
 		classNumbers.get(name) ?? classNumbers.set(name, classNumbers.size).get(name)!;
 	const waiting: Uint32Array[] = [];
 	let isFirst = true;
-	for await (const { names, outputs, classes } of answers) {
-		const start = `{\n${names === undefined ? "" : `\t"names": ${jsonText(names)},\n`}\t"outputs": [\n`;
+	for await (const { names, horizons, outputs, classes } of answers) {
+		const head = Object.entries({ names, horizons }).map(([key, value]) =>
+			value === undefined ? "" : `\t"${key}": ${jsonText(value)},\n`,
+		);
+		const start = `{\n${head.join("")}\t"outputs": [\n`;
 		await out.write(`${isFirst ? start : ",\n"}${itemLines(outputs)}`);
 		if (classes !== undefined) waiting.push(Uint32Array.from(classes, numberOf));
 		isFirst = false;

@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { horizonsKey } from "../../../src/data/features/derivationKeys.ts";
 import {
 	importedModel,
 	type ModelSummary,
@@ -13,6 +14,7 @@ import {
 	predictedRow,
 	predictions,
 } from "../../api/jobs/models.ts";
+import { appendHorizons } from "../../models/horizons.ts";
 import { defineMethod } from "../registry.ts";
 import { warningsAbout } from "./modelWarnings.ts";
 
@@ -20,6 +22,11 @@ const personal = z
 	.boolean()
 	.optional()
 	.describe("Use this organization's personalized model instead of the global model");
+const horizons = horizonsKey
+	.optional()
+	.describe(
+		"For a survival model: the ascending times, in the unit of its time column, at which to predict the risk of the event",
+	);
 const job = z.string().min(4).max(128);
 const round = z
 	.union([z.int().min(1), z.literal("best")])
@@ -97,7 +104,7 @@ export const modelMethods = [
 		name: "model.export",
 		summary: "List the files of a job's latest model in a given format, with their hashes and download paths",
 		roles: ["data_scientist"],
-		params: z.strictObject({ job, format: modelFormat, personal, round }),
+		params: z.strictObject({ job, format: modelFormat, personal, round, horizons }),
 		result: z.object({
 			model: z.string(),
 			format: modelFormat,
@@ -110,20 +117,22 @@ export const modelMethods = [
 			"model.no_personal",
 			"model.clustered",
 			"model.wrong_format",
+			"model.bad_horizon",
 			"job.not_disclosed",
 		],
-		handler: async (context, { format, personal = false, ...params }) => {
+		handler: async (context, { format, personal = false, horizons, ...params }) => {
 			const job = modelNamed(params);
 			const warnings = await warningsAbout(job, context.services);
 			const shown = await context.services.models.show({ job }, context);
 			const id = personal ? `${shown.id}-personal` : shown.id;
-			const artifacts = await context.services.models.artifacts({ model: id, format }, context);
+			const served = appendHorizons(id, horizons);
+			const artifacts = await context.services.models.artifacts({ model: served, format }, context);
 			const files = artifacts.map(({ name, mediaType, bytes }, index) => ({
 				name,
 				mediaType,
 				sizeBytes: bytes.byteLength,
 				sha256: toHex(sha256(bytes)),
-				path: modelFilePath(id, format, name, index === 0),
+				path: modelFilePath(served, format, name, index === 0),
 			}));
 			return { model: id, format, files, ...warnings };
 		},
@@ -132,12 +141,13 @@ export const modelMethods = [
 		name: "model.predict",
 		summary: "Apply a job's latest model to rows of features",
 		roles: ["data_scientist"],
-		params: z.strictObject({ job, rows: z.array(predictedRow).min(1).max(10_000), personal }),
+		params: z.strictObject({ job, rows: z.array(predictedRow).min(1).max(10_000), personal, horizons }),
 		result: predictions.extend(modelWarnings.shape),
 		errors: [
 			"model.not_found",
 			"model.removed",
 			"model.bad_input",
+			"model.bad_horizon",
 			"model.not_finite",
 			"model.no_personal",
 			"model.clustered",

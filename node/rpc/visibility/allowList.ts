@@ -230,7 +230,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		personal{ id -rounds -records -personal -common -measured }`,
 	"model.export":
 		"model format files{ name mediaType sizeBytes sha256 path } erasureWarning unfinishedWarning",
-	"model.predict": `names outputs classes outsideCohort warning erasureWarning unfinishedWarning
+	"model.predict": `names outputs horizons classes outsideCohort warning erasureWarning unfinishedWarning
 		inputGaps{ column unknown unreadable missing } inputWarning`,
 	"model.proposeEvaluation": JOB,
 

@@ -100,7 +100,8 @@ function isLabelFound(
 ): boolean {
 	if (name === undefined) return true;
 	const label = labelOf(name, declared.get(name), expected.get(name));
-	if (label === undefined || label.kind === "none" || declared.has(name)) return label !== undefined;
+	if (label === undefined || label.kind === "none" || label.kind === "survival" || declared.has(name))
+		return label !== undefined;
 	const tally = columns.get(name)!;
 	if (label.kind === "number") return tally.numbersOutside(label.bounds) <= MAX_CLAMPED * tally.kinds.number;
 

@@ -27,7 +27,7 @@ export function invalidDerivation(key: string, problem: string): AlthingError {
  * columns are never among them.
  */
 export function readableColumns({ features, label }: RegisteredSchema): readonly FeatureColumn[] {
-	if (label.kind === "none") return columnsOf(features);
+	if (label.kind === "none" || label.kind === "survival") return columnsOf(features);
 	const name = normalText(label.column);
 	return [
 		...columnsOf(features),

@@ -6,7 +6,7 @@ import { columnsOf } from "../features/featureColumns.ts";
 import { caseless } from "../features/text.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { compileDerivation, readableColumns, withSources } from "./compile.ts";
-import { labelName } from "./effectiveSchema.ts";
+import { labelName, listLabelColumns } from "./effectiveSchema.ts";
 
 /** Labels are in lowercase. Each client capitalizes them in its own style. */
 export interface DerivationFact {
@@ -18,16 +18,36 @@ export interface DerivationFact {
 export function derivationFacts(schema: DatasetSchema | undefined): DerivationFact[] {
 	if (schema?.derivation === undefined) return [];
 	const { from, where, columns } = schema.derivation;
-	const label = labelName(schema);
-	const usable = schema.label.kind === "class" ? "is null or unlisted" : "is null";
-	const dropped = label === labelName(from) ? "" : `, except those in which the label ${label} ${usable}`;
+	const { dropped, facts } = describeLabel(schema.label, labelName(from));
 	const features = columnsOf(schema.features).map(({ name }) => name);
 	return [
 		{ label: "cohort", value: `${where === undefined ? "all rows" : `rows where ${where}`}${dropped}` },
 		...columns.map((column) => ({ label: `derived ${column.name}`, value: columnText(column) })),
-		...(label === undefined ? [] : [{ label: "label", value: label }]),
+		...facts,
 		{ label: "features", value: features.join(", ") },
 	];
+}
+
+/** Returns a label's facts, and a clause about the rows that it leaves out. */
+function describeLabel(
+	label: DatasetSchema["label"],
+	registeredName: string | undefined,
+): { readonly dropped: string; readonly facts: DerivationFact[] } {
+	if (label.kind === "survival")
+		return {
+			dropped: ", except those with a missing or negative time, or with no valid value for the event",
+			facts: [
+				{ label: "time", value: `${label.column}, censored at ${label.bounds[1]}` },
+				{ label: "event", value: label.event },
+				...(label.horizons ? [{ label: "horizons", value: label.horizons.join(", ") }] : []),
+			],
+		};
+	const name = labelName({ label });
+	const usable = label.kind === "class" ? "is null or unlisted" : "is null";
+	return {
+		dropped: name === registeredName ? "" : `, except those in which the label ${name} ${usable}`,
+		facts: name === undefined ? [] : [{ label: "label", value: name }],
+	};
 }
 
 /** States a derived column with its bounds and its replacement for null. */
@@ -47,12 +67,11 @@ export function sourceColumnsOf(schema: DatasetSchema, names?: readonly string[]
 	if (schema.derivation === undefined) return undefined;
 	const compiled = compileDerivation(schema.derivation);
 	const { from } = schema.derivation;
-	const label = labelName(schema);
 	const features = columnsOf(schema.features).map(({ name }) => name);
 	const wanted = names && new Set(names.map(caseless));
 	const isUsed = (name: string) => wanted?.has(caseless(name)) ?? true;
 	// A label that the job chose also selects rows.
-	const labels = label !== undefined && (isUsed(label) || label !== labelName(from)) ? [label] : [];
+	const labels = listLabelColumns(schema).filter((name) => isUsed(name) || name !== labelName(from));
 	const read = withSources(compiled, [
 		...labels,
 		...features.filter(isUsed),

@@ -5,14 +5,17 @@ import { MAX_DERIVED_MAGNITUDE } from "../features/derivationKeys.ts";
 import { columnsOf } from "../features/featureColumns.ts";
 import { PERSON_WORDS } from "../persons/personIds.ts";
 import type { DatasetSchema, EffectiveSchema } from "../schema.ts";
+import { encodeSurvival } from "../survivalLabel.ts";
 import { type CompiledDerivation, compileDerivation, readableColumns } from "./compile.ts";
-import { labelName } from "./effectiveSchema.ts";
+import { findEvent, labelName } from "./effectiveSchema.ts";
+import { buildEventReader } from "./survivalColumns.ts";
 
 export class ChunkDeriver {
 	readonly #schema: EffectiveSchema;
 	readonly #compiled: CompiledDerivation;
 	/** The names of a registered chunk's columns, followed by that of its label. */
 	readonly #registered: readonly string[];
+	readonly #readLabels: LabelReader;
 	/** The names of the effective feature columns. */
 	readonly columns: readonly string[];
 
@@ -21,6 +24,7 @@ export class ChunkDeriver {
 		this.#schema = schema;
 		this.#compiled = compileDerivation(schema.derivation);
 		this.#registered = readableColumns(schema.derivation.from).map(({ name }) => name);
+		this.#readLabels = buildLabelReader(schema);
 		this.columns = columnsOf(schema.features).map(({ name }) => name);
 	}
 
@@ -35,8 +39,7 @@ export class ChunkDeriver {
 		for (const [name, expression] of derived) values.set(name, evaluate(expression, values, rows));
 		const codesOf = (name: string) =>
 			derived.has(name) ? values.get(name)!.map(saturated) : values.get(name)!;
-		const label = labelName(this.#schema);
-		const labels = label === undefined ? new Float64Array(rows) : codesOf(label);
+		const labels = this.#readLabels(codesOf, rows);
 		const selected = where && evaluate(where, values, rows);
 		const cohort = new Uint32Array(rows);
 		let size = 0;
@@ -66,6 +69,25 @@ export class ChunkDeriver {
 }
 
 type CodeColumns = Pick<ColumnChunk, "rows" | "columns" | "labels">;
+
+type LabelReader = (codesOf: (column: string) => Float64Array, rows: number) => Float64Array;
+
+function buildLabelReader(schema: EffectiveSchema): LabelReader {
+	const { label } = schema;
+	if (label.kind === "none") return (_, rows) => new Float64Array(rows);
+	const name = labelName(schema)!;
+	if (label.kind !== "survival") return (codesOf) => codesOf(name);
+
+	const { column, value } = findEvent(schema);
+	const readEvent = buildEventReader(column, value);
+	return (codesOf) => {
+		const events = codesOf(column.name);
+		return codesOf(name).map((time, row) => {
+			const event = readEvent(events[row]!);
+			return Number.isNaN(event) ? event : encodeSurvival(time, event === 1, label.bounds[1]);
+		});
+	};
+}
 
 /** Keeps a value finite in float32, so that no row can make a model fail. Null stays null. */
 export function saturated(value: number): number {

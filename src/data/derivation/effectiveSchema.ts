@@ -15,6 +15,7 @@ import {
 	withSources,
 } from "./compile.ts";
 import { derivedFeature } from "./derivedFeature.ts";
+import { buildSurvivalLabel, splitEventKey } from "./survivalColumns.ts";
 
 /** Decides the default features. A model must not see the sources of its label, and statistics may use any column. */
 export type ColumnUse = "model" | "statistics";
@@ -40,13 +41,15 @@ export function effectiveSchema(from: RegisteredSchema, keys: DerivationKeys, us
 	const derivation = canonicalDerivation(from, keys);
 	// Compile the stored text, so that a job whose canonical form exceeds a limit is refused before it runs.
 	const compiled = compileDerivation(derivation);
-	const derived = derivation.columns.map((one) => derivedFeature(one, compiled.derived.get(one.name)!.type));
-	const columns = new Map([...readableColumns(from), ...derived].map((column) => [column.name, column]));
-	const label = keys.label === undefined ? from.label : labelOf(from, named(columns, keys.label, "label"));
+	const columns = listAllColumns(derivation, compiled);
+	const label =
+		buildSurvivalLabel(keys, (name) => findColumn(columns, name)) ??
+		(keys.label === undefined ? from.label : labelOf(from, named(columns, keys.label, "label")));
+	const predicted = listLabelColumns({ label, derivation });
 	const features =
 		keys.features === undefined
-			? defaultFeatures(columns, unusedByDefault(from, label, compiled, use))
-			: listedFeatures(columns, keys.features, label);
+			? defaultFeatures(columns, unusedByDefault(from, predicted, compiled, use))
+			: listedFeatures(columns, keys.features, predicted);
 	const { name, key, person } = from;
 	return validSchema({
 		name,
@@ -69,9 +72,17 @@ export function derivationKeysOf({
 	return {
 		...(where === undefined ? {} : { where }),
 		...(columns.length === 0 ? {} : { derive: columns }),
-		...(label.kind === "none" ? {} : { label: normalText(label.column) }),
+		...buildLabelKeys(label),
 		features: columnsOf(features).map(({ name }) => name),
 	};
+}
+
+/** Returns the keys under `data` that choose a label. */
+export function buildLabelKeys(label: DatasetSchema["label"]): DerivationKeys {
+	if (label.kind === "none") return {};
+	if (label.kind !== "survival") return { label: normalText(label.column) };
+	const { column: time, event, horizons } = label;
+	return { time, event, ...(horizons && { horizons }) };
 }
 
 /**
@@ -89,6 +100,31 @@ export function describedColumns(description: DatasetSchema, registered: readonl
 /** The name of a schema's label, as expressions spell it. */
 export function labelName({ label }: Pick<DatasetSchema, "label">): string | undefined {
 	return label.kind === "none" ? undefined : normalText(label.column);
+}
+
+/** Returns the columns that make up a schema's label: none, the label, or the time and then the event. */
+export function listLabelColumns(schema: Pick<DatasetSchema, "label" | "derivation">): string[] {
+	const { label } = schema;
+	if (label.kind === "none") return [];
+	return label.kind === "survival"
+		? [label.column, findEvent(schema).column.name]
+		: [normalText(label.column)];
+}
+
+/** Returns the event column of a schema with a survival label, and the value that marks the event if one was given. */
+export function findEvent({ label, derivation }: Pick<DatasetSchema, "label" | "derivation">): {
+	readonly column: FeatureColumn;
+	readonly value: string | undefined;
+} {
+	if (label.kind !== "survival" || derivation === undefined) throw new RangeError("The schema has no event.");
+	const columns = listAllColumns(derivation, compileDerivation(derivation));
+	const { name, value } = splitEventKey(label.event, (text) => columns.has(text));
+	return { column: named(columns, name, "event"), value };
+}
+
+function listAllColumns({ from, columns }: Derivation, compiled: CompiledDerivation): Columns {
+	const derived = columns.map((one) => derivedFeature(one, compiled.derived.get(one.name)!.type));
+	return new Map([...readableColumns(from), ...derived].map((column) => [column.name, column]));
 }
 
 function requireReadableColumns({ name, features, label }: RegisteredSchema, key: string): void {
@@ -117,11 +153,16 @@ function canonicalDerivation(from: RegisteredSchema, { where, derive = [] }: Der
 }
 
 /** Finds a column. Case is ignored unless it distinguishes two columns. */
-function named(columns: Columns, name: string, key: string): FeatureColumn {
+function findColumn(columns: Columns, name: string): FeatureColumn | undefined {
 	const exact = columns.get(name);
 	if (exact !== undefined) return exact;
 	const [alike, second] = [...columns.values()].filter((column) => caseless(column.name) === caseless(name));
-	if (alike !== undefined && second === undefined) return alike;
+	return second === undefined ? alike : undefined;
+}
+
+function named(columns: Columns, name: string, key: string): FeatureColumn {
+	const column = findColumn(columns, name);
+	if (column !== undefined) return column;
 	throw invalidDerivation(
 		key,
 		`there is no column ${JSON.stringify(name)}. Name a feature or the label of the schema, or a derived column. Keys, the person and ignored columns cannot be used.`,
@@ -157,13 +198,12 @@ function labelOf(from: RegisteredSchema, column: FeatureColumn): DatasetSchema["
 
 function unusedByDefault(
 	from: RegisteredSchema,
-	label: DatasetSchema["label"],
+	predicted: readonly string[],
 	compiled: CompiledDerivation,
 	use: ColumnUse,
 ): ReadonlySet<string | undefined> {
-	const name = labelName({ label });
-	if (use === "statistics" || name === undefined) return new Set([name]);
-	const unused = new Set([labelName(from), ...withSources(compiled, [name])]);
+	if (use === "statistics" || predicted.length === 0) return new Set(predicted);
+	const unused = new Set([labelName(from), ...withSources(compiled, predicted)]);
 	// A column that is computed from the label or its sources gives the label away just as they do.
 	for (const [derived, { columns }] of compiled.derived)
 		if (columns.some((source) => unused.has(source))) unused.add(derived);
@@ -182,13 +222,15 @@ function defaultFeatures(columns: Columns, unused: ReadonlySet<string | undefine
 function listedFeatures(
 	columns: Columns,
 	names: readonly string[],
-	label: DatasetSchema["label"],
+	predicted: readonly string[],
 ): FeatureColumn[] {
 	const features = new Set<FeatureColumn>();
 	for (const column of names.map((name) => named(columns, name, "features"))) {
 		if (features.has(column))
 			throw invalidDerivation("features", `${column.name} is listed twice. List it once.`);
-		if (column.name === labelName({ label }))
+		if (predicted.length > 1 && predicted.includes(column.name))
+			throw invalidDerivation("features", `${column.name} is the time or the event to predict. Remove it.`);
+		if (column.name === predicted[0])
 			throw invalidDerivation(
 				"features",
 				`${column.name} is the label. Remove it, or choose another data.label.`,

@@ -5,7 +5,7 @@ import { type DerivationKeys, derivationKeysIn } from "../features/derivationKey
 import { columnsOf } from "../features/featureColumns.ts";
 import type { DatasetSchema, Derivation } from "../schema.ts";
 import { compileDerivation, withSources } from "./compile.ts";
-import { derivationKeysOf, labelName } from "./effectiveSchema.ts";
+import { derivationKeysOf, listLabelColumns } from "./effectiveSchema.ts";
 
 /**
  * Returns the keys of an evaluation: the model's, with its cohort narrowed by the evaluation's own `where`.
@@ -39,7 +39,7 @@ export function hasSameExpressions(one: DatasetSchema, other: DatasetSchema): bo
 
 function usedExpressions(schema: DatasetSchema): Map<string, string> {
 	if (schema.derivation === undefined) return new Map();
-	const names = [labelName(schema) ?? [], columnsOf(schema.features).map(({ name }) => name)].flat();
+	const names = [listLabelColumns(schema), columnsOf(schema.features).map(({ name }) => name)].flat();
 	const used = withSources(compileDerivation(schema.derivation), names);
 	const columns = schema.derivation.columns.filter(({ name }) => used.has(name));
 	return new Map(columns.map(({ name, expression }) => [name, expression]));

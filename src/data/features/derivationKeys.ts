@@ -55,6 +55,15 @@ export type DerivedColumn = z.infer<typeof namedColumn>;
 /** Derived columns are stored as a list, because canonical encodings sort the keys of a mapping. */
 export const derivedColumns = z.array(namedColumn).max(MAX_DERIVED_COLUMNS);
 
+const MAX_HORIZONS = 32;
+
+/** Times at which a survival model predicts risks, in the unit of its time column. */
+export const horizonsKey = z
+	.array(z.number("must be numbers").positive("must be above 0"))
+	.min(1, "must not be empty")
+	.max(MAX_HORIZONS, `must be at most ${MAX_HORIZONS} times`)
+	.refine((times) => times.every((time, i) => i === 0 || time > times[i - 1]!), "must be in ascending order");
+
 export const derivationKeys = z.strictObject({
 	where: expressionKey
 		.optional()
@@ -76,6 +85,21 @@ export const derivationKeys = z.strictObject({
 		.describe(
 			"The column to predict, from the schema or derived. Rows in which it is null or unlisted are left out. The default is the schema's label.",
 		),
+	time: normalizedText
+		.optional()
+		.describe(
+			"For a survival model, instead of `label`: the number column with the time to the event or to censoring. Rows without a time, or with a negative one, are left out. A time above the column's upper bound is censored at that bound.",
+		),
+	event: normalizedText
+		.optional()
+		.describe(
+			"With `time`: the column that says whether the event happened, as yes or no, or as 1 or 0. For any other coding, write `COLUMN=VALUE`, such as `status=2`; all other values then count as censored. Rows without a value are left out.",
+		),
+	horizons: horizonsKey
+		.optional()
+		.describe(
+			"With `time`: the ascending times at which the model predicts risks, unless a prediction or an export asks for others. The default is three round times within the follow-up.",
+		),
 	features: z
 		.array(normalizedText)
 		.min(1)
@@ -87,12 +111,8 @@ export const derivationKeys = z.strictObject({
 export type DerivationKeys = z.infer<typeof derivationKeys>;
 
 /** Returns the keys that are set among those of `data`, or undefined if none is. */
-export function derivationKeysIn({
-	where,
-	derive,
-	label,
-	features,
-}: DerivationKeys): DerivationKeys | undefined {
-	const given = Object.entries({ where, derive, label, features }).filter(([, value]) => value !== undefined);
+export function derivationKeysIn(data: DerivationKeys): DerivationKeys | undefined {
+	const keys = Object.keys(derivationKeys.shape) as (keyof DerivationKeys)[];
+	const given = keys.flatMap((key) => (data[key] === undefined ? [] : [[key, data[key]] as const]));
 	return given.length === 0 ? undefined : Object.fromEntries(given);
 }

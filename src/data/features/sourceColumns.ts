@@ -22,7 +22,9 @@ export const MAX_DRAFTED_IGNORED_COLUMNS = 2 * MAX_STRICT_EXTRA_COLUMNS;
 interface SchemaColumns {
 	readonly name: string;
 	readonly features: Features;
-	readonly label: { readonly kind: "none" } | { readonly kind: "class" | "number"; readonly column: string };
+	readonly label:
+		| { readonly kind: "none" }
+		| { readonly kind: "class" | "number" | "survival"; readonly column: string };
 	readonly key?: string | readonly string[] | undefined;
 	readonly person?: string | undefined;
 	readonly clusters?: readonly string[] | undefined;

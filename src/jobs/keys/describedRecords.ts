@@ -29,6 +29,9 @@ export const describedData = z.strictObject({
 	...derivationKeys.shape,
 });
 
+/** The `data` section of a job that computes statistics. A study names its times and events in each analysis. */
+export const statisticsData = describedData.omit({ time: true, event: true, horizons: true });
+
 /**
  * Returns the job with its effective schema filled in, without the keys that describe one organization's file.
  * Resolving the result again changes nothing.

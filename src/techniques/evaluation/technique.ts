@@ -102,6 +102,11 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 	},
 	resolved: (spec, own) => {
 		const resolved = described(spec, own);
+		if (resolved.data.description.label.kind === "survival")
+			throw new AlthingError(
+				"job.model_mismatch",
+				"A federated evaluation cannot measure a survival model. Its training reports the concordance on all members' test sets, and `althing model evaluate JOB` gives it on your own.",
+			);
 		if (resolved.data.description.label.kind !== "none" && tallyShape(resolved).classes <= MAX_CLASSES)
 			return resolved;
 		throw new AlthingError(

@@ -14,7 +14,7 @@ import {
 	contributionContradiction,
 	contributionKeys,
 } from "../../jobs/keys/contributionBounds.ts";
-import { describedData } from "../../jobs/keys/describedRecords.ts";
+import { statisticsData } from "../../jobs/keys/describedRecords.ts";
 import { waitingKeys } from "../../jobs/keys/waitingKeys.ts";
 import { oneRowPerPerson } from "../psi/alignment.ts";
 import { ALL_PROGRAMS } from "./allPrograms.ts";
@@ -65,7 +65,7 @@ export const programJobKeys = {
 	name: jobName,
 	description: jobDescription,
 	...waitingKeys,
-	data: describedData.extend({
+	data: statisticsData.extend({
 		from: organizations.describe(
 			"peer IDs of the organizations that contribute records; the others only compute and need no data. All participants by default",
 		),

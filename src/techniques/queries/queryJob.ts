@@ -10,7 +10,7 @@ import {
 	minimumSurvivors,
 	phaseTimeoutMs,
 } from "../../jobs/keys/commonKeys.ts";
-import { describedData } from "../../jobs/keys/describedRecords.ts";
+import { statisticsData } from "../../jobs/keys/describedRecords.ts";
 import { sumBits } from "../../jobs/keys/sumBits.ts";
 import { waitingKeys } from "../../jobs/keys/waitingKeys.ts";
 import { followedBySchema } from "./followedBy.ts";
@@ -22,7 +22,7 @@ export const queryJobSchema = z.strictObject({
 	description: jobDescription,
 	...waitingKeys,
 	...editionField,
-	data: describedData,
+	data: statisticsData,
 	query: federatedQuerySchema,
 	followedBy: followedBySchema.optional(),
 	aggregation: z

@@ -16,7 +16,9 @@ import type { Category, Condition, Dimension } from "./spec.ts";
 export interface QueryRecords {
 	/** `labelNames` is the public list of classes. */
 	readonly dataset: Dataset<Floats>;
-	readonly label: { readonly column: string; readonly kind: "class" | "number" } | { readonly kind: "none" };
+	readonly label:
+		| { readonly column: string; readonly kind: "class" | "number" | "survival" }
+		| { readonly kind: "none" };
 	/** One entry per column. If absent, all columns are numeric. */
 	readonly features?: readonly FeatureColumn[] | undefined;
 }

@@ -94,7 +94,7 @@ export function withLengths(table: Table, formats: DecidedFormats = []): Table {
 
 /** Returns the column definition by which the label is parsed. */
 export function labelColumn({ label }: { readonly label: Label }): ReadColumn {
-	if (label.kind === "none") return ANY_NUMBER;
+	if (label.kind === "none" || label.kind === "survival") return ANY_NUMBER;
 	const { mapped } = label;
 	if (label.kind === "number") return { ...ANY_NUMBER, missingValues: label.missingValues, mapped };
 	const { classes, otherwise } = label;

@@ -8,7 +8,7 @@ import {
 	minimumSurvivors,
 	phaseTimeoutMs,
 } from "../../../jobs/keys/commonKeys.ts";
-import { describedData } from "../../../jobs/keys/describedRecords.ts";
+import { statisticsData } from "../../../jobs/keys/describedRecords.ts";
 import {
 	type PersonBounds,
 	personBoundsOf,
@@ -52,7 +52,7 @@ export const studyJobSchema = z.strictObject({
 	technique: z.literal("study"),
 	description: jobDescription,
 	...waitingKeys,
-	data: describedData,
+	data: statisticsData,
 	privacy: z
 		.discriminatedUnion("mechanism", [exact, noised])
 		.describe("Whether the results are exact or differentially private. There is no default."),

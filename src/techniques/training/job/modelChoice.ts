@@ -291,6 +291,8 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 		refuse(
 			"its records have no label. Choose a column with data.label. To train with another organization's labels, use technique vertical_learning.",
 		);
+	if (description.label.kind === "survival" && choice.kind !== "additive")
+		refuse("it cannot predict a time to an event. Leave out the model to get the default one.");
 	if ("inputShape" in choice && choice.inputShape !== undefined) {
 		const values = choice.inputShape.reduce((product, length) => product * length, 1);
 		if (values !== inputs)

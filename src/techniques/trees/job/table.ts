@@ -48,6 +48,8 @@ export function tableOf(spec: ResolvedTreeJob): Table {
 	const { features, label } = spec.data.description;
 	if (label.kind === "none")
 		throw mismatch("the schema has no label to learn; choose a column with data.label");
+	if (label.kind === "survival")
+		throw mismatch("it cannot predict a time to an event; leave out the model to get the default one");
 	if ("heldBy" in features) throw mismatch("the node must read the columns itself, but a trainer holds them");
 	if (("count" in features ? features.count : features.columns.length) > MAX_COLUMNS)
 		throw mismatch(`it supports at most ${MAX_COLUMNS} columns; list fewer in the schema`);
