@@ -7,6 +7,11 @@ import { checkSpecification } from "../../src/jobs/specification.ts";
 import type { FilterLimits } from "../../src/privacy/accounting/filter.ts";
 import type { Account } from "../../src/privacy/budget/account.ts";
 import {
+	exactTrainingSchema,
+	isExactTraining,
+	planExactJob,
+} from "../../src/techniques/training/job/exactTraining.ts";
+import {
 	DEFAULT_DELTA,
 	type OpenTraining,
 	openTrainingSchema,
@@ -37,6 +42,8 @@ interface Drafting {
  * @throws AlthingError `train.epsilon_too_small`, or what drafting the last model throws
  */
 export async function plannedDraft(given: JsonObject, wishes: Wishes, drafting: Drafting): Promise<Draft> {
+	if (isExactTraining(given)) return await draftExactJob(given, drafting);
+
 	const open = checkSpecification(given, openTrainingSchema);
 	const request = { ...requestOf(open, drafting), ...wishes };
 
@@ -59,6 +66,13 @@ export async function plannedDraft(given: JsonObject, wishes: Wishes, drafting: 
 	}
 	if (refused === undefined) throw failure;
 	return refused.draft;
+}
+
+/** No other model takes the place of this one, and it never takes the place of a private one. */
+async function draftExactJob(given: JsonObject, drafting: Drafting): Promise<Draft> {
+	const planned = planExactJob(checkSpecification(given, exactTrainingSchema));
+	const drafted = await drafting.draft(planned.job);
+	return { ...drafted, planned: planView(planned, planned.job, drafted.spec) };
 }
 
 /** One person's rows can decide a refusal for memory, which another model would publish. A budget refuses all alike. */

@@ -17,6 +17,7 @@ import { type Counted, requestOf, trainingJob } from "./train/trainingJob.ts";
 export type FileRequest = TrainStartRequest & {
 	readonly file: NonNullable<TrainStartRequest["file"]>;
 	readonly label: string;
+	readonly epsilon: number;
 };
 
 interface FileCaller extends Pick<Run, "client" | "show" | "spent"> {

@@ -2,6 +2,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { derivationKeysOf, labelName } from "../../src/data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { openExactJob } from "../../src/techniques/training/job/exactTraining.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JobCheck } from "../api/jobs/jobStatus.ts";
@@ -19,6 +20,7 @@ import type { FileTrainings } from "../models/cost/fileTrainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import { balanceOf } from "./balance.ts";
 import { omittedLabelWarnings, trainedSchema } from "./cohort.ts";
+import { requirePrivacyChoice } from "./exactOptions.ts";
 import { type CallOnBehalf, FileRuns } from "./fileRuns.ts";
 import { isTreeKind, requireOneModel, statedModel, wishesOf } from "./models.ts";
 import { nothingSpent } from "./spending.ts";
@@ -50,7 +52,10 @@ export class Trainings implements TrainingService {
 			);
 		const schema = schemaFor(request, datasets.require(request.data).description);
 
-		const check = await jobs.planTraining(openJobOf(request, schema), wishesOf(request), caller);
+		const open = request.exact
+			? openExactJob({ ...request, dataset: request.data, schema })
+			: openJobOf(request, schema);
+		const check = await jobs.planTraining(open, wishesOf(request), caller);
 		requireAccepted(check);
 		const warnings = omittedLabelWarnings(schema, request);
 		return { ...check.plan!, schema: schema as unknown as JsonObject, warnings };
@@ -71,7 +76,10 @@ export class Trainings implements TrainingService {
 			throw misuse(
 				"A schema describes every column, so it cannot be combined with declarations or a header line.",
 			);
-		return this.#files.start({ ...request, file, label }, context);
+		const { epsilon } = request;
+		if (epsilon === undefined)
+			throw misuse("Register the file with `althing data add` to train without noise.");
+		return this.#files.start({ ...request, epsilon, file, label }, context);
 	}
 
 	async continue(
@@ -88,7 +96,7 @@ export class Trainings implements TrainingService {
 		const { id: job, notices = [] } = await call("job.submit", { spec: planned.job });
 		const plan = { ...planned, warnings: [...planned.warnings, ...notices] };
 		return {
-			spent: { ...nothingSpent(), training: request.epsilon },
+			spent: { ...nothingSpent(), training: request.epsilon ?? 0 },
 			started: { job, dataset, plan, epsilonBefore },
 		};
 	}
@@ -99,6 +107,7 @@ function requireConsistent(request: Omit<TrainPlanRequest, "data">): void {
 	const { federation, sitesPerPerson, waitFor, format, model } = request;
 	if (!federation && (sitesPerPerson ?? waitFor) !== undefined)
 		throw misuse("sitesPerPerson and waitFor apply only in a federation.");
+	requirePrivacyChoice(request);
 	requireOneModel(request);
 	if (format !== undefined && statedModel(request) !== undefined)
 		fittingFormat(format, isTreeKind(model) ? treeFormats : networkFormats);

@@ -12,7 +12,7 @@ import type { Specification } from "../jobs/specification.ts";
 import { readSpecification } from "../jobs/specification.ts";
 import type { JobSpec } from "../techniques/training/job/jobSchema.ts";
 import { namedTrainerSchema } from "../techniques/training/job/modelChoice.ts";
-import { isOpenTraining, openTrainingSchema } from "../techniques/training/job/openTraining.ts";
+import { isOpenTraining, selectOpenSchema } from "../techniques/training/job/openTraining.ts";
 import { isMapping } from "../yaml/schemaForms.ts";
 import { withOpenPrivacy } from "./openPrivacy.ts";
 import {
@@ -154,7 +154,7 @@ function readOpenTraining(text: string, file: string): OpenJob | undefined {
 	const written = readSpecification(text, file, z.unknown());
 	if (!isMapping(written) || written.model !== undefined) return undefined;
 	try {
-		return readSpecification(text, file, openTrainingSchema);
+		return readSpecification(text, file, selectOpenSchema(written));
 	} catch (error) {
 		if (isOpenTraining(written)) throw error;
 		return undefined;

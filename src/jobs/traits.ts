@@ -73,6 +73,8 @@ export interface JobTraits {
 	bringsRecords?(peer: string): boolean;
 	/** Whether the node learns the number of records only in training, and applies the charter's minimum then. */
 	readonly countsRecordsLate?: boolean;
+	/** Whether each member names a file when it approves the job, instead of having the dataset registered. */
+	readonly takesFile?: boolean;
 	/** Whether the job cannot run without its submitter, which holds the labels. */
 	readonly needsSubmitter?: boolean;
 	/** Returns the columns that the job reads at any organization, apart from keys, or undefined if it reads all. */
@@ -87,7 +89,7 @@ export interface JobTraits {
 	readonly isExact?: boolean;
 	/** The number of analyses that the job bundles. The default is 1. */
 	readonly analyses?: number;
-	/** Present in an exact study: the fewest records or persons that its guards allow in a cell. */
+	/** Present in an exact study or an exact default training: the fewest records or persons that its guards allow in a cell. */
 	readonly smallestCell?: number;
 	/** Whether the job compares codes derived from the records' keys, however well it hides them. */
 	readonly comparesKeys?: boolean;

@@ -16,7 +16,11 @@ const column = z.string().min(1);
 
 // New fields go last: R programs may pass these by position.
 const wanted = {
-	epsilon: z.number().positive().describe("What the whole training may cost, as the ledger counts it"),
+	epsilon: z
+		.number()
+		.positive()
+		.optional()
+		.describe("What the whole training may cost, as the ledger counts it. Give this or `exact`"),
 	label: column.optional().describe("The column to predict; by default, the label of the dataset's schema"),
 	federation: z.boolean().optional().describe("Train together with the other members"),
 	delta: z.number().positive().optional().describe("1e-6 by default"),
@@ -32,10 +36,13 @@ const wanted = {
 	waitFor: z.union([z.string(), texts]).optional().describe("As in a job file"),
 };
 
+const exact = z.boolean().optional().describe("Train without noise, and so without differential privacy");
+
 export const trainPlanRequest = z.strictObject({
 	data: shortName.describe("A registered dataset"),
 	...wanted,
 	name: shortName.optional().describe("The job's name; by default, the dataset's"),
+	exact,
 });
 
 const trainingFile = z.strictObject({
@@ -80,6 +87,7 @@ export const trainStartRequest = z
 			.boolean()
 			.optional()
 			.describe("With a file, return at each step, and wait for train.continue"),
+		exact,
 	})
 	.refine(({ data, file }) => (data === undefined) !== (file === undefined), "give either data or file");
 

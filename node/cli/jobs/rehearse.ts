@@ -14,6 +14,11 @@ import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema
 import { described } from "../../../src/jobs/keys/describedRecords.ts";
 import { withPeerIds } from "../../../src/jobs/keys/memberKeys.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
+import {
+	exactTrainingSchema,
+	isExactTraining,
+	planExactJob,
+} from "../../../src/techniques/training/job/exactTraining.ts";
 import { isOpenTraining, openTrainingSchema } from "../../../src/techniques/training/job/openTraining.ts";
 import { modelChoices } from "../../../src/techniques/training/job/plannedJob.ts";
 import { isMapping } from "../../../src/yaml/schemaForms.ts";
@@ -164,6 +169,7 @@ function requireBuiltInModel({ model }: OpenJob): void {
 
 /** The mock node plans the job itself, and nothing that is checked here depends on its choice. */
 function withAnyModel(job: OpenJob, schema: DatasetSchema): OpenJob {
+	if (isExactTraining(job)) return planExactJob(exactTrainingSchema.parse(job)).job;
 	const open = openTrainingSchema.parse(job);
 	return { ...open, model: modelChoices({ schema: described(open, schema).data.description }).at(-1)!.model };
 }

@@ -69,7 +69,7 @@ export async function planTraining(
 				? plan
 				: Promise.reject(error),
 		);
-		if (other.cost.jobEpsilon < plan.cost.jobEpsilon) plan = other;
+		if (other.cost!.jobEpsilon < plan.cost!.jobEpsilon) plan = other;
 	}
 	return plan;
 }

@@ -179,7 +179,7 @@ async function followTraining(
 	const planned = { ...plan!, schema: (spec.data as JsonObject).description as JsonObject, warnings };
 	out.note(planText(planned));
 
-	const spent = { description: measurementEpsilon, size: 0, training: planned.cost.jobEpsilon };
+	const spent = { description: measurementEpsilon, size: 0, training: planned.cost?.jobEpsilon ?? 0 };
 	const run = { client, out, spent, options: { ...options, data: dataset, federation: true as const } };
 	await followJob(run, job, await balanceOf(client, dataset), signal);
 	return resultOf(run, planned, job);

@@ -1,4 +1,4 @@
-/** A training job without `model`, which the submitting node gives the plan of plannedJob.ts before it is signed. */
+/** A training job without `model`, which the submitting node gives the plan of plannedJob.ts or exactTraining.ts. */
 import { z } from "zod";
 import { encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
@@ -8,6 +8,7 @@ import { describedData } from "../../../jobs/keys/describedRecords.ts";
 import { unitKeys } from "../../../jobs/keys/privacyUnit.ts";
 import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { isMapping } from "../../../yaml/schemaForms.ts";
+import { exactTrainingSchema, isExactTraining } from "./exactTraining.ts";
 import type { PlannedJob } from "./plannedJob.ts";
 
 type Keys = Readonly<Record<string, unknown>>;
@@ -38,6 +39,7 @@ export type OpenTraining = z.infer<typeof openTrainingSchema>;
 
 /** Whether a job leaves its model to the planner. One that tunes anything else must name its model. */
 export function isOpenTraining(job: Keys): boolean {
+	if (isExactTraining(job)) return true;
 	const hasOnly = (section: unknown, { shape }: z.ZodObject) =>
 		isMapping(section) && Object.keys(section).every((key) => section[key] === undefined || key in shape);
 	return (
@@ -46,6 +48,13 @@ export function isOpenTraining(job: Keys): boolean {
 		hasOnly(job.privacy, privacy) &&
 		hasOnly(job.training ?? {}, training)
 	);
+}
+
+/** Returns the schema of a job without `model`, which depends on whether it has noise. */
+export function selectOpenSchema(job: Keys): z.ZodType<Keys> {
+	return isMapping(job.privacy) && job.privacy.mechanism === "none"
+		? exactTrainingSchema
+		: openTrainingSchema;
 }
 
 /** Returns the job to sign. A unit of privacy that contradicts the schema stays, for the job's checks to refuse. */
@@ -70,14 +79,19 @@ export function trainingPlanHash(resolved: object): string {
 	return toHex(hashFields("althing/planned-training/1", encodeCanonical(plan as never)));
 }
 
+/** A plan without noise has no cost. */
+interface ViewedPlan extends Pick<PlannedJob, "modelReason" | "reasons">, Partial<Pick<PlannedJob, "cost">> {
+	readonly job: { readonly model: { readonly kind: string } };
+}
+
 /** Returns a plan as clients see it. @param resolved `job` as it is signed */
-export function planView(planned: PlannedJob, job: Keys, resolved: object) {
+export function planView(planned: ViewedPlan, job: Keys, resolved: object) {
 	const { modelReason: reason, reasons, cost } = planned;
 	return {
 		hash: trainingPlanHash(resolved),
 		job,
 		model: { kind: planned.job.model.kind, reason },
 		reasons,
-		cost,
+		...(cost && { cost }),
 	};
 }

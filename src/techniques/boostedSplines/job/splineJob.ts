@@ -1,0 +1,72 @@
+/** The job file of boosted splines, the default model without noise. It has no setting to tune. */
+
+import { z } from "zod";
+import type { DatasetSchema } from "../../../data/schema.ts";
+import { editionField } from "../../../jobs/edition.ts";
+import {
+	assumedCorrupt,
+	jobDescription,
+	minimumSurvivors,
+	phaseTimeoutMs,
+	trainingName,
+} from "../../../jobs/keys/commonKeys.ts";
+import { describedData } from "../../../jobs/keys/describedRecords.ts";
+import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
+import { SPLINE_KIND, takesFile } from "../../training/job/exactTraining.ts";
+import { contributionTimeoutMs, federatedLearning } from "../../training/job/jobSchema.ts";
+
+/** Far more than the fit's own limit on its sums, with room for repeated and void rounds. */
+export const MAX_ROUNDS = 5000;
+
+/** The node stores and reports every model by the same keys of `training`. Here each has one possible value. */
+function fixedAt<Value extends number | string>(value: Value, description: string) {
+	return z.literal(value).default(value).meta({ readOnly: true, description });
+}
+
+export const splineJobSchema = z.strictObject({
+	name: trainingName,
+	technique: federatedLearning,
+	description: jobDescription,
+	...waitingKeys,
+	...editionField,
+	takesFile,
+	data: describedData,
+	model: z.strictObject({
+		kind: z
+			.literal(SPLINE_KIND)
+			.describe("Penalized splines, followed by early-stopped trees and a calibration."),
+	}),
+	training: z
+		.strictObject({
+			rounds: fixedAt(MAX_ROUNDS, "An upper limit. The job ends as soon as more trees no longer help."),
+			finalEvaluationShare: fixedAt(1, "Only the final model is evaluated on the test set."),
+			finalMetrics: fixedAt("full", "The test metrics include the AUC, R² or concordance."),
+		})
+		.prefault({}),
+	privacy: z.strictObject({
+		mechanism: z
+			.literal("none")
+			.describe("No noise. The disclosure statement lists what the sums reveal, and no budget is charged."),
+	}),
+	smallestCell: z
+		.int()
+		.min(3)
+		.max(1000)
+		.optional()
+		.describe(
+			"The fewest records or persons that a bin, a category or a leaf of the model may hold. The default, and the least that members accept, is the charter's, or 10 if it has none.",
+		),
+	aggregation: z
+		.strictObject({
+			minimumSurvivors: minimumSurvivors.describe(
+				"The minimum number of organizations that the job starts with. Every sum holds all that started it. By default, a quorum.",
+			),
+			assumedCorrupt,
+			phaseTimeoutMs,
+			contributionTimeoutMs,
+		})
+		.prefault({}),
+});
+
+export type SplineJob = z.infer<typeof splineJobSchema>;
+export type ResolvedSplineJob = SplineJob & { data: { description: DatasetSchema } };
