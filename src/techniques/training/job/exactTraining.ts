@@ -4,6 +4,7 @@ import { derivationKeysOf } from "../../../data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { jobDescription, trainingName } from "../../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../../jobs/keys/describedRecords.ts";
+import { proposedRangesSchema } from "../../../jobs/keys/proposedRanges.ts";
 import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { isMapping } from "../../../yaml/schemaForms.ts";
 
@@ -17,7 +18,7 @@ export const LOCAL_TRAINING = "local_training";
 const TECHNIQUES = ["federated_learning", LOCAL_TRAINING] as const;
 
 export const takesFile = z
-	.literal(true)
+	.strictObject({ ranges: proposedRangesSchema.optional() })
 	.optional()
 	.describe(
 		"Each member names a file when it approves the job, and needs no registered dataset. `althing train FILE --exact --federation` writes it.",
@@ -53,7 +54,7 @@ export interface ExactRequest {
 	/** The job's name. It defaults to the dataset's. */
 	readonly name?: string | undefined;
 	readonly waitFor?: string | readonly string[] | undefined;
-	readonly takesFile?: boolean | undefined;
+	readonly takesFile?: z.infer<typeof takesFile>;
 }
 
 /** Returns the job file without `model` that asks for a training without noise. */
@@ -62,7 +63,7 @@ export function openExactJob({ dataset, schema, federation, name, waitFor, takes
 		name: name ?? dataset,
 		technique: federation ? "federated_learning" : LOCAL_TRAINING,
 		waitFor,
-		takesFile: takesFile || undefined,
+		takesFile,
 		data: { set: dataset, ...(schema && derivationKeysOf(schema)) },
 		privacy: { mechanism: "none" },
 	};
