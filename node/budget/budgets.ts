@@ -315,14 +315,10 @@ export class Budgets {
 
 	/**
 	 * Durably charges all requests or none. Only the receipt releases what they pay for.
+	 * @param requireRoom runs right before the charge, with no other charge or renewal in between
 	 * @throws AlthingError as {@link BudgetLedger.prepareCharges}, `store.journal_failed`
 	 */
-	charge(requests: readonly ChargeRequest[]): Promise<Receipt> {
-		return this.#charge(requests, () => {});
-	}
-
-	/** @param requireRoom runs right before the charge, with no other charge or renewal in between */
-	async #charge(requests: readonly ChargeRequest[], requireRoom: () => void): Promise<Receipt> {
+	async charge(requests: readonly ChargeRequest[], requireRoom = () => {}): Promise<Receipt> {
 		await this.#priceAndDecide(requests, (stamp, latest) => {
 			requireRoom();
 			const entries = this.ledger.prepareCharges(requests, stamp, latest);
@@ -482,7 +478,7 @@ export class Budgets {
 		const inUnit = withUnit(requests, protects);
 		const planned = { jobId: id, dataset, analyst, costs: inUnit };
 		await this.commitments.restored;
-		const receipt = await this.#charge(inUnit, () => this.#requireRoomForJobs(planned));
+		const receipt = await this.charge(inUnit, () => this.#requireRoomForJobs(planned));
 		for (const { chargeId } of requests) await this.finalise(chargeId);
 		return receipt;
 	}

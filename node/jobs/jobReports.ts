@@ -29,6 +29,7 @@ import { awaitedDecisions, jobNow } from "./status/jobNow.ts";
 import { JobPeople } from "./status/jobPeople.ts";
 import { detailOf, detailWithResult, noticesOf, splitRounds, summaryOf } from "./status/jobViews.ts";
 import { lostFilesOf } from "./status/lostFiles.ts";
+import { describeOmittedRounds } from "./tasks/hardLimit.ts";
 
 interface Parts
 	extends Pick<
@@ -106,11 +107,13 @@ export class JobReports {
 			deliveries = pinned,
 		} = (await this.#parts.decisions.outlook(job)) ?? {};
 		const excess = await this.#excess(job, state, known.history.at(-1)?.epsilonSpent ?? 0);
+		const omission = describeOmittedRounds(job, this.#options.budgets.ledger);
 		const split = this.#parts.splits.find(job);
 		const trainerErrors = this.#parts.trainerErrors.notices(job);
 		const codedNotices = [
 			...trainerErrors.map((message) => ({ code: JOB_TRAINER_ERROR_EVENT, message })),
 			...(excess === undefined ? [] : [{ code: "job.epsilon_exceeded", message: excess }]),
+			...(omission === undefined ? [] : [{ code: "job.records_omitted", message: omission }]),
 		];
 		const notices = [
 			...(split === undefined ? [] : [split.notice]),
@@ -121,6 +124,7 @@ export class JobReports {
 			...spentNotices(job.spec.data.set, deliveries),
 			...(this.#parts.states.hasEnded(job.jobId) ? [] : this.#upgradeNotices(job)),
 			...(excess === undefined ? [] : [excess]),
+			...(omission === undefined ? [] : [omission]),
 		];
 		const people = await this.#people.of(job);
 		const summary = await this.summary(job);

@@ -80,6 +80,8 @@ export interface ContributeTask {
 	readonly ownsState?: boolean;
 	/** Present if a fast session asks for the contribution. */
 	readonly fastSet?: FastSet | undefined;
+	/** The contribution must be noise alone, because the job's epsilon does not allow another with records. */
+	readonly omitsRecords?: boolean;
 	/** With correlated noise, this participant's past sums. They are transferred to the worker and back. */
 	readonly history?: CorrelationHistory;
 	/** With error feedback, the part of earlier updates that this participant did not send. */

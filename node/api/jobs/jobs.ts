@@ -177,7 +177,7 @@ export const jobDetail = jobSummary.extend({
 		.array(z.object({ code: z.string(), message: z.string() }))
 		.optional()
 		.describe(
-			"The `notices` that repeat an event, with its type as the code: `job.trainer_error` or `job.epsilon_exceeded`.",
+			"The `notices` that have a code: `job.trainer_error` and `job.epsilon_exceeded`, which repeat an event, and `job.records_omitted`.",
 		),
 	resultSplit: z
 		.object({

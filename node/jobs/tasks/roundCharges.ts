@@ -15,7 +15,8 @@ import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { knownShares, type Participation } from "../../../src/jobs/participation.ts";
 import { isPrivateWithoutMasks } from "../../../src/jobs/smallSums.ts";
 import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
-import type { ChargeRequest, ChargeView } from "../../../src/privacy/budget/charges.ts";
+import { composed } from "../../../src/privacy/accounting/events.ts";
+import { type ChargeRequest, type ChargeView, isFree } from "../../../src/privacy/budget/charges.ts";
 import { chargesReleased, chargesToRefund, STANDING } from "../../../src/privacy/budget/settlement.ts";
 import { withUnit } from "../../../src/privacy/budget/units.ts";
 import { Allowance, samplerSlack } from "../../../src/privacy/kernel/allowance.ts";
@@ -23,12 +24,14 @@ import { requireCovered, withSlack } from "../../../src/privacy/kernel/coverage.
 import { misuse } from "../../../src/privacy/kernel/custody.ts";
 import { type Draw, type Setting, samplerDistanceOf } from "../../../src/privacy/kernel/draws.ts";
 import type { Noised, Released } from "../../../src/privacy/kernel/opaque.ts";
+import { fitsPlan } from "../../../src/privacy/kernel/plannedCharges.ts";
 import { sealByProtocol, unseal } from "../../../src/privacy/kernel/sealing.ts";
 import { MAX_SAMPLER_DISTANCE } from "../../../src/privacy/slack.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { chargedTo } from "../../data/deliveries/selection.ts";
 import type { Standing } from "../admission/standing.ts";
+import { hasHardLimit } from "./hardLimit.ts";
 import type { LocalStates, SettledRound } from "./localStates.ts";
 
 /** A contribution that was computed and may be released. */
@@ -67,7 +70,7 @@ interface RoundChargesOptions {
 	readonly siteStates: LocalStates;
 }
 
-const PAY_TWICE = "If the job waits for it, either abort the job, or resume it to pay for the round twice.";
+const PAY_TWICE = "If the job waits for it, either abort the job, or resume it to compute the round again.";
 
 export class RoundCharges {
 	readonly #options: RoundChargesOptions;
@@ -99,7 +102,8 @@ export class RoundCharges {
 		if (ids.some((id) => used.has(id))) throw misuse("a sample was used for two contributions");
 		for (const id of ids) this.#samples.set(job.jobId, used.add(id));
 
-		const chargeId = this.#chargedBefore(job, round) ?? `${job.jobId}/${round}/${toHex(randomBytes(8))}`;
+		const earlier = isNoiseAlone(job, draws) ? undefined : this.#chargedBefore(job, round);
+		const chargeId = earlier ?? `${job.jobId}/${round}/${toHex(randomBytes(8))}`;
 		this.#held.set(output, { chargeId, draws, level, participations, own });
 	}
 
@@ -110,17 +114,42 @@ export class RoundCharges {
 	}
 
 	/**
-	 * With a fixed set, returns the ID of the round's charge from before a restart. It also pays for the new vector,
-	 * because a round unmasks at most one. A second charge could exceed the budget, and its refund needs the round to
-	 * end, which it cannot without this node.
+	 * With a fixed set or a hard limit, returns the ID of the round's charge from before a restart. It also pays for the new
+	 * vector, because a round unmasks at most one. A second charge could exceed the budget or the job's epsilon, and
+	 * is not always refunded.
 	 */
 	#chargedBefore({ jobId, spec }: ChargedJob, round: number): string | undefined {
 		const traits = traitsOf(spec);
-		// Peers can cause a further vector without a restart, and a partner needs no unmasking to read one.
-		if (!traits.fixedSet || this.#charged.has(`${jobId}/${round}`) || isPrivateWithoutMasks(spec, traits))
-			return undefined;
-		const held = this.#options.budgets.ledger.chargesOf(jobId, round).find(({ state }) => state === "held");
+		// A partner needs no unmasking to read a vector.
+		if (!(traits.fixedSet || hasHardLimit(spec)) || isPrivateWithoutMasks(spec, traits)) return undefined;
+		// Peers can cause a further vector without a restart.
+		if (traits.run !== "alone" && this.#charged.has(`${jobId}/${round}`)) return undefined;
+
+		const charges = this.#options.budgets.ledger.chargesOf(jobId, round);
+		const held = charges.find((one) => one.state === "held" && (traits.fixedSet || !isFree(one)));
 		return held?.chargeId.slice(0, held.chargeId.lastIndexOf(`/${held.partition}`));
+	}
+
+	/** Whether a round's contribution must be noise alone, because repeated rounds have used up the job's epsilon. */
+	mustOmitRecords(job: ChargedJob, round: number): boolean {
+		if (!hasHardLimit(job.spec)) return false;
+		const release = { round, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 0 };
+		const chargeId = this.#chargedBefore(job, round) ?? `${job.jobId}/${round}/check`;
+		return !this.#fitsPlan(job, chargeRequests(job, release, chargeId, 0));
+	}
+
+	#fitsPlan({ jobId, spec, plan }: ChargedJob, requests: readonly ChargeRequest[]): boolean {
+		const total = withUnit(plan.total, traitsOf(spec).promise);
+		return fitsPlan(total, this.#options.budgets.ledger.jobs.listCharges(jobId), requests);
+	}
+
+	/** @throws AlthingError `budget.repeated_round` */
+	#requireWithinLimit(job: ChargedJob, round: number, requests: readonly ChargeRequest[]): void {
+		if (!hasHardLimit(job.spec) || this.#fitsPlan(job, requests)) return;
+		throw new AlthingError(
+			"budget.repeated_round",
+			`Nothing was released for round ${round + 1}, because repeated rounds have used up the job's epsilon. If the job waits for this node, resume it. The node then takes part without its records.`,
+		);
 	}
 
 	/**
@@ -173,7 +202,12 @@ export class RoundCharges {
 		const pays = contribution.pays ?? participations.filter((name) => !paid.has(name));
 		const setting = settingOf(job, pays.length);
 		const release = { round, level, samplerDistance: samplerDistanceOf(draws), newCycles: pays.length };
-		const requests = withSlack(chargeRequests(job, release, chargeId, attempt), draws, setting);
+		const planned = chargeRequests(job, release, chargeId, attempt);
+		// A charge of nothing records that the round had no records of this node.
+		const costs = isNoiseAlone(job, draws)
+			? planned.map((one) => ({ ...one, event: composed(), extraDelta: 0 }))
+			: planned;
+		const requests = withSlack(costs, draws, setting);
 		// A technique's bug must not cost budget.
 		requireCovered(draws, requests, setting);
 		const shown = draws.filter((draw) => draw.kind === "gaussian" && draw.mechanism.isUnmasked);
@@ -194,7 +228,7 @@ export class RoundCharges {
 		this.#requireNew(job, round, contribution);
 		this.#latest.set(jobId, { round, contribution });
 		const { approvals, budgets } = this.#options;
-		const pay = () => budgets.charge(charged);
+		const pay = () => budgets.charge(charged, () => this.#requireWithinLimit(job, round, charged));
 		const receipt = await (approvals?.withinShare(job, charged, pay) ?? pay()).catch((error) => {
 			if (before === undefined) this.#latest.delete(jobId);
 			else this.#latest.set(jobId, before);
@@ -356,6 +390,11 @@ export class RoundCharges {
 		this.#latest.delete(jobId);
 		for (const key of this.#charged.keys()) if (key.startsWith(`${jobId}/`)) this.#charged.delete(key);
 	}
+}
+
+function isNoiseAlone({ spec }: ChargedJob, draws: readonly Draw[]): boolean {
+	const readsNothing = (draw: Draw) => draw.kind === "gaussian" && draw.mechanism.reads.length === 0;
+	return draws.length > 0 && draws.every(readsNothing) && hasHardLimit(spec);
 }
 
 /** The plans that have passed, because building a statement in every round is slow. */

@@ -28,7 +28,7 @@ interface SharePlan {
  */
 export function contributeCells(
 	job: Pick<LocalJob, "records" | "description"> & { readonly plan: SharePlan },
-	{ streamed }: Pick<ContributeTask, "streamed">,
+	{ streamed, omitsRecords }: Pick<ContributeTask, "streamed" | "omitsRecords">,
 ): LocalOutcome<LocalContribution> {
 	const { encoding, sigmaLocal: sigma } = job.plan;
 	const { cells } = passedFor(job, streamed, "cells")!;
@@ -36,7 +36,7 @@ export function contributeCells(
 	const origin = { reads, samplingRate: 1 };
 	const sum = makeSum({ totals: valuesOf(integers), storage: integers, bound: l2, isWhole: true, origin });
 
-	const noise = new Noise();
+	const noise = new Noise(undefined, { omitsRecords });
 	const vector = residuesOf(noise.addTo(sum, { name: "query", sigma, isShare: true }), encoding.modulusBits);
 	return { result: { output: seal({ vector }, noise.draws) }, transfer: [vector.buffer as ArrayBuffer] };
 }

@@ -1,6 +1,6 @@
 /** The record of all charges, each with its attempts to release the update that it paid for. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PrivacyEvent } from "../accounting/events.ts";
+import { leavesOf, type PrivacyEvent } from "../accounting/events.ts";
 import { isMissed } from "./attribution.ts";
 import type { ChargeRecord, Partition } from "./records.ts";
 import { eventKey, type PricedEvent, type PriceList } from "./spending.ts";
@@ -275,6 +275,11 @@ function addTo<Key>(groups: Map<Key, Charge[]>, key: Key, charge: Charge): void 
 	const group = groups.get(key);
 	if (group === undefined) groups.set(key, [charge]);
 	else group.push(charge);
+}
+
+/** Whether a charge costs nothing. It records a contribution of noise alone. */
+export function isFree({ event }: Pick<ChargeRequest, "event">): boolean {
+	return leavesOf(event, 1).every(({ count }) => count === 0);
 }
 
 export function viewOf({ record, at, live, dead, final, epsilonAfter }: Charge): ChargeView {

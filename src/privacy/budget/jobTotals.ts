@@ -1,6 +1,6 @@
 /** What one job has cost a dataset, as the job states it. No limit is enforced with these totals. */
 import { type Balances, queriesOf } from "./balances.ts";
-import { type Charge, type ChargeBook, type ChargeRequest, counts } from "./charges.ts";
+import { type Charge, type ChargeBook, type ChargeRequest, counts, isFree } from "./charges.ts";
 import { type ChargeRecord, PARTITIONS, type Partition } from "./records.ts";
 import { DatasetSpending, type PriceList } from "./spending.ts";
 import { adaptiveEpsilon, plannedEpsilon, type Stated, type TightQuery } from "./statement.ts";
@@ -102,9 +102,14 @@ export class JobTotals {
 		return first && { account: first.record.dataset, at: first.at };
 	}
 
-	/** Returns how often a job of one round counts, and at least 1. An attempt before a restart is not always refunded. */
+	/** Returns a job's charges that count. */
+	listCharges(jobId: string): ChargeRecord[] {
+		return this.#countedCharges(jobId).map(({ record }) => record);
+	}
+
+	/** Returns how often a job of one round counts, and at least 1. Releases up to 0.4.0 charged it again after a restart. */
 	timesCharged(jobId: string): number {
-		const charges = this.#countedCharges(jobId);
+		const charges = this.#countedCharges(jobId).filter(({ record }) => !isFree(record));
 		const times = PARTITIONS.map((one) => charges.filter(({ record }) => record.partition === one).length);
 		return Math.max(1, ...times);
 	}

@@ -41,11 +41,20 @@ const EXACT: Draw = { kind: "exact" };
 export class Noise {
 	readonly #words: FillWords | undefined;
 	readonly #draws = new Map<object, Draw>();
+	readonly #omitsRecords: boolean;
 	#derived: GaussianMechanism | undefined;
 
-	/** @param words defaults to the system's generator; tests pass a seeded source */
-	constructor(words?: FillWords) {
+	/**
+	 * @param words defaults to the system's generator; tests pass a seeded source
+	 * @param omitsRecords replaces each sum with zeros before its Gaussian noise. Such a draw reads no partition and costs
+	 *   nothing, but it still supplies the noise share that the other participants count on.
+	 */
+	constructor(
+		words?: FillWords,
+		{ omitsRecords = false }: { readonly omitsRecords?: boolean | undefined } = {},
+	) {
 		this.#words = words;
+		this.#omitsRecords = omitsRecords;
 	}
 
 	get draws(): Draw[] {
@@ -81,6 +90,7 @@ export class Noise {
 
 	/** Adds noise to integers in place. @throws AlthingError `privacy.bad_sigma` */
 	add(values: Int32Array | Float64Array, mechanism: GaussianMechanism): void {
+		if (this.#omitsRecords) values.fill(0);
 		const sampler = this.#samplerFor(mechanism, values.length);
 		const draw = () => {
 			const samples = new Int32Array(values.length);
@@ -109,8 +119,9 @@ export class Noise {
 		}
 
 		const sampler = this.#samplerFor(mechanism, given.length);
+		const sum = this.#omitsRecords ? new Float64Array(given.length) : given;
 		// Lazy values can be read only once, but a recorder needs a second pass.
-		const values = "read" in given && currentRecorder() !== undefined ? valuesOf(whole(given)) : given;
+		const values = "read" in sum && currentRecorder() !== undefined ? valuesOf(whole(sum)) : sum;
 		runMechanismInto(
 			target,
 			{ ...declared(mechanism), modulusBits: encoding.modulusBits },
@@ -161,6 +172,7 @@ export class Noise {
 
 	/** Rounds a real vector to the grid, adds noise and scales back, in place. @throws AlthingError `privacy.not_finite` */
 	addOnGrid(values: Float64Array, grid: Grid, mechanism: GaussianMechanism): void {
+		if (this.#omitsRecords) values.fill(0);
 		const sampler = this.#samplerFor(mechanism, values.length);
 		runMechanismInto(
 			values,
@@ -217,18 +229,20 @@ export class Noise {
 		return this.#derived;
 	}
 
+	/** Every caller must have replaced its sum with zeros if the records are omitted. */
 	#samplerFor(mechanism: GaussianMechanism, samples: number): GaussianSampler {
 		const sampler = samplerOf(mechanism.sigma);
-		this.#count(mechanism, samples, sampler.totalVariationDistance);
+		this.#count(mechanism, samples, sampler.totalVariationDistance, this.#omitsRecords);
 		return sampler;
 	}
 
 	/** Runs of the same mechanism object share a draw, because a round can have 100,000 local steps. */
-	#count(mechanism: GaussianMechanism, samples: number, samplerDistance: number): void {
+	#count(mechanism: GaussianMechanism, samples: number, samplerDistance: number, isOfZeros = false): void {
 		const known = this.#draws.get(mechanism);
 		const before = known?.kind === "gaussian" ? known : { runs: 0, samples: 0 };
 		const totals = { runs: before.runs + 1, samples: before.samples + samples };
-		this.#draws.set(mechanism, { kind: "gaussian", mechanism, ...totals, samplerDistance });
+		const drawn = isOfZeros ? { ...mechanism, reads: [] } : mechanism;
+		this.#draws.set(mechanism, { kind: "gaussian", mechanism: drawn, ...totals, samplerDistance });
 	}
 }
 

@@ -244,7 +244,7 @@ async function contribute(
 	const state = decodeGlobalState(task.state, globalParameterCount(plan));
 	if (plan.model.tensors === undefined) await requireAnswers(trainer, state.parameters, spec);
 	const before = ownState(plan, task.own);
-	const noise = new Noise();
+	const noise = new Noise(undefined, task);
 	if (isFinalEvaluation(spec.training, round)) {
 		const evaluation = await siteTrainer.evaluate(round, state, before, streamed);
 		// Under MPC every round runs the same circuits, here on an update of zeros.
@@ -260,6 +260,7 @@ async function contribute(
 		memory,
 		streamed,
 		task.fastSet,
+		task.omitsRecords,
 	);
 	const output = { vector, publicPart, ...(fast && { fast }) };
 	if (plan.report !== undefined) {
@@ -298,7 +299,7 @@ async function contributeTally(
 	const sums =
 		passedFor(job, task.streamed, "cells")?.cells ?? (await onSite(site, task.round, undefined, tally));
 
-	const noise = new Noise();
+	const noise = new Noise(undefined, task);
 	const vector = tallyContribution(spec.privacy, plan.final!, sums, noise);
 	return { result: { output: seal({ vector }, noise.draws) } };
 }

@@ -24,13 +24,13 @@ async function open(job: Job) {
 
 export function treeWorkerTasks(sites: JobCache): SumTasks {
 	return {
-		contribute: (job: Job, { round, state, streamed }) =>
+		contribute: (job: Job, { round, state, streamed, omitsRecords }) =>
 			sites.use(
 				job,
 				() => open(job),
 				async ({ site, contributor }) => {
 					const sums = passedFor(job, streamed, "sums")?.sums ?? site!.sums(round, decodeTreeState(state));
-					const { draws, ...output } = contributor.contribute(round, sums);
+					const { draws, ...output } = contributor.contribute(round, sums, undefined, omitsRecords);
 					return { result: { output: seal(output, draws) }, transfer: [output.vector.buffer as ArrayBuffer] };
 				},
 			),

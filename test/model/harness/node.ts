@@ -17,8 +17,10 @@ import { sealByProtocol, unseal } from "../../../src/privacy/kernel/sealing.ts";
 import { spec } from "../../node/jobs/judging.ts";
 import type { Certified, ChargeTask, Deed, Recorded } from "./recorder.ts";
 
-const TRAINING = spec();
-const IN_A_PAIR = spec({ aggregation: { assumedCorrupt: 1, minimumSurvivors: 2 } });
+// The model has no hard limit (CHG-13). The charges of a job with one follow the rule of a study after a restart.
+const model = { kind: "compact_convolutional" };
+const TRAINING = spec({ model });
+const IN_A_PAIR = spec({ model, aggregation: { assumedCorrupt: 1, minimumSurvivors: 2 } });
 const STUDY = resolveSpecification(
 	checkAnyJob({
 		name: "study",

@@ -12,7 +12,8 @@ import { gaussian } from "../../../src/privacy/accounting/events.ts";
 import { sealByProtocol } from "../../../src/privacy/kernel/sealing.ts";
 import { spec as trainingJob } from "../jobs/judging.ts";
 
-const spec = trainingJob();
+// A job with a hard limit never pays past its share.
+const spec = trainingJob({ model: { kind: "compact_convolutional" } });
 const dataset = spec.data.set;
 const promise = traitsOf(spec).promise!;
 const COST = { partition: "train", event: gaussian(6), extraDelta: 0 } as const;

@@ -175,6 +175,7 @@ export class TrainingWork {
 				round,
 				state,
 				fastSet,
+				...(this.#site.charges.mustOmitRecords(job, round) && { omitsRecords: true }),
 				...(ownsState === undefined ? {} : { ownsState }),
 				...(history === undefined ? {} : { history }),
 				...(unsent === undefined ? {} : { unsent }),

@@ -167,6 +167,7 @@ export class LocalTrainer {
 	 * Computes the vector for one round.
 	 * @param streamed replaces the records if they do not fit in memory
 	 * @param fastSet the members of the fast session that asks for the vector, if one does
+	 * @param omitsRecords see `ContributeTask`
 	 * @throws AlthingError `job.batch_too_small` if this participant samples more records than the public
 	 *   expected batch allows, `learning.*`
 	 */
@@ -176,6 +177,7 @@ export class LocalTrainer {
 		memory: Memory = {},
 		streamed?: StreamedRound,
 		fastSet?: FastSet,
+		omitsRecords = false,
 	): Promise<Contribution> {
 		requireNoRetiredOptions(this.#spec);
 		const [spec, plan] = [this.#spec, this.#plan];
@@ -193,7 +195,7 @@ export class LocalTrainer {
 			own,
 			onComputed: (vector: Vector) => computed.push(vector),
 		};
-		const noise = new Noise();
+		const noise = new Noise(undefined, { omitsRecords });
 		if (this.#canaries !== undefined) noise.noteExact();
 
 		const work = { site, round, state, streamed, noise };

@@ -53,11 +53,17 @@ export class Contributor {
 	/**
 	 * @param sums from `RoundSums`
 	 * @param words the system CSPRNG, unless a test passes a named seeded source
+	 * @param omitsRecords see `ContributeTask`
 	 */
-	contribute(round: number, sums: Float64Array, words?: FillWords): RoundOutput & { readonly draws: Draw[] } {
+	contribute(
+		round: number,
+		sums: Float64Array,
+		words?: FillWords,
+		omitsRecords = false,
+	): RoundOutput & { readonly draws: Draw[] } {
 		const { training, privacy } = this.#table.spec;
 		const { evaluation, step, final, report } = this.#plan;
-		const noise = new Noise(words);
+		const noise = new Noise(words, { omitsRecords });
 		if (isFinalEvaluation(training, round)) {
 			if (final?.quality) {
 				// The kernel has capped each block of these sums, under the same layout.

@@ -8,7 +8,7 @@ import { Withdrawals } from "../../../../node/jobs/runtime/withdrawals.ts";
 import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import type { Specification } from "../../../../src/jobs/specification.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import { gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
 import { sealByProtocol } from "../../../../src/privacy/kernel/sealing.ts";
 import { spec } from "../judging.ts";
 
@@ -26,7 +26,10 @@ async function node(spec: Specification) {
 	const journal = { append: async () => 0 };
 	const budgets = new Budgets({ journal, records: [], defaults: { epsilon: 100, delta: 1e-5 } });
 	await budgets.openAccount(spec.data.set);
-	const plan = { charges: () => [{ partition: "train", event: gaussian(6), extraDelta: 0 }] };
+	const plan = {
+		charges: () => [{ partition: "train", event: gaussian(6), extraDelta: 0 }],
+		total: [{ partition: "train", event: selfComposed(gaussian(6), 5) }],
+	};
 	const participation = { participants: 3, minimumSurvivors: 3, corruption: 1 };
 	const job = { jobId: "job", spec, submitter: "us", participation, plan } as never;
 	const siteStates = { settle: async () => {} } as never;

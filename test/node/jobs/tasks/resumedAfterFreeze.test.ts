@@ -18,7 +18,10 @@ test("a pair's round has one vector, although a freeze refused its second attemp
 		{ jobId: "job", dataset: account, analyst: "us", rounds: 1, costs: [] },
 		() => true,
 	);
-	const plan = { charges: () => [{ partition: "train", event: gaussian(6), extraDelta: 0 }] };
+	const plan = {
+		total: [{ partition: "train", event: gaussian(1) }],
+		charges: () => [{ partition: "train", event: gaussian(6), extraDelta: 0 }],
+	};
 	const participation = { participants: 2, minimumSurvivors: 2, corruption: 1 };
 	const job = { jobId: "job", spec: ofTwo, submitter: "us", participation, plan } as never;
 	const charges = new RoundCharges({ self: { peer: "us" }, budgets, siteStates: {} as never });
