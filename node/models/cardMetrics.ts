@@ -52,6 +52,8 @@ export function cardMetrics(
 		);
 	add("held-out accuracy", shown.accuracy, shown.accuracyInterval);
 	add("held-out AUC", shown.auc, shown.aucInterval);
+	add("held-out concordance", shown.concordance, shown.concordanceInterval);
+	if (shown.riskHorizon !== undefined) metrics["horizon of the mean prediction"] = shown.riskHorizon;
 	add("held-out R squared", shown.r2, shown.r2Interval);
 	add("held-out mean prediction", shown.meanPredicted, shown.meanPredictedInterval);
 	add("held-out mean prediction", shown.meanPrediction, shown.meanPredictionInterval);

@@ -42,6 +42,11 @@ export const heldOutMetrics = z.object({
 	/** With more than two classes, the mean one-vs-rest area. */
 	auc: share.optional(),
 	aucInterval: interval,
+	/** For a survival model, Harrell's concordance index. */
+	concordance: share.optional(),
+	concordanceInterval: interval,
+	/** For a survival model, the time by which `meanPredicted` and `observedRate` give the risk of the event. */
+	riskHorizon: z.number().optional(),
 	/** The accuracy of predicting the majority class. */
 	majorityAccuracy: share.optional(),
 	/** The log loss of predicting each class's share. */

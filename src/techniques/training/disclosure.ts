@@ -137,12 +137,20 @@ export function finalTotals(spec: Parameters<typeof qualityShapeOf>[0], hasNamed
 	const isExact = spec.privacy.mechanism === "none";
 	const quality = qualityShapeOf(spec);
 	if (quality !== undefined) {
+		if (quality.survival !== undefined) return describeSurvivalTally(isExact);
 		const singles = isExact ? ", in which a bin with one record reveals its label and prediction" : "";
 		return `; for the final model, also ${tallyText(quality.classes)}${singles}`;
 	}
 	const hasCoarseSums = spec.training.finalEvaluationShare !== undefined && !hasNamedMetrics;
 	if (!isExact || !hasCoarseSums) return "";
 	return "; for the final model, also the totals of each participant's coarsely rounded sums, which depend on how the sums are split among the participants";
+}
+
+function describeSurvivalTally(isExact: boolean): string {
+	const singles = isExact
+		? ", in which a bin with one record reveals whether it had the event, about when, and about which score it has"
+		: "";
+	return `; for the final model, also counts of events and of censored records by time and by the model's score, counts of hashed event times, and the sum of the predicted risks${singles}`;
 }
 
 function namedText({ training }: ResolvedJobSpec): string {

@@ -31,6 +31,8 @@ export interface QualityShape {
 	readonly maxLogLoss?: number;
 	/** Present if each person counts once, with the mean of their rows. */
 	readonly isByPerson?: true;
+	/** Present for a survival model, whose sums are a `SurvivalTally` of this size instead. */
+	readonly survival?: "exact" | "noised";
 }
 
 export interface QualityRecords extends PredictedRecords {

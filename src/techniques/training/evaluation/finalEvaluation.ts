@@ -29,6 +29,7 @@ import { isEdition5, type WithEdition } from "../../../jobs/edition.ts";
 import { knownShares, type Participation } from "../../../jobs/participation.ts";
 import { unitOf } from "../../../learning/formats/describedRecords.ts";
 import { type QualityShape, QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
+import { type SurvivalGrid, SurvivalTally } from "../../../learning/survival/survivalTally.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
 import { organizationCosts } from "../../../privacy/budget/units.ts";
 import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
@@ -41,6 +42,7 @@ import { metricsOf, namedMean, type RoundMetrics } from "./metrics.ts";
 import type { NamedMetric } from "./namedMetrics.ts";
 import { qualityMetrics } from "./qualityMetrics.ts";
 import { planLimbBits } from "./realSums.ts";
+import { buildSurvivalMetrics } from "./survivalMetrics.ts";
 import {
 	decodeUncapped,
 	type UncappedLayout,
@@ -116,11 +118,20 @@ export function qualityShapeOf(
 ): QualityShape | undefined {
 	const { label } = spec.data.description;
 	if (!hasFullMetrics(spec) || label.kind === "none") return undefined;
+	if (label.kind === "survival") {
+		const survival = spec.privacy.mechanism === "none" ? "exact" : "noised";
+		// Survival jobs have only ever had the newest edition, whether or not they state it.
+		return { classes: 0, width: 1, survival, ...describeEdition({ ...spec, edition: 5 }) };
+	}
 	const shape =
 		label.kind === "class"
 			? { classes: label.classes.length, width: 1 }
 			: { classes: 0, width: label.bounds[1] - label.bounds[0] };
 	return { ...shape, ...describeEdition(spec) };
+}
+
+function createTally(shape: QualityShape): QualityTally | SurvivalTally {
+	return shape.survival === undefined ? new QualityTally(shape) : new SurvivalTally(shape.survival);
 }
 
 /** Whether a round sums a quality tally. */
@@ -143,7 +154,7 @@ export function finalRing({ isWide, quality, named = [], uncapped }: FinalEvalua
 	modulusBits: number;
 } {
 	if (uncapped) return { length: uncappedLength(uncapped), modulusBits: FINAL_RING.modulusBits };
-	if (quality) return { length: new QualityTally(quality).sums.length, modulusBits: WIDE_BITS };
+	if (quality) return { length: createTally(quality).sums.length, modulusBits: WIDE_BITS };
 	return isWide ? { length: SUMS + named.length, modulusBits: WIDE_BITS } : FINAL_RING;
 }
 
@@ -277,7 +288,7 @@ function reachAt(scale: number, named = 0): number {
 }
 
 function tallyReachAt(quality: QualityShape, scale: number): number {
-	const { squaredNorm, sums } = new QualityTally(quality);
+	const { squaredNorm, sums } = createTally(quality);
 	return Math.sqrt(squaredNorm) * scale + Math.sqrt(sums.length) * ROUNDING;
 }
 
@@ -285,23 +296,25 @@ type Opened = { readonly sum: Uint32Array; readonly survivors: number };
 
 /**
  * The final model's metrics, from the sum of all survivors' vectors. Each survivor added one share of the noise.
- * @param centre as for {@link qualityMetrics}
+ * @param centre as for {@link qualityMetrics}, or the grid of a survival model's tally
  */
 export function releasedMetrics(
 	plan: FinalEvaluationPlan,
 	opened: Opened,
 	description: DatasetSchema,
-	centre?: number,
+	centre?: number | SurvivalGrid,
 ): RoundMetrics {
 	const { quality, scale, sigmaLocal } = plan;
 	const unit = unitOf(description);
 	// A record scores 0 at a distance of 2 between scaled labels.
 	if (quality === undefined) return finalMetrics(plan, opened, unit && 2 * unit.factor);
 
-	const tally = new QualityTally(quality);
+	const tally = createTally(quality);
 	tally.sums.set(fromWide(opened.sum).map((sum) => sum / scale));
 	const noiseVariance = (opened.survivors * sigmaLocal * sigmaLocal) / (scale * scale);
-	return qualityMetrics(tally, noiseVariance, unit?.factor ?? 1, centre);
+	if (tally instanceof SurvivalTally)
+		return buildSurvivalMetrics(tally, centre as SurvivalGrid, noiseVariance, quality.isByPerson);
+	return qualityMetrics(tally, noiseVariance, unit?.factor ?? 1, centre as number | undefined);
 }
 
 /**

@@ -31,6 +31,10 @@ export interface ShownMetrics {
 	readonly countsPersons?: boolean | undefined;
 	readonly auc?: number | undefined;
 	readonly aucInterval?: Interval | undefined;
+	readonly concordance?: number | undefined;
+	readonly concordanceInterval?: Interval | undefined;
+	/** For a survival model, the time to which `meanPredicted` and `observedRate` refer. */
+	readonly riskHorizon?: number | undefined;
 	readonly majorityAccuracy?: number | undefined;
 	readonly baselineLoss?: number | undefined;
 	readonly meanPredicted?: number | undefined;
@@ -164,9 +168,11 @@ export function errorText(metrics: ShownMetrics): string | undefined {
 	return estimateText(meanError, meanErrorInterval);
 }
 
-/** The accuracy, the mean error of a regression, or why there is neither. */
+/** The accuracy, the mean error of a regression, the concordance of a survival model, or why there is none. */
 export function scoreText(metrics: ShownMetrics): string | undefined {
 	if (metrics.tooNoisy) return TOO_NOISY;
+	if (metrics.concordance !== undefined)
+		return `concordance ${formatAuc(metrics.concordance, metrics.concordanceInterval)}`;
 	const score = metrics.meanError === undefined ? accuracyText(metrics) : `off by ${errorText(metrics)}`;
 	return score && `${score}${skillText(metrics)}`;
 }
@@ -195,7 +201,7 @@ export function namedText(metrics: ShownMetrics): string | undefined {
 }
 
 function lossAndScoreText(metrics: ShownMetrics): string | undefined {
-	if (metrics.meanError !== undefined) return scoreText(metrics);
+	if ((metrics.meanError ?? metrics.concordance) !== undefined) return scoreText(metrics);
 	const loss = lossText(metrics);
 	if (metrics.accuracy === undefined) return loss && `loss ${loss}`;
 	return `${loss === undefined ? "" : `loss ${loss}  `}accuracy ${scoreText(metrics)}`;
@@ -205,7 +211,13 @@ function lossAndScoreText(metrics: ShownMetrics): string | undefined {
 export function hasInterval(metrics: ShownMetrics): boolean {
 	const { accuracyInterval, meanErrorInterval, evaluationLossInterval, namedMetrics } = informative(metrics);
 	const named = namedMetrics?.find(({ interval }) => interval !== undefined);
-	return (accuracyInterval ?? meanErrorInterval ?? evaluationLossInterval ?? named) !== undefined;
+	return (
+		(accuracyInterval ??
+			meanErrorInterval ??
+			evaluationLossInterval ??
+			metrics.concordanceInterval ??
+			named) !== undefined
+	);
 }
 
 /** Whether the intervals are for the metrics on new records, and not only for those on the test set. */

@@ -30,6 +30,11 @@ export function qualityMetrics(
 	if (metrics === undefined) return noiseVariance > 0 ? { tooNoisy: 1 } : {};
 	if (tally.shape.edition !== undefined) metrics.coversSampling = 1;
 	if (tally.shape.isByPerson) metrics.countsPersons = 1;
+	return keepFinite(metrics);
+}
+
+/** Returns the metrics that have a finite value. */
+export function keepFinite(metrics: Metrics): RoundMetrics {
 	// Adding 0 turns -0 into 0, which has one encoding.
 	return Object.fromEntries(
 		Object.entries(metrics).flatMap(([name, value]) => (Number.isFinite(value) ? [[name, value! + 0]] : [])),
@@ -109,7 +114,7 @@ function lossMetrics(loss: Estimated | undefined, isNoised: boolean): Metrics {
 	};
 }
 
-function withBounds(name: string, estimate: Estimated | undefined): Metrics {
+export function withBounds(name: string, estimate: Estimated | undefined): Metrics {
 	const [low, high] = estimate?.interval ?? [];
 	return { [name]: estimate?.value, [`${name}Low`]: low, [`${name}High`]: high };
 }

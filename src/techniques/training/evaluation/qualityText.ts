@@ -17,6 +17,7 @@ import {
 /** The part of a schema's label that the words depend on. */
 export interface ShownLabel {
 	readonly kind: string;
+	readonly column?: string | undefined;
 	readonly classes?: readonly string[] | undefined;
 }
 
@@ -78,6 +79,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 		];
 	const risk = ofRarerClass(metrics, label);
 	return [
+		...row("concordance", formatAuc(metrics.concordance, metrics.concordanceInterval), "0.5", "chance"),
 		...row(
 			hasManyClasses(label) ? "AUC, mean of the classes" : "AUC",
 			formatAuc(auc, aucInterval),
@@ -87,7 +89,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 		...row("log loss", lossText(metrics), rounded(baselineLoss), "the classes' shares"),
 		...row("accuracy", accuracyText(metrics), percentText(majorityAccuracy), "the majority class"),
 		...row(
-			predictedName(label, risk.className),
+			predictedName(label, risk),
 			percentText(risk.meanPredicted, risk.meanPredictedInterval),
 			percentText(risk.observedRate, risk.observedRateInterval),
 			observedName(label),
@@ -141,12 +143,17 @@ export function ofRarerClass(
 	};
 }
 
-function predictedName(label: ShownLabel | undefined, className: string | undefined): string {
+function predictedName(
+	label: ShownLabel | undefined,
+	{ className, riskHorizon }: ReturnType<typeof ofRarerClass>,
+): string {
+	if (riskHorizon !== undefined) return `mean predicted risk by ${label?.column ?? "time"}=${riskHorizon}`;
 	if (hasManyClasses(label)) return "mean confidence";
 	return className === undefined ? "mean predicted risk" : `mean predicted risk of "${className}"`;
 }
 
 function observedName(label: ShownLabel | undefined): string {
+	if (label?.kind === "survival") return "the observed risk";
 	return hasManyClasses(label) ? "the accuracy" : "the true rate";
 }
 
@@ -158,10 +165,11 @@ export function intervalNote(
 	const { testRecords, accuracyInterval, meanErrorInterval, meanError, countsPersons, coversSampling } =
 		informative(metrics);
 	if (testRecords === undefined) return basicIntervalNote(metrics, hasNoise);
-	if ((accuracyInterval ?? meanErrorInterval) === undefined) return "";
+	const ofSurvival = metrics.concordanceInterval ?? metrics.riskHorizon;
+	if ((accuracyInterval ?? meanErrorInterval ?? ofSurvival) === undefined) return "";
 
 	const tested = `test ${countsPersons || unit === "person" ? "persons" : "records"}`;
-	const isLossCapped = meanError === undefined && (hasNoise || !coversSampling);
+	const isLossCapped = (meanError ?? ofSurvival) === undefined && (hasNoise || !coversSampling);
 	const cap = isLossCapped ? " A record adds at most 8 to the log loss." : "";
 	if (!hasNoise)
 		return `The 95 % intervals cover the sampling error of ${testRecords.toLocaleString("en")} ${tested}.${cap}`;
@@ -180,7 +188,7 @@ const EVALUATE =
 	"To measure the model without noise on this node's test records, run `althing model evaluate JOB` with this job's ID. It uses no privacy budget.";
 const ADVICE = "More records, fewer columns, tighter bounds or a larger epsilon may help.";
 /** A model whose interval ends below this lead over its baseline is of no use. */
-const USEFUL_LEAD = { auc: 0.1, r2: 0.05, accuracy: 0.05 };
+const USEFUL_LEAD = { auc: 0.1, concordance: 0.05, r2: 0.05, accuracy: 0.05 };
 /**
  * The majority's share is uncertain too, by up to this many half widths of the accuracy's interval: a class's count has
  * twice the noise of the correct predictions' (qualityTally.ts).
@@ -205,6 +213,7 @@ export function verdictsOn(given: ShownMetrics, label?: ShownLabel): string[] {
 }
 
 function skillVerdict(metrics: ShownMetrics, label: ShownLabel | undefined): string | undefined {
+	if (label?.kind === "survival" || metrics.concordance !== undefined) return judgeConcordance(metrics);
 	// A model may rank well and never predict a rare class. Accuracy therefore decides only what the AUC leaves open.
 	const { auc, aucInterval, accuracyInterval, majorityAccuracy = 1 } = metrics;
 	const byAccuracy =
@@ -220,6 +229,13 @@ function skillVerdict(metrics: ShownMetrics, label: ShownLabel | undefined): str
 		return `The AUC is unknown, because the test set has too few records of one class. ${EVALUATE}`;
 	const figure = `accuracy ${accuracyText(metrics)} against ${percentText(majorityAccuracy)}`;
 	return verdict(byAccuracy, "predicting the majority class", figure);
+}
+
+function judgeConcordance({ concordance, concordanceInterval: interval }: ShownMetrics): string | undefined {
+	if (interval === undefined)
+		return `The concordance is unknown, because the test set has too few events. ${EVALUATE}`;
+	const standing = standingOf(interval, 0.5, USEFUL_LEAD.concordance);
+	return verdict(standing, "chance", `concordance ${formatAuc(concordance, interval)}`);
 }
 
 function hasLowerLoss({ evaluationLossInterval, baselineLoss = 0 }: ShownMetrics): boolean {
@@ -317,7 +333,7 @@ function calibrationVerdict(metrics: ShownMetrics, label: ShownLabel | undefined
 	const isLow = isBelow(meanPredictedInterval, observedRateInterval, [meanPredicted!, observedRate!]);
 	const isHigh = isBelow(observedRateInterval, meanPredictedInterval, [observedRate!, meanPredicted!]);
 	if (!isLow && !isHigh) return undefined;
-	const predicted = `the ${predictedName(label, risk.className)} is ${percentText(meanPredicted)}`;
+	const predicted = `the ${predictedName(label, risk)} is ${percentText(meanPredicted)}`;
 	const observed = `${observedName(label)} is ${percentText(observedRate, observedRateInterval)}`;
 	return `The model's probabilities are too ${isLow ? "low" : "high"}: ${predicted}, but ${observed}. Recalibrate them before you read them as ${hasManyClasses(label) ? "probabilities" : "risks"}.`;
 }
