@@ -16,6 +16,7 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	untuned: async () => (await import("./training/untuned.ts")).untuned as unknown as AnyBench,
 	corpus: async () => (await import("./corpus/corpus.ts")).corpus as unknown as AnyBench,
 	tables: async () => (await import("./tables/tables.ts")).tables as unknown as AnyBench,
+	accuracy: async () => (await import("./tables/exact/accuracy.ts")).accuracy as unknown as AnyBench,
 	embeddings: async () => (await import("./embeddings/embeddings.ts")).embeddings as unknown as AnyBench,
 	mnist: async () => (await import("./training/mnist.ts")).mnist as unknown as AnyBench,
 	"mnist-distant": async () =>

@@ -1,6 +1,7 @@
 /** Daemons without datasets, as an operator would first start them. */
 import { writeFile } from "node:fs/promises";
 import { stringify } from "yaml";
+import { PRESETS } from "../../node/federation/rules/presets.ts";
 import { freePort } from "../../node/network/freePort.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { foundFederation, linkedUp } from "../../testnet/founding.ts";
@@ -11,6 +12,8 @@ interface Fleet {
 	readonly nodes: number;
 	/** What the federation's charter promises for each job. */
 	readonly epsilon: number;
+	/** Whether the charter also allows jobs without noise. */
+	readonly allowsExact?: boolean;
 	/** The `althing.mjs` of another build. */
 	readonly program?: string;
 }
@@ -20,12 +23,12 @@ export const NO_RECORDS = { name: "none", rows: 0, summary: "", write: async () 
 /** Like {@link withDaemonsOf}, but starts the daemons, and federates them if they are several. */
 export function withFederation<Result>(
 	name: string,
-	{ nodes, epsilon, program }: Fleet,
+	{ nodes, program, ...charter }: Fleet,
 	use: (daemons: readonly Daemon[], stopping: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
 	const useStarted: typeof use = async (daemons, stopping) => {
 		await start(daemons, stopping);
-		if (nodes > 1) await federate(daemons, epsilon, stopping);
+		if (nodes > 1) await federate(daemons, charter, stopping);
 		return use(daemons, stopping);
 	};
 	return withDaemonsOf(name, new Array(nodes).fill(NO_RECORDS), useStarted, program);
@@ -45,9 +48,14 @@ async function start(daemons: readonly Daemon[], signal: AbortSignal): Promise<v
 	await Promise.all(daemons.map((daemon) => daemon.start(signal)));
 }
 
-async function federate(daemons: readonly Daemon[], epsilon: number, signal: AbortSignal): Promise<void> {
+async function federate(
+	daemons: readonly Daemon[],
+	{ epsilon, allowsExact }: Pick<Fleet, "epsilon" | "allowsExact">,
+	signal: AbortSignal,
+): Promise<void> {
 	const promise = { mechanism: "distributed_gaussian", epsilon, delta: 1e-6 } as const;
 	const silent = createReporter(true, { write: () => true });
-	await foundFederation(daemons, { traits: { promise } }, silent, signal);
+	const charter = { name: "demo", rules: PRESETS["clinical-studies"].rules };
+	await foundFederation(daemons, { traits: { promise }, ...(allowsExact && { charter }) }, silent, signal);
 	await linkedUp(daemons, signal);
 }

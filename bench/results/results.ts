@@ -41,12 +41,16 @@ const SECTIONS = {
 	steady: ["steady"],
 	exploring: ["exploring"],
 	history: ["history"],
+	goals: ["accuracyGoals"],
+	tables: ["accuracy"],
+	survival: ["survival"],
 	sustained: ["distant", "validated", "loopback", "transfer", "server", "noise", "slow", "largest"],
 } as const;
 /** The sections of each page, by its path in the repository. */
 const PAGES = {
 	"docs/reference/benchmarks.md": ["sustained", "peers", "defaults", "steady", "clinical", "exploring"],
 	"docs/reference/benchmarks-at-scale.md": ["members", "folders", "history"],
+	"docs/reference/model-accuracy.md": ["goals", "tables", "survival"],
 } as const satisfies Record<string, readonly (keyof typeof SECTIONS)[]>;
 
 type Page = keyof typeof PAGES;

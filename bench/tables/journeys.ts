@@ -5,7 +5,16 @@ import { promisify } from "node:util";
 import { AlthingError } from "../../crypto/error.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { until } from "../../testnet/deadline.ts";
-import type { RawTable } from "./rawTables.ts";
+
+export interface TableFiles {
+	readonly name: string;
+	/** The column to predict, or the event of a survival table. */
+	readonly label: string;
+	/** The follow-up time of a survival table. */
+	readonly time?: string;
+	/** Holds train.csv, site-1.csv to site-3.csv and test.csv. */
+	readonly folder: string;
+}
 
 export interface Journey {
 	/** The `althing.mjs` to run. */
@@ -17,17 +26,17 @@ export interface Journey {
 }
 
 /** Trains on the whole raw file, without a schema. @returns the job */
-export function trainAlone(journey: Journey, table: RawTable): Promise<string> {
-	return train(journey, table, [join(table.folder, "train.csv"), "--label", table.label]);
+export function trainAlone(journey: Journey, table: TableFiles): Promise<string> {
+	return train(journey, table, [join(table.folder, "train.csv"), ...listTargetFlags(table)]);
 }
 
-/** The first member proposes a training on its third, and each other one approves it and names its own. @returns the job */
-export async function trainTogether(journey: Journey, table: RawTable): Promise<string> {
+/** The first member proposes a training on its part, and each other one approves it and names its own. @returns the job */
+export async function trainTogether(journey: Journey, table: TableFiles): Promise<string> {
 	const { daemons } = journey;
 	const name = table.name.toLowerCase().replaceAll("_", "-");
 	const siteFile = (site: number) => join(table.folder, `site-${site + 1}.csv`);
 
-	const proposal = [siteFile(0), "--label", table.label, "--federation", "--name", name];
+	const proposal = [siteFile(0), ...listTargetFlags(table), "--federation", "--name", name];
 	const approve = (site: number) =>
 		althing(journey, site, [
 			"job",
@@ -54,11 +63,15 @@ export async function trainTogether(journey: Journey, table: RawTable): Promise<
 }
 
 /** @returns the JSON that `model predict` prints for the test records */
-export function predict(journey: Journey, { folder }: RawTable, job: string): Promise<string> {
+export function predict(journey: Journey, { folder }: TableFiles, job: string): Promise<string> {
 	return althing(journey, 0, ["--json", "model", "predict", job, join(folder, "test.csv")]);
 }
 
-async function train(journey: Journey, { name }: RawTable, args: readonly string[]): Promise<string> {
+function listTargetFlags({ label, time }: TableFiles): string[] {
+	return time === undefined ? ["--label", label] : ["--time", time, "--event", label];
+}
+
+async function train(journey: Journey, { name }: TableFiles, args: readonly string[]): Promise<string> {
 	const output = join(journey.daemons[0]!.organization.home, `model-${name}`);
 	return JSON.parse(
 		await althing(journey, 0, ["--json", "train", ...args, ...journey.flags, "--output", output]),

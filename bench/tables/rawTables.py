@@ -70,8 +70,11 @@ def written(folder: Path, chosen: str) -> list[dict[str, Any]]:
 
 def scored(folder: Path, name: str) -> dict[str, float]:
     """Scores the output of `althing --json model predict`, which it reads from standard input."""
-    source, predicted = SOURCES[name], json.load(sys.stdin)
-    labels = pd.read_csv(folder / name / "test.csv")[source.label]
+    source = SOURCES[name]
+    return score_outputs(source, pd.read_csv(folder / name / "test.csv")[source.label], json.load(sys.stdin))
+
+
+def score_outputs(source: Source, labels: pd.Series, predicted: dict[str, Any]) -> dict[str, float]:
     outputs = np.array(predicted["outputs"])
     if source.is_regression and outputs.shape[1] > 1:
         # The command took a label of few integers for classes, so the prediction is their expected value.

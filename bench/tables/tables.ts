@@ -7,7 +7,8 @@ import type { Bench, Cell } from "../bench.ts";
 import { withFederation } from "../daemons/federated.ts";
 import { constantScore, gainKept, type Scored, summaryOf } from "./goals.ts";
 import { type Journey, predict, trainAlone, trainTogether } from "./journeys.ts";
-import { type RawTable, type Scores, type Script, score, writeTables } from "./rawTables.ts";
+import type { Script } from "./pythonScript.ts";
+import { type RawTable, type Scores, score, writeTables } from "./rawTables.ts";
 
 type Options = {
 	tables: string;
