@@ -13,7 +13,7 @@ import { normalText } from "../../src/data/features/text.ts";
 import { formatsIn, overriding, sameName } from "../../src/data/formats/statedFormats.ts";
 import { withFileNames } from "../../src/data/mapping/fileFormats.ts";
 import { fileSchema, restated } from "../../src/data/mapping/fileSchema.ts";
-import { fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
+import { fileNamer, listAbsentColumns, type Mapping } from "../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { shortList } from "../../src/data/shortList.ts";
 import { codeNotice } from "../../src/data/survey/likelyCodes.ts";
@@ -37,9 +37,11 @@ export function statedForFile(
 export async function inOneFormat(
 	table: Table,
 	{ path, sheet, stated, mapping, labelsFor }: Source,
-	columns: readonly FeatureColumn[],
+	wanted: readonly FeatureColumn[],
 	notify: Notify,
 ): Promise<Table> {
+	const absent = listAbsentColumns(mapping);
+	const columns = wanted.filter(({ name }) => !absent.includes(name));
 	if (columns.length === 0) return table;
 	const names = columns.map(({ name }) => name);
 	const namesInFile = names.map(fileNamer(mapping));

@@ -17,7 +17,7 @@ import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT, secondsIn, type TimeUnit } from "../../src/data/features/durations.ts";
 import { normalText } from "../../src/data/features/text.ts";
 import { sameName } from "../../src/data/formats/statedFormats.ts";
-import { entriesOf, fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
+import { entriesOf, fileNamer, listAbsentColumns, type Mapping } from "../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 
 /** The cells of each column, by its name. A missing cell is empty. */
@@ -116,6 +116,7 @@ export async function readTable(source: Source, maxCells: number, notify: Notify
 			isShadowed(normalText(name)) ? [] : [[inSchema(name), cells[at]!] as const],
 		),
 	);
+	for (const name of listAbsentColumns(mapping)) table.set(name, Array(found.records).fill(""));
 	const durations = new Set(durationsIn(found.columns).map(inSchema));
 	for (const [name, own] of table) {
 		if (!own.some(Boolean) || !own.every((cell) => cell === "" || SECONDS.test(cell))) continue;

@@ -10,6 +10,7 @@ import type { RecordSource } from "../../../src/data/columns.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
+import { listAbsentColumns } from "../../../src/data/mapping/keys.ts";
 import { PersonSurvey } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed, isLegacySplit, personSplitter } from "../../../src/data/split/split.ts";
@@ -193,6 +194,7 @@ async function surveyAt(
 		...(await unspacedTextWarnings(local, source, signal)),
 		...(await surveyClusters(description, location, source, signal)),
 	];
+	const absent = listAbsentColumns(location.mapping);
 	const surveyed: Surveyed = {
 		location: { ...location, ...(files && { files }), ...(digest && version && { digest, version }) },
 		columns: source.columns,
@@ -203,6 +205,7 @@ async function surveyAt(
 		summary: {
 			...summary,
 			...(fileWarnings.length > 0 && { fileWarnings }),
+			...(absent.length > 0 && { absent }),
 			...(byPerson && { persons: byPerson.summary }),
 			...(repetitions.length > 0 && { repetitions }),
 		},

@@ -5,13 +5,14 @@ import { columnsNamed } from "../columnOrder.ts";
 import { categoryIndex } from "../features/categories.ts";
 import { ANY_NUMBER, valueReader, withoutBlanks } from "../features/cellCodes.ts";
 import { isClusterColumn, withClusterColumns } from "../features/clusterColumns.ts";
-import type { FeatureColumn } from "../features/featureColumns.ts";
+import { isEmbedded } from "../features/embeddedColumns.ts";
+import { columnsOf, type FeatureColumn, mayBeMissing } from "../features/featureColumns.ts";
 import { idColumnsOf } from "../features/keyColumns.ts";
 import { DECIMAL_MARKS, numberIn } from "../features/numberTexts.ts";
 import { normalText } from "../features/text.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { shortList } from "../shortList.ts";
-import { type ColumnMapping, entriesOf, fileNamer, ignoredBy, type Mapping, mappingShape } from "./keys.ts";
+import { type ColumnMapping, entriesOf, fileNamer, ignoredBy, listAbsentColumns, type Mapping, mappingShape } from "./keys.ts";
 import { yesNoTarget } from "./localCodes.ts";
 
 interface Problem {
@@ -61,10 +62,10 @@ function problemsOf(mapping: Mapping, schema: DatasetSchema): Problem[] {
 		...[...entries].flatMap(([name, entry]): Problem[] => {
 			if (!columns.has(name))
 				return [{ path: [name], message: name === "ignore" ? "must be a list of columns" : unknown }];
-			return entryProblems(entry, columns.get(name)).map(({ path, message }) => ({
-				path: [name, ...path],
-				message,
-			}));
+			const problems = entry.absent
+				? checkAbsence(name, entry, schema)
+				: entryProblems(entry, columns.get(name));
+			return problems.map(({ path, message }) => ({ path: [name, ...path], message }));
 		}),
 		...sharedColumns(mapping, schema),
 	];
@@ -80,6 +81,21 @@ function mappableColumns(schema: DatasetSchema): Map<string, FeatureColumn | und
 		columns.set(normalText(label.column), { kind: "category", name: label.column, values: label.classes });
 	for (const name of [...idColumnsOf(schema), ...ignore]) columns.set(normalText(name), undefined);
 	return columns;
+}
+
+/** Whether a file may lack a column: only a plain feature that has a stand-in for missing values. */
+export function mayBeAbsent(name: string, schema: DatasetSchema): boolean {
+	const column = "columns" in schema.features && columnsOf(schema.features).find((one) => one.name === name);
+	const isId = [...idColumnsOf(schema), ...(schema.clusters ?? [])].includes(name);
+	return Boolean(column && !isId && !isEmbedded(column) && mayBeMissing(column));
+}
+
+function checkAbsence(name: string, { absent: _, ...others }: ColumnMapping, schema: DatasetSchema): Problem[] {
+	if (mayBeAbsent(name, schema))
+		return Object.keys(others).map((key) => ({ path: [key], message: "does not apply to an absent column" }));
+	const message =
+		"applies only to a category, or to a number, date or yes-no feature that has `missing` in the schema. A label, key, person or cluster cannot be absent";
+	return [{ path: ["absent"], message }];
 }
 
 function entryProblems(entry: ColumnMapping, column: FeatureColumn | undefined): Problem[] {
@@ -141,7 +157,11 @@ function codeProblems(
 /** Finds the file's columns that would be read twice, or both read and ignored. */
 function sharedColumns(mapping: Mapping, schema: DatasetSchema): Problem[] {
 	const inFile = fileNamer(mapping);
-	const readers = Map.groupBy(columnsNamed(schema), inFile);
+	const absent = new Set(listAbsentColumns(mapping));
+	const readers = Map.groupBy(
+		columnsNamed(schema).filter((name) => !absent.has(name)),
+		inFile,
+	);
 	const twice = [...readers].flatMap(([column, names]) => {
 		if (names.length === 1) return [];
 		const message = `the file's column "${column}" would be read as both "${names[0]}" and "${names[1]}". Give each its own column`;

@@ -15,7 +15,7 @@ import { numberIn } from "../features/numberTexts.ts";
 import { caseless, normalText } from "../features/text.ts";
 import { keepsNa } from "../features/valueWords.ts";
 import type { DatasetSchema } from "../schema.ts";
-import { type ColumnMapping, entriesOf, fileNamer, ignoredBy, type Mapping } from "./keys.ts";
+import { type ColumnMapping, entriesOf, fileNamer, ignoredBy, listAbsentColumns, type Mapping } from "./keys.ts";
 import { type LocalCode, listCodes, localWords, unclaimed, writtenCodes, yesNoTarget } from "./localCodes.ts";
 import { changesUnit, inSchemaUnit } from "./units.ts";
 
@@ -71,16 +71,18 @@ export function leavesOrderOpen(schema: DatasetSchema, mapping: Mapping): boolea
 /**
  * @param mapping valid for the registered schema (check.ts). `schema` may read fewer columns, as for a prediction, and
  *   the others are then ignored.
- * @returns the file's schema, and the conversions of the named features and the label
+ * @returns the file's schema, which lacks the absent columns, and the conversions of its named features and its label
  */
 export function restated(schema: DatasetSchema, mapping: Mapping) {
 	const entries = entriesOf(mapping);
 	const inFile = fileNamer(mapping);
 	const entryOf = (name: string) => entries.get(normalText(name)) ?? {};
 	const { features, key, person, clusters, ignore = [], columnOrder } = schema;
-	const columns = ("columns" in features ? features.columns : []).map((column) =>
-		restatedColumn({ ...column, name: inFile(column.name) }, entryOf(column.name)),
-	);
+	const absent = new Set(listAbsentColumns(mapping));
+	const isPresent = (name: string) => !absent.has(normalText(name));
+	const columns = ("columns" in features ? features.columns : [])
+		.filter(({ name }) => isPresent(name))
+		.map((column) => restatedColumn({ ...column, name: inFile(column.name) }, entryOf(column.name)));
 	const label: Restated<Label> =
 		schema.label.kind === "none"
 			? { local: schema.label }
@@ -93,13 +95,15 @@ export function restated(schema: DatasetSchema, mapping: Mapping) {
 		...(person !== undefined && { person: inFile(person) }),
 		...(clusters !== undefined && { clusters: clusters.map(inFile) }),
 	};
-	const unread = new Set([...[...ignore, ...entries.keys()].map(inFile), ...ignoredBy(mapping)]);
+	// An absent column is not ignored, so a file that has it after all is refused instead of being read without it.
+	const mapped = [...entries.keys()].filter(isPresent);
+	const unread = new Set([...[...ignore, ...mapped].map(inFile), ...ignoredBy(mapping)]);
 	// Names such as V3 give the file's own order, which the schema's must not override.
 	const isOrdered = statesOrder(read) && columnsNamed(schema).some((name) => inFile(name) !== name);
 	const local: DatasetSchema = {
 		...read,
 		ignore: [...unread.difference(new Set(columnsNamed(read)))],
-		...(columnOrder !== undefined && !isOrdered && { columnOrder: columnOrder.map(inFile) }),
+		...(columnOrder !== undefined && !isOrdered && { columnOrder: columnOrder.filter(isPresent).map(inFile) }),
 	};
 	return { local, features: columns.map(({ convert }) => convert), label: label.convert };
 }

@@ -33,6 +33,10 @@ export const columnMappingShape = z.strictObject({
 		.describe("Codes in the file that denote a missing value. They are matched before any conversion."),
 	decimal: decimalSchema.optional(),
 	dateFormat: dateFormatSchema.optional(),
+	absent: z
+		.literal(true)
+		.optional()
+		.describe("The file lacks this feature column, which then counts as missing in every record."),
 });
 export type ColumnMapping = z.infer<typeof columnMappingShape>;
 
@@ -54,6 +58,11 @@ export function entriesOf(mapping: Mapping): ReadonlyMap<string, ColumnMapping> 
 
 export function ignoredBy({ ignore }: Mapping): readonly string[] {
 	return Array.isArray(ignore) ? ignore : [];
+}
+
+/** Returns the names of the schema's columns that the file lacks. */
+export function listAbsentColumns(mapping: Mapping = {}): string[] {
+	return [...entriesOf(mapping)].flatMap(([name, { absent }]) => (absent ? name : []));
 }
 
 /** Builds the function from a column's name in the schema to its name in the file. */

@@ -4,10 +4,10 @@
  * and the overlap sketches describe the file, whatever its mapping.
  */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { type ColumnChunk, delegatingTo, type RecordSource } from "../columns.ts";
+import { type ColumnChunk, delegatingTo, type PassHints, type RecordSource } from "../columns.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { type Conversion, restated } from "./fileSchema.ts";
-import type { Mapping } from "./keys.ts";
+import { listAbsentColumns, type Mapping } from "./keys.ts";
 
 /**
  * @param open opens the file with a schema in its own terms
@@ -20,16 +20,46 @@ export async function mappedSource(
 ): Promise<RecordSource> {
 	if (mapping === undefined) return open(schema);
 	const { local, features, label } = restated(schema, mapping);
+	const absent = listAbsentColumns(mapping);
 	const source = await open(local).catch((error: unknown) => {
-		throw hasCode(error, "data.wrong_columns") ? withMappingAdvice(error as AlthingError) : error;
+		throw hasCode(error, "data.wrong_columns") ? withMappingAdvice(error as AlthingError, absent) : error;
 	});
 	const named = "columns" in schema.features ? schema.features.columns : [];
+	let next = 0;
+	const inFile = named.map(({ name }) => (absent.includes(name) ? undefined : next++));
+	const hasGaps = inFile.includes(undefined);
 	return {
 		...delegatingTo(source),
-		columns: source.columns.map((name, i) => named[i]?.name ?? name),
-		async *chunks(parts, options) {
-			for await (const chunk of source.chunks(parts, options)) yield converted(chunk, features, label);
+		// A source that was opened for its keys alone has no feature columns.
+		columns: named.length > 0 && source.columns.length > 0 ? named.map(({ name }) => name) : source.columns,
+		async *chunks(parts, hints) {
+			for await (const chunk of source.chunks(parts, hasGaps ? restateHints(hints, inFile) : hints)) {
+				const mapped = converted(chunk, features, label);
+				yield hasGaps && chunk.columns.length > 0 ? insertAbsentColumns(mapped, inFile) : mapped;
+			}
 		},
+	};
+}
+
+/** For each feature of the schema, its index among the file's features. Undefined if it is absent. */
+type FileIndices = readonly (number | undefined)[];
+
+function restateHints(hints: PassHints | undefined, inFile: FileIndices): PassHints | undefined {
+	if (hints?.features === undefined) return hints;
+	return { ...hints, features: hints.features.flatMap((index) => inFile[index] ?? []) };
+}
+
+/** Adds a column of missing values for each absent one. The raw and canonical cells stay those of the file. */
+function insertAbsentColumns(chunk: ColumnChunk, inFile: FileIndices): ColumnChunk {
+	const { rows, columns, cellDigests, written } = chunk;
+	const spread = <T>(values: readonly T[]) =>
+		inFile.map((index) => (index === undefined ? undefined : values[index]));
+	return {
+		...chunk,
+		columns: spread(columns).map((codes) => codes ?? new Float64Array(rows).fill(Number.NaN)),
+		...(cellDigests && { cellDigests: spread(cellDigests) }),
+		// The label's entry follows those of the features.
+		...(written && { written: [...spread(written), ...written.slice(columns.length)] }),
 	};
 }
 
@@ -66,8 +96,10 @@ function converted(
 	};
 }
 
-function withMappingAdvice({ code, message, facts }: AlthingError): AlthingError {
+function withMappingAdvice({ code, message, facts }: AlthingError, absent: readonly string[]): AlthingError {
+	const present = absent.filter((name) => Array.isArray(facts.extra) && facts.extra.includes(name));
+	const marked = present.map((name) => ` The mapping marks "${name}" as absent, but this file has it.`).join("");
 	const advice =
 		"The file was read through a mapping, so check the mapping's column names and its `ignore` list first. `model predict` takes --no-mapping.";
-	return new AlthingError(code, `${message} ${advice}`, facts);
+	return new AlthingError(code, `${message}${marked} ${advice}`, facts);
 }

@@ -33,9 +33,10 @@ const FINDINGS: readonly Finding[] = [
 const percent = (share: number) => `(${Math.round(100 * share)}%)`;
 const isDoubtful = (rows: number, column: ColumnSummary) => doubtful({ rows, columns: [column] }).length > 0;
 
-export function manyCells({ rows, columns }: DataSummary): string[] {
+export function manyCells({ rows, columns, absent = [] }: DataSummary): string[] {
 	return FINDINGS.flatMap(({ count, appliesTo, what, advice }) => {
 		const names = columns
+			.filter(({ name }) => !absent.includes(name))
 			.filter((column) => appliesTo(column) && column[count] >= MANY[count] * rows)
 			.filter((column) => count === "missing" || !isDoubtful(rows, column))
 			.map((column) => `"${column.name}" ${percent(column[count] / rows)}`);

@@ -58,6 +58,8 @@ export interface DataSummary {
 	readonly repetitions?: readonly RowWarning[];
 	/** Names the files of a folder that have many empty, unlisted or out-of-bounds cells. */
 	readonly fileWarnings?: readonly string[];
+	/** The columns that a mapping marks as absent. */
+	readonly absent?: readonly string[];
 	/** Readings that the operator should check. */
 	readonly warnings?: readonly string[];
 }
