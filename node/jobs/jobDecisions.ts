@@ -10,6 +10,7 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { PlannedJob } from "../../src/privacy/budget/plans.ts";
+import { findAbsentColumns } from "../../src/techniques/queries/fileNotices.ts";
 import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
 import { analysesText, partOf } from "../../src/techniques/study/held/studyPart.ts";
 import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
@@ -20,6 +21,7 @@ import { RESTART_COMMANDS } from "../api/restartText.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
 import { rangeField } from "../data/delivery.ts";
+import { mappingOf } from "../data/registered.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
 import { isStoreFailure } from "../store/index.ts";
@@ -468,7 +470,8 @@ export class JobDecisions {
 		const dataset = accepts ? pinnedIfPresent(this.#options.datasets, job) : undefined;
 		// The others would take the result for one over all records.
 		const isPartial = (rangeField(dataset).deliveries?.first ?? 1) > 1;
-		const facts = { budgetLimits, ...(isPartial && { omitsDeliveries: isPartial }) };
+		const absentColumns = dataset && findAbsentColumns(job.spec, mappingOf(dataset));
+		const facts = { budgetLimits, absentColumns, ...(isPartial && { omitsDeliveries: isPartial }) };
 		job.respond(accepts, reason, this.#ownSize(job.spec, dataset), facts);
 		await entered;
 	}

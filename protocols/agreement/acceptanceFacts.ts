@@ -1,4 +1,4 @@
-/** What an acceptance states about the member's budget, besides the acceptance itself. */
+/** What an acceptance states about the member's budget and file, besides the acceptance itself. */
 import { z } from "zod";
 
 export const budgetLimitsSchema = z.strictObject({
@@ -9,6 +9,9 @@ export const budgetLimitsSchema = z.strictObject({
 /** The limits by which a dataset's account composes its charges. */
 export type BudgetLimits = z.infer<typeof budgetLimitsSchema>;
 
+/** A job's schema has room for fewer columns than this. */
+const MAX_COLUMNS = 4096;
+
 export const acceptanceFactsSchema = z.strictObject({
 	/**
 	 * Stated for a measurement that a training follows. Ledgers with other limits count the same training differently, and
@@ -17,10 +20,20 @@ export const acceptanceFactsSchema = z.strictObject({
 	budgetLimits: budgetLimitsSchema.optional(),
 	/** Whether the member leaves out its oldest deliveries, because their budget is spent. */
 	omitsDeliveries: z.literal(true).optional(),
+	/** Stated for a job that takes the members' files: the features that this member's file lacks, as indices from 0. */
+	absentColumns: z.array(z.int().min(0).lt(MAX_COLUMNS)).min(1).max(MAX_COLUMNS).optional(),
 });
 export type AcceptanceFacts = z.infer<typeof acceptanceFactsSchema>;
 
 /** Returns only the facts that are present, because canonical CBOR cannot encode `undefined`. */
-export function pickFacts({ budgetLimits, omitsDeliveries }: AcceptanceFacts): AcceptanceFacts {
-	return { ...(budgetLimits && { budgetLimits }), ...(omitsDeliveries && { omitsDeliveries }) };
+export function pickFacts({
+	budgetLimits,
+	omitsDeliveries,
+	absentColumns,
+}: AcceptanceFacts): AcceptanceFacts {
+	return {
+		...(budgetLimits && { budgetLimits }),
+		...(omitsDeliveries && { omitsDeliveries }),
+		...(absentColumns && { absentColumns }),
+	};
 }

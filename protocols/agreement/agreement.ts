@@ -21,6 +21,7 @@ import {
 	type JobResponse,
 	type JobStart,
 	jobIdOf,
+	type Misfit,
 	type NonceReveal,
 	type StartOutline,
 	shortenedReason,
@@ -105,6 +106,7 @@ export class JobAgreement {
 	readonly #seen = new Set<PeerId>();
 	readonly #responses = new Map<PeerId, JobResponse>();
 	readonly #holds = new Map<PeerId, Hold>();
+	readonly #misfits = new Map<PeerId, Misfit>();
 	readonly #declines = new Map<PeerId, readonly number[]>();
 	/** The number of responses that accept. */
 	#acceptances = 0;
@@ -169,6 +171,11 @@ export class JobAgreement {
 	/** The latest notices of the members that have not answered. */
 	get holds(): ReadonlyMap<PeerId, Hold> {
 		return this.#holds;
+	}
+
+	/** At the submitter, the members whose file did not fit, and that have not accepted since. */
+	get misfits(): ReadonlyMap<PeerId, Misfit> {
+		return this.#misfits;
 	}
 
 	/** The analyses of each member's final hold. Unlike the hold, they outlast its answer. */
@@ -291,6 +298,27 @@ export class JobAgreement {
 		this.#resending.hurry();
 		this.#keepTime(out);
 		return out.effects();
+	}
+
+	/** Tells the submitter that this member's file does not fit, or with undefined that it now does. It is not stored. */
+	reportMisfit(misfit: Misfit | undefined): Step {
+		const { peer } = this.#options.self;
+		const { submitter } = this.proposal;
+		const isNews = this.#misfits.get(peer) !== misfit && peer !== submitter;
+		if (!isNews || !this.#noteMisfit(peer, misfit)) return {};
+		const out = this.#collector();
+		out.send(submitter, { kind: "misfit", ...(misfit && { misfit }) });
+		this.#resending.hurry();
+		this.#keepTime(out);
+		return out.effects();
+	}
+
+	/** @returns whether the job takes such a notice from this member */
+	#noteMisfit(peer: PeerId, misfit: Misfit | undefined): boolean {
+		if (!this.#options.hasFactFields || this.#responses.has(peer) || !this.isOpen) return false;
+		if (misfit === undefined) this.#misfits.delete(peer);
+		else this.#misfits.set(peer, misfit);
+		return true;
 	}
 
 	#addHold(out: Collector, peer: PeerId, hold: Hold): void {
@@ -419,6 +447,9 @@ export class JobAgreement {
 				break;
 			case "hold":
 				this.#addHold(out, from, message.hold);
+				break;
+			case "misfit":
+				if (this.proposal.submitter === this.#options.self.peer) this.#noteMisfit(from, message.misfit);
 				break;
 			case "reveal":
 				this.#receiveReveal(out, from, message.reveal);
@@ -603,6 +634,8 @@ export class JobAgreement {
 		out.send(peer, { kind: "proposal", proposal, generation: this.#generation });
 		const hold = this.#holds.get(self.peer);
 		if (hold !== undefined) out.send(peer, { kind: "hold", hold });
+		const misfit = this.#misfits.get(self.peer);
+		if (misfit !== undefined && peer === proposal.submitter) out.send(peer, { kind: "misfit", misfit });
 		for (const author of everybodys ? this.#responses.keys() : [self.peer]) {
 			const response = this.#responses.get(author);
 			if (response === undefined || this.#participants.has(author)) continue;
@@ -677,6 +710,7 @@ export class JobAgreement {
 			out.persist(encodeWriteAhead({ kind: "refusal", response }));
 		this.#responses.set(response.peer, response);
 		this.#holds.delete(response.peer);
+		if (response.accept) this.#misfits.delete(response.peer);
 		this.#resending.hurry();
 		out.output({ kind: "response", response });
 	}

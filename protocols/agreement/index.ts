@@ -34,6 +34,7 @@ export {
 	type JobStart,
 	jobIdOf,
 	MAX_SPEC_BYTES,
+	type Misfit,
 	signProposal,
 	startBeacon,
 	startHash,

@@ -76,6 +76,13 @@ const holdSchema = z.strictObject({
 /** A member's notice that it would accept a study but for some analyses. It binds nobody, and is never forwarded. */
 export type Hold = z.infer<typeof holdSchema>;
 
+const misfitSchema = z.enum(["columns", "label", "values"]);
+/**
+ * Why the file that a member's operator named for a job could not be used as it is: its columns, its label, or its units
+ * and spellings. It binds nobody, and only the job's submitter gets it.
+ */
+export type Misfit = z.infer<typeof misfitSchema>;
+
 /** Bounded because each start has at least one more participant than the previous one. */
 const MAX_GENERATION = MAX_ELECTORATE;
 const generation = z.int().min(0).max(MAX_GENERATION);
@@ -159,6 +166,8 @@ export const agreementMessageSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("response"), response: responseSchema }),
 	/** Only for a study that needs the capability `true-centres`. */
 	z.strictObject({ kind: z.literal("hold"), hold: holdSchema }),
+	/** Only for a job that needs the capability `edition-5`. Without `misfit`, it withdraws an earlier notice. */
+	z.strictObject({ kind: z.literal("misfit"), misfit: misfitSchema.optional() }),
 	z.strictObject({ kind: z.literal("reveal"), reveal: revealSchema }),
 	z.strictObject({
 		kind: z.literal("decision"),
@@ -246,6 +255,7 @@ function responseBytes(scope: Scope, r: Omit<JobResponse, "signature">): Uint8Ar
 		// These are lists, so that they cannot be mistaken for the map and the number above.
 		...(r.budgetLimits === undefined ? [] : [["budgetLimits", { ...r.budgetLimits }]]),
 		...(r.omitsDeliveries === undefined ? [] : [["omitsDeliveries"]]),
+		...(r.absentColumns === undefined ? [] : [["absentColumns", [...r.absentColumns]]]),
 	]);
 }
 

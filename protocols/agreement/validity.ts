@@ -2,6 +2,7 @@
  * Validity rules for a job's start. A start carries its own proof, so validity does not depend on the
  * proposer.
  */
+
 import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
@@ -14,6 +15,7 @@ import {
 	quorumOfAll,
 	type Slot,
 } from "../decision/index.ts";
+import { pickFacts } from "./acceptanceFacts.ts";
 import {
 	type CertifiedStart,
 	commitmentTo,
@@ -57,7 +59,7 @@ export function acceptancesNeeded({ electorate, minimumCohort }: Omit<StartRules
  * `edition-5` could not read a start that held an acceptance with facts in fields.
  */
 export function isValidResponse({ proposal, hasFactFields }: StartRules, response: JobResponse): boolean {
-	const statesFacts = response.budgetLimits !== undefined || response.omitsDeliveries !== undefined;
+	const statesFacts = Object.keys(pickFacts(response)).length > 0;
 	if (statesFacts && !(hasFactFields && response.accept)) return false;
 	return verifyResponse(proposal, response);
 }

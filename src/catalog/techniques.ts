@@ -20,6 +20,7 @@ import { hasSumsOfTwo, isPrivateWithoutMasks, withOwnNoise, withPartner } from "
 import type { Specification } from "../jobs/specification.ts";
 import type { Technique } from "../jobs/technique.ts";
 import { type JobTraits, mayRunFastRounds } from "../jobs/traits.ts";
+import { addFileNotices } from "../techniques/queries/fileNotices.ts";
 import * as listed from "./allTechniques.ts";
 
 /** Sorted, because bundlers differ in the order of a module's exports. */
@@ -85,7 +86,7 @@ export function disclosureOf(spec: Specification): Disclosure {
 	const technique = techniqueOf(spec);
 	const traits = technique.traits(spec);
 	const { promise, comparesKeys, alignment, choices, fixedSet } = traits;
-	const declared = technique.disclosure(spec);
+	const declared = addFileNotices(spec, technique.disclosure(spec));
 	const isOfTwo = hasSumsOfTwo(spec, traits);
 	// Only a pair has both keys, and a fast session needs three members.
 	const isPair = isOfTwo && spec.aggregation.assumedCorrupt !== undefined;

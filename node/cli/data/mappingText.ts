@@ -7,7 +7,11 @@ export function mappingText(shown: JsonObject): string {
 	const mapping = mappingShape.parse(shown);
 	const columns = table(
 		["COLUMN", "IN THE FILE", "CONVERSION"],
-		[...entriesOf(mapping)].map(([name, entry]) => entry.absent ? [name, "-", "absent, so always missing"] : [name, entry.column ?? name, conversionText(entry)]),
+		[...entriesOf(mapping)].map(([name, entry]) =>
+			entry.absent
+				? [name, "-", "absent, so always missing"]
+				: [name, entry.column ?? name, conversionText(entry)],
+		),
 		"No columns.",
 	);
 	const ignored = ignoredBy(mapping);

@@ -14,6 +14,7 @@ import {
 	JobAgreement,
 	type JobProposal,
 	type JobStart,
+	type Misfit,
 } from "../../../protocols/agreement/index.ts";
 import type { Fault } from "../../../protocols/contract.ts";
 import { type Charter, corruptionOf, electorateOf, isLarge } from "../../../protocols/federation/index.ts";
@@ -279,6 +280,11 @@ export class JobRuntime {
 	/** See {@link JobAgreement.hold}. */
 	hold(hold: Hold): void {
 		this.#agreementDriver.step(() => this.agreement.hold(hold));
+	}
+
+	/** See {@link JobAgreement.reportMisfit}. */
+	reportMisfit(misfit: Misfit | undefined): void {
+		this.#agreementDriver.step(() => this.agreement.reportMisfit(misfit));
 	}
 
 	/** Aborts the job for all participants. Does nothing if this organization may not. */

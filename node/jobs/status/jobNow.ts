@@ -9,6 +9,7 @@ import type { JobNow } from "../../api/jobs/jobStatus.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { MemberAnswer } from "../state/memberAnswers.ts";
+import { describeMisfits } from "./fileNotices.ts";
 import { beyondQuorumNotes } from "./membersNeeded.ts";
 
 interface Known {
@@ -96,6 +97,7 @@ function findingOf(job: JobRuntime, known: Known): Finding {
 	const found = beforeStart(job, known);
 	const isHeldHere = known.isLeftToPerson && found.awaited.includes(known.self);
 	const advice = [
+		...describeMisfits(job),
 		...(isHeldHere ? [HELD_HERE] : []),
 		...(found.step === "approval" ? waysOut(job, known) : []),
 	];

@@ -24,6 +24,7 @@ import { assumedCorruptIn, jobDisclosure } from "../runtime/jobDisclosure.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { JobStates } from "../state/jobStates.ts";
 import type { MemberAnswer } from "../state/memberAnswers.ts";
+import { describeAbsentColumns, describeMisfit } from "./fileNotices.ts";
 import { coverageOf } from "./jobCoverage.ts";
 
 /** @param roundsOver the number of stored rounds, used if the job has no run */
@@ -100,13 +101,17 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 		participants: job.charter.members.map(({ peer, organization }) => {
 			const response = answers.get(peer);
 			const upgrade = upgrades.get(peer);
+			const isPlain = response?.accept && !response.omitsDeliveries && !isMeasuring(job.spec);
+			const reason = [
+				response === undefined || isPlain ? undefined : describeAnswer(response),
+				describeAbsentColumns(job.spec, response),
+				describeMisfit(job, peer),
+			].filter((part) => part !== undefined);
 			return {
 				peer,
 				organization,
 				decision: response === undefined ? "pending" : response.accept ? "accepted" : "rejected",
-				...(response === undefined || (response.accept && !response.omitsDeliveries && !isMeasuring(job.spec))
-					? {}
-					: { reason: describeAnswer(response) }),
+				...(reason.length > 0 && { reason: reason.join("; ") }),
 				...(upgrade === undefined ? {} : { upgrade }),
 			};
 		}),

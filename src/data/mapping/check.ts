@@ -12,7 +12,15 @@ import { DECIMAL_MARKS, numberIn } from "../features/numberTexts.ts";
 import { normalText } from "../features/text.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { shortList } from "../shortList.ts";
-import { type ColumnMapping, entriesOf, fileNamer, ignoredBy, listAbsentColumns, type Mapping, mappingShape } from "./keys.ts";
+import {
+	type ColumnMapping,
+	entriesOf,
+	fileNamer,
+	ignoredBy,
+	listAbsentColumns,
+	type Mapping,
+	mappingShape,
+} from "./keys.ts";
 import { yesNoTarget } from "./localCodes.ts";
 
 interface Problem {
@@ -90,7 +98,11 @@ export function mayBeAbsent(name: string, schema: DatasetSchema): boolean {
 	return Boolean(column && !isId && !isEmbedded(column) && mayBeMissing(column));
 }
 
-function checkAbsence(name: string, { absent: _, ...others }: ColumnMapping, schema: DatasetSchema): Problem[] {
+function checkAbsence(
+	name: string,
+	{ absent: _, ...others }: ColumnMapping,
+	schema: DatasetSchema,
+): Problem[] {
 	if (mayBeAbsent(name, schema))
 		return Object.keys(others).map((key) => ({ path: [key], message: "does not apply to an absent column" }));
 	const message =

@@ -15,7 +15,14 @@ import { numberIn } from "../features/numberTexts.ts";
 import { caseless, normalText } from "../features/text.ts";
 import { keepsNa } from "../features/valueWords.ts";
 import type { DatasetSchema } from "../schema.ts";
-import { type ColumnMapping, entriesOf, fileNamer, ignoredBy, listAbsentColumns, type Mapping } from "./keys.ts";
+import {
+	type ColumnMapping,
+	entriesOf,
+	fileNamer,
+	ignoredBy,
+	listAbsentColumns,
+	type Mapping,
+} from "./keys.ts";
 import { type LocalCode, listCodes, localWords, unclaimed, writtenCodes, yesNoTarget } from "./localCodes.ts";
 import { changesUnit, inSchemaUnit } from "./units.ts";
 
@@ -84,7 +91,7 @@ export function restated(schema: DatasetSchema, mapping: Mapping) {
 		.filter(({ name }) => isPresent(name))
 		.map((column) => restatedColumn({ ...column, name: inFile(column.name) }, entryOf(column.name)));
 	const label: Restated<Label> =
-		schema.label.kind === "none"
+		schema.label.kind === "none" || schema.label.kind === "survival"
 			? { local: schema.label }
 			: restatedLabel({ ...schema.label, column: inFile(schema.label.column) }, entryOf(schema.label.column));
 	const read: DatasetSchema = {
@@ -103,7 +110,8 @@ export function restated(schema: DatasetSchema, mapping: Mapping) {
 	const local: DatasetSchema = {
 		...read,
 		ignore: [...unread.difference(new Set(columnsNamed(read)))],
-		...(columnOrder !== undefined && !isOrdered && { columnOrder: columnOrder.filter(isPresent).map(inFile) }),
+		...(columnOrder !== undefined &&
+			!isOrdered && { columnOrder: columnOrder.filter(isPresent).map(inFile) }),
 	};
 	return { local, features: columns.map(({ convert }) => convert), label: label.convert };
 }
@@ -184,7 +192,10 @@ function restatedNumber(column: NumberColumn, entry: ColumnMapping): Restated<Nu
 	return { local, convert };
 }
 
-function restatedLabel(label: Exclude<Label, { kind: "none" }>, entry: ColumnMapping): Restated<Label> {
+function restatedLabel(
+	label: Exclude<Label, { kind: "none" | "survival" }>,
+	entry: ColumnMapping,
+): Restated<Label> {
 	if (label.kind === "number") {
 		const { local, convert } = restatedNumber({ ...label, name: label.column }, entry);
 		const { missingValues, decimal, mapped } = local;

@@ -98,7 +98,9 @@ function converted(
 
 function withMappingAdvice({ code, message, facts }: AlthingError, absent: readonly string[]): AlthingError {
 	const present = absent.filter((name) => Array.isArray(facts.extra) && facts.extra.includes(name));
-	const marked = present.map((name) => ` The mapping marks "${name}" as absent, but this file has it.`).join("");
+	const marked = present
+		.map((name) => ` The mapping marks "${name}" as absent, but this file has it.`)
+		.join("");
 	const advice =
 		"The file was read through a mapping, so check the mapping's column names and its `ignore` list first. `model predict` takes --no-mapping.";
 	return new AlthingError(code, `${message}${marked} ${advice}`, facts);

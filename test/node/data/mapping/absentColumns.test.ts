@@ -50,7 +50,10 @@ describe("an absent column", () => {
 		["a converted column", { age: { absent: true, factor: 2 } }],
 	])("cannot be %s", (_, mapping) => {
 		const label = { kind: "class", column: "ill", classes: ["no", "yes"] };
-		const schema = schemaOf({ age: NUMBER, dose: { kind: "number", bounds: [0, 9] } }, { label, person: "id" });
+		const schema = schemaOf(
+			{ age: NUMBER, dose: { kind: "number", bounds: [0, 9] } },
+			{ label, person: "id" },
+		);
 		expect(mappingShapeFor(schema).safeParse(mapping).error?.message).toContain("absent");
 	});
 });

@@ -1,0 +1,43 @@
+/** Describes what members have said about their files: that one did not fit, and which columns it lacks. */
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { AcceptanceFacts, Misfit } from "../../../protocols/agreement/index.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { shortList } from "../../../src/data/shortList.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
+import { proposalIn } from "../../../src/techniques/queries/followedBy.ts";
+import { organizationOf } from "../runs/jobEvents.ts";
+import type { JobRuntime } from "../runtime/jobRuntime.ts";
+
+const MISFITS: Readonly<Record<Misfit, string>> = {
+	columns: "its columns differ from the proposal's",
+	label: "its label is missing or has other values",
+	values: "its units or spellings differ",
+};
+
+/** Returns a sentence for each member that has yet to decide, and whose file did not fit. */
+export function describeMisfits({ agreement, charter, self }: JobRuntime): string[] {
+	const hasAnswered = (peer: PeerId) => agreement.responses.some((response) => response.peer === peer);
+	return [...agreement.misfits]
+		.filter(([peer]) => peer !== self && !hasAnswered(peer))
+		.map(
+			([peer, misfit]) =>
+				`The file of ${organizationOf(charter, peer)} did not fit: ${MISFITS[misfit]}. Its operator has the details, and can map the file or reject the job.`,
+		);
+}
+
+export function describeMisfit({ agreement }: JobRuntime, peer: PeerId): string | undefined {
+	const misfit = agreement.misfits.get(peer);
+	return misfit && `the file did not fit: ${MISFITS[misfit]}`;
+}
+
+/** Indices beyond the job's schema are a peer's mistake, and are left out. */
+export function describeAbsentColumns(
+	spec: Specification,
+	{ absentColumns = [] }: AcceptanceFacts = {},
+): string | undefined {
+	const proposal = absentColumns.length > 0 ? proposalIn(spec) : undefined;
+	if (proposal === undefined) return undefined;
+	const columns = columnsOf(proposal.schema.features);
+	const names = [...new Set(absentColumns)].flatMap((index) => columns[index]?.name ?? []);
+	return names.length === 0 ? undefined : `the file lacks ${shortList(names.map((name) => `"${name}"`))}`;
+}

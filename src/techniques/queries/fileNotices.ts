@@ -1,0 +1,33 @@
+/** What a member reveals about its file when a job takes one: that it did not fit, and which columns it lacks. */
+import { columnsOf } from "../../data/features/featureColumns.ts";
+import { listAbsentColumns, type Mapping } from "../../data/mapping/keys.ts";
+import type { Disclosure } from "../../jobs/disclosure.ts";
+import { isEdition5, type WithEdition } from "../../jobs/edition.ts";
+import type { Specification } from "../../jobs/specification.ts";
+import { proposalIn } from "./followedBy.ts";
+
+/** Whether a job's disclosure statement names these notices. None may be sent for any other job. */
+export function allowsFileNotices(spec: Specification): boolean {
+	return proposalIn(spec) !== undefined && isEdition5(spec as WithEdition);
+}
+
+export function addFileNotices(spec: Specification, statement: Disclosure): Disclosure {
+	if (!allowsFileNotices(spec)) return statement;
+	const notices = {
+		id: "file_fit",
+		what: "if you name a file that does not fit, whether that is due to its columns, its label or its values; and by approving, which of the requested columns it lacks",
+		to: { kind: "members" },
+		protection: { kind: "declared" },
+		assumes: [],
+	} as const;
+	return { ...statement, items: [...statement.items, notices] };
+}
+
+/** Returns the indices of the proposal's columns that a member's file lacks, if there are any and the job may reveal them. */
+export function findAbsentColumns(spec: Specification, mapping: Mapping | undefined): number[] | undefined {
+	if (!allowsFileNotices(spec)) return undefined;
+	const absent = new Set(listAbsentColumns(mapping));
+	const columns = columnsOf(proposalIn(spec)!.schema.features);
+	const indices = columns.flatMap(({ name }, index) => (absent.has(name) ? index : []));
+	return indices.length === 0 ? undefined : indices;
+}
