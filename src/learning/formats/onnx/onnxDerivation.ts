@@ -59,7 +59,8 @@ function saturated(writer: OnnxWriter, code: string): string {
 	return limited(below, "Less", writer.doubles([-MAX_DERIVED_MAGNITUDE]));
 }
 
-function zeroIfFit(writer: OnnxWriter, column: ReadColumn, code: string): string {
+/** Returns float32 [batch, 1]: NaN where training would reject a float32 code, and 0 otherwise. */
+export function zeroIfFit(writer: OnnxWriter, column: ReadColumn, code: string): string {
 	const filled = mayBeMissing(column)
 		? writer.emit("Where", [writer.emit("IsNaN", [code]), writer.floats([0]), code])
 		: code;

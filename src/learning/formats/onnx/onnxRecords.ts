@@ -31,7 +31,7 @@ import { needsDerivation } from "../derivationJson.ts";
 import { type DescribedRecords, outputNames } from "../describedRecords.ts";
 import { writeTextBuckets } from "./onnxBuckets.ts";
 import { writeCells, writeExactCells } from "./onnxCells.ts";
-import { type FeatureCodes, writeDerivation } from "./onnxDerivation.ts";
+import { type FeatureCodes, writeDerivation, zeroIfFit } from "./onnxDerivation.ts";
 import { writeRichInputs } from "./onnxRichInputs.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
@@ -78,12 +78,12 @@ function isExact(column: FeatureColumn, offset = 0): boolean {
 
 /**
  * Returns the inputs whose texts the graph hashes, for which it needs ONNX Runtime's own operators.
- * @param hasBits whether the model reads the bits of `codes`, which trees do not
+ * @param bucketed the features whose unlisted `codes` the model tells apart
  */
-function hashedInputs(records: DescribedRecords, hasBits: boolean): string[] {
-	const features = new Set(columnsOf(records.features).map(({ name }) => name));
+export function hashedInputs(records: DescribedRecords, bucketed: readonly FeatureColumn[]): string[] {
+	const features = new Set(bucketed.map(({ name }) => name));
 	return columnsOf(graphColumns(records)).flatMap((column) =>
-		column.kind === "category" && (column.hashed || (column.codes && hasBits && features.has(column.name)))
+		column.kind === "category" && (column.hashed || (column.codes && features.has(column.name)))
 			? column.name
 			: [],
 	);
@@ -106,18 +106,45 @@ export function writeCodes(
 	records: DescribedRecords,
 ): { readonly codes: string; readonly nanIfUnfit?: string } {
 	if ("count" in records.features) return { codes: "features" };
-	const { write, nanIfUnfit } = featureCodes(writer, records, [], false);
+	const { write, nanIfUnfit } = featureCodes(writer, records, [], []);
 	const codes = columnsOf(records.features).map((column) => write(column));
 	return { codes: concatenated(writer, codes), ...(nanIfUnfit !== undefined && { nanIfUnfit }) };
+}
+
+/**
+ * Writes the nodes from the graph's inputs to the codes that the node has, as `writeExactCells` describes them.
+ * @param bucketed as for {@link hashedInputs}. In any other category, every unlisted value has the code -1
+ * @returns a float64 [batch, 1] value for each feature, and {@link FeatureCodes.nanIfUnfit}
+ */
+export function writeExactCodes(
+	writer: OnnxWriter,
+	records: DescribedRecords,
+	bucketed: readonly FeatureColumn[],
+): { readonly codes: readonly string[]; readonly nanIfUnfit: string } {
+	const columns = columnsOf(records.features);
+	const checked = (codes: readonly string[]) => {
+		const floats = codes.map((code) => writer.emit("Cast", [code], { to: FLOAT }));
+		const zeros = floats.map((code, at) => zeroIfFit(writer, columns[at]!, code));
+		return { codes, nanIfUnfit: writer.emit("Sum", zeros) };
+	};
+	if ("count" in records.features) {
+		const all = writer.emit("Cast", ["features"], { to: DOUBLE });
+		const select = (at: number) => writer.integers(`records.column${at}`, [at]);
+		return checked(columns.map((_, at) => writer.emit("Gather", [all, select(at)], { axis: 1 })));
+	}
+
+	const { writeExact, nanIfUnfit } = featureCodes(writer, records, [], bucketed);
+	const codes = columns.map((column) => writeExact(column));
+	return nanIfUnfit === undefined ? checked(codes) : { codes, nanIfUnfit };
 }
 
 function featureCodes(
 	writer: OnnxWriter,
 	records: DescribedRecords,
 	offsets: readonly number[],
-	hasBits: boolean,
+	bucketed: readonly FeatureColumn[],
 ): FeatureCodes {
-	const buckets = writeTextBuckets(writer, hashedInputs(records, hasBits));
+	const buckets = writeTextBuckets(writer, hashedInputs(records, bucketed));
 	if (needsDerivation(records)) return writeDerivation(writer, featureComputation(records), buckets);
 
 	const offsetOf = new Map(columnsOf(records.features).map(({ name }, at) => [name, offsets[at]]));
@@ -145,7 +172,7 @@ export function writeFeatures(
 	records: DescribedRecords,
 	offsets: readonly number[],
 ): string {
-	const { nanIfUnfit, ...codes } = featureCodes(writer, records, offsets, true);
+	const { nanIfUnfit, ...codes } = featureCodes(writer, records, offsets, columnsOf(records.features));
 	const encoded = writeEncoding(writer, records.features, offsets, codes);
 	return nanIfUnfit === undefined ? encoded : writer.emit("Add", [encoded, nanIfUnfit]);
 }

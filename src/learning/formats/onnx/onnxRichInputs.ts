@@ -12,6 +12,7 @@ import {
 	type ScaledInputs,
 } from "../../../data/features/featureEncoder.ts";
 import { LINEAR_BELOW } from "../../../data/features/logarithm.ts";
+import type { CycleName } from "../../../data/features/timestamps.ts";
 import { FLOAT, INT64 } from "../../engine/onnxProtobuf.ts";
 import { ExpressionWriter } from "./onnxExpressions.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
@@ -49,6 +50,22 @@ export function writeRichInputs(
 	return writer.emit("Concat", floats, { axis: 1 });
 }
 
+/**
+ * Writes each timestamp's place in a cycle, as `placeInCycle` gives it.
+ * @param codes float64 [batch, 1], like the result. NaN gives NaN
+ */
+export function writeCyclePlaces(writer: OnnxWriter, name: CycleName, codes: string): string {
+	return new InputNodes(writer, codes).cyclePlace(name);
+}
+
+/**
+ * Writes each number's bucket, as `bucketOfNumber` gives it, and NaN where it has none.
+ * @param codes float64 [batch, 1], like the result
+ */
+export function writeNumberBuckets(writer: OnnxWriter, codes: string): string {
+	return new InputNodes(writer, codes).numberBucket();
+}
+
 /** A number among an operator's inputs is a float64 constant. */
 type Input = string | number | readonly number[];
 
@@ -81,10 +98,20 @@ class InputNodes {
 	}
 
 	cycle({ name, size }: Cycle): string {
-		const { steps } = checkExpression(`${name}(t)`, new Map([["t", { kind: "timestamp" }]]));
-		const value = new ExpressionWriter(this.#writer, this.#codes).write(steps, new Map([["t", this.#codes]]));
 		const places = Array.from({ length: size }, (_, place) => PLACE_VALUES[name](place));
-		return this.#emit("Equal", value, places);
+		return this.#emit("Equal", this.#cycleValue(name), places);
+	}
+
+	/** Inverts {@link PLACE_VALUES}. */
+	cyclePlace(name: CycleName): string {
+		const value = this.#cycleValue(name);
+		if (name === "weekday") return this.#remainder(this.#emit("Add", value, 6), 7);
+		return name === "month" ? this.#emit("Sub", value, 1) : value;
+	}
+
+	#cycleValue(name: CycleName): string {
+		const { steps } = checkExpression(`${name}(t)`, new Map([["t", { kind: "timestamp" }]]));
+		return new ExpressionWriter(this.#writer, this.#codes).write(steps, new Map([["t", this.#codes]]));
 	}
 
 	categoryBits({ values }: CategoryColumn): string {
@@ -96,9 +123,19 @@ class InputNodes {
 	}
 
 	numberBits(): string {
+		const { bucket, isWhole } = this.#numberParts();
+		return this.#bits(bucket, isWhole);
+	}
+
+	numberBucket(): string {
+		const { bucket, isWhole } = this.#numberParts();
+		return this.#emit("Where", isWhole, bucket, Number.NaN);
+	}
+
+	#numberParts(): { bucket: string; isWhole: string } {
 		const fraction = this.#emit("Sub", this.#codes, this.#emit("Floor", this.#codes));
 		const positive = this.#emit("Add", this.#remainder(this.#codes, NUMBER_MODULUS), NUMBER_MODULUS);
-		return this.#bits(this.#remainder(positive, NUMBER_MODULUS), this.#emit("Equal", fraction, 0));
+		return { bucket: this.#remainder(positive, NUMBER_MODULUS), isWhole: this.#emit("Equal", fraction, 0) };
 	}
 
 	#bits(bucket: string, hasBucket: string): string {

@@ -17,11 +17,17 @@ export const MIN_MISSING_SHARE = 0.02;
 export interface ExplainedBins extends Pick<ColumnBins, "edges" | "shares"> {
 	/** The part of a number's or date's bounds that the bins cover, if not all. */
 	readonly range?: Interval;
+	/** With `range`, the code at which each bin's score holds. By default, it is the middle of the bin. */
+	readonly points?: readonly number[];
+	/** The name of a category's last bin, if that is not "other or missing". */
+	readonly lastLabel?: string;
 }
 
 /** What the pictures and tables need of a model. A network is probed around measured typical values, or the bounds' middle. */
 export interface ExplainedModel extends Pick<TreeModel, "task" | "intercept"> {
-	readonly kind: TreeModel["kind"] | "network" | "unmeasured_network";
+	readonly kind: TreeModel["kind"] | "network" | "unmeasured_network" | "boosted_splines";
+	/** Whether a regression's score is the logarithm of its prediction. */
+	readonly isLogarithmic?: boolean;
 	readonly bins: readonly ExplainedBins[];
 }
 
@@ -29,6 +35,8 @@ export class Captions<Model extends ExplainedModel = ExplainedModel> {
 	readonly model: Model;
 	/** A network's effects are smooth, and the records' distribution is unknown. */
 	readonly isNetwork: boolean;
+	/** Whether effects add to a log hazard ratio. */
+	readonly isSurvival: boolean;
 	readonly columns: readonly FeatureColumn[];
 	/** The subject of each output: a class, or the label. */
 	readonly outputs: readonly string[];
@@ -38,14 +46,16 @@ export class Captions<Model extends ExplainedModel = ExplainedModel> {
 	constructor(model: Model, { features, label }: DescribedRecords) {
 		this.model = model;
 		this.isNetwork = model.kind === "network" || model.kind === "unmeasured_network";
+		this.isSurvival = label.kind === "survival";
 		this.columns = columnsOf(features);
 		const name = label.kind === "none" ? "value" : label.column;
 		this.outputs = label.kind === "class" ? label.classes.slice(-model.intercept.length) : [name];
 		this.score = {
 			binary: `the log-odds of ${name} = ${this.outputs[0]}`,
 			multiclass: `the logit of each class of ${name}`,
-			regression: `the predicted ${name}`,
+			regression: `${model.isLogarithmic ? "the logarithm of " : ""}the predicted ${name}`,
 		}[model.task];
+		if (label.kind === "survival") this.score = `the log hazard ratio of ${label.event}`;
 	}
 
 	/** With its unit. */
@@ -63,12 +73,13 @@ export class Captions<Model extends ExplainedModel = ExplainedModel> {
 	/** Returns a cell's label, such as "40 to under 50", "surgery" or "missing". */
 	cell(place: number, cell: Cell): string {
 		const column = this.columns[place]!;
-		if (this.isMissing(place, cell)) return column.kind === "category" ? "other or missing" : "missing";
+		const { edges, range, points, lastLabel = "other or missing" } = this.model.bins[place]!;
+		if (this.isMissing(place, cell)) return column.kind === "category" ? lastLabel : "missing";
 		if (column.kind === "category") return cell.bins.map((bin) => column.values[bin]).join(", ");
-		const { edges, range } = this.model.bins[place]!;
 		if (range !== undefined) {
 			const middle = ((edges[cell.bins[0]! - 1] ?? range[0]) + (edges[cell.bins[0]!] ?? range[1])) / 2;
-			return `at ${isDated(column) ? dateText(Math.round(middle)) : numberText(middle, 4)}`;
+			const code = points?.[cell.bins[0]!] ?? middle;
+			return `at ${isDated(column) ? dateText(Math.round(code)) : numberText(code, 4)}`;
 		}
 		const [from, below] = [edges[cell.bins[0]! - 1], edges[cell.bins.at(-1)!]].map((edge) => {
 			if (edge === undefined) return undefined;
@@ -86,11 +97,13 @@ export class Captions<Model extends ExplainedModel = ExplainedModel> {
 
 	/**
 	 * Whether a cell can occur. The missing-value cell cannot if the column's schema allows no missing values. A network's
-	 * is also left out if hardly any record has it, because its weight is then mostly noise and would set the scale.
+	 * is also left out if hardly any record has it, because its weight is then mostly noise and would set the scale. So is
+	 * that of boosted splines if too few records had it for their share to be published.
 	 */
 	isPossible(place: number, cell: Cell): boolean {
 		const column = this.columns[place]!;
-		const isRare = this.isNetwork && cell.share < MIN_MISSING_SHARE;
+		const isUnseen = this.model.kind === "boosted_splines" && cell.share === 0;
+		const isRare = isUnseen || (this.isNetwork && cell.share < MIN_MISSING_SHARE);
 		return (mayBeMissing(column) && !isRare) || !this.isMissing(place, cell);
 	}
 

@@ -17,6 +17,8 @@ export interface Span {
 	readonly cell: number;
 	readonly fromPx: number;
 	readonly toPx: number;
+	/** The position at which the cell's score holds, if it does not hold for the whole span. */
+	readonly pointPx?: number;
 }
 
 export interface ColumnAxis {
@@ -69,7 +71,7 @@ function scaledAxis(
 	pixels: Interval,
 	bounds: Interval,
 ): ColumnAxis {
-	const { edges, shares } = captions.model.bins[column]!;
+	const { edges, shares, points } = captions.model.bins[column]!;
 	const [least, largest] = bounds;
 	const isDate = isDated(captions.columns[column]);
 	const low = edges.reduce(
@@ -90,6 +92,7 @@ function scaledAxis(
 			cell,
 			fromPx: cell === 0 ? along(0) : scale(edges[bins[0]! - 1]!),
 			toPx: cell === cells.length - 2 ? along(end) : scale(edges[bins.at(-1)!]!),
+			...(points && { pointPx: scale(points[cell]!) }),
 		})),
 		ticks: round.map(({ value, label }) => ({ value: scale(value), label })),
 		...(mayBeMissing ? { missing } : {}),

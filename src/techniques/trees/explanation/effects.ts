@@ -32,6 +32,8 @@ export interface Effect {
 	readonly importance: number;
 	/** For trees, the column's share of the total split gain, which includes interactions. */
 	readonly gainShare?: number;
+	/** Present if the importances include interactions. It is the importance of `scores` alone. */
+	readonly mainImportance?: number;
 }
 
 export interface Explanation {

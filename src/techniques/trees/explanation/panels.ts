@@ -58,11 +58,7 @@ function steps(axis: EffectAxis, series: readonly Series[], captions: Captions, 
 	]);
 	const { spans, missing, ticks, note } = columnAxis(axis, captions, [plot.x, plot.x + plot.width]);
 	const corners = ({ scores }: Series) =>
-		spans.flatMap((span) =>
-			(captions.isNetwork ? [middleOf(span)] : [span.fromPx, span.toPx]).map(
-				(x) => [x, y(scores[span.cell]!)] as const,
-			),
-		);
+		spans.flatMap((span) => listCorners(span, captions).map((x) => [x, y(scores[span.cell]!)] as const));
 	const apart = (span: Span) => [
 		...series.map(({ scores, color }) =>
 			element("circle", { cx: middleOf(span), cy: y(scores[span.cell]!), r: 3.5, fill: color }),
@@ -79,6 +75,12 @@ function steps(axis: EffectAxis, series: readonly Series[], captions: Captions, 
 		...(missing === undefined ? [] : apart(missing)),
 		...footnote(plot, note),
 	];
+}
+
+/** Returns the horizontal positions at which a curve has a cell's score: one for a smooth curve, and two for a step. */
+function listCorners(span: Span, { isNetwork }: Captions): number[] {
+	if (span.pointPx !== undefined) return [span.pointPx];
+	return isNetwork ? [middleOf(span)] : [span.fromPx, span.toPx];
 }
 
 /**

@@ -2,7 +2,7 @@
  * Partial dependence of trees on one column (Friedman 2001). A split on that column is followed, and any
  * other split is weighted by the record counts of its branches, so no records are needed.
  */
-import { isBranch, type Leaf, type Tree, type TreeModel } from "../model/treeModel.ts";
+import { type ColumnBins, isBranch, type Leaf, type Tree, type TreeModel } from "../model/treeModel.ts";
 import { gainOf, joined, weighed } from "./leafWeights.ts";
 
 export interface PartialDependence {
@@ -20,7 +20,13 @@ interface Subtree extends Leaf {
 }
 
 /** Computes the partial dependence of all columns in one traversal of each tree. */
-export function partialDependence({ bins, intercept, trees }: TreeModel): PartialDependence {
+export function partialDependence({
+	bins,
+	intercept,
+	trees,
+}: Pick<TreeModel, "intercept" | "trees"> & {
+	readonly bins: readonly Pick<ColumnBins, "shares">[];
+}): PartialDependence {
 	const outputs = intercept.length;
 	const flatCurve = (column: number) => new Float64Array(bins[column]!.shares.length * outputs);
 	const gains = bins.map(() => 0);

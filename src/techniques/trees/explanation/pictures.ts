@@ -22,6 +22,9 @@ const METHODS: Record<ExplainedModel["kind"], readonly string[]> = {
 	boosted_trees: [
 		"Each effect is averaged over the other columns (partial dependence), so it hides interactions.",
 	],
+	boosted_splines: [
+		"Each effect is the column's curve or table plus the trees' average effect, so it hides interactions. Importances include them.",
+	],
 	explainable_boosting: [
 		"The effects are the whole model: a record's score is the baseline plus one value from each.",
 	],
@@ -84,12 +87,17 @@ export function figuresOf(effects: readonly Effect[], captions: Captions): Figur
 }
 
 /** Returns notes on how to interpret an effect. */
-export function readingNotes({ model }: Captions): string[] {
-	const odds = model.task === "binary" ? " +0.7 doubles the odds, -0.7 halves them." : "";
+export function readingNotes(captions: Captions): string[] {
 	return [
-		...METHODS[model.kind],
-		`Zero is the average record.${odds} Effects show associations, not causes.`,
+		...METHODS[captions.model.kind],
+		`Zero is the average record.${describeScale(captions)} Effects show associations, not causes.`,
 	];
+}
+
+function describeScale({ model, isSurvival }: Captions): string {
+	if (isSurvival) return " +0.7 doubles the hazard, -0.7 halves it.";
+	if (model.isLogarithmic) return " +0.7 doubles the prediction, -0.7 halves it.";
+	return model.task === "binary" ? " +0.7 doubles the odds, -0.7 halves them." : "";
 }
 
 function importancesSvg(effects: readonly Effect[], captions: Captions): string {

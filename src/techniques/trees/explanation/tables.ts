@@ -23,12 +23,14 @@ export function cardSection(
 	if (effects.length === 0) return [SECTION_TITLE, "", "No column yet: every record gets the same answer."];
 	const gain = captions.model.kind === "boosted_trees" ? ["Share of gain"] : [];
 	const listed = effects.slice(0, MAX_ROWS);
+	const main = effects[0]!.mainImportance === undefined ? [] : ["Without interactions"];
 	const whenMissing = listed.map((effect) => missingText(effect, captions));
 	const missing = whenMissing.some((text) => text !== "") ? ["If missing"] : [];
 	const rows = listed.map((effect, i) => [
 		captions.effect(effect),
 		numberText(effect.importance),
 		...(effect.gainShare === undefined ? [] : [percentText(effect.gainShare)]),
+		...(effect.mainImportance === undefined ? [] : [numberText(effect.mainImportance)]),
 		...extremesOf(effect, captions),
 		...missing.map(() => whenMissing[i]!),
 	]);
@@ -37,10 +39,7 @@ export function cardSection(
 		`Importance is how far a column moves ${captions.score}, up or down, on average.`,
 		...readingNotes(captions),
 		...(baseline.length === 1 ? [`The baseline is ${numberText(baseline[0]!, 4)}.`] : []),
-		...missing.map(
-			() =>
-				"Lowest and highest leave out missing and unknown values. If few or no training records had one, its effect says little: it is the column's mean effect with model.neutralGaps, and otherwise mostly noise.",
-		),
+		...missing.map(() => describeGaps(captions)),
 		...(rows.length < effects.length
 			? [`These are the ${rows.length} most important of ${effects.length}.`]
 			: []),
@@ -62,9 +61,17 @@ export function cardSection(
 		"",
 		escapeMarkdown(sentences.join(" ")),
 		"",
-		...markdownTable(["Column", "Importance", ...gain, "Lowest", "Highest", ...missing], rows),
+		...markdownTable(["Column", "Importance", ...gain, ...main, "Lowest", "Highest", ...missing], rows),
 		...pictures.flatMap((line) => ["", line]),
 	];
+}
+
+function describeGaps({ model }: Captions): string {
+	const meaning =
+		model.kind === "boosted_splines"
+			? ""
+			: ": it is the column's mean effect with model.neutralGaps, and otherwise mostly noise";
+	return `Lowest and highest leave out missing and unknown values. If few or no training records had one, its effect says little${meaning}.`;
 }
 
 /** Returns an effect's score in each cell of its grid, for the output that it moves most. */
@@ -110,6 +117,7 @@ export function effectsJson({ baseline, effects }: Explanation, captions: Captio
 		axes: axes.map(({ column, cells }) => ({
 			column: captions.columns[column]!.name,
 			edges: captions.model.bins[column]!.edges,
+			points: captions.model.bins[column]!.points,
 			cells: cells.map(({ bins, share }) => ({
 				label: captions.cell(column, { bins, share }),
 				bins,

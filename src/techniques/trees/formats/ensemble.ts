@@ -28,6 +28,9 @@ export interface ListedNode extends Leaf {
 	readonly split?: { readonly column: number; readonly test: Test; readonly left: number };
 }
 
+/** The parts of a model that make up its scores. */
+export type SummedTrees = Pick<TreeModel, "bins" | "intercept" | "terms" | "trees">;
+
 /** No code is below this value, so a split here separates missing values from all others. */
 const LOWEST_FLOAT32 = -3.4028234663852886e38;
 /** Terms store shares, not record counts, so their leaves are scaled to this total. */
@@ -38,7 +41,7 @@ const TERM_RECORDS = 1e6;
  * @returns each tree's nodes, the root first
  * @throws AlthingError `learning.not_finite`
  */
-export function ensembleOf({ bins, intercept, terms, trees }: TreeModel): ListedNode[][] {
+export function ensembleOf({ bins, intercept, terms, trees }: SummedTrees): ListedNode[][] {
 	const all = [{ values: intercept, records: 1 }, ...terms.map((term) => treeOf(term, bins)), ...trees];
 	const ensemble = all.map((tree) => listed(tree, bins));
 	const isFloat32 = ({ values }: Leaf) => values.every((value) => Number.isFinite(Math.fround(value)));

@@ -20,7 +20,7 @@ import {
 } from "../../../learning/formats/onnx/onnxRecords.ts";
 import { OnnxWriter } from "../../../learning/formats/onnx/onnxWriter.ts";
 import type { TreeModel } from "../model/treeModel.ts";
-import { ensembleOf, type ListedNode, type Test } from "./ensemble.ts";
+import { ensembleOf, type ListedNode, type SummedTrees, type Test } from "./ensemble.ts";
 
 const LINK = { regression: "Identity", binary: "Sigmoid", multiclass: "Softmax" } as const;
 
@@ -29,21 +29,9 @@ const LINK = { regression: "Identity", binary: "Sigmoid", multiclass: "Softmax" 
  * @throws AlthingError `learning.not_finite`
  */
 export function exportTreesOnnx(model: TreeModel, records: DescribedRecords): Uint8Array {
-	const ensemble = ensembleOf(model);
 	const writer = new OnnxWriter(operatorSetFor(records), NAME_PREFIX);
 	const { codes, nanIfUnfit } = writeCodes(writer, records);
-	const { features, featureOf } = writeMemberships(writer, codes, model, ensemble);
-	const scores = writer.emit(
-		"TreeEnsembleRegressor",
-		[features],
-		{
-			n_targets: model.intercept.length,
-			...nodeAttributes(ensemble, featureOf),
-			...leafAttributes(ensemble),
-		},
-		undefined,
-		CLASSIC_DOMAIN,
-	);
+	const scores = writeTreeScores(writer, codes, model);
 	const output = recordOutput(model, records);
 	writer.emit(
 		"Add",
@@ -63,6 +51,23 @@ export function exportTreesOnnx(model: TreeModel, records: DescribedRecords): Ui
 }
 
 /**
+ * Writes the sum of a model's intercept, terms and trees.
+ * @param codes float32 [batch, columns], in which a category is the index of its bin
+ * @returns float32 [batch, outputs]
+ * @throws AlthingError `learning.not_finite`
+ */
+export function writeTreeScores(writer: OnnxWriter, codes: string, model: SummedTrees): string {
+	const ensemble = ensembleOf(model);
+	const { features, featureOf } = writeMemberships(writer, codes, model, ensemble);
+	const attributes = {
+		n_targets: model.intercept.length,
+		...nodeAttributes(ensemble, featureOf),
+		...leafAttributes(ensemble),
+	};
+	return writer.emit("TreeEnsembleRegressor", [features], attributes, undefined, CLASSIC_DOMAIN);
+}
+
+/**
  * The ONNX operator cannot test set membership. This function therefore appends an indicator feature to the
  * codes for each set of categories that a split uses: 1 for members and 0 otherwise.
  * @returns the tensor of all features, [batch, columns + sets], and the feature for each membership test
@@ -70,7 +75,7 @@ export function exportTreesOnnx(model: TreeModel, records: DescribedRecords): Ui
 function writeMemberships(
 	writer: OnnxWriter,
 	codes: string,
-	{ bins }: TreeModel,
+	{ bins }: SummedTrees,
 	ensemble: readonly ListedNode[][],
 ): { features: string; featureOf: ReadonlyMap<Test, number> } {
 	const splits = ensemble

@@ -1,0 +1,164 @@
+/**
+ * Divides what a model reads into the parts that get an effect of their own: a column, and beside it a timestamp's
+ * cycles and a number's codes. Each part has cells, and a code at which the model is evaluated for each cell.
+ */
+import { bucketName } from "../../../data/features/bucketName.ts";
+import { BUCKETS, bucketOfUnlisted, NUMBER_MODULUS, unlistedCode } from "../../../data/features/buckets.ts";
+import type { FeatureColumn } from "../../../data/features/featureColumns.ts";
+import { CYCLE_PLACES, type CycleName } from "../../../data/features/timestamps.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
+import type { ExplainedBins } from "../../trees/explanation/captions.ts";
+import { binOf } from "../../trees/model/treeModel.ts";
+import {
+	type BoostedSplinesModel,
+	type Curve,
+	findKey,
+	locateOnKnots,
+	readInput,
+	readSource,
+	type Source,
+	type Table,
+} from "../model/model.ts";
+
+/** The terms of a model that read one part. */
+interface Terms {
+	readonly curves: readonly Curve[];
+	readonly tables: readonly Table[];
+	/** Indices into the model's `inputs`. */
+	readonly inputs: readonly number[];
+}
+
+interface Cells extends Omit<ExplainedBins, "shares"> {
+	/** Stands for the part in captions. */
+	readonly column: FeatureColumn;
+	/** One for each cell. The last is NaN, for a missing value. */
+	readonly codes: readonly number[];
+}
+
+export interface Part extends Terms, Cells, ExplainedBins {}
+
+/** A category's code that no table and no tree knows. */
+const UNKNOWN_CODE = unlistedCode(BUCKETS);
+
+/** A code at each place of a cycle. Day 4 is a Monday, and day 31 m lies in month m of 1970. */
+const CODE_AT_PLACE: Readonly<Record<CycleName, (place: number) => number>> = {
+	hour: (place) => place / 24,
+	weekday: (place) => 4 + place,
+	month: (place) => 31 * place,
+};
+
+/** @param columns of the model's schema */
+export function splitIntoParts(model: BoostedSplinesModel, columns: readonly FeatureColumn[]): Part[] {
+	const sources = [
+		...model.curves.map((curve) => ({ column: curve.column, reads: "value" as const, curve })),
+		...model.tables.map((table) => ({ column: table.column, reads: table.reads, table })),
+		...model.inputs.map(({ column, reads }, input) => ({ column, reads, input })),
+	];
+	const groups = Map.groupBy(sources, ({ column, reads }) =>
+		columns[column]!.kind === "yes-no" ? `${column}` : `${column} ${reads}`,
+	);
+	return [...groups.values()].map((group) => {
+		const terms = {
+			curves: group.flatMap((one) => ("curve" in one ? [one.curve] : [])),
+			tables: group.flatMap((one) => ("table" in one ? [one.table] : [])),
+			inputs: group.flatMap((one) => ("input" in one ? [one.input] : [])),
+		};
+		const cells = listCells(model, terms, group[0]!, columns[group[0]!.column]!);
+		return { ...terms, ...cells, shares: estimateShares(model, terms, cells.codes) };
+	});
+}
+
+function listCells(model: BoostedSplinesModel, terms: Terms, source: Source, column: FeatureColumn): Cells {
+	const { reads } = source;
+	if (column.kind === "yes-no") return { column, codes: [0, 1, Number.NaN], edges: [0.5] };
+	if (reads === "value" && column.kind !== "category") return listPoints(model, terms, column);
+
+	const named = (part: string, values: readonly string[], codes: readonly number[]): Cells => ({
+		column: { name: `${column.name}: ${part}`, kind: "category", values: [...values] },
+		codes: [...codes, Number.NaN],
+		edges: [],
+	});
+	if (reads !== "value" && reads !== "category" && reads !== "bucket") {
+		const codes = [...CYCLE_PLACES[reads].keys()].map(CODE_AT_PLACE[reads]);
+		return { ...named(reads, CYCLE_PLACES[reads], codes), lastLabel: "missing" };
+	}
+
+	const known = [...terms.tables, ...terms.inputs.flatMap((input) => model.inputs[input]!.lookup ?? [])];
+	const keys = [...new Set(known.flatMap((one) => one.keys))].sort((a, b) => a - b);
+	if (column.kind === "category") return listCategories(column, keys);
+	const range = model.curves.find((curve) => curve.column === source.column)?.range;
+	return named(
+		"codes",
+		keys.map((key) => nameNumberBucket(key, range)),
+		keys,
+	);
+}
+
+/** Lists the categories that the model tells apart. The key -1 is a missing value, and without `codes` also an unlisted one. */
+function listCategories(column: FeatureColumn & { kind: "category" }, keys: readonly number[]): Cells {
+	const own = [...keys.filter((key) => key >= 0), ...keys.filter((key) => key < -1).reverse()];
+	const values = own.map((key) => column.values[key] ?? bucketName(bucketOfUnlisted(key)!));
+	if (!keys.includes(-1)) return { column: { ...column, values }, codes: [...own, Number.NaN], edges: [] };
+
+	const hasOthers = column.codes === true || own.length < column.values.length;
+	return {
+		column: { ...column, values: hasOthers ? [...values, "(any other)"] : values },
+		codes: [...own, ...(hasOthers ? [UNKNOWN_CODE] : []), Number.NaN],
+		edges: [],
+		lastLabel: column.codes ? "missing" : "unlisted or missing",
+	};
+}
+
+/** Returns the number in a bucket, if only one of those in the column's range falls in it, and otherwise the bucket's name. */
+function nameNumberBucket(bucket: number, range: Curve["range"] | undefined): string {
+	if (range === undefined) return bucketName(bucket);
+	const first = bucket + NUMBER_MODULUS * Math.ceil((range[0] - bucket) / NUMBER_MODULUS);
+	return first <= range[1] && first + NUMBER_MODULUS > range[1] ? String(first) : bucketName(bucket);
+}
+
+/** Evaluates a number or date wherever its effect bends or steps, within the range in which the records lie. */
+function listPoints(model: BoostedSplinesModel, { curves, inputs }: Terms, column: FeatureColumn): Cells {
+	const breaks = [
+		...curves.flatMap(({ knots }) => knots),
+		...inputs.flatMap((input) => model.bins[input]!.edges),
+	].sort((a, b) => a - b);
+	const [stated] = curves.map(({ range }) => range);
+	// Nearly all records may have the same value, such as 0. The effect then needs the others too.
+	const hasRange = stated !== undefined && stated[0] < stated[1];
+	const [least = 0, largest = 0] = hasRange ? stated : [breaks[0], breaks.at(-1)];
+	const low = least < largest ? least : largest - Math.max(1, Math.abs(largest) / 8);
+
+	const points = [...new Set([low, ...breaks.filter((one) => one > low && one < largest), largest])];
+	const edges = points.slice(1).map((point, i) => (points[i]! + point) / 2);
+	return { column, codes: [...points, Number.NaN], edges, points, range: [low, largest] };
+}
+
+/**
+ * Returns the share of the records in each cell. It comes from the part's table, or else from the trees' bins, which are
+ * finer than a curve's knots. Cells that fall in the same bin share its records evenly.
+ */
+function estimateShares(model: BoostedSplinesModel, terms: Terms, codes: readonly number[]): number[] {
+	const { shares, locate } = findPublishedShares(model, terms);
+	const places = codes.map(locate);
+	const alike = Map.groupBy(places, (place) => place);
+	const weights = places.map((place) => shares[place]! / alike.get(place)!.length);
+	const total = sumOf(weights);
+	return weights.map((weight) => (total > 0 ? weight / total : 1 / weights.length));
+}
+
+function findPublishedShares(
+	model: BoostedSplinesModel,
+	{ curves: [curve], tables: [table], inputs: [input] }: Terms,
+): { readonly shares: readonly number[]; readonly locate: (code: number) => number } {
+	if (table !== undefined)
+		return { shares: table.shares, locate: (code) => findKey(table.keys, readSource(table.reads, code)) };
+	if (input !== undefined) {
+		const bins = model.bins[input]!;
+		return { shares: bins.shares, locate: (code) => binOf(bins, readInput(model.inputs[input]!, code)) };
+	}
+	const { knots, shares } = curve!;
+	return {
+		shares,
+		locate: (code) => (Number.isNaN(code) ? knots.length : Math.round(locateOnKnots(knots, code))),
+	};
+}

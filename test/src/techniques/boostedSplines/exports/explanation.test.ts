@@ -1,0 +1,149 @@
+import { describe, expect, test } from "vitest";
+import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
+import { explainSplines } from "../../../../../src/techniques/boostedSplines/explanation/effects.ts";
+import type { BoostedSplinesModel } from "../../../../../src/techniques/boostedSplines/model/model.ts";
+import { figuresOf } from "../../../../../src/techniques/trees/explanation/pictures.ts";
+import { cardSection, effectsJson } from "../../../../../src/techniques/trees/explanation/tables.ts";
+import type { Tree } from "../../../../../src/techniques/trees/model/treeModel.ts";
+import { buildSchema, drawModel, TASKS } from "./drawnModels.ts";
+
+const SCHEMA = datasetSchemaShape.parse({
+	name: "ward",
+	label: { kind: "number", column: "cost", bounds: [0, 1] },
+	features: {
+		scale: "unit",
+		columns: {
+			age: { kind: "number", bounds: [-1e12, 1e12], missing: 0 },
+			smoker: { kind: "yes-no" },
+			sex: { kind: "category", values: ["female", "male"] },
+			unused: { kind: "number", bounds: [0, 1] },
+		},
+	},
+});
+const HALVES = [0.5, 0.5, 0];
+const BASE: BoostedSplinesModel = {
+	task: "regression",
+	columns: 4,
+	intercept: [10],
+	curves: [
+		{
+			column: 0,
+			knots: [0, 20, 80, 900],
+			scores: [0, 0, 6, 6],
+			missing: [-1],
+			shares: [0, ...HALVES, 0],
+			range: [20, 80],
+		},
+	],
+	tables: [{ column: 2, reads: "category", keys: [0, 1], scores: [0, 0], other: [0], shares: HALVES }],
+	inputs: [
+		{ column: 1, reads: "value" },
+		{ column: 2, reads: "category", lookup: { keys: [0, 1], codes: [0, 1] } },
+		{ column: 3, reads: "value" },
+	],
+	bins: [
+		{ kind: "ordered", edges: [1], shares: HALVES },
+		{ kind: "category", edges: [], shares: HALVES },
+		{ kind: "ordered", edges: [0.5], shares: HALVES },
+	],
+	trees: [],
+};
+
+const leaf = (value: number): Tree => ({ values: [value], records: 25 });
+const split = (column: number, left: Tree, right: Tree): Tree => ({
+	column,
+	goesLeft: Uint8Array.of(1, 0, 0),
+	left,
+	right,
+});
+
+function explainByName(model: BoostedSplinesModel, schema = SCHEMA) {
+	const { explanation, captions } = explainSplines(model, schema);
+	const { baseline, effects } = JSON.parse(effectsJson(explanation, captions));
+	const named = effects.map(
+		({ axes: [axis], scores, importance, mainImportance }: (typeof effects)[number]) => {
+			const cells = axis.cells.map(({ label }: { label: string }, cell: number) => [label, scores[0][cell]]);
+			return [axis.column, { importance, mainImportance, cells: Object.fromEntries(cells) }];
+		},
+	);
+	return { baseline, effects: Object.fromEntries(named) };
+}
+
+test("a curve is shown where the records lie, and columns without an effect are left out", () => {
+	expect(explainByName(BASE)).toEqual({
+		baseline: [13],
+		effects: { age: { importance: 3, mainImportance: 3, cells: { "at 20": -3, "at 80": 3, missing: -4 } } },
+	});
+});
+
+test("an effect is the column's table plus the trees' average effect", () => {
+	const tables = [{ ...BASE.tables[0]!, scores: [1, -1] }];
+	const { baseline, effects } = explainByName({ ...BASE, tables, trees: [split(1, leaf(0), leaf(6))] });
+	expect(baseline).toEqual([16]);
+	expect(effects.sex).toEqual({
+		importance: 2,
+		mainImportance: 2,
+		cells: { female: -2, male: 2, "other or missing": 3 },
+	});
+});
+
+test("a pure interaction has no effect to draw, but counts in both importances", () => {
+	const trees = [split(0, split(1, leaf(2), leaf(-2)), split(1, leaf(-2), leaf(2)))];
+	const { effects } = explainByName({ ...BASE, trees });
+	expect(effects.smoker).toMatchObject({ importance: 2, mainImportance: 0, cells: { no: 0, yes: 0 } });
+	expect(effects.sex).toMatchObject({ importance: 2, mainImportance: 0 });
+});
+
+test("interactions that cancel across trees do not count", () => {
+	const cross = (size: number) =>
+		split(0, split(1, leaf(size), leaf(-size)), split(1, leaf(-size), leaf(size)));
+	expect(explainByName({ ...BASE, trees: [cross(2), cross(-2)] }).effects.smoker.importance).toBe(0);
+});
+
+test("categories, cycles and numeric codes have their names", () => {
+	const schema = buildSchema("binary");
+	const { effects } = explainByName(drawModel(schema, "binary", 1), schema);
+	const listCells = (name: string) => Object.keys(effects[name].cells);
+	expect(listCells("ward")).toEqual(["surgery", "外科", "(any other)", "unlisted or missing"]);
+	expect(listCells("diagnosis")).toEqual([
+		"I10",
+		"E11.9",
+		expect.stringMatching(/^#\d{4}$/),
+		"(any other)",
+		"missing",
+	]);
+	expect(listCells("seen: weekday").slice(0, 2)).toEqual(["Monday", "Tuesday"]);
+	expect(listCells("item: codes")).toContain("250");
+	expect(listCells("born")[0]).toBe("at 1968-11-27");
+});
+
+test("each place of a cycle shows its own score", () => {
+	const schema = buildSchema("regression");
+	const model = { ...drawModel(schema, "regression", 2), trees: [] };
+	const { effects } = explainByName(model, schema);
+	for (const { reads, scores } of model.tables.filter(({ keys }) => keys.length >= 7)) {
+		const shown = Object.values<number>(effects[`seen: ${reads}`].cells);
+		for (const [place, score] of scores.entries())
+			expect(shown[place]! - shown[0]!).toBeCloseTo(score - scores[0]!, 9);
+	}
+});
+
+describe.each(TASKS)("%s", (task) => {
+	test("the figures and the table name the score, and hold only finite numbers and escaped names", () => {
+		const schema = buildSchema(task, true);
+		const { explanation, captions } = explainSplines(drawModel(schema, task, 3), schema);
+		const pictures = figuresOf(explanation.effects, captions).map(({ svg }) => svg);
+		const section = cardSection(explanation, captions, true).join("\n");
+		expect([...pictures, section].join()).not.toMatch(/NaN|Infinity|undefined|<b>/);
+		expect(section).toContain("| Without interactions |");
+		expect(section).toContain(
+			{
+				binary: "the log-odds of outcome = dead",
+				multiclass: "the logit of each class of stage",
+				regression: "moves the predicted cost",
+				logarithmic: "the logarithm of the predicted cost",
+				survival: "the log hazard ratio of died",
+			}[task],
+		);
+	});
+});
