@@ -11,10 +11,19 @@ import { modelFormats } from "./modelFormats.ts";
 
 export const modelFormat = z.enum(modelFormats);
 
+export const analysisChoice = z
+	.union([z.int().min(1), z.string().min(1).max(63)])
+	.optional()
+	.describe("For a study with several fits: the name of an analysis, or its number from 1");
+
 export const modelSummary = z.object({
 	id: z.string(),
 	job: z.string(),
 	name: z.string(),
+	analysis: z
+		.object({ number: count, name: z.string().optional(), kind: z.string(), formula: z.string() })
+		.optional()
+		.describe("Present if the model is a fit of a study. Its `number` counts the study's analyses from 1."),
 	round: count,
 	parameterCount: count,
 	/** Canonical hash of the parameters, hex. */
@@ -144,6 +153,8 @@ export const predictions = z.object({
 	outputs: z.array(z.array(z.number())),
 	/** For a survival model, the time by which each output gives the risk of the event. */
 	horizons: z.array(z.number()).optional(),
+	/** With `allowMissing`, the number of rows that a study's fit cannot predict. Their outputs and class are empty. */
+	unpredicted: count.optional(),
 	/** For classifiers, the predicted class of each row. */
 	classes: z.array(z.union([z.string(), z.number()])).optional(),
 	/**
@@ -153,14 +164,14 @@ export const predictions = z.object({
 	outsideCohort: count.optional(),
 	/**
 	 * For each column that has any, the number of cells that are outside its list of categories, invalid for its
-	 * kind, or missing. Their rows are predicted too. Absent if there are none.
+	 * kind, or missing. A trained model predicts their rows too. Absent if there are none.
 	 */
 	inputGaps: z
 		.array(z.object({ column: z.string(), unknown: count, unreadable: count, missing: count }))
 		.optional(),
 	/** Present with `inputGaps`, which it puts in words. */
 	inputWarning: z.string().optional(),
-	/** Present if the model lacks the layers that each organization trained for itself, or one of its training's horizons. */
+	/** Present if the outputs need a caveat, such as that the model lacks one of its training's horizons. */
 	warning: z.string().optional(),
 });
 
@@ -220,6 +231,7 @@ export interface ModelService {
 			rows: PredictedRow[];
 			personal?: boolean | undefined;
 			horizons?: number[] | undefined;
+			allowMissing?: boolean | undefined;
 		},
 		context: CallContext,
 	): Promise<Predictions>;

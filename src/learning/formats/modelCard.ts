@@ -40,8 +40,8 @@ export interface ModelCardFacts {
 	readonly federation: { readonly name: string; readonly members: number };
 	/** The `model.kind` of the job that trained a network. A tree model's description has its own. */
 	readonly modelKind?: string;
-	/** Present for a trainer's model, whose description states only tensors. It follows from the schema's label. */
-	readonly task?: Task | "unknown";
+	/** Present if the model's description does not state it, as for a trainer's model or a survival model. */
+	readonly task?: Task | "survival" | "unknown";
 	readonly rounds: { readonly completed: number; readonly planned: number };
 	readonly data: {
 		readonly description: string;
@@ -131,7 +131,8 @@ export function modelCardJson({ explanation: _, ...card }: ModelCard<object>): s
 	return `${JSON.stringify({ ...card, quality }, null, "\t")}\n`;
 }
 
-const TASKS: Readonly<Record<Task | "unknown", string>> = {
+const TASKS: Readonly<Record<NonNullable<ModelCardFacts["task"]>, string>> = {
+	survival: "time to an event",
 	unknown: "not known to the node",
 	regression: "regression",
 	binary: "binary classification",
