@@ -11,9 +11,9 @@ import type { DatasetSchema } from "../../src/data/schema.ts";
 import { formatOption } from "../../src/shell.ts";
 import { checkValue } from "../../src/yaml/issues.ts";
 import { looksMeasured, withLabelAsFeature } from "../data/measuring/measuredSchema.ts";
+import { badDeclaration } from "./declarations.ts";
 import { cohortKeysOf, derivedColumnOf } from "./derivationArguments.ts";
 import type { TrainOptions } from "./options.ts";
-import { badDeclaration } from "./read/declarations.ts";
 import { asExpression, shortConditionOf } from "./shortConditions.ts";
 
 type CohortFlags = Pick<TrainOptions, "label" | "where" | "derive" | "features">;

@@ -22,14 +22,14 @@ import type {
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { isStoreFailure } from "../store/index.ts";
 import { createWorkerPool } from "../workers/workerPool.ts";
+import { openColumnText } from "./agree/openSchema.ts";
 import type { JointParts } from "./agree/parts.ts";
 import { propose, statusIfKnown } from "./agree/proposing.ts";
 import { type JointRun, storedCaller } from "./agree/runs.ts";
 import type { RunTask, Task } from "./agree/tasks.ts";
 import { labelBuckets } from "./joint/ownComparison.ts";
 import { checkFile, registerFile } from "./joint/ownFile.ts";
-import { advance, isUnderWay } from "./measure/advancing.ts";
-import { openColumnText } from "./propose/openSchema.ts";
+import { advance, isUnderWay } from "./measure/jointMeasurement.ts";
 
 interface Options extends Omit<JointParts, "run"> {
 	readonly events: { follow(signal: AbortSignal): AsyncIterable<NodeEvent> };

@@ -10,7 +10,7 @@ import type { FileTraining } from "../models/cost/fileTrainings.ts";
 import { balanceOf } from "./balance.ts";
 import { medianRows, noisySize } from "./measure/countQuery.ts";
 import type { TrainOptions } from "./options.ts";
-import { prepare } from "./propose/registration.ts";
+import { prepare } from "./read/readFile.ts";
 import { check, type Prepared, paying, type Run } from "./run.ts";
 import { type Counted, requestOf, trainingJob } from "./train/trainingJob.ts";
 

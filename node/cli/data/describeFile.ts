@@ -24,7 +24,7 @@ import { NAME_THE_HEADER } from "../../data/files/textLayout.ts";
 import { durationNotice } from "../../data/sources/durationUnits.ts";
 import { locate } from "../../data/sources/locate.ts";
 import type { RemoteSettings } from "../../data/sources/remoteSettings.ts";
-import { sketchDeclaredSchema } from "../../training/read/declarations.ts";
+import { sketchDeclaredSchema } from "../../training/declarations.ts";
 import type { Output } from "../common/output.ts";
 import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
 import { printable } from "../common/text.ts";

@@ -30,7 +30,7 @@ import {
 } from "../../data/redcap/dictionary.ts";
 import { exportMapping, formOf } from "../../data/redcap/exportMapping.ts";
 import { isAddress } from "../../data/sources/address.ts";
-import { badDeclaration, declarationsOf, noColumn } from "../../training/read/declarations.ts";
+import { badDeclaration, declarationsOf, noColumn } from "../../training/declarations.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import type { Output } from "../common/output.ts";
 import { printable } from "../common/text.ts";

@@ -6,7 +6,7 @@ import { createInterface } from "node:readline/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { formatOption, quoteForShell } from "../../../src/shell.ts";
 import { FILL } from "../../data/describing/proposal.ts";
-import { parseBounds, parseCategories } from "../../training/read/declarations.ts";
+import { parseBounds, parseCategories } from "../../training/declarations.ts";
 import type { Undeclared } from "../../training/read/smallTable.ts";
 import { printable } from "../common/text.ts";
 

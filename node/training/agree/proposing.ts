@@ -19,8 +19,8 @@ import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { Proposed, ProposeRequest, TrainingChoices } from "../../api/jobs/jointTraining.ts";
 import { schemaFrom } from "../../data/declarations.ts";
 import { checkFile, registerFile } from "../joint/ownFile.ts";
-import { isOpen, jobNameFor } from "../propose/openSchema.ts";
 import { planTraining } from "../train/jointJob.ts";
+import { isOpen, jobNameFor } from "./openSchema.ts";
 import type { JointParts } from "./parts.ts";
 import { type JointRun, storedCaller } from "./runs.ts";
 

@@ -13,9 +13,9 @@ import {
 } from "../../data/describing/undescribed.ts";
 import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { oneRowOfEach } from "../../data/measuring/personRows.ts";
+import { sketchDeclaredSchema } from "../declarations.ts";
 import type { SeenFile } from "../joint/fileFit.ts";
-import { MIN_NAMED_ROWS, openSchemaOf } from "../propose/openSchema.ts";
-import { sketchDeclaredSchema } from "../read/declarations.ts";
+import { MIN_NAMED_ROWS, openSchemaOf } from "./openSchema.ts";
 
 export const TASKS = {
 	/** @throws AlthingError `data.*`, and as {@link openSchemaOf} */

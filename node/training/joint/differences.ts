@@ -19,8 +19,8 @@ import {
 } from "../../../src/techniques/queries/columnGrids.ts";
 import type { OwnFindings } from "../../api/jobs/jointTraining.ts";
 import { PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
+import { MIN_NAMED_ROWS } from "../agree/openSchema.ts";
 import { percent, quoted } from "../agree/warningText.ts";
-import { MIN_NAMED_ROWS } from "../propose/openSchema.ts";
 import type { SeenFile } from "./fileFit.ts";
 import { otherUnitOf } from "./unitFactor.ts";
 

@@ -30,7 +30,7 @@ import {
 	typicalDate,
 	typicalNumber,
 } from "../../data/measuring/ranges.ts";
-import { isOpen, withCycles } from "../propose/openSchema.ts";
+import { isOpen, withCycles } from "../agree/openSchema.ts";
 
 type NumberColumn = Extract<FeatureColumn, { kind: "number" }>;
 

@@ -24,8 +24,8 @@ import {
 import { addDataset } from "../../rpc/addDataset.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { fileLabel, isCohortError, trainedSchema } from "../cohort.ts";
+import { sketchDeclaredSchema } from "../declarations.ts";
 import { countQuery } from "../measure/countQuery.ts";
-import { sketchDeclaredSchema } from "../read/declarations.ts";
 import {
 	confirmHeader,
 	hiddenKeysWarning,

@@ -18,11 +18,11 @@ import {
 	undeclaredFeatures,
 } from "../../data/measuring/measuringPlan.ts";
 import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchema } from "../cohort.ts";
+import { badDeclaration, declarationsOf, noColumn } from "../declarations.ts";
 import { derivedColumnOf } from "../derivationArguments.ts";
 import { labelKindFor, statedModel } from "../models.ts";
 import type { TrainOptions } from "../options.ts";
 import { shortConditionOf } from "../shortConditions.ts";
-import { badDeclaration, declarationsOf, noColumn } from "./declarations.ts";
 import { kindWarnings, requireNoCodes } from "./kindCheck.ts";
 import { openColumns, tooFewRecords } from "./smallTable.ts";
 

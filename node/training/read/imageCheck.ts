@@ -1,7 +1,7 @@
 import { UNDESCRIBED_READING, undescribed } from "../../data/describing/undescribed.ts";
 import { checkImages } from "../../data/streaming/embeddingPass.ts";
+import { noColumn } from "../declarations.ts";
 import type { Run } from "../run.ts";
-import { noColumn } from "./declarations.ts";
 
 /** @throws AlthingError `data.bad_image`, `train.no_column`, or a read error */
 export async function requireImages({ path, options }: Pick<Run, "path" | "options">): Promise<void> {

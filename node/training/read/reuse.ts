@@ -20,9 +20,9 @@ import { findSheet } from "../../data/files/workbook/sheetText.ts";
 import { featureOf, labelFeatureOf, labelOf, looksMeasured } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
 import { fileLabel, hasCohortFlags, isCohortError, trainedSchema } from "../cohort.ts";
+import { declarationsOf } from "../declarations.ts";
 import type { TrainOptions } from "../options.ts";
 import type { Run } from "../run.ts";
-import { declarationsOf } from "./declarations.ts";
 import { isForAdditive } from "./filePlan.ts";
 
 interface Registration {

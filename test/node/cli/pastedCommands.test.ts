@@ -10,7 +10,7 @@ import { dimensionOf } from "../../../node/cli/jobs/queryArguments.ts";
 import { buildProgram } from "../../../node/cli/main.ts";
 import { withTemplate } from "../../../node/cli/train/declaring.ts";
 import { personAdvice } from "../../../node/data/describing/repeatedIds.ts";
-import { declarationsOf } from "../../../node/training/read/declarations.ts";
+import { declarationsOf } from "../../../node/training/declarations.ts";
 import { codeNotice } from "../../../src/data/survey/likelyCodes.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
 import { AWKWARD_NAMES, splitInShell } from "../../src/shellWords.ts";

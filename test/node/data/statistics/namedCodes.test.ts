@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { lookInto } from "../../../../node/data/describing/fileLook.ts";
 import { NamedCodes } from "../../../../node/data/files/statistics/namedCodes.ts";
 import { fileLocationSchema, recognized, type UnreadFile } from "../../../../node/data/sources/location.ts";
-import { sketchDeclaredSchema } from "../../../../node/training/read/declarations.ts";
+import { sketchDeclaredSchema } from "../../../../node/training/declarations.ts";
 import { DATE, NUMBER, schemaOf, scratch } from "../files/tables.ts";
 import { recordsIn } from "../reading.ts";
 import { HAS_PYREADSTAT, usePyreadstat } from "./python.ts";

@@ -32,8 +32,8 @@ import {
 import { featureOf } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
 import { WIDE } from "../../data/measuring/ranges.ts";
+import { declarationsOf, noColumn } from "../declarations.ts";
 import { labelKindFor } from "../models.ts";
-import { declarationsOf, noColumn } from "../read/declarations.ts";
 
 type Cells = ReadonlyMap<string, number>;
 

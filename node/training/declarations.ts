@@ -1,14 +1,14 @@
 /** Parses the flags that declare public knowledge about columns, for `train` and `data describe`. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { isPositionalName } from "../../../src/data/columnOrder.ts";
-import { ANY_NUMBER } from "../../../src/data/features/cellCodes.ts";
-import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
-import { type FeatureColumn, featuresSchema } from "../../../src/data/features/featureColumns.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { rowsOf } from "../../data/files/separator.ts";
-import { NAME_THE_HEADER } from "../../data/files/textLayout.ts";
-import type { Declaration } from "../../data/measuring/measuringPlan.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import { isPositionalName } from "../../src/data/columnOrder.ts";
+import { ANY_NUMBER } from "../../src/data/features/cellCodes.ts";
+import type { EmbeddedColumn } from "../../src/data/features/embeddedColumns.ts";
+import { type FeatureColumn, featuresSchema } from "../../src/data/features/featureColumns.ts";
+import { normalText } from "../../src/data/features/text.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { rowsOf } from "../data/files/separator.ts";
+import { NAME_THE_HEADER } from "../data/files/textLayout.ts";
+import type { Declaration } from "../data/measuring/measuringPlan.ts";
 
 interface Declaring {
 	readonly label: string | undefined;

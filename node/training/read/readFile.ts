@@ -19,9 +19,9 @@ import { addDataset } from "../../rpc/addDataset.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { fileLabel, omittedLabelWarnings, reusedSchema, trainedSchema } from "../cohort.ts";
 import type { TrainOptions } from "../options.ts";
-import { withPerson } from "../read/schemaPerson.ts";
 import { sharesOf } from "../shares.ts";
 import { checkRequest } from "../train/trainingJob.ts";
+import { withPerson } from "./schemaPerson.ts";
 
 /** What a caller states about a file, beyond the options that shape its training. */
 export type Stated = Pick<
@@ -30,8 +30,11 @@ export type Stated = Pick<
 >;
 
 import { countQuery } from "../measure/countQuery.ts";
-import { showFormat } from "../read/fileFormat.ts";
-import { requireImages } from "../read/imageCheck.ts";
+import { describedLosses } from "../propose/losses.ts";
+import { addMeasured } from "../propose/measuredDataset.ts";
+import { check, confirmRows, isBySize, type Prepared, type Run, rowWarnings } from "../run.ts";
+import { showFormat } from "./fileFormat.ts";
+import { requireImages } from "./imageCheck.ts";
 import {
 	fitsFlags,
 	formatOptionsOf,
@@ -41,10 +44,7 @@ import {
 	registrationsOf,
 	requireSamePersons,
 	reuseWarnings,
-} from "../read/reuse.ts";
-import { check, confirmRows, isBySize, type Prepared, type Run, rowWarnings } from "../run.ts";
-import { describedLosses } from "./losses.ts";
-import { addMeasured } from "./measuredDataset.ts";
+} from "./reuse.ts";
 
 /**
  * Returns the dataset to train on, reusing the file's registration if one matches. The purpose and legal basis are
