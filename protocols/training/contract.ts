@@ -190,6 +190,8 @@ export interface JobParticipants {
 	/** The number of coordinates in the aggregated vector. */
 	readonly length: number;
 	readonly modulusBits: ModulusBits;
+	/** Returns the number of coordinates in the round that starts from a state. `length` is then their maximum. */
+	readonly lengthFrom?: ((state: Uint8Array) => number) | undefined;
 	/**
 	 * The vector shape of the last round, if it only evaluates the final model. That round has no public parts,
 	 * no input validation and no stale contributions.

@@ -13,10 +13,13 @@ export interface StoredState {
 	readonly hash: Uint8Array;
 	/** The input validation rules of the round that starts from this state. */
 	readonly screening: ValidationRules | undefined;
+	/** The length of that round's vector, if it depends on the state. */
+	readonly length?: number;
 }
 
 interface Screened {
 	readonly screening?: ((state: Uint8Array) => ValidationRules) | undefined;
+	readonly lengthFrom?: ((state: Uint8Array) => number) | undefined;
 }
 
 /**
@@ -25,14 +28,19 @@ interface Screened {
  */
 export function storedState(
 	state: Uint8Array,
-	{ screening }: Screened,
+	{ screening, lengthFrom }: Screened,
 	hash: Uint8Array = sha256(state),
 ): StoredState {
-	return { hash, screening: screening?.(state) };
+	return { hash, screening: screening?.(state), ...(lengthFrom && { length: lengthFrom(state) }) };
 }
 
 export function hashOfState(state: JobState): Uint8Array {
 	return state instanceof Uint8Array ? sha256(state) : state.hash;
+}
+
+/** Returns the length of the vector in the round that starts from a state, if the job's rounds differ in it. */
+export function findVectorLength(state: JobState, { lengthFrom }: Screened): number | undefined {
+	return state instanceof Uint8Array ? lengthFrom?.(state) : state.length;
 }
 
 export function validationRulesFrom(state: JobState, { screening }: Screened): ValidationRules | undefined {

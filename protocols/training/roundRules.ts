@@ -23,7 +23,7 @@ import { rankMembers } from "../election/index.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { TrainingJobOptions } from "./contract.ts";
 import { isFinal } from "./ending.ts";
-import { validationRulesFrom } from "./jobState.ts";
+import { findVectorLength, validationRulesFrom } from "./jobState.ts";
 import { canBeSecured, cohortOfSelected } from "./selectedCohort.ts";
 
 export class RoundRules {
@@ -40,7 +40,8 @@ export class RoundRules {
 	/** @param checkpoint the checkpoint that the round starts from */
 	constructor(options: TrainingJobOptions, checkpoint: Checkpoint, isAgreed: () => boolean = () => false) {
 		this.#isEvaluation = options.evaluationRing !== undefined && checkpoint.round === options.rounds - 1;
-		const own = this.#isEvaluation ? evaluationOptions(options) : options;
+		const length = findVectorLength(checkpoint.state, options) ?? options.length;
+		const own = this.#isEvaluation ? evaluationOptions(options) : { ...options, length };
 		this.#options = own.fixedSet ? { ...own, minimumSurvivors: own.electorate.members.length } : own;
 		this.#checkpoint = checkpoint;
 		this.#isAgreed = isAgreed;

@@ -9,11 +9,16 @@ import type { CorrelationHistory } from "../privacy/correlatedNoise/encoder.ts";
 import type { Noised } from "../privacy/kernel/opaque.ts";
 import type { JobPlan } from "./jobPlan.ts";
 import type { LocalJob, LocalOutcome } from "./localJob.ts";
+import type { PlannedProgress } from "./progress.ts";
 
 export interface SumPlan extends JobPlan {
 	/** The number of coordinates of the aggregated vector. */
 	readonly length: number;
 	readonly modulusBits: ModulusBits;
+	/** Returns the number of coordinates in the round that starts from a global state. `length` is then their maximum. */
+	readonly lengthFrom?: (state: Uint8Array) => number;
+	/** Returns how far a job with the trait `reportsProgress` has come. */
+	readonly progressAt?: (state: Uint8Array) => PlannedProgress;
 	/** The size of the last round's vector, if that round only evaluates the final model. */
 	readonly evaluationRing?: Pick<SumPlan, "length" | "modulusBits"> | undefined;
 	/** The probability that a sum wraps around the ring. */

@@ -41,6 +41,7 @@ export function participantsOf(
 		length: plan.length,
 		modulusBits: plan.modulusBits,
 		...(plan.publicBytes === undefined ? {} : { publicBytes: plan.publicBytes }),
+		lengthFrom: plan.lengthFrom,
 		evaluationRing: plan.evaluationRing,
 		screening: plan.screening,
 	};
