@@ -6,6 +6,7 @@ import { type Part, passOver } from "./batches/streamedPass.ts";
 import { chunksUntil } from "./cancellation.ts";
 import type { RecordSource } from "./columns.ts";
 import type { CodedRecords } from "./dataset.ts";
+import { sideDealer } from "./derivation/cohortSource.ts";
 import { FeatureEncoder } from "./features/featureEncoder.ts";
 import { isKeyedByPerson, keyColumnsOf } from "./features/keyColumns.ts";
 import { matchesNobody } from "./keys/fields.ts";
@@ -76,6 +77,52 @@ export async function collectParts(request: {
 			? parts
 			: { ...parts, train: { ...parts.train, lots } };
 	return persons?.grouped(withLots) ?? withLots;
+}
+
+/**
+ * Loads all records as {@link collectRecords} does, into shared memory, and with each row's side of the split and its lot.
+ * @param source opened with its split
+ * @throws AlthingError `data.changed` if their number differs from `rows`, or a value is no longer usable
+ */
+export async function collectWithSides(
+	source: RecordSource,
+	{
+		description,
+		split,
+		rows,
+	}: { readonly description: DatasetSchema; readonly split: Split; readonly rows: number },
+	signal?: AbortSignal,
+): Promise<CodedRecords> {
+	const width = source.columns.length;
+	const share = (bytesPerRow: number) => new SharedArrayBuffer(rows * bytesPerRow);
+	const records = {
+		features: new Float64Array(share(width * Float64Array.BYTES_PER_ELEMENT)),
+		labels: new Float64Array(share(Float64Array.BYTES_PER_ELEMENT)),
+		lots: new Uint32Array(share(Uint32Array.BYTES_PER_ELEMENT)),
+		heldOut: new Uint8Array(share(1)),
+		rows,
+		columns: source.columns,
+		labelNames: labelNamesOf(description.label),
+	};
+	const persons = split.kind === "person" ? new Uint32Array(rows * PERSON_WORDS) : undefined;
+	// A cohort's chunks bring the sides of their registered dataset.
+	const dealSides = isEffective(description) ? undefined : sideDealer(split, source, description);
+
+	let first = 0;
+	for await (const chunk of chunksUntil(source, signal)) {
+		if (first + chunk.rows > rows) throw changed(source.name);
+		for (const [column, codes] of chunk.columns.entries())
+			for (let row = 0; row < chunk.rows; row++)
+				records.features[(first + row) * width + column] = codes[row]!;
+		records.labels.set(chunk.labels.subarray(0, chunk.rows), first);
+		const { lots, heldOut } = dealSides?.(chunk) ?? chunk.sides!;
+		records.lots.set(lots, first);
+		records.heldOut.set(heldOut, first);
+		persons?.set(chunk.persons!.subarray(0, chunk.rows * PERSON_WORDS), first * PERSON_WORDS);
+		first += chunk.rows;
+	}
+	if (first !== rows) throw changed(source.name);
+	return persons === undefined ? records : groupedByPerson(records, persons, SharedArrayBuffer);
 }
 
 /** The person of each row of both parts, in the order of a pass. */

@@ -16,6 +16,8 @@ export interface Dataset<Values extends Floats = Float32Array> {
 	readonly keys?: readonly string[];
 	/** One uniform secret number per row, which the train/test split has drawn for participation cycles. */
 	readonly lots?: Uint32Array;
+	/** 1 for each row of the test set, in a dataset that holds both sets. */
+	readonly heldOut?: Uint8Array;
 	/**
 	 * Present if the schema names a person. Rows are then grouped by person: person p has the rows from
 	 * `personStarts[p]` up to `personStarts[p + 1]`, at least one, and the last entry is `rows`.
@@ -50,7 +52,7 @@ export function gather<Values extends Floats>(
 		features.set(dataset.features.subarray(index * width, (index + 1) * width), position * width);
 		labels[position] = dataset.labels[index]!;
 	}
-	const { keys, lots, personStarts: _starts, sourceRows: _rows, ...rest } = dataset;
+	const { keys, lots, heldOut, personStarts: _starts, sourceRows: _rows, ...rest } = dataset;
 	return {
 		...rest,
 		features,
@@ -58,5 +60,6 @@ export function gather<Values extends Floats>(
 		rows: indices.length,
 		...(keys === undefined ? {} : { keys: Array.from(indices, (index) => keys[index]!) }),
 		...(lots === undefined ? {} : { lots: Uint32Array.from(indices, (index) => lots[index]!) }),
+		...(heldOut === undefined ? {} : { heldOut: Uint8Array.from(indices, (index) => heldOut[index]!) }),
 	};
 }

@@ -16,6 +16,8 @@ export interface JobTraits {
 	readonly rounds: number;
 	/** Whether {@link rounds} is a maximum, because a round can finish the job (`AppliedSum.finished`). */
 	readonly finishesEarly?: boolean;
+	/** Whether clients show the job's phase and the time left instead of its rounds (`SumPlan.progressAt`). */
+	readonly reportsProgress?: boolean;
 	/**
 	 * Whether every revealed sum holds all certified participants, so that no difference of sums exposes one. The job
 	 * waits for a missing participant. It cannot be `joinable`, or have a selection, a buffer or cohorts.
@@ -23,6 +25,10 @@ export interface JobTraits {
 	readonly fixedSet?: boolean;
 	/** Its records also have the schema's `clusters`, as src/data/features/clusterColumns.ts adds them. */
 	readonly readsClusters?: boolean;
+	/** Its records are unscaled codes, each with its side of the train/test split and its lot. */
+	readonly readsSides?: boolean;
+	/** The schema's identifying columns that the job reads. A person at each participant must then approve it. */
+	readonly identifying?: readonly string[];
 	/** The differential privacy guarantee, or undefined for a job without one. */
 	readonly promise: PrivacyGuarantee | undefined;
 	/** The name of the run in node/jobs/runs that executes the job. */
@@ -175,6 +181,8 @@ export interface JobModel {
 	/** Identifies the accessor. */
 	readonly family: string;
 	readonly spec: Specification;
+	/** Whether there is no model until the round that evaluates it, with which the job ends. */
+	readonly isFinalOnly?: true;
 	/** Returns the number of parameters, or an upper bound for a model that grows. */
 	parameters(): number;
 }

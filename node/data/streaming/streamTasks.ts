@@ -199,6 +199,7 @@ export type StreamTask =
 	  }
 	/** Loads the encoded training and test sets into memory. */
 	| { readonly kind: "collect"; readonly set: RegisteredStream }
+	| { readonly kind: "recordsWithSides"; readonly set: RegisteredStream }
 	/** Loads all records into memory as unscaled codes, for `prepare` and queries. */
 	| { readonly kind: "records"; readonly set: RegisteredStream; readonly withKeys: boolean }
 	| {

@@ -1,7 +1,7 @@
 /** Worker thread that reads a dataset for one job, query or registration. */
 
 import { workerData } from "node:worker_threads";
-import { collectParts, collectRecords } from "../../../src/data/collect.ts";
+import { collectParts, collectRecords, collectWithSides } from "../../../src/data/collect.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { hasTrainingUnits } from "../../../src/data/derivation/cohortSource.ts";
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
@@ -91,6 +91,20 @@ async function run(
 			const collect = (source: RecordSource) =>
 				collectParts({ source, description, split: splitIn(set), ...counts, signal });
 			return { result: { kind: "collected", parts: await readingWithSplit(set, collect, signal) } };
+		}
+		case "recordsWithSides": {
+			const set = await withCohortSizes(task.set, signal);
+			const request = {
+				description: set.description,
+				split: splitIn(set),
+				rows: set.trainingRows + set.heldOutRows,
+			};
+			const records = await readingWithSplit(
+				set,
+				(source) => collectWithSides(source, request, signal),
+				signal,
+			);
+			return { result: { kind: "records", records } };
 		}
 		case "records": {
 			const { label, key, person, derivation } = task.set.description;

@@ -185,6 +185,14 @@ export class DataStreams {
 		return answer(await this.#once({ kind: "records", set, withKeys }), "records").records;
 	}
 
+	/**
+	 * Returns all records as unscaled codes, each with its side of the train/test split and its lot.
+	 * @throws AlthingError `data.*`
+	 */
+	async collectWithSides(set: RegisteredStream): Promise<CodedRecords> {
+		return answer(await this.#once({ kind: "recordsWithSides", set }), "records").records;
+	}
+
 	/** The exact sums of a query, before noise. @throws AlthingError `data.*`, `query.*` */
 	async sums(set: RegisteredStream, query: QuerySpec, jobId?: string): Promise<CellSum> {
 		return this.#sumOverShards({ kind: "sums", set, query }, jobId);

@@ -242,6 +242,10 @@ export class LocalWork {
 		const { jobId, spec } = job;
 		const { datasets, siteStates } = this.#options;
 		const schema = this.#schemaOf(job);
+		if (traitsOf(spec).readsSides) {
+			const set = datasets.source(this.#dataset(job), schema);
+			return { kind: "whole", dataset: await datasets.streams.collectWithSides(set) };
+		}
 		const dataset = await datasets.records(
 			this.#dataset(job),
 			traitsOf(spec).readsClusters ? withClusterColumns(schema) : schema,

@@ -12,6 +12,7 @@ import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Technique } from "../../../src/jobs/technique.ts";
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import { tightAnswer } from "../../../src/privacy/budget/statement.ts";
+import { isSplineJob } from "../../../src/techniques/boostedSplines/job/opaque.ts";
 import type { JobSpec } from "../../../src/techniques/training/job/jobSchema.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { runsOnSums, training } from "../../../src/techniques/training/technique.ts";
@@ -28,7 +29,8 @@ type WorkerTasks = Readonly<
 >;
 
 async function techniqueOf(spec: Specification): Promise<Technique> {
-	if (spec.technique === training.name && !isTreeJob(spec) && runsOnSums(spec as JobSpec)) return training;
+	const isNetwork = spec.technique === training.name && !isTreeJob(spec) && !isSplineJob(spec);
+	if (isNetwork && runsOnSums(spec as JobSpec)) return training;
 	return (await uninterrupted(() => import("../../../src/catalog/techniques.ts"))).techniqueOf(spec);
 }
 

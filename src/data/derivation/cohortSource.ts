@@ -92,7 +92,7 @@ export async function hasTrainingUnits(
 }
 
 /** Builds the function that assigns the chunks of one pass, as a job without a derivation would. */
-function sideDealer(
+export function sideDealer(
 	split: Split,
 	source: RecordSource,
 	schema: RegisteredSchema,
