@@ -6,6 +6,7 @@ import { techniqueOf, traitsOf } from "../src/catalog/techniques.ts";
 import { catalog } from "../src/data/catalog.ts";
 import type { Specification } from "../src/jobs/specification.ts";
 import type { JobTraits } from "../src/jobs/traits.ts";
+import { isSplineJob } from "../src/techniques/boostedSplines/job/opaque.ts";
 import type { JobSpec } from "../src/techniques/training/job/jobSchema.ts";
 import type { TreeJob } from "../src/techniques/trees/job/treeJob.ts";
 import { isTreeJob } from "../src/techniques/trees/job/treeKinds.ts";
@@ -51,7 +52,8 @@ export async function testnetJob(
 		throw unusable(
 			`The testnet supports only bundled datasets. ${file} asks for ${written.data.set}, which is not one of ${[...catalog.keys(), PATIENTS].join(", ")}.`,
 		);
-	const isTraining = written.technique === TRAINING;
+	// Boosted splines have no planned rounds in which to inject failures, so they run like any other job.
+	const isTraining = written.technique === TRAINING && !isSplineJob(written);
 	const phaseTimeoutMs = Math.max(written.aggregation.phaseTimeoutMs, nodes * PHASE_TIMEOUT_PER_NODE_MS);
 	const training = isTraining ? changed(written as TrainingJob, options, phaseTimeoutMs) : undefined;
 	const spec = training ?? { ...written, aggregation: { ...written.aggregation, phaseTimeoutMs } };
@@ -69,7 +71,9 @@ export async function testnetJob(
 	if (!isTraining)
 		for (const option of ["rounds", "epsilon", "drop", "attack"] as const)
 			if (options[option] !== undefined)
-				throw unusable(`--${option} is for jobs that train by technique ${TRAINING}; ${file} does not.`);
+				throw unusable(
+					`--${option} is for jobs that train by technique ${TRAINING} for a set number of rounds; ${file} does not.`,
+				);
 	if (isTreeJob(spec) && options.attack !== undefined)
 		throw unusable(`--attack is for networks and regressions; ${file} trains ${spec.model.kind}.`);
 	const job = { spec, traits: traitsOf(resolved), ...(training === undefined ? {} : { training }) };

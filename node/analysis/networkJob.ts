@@ -1,5 +1,7 @@
 /** Validates a job for hyperparameter tuning or a canary audit. Neither supports trees. */
 import { AlthingError } from "../../crypto/error.ts";
+import { isSplineJob } from "../../src/techniques/boostedSplines/job/opaque.ts";
+import { isExactTraining } from "../../src/techniques/training/job/exactTraining.ts";
 import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
 import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
@@ -19,6 +21,11 @@ export function checkNetworkJob(
 	const named = { technique: String(spec.technique), model: spec.model };
 	if (use === "audit" && spec.technique !== undefined && spec.technique !== "federated_learning")
 		throw new AlthingError("job.invalid", `The job's technique is ${named.technique}. ${REFUSALS.audit}.`);
+	if (isExactTraining(spec) || isSplineJob(named))
+		throw new AlthingError(
+			"job.invalid",
+			"The job trains boosted splines, which have no setting to tune and no privacy guarantee to audit. Submit it as it is.",
+		);
 	if (!isTreeJob(named)) return checkJobSpec(spec);
 	const { kind } = named.model;
 	throw new AlthingError("job.invalid", `The job's model is ${kind}. ${REFUSALS[use]}.`, { kind });

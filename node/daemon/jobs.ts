@@ -144,7 +144,7 @@ function modelRecorder(
 		const spec = findModelSpec(model);
 		if (spec === undefined) return;
 		const isEvaluation = evaluatesFinalModel({ spec, round, metrics: commonMetrics });
-		if (isUncertified && isEvaluation) return;
+		if (isEvaluation ? isUncertified : model?.isFinalOnly) return;
 
 		const recorded = await models.record({
 			jobId: job.jobId,
@@ -161,7 +161,7 @@ function modelRecorder(
 			backend: node.config.training.backend,
 			isUncertified,
 		});
-		if (!isEvaluation) logModel(store.audit, recorded, spec.data.set);
+		if (!isEvaluation || model?.isFinalOnly) logModel(store.audit, recorded, spec.data.set);
 		if (isUncertified) return;
 
 		// The final evaluation round does not change the model, but it still needs the trainer.

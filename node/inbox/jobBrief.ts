@@ -52,6 +52,7 @@ const MAX_NAMED_COLUMNS = 4;
 const TASKS: Readonly<Record<string, string>> = {
 	federated_learning: "Training a model together",
 	differential_privacy: "Training a model on your records alone",
+	local_training: "Training a model on your records alone, without noise",
 	vertical_learning: "Training a model on linked records",
 	query: "A query",
 	secure_mpc: "A joint computation",

@@ -3,7 +3,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
 import { type ResolvedSpecification, resolveSpecification } from "../../src/catalog/specification.ts";
-import { traitsOf } from "../../src/catalog/techniques.ts";
+import { techniqueOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { requirePublicSchema } from "../../src/data/rehearsalSchema.ts";
 import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
 import { isOpenTraining } from "../../src/techniques/training/job/openTraining.ts";
@@ -28,6 +28,16 @@ interface Parts extends Pick<SharedParts, "protocols" | "work"> {
 	readonly decisions: JobDecisions;
 }
 
+/** No charter and no other member stands between such a job and the records, which only an admin may read. */
+function requireAdminForLocalExact(caller: Caller | undefined, spec: ResolvedSpecification): void {
+	if (caller === undefined || caller.role === "admin") return;
+	if (!techniqueOf(spec).alone || traitsOf(spec).promise !== undefined) return;
+	throw new AlthingError(
+		"rpc.forbidden",
+		"Only an admin may train on this organization's records alone without noise, because the model can reveal individual records. Ask an admin, or train with an epsilon.",
+	);
+}
+
 export class JobDrafts {
 	readonly #options: JobsOptions;
 	readonly #parts: Parts;
@@ -48,6 +58,7 @@ export class JobDrafts {
 		wishes?: Wishes,
 	): Promise<Draft> {
 		const draft = await this.draft(spec, charter, wishes);
+		requireAdminForLocalExact(caller, draft.spec);
 		if (caller === undefined || draft.plan.total.length === 0) return draft;
 
 		const needsToken =

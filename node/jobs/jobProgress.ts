@@ -499,7 +499,15 @@ export class JobProgress {
 		if (!isEvaluation) this.#measure(finished);
 		if (usage.coordinator === self.peer) this.#announceRound(job.jobId, round, round + 1 >= rounds);
 		const { cpuSeconds } = usage;
-		const data = { ...view, outcome, stateHash: toHex(stateHash), cpuSeconds, rounds };
+		const progress = job.run?.progress?.();
+		const data = {
+			...view,
+			outcome,
+			stateHash: toHex(stateHash),
+			cpuSeconds,
+			rounds,
+			...(progress && { progress }),
+		};
 		this.#publish(job, isEvaluation ? evaluatedEvent(view) : { type: "job.round", data });
 		const message = excessNotice(epsilonSpent, promise?.epsilon);
 		if (message === undefined || this.#exceeding.has(job.jobId)) return;

@@ -29,8 +29,8 @@ export function ownCharter(self: PeerId, organization: string): Charter {
 			privacyFloor: {
 				maximumEpsilon: 1000,
 				maximumDelta: 1,
-				techniques: ["distributed_gaussian", "site_gaussian"],
-				requireDifferentialPrivacy: true,
+				techniques: ["distributed_gaussian", "site_gaussian", "none"],
+				requireDifferentialPrivacy: false,
 			},
 			dataRequirements: { minimumRecords: 0 },
 		},

@@ -38,7 +38,7 @@ const UNSET_VALUES = [
 /** The other protocols have fixed deadlines with any value. */
 function mayWaitPatiently({ technique, aggregation, training, robustness }: Written): boolean {
 	return (
-		!["differential_privacy", "psi", "secure_mpc"].includes(String(technique)) &&
+		!["differential_privacy", "local_training", "psi", "secure_mpc"].includes(String(technique)) &&
 		aggregation.cohortSize === undefined &&
 		training.schedule !== "gossip" &&
 		robustness.mode !== "secret_sharing"

@@ -62,6 +62,11 @@ export const FEATURES = {
 	},
 	gossip: ownProtocol("Gossip"),
 	exactTrees: { name: "Boosted trees and explainable boosting without noise" },
+	exactSplines: unreviewed(
+		"Boosted splines without noise",
+		"The encoding of the sums is our own",
+		"No node can verify the totals.",
+	),
 	privateTrees: unreviewed(
 		"Private boosted trees and explainable boosting",
 		"The sensitivity analysis of the histograms is our own",

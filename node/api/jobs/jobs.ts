@@ -64,6 +64,13 @@ export const jobSummary = z.object({
 		.literal(true)
 		.optional()
 		.describe("`rounds` is only an upper limit: the job ends once it has its result."),
+	progress: z
+		.object({
+			phase: z.string().describe("What the job is doing, in words."),
+			secondsLeft: count.optional().describe("An estimate, while the job is running."),
+		})
+		.optional()
+		.describe("Present if the job cannot know its number of rounds in advance. Show it instead of `rounds`."),
 	/** Why the job failed, is waiting, or was rejected. */
 	reason: z.string().optional(),
 });

@@ -3,6 +3,7 @@
 import { distinctName } from "../../../src/audit/memberNames.ts";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { awaitedText } from "../../../src/jobs/awaitedText.ts";
+import { describeProgress } from "../../../src/jobs/progress.ts";
 import { inWords } from "../../../src/jobs/results/presentation.ts";
 import { listCostFacts } from "../../../src/learning/formats/modelCost.ts";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
@@ -28,7 +29,7 @@ export function jobLine(job: JobStatus & Pick<JobDetail, "submittedBy" | "decide
 		...(job.submittedBy === undefined ? [] : ([["submitted by", job.submittedBy]] as const)),
 		["decision here", job.decision],
 		...(job.decidedBy === undefined ? [] : ([["decided by", job.decidedBy]] as const)),
-		["round", roundText(job)],
+		job.progress === undefined ? ["round", roundText(job)] : ["progress", describeProgress(job.progress)],
 		...(job.reason === undefined || job.now?.message.includes(job.reason)
 			? []
 			: ([["reason", job.reason]] as const)),
@@ -44,6 +45,12 @@ function roundText({ round, rounds, finishesEarly, tracked, now }: JobStatus): s
 	const counted = `${round} ${finishesEarly ? limit : `of ${rounds}`}`;
 	if (now?.round === undefined || now.round <= round) return counted;
 	return `${counted} certified; round ${now.round + 1} is under way`;
+}
+
+/** Returns a job's entry in the column ROUND of a list. */
+export function roundCell({ round, rounds, finishesEarly, progress }: JobStatus): string {
+	if (progress !== undefined) return `${round} (${describeProgress(progress)})`;
+	return finishesEarly ? `${round}` : `${round}/${rounds}`;
 }
 
 /** Returns the paragraph under a list of jobs that says whom the proposed ones wait for, if any do. */

@@ -32,6 +32,12 @@ import { revealsExactly } from "./disclosureText.ts";
  */
 export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, out: Output): string[] {
 	const { finalEvaluation } = job;
+	if (job.progress !== undefined)
+		return [
+			summarizeRounds(job),
+			...(finalEvaluation === undefined ? [] : finalQuality(job, finalEvaluation)),
+		];
+
 	const history = smoothed(job.history);
 	const columns = listQualityColumns(job, history);
 	const quality = columns.map(({ title }) => title);
@@ -56,6 +62,16 @@ export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, o
 		...(notes === "" ? [] : [notes]),
 		...(finalEvaluation === undefined ? [] : finalQuality(job, finalEvaluation)),
 	];
+}
+
+/** Stands in for the table of a job whose many short rounds have no metrics. */
+function summarizeRounds({ history }: JobDetail): string {
+	if (history.length === 0) return "No rounds yet.";
+	const fast = history.filter((one) => one.fast).length;
+	const sentBytes = history.reduce((sum, { bytesSent }) => sum + bytesSent, 0);
+	const traffic =
+		sentBytes === 0 ? "" : `, of which ${fast} were fast rounds. It sent ${bytesText(sentBytes)}`;
+	return `This node has recorded ${history.length} ${history.length === 1 ? "round" : "rounds"}${traffic}. --json lists them.`;
 }
 
 interface QualityColumn {

@@ -8,6 +8,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../../../crypto/error.ts";
+import { describeProgress, type ShownProgress } from "../../../src/jobs/progress.ts";
 import {
 	lacksInterval,
 	metricsText,
@@ -43,6 +44,8 @@ const exitCodeOfEnd: Partial<Record<JobState, ExitCode>> = {
 };
 /** These repeat for as long as a job waits, and would push its reason off the screen. */
 const ATTEMPT_EVENTS = new Set(["job.retry", "job.coordinator", "job.withdrawn"]);
+/** The time between two lines on a job's progress within one phase. */
+const PROGRESS_PAUSE_MS = 10_000;
 const RETRY_FIRST_MS = 250;
 const RETRY_MAX_MS = 5_000;
 
@@ -157,6 +160,9 @@ class Progress {
 	#state: JobState | undefined;
 	#reason: string | undefined;
 	#held: unknown;
+	/** Whether the job has hundreds of short rounds, of which people see only the progress. */
+	#showsProgress = false;
+	#shown = { phase: "", atMs: 0 };
 
 	constructor(out: Output) {
 		this.#out = out;
@@ -169,7 +175,9 @@ class Progress {
 		this.#isExact = revealsExactly(job);
 		this.#delta = job.promise?.delta;
 		this.#rounds = job.rounds;
+		this.#showsProgress = job.progress !== undefined && !this.#out.json;
 		for (const round of job.history) this.#round(round);
+		if (job.state === "running") this.#progress(job.progress);
 		if (job.finalEvaluation !== undefined) this.#evaluated(job.finalEvaluation);
 		this.excess(job);
 		for (const { code, message } of job.codedNotices ?? [])
@@ -190,6 +198,7 @@ class Progress {
 		const round = jobRoundEvent(event);
 		if (round !== undefined) {
 			this.#round(round);
+			this.#progress(event.data.progress as ShownProgress | undefined);
 			return undefined;
 		}
 		if (event.type === JOB_EVALUATED_EVENT) {
@@ -208,6 +217,7 @@ class Progress {
 		if (change !== undefined) return this.#enter(change.state, change.reason);
 		// A round has seven stages, which only programs need to see.
 		if (event.type === JOB_STAGE_EVENT && !this.#out.json) return undefined;
+		if (event.type === "job.coordinator" && this.#showsProgress) return undefined;
 		if (this.#state === "waiting" && ATTEMPT_EVENTS.has(event.type) && !this.#out.json) return undefined;
 		const { message } = event.data;
 		if (event.type === "job.epsilon_exceeded") {
@@ -249,7 +259,19 @@ class Progress {
 		return round < this.#rounds ? ` from round ${peoplesRound({ round })}` : " for the final evaluation";
 	}
 
+	#progress(progress: ShownProgress | undefined): void {
+		if (progress === undefined || !this.#showsProgress) return;
+		const { phase, atMs } = this.#shown;
+		if (progress.phase === phase && performance.now() - atMs < PROGRESS_PAUSE_MS) return;
+		this.#shown = { phase: progress.phase, atMs: performance.now() };
+		this.#out.line({ type: "job.progress", data: progress }, () => describeProgress(progress));
+	}
+
 	#round(round: RoundView): void {
+		if (this.#showsProgress) {
+			if (round.stoppedEarly) this.#evaluated(round);
+			return;
+		}
 		if (round.round <= this.#lastRound) return;
 		this.#lastRound = round.round;
 		this.#out.line({ type: "job.round", data: round }, ({ data }) =>

@@ -4,7 +4,7 @@
  */
 
 import { ownChoice, unfitFor } from "../../../src/catalog/ownSchema.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
@@ -84,18 +84,19 @@ function needsApproval(input: Judgement): boolean {
 		(one) => one?.exactDisclosures,
 	);
 	if (rules.includes("require_approval") && exactDisclosureOf(spec) !== undefined) return true;
+	if (traitsOf(spec).identifying?.length && !techniqueOf(spec).alone) return true;
 	return submitter !== self && (!policy.autoApproveJobs || isUnforeseeable(input));
 }
 
 /** Whether a job does something that nobody can approve in advance. */
 export function isUnforeseeable({ spec, self }: Pick<Judgement, "spec" | "self">): boolean {
-	const { start } = traitsOf(spec);
+	const { start, identifying = [] } = traitsOf(spec);
 	// Chosen starting parameters, unlike random ones, can make individual records stand out in the first sums.
 	// Without noise, a policy cannot distinguish such a model from an honest one.
 	const isCrafted = start !== undefined && !start.noised;
 	// Within a cohort, comparing keys tests the attributes of named persons. A policy that allows PSI has not agreed to that.
 	const testsPersons = ownChoice(spec, { peer: self, submitted: false }) !== undefined;
-	return isCrafted || testsPersons || isMeasuring(spec);
+	return isCrafted || testsPersons || identifying.length > 0 || isMeasuring(spec);
 }
 
 function refusalByData({

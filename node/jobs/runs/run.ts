@@ -16,6 +16,7 @@ import type { Wait } from "../../../protocols/wait.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
+import type { ShownProgress } from "../../../src/jobs/progress.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { type RecordKind, subkindOf } from "../../api/restoreRules.ts";
@@ -105,6 +106,8 @@ export interface Run {
 	uncertifiedModel?(): RoundModel | undefined;
 	/** Returns the run's additions to `job show`. */
 	view(): RunView;
+	/** Returns the phase and the time left, if the job's plan reports them. */
+	progress?(): ShownProgress | undefined;
 	/** Resolves when all write-ahead records are durable. */
 	stop(): Promise<void>;
 }

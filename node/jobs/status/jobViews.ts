@@ -7,6 +7,7 @@ import { disclosureOf, presentJob, techniqueOf, traitsOf } from "../../../src/ca
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { mayDisclose } from "../../../src/jobs/disclose.ts";
 import { personNotice } from "../../../src/jobs/keyedPersons.ts";
+import type { ShownProgress } from "../../../src/jobs/progress.ts";
 import { warningsField, warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import { coverageSummary, coverageWarnings, coveredMembers } from "../../../src/jobs/results/coverage.ts";
 import type { ResultPart } from "../../../src/jobs/results/presentation.ts";
@@ -33,7 +34,7 @@ export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number
 	const own = job.agreement.ownResponse;
 	const { title, tracked, alone } = techniqueOf(spec);
 	const reason = states.reasonOf(jobId);
-	const { rounds, finishesEarly } = traitsOf(spec);
+	const { rounds, finishesEarly, reportsProgress } = traitsOf(spec);
 	const state = states.of(jobId);
 	const round = Math.min(job.run?.round ?? roundsOver, rounds);
 	const without = state === "completed" && !alone ? absentFrom(job) : [];
@@ -55,8 +56,18 @@ export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number
 		round,
 		rounds: finishesEarly && state === "completed" ? round : rounds,
 		...(finishesEarly && state !== "completed" && { finishesEarly }),
+		...(reportsProgress && { progress: showProgress(job, state) }),
 		...(reason === undefined ? {} : { reason }),
 	};
+}
+
+function showProgress({ run }: JobRuntime, state: JobSummary["state"]): ShownProgress {
+	if (state === "completed") return { phase: "finished" };
+	if (state === "proposed" || state === "queued") return { phase: "not started" };
+
+	const progress = run?.progress?.();
+	if (state === "running") return progress ?? { phase: "starting" };
+	return { phase: state === "waiting" ? (progress?.phase ?? "starting") : "stopped" };
 }
 
 /** Names the members whose records a job asked for, but that never joined it. */
@@ -117,7 +128,8 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 		}),
 		...splitRounds(job.spec, history),
 		secureSum: job.participation && cohortSecurityOf(job.spec, job.participation),
-		...(model !== undefined && history.length > 0 ? { model: job.jobId } : {}),
+		...(model !== undefined &&
+			history.some((one) => !model.isFinalOnly || one.stoppedEarly) && { model: job.jobId }),
 	};
 }
 
@@ -172,9 +184,11 @@ function coverageView(
 		code: "spent_deliveries",
 		message: `The result leaves out the oldest deliveries of ${partial.map(({ peer }) => distinctName(members, peer)).join(", ")}, because too little of their budget is left.`,
 	};
-	const { sums, run } = traitsOf(spec);
+	const { sums, run, fixedSet } = traitsOf(spec);
 	const ifLate =
-		sums === "synchronous" && run === "training" && techniqueOf(spec).trains ? IF_LATE : undefined;
+		sums === "synchronous" && run === "training" && techniqueOf(spec).trains && !fixedSet
+			? IF_LATE
+			: undefined;
 	const warnings = [...coverageWarnings(coverage, true, ifLate), ...(partial.length === 0 ? [] : [spent])];
 	return { ...coverage, summary: coverageSummary(coverage, parts), warnings };
 }
@@ -234,7 +248,12 @@ export function noticesOf(
 		];
 	}
 	const onPersons = own?.description && personNotice(traitsOf(spec), own.description);
-	const notices = [onPersons, techniqueOf(spec).olderGuards?.(spec)?.loss].filter(
+	const { identifying = [] } = traitsOf(spec);
+	const onIdentifying =
+		identifying.length === 0
+			? undefined
+			: `the job reads columns that the schema marks as identifying (${identifying.join(", ")}), and its exact sums can show their values more finely than the schema allows without a review. To leave them out, list the others under data.features`;
+	const notices = [onPersons, onIdentifying, techniqueOf(spec).olderGuards?.(spec)?.loss].filter(
 		(notice) => notice !== undefined,
 	);
 	if (own?.safeHarbor !== true || traitsOf(spec).comparesKeys !== true) return notices;

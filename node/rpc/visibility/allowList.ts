@@ -39,9 +39,10 @@ const ACCOUNT = `account kind parent ${COST} composition children unit sitesPerP
 	frozenBy{ account reason } unattributed openedAt deliveries{ account epsilonSpent epsilonRemaining }`;
 const OPERATING_POINT = "samplingProbability rounds clippingNorm noiseMultiplier noiseToSignal";
 
+const PROGRESS = "progress{ phase secondsLeft }";
 const HELD = "held{ analyses message part partState }";
 const JOB = `id name technique techniqueTitle tracked singleOrganization partOf dataset state decision proposer createdAt
-	expiresAt awaited without round rounds finishesEarly reason`;
+	expiresAt awaited without round rounds finishesEarly ${PROGRESS} reason`;
 const DISCLOSURE = `disclosure{ summary status statusReason
 	items{ id what details to protection protectionText assumes } keysQueried keysQueriedText }`;
 const BUDGET = "budget{ epsilonBefore epsilonAfter epsilonLimit unit delta }";
@@ -276,7 +277,7 @@ export const EVENT_FIELDS: Readonly<Record<string, string>> = {
 	"job.withdrawn": `${MESSAGE} round reason`,
 	"job.fault": FAULT,
 	// processorClock.ts keeps the work on a cohort out of `cpuSeconds`.
-	"job.round": `${ROUND} outcome stateHash cpuSeconds rounds`,
+	"job.round": `${ROUND} outcome stateHash cpuSeconds rounds ${PROGRESS}`,
 	"job.evaluated": `${ROUND} message`,
 	"job.epsilon_exceeded": "message epsilonSpent",
 	"job.personal": "message",

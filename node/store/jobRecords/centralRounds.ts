@@ -11,8 +11,10 @@ const releasedSchema = z.strictObject({
 	attempt: z.int().min(0),
 	/** The hex SHA-256 of the state after the round. The state is stored as a blob. */
 	state: z.string().regex(/^[0-9a-f]{64}$/),
-	/** The metrics, which include noise like every released value. */
+	/** The metrics, which include noise if the job has any. */
 	metrics: z.record(z.string().max(32), z.number()),
+	/** The job ends with this round, although its plan allows more. */
+	finished: z.literal(true).optional(),
 });
 export type Released = z.infer<typeof releasedSchema>;
 

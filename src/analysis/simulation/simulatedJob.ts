@@ -3,6 +3,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { techniqueOf } from "../../catalog/techniques.ts";
 import type { Specification } from "../../jobs/specification.ts";
+import { isSplineJob } from "../../techniques/boostedSplines/job/opaque.ts";
 import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";
 import { recordRate } from "../../techniques/training/job/privacyChoice.ts";
 import type { ResolvedTreeJob } from "../../techniques/trees/job/treeJob.ts";
@@ -18,6 +19,7 @@ export function trainsTrees(spec: SimulatedJob): spec is ResolvedTreeJob {
 /** Returns the first job key that cannot be simulated, if any. */
 export function unsimulatedKey(job: Specification): string | undefined {
 	if (!techniqueOf(job).trains) return `technique ${job.technique}`;
+	if (isSplineJob(job)) return `model.kind ${job.model.kind}`;
 	const spec = job as SimulatedJob;
 	// Simulated records have no persons, and a result for rows would not hold for them.
 	if ("unit" in spec.privacy && spec.privacy.unit === "person") return "privacy.unit person";

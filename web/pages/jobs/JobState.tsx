@@ -1,4 +1,5 @@
 /** Displays a job's technique, state and progress. */
+import { describeProgress } from "../../../src/jobs/progress.ts";
 import { Meter, Status, type Tone } from "../../components/index.ts";
 import { formatCount, formatState, formatWords } from "../../format.ts";
 import type { Job } from "./rounds.ts";
@@ -31,10 +32,11 @@ export function JobState({ state }: Pick<Job, "state">) {
 	return <Status tone={TONES[state]}>{formatState(state)}</Status>;
 }
 
-type Progress = Pick<Job, "state" | "round" | "rounds" | "finishesEarly">;
+type Progress = Pick<Job, "state" | "round" | "rounds" | "finishesEarly" | "progress">;
 
 /** An upper limit is left out, because it can be many times the number of rounds that the job takes. */
-export function roundsText({ round, rounds, finishesEarly }: Progress): string {
+export function roundsText({ round, rounds, finishesEarly, progress }: Progress): string {
+	if (progress !== undefined) return `${formatCount(round)} (${describeProgress(progress)})`;
 	return `${formatCount(round)} ${finishesEarly ? "so far" : `of ${formatCount(rounds)}`}`;
 }
 

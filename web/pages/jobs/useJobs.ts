@@ -21,13 +21,13 @@ async function renewed(job: string, before: Job | undefined, signal: AbortSignal
 	const last = before?.history.at(-1);
 	if (before?.state === "completed" && last?.round === before.round - 1) return before;
 	if (before !== undefined && last !== undefined) {
-		const { state, round, reason, now } = await call("job.status", { job }, signal);
+		const { state, round, reason, now, progress } = await call("job.status", { job }, signal);
 		const hasAnswered = now?.members.some(
 			({ part }, at) => part !== "undecided" && before.participants[at]?.decision === "pending",
 		);
 		if (state === before.state && !hasAnswered) {
 			const { history } = await call("job.rounds", { job, first: last.round + 1 }, signal);
-			return { ...before, round, reason, history: [...before.history, ...history] };
+			return { ...before, round, reason, progress, history: [...before.history, ...history] };
 		}
 	}
 	return call("job.show", { job }, signal);

@@ -1,5 +1,5 @@
 /**
- * Runs single-organization training with central differential privacy. Each round's charge is durable before
+ * Runs single-organization training, with central differential privacy or without noise. Each round's charge is durable before
  * its result is recorded, so a restart never repeats a round that was released.
  */
 
@@ -7,6 +7,8 @@ import { encodeCanonical, fromHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
+import { traitsOf } from "../../../../src/catalog/techniques.ts";
+import { ProgressEstimator, type ShownProgress } from "../../../../src/jobs/progress.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { defineRecordKind } from "../../../api/restoreRules.ts";
 import { decodeReleased, type Released } from "../../../store/jobRecords/centralRounds.ts";
@@ -55,6 +57,7 @@ class CentralRun implements Run {
 	readonly #work: TrainingWork;
 	readonly #site: LocalWork;
 	readonly #meter: RoundMeter;
+	readonly #estimator = new ProgressEstimator();
 	#last: Released | undefined;
 	/** The model and optimizer state after the last round. */
 	#state: Uint8Array;
@@ -110,6 +113,7 @@ class CentralRun implements Run {
 	async start(): Promise<void> {
 		if (this.#last !== undefined)
 			await this.#node.onEvent({ kind: "restored", model: modelAfter(this.#last) });
+		if (this.#last !== undefined) await this.#holdUnrecorded([this.#last.state]);
 		this.#training = this.#train()
 			.catch((error: unknown) => this.#withdraw(error))
 			.catch(this.#node.onFailed);
@@ -126,6 +130,10 @@ class CentralRun implements Run {
 		return { step: "training", awaited: [this.#node.self.peer] };
 	}
 
+	progress(): ShownProgress | undefined {
+		return this.#job.plan.progressAt && this.#estimator.shown;
+	}
+
 	view(): RunView {
 		return {};
 	}
@@ -138,10 +146,11 @@ class CentralRun implements Run {
 
 	async #train(): Promise<void> {
 		const { plan } = this.#job;
-		while (this.round < plan.rounds) {
+		while (this.round < plan.rounds && this.#last?.finished === undefined) {
 			if (this.#stopping) return;
 			await this.#trainer.retry(() => this.#oneRound(this.round));
 		}
+		await this.#holdUnrecorded([]);
 		await this.#node.onEvent({ kind: "done" });
 	}
 
@@ -161,11 +170,20 @@ class CentralRun implements Run {
 		const { vector } = await this.#work.release(this.#job, round, attempt, output);
 		const sum = { kind: "apply", generation: 0, round, state, sum: vector, survivors: 1 } as const;
 		const next = await this.#work.execute(this.#job, progress, sum);
-		const { state: after, metrics } = next as Extract<typeof next, { kind: "applied" }>;
-		const released = { round, attempt, state: await blobs.put(after), metrics: { ...metrics } };
+		const { state: after, metrics, finished } = next as Extract<typeof next, { kind: "applied" }>;
+		const released = {
+			round,
+			attempt,
+			state: await blobs.put(after),
+			metrics: { ...metrics },
+			...(finished && { finished }),
+		};
 		await journal.append(channelOf({ name: NAME }, jobId), encodeCanonical(released));
 		this.#last = released;
 		this.#state = after;
+		await this.#holdUnrecorded([released.state]);
+		const planned = plan.progressAt?.(after);
+		if (planned !== undefined) this.#estimator.noteRound(planned, this.#node.nowMs());
 		const survivors = [self.peer];
 		const charges = await this.#site.charges.settle(jobId, {
 			round,
@@ -182,11 +200,18 @@ class CentralRun implements Run {
 				outcome: "released",
 				invited: survivors,
 				survivors,
+				endsJob: finished,
 				metrics,
 				usage: this.#meter.take(),
 				payment: paymentOf(plan, round, charges),
 			},
 		});
+	}
+
+	/** A model's record deletes the earlier states, so a job that records only its last one deletes them here. */
+	async #holdUnrecorded(states: readonly string[]): Promise<void> {
+		const { jobId, spec } = this.#job;
+		if (traitsOf(spec).model?.isFinalOnly) await this.#node.blobs.hold(`rounds of ${jobId}`, states);
 	}
 
 	/** Leaves the job waiting for a budget or a dataset. Throws any other error again. */

@@ -26,6 +26,7 @@ import {
 import { type Capability, lackedBy } from "../../../../protocols/version.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
+import { ProgressEstimator, type ShownProgress } from "../../../../src/jobs/progress.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { float32AsBytes } from "../../../../src/learning/littleEndian.ts";
 import type { JsonObject } from "../../../api/common.ts";
@@ -88,6 +89,7 @@ class TrainingRun implements Run {
 	readonly #machine: TrainingJob;
 	readonly #initialHash: Uint8Array;
 	readonly #roundBlobs: RoundBlobs;
+	readonly #estimator = new ProgressEstimator();
 	readonly #stopping = new AbortController();
 	#failedAggregations = { round: 0, iterations: new Set<number>() };
 	readonly #source = new StateSource({
@@ -242,6 +244,10 @@ class TrainingRun implements Run {
 		return this.#machine.wait;
 	}
 
+	progress(): ShownProgress | undefined {
+		return this.#started.plan.progressAt && this.#estimator.shown;
+	}
+
 	view(): RunView {
 		const { iteration: term, coordinator } = this.#machine;
 		const answer = this.#answer();
@@ -335,6 +341,8 @@ class TrainingRun implements Run {
 					const result = await this.#work.execute(job, this.#machine, read, onAway);
 					if (task.kind === "apply" && result.kind === "applied") {
 						this.#noteState(task.round, hashOf(result.state));
+						const planned = this.#started.plan.progressAt?.(result.state);
+						if (planned !== undefined) this.#estimator.noteRound(planned, this.#node.nowMs());
 						this.#channel.endRound(task.round);
 					}
 					if (task.kind === "charge") await this.#node.onEvent({ kind: "rejoined", round: task.round });

@@ -37,16 +37,18 @@ export const centralTraining = centralForm(
 /**
  * Derives the single-organization form of a `federated_learning` technique.
  * @param schema the technique's schema with the name replaced
+ * @param name that name. Under the default one, a job must have differential privacy
  */
 export function centralForm<Submitted extends Federated, Resolved extends Submitted, Plan>(
 	together: Technique<Submitted, Resolved, Plan>,
 	schema: z.ZodType<Federated>,
+	name: string = NAME,
 ): Technique<Federated, Federated, Plan> {
 	/** The same job under the name that the training code knows. */
 	const federated = (spec: Federated) => ({ ...spec, technique: together.name }) as Resolved;
 	return {
-		name: NAME,
-		...(together.modelKinds === undefined ? {} : { modelKinds: together.modelKinds }),
+		name,
+		...(together.modelKinds === undefined || name !== NAME ? {} : { modelKinds: together.modelKinds }),
 		alone: true,
 		title: "Single-organization training",
 		trains: true,
@@ -64,8 +66,10 @@ export function centralForm<Submitted extends Federated, Resolved extends Submit
 				refuse(
 					`training.schedule ${schedule} does not apply when one organization trains alone. Remove this key.`,
 				);
-			if (spec.privacy.mechanism === "none")
-				refuse("privacy.mechanism none would train without privacy. Use distributed_gaussian.");
+			if (name === NAME && spec.privacy.mechanism === "none")
+				refuse(
+					"privacy.mechanism none would train without privacy. Use distributed_gaussian, or technique local_training without a model.",
+				);
 			together.validated(federated(spec), where);
 			return spec;
 		},
@@ -76,9 +80,9 @@ export function centralForm<Submitted extends Federated, Resolved extends Submit
 		},
 		proposed: (spec, allSupport) => ({
 			...(together.proposed?.(federated(spec), allSupport) ?? spec),
-			technique: NAME,
+			technique: name,
 		}),
-		resolved: (spec, own) => ({ ...together.resolved(federated(spec), own), technique: NAME }),
+		resolved: (spec, own) => ({ ...together.resolved(federated(spec), own), technique: name }),
 		hash: (spec) => hashFields("althing/alone-job/1", encodeCanonical(spec as never)),
 		traits(spec) {
 			// Nothing is sent to other members.

@@ -51,6 +51,8 @@ export interface EvaluationKeys {
 	readonly records?: string | undefined;
 }
 
+type RoundKeys = Pick<EvaluationKeys, "rounds" | "finalEvaluationShare">;
+
 interface EvaluatedJob {
 	readonly training: EvaluationKeys;
 	readonly model: { readonly kind: string };
@@ -103,12 +105,12 @@ function obstacleToFullMetrics({ training, model, privacy, robustness }: Evaluat
 }
 
 /** Whether a round is the one after the training rounds, which only evaluates the final model. Rounds count from 0. */
-export function isFinalEvaluation(training: EvaluationKeys, round: number): boolean {
+export function isFinalEvaluation(training: RoundKeys, round: number): boolean {
 	return training.finalEvaluationShare !== undefined && round === training.rounds;
 }
 
 /** The number of rounds that the protocol runs: the training rounds and the final evaluation. */
-export function protocolRounds({ rounds, finalEvaluationShare }: EvaluationKeys): number {
+export function protocolRounds({ rounds, finalEvaluationShare }: RoundKeys): number {
 	return finalEvaluationShare === undefined ? rounds : rounds + 1;
 }
 

@@ -130,7 +130,7 @@ export function qualityShapeOf(
 	return { ...shape, ...describeEdition(spec) };
 }
 
-function createTally(shape: QualityShape): QualityTally | SurvivalTally {
+export function createTally(shape: QualityShape): QualityTally | SurvivalTally {
 	return shape.survival === undefined ? new QualityTally(shape) : new SurvivalTally(shape.survival);
 }
 

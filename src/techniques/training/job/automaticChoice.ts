@@ -79,7 +79,7 @@ export function automaticContradiction(job: JobKeys, clientMomentum: number): st
 function additiveContradiction(job: JobKeys): string | undefined {
 	const { training, privacy, robustness } = job;
 	if (privacy.mechanism !== "distributed_gaussian")
-		return "model.kind additive needs privacy.mechanism distributed_gaussian. Without it, use boosted_trees or explainable_boosting.";
+		return "model.kind additive needs privacy.mechanism distributed_gaussian. Without noise, leave out model to train the default, boosted_splines.";
 	const needs = [
 		[isAutomatic(job), "training.optimizer automatic"],
 		[

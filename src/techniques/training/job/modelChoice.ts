@@ -29,6 +29,7 @@ import {
 	MIN_CELLS_FOR_TABLES,
 } from "./additiveChoice.ts";
 import { buffersSchema } from "./bufferChoice.ts";
+import { SPLINE_KIND } from "./exactTraining.ts";
 import { flowerSchema } from "./flowerConfig.ts";
 import { impliedImage, impliedSequence } from "./inputShape.ts";
 import { argumentsSchema } from "./scriptArguments.ts";
@@ -204,7 +205,7 @@ const networks = [
 /**
  * Tree ensembles have their own schema (src/techniques/trees), but a misspelled tree kind is reported here.
  */
-const KINDS = [...networks.map(({ shape }) => shape.kind.value), ...TREE_KINDS];
+const KINDS = [...networks.map(({ shape }) => shape.kind.value), ...TREE_KINDS, SPLINE_KIND];
 
 export const modelChoiceSchema = z.discriminatedUnion("kind", networks, {
 	error: ({ code }) =>

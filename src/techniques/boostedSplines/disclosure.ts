@@ -1,0 +1,75 @@
+/** The disclosure statement of a job that trains boosted splines. */
+import { aggregated, assuming, PUBLIC_SIZE, statementOf, summedOver } from "../../jobs/commonDisclosures.ts";
+import { ASSUMPTIONS, type DisclosedItem, type Disclosure } from "../../jobs/disclosure.ts";
+import { DEFAULT_SMALLEST_CELL } from "../../jobs/traits.ts";
+import { finalTotals } from "../training/disclosure.ts";
+import type { ResolvedSplineJob } from "./job/splineJob.ts";
+
+const PROPOSED_SCHEMA: DisclosedItem = {
+	id: "open_schema",
+	what: "the names and kinds of the columns of the submitter's file, the classes of its label, its frequent categories and coarse ranges of its numbers; by approving, you reveal that your file fits them",
+	to: { kind: "members" },
+	protection: { kind: "declared" },
+	assumes: [],
+};
+
+export function splinesDisclosure(spec: ResolvedSplineJob): Disclosure {
+	const { privacy, data, takesFile, smallestCell = DEFAULT_SMALLEST_CELL } = spec;
+	const isSurvival = data.description.label.kind === "survival";
+	const units = data.description.person === undefined ? "records" : "persons";
+	const outcome = isSurvival ? "time and event" : "label";
+	const item = (id: string, what: string, details?: readonly string[]): DisclosedItem => ({
+		...aggregated(id, what, privacy),
+		...(details && { details }),
+	});
+
+	const sums = item(
+		"training_sums",
+		`exact counts and sums of the ${outcome} by ranges and categories of the columns, ${summedOver({})}; a cell can hold a single record, and then shows its ${outcome} and the ranges of its values`,
+		[
+			"they cover all records, including those of the test set",
+			"the counts of each number and date in ranges, which show the magnitude of extreme values, and the count of every category, however rare",
+			"weighted cross-tables of pairs of columns",
+			`for each of up to several hundred trees, counts and sums of residuals by the ranges of a column, within groups of at least ${2 * smallestCell} ${units}`,
+			"together, these sums may let a determined participant reconstruct records. No noise and no privacy budget limits that",
+		],
+	);
+	const indirect = item(
+		"indirect",
+		"the sums over all other participants, by subtracting one's own part, which can cover a single organization or record",
+		[
+			"the sums do not say which organization holds a record, unless all others collude or only that organization has such values",
+			"whether another participant's values exceeded the range of a sum, and from its repetitions the magnitude of the largest",
+			"in the last digits of each total, a trace of how it is split among the participants, because each rounds its own part",
+		],
+	);
+	const evaluated = { ...spec, training: { ...spec.training, evaluateEveryRounds: spec.training.rounds } };
+	const rounds = item("round_count", "the number of rounds, which shows how many trees improve the model");
+	return statementOf(
+		[
+			takesFile !== undefined && PROPOSED_SCHEMA,
+			assuming(sums, ASSUMPTIONS.noFalseTotals),
+			item(
+				"model",
+				`the model, and a second one that is fitted without the test set; each of their categories, ranges and leaves holds at least ${smallestCell} ${units}`,
+			),
+			item("held_out_metrics", `the number of test ${units}, ${summedOver({})}${finalTotals(evaluated)}`),
+			indirect,
+			{ ...rounds, to: { kind: "members" } },
+			PUBLIC_SIZE,
+		],
+		["exactSplines"],
+	);
+}
+
+/** No sum leaves a single organization, but its model and its metrics do. */
+export function keepReleasedItems({ items, ...status }: Disclosure): Disclosure {
+	const released = items.filter(({ id }) => id !== "training_sums" && id !== "indirect");
+	const few = "which can still reveal whether a record was used, and something of its values";
+	return {
+		...status,
+		items: released.map((item) =>
+			item.id === "model" ? { ...item, id: "aggregate", what: `${item.what}, ${few}` } : item,
+		),
+	};
+}

@@ -1,0 +1,39 @@
+/**
+ * Encodes a sum in the 64-bit ring, as an exact study does (study/rounds/exactSums.ts). The vector ends with a flag, which
+ * is zero unless a participant's values exceeded their range. That participant sends random words instead.
+ */
+import { WIDE_BITS, wordCount } from "../../../../crypto/masking/wideRing.ts";
+import { systemWords } from "../../../privacy/samplers/randomWords.ts";
+import { type Grid, wideCountGrid, wideGrid } from "../../study/rounds/exactGrids.ts";
+import { FLAG_ELEMENTS } from "../../study/rounds/exactSums.ts";
+import type { FitSum } from "../fit/contract.ts";
+
+/** Returns the number of ring elements in the vector of a sum of this many values. */
+export function countElements(values: number): number {
+	return values + FLAG_ELEMENTS;
+}
+
+/** Returns one participant's words. */
+export function encodeValues(sum: FitSum, values: Float64Array, participants: number): Uint32Array {
+	if (values.length !== sum.length)
+		throw new RangeError(`The sum "${sum.name}" has ${sum.length} values, not ${values.length}.`);
+	const words = new Uint32Array(wordCount(countElements(sum.length), WIDE_BITS));
+	if (!buildGrid(sum, participants).write(values, words, systemWords)) systemWords(words);
+	return words;
+}
+
+/** Returns the totals of all participants, or undefined if the values of one exceeded their range. */
+export function decodeTotals(
+	sum: FitSum,
+	words: Uint32Array,
+	participants: number,
+): Float64Array | undefined {
+	if (words.subarray(wordCount(sum.length, WIDE_BITS)).some((word) => word !== 0)) return undefined;
+	const grid = buildGrid(sum, participants);
+	return new Float64Array(sum.length).map((_, i) => grid.totalOf(words, i));
+}
+
+function buildGrid({ span, length }: FitSum, participants: number): Grid {
+	if (span === "counts") return wideCountGrid(participants);
+	return wideGrid(typeof span === "number" ? new Float64Array(length).fill(span) : span, participants);
+}
