@@ -19,6 +19,7 @@ import { PARTITIONS } from "../../src/privacy/budget/records.ts";
 import { type Protected, unitOf, withUnit } from "../../src/privacy/budget/units.ts";
 import { latticeSlack } from "../../src/privacy/integerNoise.ts";
 import { slackEpsilon } from "../../src/privacy/slack.ts";
+import { DEFAULT_DELTA } from "../../src/techniques/training/job/openTraining.ts";
 import type { TrainService } from "../api/jobs/train.ts";
 import { localReleaseEntry } from "../budget/auditEntries.ts";
 import type { Budgets } from "../budget/budgets.ts";
@@ -29,6 +30,7 @@ import type { Datasets } from "../data/datasets.ts";
 import { detailOf } from "../data/datasetViews.ts";
 import { chargedTo } from "../data/deliveries/selection.ts";
 import { headerSchema } from "../data/measuring/headerSchema.ts";
+import { listMeasurements, listOwnReleases } from "../data/measuring/schemaMeasurements.ts";
 import { type SizeQuery, sizeQueryEvent } from "../data/measuring/sizeQueries.ts";
 import { publicSizes, withPublicSizes } from "../data/publicSize.ts";
 import type { RegisteredDataset } from "../data/registered.ts";
@@ -71,7 +73,7 @@ export class TrainAccounts implements TrainService {
 		this.#options = options;
 	}
 
-	async open({ dataset, file }: Params<"open">): ReturnType<TrainService["open"]> {
+	async open({ dataset, file, delta = DEFAULT_DELTA }: Params<"open">): ReturnType<TrainService["open"]> {
 		if (file !== undefined) {
 			const { path, header, label, person, decimal, encoding, layout, mapping, sheet, stream } = file;
 			const only = label ?? header.find((name) => name !== person && !isIdentifierName(name));
@@ -85,7 +87,10 @@ export class TrainAccounts implements TrainService {
 		if (account === undefined)
 			throw new AlthingError("budget.not_found", `Dataset ${dataset} has no budget.`);
 		const { trainingRows: publicTrainingRows } = publicSizes(opened);
+		const { datasets } = this.#options;
+		const sources = datasets.get(dataset) && (await datasets.findSources(dataset));
 		return {
+			measurements: listMeasurements(this.#options.budgets.ledger, listOwnReleases(sources), delta),
 			publicTrainingRows,
 			filter: filterLimitsOf(account),
 			hasCapacity: opened.capacity !== undefined,

@@ -29,6 +29,7 @@ import { LocalStates } from "../jobs/tasks/localStates.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/tasks/trainingTasks.ts";
 import { emptyFolder } from "../lifecycle/dataDirectory.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
+import { FileTrainings } from "../models/cost/fileTrainings.ts";
 import { Models } from "../models/models.ts";
 import type { JournalState, Store } from "../store/index.ts";
 import { Trainers } from "../trainers/trainers.ts";
@@ -140,7 +141,12 @@ export async function openData(
 		datasets,
 		approvals: await StandingApprovals.open({ self: node.self.peer, audit: store.audit, datasets, budgets }),
 		jointRuns,
-		fileApprovals: new FileApprovals({ runs: jointRuns, datasets, ledger: budgets.ledger }),
+		fileApprovals: new FileApprovals({
+			runs: jointRuns,
+			datasets,
+			ledger: budgets.ledger,
+			limits: new FileTrainings(store),
+		}),
 		cluster,
 		privacy,
 		tuning,

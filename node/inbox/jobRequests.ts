@@ -171,13 +171,7 @@ function jobFacts(
 			parameters: detail.parameters,
 		}),
 		Arguments: code?.arguments && argumentsText(code.arguments),
-		Privacy:
-			promise === undefined
-				? EXACT_TEXT
-				: `${exactStated(disclosure).length > 0 ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta.toExponential()} ${unitText(unitOf(promise))} over all rounds (${words(promise.mechanism)})`,
-		"Followed by": isMeasuring(spec)
-			? `one training. Together they have epsilon ${spec.followedBy.epsilon}, delta ${spec.followedBy.delta.toExponential()}`
-			: undefined,
+		Privacy: privacyText(spec, disclosure),
 		"Rows per person": promise?.person && `at most ${promise.person.rowsPerPerson}`,
 		"Records from": data.from?.map(nameOf).join(", "),
 		Result: settingsText(result),
@@ -188,6 +182,17 @@ function jobFacts(
 				.join(", ") ??
 			(data.publishedBy === undefined ? "all participants" : "the organization that queries the list"),
 	});
+}
+
+/** A measurement's approval also covers its training, so it states the epsilon of both. */
+function privacyText(spec: ResolvedSpecification, disclosure: StatedDisclosure): string {
+	const { promise } = traitsOf(spec);
+	if (promise === undefined) return EXACT_TEXT;
+
+	const { epsilon, delta } = isMeasuring(spec) ? spec.followedBy : promise;
+	const partly = exactStated(disclosure).length > 0 ? `partly ${EXACT_TEXT}; for the rest ` : "";
+	const extent = isMeasuring(spec) ? "for the measurement and one training together" : "over all rounds";
+	return `${partly}epsilon ${epsilon}, delta ${delta.toExponential()} ${unitText(unitOf(promise))} ${extent} (${words(promise.mechanism)})`;
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Builds the facts on a model card: provenance, privacy loss, and the limits of the guarantee. */
 
 import { correctionText } from "../../src/audit/disclosureCorrection.ts";
-import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
+import { stateDisclosure, withExactItem } from "../../src/catalog/disclosureText.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { derivationFacts } from "../../src/data/derivation/derivationText.ts";
 import { BUCKETS } from "../../src/data/features/buckets.ts";
@@ -13,8 +13,10 @@ import {
 	isDated,
 } from "../../src/data/features/featureColumns.ts";
 import { cyclesOf } from "../../src/data/features/timestamps.ts";
+import type { SchemaSources } from "../../src/data/fieldSources.ts";
 import { isRehearsalSchema, REHEARSAL_MODEL_WARNING } from "../../src/data/rehearsalSchema.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { describeExactFields } from "../../src/data/sourceText.ts";
 import { BUCKETS_NOTE, hasHashedCategory } from "../../src/jobs/results/bucketNames.ts";
 import { type Coverage, coverageSummary, coverageWarnings } from "../../src/jobs/results/coverage.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
@@ -46,12 +48,22 @@ export function cardFacts(
 	{ job, spec, record, isBest = false }: LoadedModel & { readonly isBest?: boolean },
 	cost: ModelCost,
 	{ coverage, assumedCorrupt, disclosure, disclosureCorrection }: JobMembers = {},
+	schemaSources?: SchemaSources,
 ): ModelCardFacts {
 	const facts = factsOf(record);
 	const { description } = spec.data;
 	const shown = informative(shownMetrics(facts, spec));
 	const isSingleOrganization = facts.participants === 1;
 	const { modelKind, task, isBinned } = findFamily(spec).describe(spec);
+	const exactFields = describeExactFields(schemaSources ?? []);
+	// A model stores the federated form of its job, even if a single organization trained it.
+	const stated =
+		(disclosureCorrection && disclosure) ??
+		stateDisclosure(isSingleOrganization ? { ...spec, technique: "differential_privacy" } : spec, {
+			corruption: assumedCorrupt,
+			nameOf: (peer) => peer,
+		});
+	const hasUncoveredFields = exactFields !== undefined && cost.status !== "not_private";
 	const card: ModelCardFacts = {
 		job: { name: job.name, id: job.jobId },
 		federation: { name: job.federation, members: facts.participants },
@@ -63,16 +75,13 @@ export function cardFacts(
 			...derivationLines(description),
 			features: featureLines(description, isBinned),
 			label: labelLine(description, { task }),
+			...(schemaSources && { sources: schemaSources }),
 		},
 		privacy: privacyOf(spec, cost),
 		cost,
-		// A model stores the federated form of its job, even if a single organization trained it.
-		disclosure:
-			(disclosureCorrection && disclosure) ??
-			stateDisclosure(isSingleOrganization ? { ...spec, technique: "differential_privacy" } : spec, {
-				corruption: assumedCorrupt,
-				nameOf: (peer) => peer,
-			}),
+		disclosure: hasUncoveredFields
+			? withExactItem(stated, { id: "exact_schema", what: exactFields, to: "anyone who has the model" })
+			: stated,
 		backend: job.backend,
 		writtenBy: SOFTWARE,
 		...cardMetrics(spec, shown),
@@ -81,6 +90,7 @@ export function cardFacts(
 			...(isRehearsalSchema(description) ? [REHEARSAL_MODEL_WARNING] : []),
 			...(facts.uncertified === undefined ? [] : [UNCERTIFIED]),
 			...(disclosureCorrection ? [correctionText(disclosureCorrection)] : []),
+			...(hasUncoveredFields ? [`Epsilon does not cover ${exactFields}.`] : []),
 			...mechanismLimits(spec, isSingleOrganization),
 			...startLimits(spec, cost),
 			...trainerLimits(spec),

@@ -163,6 +163,10 @@ export class Models implements ModelService {
 		return model && (await this.costs.compute(model));
 	}
 
+	findLimit(jobId: string): ReturnType<ModelService["findLimit"]> {
+		return this.costs.fileTrainings.findLimit(jobId);
+	}
+
 	/** @param params.job the job's id, an unambiguous prefix of it, a model's id, or a job followed by `-best` */
 	async show({ job }: { job: string }, asker = LEAST): Promise<ModelDetail> {
 		const loaded = await this.#kept.find(job);
@@ -175,7 +179,7 @@ export class Models implements ModelService {
 		const known = await this.#job?.(record.jobId);
 		const unfinishedWarning = unfinishedWarningOf(record, known);
 		const cost = await this.costs.compute(loaded);
-		const facts = cardFacts(loaded, cost, known);
+		const facts = cardFacts(loaded, cost, known, await this.costs.findSchemaSources(loaded));
 		const qualityWarnings = [...(facts.quality?.warnings ?? [])];
 		return {
 			...summaryOf(loaded, cost),
@@ -229,9 +233,10 @@ export class Models implements ModelService {
 		const source = asked ? personalSource(loaded, asker) : loaded.model;
 		const showsOwnMetrics = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
 		const cost = await this.costs.compute(loaded);
+		const sources = await this.costs.findSchemaSources(loaded);
 		// The federation signed the files with the default horizons.
 		const facts = {
-			...cardFacts(loaded, cost, await this.#job?.(loaded.record.jobId)),
+			...cardFacts(loaded, cost, await this.#job?.(loaded.record.jobId), sources),
 			...(horizons === undefined && signed),
 		};
 		const files = await source.artifacts(format, facts, asked, showsOwnMetrics, horizons);

@@ -211,6 +211,8 @@ export interface ModelService {
 	show(params: { job: string }, context: CallContext): Promise<ModelDetail>;
 	/** Returns the privacy cost of the latest model of the job with this whole ID, if it has or had one. */
 	computeCost(jobId: string): Promise<ModelSummary["cost"] | undefined>;
+	/** Returns the epsilon and delta that were typed or approved here for the training with this whole job ID, if any were. */
+	findLimit(jobId: string): Promise<{ epsilon: number; delta: number } | undefined>;
 	/** Returns the part of {@link show} that says whether the model's job has completed, without building the card. */
 	progress(params: { job: string }): Promise<Pick<ModelDetail, "job" | "unfinishedWarning">>;
 	/**

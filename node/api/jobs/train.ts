@@ -24,6 +24,7 @@ export const trainOpenRequest = z.strictObject({
 			sheet: z.string().min(1).max(256).optional(),
 		})
 		.optional(),
+	delta: z.number().positive().max(1e-2).optional().describe("The training's delta, for `measurements`."),
 });
 
 export const trainOpened = z.object({
@@ -40,6 +41,19 @@ export const trainOpened = z.object({
 	}),
 	/** Whether the size comes from a declared capacity, which may be far above the number of records. */
 	hasCapacity: z.boolean(),
+	measurements: z
+		.array(
+			z.object({
+				release: z.string(),
+				noiseMultiplier: z.number(),
+				epsilon: z.number(),
+				delta: z.number(),
+				slackDelta: z.number(),
+			}),
+		)
+		.describe(
+			"The charged measurements that a registered dataset's schema comes from. Its models contain them.",
+		),
 	warnings: z.array(z.string()),
 });
 

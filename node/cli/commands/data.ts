@@ -2,6 +2,7 @@
 
 import { basename, resolve } from "node:path";
 import { type Command, Option } from "commander";
+import { summarizeSources } from "../../../src/data/sourceText.ts";
 import { quoteForShell, quotePath } from "../../../src/shell.ts";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
 import { headerLineOption, parseInteger, repeated } from "../common/arguments.ts";
@@ -294,6 +295,11 @@ function rowFields(set: DatasetDetail): [string, string | number | undefined][] 
 	];
 }
 
+function sourcesText(sources: NonNullable<DatasetDetail["sources"]>): string {
+	const rows = summarizeSources(sources).map(({ origin, fields }) => [origin, fields]);
+	return table(["SOURCE", "FIELDS OF THE SCHEMA"], rows, "");
+}
+
 function datasetText(set: DatasetDetail, columns: string, reading: readonly string[]): string {
 	const about = fields([
 		["dataset", set.name],
@@ -318,6 +324,7 @@ function datasetText(set: DatasetDetail, columns: string, reading: readonly stri
 		about,
 		...(set.deliveries === undefined ? [] : [deliveryTable(set.deliveries)]),
 		columns,
+		...(set.sources === undefined ? [] : [sourcesText(set.sources)]),
 		...(set.summary === undefined ? [] : [summaryText(set.summary)]),
 		...reading,
 	].join("\n\n");

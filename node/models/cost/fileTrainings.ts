@@ -1,4 +1,4 @@
-/** Remembers the total and the noisy counts of each training on a file, which its job does not state as keys. */
+/** Remembers the limit and the noisy counts of each `althing train`, which its job does not state as keys. */
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
@@ -17,6 +17,11 @@ const termsSchema = z.strictObject({
 });
 const FILE_TRAININGS = defineCollection("file-trainings", termsSchema, "keep");
 
+const limitSchema = termsSchema.pick({ epsilon: true, delta: true });
+const TRAINING_LIMITS = defineCollection("training-limits", limitSchema, "keep");
+
+/** The epsilon and delta that a user typed or approved for a training, with all that its model contains. */
+export type TrainingLimit = z.infer<typeof limitSchema>;
 export type FileTerms = z.infer<typeof termsSchema>;
 
 /** A training whose job is about to be submitted. */
@@ -28,14 +33,25 @@ export interface FileTraining {
 }
 
 /**
- * The key is the job's dataset and description, since its ID is not known before it is submitted. A copy of the job,
+ * The key of the terms is the job's dataset and description, since its ID is not known before it is submitted. A copy of the job,
  * whose settings follow from the same counts, therefore finds them too.
  */
 export class FileTrainings {
 	readonly #terms: Collection<FileTerms>;
+	readonly #limits: Collection<TrainingLimit>;
 
 	constructor(store: Pick<Store, "collection">) {
 		this.#terms = store.collection(FILE_TRAININGS);
+		this.#limits = store.collection(TRAINING_LIMITS);
+	}
+
+	/** Call it only for a job that this node has planned or checked to fit the limit, with the releases before it. */
+	recordLimit(jobId: string, { epsilon, delta }: TrainingLimit): Promise<void> {
+		return this.#limits.put(jobId, { epsilon, delta });
+	}
+
+	findLimit(jobId: string): Promise<TrainingLimit | undefined> {
+		return this.#limits.get(jobId);
 	}
 
 	/** Call it before the job is submitted, so that no crash leaves a job without its terms. */

@@ -3,26 +3,36 @@
  * that chose its settings, and the same for each model that it descends from.
  *
  * Every figure comes from this node's own ledger and store, and none from the submitter. Nothing is stored with the
- * model, so the models of earlier releases get their cost in the same way.
+ * model, so the models of earlier releases get their cost too.
  */
 import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
+import type { SchemaSources } from "../../../src/data/fieldSources.ts";
 import type { PrivacyGuarantee } from "../../../src/jobs/traits.ts";
 import type { CostPart, ModelCost } from "../../../src/learning/formats/modelCost.ts";
-import { addToEach, composeGuarantees, type Guarantee } from "../../../src/privacy/budget/composition.ts";
+import {
+	addToEach,
+	type ComposedGuarantee,
+	composeGuarantees,
+	type Guarantee,
+} from "../../../src/privacy/budget/composition.ts";
 import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import type { Loss } from "../../../src/privacy/budget/loss.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
 import type { Budgets } from "../../budget/budgets.ts";
+import { listOwnReleases } from "../../data/measuring/schemaMeasurements.ts";
+import { SchemaHistory } from "../../data/schemaHistory.ts";
 import type { Store } from "../../store/index.ts";
 import type { KeptModel } from "../keptModels.ts";
 import type { LoadedModel, RecordedModels } from "../recordedModels.ts";
 import { factsOf } from "../records.ts";
 import type { StartingModels } from "../startingModels.ts";
+import { type ReadSpec, reconstructSchemaOrigin } from "./earlierSchemas.ts";
 import { FileTrainings } from "./fileTrainings.ts";
 import { type ReleaseStore, type Releases, readReleases } from "./releases.ts";
-import { findSchemaOrigin, type ReadSpec } from "./schemaOrigin.ts";
+import { findSchemaOrigin } from "./schemaOrigin.ts";
 import { findSettingsOrigin } from "./settingsOrigin.ts";
-import type { Origin, Source } from "./source.ts";
+import type { Origin, Source, TracedJob } from "./source.ts";
 import { findStart, TrainedBy } from "./trainedBy.ts";
 
 export interface CostOptions {
@@ -36,6 +46,8 @@ export interface CostOptions {
 interface JobOrigin extends Origin {
 	/** The local job that trained its starting model. */
 	readonly parent: string | undefined;
+	/** Absent if a release up to 0.4.0 registered or measured its schema. */
+	readonly schemaSources?: SchemaSources | undefined;
 }
 
 type CostedModel = LoadedModel & Partial<Pick<KeptModel, "isEarlier" | "isBest">>;
@@ -50,12 +62,14 @@ export class ModelCosts {
 	readonly #recorded: RecordedModels;
 	readonly #starting: StartingModels;
 	readonly #trainedBy: TrainedBy;
+	readonly #schemas: SchemaHistory;
 	readonly #origins = new Map<string, JobOrigin>();
 	/** All models of a list share one reading. */
 	#reading: Promise<Releases> | undefined;
 
 	constructor(options: CostOptions, recorded: RecordedModels, starting: StartingModels) {
 		this.fileTrainings = new FileTrainings(options.store);
+		this.#schemas = new SchemaHistory(options.store);
 		this.#options = options;
 		this.#ledger = options.budgets?.ledger ?? new BudgetLedger();
 		this.#recorded = recorded;
@@ -82,19 +96,28 @@ export class ModelCosts {
 
 		const notProtected = [...new Set(origins.flatMap((origin) => origin.notProtected))];
 		const composable = sources.filter((source): source is Source & Guarantee => source.gap === undefined);
-		const counted = composeGuarantees(composable, this.#sumLosses(model, composable), origins[0]!.planned);
-		if (composable.length === sources.length)
+		const limit = await this.fileTrainings.findLimit(model.record.jobId);
+		const losses = this.#sumLosses(model, composable);
+		const counted = composeGuarantees(composable, losses, limit ?? origins[0]!.planned);
+		if (composable.length === sources.length) {
+			const total = isCheckpoint(model) ? counted : raiseToLimit(counted, limit);
 			return {
 				status: "known",
-				epsilon: counted.epsilon,
-				delta: counted.delta,
-				counted,
+				epsilon: total.epsilon,
+				delta: total.delta,
+				counted: total,
 				parts,
 				notProtected,
 			};
+		}
 
 		const status = sources.some(({ gap }) => gap === "no_noise") ? "unbounded" : "unknown";
 		return { status, counted, parts, notProtected };
+	}
+
+	/** Returns the sources of a model's schema, or undefined if the node has no record of them. */
+	async findSchemaSources(model: LoadedModel): Promise<SchemaSources | undefined> {
+		return (await this.#findOrigin(model)).schemaSources;
 	}
 
 	async #toOwnSource(model: CostedModel): Promise<Source> {
@@ -143,7 +166,7 @@ export class ModelCosts {
 		const known = this.#origins.get(record.jobId);
 		if (known !== undefined) return known;
 
-		const { store, readSpec = async () => undefined } = this.#options;
+		const { store } = this.#options;
 		this.#reading ??= readReleases(store).finally(() => {
 			this.#reading = undefined;
 		});
@@ -157,7 +180,7 @@ export class ModelCosts {
 		const isOwn = factsOf(record).participants === 1 && spec.description !== undefined;
 		const terms = isOwn ? await this.fileTrainings.find(spec.data.set, spec.description!) : undefined;
 		const delta = terms?.delta ?? traitsOf(spec).promise?.delta ?? USUAL_DELTA;
-		const schema = await findSchemaOrigin(job, releases, readSpec, delta);
+		const schema = await this.#findSchemaOrigin(job, releases, delta);
 		const settings = findSettingsOrigin(job, releases, terms);
 		const start = await this.#findStartOrigin(model);
 
@@ -167,9 +190,33 @@ export class ModelCosts {
 			notProtected: [...all.flatMap(({ notProtected }) => notProtected), ...listExactResults(model)],
 			planned: settings.planned ?? schema.planned,
 			parent: start.parent,
+			schemaSources: schema.schemaSources,
 		};
 		this.#origins.set(record.jobId, origin);
 		return origin;
+	}
+
+	async #findSchemaOrigin(
+		job: TracedJob,
+		releases: Releases,
+		delta: number,
+	): Promise<Omit<JobOrigin, "parent">> {
+		const { set, description } = job.spec.data;
+		const entry = await this.#schemas.find(set, registeredSchemaOf(description), job.beganAt);
+		if (entry !== undefined && !entry.isGiven)
+			return { ...findSchemaOrigin(job, entry.sources, releases, delta), schemaSources: entry.sources };
+
+		// A person may have copied the schema from a measurement of an earlier release, which no sources name.
+		const named = new Set((await this.#schemas.list()).flatMap(({ sources }) => listOwnReleases(sources)));
+		const earlier = {
+			...releases,
+			measurements: releases.measurements.filter(({ id }) => !named.has(id)),
+			columnsQueries: releases.columnsQueries.filter(({ id }) => !named.has(id)),
+		};
+		const { readSpec = async () => undefined } = this.#options;
+		const origin = await reconstructSchemaOrigin(job, earlier, readSpec, delta);
+		const isOfEarlierRelease = origin.sources.some(({ id }) => id !== undefined);
+		return { ...origin, schemaSources: isOfEarlierRelease ? undefined : entry?.sources };
 	}
 
 	async #findStartOrigin(model: LoadedModel): Promise<JobOrigin> {
@@ -201,6 +248,12 @@ export class ModelCosts {
 		const common = paid.flatMap(({ loss }) => loss ?? []);
 		return spending && addToEach(spending.parts, common);
 	}
+}
+
+/** A model states the epsilon that its user typed or approved, if its parts stay within it. */
+function raiseToLimit(counted: ComposedGuarantee, limit: Guarantee | undefined): ComposedGuarantee {
+	const fits = limit !== undefined && counted.epsilon <= limit.epsilon && counted.delta <= limit.delta;
+	return fits ? { ...counted, ...limit } : counted;
 }
 
 function isCheckpoint({ isEarlier, isBest }: CostedModel): boolean {

@@ -16,9 +16,7 @@ interface RecordedRelease {
 }
 
 /** The measurement of one organization's file. */
-export interface FileMeasurement extends RecordedRelease {
-	readonly noiseMultiplier: number | undefined;
-}
+export type FileMeasurement = RecordedRelease;
 
 /** A federated query of the kind that measures the members' files. */
 export interface ColumnsQuery extends Omit<RecordedRelease, "at"> {
@@ -40,7 +38,6 @@ export interface Releases {
 }
 
 const settings = z.record(z.string(), z.unknown());
-const measurementParameters = z.object({ event: z.object({ noiseMultiplier: z.number().positive() }) });
 const tuningParameters = z.object({
 	candidates: z.array(settings).default([]),
 	outcome: z.object({ chosen: z.object({ settings }) }),
@@ -54,10 +51,9 @@ const queryPrivacy = z.object({
 });
 
 export async function readReleases(store: ReleaseStore): Promise<Releases> {
-	const measurements = (await readExecutions(store, "schema-")).map(({ parameters, ...release }) => ({
-		...release,
-		noiseMultiplier: measurementParameters.safeParse(parameters).data?.event.noiseMultiplier,
-	}));
+	const measurements = (await readExecutions(store, "schema-")).map(
+		({ parameters: _, ...release }) => release,
+	);
 
 	const tunings = (await readExecutions(store, "tuning-")).flatMap(({ parameters, ...release }) => {
 		const { candidates = [], outcome, hiddenUntil } = tuningParameters.safeParse(parameters).data ?? {};

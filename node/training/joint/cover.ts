@@ -19,17 +19,20 @@ import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import { filterFor } from "../../../src/privacy/budget/statement.ts";
 import { partitionsOf } from "../../../src/privacy/budget/units.ts";
 import { DELTA_RESERVE } from "../../../src/privacy/slack.ts";
-import { isMeasuring, type Measuring } from "../../../src/techniques/queries/followedBy.ts";
+import { buildTargetKeys, isMeasuring, type Measuring } from "../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
 import { MODEL_KINDS } from "../../api/jobs/modelKinds.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { type Follower, type FollowUps, filterOf } from "../../jobs/admission/followUps.ts";
+import { hasHardLimit } from "../../jobs/tasks/hardLimit.ts";
+import type { FileTrainings } from "../../models/cost/fileTrainings.ts";
 import type { Cover, JointRun, JointRuns } from "../agree/runs.ts";
 
 interface Parts {
 	readonly runs: JointRuns;
 	readonly datasets: Pick<Datasets, "get">;
 	readonly ledger: BudgetLedger;
+	readonly limits: Pick<FileTrainings, "recordLimit">;
 }
 
 /** Returns what the approval of a completed measurement covers. @param dataset with its measured schema */
@@ -94,8 +97,16 @@ export class FileApprovals implements FollowUps {
 			this.#missed.set(run.dataset, { jobId, why });
 			return undefined;
 		}
+
+		const { runs, limits } = this.#parts;
+		if (run.review) {
+			const why = `you asked to review the training. With the measurement, it stays within the approved epsilon ${run.cover.epsilon}`;
+			this.#missed.set(run.dataset, { jobId, why });
+			await limits.recordLimit(jobId, run.cover);
+			return undefined;
+		}
 		// Nothing is awaited between the check and this, so no two trainings get one approval.
-		await this.#parts.runs.update(run.dataset, { training: jobId });
+		await Promise.all([runs.update(run.dataset, { training: jobId }), limits.recordLimit(jobId, run.cover)]);
 		return run.measurement;
 	}
 
@@ -120,7 +131,6 @@ export class FileApprovals implements FollowUps {
 		const dataset = this.#parts.datasets.get(run.dataset);
 		if ((run.training ?? job.jobId) !== job.jobId)
 			return "it has already covered a training, or you have decided on one";
-		if (run.review) return "you asked to review the training";
 		if (dataset?.addedAt !== cover.datasetAddedAt || dataset.deliveries !== undefined)
 			return "the dataset has changed since";
 		if (job.proposal.submitter !== cover.submitter) return "another member has submitted it";
@@ -129,6 +139,7 @@ export class FileApprovals implements FollowUps {
 		return termsMiss(job, cover, dataset.description);
 	}
 
+	/** The plan's total is enough, because the node never charges more (node/jobs/tasks/hardLimit.ts). */
 	#costMiss(
 		{ measurement }: JointRun,
 		{ epsilon, delta, noiseMultiplier }: Cover,
@@ -159,7 +170,7 @@ function isTraining({ technique }: Follower["spec"]): boolean {
 /** @param measured this organization's registered schema */
 function termsMiss({ spec }: Follower, cover: Cover, measured: DatasetSchema): string | undefined {
 	const { promise, start, code, selection, cohortSize, sums, personalizes, recorded } = traitsOf(spec);
-	if (!isSameValue(spec.data.description, effectiveSchema(measured, { label: cover.label }, "model")))
+	if (!isSameValue(spec.data.description, effectiveSchema(measured, buildTargetKeys(cover), "model")))
 		return "it has another label, other features or a cohort";
 
 	const isBuiltIn = MODEL_KINDS.some((kind) => kind === Reflect.get(recorded.model, "kind"));
@@ -182,9 +193,8 @@ function termsMiss({ spec }: Follower, cover: Cover, measured: DatasetSchema): s
 	);
 	const isOfAll = sums === "synchronous" && (selection ?? cohortSize) === undefined && !personalizes;
 	const isAssumed = assumptionsOf(statement).every((one) => cover.assumptions.includes(one));
-	return isListed && isOfAll && isAssumed
-		? undefined
-		: "it reveals or assumes more than the approved statement";
+	if (!isListed || !isOfAll || !isAssumed) return "it reveals or assumes more than the approved statement";
+	return hasHardLimit(spec) ? undefined : "a restart could make it cost more than the approved epsilon";
 }
 
 function assumptionsOf({ items }: Disclosure): string[] {

@@ -6,6 +6,8 @@
 
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { EXACT_TEXT, type StatedDisclosure } from "../../audit/statedDisclosure.ts";
+import type { SchemaSources } from "../../data/fieldSources.ts";
+import { summarizeSources } from "../../data/sourceText.ts";
 import { modelHash, outputUnits, parameterCount, parametersHash, type Task } from "../model.ts";
 import { describePart, describeTotal, type ModelCost } from "./modelCost.ts";
 import type { TrainedModel } from "./trainedModel.ts";
@@ -51,6 +53,8 @@ export interface ModelCardFacts {
 		readonly derivation?: readonly string[];
 		readonly features: readonly string[];
 		readonly label: string;
+		/** Where each field of the schema comes from. Absent if the node has no record of it. */
+		readonly sources?: SchemaSources;
 		readonly licence?: string;
 	};
 	/** The guarantee of all that the model contains. Empty if it has none, or if its total is unknown. */
@@ -221,6 +225,7 @@ export function cardMarkdown(
 		"- Features:",
 		...card.data.features.map((feature) => `  - ${escapeMarkdown(feature)}`),
 		`- Label: ${escapeMarkdown(card.data.label)}`,
+		...sourceLines(card.data.sources),
 		...(card.data.licence === undefined ? [] : [`- Licence: ${escapeMarkdown(card.data.licence)}`]),
 		"",
 		"## Privacy spent",
@@ -246,6 +251,12 @@ export function cardMarkdown(
 		),
 		...signatureLines(card.signature),
 	].join("\n")}\n`;
+}
+
+function sourceLines(sources: SchemaSources | undefined): string[] {
+	if (sources === undefined) return [];
+	const lines = summarizeSources(sources).map(({ origin, fields }) => escapeMarkdown(`${origin}: ${fields}`));
+	return ["- Sources of the schema:", ...lines.map((line) => `  - ${line}`)];
 }
 
 function metricsSection(

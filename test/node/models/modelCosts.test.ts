@@ -4,8 +4,12 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { logModel } from "../../../node/compliance/registers/descent.ts";
+import type { RegisteredDataset } from "../../../node/data/registered.ts";
+import { SchemaHistory } from "../../../node/data/schemaHistory.ts";
 import { Models } from "../../../node/models/models.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
+import { stampSchema } from "../../../src/data/fieldSources.ts";
+import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
 import { initialParameters } from "../../../src/learning/model.ts";
@@ -161,7 +165,111 @@ async function exportCard(job: string) {
 	return JSON.parse(Buffer.from(files.find(({ name }) => name === "model-card.json")!.bytes).toString());
 }
 
-describe("a measured schema", () => {
+/** Records a schema's registration as `Datasets` does, just before the next charge. */
+async function register(name: string, schema: object, findSource?: Parameters<typeof stampSchema>[1]) {
+	clockMs += 1000;
+	const description = datasetSchemaShape.parse(schema);
+	const dataset = { name, account: budgets.ledger.account(name)!.id, description };
+	const added = { ...dataset, addedAt: new Date(clockMs).toISOString() } as RegisteredDataset;
+	await new SchemaHistory(store).record(added, findSource && stampSchema(description, findSource));
+}
+
+const measuredBy = (release: string) => () => ({ kind: "measured" as const, release });
+
+describe("a schema with sources", () => {
+	it("costs the release that it names, whatever its form and whatever was measured later", async () => {
+		await release("schema-first", 0.3);
+		await register("visits", DECLARED, measuredBy("schema-first"));
+		await release("schema-second", 0.4);
+		const { cost, card, job } = await train(1, { schema: DECLARED });
+
+		expect(cost.parts.slice(1)).toMatchObject([{ id: "schema-first", epsilon: expect.closeTo(0.3, 6) }]);
+		expect(cost.epsilon).toBeGreaterThan(composeExactly(DELTA, noiseFor(0.3, 1e-7), noiseFor(1)));
+		expect(card).toMatch(
+			/Sources of the schema:\n +- measured with noise .*first.*: names, kinds, bounds, classes/,
+		);
+		expect((await exportCard(job)).data.sources).toContainEqual({
+			source: { kind: "measured", release: "schema-first" },
+			field: "bounds",
+			columns: ["age"],
+		});
+	});
+
+	it("costs nothing if it was declared, although it looks measured and the file was measured", async () => {
+		await release("schema-a", 0.4);
+		await register("visits", MEASURED, () => ({ kind: "declared" }));
+		expect(await train(1)).toMatchObject({ epsilon: 1, cost: { parts: { length: 1 } } });
+	});
+
+	it("keeps a model's cost when its name is registered again", async () => {
+		await release("schema-a", 0.4);
+		await register("visits", MEASURED, measuredBy("schema-a"));
+		const { job, cost } = await train(1);
+		await register("visits", MEASURED, () => ({ kind: "declared" }));
+		expect(await new Models({ store, budgets } as never).computeCost(job)).toEqual(cost);
+	});
+
+	it("passes them on to an edited copy, and not to a schema that a person wrote", async () => {
+		await release("schema-a", 0.4);
+		await register("visits", MEASURED, measuredBy("schema-a"));
+		const edited = { ...schemaWith({ bounds: [0, 99], missing: 48, unreadable: "missing" }), name: "copy" };
+		await register("copy", edited);
+		const copy = await train(1, { set: "copy", schema: edited });
+		await register("visits", DECLARED);
+
+		expect(kindsOf(copy)).toEqual(["training", "schema"]);
+		expect(copy.card).toContain("declared as public: bounds");
+		expect(kindsOf(await train(1, { schema: DECLARED }))).toEqual(["training"]);
+	});
+
+	it("costs this organization the joint measurement, and not the proposer's", async () => {
+		await measureJointly(2);
+		const proposed = { kind: "measured", member: "Clinic A" } as const;
+		await register("visits", MEASURED, ({ field }) =>
+			field === "bounds" ? measuredBy("ee".repeat(16))() : proposed,
+		);
+		const { cost, card } = await train(1.6, { participants: 3 });
+
+		expect(cost).toMatchObject({ status: "known", parts: [{ epsilon: 1.6 }, { epsilon: 0.6 }] });
+		expect(card).toContain("measured with noise at Clinic A, according to its proposal");
+	});
+
+	it("has no total if it names a release that this node lacks, or came from an unknown measurement", async () => {
+		await register("visits", DECLARED, measuredBy("schema-lost"));
+		expect((await train(1, { schema: DECLARED })).cost.status).toBe("unknown");
+		const foreign = { ...MEASURED, name: "theirs" };
+		await register("other", foreign);
+		expect((await train(1, { set: "other", schema: foreign })).cost.status).toBe("unknown");
+	});
+
+	it("counts a measurement of release 0.4.0 that a person has copied", async () => {
+		await release("schema-old", 0.4);
+		await register("copy", MEASURED);
+		expect((await train(1, { set: "copy" })).cost.parts[1]).toMatchObject({ id: "schema-old" });
+	});
+
+	it("says that epsilon does not cover the fields that were read without noise", async () => {
+		await register("visits", DECLARED, ({ field }) => ({ kind: field === "bounds" ? "exact" : "declared" }));
+		const { cost, job } = await train(1, { schema: DECLARED });
+		const fields = "the schema's fields that were read from records without noise: bounds (age)";
+
+		expect(cost.notProtected[0]).toBe(fields);
+		const { limits, disclosure } = await exportCard(job);
+		expect(limits).toContain(`Epsilon does not cover ${fields}.`);
+		expect(disclosure.items[0]).toMatchObject({ what: fields, protection: "exact" });
+	});
+});
+
+it.each([
+	[2, 2],
+	[1.7, 1.78],
+])("a job of epsilon 1.78 with the limit %s states %s", async (limit, stated) => {
+	const { job } = await train(1.78, { schema: DECLARED });
+	await models.costs.fileTrainings.recordLimit(job, { epsilon: limit, delta: DELTA });
+	expect(await models.show({ job })).toMatchObject({ epsilon: stated, cost: { parts: [{ epsilon: 1.78 }] } });
+});
+
+describe("a schema that release 0.4.0 measured", () => {
 	it("counts in the list, the card and its JSON of a joint training, as approved", async () => {
 		await measureJointly(2);
 		const model = await train(1.6, { participants: 3 });

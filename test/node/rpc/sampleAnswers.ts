@@ -308,6 +308,7 @@ export function sampleAnswers(state: SampleState): {
 		},
 		models: {
 			computeCost: async () => undefined,
+			findLimit: async () => undefined,
 			list: async () => [],
 			show: async ({ job }) => {
 				if (!"job-0001".startsWith(job)) throw notFound("model", job);

@@ -1,4 +1,5 @@
 /** The Datasets page: own datasets and the members' published schemas. `#/datasets/NAME` compares one. */
+import { summarizeSources } from "../../../src/data/sourceText.ts";
 import { Confirm, Loaded, Notice, Page, Section, Status, Table } from "../../components/index.ts";
 import { counted } from "../../format.ts";
 import { href, type Route } from "../../route.ts";
@@ -67,11 +68,35 @@ function DatasetPage({ name }: { readonly name: string }) {
 									]}
 								/>
 							</Section>
+							{holders.some(({ self }) => self) && may("data.show") && <Sources name={name} />}
 						</>
 					))
 				}
 			</Loaded>
 		</Page>
+	);
+}
+
+/** Only this organization's own dataset has sources. Members do not exchange them. */
+function Sources({ name }: { readonly name: string }) {
+	const dataset = useQuery("data.show", { name }, LIVE);
+	return (
+		<Section title="Sources of this organization's schema">
+			<Loaded query={dataset}>
+				{({ sources = [] }) => (
+					<Table
+						label="Sources"
+						rows={summarizeSources(sources)}
+						rowKey={({ origin }) => origin}
+						empty="The version that registered this dataset did not record its sources."
+						columns={[
+							{ title: "Source", value: (one) => one.origin },
+							{ title: "Fields", value: (one) => one.fields },
+						]}
+					/>
+				)}
+			</Loaded>
+		</Section>
 	);
 }
 

@@ -15,7 +15,7 @@ import { spec as digitsJob } from "../judging.ts";
 
 const ROUNDS = 4;
 const EVALUATION = ROUNDS;
-const OF_TWO = { assumedCorrupt: 1, minimumSurvivors: 2 };
+const OF_TWO = { assumedCorrupt: 1, minimumSurvivors: 2 } as const;
 
 /** A node with a real worker task and a ledger that a restart rebuilds from its journal. */
 async function openNode(members: 2 | 3, privacy = {}) {

@@ -73,13 +73,17 @@ async function member(
 	};
 	const charges = states.flatMap((state) =>
 		PARTITIONS.map((partition) => ({
-			record: { partition },
+			record: { partition, event: gaussian(1) },
 			final: state === "released",
 			live: state === "refunded" ? [] : [0],
 		})),
 	);
 	const jobs = new JobTotals({} as never, {} as never, { ofJob: () => charges } as never, {} as never);
+	const limits = new Map<string, number>();
 	const approvals = new FileApprovals({
+		limits: {
+			recordLimit: async (jobId: string, { epsilon }: { epsilon: number }) => limits.set(jobId, epsilon),
+		},
 		runs,
 		datasets: { get: () => dataset },
 		ledger: { account: () => account, jobs },
@@ -96,7 +100,7 @@ async function member(
 			approvals.explain(follower)[0]
 		);
 	}
-	return { answer, approvals, dataset };
+	return { answer, approvals, dataset, limits };
 }
 
 describe("an approval with a file", () => {
@@ -113,11 +117,27 @@ describe("an approval with a file", () => {
 		expect(await answer(planned, {}, { unit: "person", sitesPerPerson: 3 })).toContain("would cost");
 	});
 
-	it("counts a measurement that a restart has charged twice, unless one charge was refunded", async () => {
+	it("counts a measurement that release 0.4.0 has charged twice, unless one charge was refunded", async () => {
 		const answerAfter = async (first: string) =>
 			(await member({}, LEDGER, [first, "released"])).answer(planned);
 		expect(await answerAfter("held")).toContain("which was charged 2 times");
 		expect(await answerAfter("refunded")).toBe("measurement");
+	});
+
+	it.each([false, true])(
+		"states its epsilon only for a training that fits it (review: %s)",
+		async (review) => {
+			const { answer, limits } = await member({ review });
+			await answer({ ...planned, privacy: { ...planned.privacy, epsilon: 2 } }, { jobId: "costly" });
+			await answer(planned);
+			expect([...limits]).toEqual([["first", 2]]);
+		},
+	);
+
+	it("does not cover correlated noise, which a restart charges again", async () => {
+		const { samplingRate: _, ...privacy } = { ...planned.privacy, correlation: "tree", minimumSeparation: 5 };
+		const job = { ...planned, model: { kind: "softmax_regression" }, training: { rounds: 10 }, privacy };
+		expect(await (await member()).answer(job)).toMatch(/a restart could|more than the approved statement/);
 	});
 
 	it("covers trees", async () => {
