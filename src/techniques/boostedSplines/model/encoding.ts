@@ -14,43 +14,31 @@ export const countSchema = z.int().nonnegative();
 const ascending = numbersSchema.refine((values) => values.every((one, i) => i === 0 || one > values[i - 1]!));
 
 export const sourceShape = { column: countSchema, reads: z.enum(["value", "category", "bucket", ...CYCLES]) };
+export const curveShape = {
+	column: countSchema,
+	knots: ascending.min(2),
+	shares: numbersSchema,
+	range: z.tuple([numberSchema, numberSchema]),
+};
+export const tableShape = { ...sourceShape, keys: ascending, shares: numbersSchema };
+export const inputSchema = z.strictObject({
+	...sourceShape,
+	lookup: z.strictObject({ keys: ascending, codes: z.array(countSchema) }).optional(),
+});
+export const binsSchema = z.strictObject({
+	kind: z.enum(["ordered", "category"]),
+	edges: ascending,
+	shares: numbersSchema.min(2).max(MAX_BINS),
+});
 
 const modelSchema = z.strictObject({
 	task: z.enum(["binary", "multiclass", "regression", "survival"]),
 	columns: z.int().positive(),
 	intercept: numbersSchema.min(1),
-	curves: z.array(
-		z.strictObject({
-			column: countSchema,
-			knots: ascending.min(2),
-			scores: numbersSchema,
-			missing: numbersSchema,
-			shares: numbersSchema,
-			range: z.tuple([numberSchema, numberSchema]),
-		}),
-	),
-	tables: z.array(
-		z.strictObject({
-			...sourceShape,
-			keys: ascending,
-			scores: numbersSchema,
-			other: numbersSchema,
-			shares: numbersSchema,
-		}),
-	),
-	inputs: z.array(
-		z.strictObject({
-			...sourceShape,
-			lookup: z.strictObject({ keys: ascending, codes: z.array(countSchema) }).optional(),
-		}),
-	),
-	bins: z.array(
-		z.strictObject({
-			kind: z.enum(["ordered", "category"]),
-			edges: ascending,
-			shares: numbersSchema.min(2).max(MAX_BINS),
-		}),
-	),
+	curves: z.array(z.strictObject({ ...curveShape, scores: numbersSchema, missing: numbersSchema })),
+	tables: z.array(z.strictObject({ ...tableShape, scores: numbersSchema, other: numbersSchema })),
+	inputs: z.array(inputSchema),
+	bins: z.array(binsSchema),
 	trees: z.array(bytesSchema),
 	logLink: z.strictObject({ maxScore: numberSchema }).optional(),
 	baseline: z.strictObject({ times: ascending, cumulative: numbersSchema }).optional(),

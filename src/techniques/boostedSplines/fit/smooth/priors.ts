@@ -1,0 +1,58 @@
+/**
+ * The penalties of the smooth model. Each group of coefficients has a Gaussian prior, whose variance is estimated from
+ * the marginal likelihood with the updates of MacKay (1992). A column without signal is thus shrunk away, and a category
+ * becomes a random effect.
+ */
+import { clamp } from "../../../../statistics/clamp.ts";
+import { exp, log } from "../../../../statistics/elementary.ts";
+import { sumOf } from "../../../../statistics/sumOf.ts";
+import type { Group, Layout } from "./layout.ts";
+import { T } from "../tune.ts";
+
+const START_VARIANCES: Readonly<Record<Group["kind"], number>> = { slope: 0.05, wiggle: 0.05, level: 0.1, baseline: 25 };
+const MIN_VARIANCE = 1e-8;
+/** It keeps the coefficients finite if a column separates the classes. */
+const MAX_VARIANCE = 25;
+/** The degrees of freedom with which a variance is drawn toward the typical one of its kind. */
+const POOLING = 0.5;
+
+export function startVariances({ groups }: Layout): Float64Array {
+	return Float64Array.from(groups, ({ kind }) => START_VARIANCES[kind]);
+}
+
+/** Returns the penalty of each coefficient. The intercept has none. */
+export function listPenalties(layout: Layout, variances: Float64Array, dispersion: number): Float64Array {
+	const penalties = new Float64Array(layout.coefficients);
+	for (const [g, { first, length }] of layout.groups.entries())
+		penalties.fill(dispersion / variances[g]!, first, first + length);
+	return penalties;
+}
+
+/**
+ * @param coefficients [coefficients, outputs], as fitted with the present variances
+ * @param freedom the effective degrees of freedom of each coefficient
+ */
+export function updateVariances(
+	{ groups }: Layout,
+	variances: Float64Array,
+	coefficients: Float64Array,
+	freedom: Float64Array,
+): Float64Array {
+	const outputs = coefficients.length / freedom.length;
+	const measured = groups.map(({ first, length }) => ({
+		squares: coefficients.subarray(first * outputs, (first + length) * outputs).reduce((sum, one) => sum + one * one, 0),
+		degrees: freedom.subarray(first, first + length).reduce((sum, one) => sum + one, 0),
+	}));
+	const typical = new Map<Group["kind"], number>();
+	for (const [kind, members] of Map.groupBy(groups.keys(), (g) => groups[g]!.kind)) {
+		const logarithms = members.filter((g) => measured[g]!.squares > 0).map((g) => log(variances[g]!));
+		typical.set(kind, exp((sumOf(logarithms) + log(START_VARIANCES[kind])) / (logarithms.length + 1)));
+	}
+	return variances.map((variance, g) => {
+		const { kind } = groups[g]!;
+		const { squares, degrees } = measured[g]!;
+		const pooling = T.pool ?? POOLING;
+		const updated = (squares + pooling * typical.get(kind)!) / (degrees + pooling);
+		return kind === "baseline" || Number.isNaN(updated) ? variance : clamp(updated, MIN_VARIANCE, MAX_VARIANCE);
+	});
+}

@@ -1,0 +1,131 @@
+/**
+ * Which histograms a sum of the trees' stage holds. Each open node gets a sample of the inputs, and an ordered input gets
+ * a few cells that start at a random bin. That keeps the sum small and coarse, and still lets the ensemble use every bin.
+ */
+import { clamp } from "../../../../statistics/clamp.ts";
+import { isSplit, sendsLeft } from "../../model/packedTree.ts";
+import type { FitSetting } from "../contract.ts";
+import type { Design, GrowingNode, StateAt, TreeLane } from "../state.ts";
+import { T } from "../tune.ts";
+
+/** A tree gets one level for each sum, and then its leaves. */
+export const DEPTH = T.depth ?? 7;
+/** The most nodes of one level that are split. */
+export const MAX_OPEN_NODES = T.width ?? 12;
+export const MAX_SAMPLED_INPUTS = 32;
+const SAMPLED_SHARE = T.cols ?? 0.5;
+const MAX_ORDERED_CELLS = T.cells ?? 16;
+/** With more classes, their gradients are added up in this many channels with random signs (Iosipoi and Vakhrushev 2022). */
+export const MAX_CHANNELS = 6;
+
+/** The histogram of one input in one node. Its last cell holds the missing values. */
+export interface Histogram {
+	readonly input: number;
+	/** The first bin of each other cell. The first cell also holds all lower bins. */
+	readonly starts: readonly number[];
+}
+
+export interface NodeRequest {
+	/** The index in the lane's growing trees. */
+	readonly tree: number;
+	readonly node: number;
+	readonly histograms: readonly Histogram[];
+}
+
+export interface LaneRequest {
+	readonly nodes: readonly NodeRequest[];
+	/** The leaves of the oldest tree, once it has all its levels. */
+	readonly leaves: readonly number[];
+	/** The sums in a cell: one gradient for each channel, the Hessian, and the weight unless it equals the Hessian. */
+	readonly channels: number;
+	readonly width: number;
+	readonly length: number;
+}
+
+/** The validation error, and the two sums of the dispersion. */
+export const HEADER_LENGTH = 3;
+
+export function requestLane(setting: FitSetting, state: StateAt<"trees">, lane: TreeLane): LaneRequest {
+	const draw = createDraws(state.pass * 8 + lane.fold + 1);
+	const chances = weighInputs(lane.gains);
+	const nodes: NodeRequest[] = [];
+	for (const [tree, growing] of lane.growing.entries())
+		for (const [node, one] of growing.entries()) {
+			if (isSplit(one) || !one.isOpen) continue;
+			const inputs = sampleInputs(chances, draw);
+			const cells = clamp(Math.floor(one.weight / setting.smallestCell), 2, MAX_ORDERED_CELLS);
+			const path = tracePath(growing, node);
+			const histograms = inputs.map((input) => ({ input, starts: cutInput(state.design, input, path, cells, draw) }));
+			nodes.push({ tree, node, histograms: histograms.filter(({ starts }) => starts.length > 0) });
+		}
+
+	const oldest = lane.growing.length > DEPTH ? lane.growing[0]! : [];
+	const leaves = [...oldest.keys()].filter((node) => !isSplit(oldest[node]!));
+	const channels = Math.min(setting.outputs, MAX_CHANNELS);
+	const width = channels + (lane.loss === "squared" && state.size.rows === state.size.persons ? 1 : 2);
+	let length = HEADER_LENGTH + leaves.length * 2 * setting.outputs;
+	for (const { histograms } of nodes) for (const { starts } of histograms) length += (starts.length + 1) * width;
+	return { nodes, leaves, channels, width, length };
+}
+
+/** Returns public pseudorandom numbers in [0, 1), from the finalizer of MurmurHash3 on a counter. */
+export function createDraws(seed: number): () => number {
+	let counter = Math.imul(seed + 1, 0x632be5ab);
+	return () => {
+		counter = (counter + 0x9e3779b9) | 0;
+		let mixed = Math.imul(counter ^ (counter >>> 16), 0x85ebca6b);
+		mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
+		return ((mixed ^ (mixed >>> 16)) >>> 0) / 2 ** 32;
+	};
+}
+
+/** Returns each input's chance to be sampled. Inputs whose splits gained much get more, which matters in a wide table. */
+function weighInputs(gains: Float64Array): Float64Array {
+	const count = gains.length;
+	const expected = clamp(SAMPLED_SHARE * count, 3, 0.625 * MAX_SAMPLED_INPUTS);
+	const total = gains.reduce((sum, gain) => sum + gain, 0);
+	const even = T.even ?? 0.5;
+	return gains.map((gain) => Math.min(T.maxChance ?? 0.9, expected * (total > 0 ? even / count + ((1 - even) * gain) / total : 1 / count)));
+}
+
+function sampleInputs(chances: Float64Array, draw: () => number): number[] {
+	const first = Math.floor(draw() * chances.length);
+	const inputs: number[] = [];
+	for (let i = 0; i < chances.length && inputs.length < MAX_SAMPLED_INPUTS; i++) {
+		const input = (first + i) % chances.length;
+		if (draw() < chances[input]!) inputs.push(input);
+	}
+	return inputs.length > 0 ? inputs : [first];
+}
+
+interface Turn {
+	readonly split: Extract<GrowingNode, { left: number }>;
+	readonly isLeft: boolean;
+}
+
+function tracePath(nodes: readonly GrowingNode[], node: number): Turn[] {
+	const path: Turn[] = [];
+	for (let parent = node - 1, child = node; parent >= 0; parent--) {
+		const split = nodes[parent]!;
+		if (!isSplit(split) || (split.left !== child && split.left + 1 !== child)) continue;
+		path.push({ split, isLeft: split.left === child });
+		child = parent;
+	}
+	return path;
+}
+
+/** Returns the starts of an input's cells within a node, or none if the input cannot split the node. */
+function cutInput(design: Design, input: number, path: readonly Turn[], cells: number, draw: () => number): number[] {
+	const { kind, shares } = design.bins[input]!;
+	const turns = path.filter(({ split }) => split.input === input);
+	const isReached = (bin: number) => turns.every(({ split, isLeft }) => sendsLeft(split, bin) === isLeft);
+	const missing = shares.length - 1;
+	const bins: number[] = [];
+	for (let bin = 0; bin < missing; bin++) if (turns.length === 0 || isReached(bin)) bins.push(bin);
+	if (bins.length + Number(shares[missing]! > 0 && isReached(missing)) < 2) return [];
+	if (kind === "category" || bins.length <= cells) return bins;
+
+	const stride = Math.ceil(bins.length / cells);
+	const offset = Math.floor(draw() * stride);
+	return bins.filter((_, i) => i === 0 || i % stride === offset);
+}

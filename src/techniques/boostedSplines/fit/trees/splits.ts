@@ -1,0 +1,128 @@
+/**
+ * The best split of a histogram, by the gain of XGBoost (Chen and Guestrin 2016). Unlike the private trees' search, it
+ * keeps a node's Hessian apart from its number of records, and never places a small cell on its own evidence.
+ */
+import type { ColumnBins } from "../../../trees/model/treeModel.ts";
+import { maskBins } from "../../model/packedTree.ts";
+import { snapWeight } from "../stage.ts";
+import type { Histogram } from "./request.ts";
+
+export interface SplitRules {
+	readonly channels: number;
+	readonly width: number;
+	/** Added to the Hessian of either side. */
+	readonly regularization: number;
+	readonly smallestCell: number;
+	readonly minHessian: number;
+}
+
+export interface FoundSplit {
+	readonly input: number;
+	readonly low: number;
+	readonly high: number;
+	readonly gain: number;
+	readonly weights: readonly [left: number, right: number];
+}
+
+/**
+ * @param sums [cells, width]
+ * @returns undefined unless a split gains more than `minGain`
+ */
+export function findSplit(
+	{ input, starts }: Histogram,
+	bins: ColumnBins,
+	sums: Float64Array,
+	rules: SplitRules,
+	minGain: number,
+): FoundSplit | undefined {
+	const { width, smallestCell } = rules;
+	const missing = starts.length;
+	const isSmall = (cell: number) => snapWeight(sums[cell * width + width - 1]!) < smallestCell;
+	const cells: number[] = [];
+	const undecided: number[] = [];
+	for (let cell = 0; cell <= missing; cell++) {
+		const isFree = bins.kind === "category" || cell === missing;
+		(isFree && isSmall(cell) ? undecided : cells).push(cell);
+	}
+
+	let best: Cut | undefined;
+	for (const order of listOrders(bins, cells, missing, sums, rules)) {
+		const cut = scanOrder(order, undecided, sums, rules, best?.gain ?? minGain);
+		best = cut ?? best;
+	}
+	if (best === undefined) return undefined;
+
+	const isLeft = new Set(best.left);
+	const last = bins.shares.length - 1;
+	const left = [...bins.shares.keys()].filter((bin) => {
+		if (bin === last) return isLeft.has(missing);
+		if (bins.kind === "ordered") return isLeft.has(Math.max(0, starts.findLastIndex((start) => start <= bin)));
+		return isLeft.has(starts.indexOf(bin));
+	});
+	return { input, ...maskBins(left), gain: best.gain, weights: best.weights };
+}
+
+interface Order {
+	readonly cells: readonly number[];
+	/** The fewest cells that go left. */
+	readonly least: number;
+}
+
+interface Cut extends Pick<FoundSplit, "gain" | "weights"> {
+	readonly left: readonly number[];
+}
+
+/** The best split of categories follows the order of their mean gradients (Fisher 1958). Each channel gives one order. */
+function listOrders(bins: ColumnBins, cells: number[], missing: number, sums: Float64Array, rules: SplitRules): Order[] {
+	const { channels, width, regularization } = rules;
+	if (bins.kind === "category")
+		return Array.from({ length: cells.length > 2 ? channels : 1 }, (_, k) => {
+			const means = new Float64Array(missing + 1);
+			for (const cell of cells)
+				means[cell] = sums[cell * width + k]! / (Math.max(0, sums[cell * width + channels]!) + regularization);
+			return { cells: cells.toSorted((a, b) => means[a]! - means[b]!), least: 1 };
+		});
+	if (cells.at(-1) !== missing) return [{ cells, least: 1 }];
+	// An ordered split sends its lowest bin left, so missing values alone can only go right.
+	return [
+		{ cells, least: 1 },
+		{ cells: [missing, ...cells.slice(0, -1)], least: 2 },
+	];
+}
+
+/** Tries each prefix of an order. The undecided cells join the larger side, and do not count toward the gain. */
+function scanOrder(
+	{ cells, least }: Order,
+	undecided: readonly number[],
+	sums: Float64Array,
+	{ channels, width, regularization, smallestCell, minHessian }: SplitRules,
+	minGain: number,
+): Cut | undefined {
+	const total = new Array<number>(width).fill(0);
+	const left = new Array<number>(width).fill(0);
+	for (const cell of cells) for (let k = 0; k < width; k++) total[k]! += sums[cell * width + k]!;
+	let [bestGain, bestTaken, bestWeight] = [minGain, 0, 0];
+	for (let taken = 1; taken < cells.length; taken++) {
+		for (let k = 0; k < width; k++) left[k]! += sums[cells[taken - 1]! * width + k]!;
+		const weight = left[width - 1]!;
+		if (taken < least || snapWeight(Math.min(weight, total[width - 1]! - weight)) < smallestCell) continue;
+		const leftHessian = left[channels]!;
+		const rightHessian = total[channels]! - leftHessian;
+		if (Math.min(leftHessian, rightHessian) < minHessian) continue;
+		let gain = 0;
+		for (let k = 0; k < channels; k++) {
+			const right = total[k]! - left[k]!;
+			gain += (left[k]! * left[k]!) / (leftHessian + regularization);
+			gain += (right * right) / (rightHessian + regularization);
+			gain -= (total[k]! * total[k]!) / (total[channels]! + regularization);
+		}
+		if (gain > bestGain) [bestGain, bestTaken, bestWeight] = [gain, taken, weight];
+	}
+	if (bestTaken === 0) return undefined;
+
+	const weights: [number, number] = [bestWeight, total[width - 1]! - bestWeight];
+	const larger = weights[0] > weights[1] ? 0 : 1;
+	for (const cell of undecided) weights[larger] += Math.max(0, sums[cell * width + width - 1]!);
+	const taken = [...cells.slice(0, bestTaken), ...(larger === 0 ? undecided : [])];
+	return { gain: bestGain, left: taken, weights: [snapWeight(weights[0]), snapWeight(weights[1])] };
+}
