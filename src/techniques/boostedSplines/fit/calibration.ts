@@ -24,9 +24,16 @@ const MAX_SLOPE_CHANGE = 0.25;
 /** Scores are clamped to this in the sums for the slope, to keep those within their span. */
 const MAX_SCORE = 12;
 
-export function startCalibration(setting: FitSetting, state: Surveyed & { sums: number }, lanes: readonly Lane[]): FitState {
+export function startCalibration(
+	setting: FitSetting,
+	state: Surveyed & { sums: number },
+	lanes: readonly Lane[],
+): FitState {
 	const { sums, size, design, target } = state;
-	const shifted = lanes.map((lane) => ({ ...lane, shifts: new Float64Array(target.times.length || setting.outputs) }));
+	const shifted = lanes.map((lane) => ({
+		...lane,
+		shifts: new Float64Array(target.times.length || setting.outputs),
+	}));
 	return { stage: "calibration", sums, size, design, target, pass: 0, slope: 1, lanes: shifted };
 }
 
@@ -46,14 +53,18 @@ export const calibrationStage: Stage<State> = {
 		const take = createCursor(totals);
 		const lanes = state.lanes.map((lane) => {
 			const [gradients, hessians] = [take(lane.shifts.length), take(lane.shifts.length)];
-			return { ...lane, shifts: lane.shifts.map((shift, i) => shift + stepShift(lane, gradients[i]!, hessians[i]!)) };
+			return {
+				...lane,
+				shifts: lane.shifts.map((shift, i) => shift + stepShift(lane, gradients[i]!, hessians[i]!)),
+			};
 		});
 		const next = { ...state, pass: state.pass + 1, lanes };
 		if (next.pass < CALIBRATION_PASSES) return next;
 
 		const encode = (chosen: CalibratedLane[]) => encodeModel(assembleModel(setting, next, chosen));
 		const final = encode(lanes.filter((lane) => !isPilot(lane)));
-		return { stage: "done", sums: state.sums, tested: encode(lanes.filter(isPilot)), final };
+		const label = { mean: state.target.center, deviation: state.target.scale };
+		return { stage: "done", sums: state.sums, tested: encode(lanes.filter(isPilot)), final, label };
 	},
 };
 
@@ -62,8 +73,15 @@ function derive(site: SiteRows, state: State, lane: CalibratedLane, rows: Int32A
 	const view = SiteLane.open(site, state, lane);
 	const { outputs } = site.setting;
 	const isSurvival = lane.loss === "hazard";
-	const scores = view.scores.map((score, at) => state.slope * score + (isSurvival ? 0 : lane.shifts[at % outputs]!));
-	const objective = new Objective(site, state.target, lane.loss, view.baseline.map((own, i) => own + lane.shifts[i]!));
+	const scores = view.scores.map(
+		(score, at) => state.slope * score + (isSurvival ? 0 : lane.shifts[at % outputs]!),
+	);
+	const objective = new Objective(
+		site,
+		state.target,
+		lane.loss,
+		view.baseline.map((own, i) => own + lane.shifts[i]!),
+	);
 	objective.derive(scores, rows);
 	return { objective, scores };
 }
@@ -112,7 +130,10 @@ function fitSlope({ outputs }: FitSetting, state: State, totals: Float64Array): 
 	const deviation = T.slope ?? SLOPE_DEVIATION;
 	const prior = estimateDispersion(state.lanes[0]!.loss, squares, hessians) / (deviation * deviation);
 	const change = limitSize(-gradient / (Math.max(0, curvature) + prior), MAX_SLOPE_CHANGE);
-	const lanes = state.lanes.map((lane) => ({ ...lane, shifts: lane.shifts.map((_, i) => -change * centers[i % outputs]!) }));
+	const lanes = state.lanes.map((lane) => ({
+		...lane,
+		shifts: lane.shifts.map((_, i) => -change * centers[i % outputs]!),
+	}));
 	return { ...state, pass: 1, slope: 1 + change, lanes };
 }
 

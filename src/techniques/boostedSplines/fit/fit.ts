@@ -40,17 +40,26 @@ export function planSum(setting: FitSetting, state: FitState): FitSum | undefine
  */
 export function advanceFit(setting: FitSetting, state: FitState, totals: Float64Array): FitState {
 	if (state.stage === "done" || totals.length !== planSum(setting, state)?.length)
-		throw new AlthingError("training.bad_state", "The totals do not belong to this step of the training. Start the job again.");
+		throw new AlthingError(
+			"training.bad_state",
+			"The totals do not belong to this step of the training. Start the job again.",
+		);
 	const limited = totals.map((total) => limitSize(total, MAX_TOTAL));
 	return { ...findStage(state).advance(setting, state, limited), sums: state.sums + 1 };
 }
 
 export function readResult(state: FitState): FitResult | undefined {
-	return state.stage === "done" ? { tested: state.tested, final: state.final } : undefined;
+	return state.stage === "done"
+		? { tested: state.tested, final: state.final, label: state.label }
+		: undefined;
 }
 
 export function reportProgress(setting: FitSetting, state: FitState): FitProgress {
-	const report = (phase: FitProgress["phase"], sumsLeft: number) => ({ phase, sumsDone: state.sums, sumsLeft });
+	const report = (phase: FitProgress["phase"], sumsLeft: number) => ({
+		phase,
+		sumsDone: state.sums,
+		sumsLeft,
+	});
 	const afterSmooth = TYPICAL_SUMS.trees + CALIBRATION_PASSES;
 	switch (state.stage) {
 		case "done":
@@ -64,6 +73,9 @@ export function reportProgress(setting: FitSetting, state: FitState): FitProgres
 		case "smooth":
 			return report("smooth", Math.max(2, TYPICAL_SUMS.smooth - state.pass) + afterSmooth);
 		default:
-			return report("survey", Math.max(1, TYPICAL_SUMS.survey - state.sums) + TYPICAL_SUMS.smooth + afterSmooth);
+			return report(
+				"survey",
+				Math.max(1, TYPICAL_SUMS.survey - state.sums) + TYPICAL_SUMS.smooth + afterSmooth,
+			);
 	}
 }

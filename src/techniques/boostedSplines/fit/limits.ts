@@ -25,10 +25,18 @@ const MAX_LISTED_VALUES = 100_000;
 
 const MAX_LANES = MAX_PILOTS + 1;
 /** Each sum of keys but the last two is at least half full. */
-const MAX_KEY_SUMS = 2 + Math.ceil((2 * (MAX_LISTED_VALUES + MAX_COLUMNS * (BUCKETS + 2))) / MAX_KEYS_PER_SUM);
+const MAX_KEY_SUMS =
+	2 + Math.ceil((2 * (MAX_LISTED_VALUES + MAX_COLUMNS * (BUCKETS + 2))) / MAX_KEYS_PER_SUM);
 /** The most sums of any fit. A table with at most 30 columns of codes needs two sums of keys, and 340 in all. */
 export const MAX_FIT_SUMS =
-	1 + MAX_RANGE_PASSES + MAX_KEY_SUMS + 1 + MAX_SMOOTH_PASSES + 1 + (DEPTH + MAX_TREES + 1) + CALIBRATION_PASSES;
+	1 +
+	MAX_RANGE_PASSES +
+	MAX_KEY_SUMS +
+	1 +
+	MAX_SMOOTH_PASSES +
+	1 +
+	(DEPTH + MAX_TREES + 1) +
+	CALIBRATION_PASSES;
 /** The splits of one tree, which are also the open nodes of all growing trees. */
 const MAX_SPLITS = sumOf(Array.from({ length: DEPTH }, (_, level) => Math.min(1 << level, MAX_OPEN_NODES)));
 
@@ -37,14 +45,23 @@ export function requireSupported({ columns, outputs }: FitSetting): void {
 	const refuse = (reason: string) => new AlthingError("job.model_mismatch", `An exact training ${reason}`);
 	const embedded = columns.find(isEmbedded);
 	if (embedded !== undefined)
-		throw refuse(`cannot learn from text or images. Leave out the column "${embedded.name}", or train with differential privacy.`);
+		throw refuse(
+			`cannot learn from text or images. Leave out the column "${embedded.name}", or train with differential privacy.`,
+		);
 	if (outputs > MAX_CLASSES)
 		throw refuse(`supports at most ${MAX_CLASSES} classes, but the label has ${outputs}. Join some classes.`);
 	const most = Math.min(MAX_COLUMNS, Math.floor(MAX_COLUMNS_TIMES_CLASSES / outputs));
 	if (columns.length > most)
-		throw refuse(`supports at most ${most} columns for this label, but the schema has ${columns.length}. Leave out some columns.`);
-	if (sumOf(columns.map((column) => (column.kind === "category" ? column.values.length : 0))) > MAX_LISTED_VALUES)
-		throw refuse(`supports at most ${MAX_LISTED_VALUES} listed categories in all. List fewer, and set "codes: true" for the rest.`);
+		throw refuse(
+			`supports at most ${most} columns for this label, but the schema has ${columns.length}. Leave out some columns.`,
+		);
+	if (
+		sumOf(columns.map((column) => (column.kind === "category" ? column.values.length : 0))) >
+		MAX_LISTED_VALUES
+	)
+		throw refuse(
+			`supports at most ${MAX_LISTED_VALUES} listed categories in all. List fewer, and set "codes: true" for the rest.`,
+		);
 }
 
 /** Returns the most keys that are counted, cells of the smooth model, terms, and inputs of trees. */
@@ -82,21 +99,29 @@ export function boundSumLength(setting: FitSetting): number {
 	const ranges = listSamples(setting).length * Math.max(MAGNITUDES, countBins(setting) * MAX_PARTS);
 	const products = Math.min(cells * cells, Math.max(MAX_PRODUCTS, (cells * MIN_BLOCK_CELLS) / 2) + cells);
 	const smooth = boundSmoothLanes(setting) * (3 + outputs + cells * (outputs + 1) + products);
-	const histograms = MAX_SPLITS * Math.min(inputs, MAX_SAMPLED_INPUTS) * MAX_BINS * (Math.min(outputs, MAX_CHANNELS) + 2);
+	const histograms =
+		MAX_SPLITS * Math.min(inputs, MAX_SAMPLED_INPUTS) * MAX_BINS * (Math.min(outputs, MAX_CHANNELS) + 2);
 	const trees = MAX_LANES * (HEADER_LENGTH + (MAX_SPLITS + 1) * 2 * outputs + histograms);
 	return Math.max(ranges, Math.min(keys, MAX_KEYS_PER_SUM), smooth, trees);
+}
+
+/** Returns the most scores in the final model's curves, tables and leaves. */
+export function boundParameters(setting: FitSetting): number {
+	return setting.outputs * (boundDesign(setting).cells + countMaxTrees(setting) * (MAX_SPLITS + 1));
 }
 
 /** Returns the most bytes of an encoded state. */
 export function boundStateBytes(setting: FitSetting): number {
 	const { outputs } = setting;
 	const { cells, terms, inputs } = boundDesign(setting);
-	const ranges = listSamples(setting).length * (MAGNITUDES + (MAX_RANGE_PASSES - 1) * countBins(setting) * MAX_PARTS);
+	const ranges =
+		listSamples(setting).length * (MAGNITUDES + (MAX_RANGE_PASSES - 1) * countBins(setting) * MAX_PARTS);
 	const design = 64 * cells + 256 * terms + 24 * MAX_BINS * inputs + 4096;
 	const survey = 56 * ranges + design;
 	const smooth = boundSmoothLanes(setting) * 8 * cells * (outputs * (3 + 2 * HISTORY_STEPS) + 2);
 	const tree = countTreeBytes(MAX_SPLITS + 1, outputs) + 16;
-	const lane = countMaxTrees(setting) * tree + 9 * cells * outputs + 8 * inputs + (DEPTH + 1) * 96 * (MAX_SPLITS + 1);
+	const lane =
+		countMaxTrees(setting) * tree + 9 * cells * outputs + 8 * inputs + (DEPTH + 1) * 96 * (MAX_SPLITS + 1);
 	return Math.max(survey, design + smooth, 2 * design + MAX_LANES * lane);
 }
 

@@ -67,7 +67,8 @@ export class Objective {
 		if (this.#loss !== "poisson") return this.sumLoss(scores, rows);
 		const unit = this.#target.center / this.#target.scale;
 		let total = 0;
-		for (const row of rows) total += (unit * (this.#findMean(scores[row]!, row) - this.#labels[row]!)) ** 2 / 2;
+		for (const row of rows)
+			total += (unit * (this.#findMean(scores[row]!, row) - this.#labels[row]!)) ** 2 / 2;
 		return total;
 	}
 

@@ -129,7 +129,13 @@ const stateSchema = z.discriminatedUnion("stage", [
 		/** A lane's shifts are added to its scaled scores, or for survival to the log hazard of each interval. */
 		lanes: z.array(z.strictObject({ ...boostedShape, shifts: doubles })),
 	}),
-	z.strictObject({ stage: z.literal("done"), sums: count, tested: bytesSchema, final: bytesSchema }),
+	z.strictObject({
+		stage: z.literal("done"),
+		sums: count,
+		tested: bytesSchema,
+		final: bytesSchema,
+		label: z.strictObject({ mean: number, deviation: number }),
+	}),
 ]);
 
 export type FitState = z.infer<typeof stateSchema>;

@@ -5,6 +5,7 @@
 import { bucketOfNumber } from "../../../data/features/buckets.ts";
 import { type CycleName, placeInCycle } from "../../../data/features/timestamps.ts";
 import type { Task } from "../../../learning/model.ts";
+import type { BaselineHazard } from "../../../learning/survival/survivalForm.ts";
 import {
 	applyLink,
 	binOf,
@@ -74,7 +75,7 @@ export interface BoostedSplinesModel {
 	/** Present if a regression predicts exp(min(score, maxScore)). Otherwise its score is in the label's unit. */
 	readonly logLink?: { readonly maxScore: number } | undefined;
 	/** Present for survival. */
-	readonly baseline?: { readonly times: readonly number[]; readonly cumulative: readonly number[] } | undefined;
+	readonly baseline?: BaselineHazard | undefined;
 }
 
 /**

@@ -92,7 +92,13 @@ export class CellRows {
 	 * Returns the weighted cross products of a block's cells, as a packed upper triangle.
 	 * @param isFrozen 1 for each cell that is left out
 	 */
-	multiply(layout: Layout, block: Block, weights: Float64Array, rows: Int32Array, isFrozen: Uint8Array): Float64Array {
+	multiply(
+		layout: Layout,
+		block: Block,
+		weights: Float64Array,
+		rows: Int32Array,
+		isFrozen: Uint8Array,
+	): Float64Array {
 		const [terms, curves, size] = [this.#terms, this.#curves, block.cells];
 		const [cells, fractions] = [this.#cells, this.#fractions];
 		const members = Int32Array.from(block.terms);

@@ -7,9 +7,9 @@ import { Objective } from "../objective.ts";
 import { createCursor, type Stage, spanDerivatives } from "../stage.ts";
 import type { Loss, StateAt } from "../state.ts";
 import { startTrees } from "../trees/boosting.ts";
+import { T } from "../tune.ts";
 import { CellRows } from "./cellRows.ts";
 import { layOut, readBaseline, scoreCells } from "./layout.ts";
-import { T } from "../tune.ts";
 
 export const PENALTY_FACTORS = [1, 4, 16];
 /** The log likelihood that each higher factor must gain, since validation is noisy. */
@@ -41,7 +41,10 @@ export const choiceStage: Stage<StateAt<"choice">> = {
 		const take = createCursor(totals);
 		const errors = new Map<Loss, number[]>();
 		for (const { loss } of state.lanes.filter(isPilot))
-			errors.set(loss, [...take(PENALTY_FACTORS.length)].map((error, i) => error + (errors.get(loss)?.[i] ?? 0)));
+			errors.set(
+				loss,
+				[...take(PENALTY_FACTORS.length)].map((error, i) => error + (errors.get(loss)?.[i] ?? 0)),
+			);
 
 		// The first lane has the squared loss if there are two, so its dispersion is in the unit of the errors.
 		const { dispersion, loss: first } = state.lanes[0]!;
@@ -54,7 +57,12 @@ export const choiceStage: Stage<StateAt<"choice">> = {
 		if (T.debug) console.log(errors, best);
 		const lanes = state.lanes
 			.filter(({ loss }) => loss === best.loss)
-			.map(({ fold, loss, candidates }) => ({ fold, loss, coefficients: candidates[best.index]!, trees: [] }));
+			.map(({ fold, loss, candidates }) => ({
+				fold,
+				loss,
+				coefficients: candidates[best.index]!,
+				trees: [],
+			}));
 		return startTrees(setting, state, lanes);
 	},
 };

@@ -36,7 +36,10 @@ export class Curvature {
 	 * @param outputMasses the sum of each output's Hessians
 	 */
 	constructor(layout: Layout, cellMasses: Float64Array, products: Float64Array, outputMasses: Float64Array) {
-		this.#masses = gatherCells(layout, cellMasses.map((mass) => Math.max(0, mass)));
+		this.#masses = gatherCells(
+			layout,
+			cellMasses.map((mass) => Math.max(0, mass)),
+		);
 		this.#masses[0] = Math.max(this.#masses[0]!, 1e-6);
 		const take = createCursor(products);
 		this.#blocks = layout.blocks.map((block) => this.#gather(layout, block, take(packedLength(block.cells))));
@@ -50,7 +53,10 @@ export class Curvature {
 		const [masses, factors, blocks] = [this.#masses, this.#factors, this.#blocks];
 		const outputs = factors.length;
 		const roots = new Map(
-			[...new Set(factors)].map((factor) => [factor, blocks.map((block) => factorize(block, factor, penalties))]),
+			[...new Set(factors)].map((factor) => [
+				factor,
+				blocks.map((block) => factorize(block, factor, penalties)),
+			]),
 		);
 		const solve = (vector: Float64Array) => {
 			const result = new Float64Array(vector.length);
@@ -58,7 +64,10 @@ export class Curvature {
 				const centered = masses.map((mass, j) => vector[j * outputs + k]! - (mass * vector[k]!) / masses[0]!);
 				const own = centered.map((value, j) => value / (factor * Math.abs(masses[j]!) + penalties[j]!));
 				for (const [b, { indices }] of blocks.entries()) {
-					const solved = substitute(roots.get(factor)![b]!, Float64Array.from(indices, (j) => centered[j]!));
+					const solved = substitute(
+						roots.get(factor)![b]!,
+						Float64Array.from(indices, (j) => centered[j]!),
+					);
 					for (const [i, j] of indices.entries()) own[j] = solved[i]!;
 				}
 				own[0] = vector[k]! / (factor * masses[0]!);
@@ -97,7 +106,8 @@ export class Curvature {
 		const products = unpackUpper(packed);
 		const half = new Float64Array(cells * size);
 		for (const [cell, j, loading] of loadings)
-			for (let other = 0; other < cells; other++) half[other * size + j]! += loading * products[cell * cells + other]!;
+			for (let other = 0; other < cells; other++)
+				half[other * size + j]! += loading * products[cell * cells + other]!;
 		const matrix = new Float64Array(size * size);
 		for (const [cell, i, loading] of loadings)
 			for (let j = 0; j < size; j++) matrix[i * size + j]! += loading * half[cell * size + j]!;

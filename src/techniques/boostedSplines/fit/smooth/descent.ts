@@ -43,7 +43,10 @@ export function descend(layout: Layout, lane: SmoothLane, here: Evaluation): Des
 	const present = listPenalties(layout, lane.variances, lane.dispersion);
 	const penalize = (loss: number, point: Float64Array) => loss + dot(point, weigh(present, point)) / 2;
 	const slack = 0.01 * lane.dispersion;
-	if (accepted && penalize(here.loss, coefficients) > penalize(accepted.loss, accepted.coefficients) + slack) {
+	if (
+		accepted &&
+		penalize(here.loss, coefficients) > penalize(accepted.loss, accepted.coefficients) + slack
+	) {
 		const shortened = add(accepted.coefficients, add(coefficients, accepted.coefficients, -1), BACKTRACKING);
 		const decrement = Number.POSITIVE_INFINITY;
 		return { lane: { ...lane, coefficients: shortened }, decrement, finish: () => accepted.coefficients };
@@ -59,7 +62,10 @@ export function descend(layout: Layout, lane: SmoothLane, here: Evaluation): Des
 		const penalties = listPenalties(layout, variances, factor * here.dispersion);
 		const inverse = here.curvature.invert(penalties);
 		const gradient = add(here.gradient, weigh(penalties, coefficients), 1);
-		const pairs = history.map(({ step, change }) => ({ step, change: add(change, weigh(penalties, step), 1) }));
+		const pairs = history.map(({ step, change }) => ({
+			step,
+			change: add(change, weigh(penalties, step), 1),
+		}));
 		const direction = applyHistory(inverse, pairs, gradient, isExact ? 1 : 0.5);
 		const longest = direction.reduce((most, value) => Math.max(most, Math.abs(value)), 0);
 		const share = lane.loss === "squared" ? 1 : Math.min(1, MAX_STEP / longest);
@@ -78,7 +84,14 @@ export function descend(layout: Layout, lane: SmoothLane, here: Evaluation): Des
 	const { point, decrement } = proposal;
 	const reached = { coefficients, gradient: here.gradient, loss: here.loss };
 	return {
-		lane: { ...lane, coefficients: point, variances, dispersion: here.dispersion, accepted: reached, history },
+		lane: {
+			...lane,
+			coefficients: point,
+			variances,
+			dispersion: here.dispersion,
+			accepted: reached,
+			history,
+		},
 		decrement,
 		finish: (factor) => (factor === 1 ? point : propose(variances, factor).point),
 	};
@@ -88,7 +101,12 @@ export function descend(layout: Layout, lane: SmoothLane, here: Evaluation): Des
  * The two-loop recursion of L-BFGS.
  * @param firstScale the factor on the inverse while there is no step to measure it by
  */
-function applyHistory(inverse: Inverse, history: SmoothLane["history"], gradient: Float64Array, firstScale: number): Float64Array {
+function applyHistory(
+	inverse: Inverse,
+	history: SmoothLane["history"],
+	gradient: Float64Array,
+	firstScale: number,
+): Float64Array {
 	const pairs = history.filter(({ step, change }) => dot(step, change) > 1e-12);
 	const shares: number[] = [];
 	let rest = gradient;
@@ -97,7 +115,9 @@ function applyHistory(inverse: Inverse, history: SmoothLane["history"], gradient
 		rest = add(rest, change, -shares[0]!);
 	}
 	const last = pairs.at(-1);
-	const scale = last ? clamp(dot(last.step, last.change) / dot(last.change, inverse.solve(last.change)), 0.05, 1) : firstScale;
+	const scale = last
+		? clamp(dot(last.step, last.change) / dot(last.change, inverse.solve(last.change)), 0.05, 1)
+		: firstScale;
 	let direction: Float64Array = inverse.solve(rest).map((value) => scale * value);
 	for (const [i, { step, change }] of pairs.entries())
 		direction = add(direction, step, shares[i]! - dot(change, direction) / dot(step, change));

@@ -59,7 +59,13 @@ export function layOut({ design, target }: Pick<Surveyed, "design" | "target">):
 	let [cells, coefficients] = [1, 1];
 	const add = (ownCells: number, lengths: readonly [Group["kind"], number][], loadings?: Float64Array) => {
 		const own = sumOf(lengths.map(([, length]) => length));
-		terms.push({ firstCell: cells, cells: ownCells, firstCoefficient: coefficients, coefficients: own, loadings });
+		terms.push({
+			firstCell: cells,
+			cells: ownCells,
+			firstCoefficient: coefficients,
+			coefficients: own,
+			loadings,
+		});
 		cells += ownCells;
 		for (const [kind, length] of lengths) {
 			if (length > 0) groups.push({ kind, first: coefficients, length });
@@ -68,7 +74,15 @@ export function layOut({ design, target }: Pick<Surveyed, "design" | "target">):
 	};
 	for (const curve of design.curves) {
 		const wiggles = curve.knots.length > 2 ? curve.knots.length : 0;
-		add(curve.knots.length + 1, [["slope", 1], ["wiggle", wiggles], ["level", 1]], buildLoadings(curve, wiggles));
+		add(
+			curve.knots.length + 1,
+			[
+				["slope", 1],
+				["wiggle", wiggles],
+				["level", 1],
+			],
+			buildLoadings(curve, wiggles),
+		);
 	}
 	for (const { keys } of design.tables) add(keys.length + 1, [["level", keys.length + 1]]);
 	const blocks = formBlocks(terms);
@@ -101,18 +115,21 @@ export function countProducts({ blocks }: Layout): number {
 function buildLoadings({ knots, shares }: Design["curves"][number], wiggles: number): Float64Array {
 	const count = knots.length;
 	const masses = knots.map((_, i) => shares[i]! + 1e-6);
-	const average = (values: readonly number[]) => sumOf(values.map((value, i) => value * masses[i]!)) / sumOf(masses);
+	const average = (values: readonly number[]) =>
+		sumOf(values.map((value, i) => value * masses[i]!)) / sumOf(masses);
 	const center = (values: readonly number[]) => {
 		const mean = average(values);
 		return values.map((value) => value - mean);
 	};
 	const offsets = center(knots);
 	// A rare flag would get an enormous slope if it were standardized.
-	const spread = count === 2 ? (knots[1]! - knots[0]!) / 2 : Math.sqrt(average(offsets.map((one) => one * one)));
+	const spread =
+		count === 2 ? (knots[1]! - knots[0]!) / 2 : Math.sqrt(average(offsets.map((one) => one * one)));
 	const columns = [offsets.map((offset) => offset / spread)];
 
 	const kernel = new Float64Array(wiggles * wiggles).map((_, at) => {
-		const distance = Math.abs(Math.floor(at / wiggles) - (at % wiggles)) / ((T.corr ?? CORRELATION_LENGTH) * wiggles);
+		const distance =
+			Math.abs(Math.floor(at / wiggles) - (at % wiggles)) / ((T.corr ?? CORRELATION_LENGTH) * wiggles);
 		return (1 + distance) * exp(-distance);
 	});
 	const root = cholesky(kernel)!;
@@ -120,7 +137,8 @@ function buildLoadings({ knots, shares }: Design["curves"][number], wiggles: num
 
 	const width = columns.length + 1;
 	const loadings = new Float64Array((count + 1) * width);
-	for (const [j, column] of columns.entries()) for (const [i, value] of column.entries()) loadings[i * width + j] = value;
+	for (const [j, column] of columns.entries())
+		for (const [i, value] of column.entries()) loadings[i * width + j] = value;
 	loadings[loadings.length - 1] = 1;
 	return loadings;
 }
@@ -130,7 +148,8 @@ export function scoreCells(layout: Layout, coefficients: Float64Array): Float64A
 	const outputs = coefficients.length / layout.coefficients;
 	const scores = new Float64Array(layout.cells * outputs);
 	visitLoadings(layout, (cell, coefficient, loading) => {
-		for (let k = 0; k < outputs; k++) scores[cell * outputs + k]! += loading * coefficients[coefficient * outputs + k]!;
+		for (let k = 0; k < outputs; k++)
+			scores[cell * outputs + k]! += loading * coefficients[coefficient * outputs + k]!;
 	});
 	return scores;
 }

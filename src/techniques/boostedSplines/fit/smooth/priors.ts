@@ -6,10 +6,15 @@
 import { clamp } from "../../../../statistics/clamp.ts";
 import { exp, log } from "../../../../statistics/elementary.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
-import type { Group, Layout } from "./layout.ts";
 import { T } from "../tune.ts";
+import type { Group, Layout } from "./layout.ts";
 
-const START_VARIANCES: Readonly<Record<Group["kind"], number>> = { slope: 0.05, wiggle: 0.05, level: 0.1, baseline: 25 };
+const START_VARIANCES: Readonly<Record<Group["kind"], number>> = {
+	slope: 0.05,
+	wiggle: 0.05,
+	level: 0.1,
+	baseline: 25,
+};
 const MIN_VARIANCE = 1e-8;
 /** It keeps the coefficients finite if a column separates the classes. */
 const MAX_VARIANCE = 25;
@@ -40,7 +45,9 @@ export function updateVariances(
 ): Float64Array {
 	const outputs = coefficients.length / freedom.length;
 	const measured = groups.map(({ first, length }) => ({
-		squares: coefficients.subarray(first * outputs, (first + length) * outputs).reduce((sum, one) => sum + one * one, 0),
+		squares: coefficients
+			.subarray(first * outputs, (first + length) * outputs)
+			.reduce((sum, one) => sum + one * one, 0),
 		degrees: freedom.subarray(first, first + length).reduce((sum, one) => sum + one, 0),
 	}));
 	const typical = new Map<Group["kind"], number>();
@@ -53,6 +60,8 @@ export function updateVariances(
 		const { squares, degrees } = measured[g]!;
 		const pooling = T.pool ?? POOLING;
 		const updated = (squares + pooling * typical.get(kind)!) / (degrees + pooling);
-		return kind === "baseline" || Number.isNaN(updated) ? variance : clamp(updated, MIN_VARIANCE, MAX_VARIANCE);
+		return kind === "baseline" || Number.isNaN(updated)
+			? variance
+			: clamp(updated, MIN_VARIANCE, MAX_VARIANCE);
 	});
 }

@@ -92,7 +92,8 @@ function sumLane(site: SiteRows, state: State, layout: Layout, lane: SmoothLane)
 		masses[cell] = 0;
 		gradient.fill(0, cell * outputs, (cell + 1) * outputs);
 	}
-	const multiply = () => layout.blocks.map((block) => cells.multiply(layout, block, curvatures, rows, isFrozen));
+	const multiply = () =>
+		layout.blocks.map((block) => cells.multiply(layout, block, curvatures, rows, isFrozen));
 	const products = lane.loss === "squared" ? site.keep(`products ${lane.fold}`, multiply) : multiply();
 	return [[loss], objective.sumDispersion(rows), outputMasses, gradient, masses, ...products];
 }

@@ -4,9 +4,9 @@ import { sumOf } from "../../../../statistics/sumOf.ts";
 import { MAX_BINS } from "../../model/packedTree.ts";
 import type { FitSetting } from "../contract.ts";
 import type { Design, KeyCounts, Range, Size } from "../state.ts";
+import { T } from "../tune.ts";
 import { findEdge, groupRanges, placeKnots, weighKnots } from "./quantiles.ts";
 import { sumWeights } from "./ranges.ts";
-import { T } from "../tune.ts";
 
 /** A number whose ranges are searched: the index of a column, the labels, or the times of the events. */
 export type Sample = number | "labels" | "event times";
@@ -90,7 +90,11 @@ function addKeys(design: Design, { column, reads, keys, weights }: KeyCounts, sh
 
 	const byFrequency = [...keys.keys()].sort((a, b) => weights[b]! - weights[a]!);
 	const perInput = MAX_BINS - 1;
-	for (let first = 0; first < Math.min(keys.length, (T.chunks ?? MAX_INPUTS_PER_CATEGORY) * perInput); first += perInput) {
+	for (
+		let first = 0;
+		first < Math.min(keys.length, (T.chunks ?? MAX_INPUTS_PER_CATEGORY) * perInput);
+		first += perInput
+	) {
 		const chosen = byFrequency.slice(first, first + perInput).sort((a, b) => a - b);
 		const lookup = { keys: chosen.map((i) => keys[i]!), codes: [...chosen.keys()] };
 		design.inputs.push({ column, reads, lookup });

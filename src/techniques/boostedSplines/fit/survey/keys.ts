@@ -29,17 +29,27 @@ export function startKeys(setting: FitSetting, { sums, size, ranges }: StateAt<"
 		if (feature.kind === "category")
 			return [{ column, reads: "category", first: UNLISTED, length: feature.values.length - UNLISTED }];
 		if (feature.kind === "timestamp")
-			return cyclesOf(feature).map((reads) => ({ column, reads, first: 0, length: CYCLE_PLACES[reads].length }));
+			return cyclesOf(feature).map((reads) => ({
+				column,
+				reads,
+				first: 0,
+				length: CYCLE_PLACES[reads].length,
+			}));
 		// A curve can give each of a few values its own score.
 		const needsBuckets =
-			feature.kind === "number" && feature.codes && ranges[samples.indexOf(column)]!.length > countKnots(setting);
+			feature.kind === "number" &&
+			feature.codes &&
+			ranges[samples.indexOf(column)]!.length > countKnots(setting);
 		return needsBuckets ? [{ column, reads: "bucket", first: 0, length: NUMBER_MODULUS }] : [];
 	});
 	return endIfCounted(setting, { stage: "keys", sums, size, ranges, pending, frequent: [] });
 }
 
 export const keyStage: Stage<State> = {
-	plan: (_, state) => ({ length: sumOf(listDue(state).map(({ length }) => length)), span: 2 * state.size.rows }),
+	plan: (_, state) => ({
+		length: sumOf(listDue(state).map(({ length }) => length)),
+		span: 2 * state.size.rows,
+	}),
 
 	compute: (site, state) => concatenate(listDue(state).map((request) => weighKeys(site, request))),
 
@@ -57,7 +67,12 @@ export const keyStage: Stage<State> = {
 				weights[0] = 0;
 			}
 			const kept = [...weights.keys()].filter((i) => weights[i]! >= setting.smallestCell);
-			const found = { column, reads, keys: kept.map((i) => first + i), weights: kept.map((i) => weights[i]!) };
+			const found = {
+				column,
+				reads,
+				keys: kept.map((i) => first + i),
+				weights: kept.map((i) => weights[i]!),
+			};
 			const listed = frequent.findIndex((one) => one.column === column && one.reads === reads);
 			if (listed < 0) frequent.push(found);
 			else frequent[listed] = joinCounts(found, frequent[listed]!);
@@ -102,6 +117,10 @@ function keepMost(frequent: KeyCounts[], most: number): KeyCounts[] {
 	const kept = Map.groupBy(all.sort((a, b) => b.weight - a.weight).slice(0, most), ({ source }) => source);
 	return frequent.map((counts, source) => {
 		const indices = (kept.get(source) ?? []).map(({ i }) => i).sort((a, b) => a - b);
-		return { ...counts, keys: indices.map((i) => counts.keys[i]!), weights: indices.map((i) => counts.weights[i]!) };
+		return {
+			...counts,
+			keys: indices.map((i) => counts.keys[i]!),
+			weights: indices.map((i) => counts.weights[i]!),
+		};
 	});
 }

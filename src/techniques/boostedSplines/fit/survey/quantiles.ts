@@ -66,9 +66,14 @@ export function placeKnots(bins: readonly Range[][], most: number, smallestCell:
 	const isApart = findHigh(bottom) < findLow(top);
 	let [low, high] = isApart ? [findHigh(bottom), findLow(top)] : [findLow(bottom), findHigh(top)];
 
-	const starts = [...new Set(bins.map((bin) => findLow(bin[0]!)))].filter((start) => start > low && start < high);
+	const starts = [...new Set(bins.map((bin) => findLow(bin[0]!)))].filter(
+		(start) => start > low && start < high,
+	);
 	const count = Math.min(starts.length, most - 2);
-	const inner = Array.from({ length: count }, (_, i) => starts[Math.floor(((i + 1) * (starts.length + 1)) / (count + 1)) - 1]!);
+	const inner = Array.from(
+		{ length: count },
+		(_, i) => starts[Math.floor(((i + 1) * (starts.length + 1)) / (count + 1)) - 1]!,
+	);
 	if (count > 1) {
 		const reach = MAX_REACH * (inner.at(-1)! - inner[0]!);
 		[low, high] = [Math.max(low, inner[0]! - reach), Math.min(high, inner.at(-1)! + reach)];

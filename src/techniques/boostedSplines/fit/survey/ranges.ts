@@ -68,13 +68,20 @@ export function chooseOpen(ranges: readonly Range[], bins: number, smallestCell:
 export function divideRange(range: Range): Range[] {
 	const { digits, exponent, steps } =
 		range.steps === 1 ? { digits: 10 * range.digits, exponent: range.exponent - 1, steps: 10 } : range;
-	const parts = Array.from({ length: steps }, (_, i) => ({ digits: digits + i, exponent, steps: 1, weight: 0 }));
+	const parts = Array.from({ length: steps }, (_, i) => ({
+		digits: digits + i,
+		exponent,
+		steps: 1,
+		weight: 0,
+	}));
 	return [{ digits, exponent, steps: 0, weight: 0 }, ...parts];
 }
 
 /** Returns the parts that hold values, with their totals as weights. */
 export function fillRanges(parts: readonly Range[], totals: Float64Array): Range[] {
-	return parts.map((part, i) => ({ ...part, weight: snapWeight(totals[i]!) })).filter(({ weight }) => weight > 0);
+	return parts
+		.map((part, i) => ({ ...part, weight: snapWeight(totals[i]!) }))
+		.filter(({ weight }) => weight > 0);
 }
 
 /** Returns a function that finds the index of a value's range among ascending ones, or -1. */

@@ -30,7 +30,9 @@ export const sizeStage: Stage<StateAt<"size">> = {
 	},
 
 	advance(setting, { sums }, totals) {
-		const [rows = 0, persons = 0, training = 0] = totals.map((total) => clamp(Math.round(total), 0, MAX_ROWS));
+		const [rows = 0, persons = 0, training = 0] = totals.map((total) =>
+			clamp(Math.round(total), 0, MAX_ROWS),
+		);
 		const least = MIN_CELLS * setting.smallestCell;
 		if (Math.min(rows, persons, training) < least) throw createShortageError(least, "records");
 		const ranges = listSamples(setting).map(() => []);
@@ -46,7 +48,9 @@ export const rangeStage: Stage<StateAt<"ranges">> = {
 
 	compute(site, state) {
 		const samples = listSamples(site.setting);
-		return concatenate(listParts(site.setting, state).map((parts, i) => weighParts(site, samples[i]!, parts)));
+		return concatenate(
+			listParts(site.setting, state).map((parts, i) => weighParts(site, samples[i]!, parts)),
+		);
 	},
 
 	advance(setting, state, totals) {

@@ -6,9 +6,9 @@ import { findInterval, limitTime, sumExposures } from "../hazard.ts";
 import type { SiteRows } from "../siteRows.ts";
 import { createShortageError, limitSize, snapWeight } from "../stage.ts";
 import type { Loss, Range, Target } from "../state.ts";
+import { T } from "../tune.ts";
 import { findTop, groupRanges } from "./quantiles.ts";
 import { findHigh, findLow, sumWeights } from "./ranges.ts";
-import { T } from "../tune.ts";
 
 export const MAX_INTERVALS = 24;
 /** A label that is never negative also gets a log link, if its standard deviation is at least this share of its mean. */
@@ -69,13 +69,21 @@ export function sumTarget(site: SiteRows, target: Target): Float64Array {
 }
 
 /** @throws AlthingError `training.too_few_records` */
-export function settleTarget({ task, smallestCell }: FitSetting, target: Target, totals: Float64Array): Target {
+export function settleTarget(
+	{ task, smallestCell }: FitSetting,
+	target: Target,
+	totals: Float64Array,
+): Target {
 	if (task === "survival") return settleIntervals(target, totals, smallestCell);
 	if (task === "regression") {
 		const rows = Math.max(1, totals[0]!);
 		const mean = limitSize(totals[1]! / rows, 1);
 		const variance = Math.min(1, Math.max(1e-18, totals[2]! / rows - mean * mean));
-		return { ...target, center: target.center + mean * target.scale, scale: Math.sqrt(variance) * target.scale };
+		return {
+			...target,
+			center: target.center + mean * target.scale,
+			scale: Math.sqrt(variance) * target.scale,
+		};
 	}
 	const weights = [...totals].map(snapWeight);
 	if (weights.filter((weight) => weight >= smallestCell).length < 2)

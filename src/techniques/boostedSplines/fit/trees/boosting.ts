@@ -8,10 +8,10 @@ import type { FitSetting } from "../contract.ts";
 import { isPilot } from "../lanes.ts";
 import { concatenate, createCursor, type Stage, spanDerivatives } from "../stage.ts";
 import type { FitState, Lane, StateAt, Surveyed } from "../state.ts";
+import { T } from "../tune.ts";
 import { growLane, plantTree } from "./growth.ts";
 import { sumLane } from "./histograms.ts";
 import { DEPTH, requestLane } from "./request.ts";
-import { T } from "../tune.ts";
 
 type State = StateAt<"trees">;
 
@@ -28,10 +28,18 @@ export function countMaxTrees({ outputs }: FitSetting): number {
 	return Math.min(T.maxTrees ?? MAX_TREES, Math.floor(8000 / outputs));
 }
 
-export function startTrees(setting: FitSetting, state: Surveyed & { sums: number }, lanes: readonly Lane[]): FitState {
+export function startTrees(
+	setting: FitSetting,
+	state: Surveyed & { sums: number },
+	lanes: readonly Lane[],
+): FitState {
 	const { sums, size, design, target } = state;
 	if (design.inputs.length === 0 || T.maxTrees === 0) return startCalibration(setting, state, lanes);
-	const planted = lanes.map((lane) => ({ ...lane, growing: [plantTree(size)], gains: new Float64Array(design.inputs.length) }));
+	const planted = lanes.map((lane) => ({
+		...lane,
+		growing: [plantTree(size)],
+		gains: new Float64Array(design.inputs.length),
+	}));
 	return { stage: "trees", sums, size, design, target, pass: 0, lanes: planted, losses: [] };
 }
 

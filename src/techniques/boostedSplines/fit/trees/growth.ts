@@ -5,9 +5,9 @@ import type { FitSetting } from "../contract.ts";
 import { estimateDispersion } from "../objective.ts";
 import { createCursor, limitSize } from "../stage.ts";
 import type { GrowingNode, Size, StateAt, TreeLane } from "../state.ts";
+import { T } from "../tune.ts";
 import { DEPTH, HEADER_LENGTH, type LaneRequest, MAX_OPEN_NODES, type NodeRequest } from "./request.ts";
 import { type FoundSplit, findSplit, type SplitRules } from "./splits.ts";
-import { T } from "../tune.ts";
 
 /** The learning rate rises with each tree. A noisy table stops while it is low, and a rich one needs fewer sums. */
 const RATE = { first: T.rate0 ?? 0.05, last: T.rate1 ?? 0.25, trees: T.ramp ?? 120 };
@@ -38,7 +38,8 @@ export function growLane(
 	const meanHessian = clamp(hessians / (outputs * state.size.rows), 0, 1);
 	const regularization = SHRINKAGE.hessian + SHRINKAGE.records * meanHessian;
 	const leafSums = take(request.leaves.length * 2 * outputs);
-	const finished = request.leaves.length > 0 ? [finishTree(lane, request.leaves, leafSums, regularization)] : [];
+	const finished =
+		request.leaves.length > 0 ? [finishTree(lane, request.leaves, leafSums, regularization)] : [];
 
 	const { channels, width } = request;
 	// The channels of several classes are standardized, so that a record's Hessian is about 1.
@@ -55,7 +56,8 @@ export function growLane(
 		let best: FoundSplit | undefined;
 		for (const histogram of node.histograms) {
 			const sums = take((histogram.starts.length + 1) * width);
-			best = findSplit(histogram, state.design.bins[histogram.input]!, sums, rules, best?.gain ?? minGain) ?? best;
+			best =
+				findSplit(histogram, state.design.bins[histogram.input]!, sums, rules, best?.gain ?? minGain) ?? best;
 		}
 		if (best !== undefined) gains[best.input]! += limitSize(best.gain, 1e30);
 		return { ...node, best };
@@ -63,7 +65,12 @@ export function growLane(
 
 	const growing = lane.growing.map((nodes, tree) => {
 		const isLast = lane.growing.length - tree >= DEPTH;
-		return addLevel(nodes, splits.filter((split) => split.tree === tree), isLast ? 0 : MAX_OPEN_NODES, smallestCell);
+		return addLevel(
+			nodes,
+			splits.filter((split) => split.tree === tree),
+			isLast ? 0 : MAX_OPEN_NODES,
+			smallestCell,
+		);
 	});
 	return {
 		...lane,
@@ -98,9 +105,16 @@ function addLevel(
 }
 
 /** @param sums [leaves, outputs, 2] */
-function finishTree(lane: TreeLane, leaves: readonly number[], sums: Float64Array, regularization: number): Uint8Array {
+function finishTree(
+	lane: TreeLane,
+	leaves: readonly number[],
+	sums: Float64Array,
+	regularization: number,
+): Uint8Array {
 	const outputs = sums.length / (2 * leaves.length);
-	const rate = (outputs > 1 ? (T.multi ?? 0.75) : 1) * (RATE.first + (RATE.last - RATE.first) * Math.min(1, lane.trees.length / RATE.trees));
+	const rate =
+		(outputs > 1 ? (T.multi ?? 0.75) : 1) *
+		(RATE.first + (RATE.last - RATE.first) * Math.min(1, lane.trees.length / RATE.trees));
 	const limit = lane.loss === "squared" ? 1e6 : MAX_LEAF;
 	const nodes = lane.growing[0]!.map((node, index) => {
 		if (isSplit(node)) return node;

@@ -12,9 +12,17 @@ const MIN_CLASS_SHARE = 0.01;
 /** A tree has fewer nodes than this. */
 const MAX_NODES = 256;
 
-export function sumLane(site: SiteRows, state: StateAt<"trees">, lane: TreeLane, request: LaneRequest): Float64Array {
+export function sumLane(
+	site: SiteRows,
+	state: StateAt<"trees">,
+	lane: TreeLane,
+	request: LaneRequest,
+): Float64Array {
 	const view = SiteLane.open(site, state, lane);
-	const objective = site.keep(`objective ${lane.fold}`, () => new Objective(site, state.target, lane.loss, view.baseline));
+	const objective = site.keep(
+		`objective ${lane.fold}`,
+		() => new Objective(site, state.target, lane.loss, view.baseline),
+	);
 	const rows = site.listFitted(lane.fold);
 	objective.derive(view.scores, rows);
 
@@ -123,7 +131,13 @@ function addSingle(rows: Int32Array, bins: Uint8Array, values: Float64Array, sum
 	}
 }
 
-function addChannels(rows: Int32Array, bins: Uint8Array, values: Float64Array, width: number, sums: Float64Array): void {
+function addChannels(
+	rows: Int32Array,
+	bins: Uint8Array,
+	values: Float64Array,
+	width: number,
+	sums: Float64Array,
+): void {
 	for (let i = 0; i < rows.length; i++) {
 		const row = rows[i]!;
 		const at = width * bins[row]!;
@@ -132,7 +146,13 @@ function addChannels(rows: Int32Array, bins: Uint8Array, values: Float64Array, w
 }
 
 /** Adds the sums of bins to those of their cells, which may leave out the weight. */
-function joinBins({ starts }: Histogram, bins: number, byBin: Float64Array, binWidth: number, sums: Float64Array): void {
+function joinBins(
+	{ starts }: Histogram,
+	bins: number,
+	byBin: Float64Array,
+	binWidth: number,
+	sums: Float64Array,
+): void {
 	const width = sums.length / (starts.length + 1);
 	for (let bin = 0, cell = 0; bin < bins; bin++) {
 		if (bin === bins - 1) cell = starts.length;

@@ -55,7 +55,10 @@ export function requestLane(setting: FitSetting, state: StateAt<"trees">, lane: 
 			const inputs = sampleInputs(chances, draw);
 			const cells = clamp(Math.floor(one.weight / setting.smallestCell), 2, MAX_ORDERED_CELLS);
 			const path = tracePath(growing, node);
-			const histograms = inputs.map((input) => ({ input, starts: cutInput(state.design, input, path, cells, draw) }));
+			const histograms = inputs.map((input) => ({
+				input,
+				starts: cutInput(state.design, input, path, cells, draw),
+			}));
 			nodes.push({ tree, node, histograms: histograms.filter(({ starts }) => starts.length > 0) });
 		}
 
@@ -64,7 +67,8 @@ export function requestLane(setting: FitSetting, state: StateAt<"trees">, lane: 
 	const channels = Math.min(setting.outputs, MAX_CHANNELS);
 	const width = channels + (lane.loss === "squared" && state.size.rows === state.size.persons ? 1 : 2);
 	let length = HEADER_LENGTH + leaves.length * 2 * setting.outputs;
-	for (const { histograms } of nodes) for (const { starts } of histograms) length += (starts.length + 1) * width;
+	for (const { histograms } of nodes)
+		for (const { starts } of histograms) length += (starts.length + 1) * width;
 	return { nodes, leaves, channels, width, length };
 }
 
@@ -85,7 +89,12 @@ function weighInputs(gains: Float64Array): Float64Array {
 	const expected = clamp(SAMPLED_SHARE * count, 3, 0.625 * MAX_SAMPLED_INPUTS);
 	const total = gains.reduce((sum, gain) => sum + gain, 0);
 	const even = T.even ?? 0.5;
-	return gains.map((gain) => Math.min(T.maxChance ?? 0.9, expected * (total > 0 ? even / count + ((1 - even) * gain) / total : 1 / count)));
+	return gains.map((gain) =>
+		Math.min(
+			T.maxChance ?? 0.9,
+			expected * (total > 0 ? even / count + ((1 - even) * gain) / total : 1 / count),
+		),
+	);
 }
 
 function sampleInputs(chances: Float64Array, draw: () => number): number[] {
@@ -115,7 +124,13 @@ function tracePath(nodes: readonly GrowingNode[], node: number): Turn[] {
 }
 
 /** Returns the starts of an input's cells within a node, or none if the input cannot split the node. */
-function cutInput(design: Design, input: number, path: readonly Turn[], cells: number, draw: () => number): number[] {
+function cutInput(
+	design: Design,
+	input: number,
+	path: readonly Turn[],
+	cells: number,
+	draw: () => number,
+): number[] {
 	const { kind, shares } = design.bins[input]!;
 	const turns = path.filter(({ split }) => split.input === input);
 	const isReached = (bin: number) => turns.every(({ split, isLeft }) => sendsLeft(split, bin) === isLeft);

@@ -56,7 +56,13 @@ export function findSplit(
 	const last = bins.shares.length - 1;
 	const left = [...bins.shares.keys()].filter((bin) => {
 		if (bin === last) return isLeft.has(missing);
-		if (bins.kind === "ordered") return isLeft.has(Math.max(0, starts.findLastIndex((start) => start <= bin)));
+		if (bins.kind === "ordered")
+			return isLeft.has(
+				Math.max(
+					0,
+					starts.findLastIndex((start) => start <= bin),
+				),
+			);
 		return isLeft.has(starts.indexOf(bin));
 	});
 	return { input, ...maskBins(left), gain: best.gain, weights: best.weights };
@@ -73,13 +79,20 @@ interface Cut extends Pick<FoundSplit, "gain" | "weights"> {
 }
 
 /** The best split of categories follows the order of their mean gradients (Fisher 1958). Each channel gives one order. */
-function listOrders(bins: ColumnBins, cells: number[], missing: number, sums: Float64Array, rules: SplitRules): Order[] {
+function listOrders(
+	bins: ColumnBins,
+	cells: number[],
+	missing: number,
+	sums: Float64Array,
+	rules: SplitRules,
+): Order[] {
 	const { channels, width, regularization } = rules;
 	if (bins.kind === "category")
 		return Array.from({ length: cells.length > 2 ? channels : 1 }, (_, k) => {
 			const means = new Float64Array(missing + 1);
 			for (const cell of cells)
-				means[cell] = sums[cell * width + k]! / (Math.max(0, sums[cell * width + channels]!) + regularization);
+				means[cell] =
+					sums[cell * width + k]! / (Math.max(0, sums[cell * width + channels]!) + regularization);
 			return { cells: cells.toSorted((a, b) => means[a]! - means[b]!), least: 1 };
 		});
 	if (cells.at(-1) !== missing) return [{ cells, least: 1 }];
