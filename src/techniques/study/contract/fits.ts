@@ -102,6 +102,22 @@ export interface RandomIntercepts {
 	readonly intraclassCorrelation: number;
 }
 
+/** A cumulative hazard that is linear between its points, and starts from 0 at time 0. */
+export interface StratumHazard {
+	/** Such as `stage=II`. Absent without `strata()`. */
+	readonly stratum?: string;
+	/** Ascending. The last is the end of the follow-up. Empty if the stratum has too few events. */
+	readonly times: readonly number[];
+	readonly cumulative: readonly number[];
+}
+
+/** A record's risk by time t is 1 - exp(-H(t) exp(linear predictor - `center`)), with the H of its stratum. */
+export interface FittedBaseline {
+	readonly center: number;
+	/** One for each combination of the levels in `strata()`, or else one. Each pools all organizations and clusters. */
+	readonly strata: readonly StratumHazard[];
+}
+
 export interface CoxFit extends Fit {
 	readonly kind: "cox";
 	/** A differentially private study fits a piecewise exponential model instead of Cox's partial likelihood. */
@@ -115,6 +131,8 @@ export interface CoxFit extends Fit {
 	readonly concordance?: number;
 	readonly tests?: readonly HypothesisTest[];
 	readonly proportionalHazards?: ProportionalHazards;
+	/** Present from revision 5, unless the model has too many strata or imputed copies. */
+	readonly baselineHazard?: FittedBaseline;
 }
 
 export interface Propensity extends Fit {

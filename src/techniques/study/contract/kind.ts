@@ -5,6 +5,7 @@ import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactAnalysis, PrivateAnalysis, RowWeights } from "./analysis.ts";
 import type { AnalysisResult, DropReason } from "./answer.ts";
 import type { FindingTable } from "./finding.ts";
+import type { KindModel } from "./model.ts";
 import type { KindPresentation, KindReport, SmallCells } from "./presentation.ts";
 import type { AnalysisSpec, ClusterUse } from "./spec.ts";
 import type { Summed } from "./summed.ts";
@@ -100,6 +101,9 @@ export interface AnalysisKind<
 	readonly presentation: KindPresentation<Spec, Result>;
 	/** Loads its figures and tidy rows, which only reports need. */
 	loadReport(): Promise<KindReport<Result>>;
+
+	/** Present if its result is a fit that `althing model` can show, apply and export. */
+	readonly model?: KindModel<Spec, Result>;
 
 	/** Whether its result has `rowWeights`, so that a later analysis can name it in `weights`. */
 	readonly givesWeights?: true;

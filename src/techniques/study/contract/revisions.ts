@@ -51,6 +51,8 @@ const FIRST_REVISIONS = {
 	hidesFewBadStarts: 5,
 	/** A private survival model groups the times by a life table, instead of assuming a power of time. */
 	groupsPrivateTimes: 5,
+	/** The answer of a Cox model has a baseline hazard, with which it predicts risks. */
+	estimatesBaselineHazard: 5,
 } as const satisfies Record<string, Revision>;
 
 export type Behaviors = Readonly<Record<keyof typeof FIRST_REVISIONS, boolean>>;
@@ -77,7 +79,7 @@ const TABLE: Readonly<Record<1 | Revision, Row>> = {
 	5: {
 		exact: 5,
 		private: 3,
-		also: ["groupsPrivateTimes"],
+		also: ["groupsPrivateTimes", "estimatesBaselineHazard"],
 		capabilities: ["revised-studies", "true-centres", "edition-5"],
 	},
 };

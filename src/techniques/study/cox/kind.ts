@@ -11,10 +11,12 @@ import { privateCox } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
 import { guardsReveal, usesSite } from "../regression/fitDisclosures.ts";
 import { listModelSets } from "../summedSets.ts";
+import { planBaseline } from "../survival/baselineHazard.ts";
 import { exactCox } from "../survival/cox.ts";
-import { coxDesignOf } from "../survival/coxModel.ts";
+import { coxDesignOf, coxModelOf } from "../survival/coxModel.ts";
 import { type CoxSpec, coxKeys } from "../survival/survivalKeys.ts";
 import { discloseAsModel } from "../terms/modelSums.ts";
+import { coxAsModel } from "./model.ts";
 import { coxCells, coxPresentation } from "./section.ts";
 
 declare module "../contract/answer.ts" {
@@ -30,20 +32,22 @@ const ofCompleteRecords: AnalysisKind<CoxSpec, CoxFit> = {
 	needs: (spec, setting) => needsOf(coxDesignOf(spec, setting), setting),
 	private: (spec, setting, bounds) => privateCox(spec, coxDesignOf(spec, setting), setting, bounds),
 	foresee: (spec, setting, prospect) => foreseeIntervals(coxDesignOf(spec, setting), prospect),
-	exact: exactCox,
-	reveals,
+	exact: (spec, setting) => exactCox(spec, setting, { predicts: true }),
+	reveals: (spec, setting) => [...listFitSums(spec, setting), ...listBaselineSums(spec, setting)],
 	disclosedAs: discloseAsModel(),
 	summed: (spec, setting) => listModelSets(coxDesignOf(spec, setting), spec, setting),
 	clusters: "baselines",
 	takesStart: true,
 	smallCells: coxCells,
 	presentation: coxPresentation,
+	model: coxAsModel,
 	loadReport: async () => (await import("./report.ts")).coxReport,
 };
 
 export const coxKind = withImputation(ofCompleteRecords, coxDesignOf);
 
-function reveals(spec: CoxSpec, setting: StudySetting): string[] {
+/** Returns what the fit itself reveals. */
+export function listFitSums(spec: CoxSpec, setting: StudySetting): string[] {
 	const { baseline, step, weights } = spec;
 	const weighted =
 		weights === undefined ? "" : ", the events' total weight and the number of fractional weights";
@@ -83,6 +87,19 @@ function reveals(spec: CoxSpec, setting: StudySetting): string[] {
 					"the totals of one organization, if no other has events",
 					"possibly single records' values, if few records, or few with some level, are at risk at an event of their own organization and stratum (only those enter the fit, while the guards count all records), or if an organization has very few records or events and the others subtract their parts",
 				]),
+	];
+}
+
+/** The sums of survival/baselineIntervals.ts and survival/baselineHazard.ts. */
+function listBaselineSums(spec: CoxSpec, setting: StudySetting): string[] {
+	if (!setting.behaviors.estimatesBaselineHazard) return [];
+	const { smallestCell } = setting;
+	if (spec.step !== undefined) return ["the baseline hazard in each interval, which follows from these sums"];
+	if (planBaseline(coxModelOf(spec, setting)) === undefined) return [];
+	return [
+		`to find where the follow-up ends, the numbers of records or persons that are followed beyond up to 56 times, which close in on the last time that ${smallestCell} of them reach (these counts can be 1)`,
+		`to choose the intervals of the baseline hazard, the numbers of events in bins of time, which are quartered only while they hold at least ${2 * smallestCell} events, and by stratum the numbers of records or persons with their first event in each bin (these counts can be 1, and a time that ${2 * smallestCell} events share is revealed exactly)`,
+		`for each stratum and each interval in which at least ${smallestCell} records or persons have an event, the number and weight of the events, and the summed risks of those followed in it and of tied events; the answer has the intervals and the baseline hazard that follows`,
 	];
 }
 

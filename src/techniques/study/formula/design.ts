@@ -37,6 +37,12 @@ function designFrom(model: Model): Design {
 			.filter((factor) => hasReference(model.variables.indexOf(factor), products))
 			.map(({ name, column, levels }) => ({ column: column?.name ?? name, level: levels[0]! })),
 		strata: strata.length === 0 ? [] : combinations(strata).map((names) => names.join(", ")),
+		strataFactors: model.strata.map((factor) => ({
+			name: factor.name,
+			levels: factor.levels,
+			isSite: factor.isSite === true,
+			indicators: factor.levels.map((_, level) => indicatorOf(factor, level)),
+		})),
 		strataColumns: model.strataColumns,
 		grouping: model.grouping,
 		errorClusters: model.errorClusters,

@@ -54,6 +54,13 @@ export interface DesignFactor {
 	readonly column?: StudyColumn;
 }
 
+/** An argument of `strata()`. */
+export interface StratumFactor extends Pick<DesignFactor, "name" | "levels"> {
+	readonly isSite: boolean;
+	/** One for each level. */
+	readonly indicators: readonly Expression[];
+}
+
 export interface Response extends Quantity {
 	/** The control level, then the level that counts as 1. Present if the response has only these two values. */
 	readonly levels?: readonly [string, string];
@@ -77,6 +84,7 @@ export interface Design {
 	readonly references: readonly { readonly column: string; readonly level: string }[];
 	/** The name of each combination of the levels in `strata()`. Empty without `strata()`. */
 	readonly strata: readonly string[];
+	readonly strataFactors: readonly StratumFactor[];
 	/** The columns of the schema that `strata()` reads. */
 	readonly strataColumns: readonly string[];
 	/** The cluster column whose groups each have an intercept or a baseline hazard. It is not among the `strata`. */

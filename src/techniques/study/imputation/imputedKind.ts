@@ -4,7 +4,7 @@ import type { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
-import type { AnalysisResult, Fit, Pearson } from "../contract/answer.ts";
+import type { AnalysisResult, Fit, FittedBaseline, Pearson } from "../contract/answer.ts";
 import { cachedView, overView } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -14,6 +14,7 @@ import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
 import type { Design, DesignOptions } from "../formula/types.ts";
 import { averageDispersions } from "../regression/dispersion.ts";
+import { poolBaselines } from "../survival/baselineHazard.ts";
 import { type Completed, completedCopies } from "./chain.ts";
 import { DEFAULT_MAX_SWEEPS, type Imputing, imputeKey, imputingOf } from "./imputeKey.ts";
 import { chainLength, fixedLimits, limitsOf } from "./limits.ts";
@@ -28,7 +29,8 @@ import {
 } from "./survey.ts";
 import { curvedTermWarnings, skewWarnings, strongEffectWarnings, unsettledWarnings } from "./warnings.ts";
 
-type AnyFit = AnalysisResult & Fit & { readonly events?: number; readonly pearson?: Pearson };
+type AnyFit = AnalysisResult &
+	Fit & { readonly events?: number; readonly pearson?: Pearson; readonly baselineHazard?: FittedBaseline };
 
 /** What all copies' fits share. A likelihood, and whatever follows from it, has no pooled value. */
 const SHARED_FIELDS = [
@@ -194,11 +196,13 @@ function pooledFit<Result extends AnyFit>(
 		missing > 0 ? [{ column: column.name, missing }] : [],
 	);
 	const table = pooledTable(fits, completeDegrees);
+	const baselineHazard = poolBaselines(fits.map((fit) => fit.baselineHazard));
 	const distinct = new Map(fits.flatMap((fit) => fit.warnings.map((one) => [JSON.stringify(one), one])));
 	return {
 		...Object.fromEntries(Object.entries(first).filter(([field]) => SHARED_FIELDS.includes(field))),
 		...table,
 		...averageDispersions(fits.map(({ pearson }) => pearson)),
+		...(baselineHazard && { baselineHazard }),
 		imputation: {
 			copies: fits.length,
 			sweeps: completed.sweeps,

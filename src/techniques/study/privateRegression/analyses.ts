@@ -4,6 +4,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
 import { exp } from "../../../statistics/elementary.ts";
 import { packedLength } from "../../../statistics/matrices.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { PrivateAnalysis } from "../contract/analysis.ts";
 import type { CoxFit, Fit, GlmFit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -23,7 +24,7 @@ import {
 } from "./baseline.ts";
 import { startingBasis } from "./basis.ts";
 import { cutsResiduals, cutWarning, RESIDUAL_BINS, startGlm } from "./glmModel.ts";
-import { addSkewError, startGrouped } from "./groupedModel.ts";
+import { addSkewError, readBaseline, startGrouped } from "./groupedModel.ts";
 import { MAX_TABLE_LENGTH, measureLifeTable } from "./lifeTable.ts";
 import { locate, type Variable, WINDOW_BINS } from "./locate.ts";
 import { Meter, type Needs, type Noised, scheduleOf } from "./meter.ts";
@@ -99,7 +100,12 @@ export function privateCox(
 	});
 }
 
-function* fitGroupedTimes(meter: Meter, keys: Keys, sample: FollowUp, found: Survey): Noised<Fit> {
+function* fitGroupedTimes(
+	meter: Meter,
+	keys: Keys,
+	sample: FollowUp,
+	found: Survey,
+): Noised<Fit & Pick<CoxFit, "baselineHazard">> {
 	const { units, events, records } = found.counts;
 	const eventShare = events / records;
 	const table = yield* measureLifeTable(meter, sample, found.main, { units, eventShare });
@@ -108,9 +114,15 @@ function* fitGroupedTimes(meter: Meter, keys: Keys, sample: FollowUp, found: Sur
 	const start = startGrouped(sample, table, { eventShare, offset: found.offset }, basis);
 	const { solution, ...findings } = yield* fitted(meter, keys, start, found);
 	const covariance = addSkewError(sample.design, solution);
-	return fitOf({ ...findings, solution: { ...solution, covariance } }, "hazard", [
+	const fit = fitOf({ ...findings, solution: { ...solution, covariance } }, "hazard", [
 		createFinding("study.grouped_times", { intervals }),
 	]);
+
+	const center = sumOf(found.locations.map((term, j) => term.center * solution.beta[intervals + j]!));
+	const isUsable =
+		sample.behaviors.estimatesBaselineHazard && fit.coefficients.every(({ estimate }) => estimate !== null);
+	const baselineHazard = isUsable && readBaseline(table, solution.beta, center + found.offset);
+	return { ...fit, ...(baselineHazard && { baselineHazard }) };
 }
 
 /** The model of revisions 1 to 4. It is biased if the hazard is far from a power of time within an interval. */

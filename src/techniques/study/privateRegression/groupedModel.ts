@@ -5,6 +5,7 @@
  */
 import { exp, log } from "../../../statistics/elementary.ts";
 import { addOuterProduct, sizeOf, transpose } from "../../../statistics/matrices.ts";
+import type { FittedBaseline } from "../contract/fits.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import { type FollowUp, isEvent, timeOf } from "./baseline.ts";
 import { findBin, type LifeTable } from "./lifeTable.ts";
@@ -52,6 +53,27 @@ export function startGrouped(
 		informationCost: INFORMATION_COST * (1 + eventShare),
 		maxStep: MAX_STEP,
 	};
+}
+
+/**
+ * Returns the fitted baseline hazard, which the life table spreads within each interval. It takes no sum.
+ * @param center a typical linear predictor, with the offset
+ */
+export function readBaseline(
+	{ times, hazards, cuts }: LifeTable,
+	beta: Float64Array,
+	center: number,
+): FittedBaseline | undefined {
+	const cumulative: number[] = [];
+	for (let interval = 0; interval < cuts.length - 1; interval++) {
+		const [first, end] = [cuts[interval]!, cuts[interval + 1]!];
+		const before = cumulative.at(-1) ?? 0;
+		const scale = exp(beta[interval]! + center) / (hazards[end]! - hazards[first]!);
+		for (let edge = first + 1; edge <= end; edge++)
+			cumulative.push(before + scale * (hazards[edge]! - hazards[first]!));
+	}
+	if (!cumulative.every(Number.isFinite)) return undefined;
+	return { center, strata: [{ times: [...times.subarray(1)], cumulative }] };
 }
 
 /**

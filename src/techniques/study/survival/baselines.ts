@@ -1,6 +1,7 @@
 /** What a Cox model needs from its baseline hazards, and each organization's own. commonBaseline.ts has the other kind. */
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Finding } from "../contract/finding.ts";
+import type { StratumHazard } from "../contract/fits.ts";
 import { type Scans, scanTable } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Guarded } from "../regression/guards.ts";
@@ -14,6 +15,8 @@ import { streamedOwnRisks } from "./streamedBaseline.ts";
 export interface LocalRisks {
 	inMemory(table: StudyTable): readonly [Risks<RiskSets>, CellTotals];
 	streamed(): Scans<StreamedRisks>;
+	/** Present if all organizations share them. */
+	readonly totals?: CellTotals;
 }
 
 export interface Baselines {
@@ -22,6 +25,8 @@ export interface Baselines {
 	readonly intervals?: number;
 	/** @param isFinal whether the point is the solution, whose risks must be precise */
 	at(point: Point, isFinal: boolean): LocalRisks | Steps<ExactSum, LocalRisks>;
+	/** Present if the times lie on a public grid. Returns each stratum's cumulative hazard of the mean record. */
+	readHazards?(final: LocalRisks): StratumHazard[];
 }
 
 export function cached<Value extends object>(

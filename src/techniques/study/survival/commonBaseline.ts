@@ -1,5 +1,6 @@
 import { addTerms } from "../../../statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import type { StratumHazard } from "../contract/fits.ts";
 import type { Tally } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
@@ -9,7 +10,7 @@ import type { Point } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
 import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import { type Baselines, cached, type LocalRisks } from "./baselines.ts";
-import type { CellTotals } from "./efron.ts";
+import { type CellTotals, efronBaseline } from "./efron.ts";
 import { groupSums, predictorsOf, risksOf } from "./partialLikelihood.ts";
 import { type RiskSets, riskSetsOf } from "./riskSets.ts";
 import { roundedTimes, type TimeGrid } from "./timeGrid.ts";
@@ -67,7 +68,35 @@ export function* commonBaseline(pool: Guarded, grid: TimeGrid): Steps<ExactSum, 
 	return {
 		warnings: roundedTimes(rounded, grid),
 		at: (point, isFinal) => commonRisks(cells, point, isFinal),
+		readHazards({ totals }) {
+			const { hazard } = efronBaseline(totals!, eventWeight, terms.length);
+			return Array.from({ length: strata }, (_, stratum) =>
+				listGridHazard(
+					occupied.flatMap((cell, index) =>
+						stratumOf(index) === stratum ? { cell: cell % grid.cells, reached: hazard[2 * index + 1]! } : [],
+					),
+					grid,
+				),
+			);
+		},
 	};
+}
+
+/** A cell's events occurred since the time of the cell before it, so the hazard rises over that step. */
+function listGridHazard(
+	occupied: readonly { readonly cell: number; readonly reached: number }[],
+	{ timeOf }: TimeGrid,
+): StratumHazard {
+	const [times, cumulative]: [number[], number[]] = [[], []];
+	for (const { cell, reached } of occupied) {
+		if (timeOf(cell - 1) > (times.at(-1) ?? 0)) {
+			times.push(timeOf(cell - 1));
+			cumulative.push(cumulative.at(-1) ?? 0);
+		}
+		times.push(timeOf(cell));
+		cumulative.push(reached);
+	}
+	return { times, cumulative };
 }
 
 /** Returns the weight of each cell's events, of which it has about `sizes` at most. */
@@ -153,6 +182,7 @@ export function* commonRisks(
 	const totals = { ...cells.totals, sums: layout.unpack(sums) };
 	const add = (block: StudyTable, tally: Tally) => addTerms(tally.sums, setsOf(block).eventWeight);
 	return {
+		totals,
 		inMemory: (table) => [risksAt(table), totals],
 		*streamed() {
 			const own = yield { lasting: "event weights", sums: totals.events.length, add };

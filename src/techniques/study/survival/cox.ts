@@ -5,7 +5,7 @@ import { log } from "../../../statistics/elementary.ts";
 import { packedLength, unpackUpper } from "../../../statistics/matrices.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { CoxFit } from "../contract/answer.ts";
-import { pastGuards } from "../contract/composition.ts";
+import { alongside, pastGuards } from "../contract/composition.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
@@ -22,6 +22,15 @@ import {
 } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
 import { unitsByPart } from "../regression/smallCounts.ts";
+import {
+	countBaselineWords,
+	describeBaseline,
+	MAX_BASELINE_SUMS,
+	planBaseline,
+	sumHazards,
+	tryIntervals,
+} from "./baselineHazard.ts";
+import type { BaselinePlan } from "./baselineIntervals.ts";
 import { type Baselines, type LocalRisks, ownBaselines } from "./baselines.ts";
 import { type CoxModel, coxModelOf } from "./coxModel.ts";
 import { type CoxSummary, coxResult } from "./coxResult.ts";
@@ -35,9 +44,18 @@ const EXTRA_COUNTS = 3;
 /** The values of the last sum before the scores' scatter. */
 const SUMMARY_VALUES = 4;
 
-/** @throws AlthingError as {@link coxModelOf} */
-export function exactCox(spec: CoxSpec, setting: StudySetting): ExactAnalysis<CoxFit> {
+/**
+ * @param options.predicts whether the result needs a baseline hazard, which the fits within other analyses do not
+ * @throws AlthingError as {@link coxModelOf}
+ */
+export function exactCox(
+	spec: CoxSpec,
+	setting: StudySetting,
+	{ predicts = false } = {},
+): ExactAnalysis<CoxFit> {
 	const model = coxModelOf(spec, setting);
+	const plan = predicts ? planBaseline(model) : undefined;
+	const readsGrid = predicts && setting.behaviors.estimatesBaselineHazard;
 	const { design, common } = model;
 	const p = design.terms.length;
 	const testSums = spec.proportionalHazardsTest ? MAX_HAZARDS_TEST_SUMS : 0;
@@ -47,19 +65,31 @@ export function exactCox(spec: CoxSpec, setting: StudySetting): ExactAnalysis<Co
 			(MAX_NEWTON_SUMS + 1) * (common ? 2 : 1) +
 			(common?.maxSums ?? 0) +
 			testSums +
+			(plan ? MAX_BASELINE_SUMS : 0) +
 			clusterGuardSums(design),
-		maxLength: Math.max(
-			guardLength(design, EXTRA_COUNTS),
-			newtonLength(p),
-			testSums && hazardsTestLength(p),
-			common?.maxLength ?? 0,
-			2 * (SUMMARY_VALUES + packedLength(p)),
-		),
-		steps: (weights) => stepsOf(model, weights),
+		maxLength:
+			Math.max(
+				guardLength(design, EXTRA_COUNTS),
+				newtonLength(p),
+				testSums && hazardsTestLength(p),
+				common?.maxLength ?? 0,
+				2 * (SUMMARY_VALUES + packedLength(p)),
+			) + (plan ? countBaselineWords(plan) : 0),
+		steps: (weights) => stepsOf(model, { plan, readsGrid }, weights),
 	};
 }
 
-function* stepsOf(model: CoxModel, weights: RowWeights | undefined): Steps<ExactSum, CoxFit> {
+/** How a fit gets its baseline hazard: from sums of its own, from those of its grid, or not at all. */
+interface BaselineSource {
+	readonly plan: BaselinePlan | undefined;
+	readonly readsGrid: boolean;
+}
+
+function* stepsOf(
+	model: CoxModel,
+	{ plan, readsGrid }: BaselineSource,
+	weights: RowWeights | undefined,
+): Steps<ExactSum, CoxFit> {
 	const { spec, setting, design, common } = model;
 	const local = (frame: Frame) => eventCounts(censored(frame, spec.horizon));
 	const guarded = yield* guard({
@@ -92,11 +122,19 @@ function* stepsOf(model: CoxModel, weights: RowWeights | undefined): Steps<Exact
 			? setting.hasPersons || !hasCaseWeights || pool.errorClusters !== undefined
 			: spec.errors === "robust";
 	const fit: Fitting = { model, pool, baselines, events };
-	const { solution, initial } = yield* maximize(fit);
-	const summary = yield* pastGuards(summarize(fit, solution, initial, isRobust));
+	// The intervals do not depend on the coefficients, so their sums share the rounds of Newton's method.
+	const [{ solution, initial }, intervals] = plan
+		? yield* alongside(pastGuards(maximize(fit)), tryIntervals(pool, plan, events), pool.organizations)
+		: [yield* maximize(fit), []];
+	const final = yield* pastGuards(risksAt(fit, solution, true));
+	const summary = yield* pastGuards(summarize(fit, solution, { initial, final }, isRobust));
+
+	const ofGrid = readsGrid ? baselines.readHazards?.(final) : undefined;
+	const hazards = plan ? yield* sumHazards(pool, plan, intervals, solution.beta) : ofGrid;
 	const result = {
 		...coxResult({ ...fit, solution, summary, hasCaseWeights }),
 		...(clusterStrata && { clusterStrata }),
+		...(hazards && { baselineHazard: describeBaseline(pool, solution.beta, hazards) }),
 	};
 	if (!spec.proportionalHazardsTest) return result;
 
@@ -180,11 +218,10 @@ function inCoxTerms(error: unknown, { common, design }: CoxModel): unknown {
 function* summarize(
 	fit: Fitting,
 	solution: Solution,
-	initial: LocalRisks,
+	{ initial, final }: Readonly<Record<"initial" | "final", LocalRisks>>,
 	isRobust: boolean,
 ): Steps<ExactSum, CoxSummary> {
 	const { model, pool, events } = fit;
-	const final = yield* risksAt(fit, solution, true);
 	// Pairs across organizations cannot be compared, and a common baseline's concordance would need them.
 	const hasConcordance = model.common === undefined;
 	const values = localSummary({

@@ -39,11 +39,17 @@ export function isBefore(time: number, { from }: Pick<Bin, "from">): boolean {
  * @param end the latest possible time
  * @throws AlthingError `study.underflow` if the times are too small for their bound
  */
-export function* eventBins(pool: Pool, end: number, events: number, crowd: number): Steps<ExactSum, Bin[]> {
+export function* eventBins(
+	pool: Pool,
+	end: number,
+	events: number,
+	crowd: number,
+	maxBins = MAX_BINS,
+): Steps<ExactSum, Bin[]> {
 	let bins = [{ from: 0, to: end, events }];
 	for (let pass = 1; pass <= MAX_BIN_SUMS; pass++) {
 		const parts = bins.filter((bin) => bin.events >= crowd).flatMap(partsOf);
-		if (parts.length === 0 || bins.length + parts.length - parts.length / PARTS > MAX_BINS)
+		if (parts.length === 0 || bins.length + parts.length - parts.length / PARTS > maxBins)
 			return bins.map(({ from, to }) => ({ from, to, isTie: false }));
 
 		const local = (table: StudyTable) => eventsIn(parts, pool, table);

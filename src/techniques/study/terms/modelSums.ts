@@ -33,5 +33,8 @@ function describeModelSums(analyses: readonly SpecWithKind[], setting: StudySett
 		...(models.some(({ baseline }) => baseline === "common")
 			? ["with a common baseline, counts and sums of the terms in each time interval"]
 			: []),
+		...(setting.behaviors.estimatesBaselineHazard && models.some(({ clusters }) => clusters === "baselines")
+			? ["for a Cox model's baseline hazard, counts of events and summed risks in intervals of time"]
+			: []),
 	].join("; ");
 }

@@ -3,7 +3,7 @@
 import type { Validation } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { coxKind } from "../cox/kind.ts";
+import { listFitSums } from "../cox/kind.ts";
 import { glmKind } from "../glm/kind.ts";
 import { EXCLUDED_RECORDS } from "../siteFits/exclusions.ts";
 import { isSurvival, modelNeeds, siteModelOf, withModelFamily } from "../siteFits/siteModel.ts";
@@ -49,7 +49,7 @@ function reveals(spec: ValidationSpec, setting: StudySetting): string[] {
 	const isCox = isSurvival(formula);
 	return [
 		...(isCox
-			? coxKind.reveals({ kind: "cox", formula, horizon }, setting)
+			? listFitSums({ kind: "cox", formula, horizon }, setting)
 			: glmKind.reveals({ kind: "glm", formula, family }, setting)),
 		`for each organization by name, whether it has ${cell} with each outcome, without which it is excluded`,
 		EXCLUDED_RECORDS,

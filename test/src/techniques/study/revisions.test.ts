@@ -35,6 +35,7 @@ it("gives an exact study of revision 5 every behavior, and a private one only it
 	expect(findBehaviors({ revision: 5, privacy: noised })).toEqual({
 		...findBehaviors({ revision: 3, privacy: noised }),
 		groupsPrivateTimes: true,
+		estimatesBaselineHazard: true,
 	});
 });
 

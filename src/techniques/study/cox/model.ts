@@ -1,0 +1,45 @@
+/** A Cox model as a model that predicts. */
+import type { CoxFit } from "../contract/answer.ts";
+import type { KindModel } from "../contract/model.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { coxDesignOf } from "../survival/coxModel.ts";
+import type { CoxSpec } from "../survival/survivalKeys.ts";
+
+const OLDER_REVISION =
+	"Studies before revision 5 have no baseline hazard. To get absolute risks, run the study again with `revision: 5`, which needs version 0.5.0 at every member.";
+const NOT_ESTIMATED =
+	"The study could not estimate a baseline hazard. To get absolute risks, use fewer strata or imputed copies, give the time a finite upper bound or a `horizon`, or set `baseline: common` with a `step`.";
+const LATE_ENTRY =
+	"Risks are for a record that is followed from time 0, and whose terms keep their values until the horizon.";
+
+export const coxAsModel: KindModel<CoxSpec, CoxFit> = {
+	describe(fit, spec, setting) {
+		const design = coxDesignOf(spec, setting);
+		const baseline = fit.baselineHazard?.strata.some(({ times }) => times.length > 0)
+			? fit.baselineHazard
+			: undefined;
+		const remedy = setting.behaviors.estimatesBaselineHazard ? NOT_ESTIMATED : OLDER_REVISION;
+		return {
+			design,
+			outcome: { link: "hazard", baseline, horizon: spec.horizon, remedy },
+			notes: baseline ? [...describeBaseline(fit, spec, setting), ...(design.start ? [LATE_ENTRY] : [])] : [],
+		};
+	},
+};
+
+function describeBaseline({ method }: CoxFit, { step }: CoxSpec, { smallestCell }: StudySetting): string[] {
+	if (method === "piecewise_exponential")
+		return [
+			"The baseline hazard comes from the noisy fit and life table, so risks are less precise than the order of the records.",
+		];
+
+	const resolution =
+		step === undefined
+			? `The baseline hazard is constant within intervals in which at least ${smallestCell} records or persons have an event. Risks can differ from those of the exact event times by about the risk of one such interval.`
+			: `The baseline hazard was estimated at multiples of ${step}, and is interpolated between them.`;
+	if (method !== "stratified") return [resolution];
+	return [
+		"The coefficients were fitted within organizations or clusters, and the baseline hazard then pools all of them. Risks are for the pooled cohort, and an organization's own can be higher or lower.",
+		resolution,
+	];
+}
