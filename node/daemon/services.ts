@@ -18,6 +18,8 @@ import { rosterOf } from "../federation/roster.ts";
 import { Inbox } from "../inbox/inbox.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import type { JobReports } from "../jobs/reporting/jobReports.ts";
+import { ModelsWithFits } from "../models/fits/modelsWithFits.ts";
+import { StudyFits } from "../models/fits/studyFits.ts";
 import type { Advisories } from "../monitoring/advisories/advisories.ts";
 import { asUnchecked, expiryChecks, routeChecks } from "../monitoring/alertChecks.ts";
 import { examineNode } from "../monitoring/doctor.ts";
@@ -84,6 +86,11 @@ export function servicesOf(
 		resources: () => resources.read(),
 		peers: () => peersOf(federation),
 	});
+	const allModels = new ModelsWithFits(
+		models,
+		new StudyFits({ self: self.peer, jobs }),
+		() => federation.chain?.head.federation ?? "",
+	);
 	const services: RpcServices = {
 		node: {
 			status,
@@ -108,10 +115,11 @@ export function servicesOf(
 		jobs,
 		curves: new Curves(jobs, curves),
 		schedules,
-		models,
+		models: allModels,
 		evaluations: new Evaluations({
 			audit: store.audit,
 			models: models.evaluated,
+			findFit: (name) => allModels.findFit(name),
 			budgets,
 			datasets,
 			jobs,

@@ -30,13 +30,17 @@ import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { type RegisteredDataset, trainerOf } from "../../data/registered.ts";
 import { type EvaluatedModels, modelName, requireSameRecords } from "../../models/evaluatedModels.ts";
+import type { FoundFit } from "../../models/fits/studyFits.ts";
 import type { LoadedModel } from "../../models/recordedModels.ts";
+import { evaluateFit, refuseFederatedFit } from "./fitEvaluation.ts";
 import { releasedEvaluation } from "./releasedEvaluation.ts";
 import { mayHaveTrainedOn, type Training, unseenRecords } from "./trainedSplit.ts";
 
 interface EvaluationParts {
 	readonly audit: Pick<AuditLog, "append">;
 	readonly models: EvaluatedModels;
+	/** Returns the study's fit that a name stands for, or undefined for a trained model. */
+	readonly findFit?: (name: string) => Promise<FoundFit | undefined>;
 	readonly datasets: Pick<Datasets, "get" | "require" | "source" | "streams">;
 	readonly budgets: Pick<Budgets, "ledger">;
 	readonly jobs: Pick<JobService, "submit">;
@@ -51,7 +55,11 @@ export class Evaluations implements EvaluationService {
 		this.#parts = parts;
 	}
 
-	async evaluate(request: LocalEvaluationRequest, { caller }: CallContext): Promise<LocalEvaluation> {
+	async evaluate(request: LocalEvaluationRequest, context: CallContext): Promise<LocalEvaluation> {
+		const fit = await this.#parts.findFit?.(request.job);
+		if (fit !== undefined) return evaluateFit(fit, request, context, this.#parts);
+
+		const { caller } = context;
 		if (!ownsData(caller.role))
 			return releasedEvaluation(request, await this.#parts.models.find(request.job), caller.role);
 
@@ -109,7 +117,10 @@ export class Evaluations implements EvaluationService {
 	}
 
 	async propose(request: FederatedEvaluationRequest, context: CallContext): Promise<JobSummary> {
-		const { models, jobs, members } = this.#parts;
+		const { models, jobs, members, findFit } = this.#parts;
+		const fit = await findFit?.(request.job);
+		if (fit !== undefined) throw refuseFederatedFit(fit);
+
 		const { epsilon, delta, unit, rowsPerPerson, sitesPerPerson, sites, maximumRecordsPerSite } = request;
 		const { measured, reference, dataset, description, by } = await this.#resolved(request);
 		const [model, against] = [modelName(measured), reference && modelName(reference)];

@@ -9,6 +9,7 @@ import { evaluationPrivacySchema } from "../../../src/techniques/evaluation/requ
 import { columnName } from "../../../src/techniques/queries/spec.ts";
 import type { CallContext } from "../call.ts";
 import type { JobSummary } from "./jobs.ts";
+import { analysisChoice } from "./models.ts";
 import { OWN_MODEL } from "./ownModel.ts";
 
 const job = z.string().min(4).max(128);
@@ -27,6 +28,7 @@ const question = z.strictObject({
 });
 
 export const localEvaluationRequest = question.extend({
+	analysis: analysisChoice,
 	against: z
 		.string()
 		.min(OWN_MODEL.length)
@@ -106,8 +108,15 @@ export const localEvaluation = z.object({
 	dataset: z.string(),
 	/** Present if each person counts once, with the mean of their rows. All numbers of records then count persons. */
 	unit: z.literal("person").optional(),
-	/** The size of the test set. */
+	/** The size of the test set. For a study's fit, the complete records of its cohort, of the whole dataset. */
 	records: z.int(),
+	apparent: z
+		.literal(true)
+		.optional()
+		.describe(
+			"Present if the model is a study's fit, and was fitted on these records. The metrics are then optimistic",
+		),
+	notes: z.array(z.string()).optional().describe("For a study's fit, how to read the metrics"),
 	released: z
 		.literal(true)
 		.optional()
@@ -122,6 +131,7 @@ export const localEvaluation = z.object({
 		"meanAbsoluteError",
 		"rootMeanSquaredError",
 		"r2",
+		"concordance",
 	),
 	groups: z
 		.object({

@@ -52,6 +52,11 @@ export const presentation = z
 				earlier: list(z.int())
 					.optional()
 					.describe("The sections that the first part of a held study has shown."),
+				models: list(z.int())
+					.optional()
+					.describe(
+						"The numbers, from 1, of a study's analyses that `model.predict` and `model.export` can use.",
+					),
 				methods: texts.optional(),
 			})
 			.optional(),

@@ -18,11 +18,13 @@ import { answeredJob } from "../jobs/answeredJob.ts";
 import { type BoundOptions, classColumnsOf, dimensionOf, unitKeysOf } from "../jobs/queryArguments.ts";
 import { jobResultText, resultText } from "../jobs/resultText.ts";
 import { warnAboutModel } from "../models/modelWarnings.ts";
+import { chooseFit, createAnalysisOption } from "./predict.ts";
 
 /** Matches the node's own timeout for this method. */
 const LONGEST_PASS_MS = 3_600_000;
 
 interface EvaluateOptions extends BoundOptions {
+	readonly analysis?: string;
 	readonly data?: string;
 	readonly by?: string;
 	readonly where?: string;
@@ -44,6 +46,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 			.description(
 				"evaluate a model on this node's test set without noise, or on all test sets with differential privacy",
 			)
+			.addOption(createAnalysisOption())
 			.option("--data <set>", "evaluate on another dataset with the same schema")
 			.option(
 				"--by <groups>",
@@ -83,7 +86,11 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				"stop waiting for the federation after this long, with exit code 7",
 				parsePositive,
 			),
-		async (session, [job = ""], options) => {
+		async (session, [named = ""], options) => {
+			const job =
+				options.analysis === undefined
+					? named
+					: await chooseFit(await session.client(), named, options.analysis);
 			const against =
 				options.against === OWN_MODEL
 					? OWN_MODEL
@@ -136,6 +143,17 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 
 	const weighting =
 		found.unit === "person" ? " Each person counts once, with the mean of all their rows." : "";
+	if (found.notes !== undefined) {
+		session.out.result(found, ({ model, dataset, records, apparent, notes = [] }) =>
+			[
+				resultText(evaluationResult(found, counted), session.out),
+				`${apparent ? "Apparent performance of model" : "Model"} ${model} on ${records} ${counted} of ${dataset}. These metrics are exact and not charged, so do not share them.`,
+				...notes,
+			].join("\n\n"),
+		);
+		return exitCodes.ok;
+	}
+
 	const { labelNamesOf } = await import("../../../src/data/schema.ts");
 	const classes = found.measures.f1 === undefined ? [] : labelNamesOf((await modelSchema(client, job)).label);
 	const positive = classes.length === 2 ? ` F1 is that of class "${printable(classes[1]!)}".` : "";

@@ -2,7 +2,6 @@
 
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import { withBucketNames } from "../../../src/jobs/results/bucketNames.ts";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
@@ -27,7 +26,7 @@ import { registeredSchema } from "../data/registeredSchema.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
 import type { FitOptions } from "../jobs/fitArguments.ts";
 import { describeProblem, jobCheckText } from "../jobs/jobCheckText.ts";
-import { resultText } from "../jobs/resultText.ts";
+import { briefResultText } from "../jobs/resultText.ts";
 import { type WaitForFlag, waitForKey, waitForOption } from "../jobs/waitForOption.ts";
 
 const NOTES = `
@@ -179,9 +178,6 @@ function privacyText({ promise }: JobDetail): string {
 }
 
 function fitText(job: JobDetail, out: Output): string {
-	const result = resultText(
-		withBucketNames({ ...job.presentation?.result, methods: [] }, job.bucketNames),
-		out,
-	);
+	const result = briefResultText(job, out);
 	return `${result}\n\n${privacyText(job)} For the methods and what was revealed, run: althing job report ${shortId(job.id)}`;
 }

@@ -19,7 +19,7 @@ import { bytesText, figure, printable, shortId, table, timeText } from "../commo
 import type { WrittenFile } from "../models/modelExport.ts";
 import { warnAboutModel } from "../models/modelWarnings.ts";
 import { registerEvaluate } from "./evaluate.ts";
-import { createHorizonsOption, registerPredict } from "./predict.ts";
+import { chooseFit, createAnalysisOption, createHorizonsOption, registerPredict } from "./predict.ts";
 
 export function registerModel(program: Command, bind: Bind): void {
 	const model = program.command("model").description("inspect, evaluate and export trained models");
@@ -32,7 +32,7 @@ export function registerModel(program: Command, bind: Bind): void {
 				models.map((one) => [
 					one.id,
 					shortId(one.job),
-					one.name,
+					one.analysis ? `${one.name} (${one.analysis.name ?? one.analysis.kind})` : one.name,
 					one.round,
 					one.parameterCount,
 					[scoreText(one), modelCaveat(one)].filter(Boolean).join(", "),
@@ -49,15 +49,20 @@ export function registerModel(program: Command, bind: Bind): void {
 			if (erasureWarning !== undefined) out.note(`warning: ${shortId(job)}: ${erasureWarning}`);
 	});
 
-	bind<{ round?: Round }>(
+	bind<{ round?: Round; analysis?: string }>(
 		model
 			.command("show <job>")
 			.description(
 				"show the model card of a job's latest model, its checkpoints, and the personalized model's metrics",
 			)
-			.addOption(roundOption()),
-		async ({ client, out }, [job = ""], { round }) => {
-			const answer = await (await client()).call("model.show", { job, ...(round && { round }) });
+			.addOption(roundOption())
+			.addOption(createAnalysisOption()),
+		async ({ client, out }, [job = ""], { round, analysis }) => {
+			const answer = await (await client()).call("model.show", {
+				job,
+				...(round && { round }),
+				...(analysis !== undefined && { analysis }),
+			});
 			out.result(answer, ({ card, checkpoints, personal }) =>
 				[card, checkpoints && checkpointsText(checkpoints), personal && personalText(personal)]
 					.filter(Boolean)
@@ -99,6 +104,7 @@ export function registerModel(program: Command, bind: Bind): void {
 		personal?: boolean;
 		round?: Round;
 		horizons?: number[];
+		analysis?: string;
 	}>(
 		model
 			.command("export <job>")
@@ -106,14 +112,20 @@ export function registerModel(program: Command, bind: Bind): void {
 			.addOption(roundOption())
 			.addOption(formatOption("file format"))
 			.addOption(createHorizonsOption())
+			.addOption(createAnalysisOption())
 			.option("--output <directory>", "output directory", ".")
 			.option("--personal", "use this organization's personalized model instead of the global model")
 			.option("--force", "overwrite existing files"),
-		async ({ client, out }, [named = ""], { format: given, output, force, personal, round, horizons }) => {
+		async (
+			{ client, out },
+			[named = ""],
+			{ format: given, output, force, personal, round, horizons, analysis },
+		) => {
 			const { defaultFormatOf, exportModel } = await import("../models/modelExport.ts");
 			const { exportWarnings } = await import("../models/exportWarnings.ts");
 			const node = await client();
-			const job = round === undefined ? named : (await node.call("model.show", { job: named, round })).id;
+			const chosen = await chooseFit(node, named, analysis);
+			const job = round === undefined ? chosen : (await node.call("model.show", { job: chosen, round })).id;
 			const format = given ?? (await defaultFormatOf(node, job));
 			const written = await exportModel(node, {
 				job,

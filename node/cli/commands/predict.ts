@@ -3,6 +3,7 @@
  * records.
  */
 import { type Command, Option } from "commander";
+import type { RpcClient } from "../../rpc/client.ts";
 import { parseHorizons } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { withInputOptions } from "../data/formatOptions.ts";
@@ -15,34 +16,47 @@ export function createHorizonsOption(): Option {
 	).argParser(parseHorizons);
 }
 
+export function createAnalysisOption(): Option {
+	return new Option("--analysis <name-or-number>", "for a study with several fits: the one to use");
+}
+
+/** Returns the model ID of a study's fit if one is chosen, and otherwise the job. */
+export async function chooseFit(node: RpcClient, job: string, analysis: string | undefined): Promise<string> {
+	return analysis === undefined ? job : (await node.call("model.show", { job, analysis })).id;
+}
+
 export function registerPredict(model: Command, bind: Bind): void {
-	bind<FileOptions & { personal?: boolean; horizons?: number[] }>(
+	bind<FileOptions & { personal?: boolean; horizons?: number[]; analysis?: string }>(
 		withInputOptions(
 			model
 				.command("predict <job> <file>")
 				.description("run a job's latest model on a data file (with or without labels) or on JSON records")
 				.option("--personal", "use this organization's personalized model instead of the global model")
-				.addOption(createHorizonsOption()),
+				.addOption(createHorizonsOption())
+				.addOption(createAnalysisOption()),
 		),
-		async ({ client, out }, [job = "", file = ""], { personal = false, horizons, ...options }) => {
+		async ({ client, out }, [job = "", file = ""], { personal = false, horizons, analysis, ...options }) => {
 			const { printPredictions } = await import("../models/predictions.ts");
+			const node = await client();
 			await printPredictions(
-				{ node: await client(), out, job, file, options },
+				{ node, out, job: await chooseFit(node, job, analysis), file, options },
 				{ personal, ...(horizons && { horizons }) },
 			);
 		},
 	);
 
-	bind<FileOptions & { derived?: boolean }>(
+	bind<FileOptions & { derived?: boolean; analysis?: string }>(
 		withInputOptions(
 			model
 				.command("inputs <job> <file>")
 				.description("print a file's records as JSON Lines, normalized for the job's exported model")
-				.option("--derived", "print the model's features, with the job's derived columns computed"),
+				.option("--derived", "print the model's features, with the job's derived columns computed")
+				.addOption(createAnalysisOption()),
 		),
-		async ({ client, out }, [job = "", file = ""], { derived, ...options }) => {
+		async ({ client, out }, [job = "", file = ""], { derived, analysis, ...options }) => {
 			const { printInputs } = await import("../models/predictions.ts");
-			await printInputs({ node: await client(), out, job, file, options }, derived);
+			const node = await client();
+			await printInputs({ node, out, job: await chooseFit(node, job, analysis), file, options }, derived);
 		},
 	);
 }

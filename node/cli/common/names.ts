@@ -164,7 +164,10 @@ export async function namedJobs(node: RpcClient): Promise<Named[]> {
 
 export async function namedModels(node: RpcClient): Promise<Named[]> {
 	const { models } = await node.call("model.list", {}).catch(orNothing({ models: [] }));
-	return models.map(({ job, name, createdAt }) => ({
+	// A study is listed once for each fit. It does not take its name from a trained model.
+	const trained = new Set(models.flatMap(({ name, analysis }) => (analysis === undefined ? name : [])));
+	const listed = models.filter(({ name, analysis }) => analysis === undefined || !trained.has(name));
+	return [...new Map(listed.map((one) => [one.job, one])).values()].map(({ job, name, createdAt }) => ({
 		id: job,
 		name,
 		createdAt,

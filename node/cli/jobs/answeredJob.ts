@@ -1,6 +1,5 @@
 /** Waits for a job's answer, and says whom the job is waiting for. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { withBucketNames } from "../../../src/jobs/results/bucketNames.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -8,7 +7,7 @@ import { type ExitCode, exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
-import { jobResultText, resultText } from "./resultText.ts";
+import { briefResultText } from "./resultText.ts";
 
 /** Members that approve automatically answer sooner, so they are not named. */
 const STATUS_INTERVAL_MS = 2_000;
@@ -69,9 +68,7 @@ export async function watchToAnswer(
 	for (const warning of detail?.fileWarnings ?? []) out.note(`warning: ${printable(warning)}`);
 	const result = detail?.presentation?.result;
 	if (detail === undefined || (detail.answer ?? result) === undefined) return code;
-	await out.write(
-		`\n${result === undefined ? jobResultText(detail, out) : resultText(withBucketNames({ ...result, methods: [] }, detail.bucketNames), out)}\n`,
-	);
+	await out.write(`\n${briefResultText(detail, out)}\n`);
 	return code;
 }
 

@@ -12,17 +12,39 @@ import {
 } from "../../../src/jobs/results/presentation.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
-import { type Cell, fields, printable, table } from "../common/text.ts";
+import { type Cell, fields, printable, shortId, table } from "../common/text.ts";
 
 type Style = { readonly colors: Pick<Output["colors"], "bold"> };
 
 /** Returns a job's result, or an empty text if it has none. Nodes of earlier versions send only the raw answer. */
 export function jobResultText(
-	{ presentation, answer, bucketNames }: Pick<JobDetail, "presentation" | "answer" | "bucketNames">,
+	{
+		id,
+		presentation,
+		answer,
+		bucketNames,
+	}: Pick<JobDetail, "presentation" | "answer" | "bucketNames"> & { readonly id?: string },
 	out: Style,
 ): string {
 	const result = presentation?.result ?? (answer && listedAnswer(answer));
-	return result === undefined ? "" : resultText(withBucketNames(result, bucketNames), out);
+	if (result === undefined) return "";
+	return resultText(withBucketNames(result, bucketNames), out) + suggestModels(id, presentation?.result);
+}
+
+/** Like {@link jobResultText}, without the methods. */
+export function briefResultText(job: JobDetail, out: Style): string {
+	const result = job.presentation?.result;
+	return jobResultText(result ? { ...job, presentation: { result: { ...result, methods: [] } } } : job, out);
+}
+
+/** Returns a last paragraph that says how to use a study's fits, or an empty text. */
+function suggestModels(job: string | undefined, { models = [] }: ResultView = {}): string {
+	const [first, second] = models;
+	if (job === undefined || first === undefined) return "";
+	const fits =
+		second === undefined ? `Analysis ${first} is a model` : `Analyses ${models.join(", ")} are models`;
+	const use = `${shortId(job)} --analysis ${first}`;
+	return `\n\n${fits}. Predict with \`althing model predict ${shortId(job)} FILE --analysis ${first}\`, or export with \`althing model export ${use}\`.`;
 }
 
 export function resultText(

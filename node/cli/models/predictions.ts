@@ -35,6 +35,8 @@ const EMBEDDED_ROWS_A_CALL = 64;
 const CELL_BYTES = 25;
 /** The width of a number with seven significant digits, such as `0.000001234567`. */
 const NUMBER_WIDTH = 14;
+/** Stands for the outputs of a row that has no prediction. */
+const MISSING = "NA";
 
 export type FileOptions = InputFlags & { readonly sheet?: string };
 
@@ -51,6 +53,8 @@ type ModelChoice = Omit<ParamsOf<"model.predict">, "job" | "rows">;
 
 interface OpenedRows extends CheckedRows {
 	readonly modelId: string;
+	/** Whether the model is a study's fit, which leaves out the rows that it cannot predict. */
+	readonly isFit?: boolean;
 	/** The name of each row, if the rows are image files. */
 	readonly files?: readonly string[];
 	readonly schema: DatasetSchema;
@@ -66,17 +70,31 @@ export function printPredictions(request: Request, choice: ModelChoice): Promise
 		const sent = await withImages(opened, request.file, opened.schema);
 		// Pin the model, so that a job that is still training does not score one file with two models.
 		const model = hasEmbeddings || opened.count > perCall ? opened.modelId : job;
+		let unpredicted = 0;
 		async function* answers(): AsyncIterable<Predictions> {
 			let isFirst = true;
 			for await (const rows of inCalls(sent, perCall, hasEmbeddings)) {
-				const answer = await node.call("model.predict", { job: model, rows, ...choice });
+				const answer = await node.call("model.predict", {
+					job: model,
+					rows,
+					...choice,
+					...(opened.isFit && { allowMissing: true }),
+				});
+				unpredicted += answer.unpredicted ?? 0;
 				if (isFirst && answer.warning !== undefined) out.note(`warning: ${answer.warning}`);
 				isFirst = false;
 				yield answer;
 			}
 		}
 		await (out.json ? printJson(answers(), opened, out) : printTable(answers(), opened, out));
+		if (unpredicted > 0) out.note(`warning: ${printable(describeUnpredicted(unpredicted, opened))}`);
 	});
+}
+
+function describeUnpredicted(unpredicted: number, { count, inputGaps = [] }: OpenedRows): string {
+	const columns =
+		inputGaps.length === 0 ? "" : ` Columns with gaps: ${inputGaps.map(({ column }) => column).join(", ")}.`;
+	return `${unpredicted} of ${count} rows have no prediction, because a value that the formula needs is missing, is not among the fitted levels, or makes a term infinite.${columns}`;
 }
 
 /** With a derivation, rows are keyed by name, and the names count too. */
@@ -134,8 +152,9 @@ async function withModelRows(
 	await withRows(file, schema, { sheet, ...formats, warn }, (rows) => {
 		const warning = cohortWarning(schema, rows);
 		if (warning !== undefined) warn(printable(warning));
-		if (rows.inputGaps !== undefined) warn(printable(gapsWarning(rows.inputGaps, rows.count)));
-		return use({ ...rows, modelId: shown.id, schema });
+		const isFit = shown.analysis !== undefined;
+		if (rows.inputGaps !== undefined && !isFit) warn(printable(gapsWarning(rows.inputGaps, rows.count)));
+		return use({ ...rows, modelId: shown.id, schema, isFit });
 	});
 }
 
@@ -182,23 +201,29 @@ async function printJson(
 		classNumbers.get(name) ?? classNumbers.set(name, classNumbers.size).get(name)!;
 	const waiting: Uint32Array[] = [];
 	let isFirst = true;
-	for await (const { names, horizons, outputs, classes } of answers) {
+	let unpredicted = 0;
+	for await (const { names, horizons, outputs, classes, ...answer } of answers) {
+		unpredicted += answer.unpredicted ?? 0;
+		const cells = outputs.map((values) => (values.length > 0 ? values : names?.map(() => null)));
 		const head = Object.entries({ names, horizons }).map(([key, value]) =>
 			value === undefined ? "" : `\t"${key}": ${jsonText(value)},\n`,
 		);
 		const start = `{\n${head.join("")}\t"outputs": [\n`;
-		await out.write(`${isFirst ? start : ",\n"}${itemLines(outputs)}`);
+		await out.write(`${isFirst ? start : ",\n"}${itemLines(cells)}`);
 		if (classes !== undefined) waiting.push(Uint32Array.from(classes, numberOf));
 		isFirst = false;
 	}
 	const names = [...classNumbers.keys()];
 	for (const [i, block] of waiting.entries())
 		await out.write(
-			`${i === 0 ? '\n\t],\n\t"classes": [' : ","}\n${itemLines(Array.from(block, (number) => names[number]))}`,
+			`${i === 0 ? '\n\t],\n\t"classes": [' : ","}\n${itemLines(Array.from(block, (number) => (names[number] === "" && unpredicted > 0 ? null : names[number])))}`,
 		);
 	if (inputGaps !== undefined) await out.write(`\n\t],\n\t"inputGaps": [\n${itemLines(inputGaps)}`);
 	if (files !== undefined) await out.write(`\n\t],\n\t"files": [\n${itemLines(files)}`);
-	await out.write(`\n\t]${outsideCohort === undefined ? "" : `,\n\t"outsideCohort": ${outsideCohort}`}\n}\n`);
+	const counts = Object.entries({ outsideCohort, unpredicted: unpredicted || undefined }).map(
+		([key, value]) => (value === undefined ? "" : `,\n\t"${key}": ${value}`),
+	);
+	await out.write(`\n\t]${counts.join("")}\n}\n`);
 }
 
 function itemLines(items: readonly unknown[]): string {
@@ -232,8 +257,8 @@ async function printTable(
 		const lines = outputs.map((values, i) =>
 			line(
 				files?.[row + i] ?? String(row + i + 1),
-				classes?.[i],
-				values.map((value) => figure(value, 7)!),
+				classes && (values.length === 0 ? MISSING : classes[i]),
+				values.length === 0 ? headers.map(() => MISSING) : values.map((value) => figure(value, 7)!),
 			),
 		);
 		await out.write(`${lines.join("\n")}\n`);

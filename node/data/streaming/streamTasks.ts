@@ -23,6 +23,8 @@ import type { EvaluationRequest } from "../../../src/techniques/evaluation/reque
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+import type { StudyFit } from "../../../src/techniques/study/models/fitModel.ts";
+import type { FitPerformance } from "../../../src/techniques/study/models/performance.ts";
 import type { StudyProgress, StudyQuestion, Tallies } from "../../../src/techniques/study/passes/question.ts";
 import type { TrialOutcome, TrialQuestion } from "../../../src/techniques/study/trial/question.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -216,6 +218,8 @@ export type StreamTask =
 	| ({ readonly kind: "histograms"; readonly set: RegisteredStream } & TreeRound)
 	/** Evaluates a model on the test set. */
 	| { readonly kind: "testMetrics"; readonly set: RegisteredStream; readonly question: EvaluationRequest }
+	/** Evaluates a study's fit on all records. */
+	| { readonly kind: "fitPerformance"; readonly set: RegisteredStream; readonly fit: StudyFit }
 	| ({ readonly kind: "comparison" } & ComparisonTask)
 	/** Compares the training set of a cohort with a minimum size. */
 	| { readonly kind: "minimum"; readonly set: RegisteredStream; readonly minimum: number }
@@ -279,6 +283,7 @@ export type StreamResult =
 	| { readonly kind: "sums"; readonly sums: Float64Array }
 	| { readonly kind: "keys"; readonly result: KeyPassResult }
 	| { readonly kind: "testMetrics"; readonly testMetrics: TestMetrics }
+	| { readonly kind: "fitPerformance"; readonly performance: FitPerformance }
 	| { readonly kind: "comparison"; readonly comparison: LocalComparison }
 	| { readonly kind: "studyTallies"; readonly tallies: Tallies; readonly rowsDigest?: string }
 	| { readonly kind: "studyProgress"; readonly progress: StudyProgress }

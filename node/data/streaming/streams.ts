@@ -14,6 +14,8 @@ import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOu
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
+import type { StudyFit } from "../../../src/techniques/study/models/fitModel.ts";
+import type { FitPerformance } from "../../../src/techniques/study/models/performance.ts";
 import type { Known, StudyRound } from "../../../src/techniques/study/passes/question.ts";
 import type { TrialOutcome, TrialQuestion } from "../../../src/techniques/study/trial/question.ts";
 import type { Relation } from "../overlap/evidence.ts";
@@ -204,6 +206,11 @@ export class DataStreams {
 	 */
 	async testMetrics(set: RegisteredStream, question: EvaluationRequest): Promise<TestMetrics> {
 		return answer(await this.#once({ kind: "testMetrics", set, question }), "testMetrics").testMetrics;
+	}
+
+	/** Returns the exact metrics of a study's fit on all records. @throws AlthingError as `measureFit` */
+	async measureFit(set: RegisteredStream, fit: StudyFit): Promise<FitPerformance> {
+		return answer(await this.#once({ kind: "fitPerformance", set, fit }), "fitPerformance").performance;
 	}
 
 	/** Returns an exact comparison of two models. @throws AlthingError as `comparisonOn` */

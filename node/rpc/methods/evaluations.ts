@@ -6,6 +6,7 @@ import {
 	localEvaluation,
 	localEvaluationRequest,
 } from "../../api/jobs/evaluation.ts";
+import { appendAnalysis } from "../../api/jobs/fitNames.ts";
 import { jobSummary } from "../../api/jobs/jobs.ts";
 import { modelWarnings } from "../../api/jobs/models.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
@@ -15,6 +16,8 @@ import { warningsAbout } from "./modelWarnings.ts";
 const errors = [
 	"model.not_found",
 	"model.clustered",
+	"model.several_fits",
+	"evaluation.not_for_fits",
 	"data.not_found",
 	...COHORT_ERRORS,
 	"evaluation.other_records",
@@ -41,11 +44,13 @@ export const evaluationMethods = [
 			"evaluation.bad_column",
 			"evaluation.other_split",
 			"evaluation.too_large",
+			"model.cannot_predict",
 		],
 		// This reads every record.
 		timeoutMs: 3_600_000,
-		handler: async (context, params) => {
+		handler: async (context, { analysis, ...asked }) => {
 			const { services } = context;
+			const params = { ...asked, job: appendAnalysis(asked.job, analysis) };
 			const warnings = await warningsAbout(params.job, services);
 			const against =
 				params.against === undefined || params.against === OWN_MODEL

@@ -3,7 +3,9 @@ import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { horizonsKey } from "../../../src/data/features/derivationKeys.ts";
+import { appendAnalysis } from "../../api/jobs/fitNames.ts";
 import {
+	analysisChoice as analysis,
 	importedModel,
 	type ModelSummary,
 	modelDetail,
@@ -27,6 +29,13 @@ const horizons = horizonsKey
 	.describe(
 		"For a survival model: the ascending times, in the unit of its time column, at which to predict the risk of the event",
 	);
+const allowMissing = z
+	.boolean()
+	.optional()
+	.describe(
+		"For a study's fit: give empty outputs for the rows that it cannot predict, instead of refusing the call",
+	);
+const FIT_ERRORS = ["model.several_fits", "model.cannot_predict"];
 const job = z.string().min(4).max(128);
 const round = z
 	.union([z.int().min(1), z.literal("best")])
@@ -34,9 +43,16 @@ const round = z
 	.describe("Use the checkpoint after this round, or the best model, instead of the latest");
 
 /** Returns the name of the model that a call asks for. */
-function modelNamed(params: { job: string; round?: z.infer<typeof round> }): string {
-	if (params.round === undefined) return params.job;
-	return `${params.job}-${params.round === "best" ? "best" : `r${params.round}`}`;
+function modelNamed(params: {
+	job: string;
+	round?: z.infer<typeof round>;
+	analysis?: z.infer<typeof analysis>;
+}): string {
+	if (params.round === undefined) return appendAnalysis(params.job, params.analysis);
+	return appendAnalysis(
+		`${params.job}-${params.round === "best" ? "best" : `r${params.round}`}`,
+		params.analysis,
+	);
 }
 
 /**
@@ -56,7 +72,7 @@ function withErasure<Model extends ModelSummary>(model: Model, warnings: Readonl
 export const modelMethods = [
 	defineMethod({
 		name: "model.list",
-		summary: "List models, newest first",
+		summary: "List trained models and the fits of studies, newest first",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ models: z.array(modelSummary) }),
@@ -70,9 +86,9 @@ export const modelMethods = [
 		name: "model.show",
 		summary: "Show a job's latest model and its model card",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
-		params: z.strictObject({ job, round }),
+		params: z.strictObject({ job, round, analysis }),
 		result: modelDetail,
-		errors: ["model.not_found", "model.removed"],
+		errors: ["model.not_found", "model.removed", ...FIT_ERRORS],
 		handler: async (context, params) => {
 			const { models, registers } = context.services;
 			return withErasure(
@@ -104,7 +120,7 @@ export const modelMethods = [
 		name: "model.export",
 		summary: "List the files of a job's latest model in a given format, with their hashes and download paths",
 		roles: ["data_scientist"],
-		params: z.strictObject({ job, format: modelFormat, personal, round, horizons }),
+		params: z.strictObject({ job, format: modelFormat, personal, round, horizons, analysis }),
 		result: z.object({
 			model: z.string(),
 			format: modelFormat,
@@ -117,6 +133,7 @@ export const modelMethods = [
 			"model.no_personal",
 			"model.clustered",
 			"model.wrong_format",
+			...FIT_ERRORS,
 			"model.bad_horizon",
 			"job.not_disclosed",
 		],
@@ -141,7 +158,14 @@ export const modelMethods = [
 		name: "model.predict",
 		summary: "Apply a job's latest model to rows of features",
 		roles: ["data_scientist"],
-		params: z.strictObject({ job, rows: z.array(predictedRow).min(1).max(10_000), personal, horizons }),
+		params: z.strictObject({
+			job,
+			rows: z.array(predictedRow).min(1).max(10_000),
+			personal,
+			horizons,
+			analysis,
+			allowMissing,
+		}),
 		result: predictions.extend(modelWarnings.shape),
 		errors: [
 			"model.not_found",
@@ -149,13 +173,15 @@ export const modelMethods = [
 			"model.bad_input",
 			"model.bad_horizon",
 			"model.not_finite",
+			...FIT_ERRORS,
 			"model.no_personal",
 			"model.clustered",
 			"job.not_disclosed",
 		],
 		handler: async (context, params) => {
-			const warnings = await warningsAbout(params.job, context.services);
-			return { ...(await context.services.models.predict(params, context)), ...warnings };
+			const { analysis: _, ...asked } = { ...params, job: modelNamed(params) };
+			const warnings = await warningsAbout(asked.job, context.services);
+			return { ...(await context.services.models.predict(asked, context)), ...warnings };
 		},
 	}),
 ] as const;

@@ -63,11 +63,11 @@ const CELL = "interval value *list";
 const TABLE = `title columns rows{ ${CELL} }`;
 const PRESENTATION = `subject method settings{ label value{ ${CELL} } } derivation{ label value }
 	result{ caption warnings{ ${MESSAGE} } values{ label value{ ${CELL} } } tables{ ${TABLE} } summary details{ ${TABLE} }
-		sections{ title warnings{ ${MESSAGE} } summary tables{ title columns rows indented } notes *shown } earlier methods }`;
+		sections{ title warnings{ ${MESSAGE} } summary tables{ title columns rows indented } notes *shown } earlier models methods }`;
 const SCHEDULE = `name *spec every owner nextAt yearlyLimit{ ${COST} } committed{ ${COST} } yearEndsAt
 	problem{ ${MESSAGE} } missed runs{ ${COST} submittedAt job state }`;
 const MODEL_COST = `status ${COST} counted{ ${COST} method } parts{ kind id ${COST} gap } notProtected`;
-const MODEL = `id job name round parameterCount hash createdAt ${METRICS} evaluatedRounds ${COST} unit sitesPerPerson
+const MODEL = `id job name analysis{ number name kind formula } round parameterCount hash createdAt ${METRICS} evaluatedRounds ${COST} unit sitesPerPerson
 	cost{ ${MODEL_COST} } erasureWarning`;
 const TUNING = `id dataset state charged{ ${COST} } ${RANGE} toldAt chosen{ index *settings } measure score scoreInterval reason`;
 
@@ -102,9 +102,9 @@ const AUDITOR_FIELDS: Readonly<Record<string, string>> = {
 	"job.curve": `job name rounds{ round isFinal federation{ ${METRICS} } -site -scalars -droppedScalars }
 		ownFiguresWithheld notes`,
 	// releasedEvaluation.ts fills `records` and `measures` with what the job released.
-	"model.evaluate": `model dataset unit records released ${WARNINGS} -groups -distance -comparison -against
+	"model.evaluate": `model dataset unit records released ${WARNINGS} -groups -distance -comparison -against -apparent -notes
 		measures{ accuracy${ESTIMATE} auc${ESTIMATE} meanAbsoluteError${ESTIMATE} r2${ESTIMATE}
-			-f1 -calibrationError -rootMeanSquaredError }`,
+			-f1 -concordance -calibrationError -rootMeanSquaredError }`,
 
 	// inbox.ts adds a study's flag and the warnings about a file only for the data's owner.
 	"inbox.list": `requests{ ${REQUEST} }`,
@@ -231,7 +231,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		personal{ id -rounds -records -personal -common -measured }`,
 	"model.export":
 		"model format files{ name mediaType sizeBytes sha256 path } erasureWarning unfinishedWarning",
-	"model.predict": `names outputs horizons classes outsideCohort warning erasureWarning unfinishedWarning
+	"model.predict": `names outputs horizons unpredicted classes outsideCohort warning erasureWarning unfinishedWarning
 		inputGaps{ column unknown unreadable missing } inputWarning`,
 	"model.proposeEvaluation": JOB,
 

@@ -10,9 +10,11 @@ export class StepList {
 	readonly #steps: Step[] = [];
 	readonly #positions = new Map<string, number>();
 	readonly #listed: ListedValues;
+	readonly #maxSteps: number;
 
-	constructor(listed: ListedValues) {
+	constructor(listed: ListedValues, maxSteps = MAX_STEPS) {
 		this.#listed = listed;
+		this.#maxSteps = maxSteps;
 	}
 
 	/** Counts a pass over a category's list toward the limit. */
@@ -91,7 +93,7 @@ export class StepList {
 		const key = JSON.stringify(step);
 		const known = this.#positions.get(key);
 		if (known !== undefined) return known;
-		if (this.#steps.length === MAX_STEPS) throw tooLarge(MAX_STEPS, "operations per row");
+		if (this.#steps.length === this.#maxSteps) throw tooLarge(this.#maxSteps, "operations per row");
 		this.#positions.set(key, this.#steps.length);
 		return this.#steps.push(step) - 1;
 	}

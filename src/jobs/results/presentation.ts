@@ -63,6 +63,8 @@ export interface ResultView {
 	/** The rest of the answer. The dashboard shows it, and the CLI leaves it to `--json`. */
 	readonly details?: readonly ResultTable[] | undefined;
 	readonly sections?: readonly ResultSection[] | undefined;
+	/** The numbers, from 1, of the sections whose fits are models. */
+	readonly models?: readonly number[] | undefined;
 	/** As in the outcome, so that a report hides the same counts. */
 	readonly earlier?: JobOutcome["earlier"];
 	/**

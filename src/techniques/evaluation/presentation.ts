@@ -17,6 +17,7 @@ const LABELS = {
 	meanAbsoluteError: "mean absolute error",
 	rootMeanSquaredError: "root mean squared error",
 	r2: "R squared",
+	concordance: "concordance",
 	positiveRate: "positive rate",
 	truePositiveRate: "true-positive rate",
 	falsePositiveRate: "false-positive rate",

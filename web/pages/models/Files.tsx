@@ -17,7 +17,11 @@ const FORMATS: Readonly<Record<Export["format"], string>> = {
 export function Files({ model }: { readonly model: ResultOf<"model.show"> }) {
 	const [format, setFormat] = useState<Export["format"] | undefined>(undefined);
 	const [personal, setPersonal] = useState(false);
-	const exported = useQuery("model.export", format && { job: model.job, format, personal }, { once: true });
+	const exported = useQuery(
+		"model.export",
+		format && { job: model.analysis ? model.id : model.job, format, personal },
+		{ once: true },
+	);
 	const buttons = model.formats.map((one) => (
 		<button
 			key={one}

@@ -44,7 +44,10 @@ export function ModelPage({ job }: { readonly job: string }) {
 			description={
 				data && (
 					<>
-						The model after {counted(data.round, "round")}, created <Time at={data.createdAt} />
+						{data.analysis
+							? `Analysis ${data.analysis.number} of a study`
+							: `The model after ${counted(data.round, "round")}`}
+						, created <Time at={data.createdAt} />
 					</>
 				)
 			}
@@ -68,21 +71,25 @@ export function ModelPage({ job }: { readonly job: string }) {
 									detail="95 % interval"
 								/>
 							)}
-							<Stat
-								label={model.meanError === undefined ? "Accuracy" : "Mean error"}
-								value={<Estimate text={scoreOf(model)} />}
-								detail={
-									modelCaveat(model) ??
-									(!model.tooNoisy &&
-										(model.accuracyInterval ?? model.meanErrorInterval) &&
-										intervalLabel(model))
-								}
-							/>
-							<Stat
-								label="Test loss"
-								value={<Estimate text={lossOf(model)} />}
-								detail={informative(model).evaluationLossInterval && intervalLabel(model)}
-							/>
+							{!model.analysis && (
+								<>
+									<Stat
+										label={model.meanError === undefined ? "Accuracy" : "Mean error"}
+										value={<Estimate text={scoreOf(model)} />}
+										detail={
+											modelCaveat(model) ??
+											(!model.tooNoisy &&
+												(model.accuracyInterval ?? model.meanErrorInterval) &&
+												intervalLabel(model))
+										}
+									/>
+									<Stat
+										label="Test loss"
+										value={<Estimate text={lossOf(model)} />}
+										detail={informative(model).evaluationLossInterval && intervalLabel(model)}
+									/>
+								</>
+							)}
 							<CostStat model={model} />
 							<Stat label="Parameters" value={formatCount(model.parameterCount)} />
 						</div>
@@ -91,7 +98,9 @@ export function ModelPage({ job }: { readonly job: string }) {
 							label={labelIn(model)}
 							guarantee={model.cost.status === "not_private" ? undefined : model}
 						/>
-						{seesExactValues() && model.records !== undefined && <Comparison job={model.job} />}
+						{seesExactValues() && model.records !== undefined && !model.analysis && (
+							<Comparison job={model.job} />
+						)}
 						{may("model.export") && <Files model={model} />}
 						{model.evaluatedRounds !== undefined && may("job.figures") && (
 							<Curves job={model.job} name={model.name} />

@@ -1,4 +1,4 @@
-/** The Models page: the latest model of each training job. `#/models/ID` shows one. */
+/** The Models page: the latest model of each training job, and the fits of studies. `#/models/ID` shows one. */
 import { formatEpsilon } from "../../../src/learning/formats/modelCost.ts";
 import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { Loaded, Page, Status, Table, Time } from "../../components/index.ts";
@@ -17,7 +17,7 @@ function ModelList() {
 	return (
 		<Page
 			title="Models"
-			description="The latest model of each training job that this organization participated in."
+			description="The latest model of each training job that this organization participated in, and the regression and Cox fits of its studies."
 		>
 			<div class="card">
 				<Loaded query={list}>
@@ -33,7 +33,8 @@ function ModelList() {
 									value: (one) => one.name,
 									cell: (one) => (
 										<>
-											<a href={href(["models", one.job])}>{one.name}</a>
+											<a href={href(["models", one.analysis ? one.id : one.job])}>{one.name}</a>
+											{one.analysis && <div>{one.analysis.formula}</div>}
 											{one.erasureWarning && (
 												<div>
 													<Status tone="warning">Affected by an erasure</Status>

@@ -16,6 +16,7 @@ import { exactGlm, glmDesign, withFamily } from "../regression/glm.ts";
 import { glmKeys, type StatedGlm } from "../regression/keys.ts";
 import { listModelSets } from "../summedSets.ts";
 import { discloseAsModel } from "../terms/modelSums.ts";
+import { glmAsModel } from "./model.ts";
 import { glmCells, glmPresentation } from "./section.ts";
 
 declare module "../contract/answer.ts" {
@@ -59,6 +60,7 @@ const ofCompleteRecords: AnalysisKind<StatedGlm, GlmFit> = {
 	clusters: "intercepts",
 	smallCells: glmCells,
 	presentation: glmPresentation,
+	model: glmAsModel,
 	loadReport: async () => (await import("./report.ts")).glmReport,
 };
 

@@ -15,6 +15,7 @@ import { kindOf } from "../job/analyses.ts";
 import { analysisText, analysisTitle } from "../job/analysisText.ts";
 import { listGeneralWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { listUsableFits } from "../models/listFits.ts";
 import { type Context, countsText } from "../presentation/context.ts";
 import { flowTables, repeatedFlows, selectionSentences, selectionText } from "../presentation/flowSection.ts";
 import { storedImputationWarnings } from "../presentation/imputationText.ts";
@@ -61,6 +62,7 @@ function resultOf(job: ResolvedStudyJob, answer: StudyAnswer, outcome: JobOutcom
 	const { disclosure, earlier } = outcome;
 	const contexts = contextsOf(job, answer, outcome);
 	const repeated = repeatedFlows(answer.analyses, contexts);
+	const models = listUsableFits(answer).map((index) => index + 1);
 	return {
 		// The warnings of an analysis are in its section.
 		warnings: answer.warnings && listGeneralWarnings(answer),
@@ -73,6 +75,7 @@ function resultOf(job: ResolvedStudyJob, answer: StudyAnswer, outcome: JobOutcom
 				: { ...section, shown: shownFields(one, context) };
 		}),
 		earlier,
+		...(models.length > 0 && { models }),
 		methods: studyMethods(job, answer, contexts, disclosure ?? studyDisclosure(job)),
 	};
 }

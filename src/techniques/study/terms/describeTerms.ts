@@ -42,7 +42,7 @@ export function describeTerms(design: Design, fit: Fit, hasTests: boolean): Mode
 }
 
 /** Returns the design without the levels that the fit found empty, if that has exactly the fit's coefficients. */
-function fittedDesign(design: Design, { coefficients, references }: Fit): Design | undefined {
+export function fittedDesign(design: Design, { coefficients, references }: Fit): Design | undefined {
 	const names = coefficients.map(({ term }) => term);
 	const isSame = ({ terms }: Design) =>
 		terms.length === names.length && terms.every(({ name }, j) => name === names[j]);

@@ -1,0 +1,251 @@
+/** The model card of a study's fit. Its results are the report's own section, so it hides the same counts. */
+import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { correctionText } from "../../../src/audit/disclosureCorrection.ts";
+import { distinctName } from "../../../src/audit/memberNames.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { derivationFacts } from "../../../src/data/derivation/derivationText.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { isRehearsalSchema, REHEARSAL_MODEL_WARNING } from "../../../src/data/rehearsalSchema.ts";
+import { coverageSummary, coverageWarnings } from "../../../src/jobs/results/coverage.ts";
+import { capitalized } from "../../../src/jobs/results/presentation.ts";
+import {
+	cardMarkdown,
+	escapeMarkdown,
+	type ModelCardFacts,
+	markdownTable,
+	withGeneralLimits,
+} from "../../../src/learning/formats/modelCard.ts";
+import type { ModelCost } from "../../../src/learning/formats/modelCost.ts";
+import { findFollowUpEnd } from "../../../src/learning/survival/survivalForm.ts";
+import { unitOf } from "../../../src/privacy/budget/units.ts";
+import { findColumn } from "../../../src/techniques/study/formula/columns.ts";
+import type { FitModel } from "../../../src/techniques/study/models/fitModel.ts";
+import type { FitOutputs } from "../../../src/techniques/study/models/outputs.ts";
+import { SOFTWARE } from "../../version.ts";
+import type { FoundFit } from "./studyFits.ts";
+
+const NO_PREDICTION =
+	"A row gets no prediction if a value that the formula needs is missing or is not among the fitted levels, or if a term cannot be computed.";
+const APPARENT =
+	"The study used all records, including the test sets. Its measures of fit, and those of `althing model evaluate` on the same records, are apparent performance, which is better than that on new records.";
+const CERTIFIED =
+	"The federation does not sign these files. The participants certified the study's answer, and each can compare the hash of the parameters with that of its own card.";
+
+/** Returns the hex hash of the numbers that the model takes from the answer. It is the same at every participant. */
+export function hashParameters({ result }: Pick<FoundFit, "result">): string {
+	const coefficients = result.coefficients.map(({ term, estimate }) => [term, estimate]);
+	const baseline = "baselineHazard" in result ? result.baselineHazard : null;
+	return hashJson("althing/fit-parameters/1", [coefficients, baseline]);
+}
+
+function hashJson(label: string, value: unknown): string {
+	return toHex(hashFields(label, encodeCanonical(JSON.stringify(value))));
+}
+
+/** All analyses of a study share one budget, so a fit has the epsilon of the whole study. */
+export function computeFitCost({ job, detail }: FoundFit): ModelCost {
+	const { promise } = traitsOf(job);
+	if (promise === undefined)
+		return {
+			status: "not_private",
+			parts: [{ kind: "training", id: detail.id, gap: "no_noise" }],
+			notProtected: ["anything that the model learned from the records"],
+		};
+
+	const { epsilon, delta } = promise;
+	return {
+		status: "known",
+		epsilon,
+		delta,
+		counted: { epsilon, delta, method: "sum" },
+		parts: [{ kind: "training", id: detail.id, epsilon, delta }],
+		notProtected: [
+			"the dataset's schema, which the study treats as public (if it was measured with noise, that cost is not included)",
+			"each organization's declared size",
+		],
+	};
+}
+
+/** @param files the hex SHA-256 of each exported file, by name */
+export function buildFitCard(
+	fit: FoundFit,
+	model: FitModel,
+	outputs: FitOutputs,
+	{ federation, files }: { readonly federation: string; readonly files: ModelCardFacts["files"] },
+) {
+	const { result, index } = fit;
+	const task = findTask(model, outputs);
+	const described = {
+		kind: result.kind,
+		analysis: index + 1,
+		formula: result.formula,
+		link: model.outcome.link,
+		outputs: outputs.names,
+		coefficients: result.coefficients.map(({ term, estimate, lower, upper }) => ({
+			term,
+			estimate,
+			lower,
+			upper,
+		})),
+		...("baselineHazard" in result && { baselineHazard: result.baselineHazard }),
+	};
+	const card = {
+		...withGeneralLimits({ ...listFacts(fit, model, outputs, federation), task, files }),
+		model: { ...described, task: task === "survival" ? ("regression" as const) : task },
+		parameterCount: result.coefficients.length,
+		hashes: {
+			model: hashJson(
+				"althing/fit-structure/1",
+				model.design.terms.map(({ name, expression }) => [name, expression]),
+			),
+			parameters: hashParameters(fit),
+		},
+	};
+	const section = [...writePredictions(fit, model, outputs), "", ...writeResults(fit)];
+	return { card, markdown: cardMarkdown(card, ["Formula", result.formula], section) };
+}
+
+function findTask({ outcome }: FitModel, { classes }: FitOutputs) {
+	if (outcome.link === "hazard") return "survival" as const;
+	return classes === undefined ? ("regression" as const) : ("binary" as const);
+}
+
+function listFacts(
+	fit: FoundFit,
+	model: FitModel,
+	outputs: FitOutputs,
+	federation: string,
+): Omit<ModelCardFacts, "files"> {
+	const { job, detail, index } = fit;
+	const { coverage, disclosure, disclosureCorrection } = detail;
+	const organizations = Number(detail.answer!.organizations);
+	const { design, schema } = model;
+	return {
+		job: { name: `${job.name}, analysis ${job.analyses[index]!.name ?? index + 1}`, id: detail.id },
+		federation: { name: federation, members: organizations },
+		rounds: { completed: detail.round, planned: detail.round },
+		data: {
+			description: `${job.description ?? `Dataset "${job.data.set}"`}, with schema "${schema.name}"; the records stayed with the ${organizations} participants.`,
+			// A card leaves the federation with its model, so it does not say why a member is lacking.
+			coverage: coverage
+				? [
+						coverageSummary(coverage),
+						...coverageWarnings(coverage, false).map(({ message }) => `Warning: ${message}`),
+					]
+				: [],
+			derivation: derivationFacts(schema)
+				.filter(({ label }) => label !== "label" && label !== "features")
+				.map(({ label, value }) => `${capitalized(label)}: ${value}`),
+			features: describeColumns(model),
+			label: `${design.response.name}; outputs: ${outputs.names.join(", ")}`,
+		},
+		privacy: describePrivacy(fit),
+		cost: computeFitCost(fit),
+		...(disclosure && { disclosure }),
+		backend: "built in",
+		writtenBy: SOFTWARE,
+		metrics: {},
+		metricNotes: [APPARENT],
+		limits: [
+			...(isRehearsalSchema(job.data.description) ? [REHEARSAL_MODEL_WARNING] : []),
+			...(disclosureCorrection ? [correctionText(disclosureCorrection)] : []),
+			...(job.privacy.mechanism === "none"
+				? []
+				: [
+						"Epsilon is that of the whole study, and covers all of its analyses together. Other releases from the same records add to it.",
+					]),
+			CERTIFIED,
+		],
+	};
+}
+
+function describePrivacy({ job }: FoundFit): ModelCardFacts["privacy"] {
+	const { promise } = traitsOf(job);
+	if (promise === undefined) return [];
+	const { unit, sitesPerPerson } = unitOf(promise);
+	return [
+		{
+			subject: `records of "${job.data.set}" at each participant`,
+			unit:
+				unit === "person"
+					? `all rows of one person added or removed, at up to ${sitesPerPerson} of the participants`
+					: "one record added or removed",
+			epsilon: promise.epsilon,
+			delta: promise.delta,
+			accountant: "the composition of the study's Gaussian sums",
+		},
+	];
+}
+
+function describeColumns({ schema, setting }: FitModel): string[] {
+	return columnsOf(schema.features).map((column) => {
+		const { name } = column;
+		if (column.kind === "category") return `${name}: one of ${column.values.join(", ")}`;
+		if (!("bounds" in column)) return `${name}: yes or no`;
+
+		const what = column.kind === "number" ? `a number${column.unit ? ` (${column.unit})` : ""}` : "a date";
+		const isClamped = !("isUnclamped" in findColumn(setting, name)!);
+		return `${name}: ${what}, ${isClamped ? `clamped to [${column.bounds.join(", ")}]` : "used as recorded"}`;
+	});
+}
+
+function writePredictions(fit: FoundFit, model: FitModel, outputs: FitOutputs): string[] {
+	const { design, notes, isForOrganization } = model;
+	const organization = distinctName(fit.detail.participants, fit.organization);
+	const sentences = [
+		describeOutput(model, outputs),
+		...notes,
+		...(isForOrganization
+			? [
+					`The formula has site(), so this model predicts for the records of ${organization}. Each organization's export has its own effect.`,
+				]
+			: []),
+		...(design.offset ? [`Each row's offset, ${design.offset.name}, is part of its prediction.`] : []),
+		NO_PREDICTION,
+		...(fit.result.imputation ? ["The fit pools imputed copies, but predictions impute nothing."] : []),
+		...describeEmptyStrata(model),
+	];
+	return ["## Predictions", "", ...sentences.map((sentence) => `- ${escapeMarkdown(sentence)}`)];
+}
+
+function describeOutput({ outcome, design }: FitModel, { names, risks, classes }: FitOutputs): string {
+	if (risks !== undefined) {
+		const end = Number(findFollowUpEnd(risks.form.baseline).toPrecision(4));
+		return `The model predicts the ${names.join(", the ")}. Other horizons can be chosen, up to the end of the follow-up at about ${end}.`;
+	}
+	if (outcome.link === "hazard") return describeRelativeHazard(outcome.remedy);
+	if (classes !== undefined)
+		return `The model predicts the probability that ${design.response.name} is ${classes[1]}.`;
+	return `The model predicts the mean of ${design.response.name}, on the scale on which the formula writes it.`;
+}
+
+export function describeRelativeHazard(remedy: string): string {
+	return `The model predicts relative hazards, which are not risks. Each compares a row with one of its stratum in which every term is 0. ${remedy}`;
+}
+
+function describeEmptyStrata({ outcome }: FitModel): string[] {
+	const strata = outcome.link === "hazard" ? (outcome.baseline?.strata ?? []) : [];
+	const empty = strata.flatMap(({ stratum, times }) => (times.length === 0 ? (stratum ?? []) : []));
+	return empty.length === 0
+		? []
+		: [
+				`These strata have too few events for a baseline hazard, so their rows get no prediction: ${empty.join("; ")}.`,
+			];
+}
+
+function writeResults({ detail, index }: FoundFit): string[] {
+	const section = detail.presentation?.result?.sections?.[index];
+	if (section === undefined) return [];
+	const paragraphs = [
+		`## ${escapeMarkdown(section.title)}`,
+		...section.summary.map(escapeMarkdown),
+		...section.warnings.map(({ message }) => `**Warning:** ${escapeMarkdown(message)}`),
+		...section.tables.flatMap(({ title, columns, rows }) => [
+			`${escapeMarkdown(title)}:`,
+			markdownTable(columns, rows).join("\n"),
+		]),
+		...section.notes.map(escapeMarkdown),
+	];
+	return [paragraphs.join("\n\n")];
+}

@@ -1,0 +1,122 @@
+/** Shows, exports and applies one fit of a study. It is loaded on first use, with the ONNX writer. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { unitOf } from "../../../src/privacy/budget/units.ts";
+import { buildFitModel, type FitModel } from "../../../src/techniques/study/models/fitModel.ts";
+import { exportFitOnnx } from "../../../src/techniques/study/models/onnx.ts";
+import {
+	describeOutputs,
+	type FitOutputs,
+	predictFit,
+} from "../../../src/techniques/study/models/outputs.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type {
+	ModelArtifact,
+	ModelDetail,
+	ModelFormat,
+	ModelService,
+	ModelSummary,
+	Predictions,
+} from "../../api/jobs/models.ts";
+import { BINARY, cardFiles, hashesOf } from "../exportedFiles.ts";
+import { GapCounter } from "../inputGaps.ts";
+import { codesOf, outsideCohort } from "../rows.ts";
+import { buildFitCard, computeFitCost, describeRelativeHazard, hashParameters } from "./fitCard.ts";
+import type { FoundFit } from "./studyFits.ts";
+
+export function summarizeFit(fit: FoundFit): ModelSummary {
+	const { id, job, detail, index, result } = fit;
+	const { promise } = traitsOf(job);
+	const { name } = job.analyses[index]!;
+	return {
+		id,
+		job: detail.id,
+		name: job.name,
+		analysis: { number: index + 1, ...(name && { name }), kind: result.kind, formula: result.formula },
+		round: detail.round,
+		parameterCount: result.coefficients.length,
+		hash: hashParameters(fit),
+		createdAt: detail.history.at(-1)?.finishedAt ?? detail.createdAt,
+		...(promise && { epsilon: promise.epsilon, delta: promise.delta, ...unitOf(promise) }),
+		cost: computeFitCost(fit),
+	};
+}
+
+/** @throws AlthingError `model.cannot_predict` */
+export function showFit(fit: FoundFit, federation: string): ModelDetail {
+	const model = buildFitModel(fit);
+	return {
+		...summarizeFit(fit),
+		architecture: fit.job.analyses[fit.index] as unknown as JsonObject,
+		records: JSON.parse(JSON.stringify(model.schema)),
+		card: buildFitCard(fit, model, describeOutputs(model), { federation, files: {} }).markdown,
+		formats: ["onnx"],
+	};
+}
+
+/** Returns the ONNX file, and then the card. @throws AlthingError `model.cannot_predict`, `model.wrong_format`, `model.bad_horizon` */
+export function exportFit(
+	fit: FoundFit,
+	federation: string,
+	{ format, horizons }: { readonly format: ModelFormat; readonly horizons: readonly number[] | undefined },
+): ModelArtifact[] {
+	if (format !== "onnx")
+		throw new AlthingError("model.wrong_format", "A study's fit can be exported only as onnx.", { format });
+
+	const model = buildFitModel(fit);
+	const outputs = describeOutputs(model, horizons);
+	const file = { name: "model.onnx", mediaType: BINARY, bytes: exportFitOnnx(model, outputs) };
+	const { card, markdown } = buildFitCard(fit, model, outputs, { federation, files: hashesOf([file]) });
+	return [file, ...cardFiles(card, markdown)];
+}
+
+/** @throws AlthingError `model.cannot_predict`, `model.bad_input`, `model.bad_horizon` */
+export function applyFit(
+	fit: FoundFit,
+	{ rows, horizons, allowMissing = false }: Parameters<ModelService["predict"]>[0],
+): Predictions {
+	const model = buildFitModel(fit);
+	const described = describeOutputs(model, horizons);
+	const outputs = predictFit(model, described, codesOf(rows, model.schema));
+
+	const unpredicted = outputs.filter(({ length }) => length === 0).length;
+	if (unpredicted > 0 && !allowMissing) {
+		const row = outputs.findIndex(({ length }) => length === 0) + 1;
+		throw new AlthingError(
+			"model.bad_input",
+			`Row ${row} has no prediction, because a value that the formula needs is missing, is not among the fitted levels, or makes a term infinite (${unpredicted} of ${rows.length} rows). Leave such rows out, or set allowMissing to get empty outputs for them.`,
+			{ row },
+		);
+	}
+
+	const outside = outsideCohort(rows, model.schema);
+	const { gaps } = new GapCounter(model.schema).add(rows);
+	const warning = findWarning(fit, model, described);
+	return {
+		...nameOutputs(described, outputs),
+		...(unpredicted > 0 && { unpredicted }),
+		...(outside !== undefined && { outsideCohort: outside }),
+		...(gaps && { inputGaps: gaps }),
+		...(warning && { warning }),
+	};
+}
+
+/** A model of two classes answers as other classifiers do, with both probabilities and the likelier class. */
+function nameOutputs({ names, risks, classes }: FitOutputs, outputs: number[][]): Predictions {
+	if (classes === undefined)
+		return { names: [...names], outputs, ...(risks && { horizons: [...risks.horizons] }) };
+	return {
+		names: [...classes],
+		outputs: outputs.map(([one]) => (one === undefined ? [] : [1 - one, one])),
+		classes: outputs.map(([one]) => (one === undefined ? "" : classes[Number(one > 0.5)]!)),
+	};
+}
+
+function findWarning({ result }: FoundFit, { outcome }: FitModel, { risks }: FitOutputs): string | undefined {
+	const warnings = [
+		outcome.link === "hazard" && risks === undefined && describeRelativeHazard(outcome.remedy),
+		result.coefficients.some(({ withheld }) => withheld !== undefined) &&
+			"The study gave some coefficients no interval, so these predictions may be far off. The model card says why.",
+	];
+	return warnings.filter(Boolean).join(" ") || undefined;
+}
