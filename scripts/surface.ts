@@ -30,6 +30,7 @@ import {
 import { parseAnyJob, resolveSpecification, specificationHash } from "../src/catalog/specification.ts";
 import { mappingShape } from "../src/data/mapping/keys.ts";
 import { registeredSchemaShape } from "../src/data/schema.ts";
+import { boostedSplines, localSplines } from "../src/techniques/boostedSplines/technique.ts";
 import { evaluationJobSchema } from "../src/techniques/evaluation/technique.ts";
 import { encryptedJobSchema } from "../src/techniques/homomorphic/regression/specification.ts";
 import { sumsJobSchema } from "../src/techniques/homomorphic/sums/specification.ts";
@@ -65,6 +66,8 @@ export const writtenFiles = {
 	"encrypted regression job": encryptedJobSchema,
 	"differential_privacy job": centralTraining.schema,
 	"differential_privacy trees job": centralTrees.schema,
+	"boosted splines job": boostedSplines.schema,
+	"local_training job": localSplines.schema,
 	"rules file": rulesFileSchema,
 	mapping: mappingShape,
 } as const;

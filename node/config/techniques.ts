@@ -13,4 +13,4 @@ export const UNWRITTEN_TECHNIQUES: readonly string[] = Object.freeze([
 ]);
 
 /** What `althing init` writes into a new node.yaml. */
-export const INITIAL_TECHNIQUES: readonly string[] = [...UNWRITTEN_TECHNIQUES, "study"];
+export const INITIAL_TECHNIQUES: readonly string[] = [...UNWRITTEN_TECHNIQUES, "study", "local_training"];

@@ -62,7 +62,7 @@ const POWERS: readonly Power[] = [
 			...under(
 				"src/techniques/",
 				"study/rounds/privateSums study/workerTasks trees/workerTasks vertical/trees/workerTasks",
-				"vertical/workerTasks",
+				"vertical/workerTasks boostedSplines/workerTasks",
 			),
 			...under("src/techniques/training/", "tuning workerTasks"),
 		],
@@ -102,14 +102,14 @@ const POWERS: readonly Power[] = [
 			...under(
 				"src/techniques/",
 				"homomorphic/regression/workerTasks mpc/workerTasks study/workerTasks trees/workerTasks",
-				"vertical/trees/workerTasks vertical/workerTasks",
+				"vertical/trees/workerTasks vertical/workerTasks boostedSplines/workerTasks",
 			),
 			...under("src/techniques/training/", "workerTasks"),
 		],
 	},
 	{
 		verb: "open a dataset's records",
-		code: /\bdatasets\s*\??\.(?:records|parts|streamed)\(|\bstreams\s*\??\.(?:records|collect|sums|tally|study|histograms|round|testMetrics|comparison|overKeys|reaches)\(/g,
+		code: /\bdatasets\s*\??\.(?:records|parts|streamed)\(|\bstreams\s*\??\.(?:records|collect|collectWithSides|sums|tally|study|histograms|round|testMetrics|comparison|overKeys|reaches)\(/g,
 		modules: /^node\/data\/sources\/openLocation\.ts$/,
 		// The CLI reads the operator's own files.
 		holders: [

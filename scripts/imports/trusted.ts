@@ -277,6 +277,12 @@ export const TRUSTED: readonly TrustedPart[] = [
 		paths: ["src/techniques/study/", ...under("src/statistics/", "eigen")],
 	},
 	{
+		name: "Boosted splines",
+		isDefault: false,
+		duty: "Have no noise. They send only the sums that their disclosure statement lists.",
+		paths: ["src/techniques/boostedSplines/"],
+	},
+	{
 		name: "Protocols with their own noise",
 		isDefault: false,
 		duty: "MPC, PSI, homomorphic and vertical jobs get records and pay through the kernel, which cannot check their noise.",

@@ -197,8 +197,14 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "analyses",
 		minutes: 7,
-		tests: ["daemon/{persons,psi,query,standingApprovals,study*,trees,twoMembers,vertical,wideSums}"],
-		sources: ["src/techniques/{psi,queries,study,trees,vertical}", "node/jobs/reporting", "node/approvals"],
+		tests: [
+			"daemon/{exactTraining,persons,psi,query,standingApprovals,study*,trees,twoMembers,vertical,wideSums}",
+		],
+		sources: [
+			"src/techniques/{boostedSplines,psi,queries,study,trees,vertical}",
+			"node/jobs/reporting",
+			"node/approvals",
+		],
 		needs: ["python"],
 	},
 	{

@@ -6,6 +6,7 @@ import { withMpcRounds } from "../techniques/training/underMpc/technique.ts";
 
 export const training = withMpcRounds(withGossip(trainingOnSums));
 
+export { boostedSplines, localSplines } from "../techniques/boostedSplines/technique.ts";
 export { evaluations } from "../techniques/evaluation/technique.ts";
 export { homomorphicEncryption } from "../techniques/homomorphic/technique.ts";
 export { secureMpc } from "../techniques/mpc/technique.ts";

@@ -48,7 +48,7 @@ it.each(Object.entries(OFFERED))("has a cell for everything that %s offers", (pr
 
 it("knows every technique and every MPC protocol", () => {
 	const withStatistics = ["query", "secure_mpc", "homomorphic_encryption", "vertical_learning", "study"];
-	const others = ["federated_learning", "differential_privacy", "psi"];
+	const others = ["federated_learning", "differential_privacy", "local_training", "psi"];
 	expect(techniqueNames.toSorted()).toEqual([...withStatistics, ...others].toSorted());
 	expect(secureMpc.protocols?.names).toEqual(["secret_sharing", "garbled_circuits"]);
 });

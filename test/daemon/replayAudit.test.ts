@@ -50,7 +50,9 @@ it("pads the work on a cohort", () => {
 });
 
 describe.each(
-	ALL_TECHNIQUES.map(({ name, modelKinds = [] }, index) => [[name, ...modelKinds].join(" "), index] as const),
+	ALL_TECHNIQUES.map(({ name, modelKinds = [] }, index) => [[name, ...modelKinds].join(" "), index] as const)
+		// These never have noise.
+		.filter(([name]) => !/boosted_splines|local_training/.test(name)),
 )("%s", (_, index) => {
 	it("has a differentially private case per record", () => {
 		const perRecord = reports.filter(

@@ -1,8 +1,6 @@
 /** Trains one job on built daemons at default settings, at the emulated sites or on loopback. */
 import assert from "node:assert/strict";
-import { writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
-import { stringify } from "yaml";
 import type { JsonObject } from "../../../node/api/common.ts";
 import { builtProgram } from "../../../scripts/builtPackage.ts";
 import { Daemon } from "../../../testnet/daemon.ts";
@@ -13,9 +11,10 @@ import { foundFederation, linkedUp } from "../../../testnet/founding.ts";
 import { foundOrganizations } from "../../../testnet/organizations.ts";
 import { createReporter } from "../../../testnet/reporter.ts";
 import { checkTestnet } from "../federatedJobs.ts";
-import { addressOf, atSite } from "../links.ts";
+import { atSite } from "../links.ts";
 import { Costs } from "./costs.ts";
 import { readSetting, say } from "./measurement.ts";
+import { startAtSite } from "./siteDaemons.ts";
 
 export interface TrainingSetting {
 	readonly data: string;
@@ -31,7 +30,6 @@ export interface TrainingSetting {
 }
 
 const PROMISE = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6 } as const;
-const FIRST_PORT = 4001;
 const COMPLETION_TIMEOUT_MS = 120_000;
 
 const { data, spec, rounds, sites, isDistant, large, policy, countsMessages } =
@@ -58,18 +56,9 @@ const job = await train();
 await checkModels();
 say("result", { ...costs?.figures(), ...(countsMessages && { messages: (await messagesSent()) / rounds }) });
 
-/** Only the address, approvals, budgets and the given policy are configured. */
 async function start(daemon: Daemon, site: number): Promise<void> {
-	const { name, configFile, dataFile: path } = daemon.organization;
-	const configuration = {
-		organization: { name },
-		network: { listen: [`/ip4/${isDistant ? addressOf(site) : "127.0.0.1"}/tcp/${FIRST_PORT + site}`] },
-		policy: { autoApproveJobs: true, autoApproveMembers: true, ...policy },
-		budgets: { epsilon: 20, delta: 1e-5 },
-		health: { port: 0 },
-	};
-	await writeFile(configFile, stringify(configuration), { mode: 0o600 });
-	await daemon.start(signal);
+	const { dataFile: path } = daemon.organization;
+	await startAtSite(daemon, site, { isDistant, policy }, signal);
 	await daemon.client.call("data.add", { name: data, path, description: data });
 }
 

@@ -52,6 +52,7 @@ function formsOfTechnique(technique: Technique): Form[] {
 const FIRST = [
 	"federated_learning",
 	"differential_privacy",
+	"local_training",
 	"study",
 	"query",
 	"psi",

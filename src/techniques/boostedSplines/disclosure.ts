@@ -40,7 +40,7 @@ export function splinesDisclosure(spec: ResolvedSplineJob): Disclosure {
 		[
 			"the sums do not say which organization holds a record, unless all others collude or only that organization has such values",
 			"whether another participant's values exceeded the range of a sum, and from its repetitions the magnitude of the largest",
-			"in the last digits of each total, a trace of how it is split among the participants, because each rounds its own part",
+			"in the last digits of the totals, a trace of how the sums are split among the participants, because each rounds its own part",
 		],
 	);
 	const evaluated = { ...spec, training: { ...spec.training, evaluateEveryRounds: spec.training.rounds } };

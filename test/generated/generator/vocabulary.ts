@@ -26,7 +26,7 @@ export const COUNTRIES = ["de", "fr"];
 
 /** Never generated: the node fills in the schema and `partOf`, `keep` changes no round, and the others need an open schema, an imported model or an attached trainer. */
 export const LEFT_OUT =
-	/^(data\.description|partOf|followedBy|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
+	/^(data\.description|partOf|followedBy|takesFile|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
 /** Always drawn, because their defaults take too long or are often refused. */
 export const ALWAYS =
 	/^(training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;

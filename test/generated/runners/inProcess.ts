@@ -21,7 +21,7 @@ import { isAffordable } from "./cost.ts";
 import { endWith, type Outcome, requireReadable } from "./outcome.ts";
 import { organizationOf, type Planned, planJob, statementOf } from "./plans.ts";
 import { runProgram } from "./programs.ts";
-import { NEVER_ABORTED, readParts, readWhole, type Site, type Sites } from "./sites.ts";
+import { NEVER_ABORTED, readParts, readWhole, readWithSides, type Site, type Sites } from "./sites.ts";
 import { type LocalPart, runSumRounds } from "./sumRounds.ts";
 
 /** The techniques whose jobs all need daemons. */
@@ -103,7 +103,7 @@ async function readPart(
 	if (isRoundPasses(passes) || isHistogramPasses(passes))
 		return { job: { ...job, records: await readParts(set, isHistogramPasses(passes)) } };
 
-	const dataset = await readWhole(set);
+	const dataset = await (traitsOf(spec).readsSides ? readWithSides(set) : readWhole(set));
 	const { alignment, samplesAligned } = traitsOf(spec);
 	if (alignment === undefined) return { job: { ...job, records: { kind: "whole", dataset } } };
 	const length = samplesAligned ? Math.min(alignment.fewest, commonUnits) : commonUnits;

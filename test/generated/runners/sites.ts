@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { withPublicSizes } from "../../../node/data/publicSize.ts";
 import { reading, readingWithSplit, withCohortSizes } from "../../../node/data/streaming/cohortSet.ts";
 import type { RegisteredStream } from "../../../node/data/streaming/streamTasks.ts";
-import { collectParts, collectRecords } from "../../../src/data/collect.ts";
+import { collectParts, collectRecords, collectWithSides } from "../../../src/data/collect.ts";
 import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { LocalRecords } from "../../../src/jobs/localJob.ts";
 import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
@@ -69,6 +69,13 @@ export async function readParts(registered: RegisteredStream, float32Codes: bool
 		NEVER_ABORTED,
 	);
 	return { kind: "parts", ...parts };
+}
+
+export async function readWithSides(registered: RegisteredStream) {
+	const set = await withCohortSizes(registered, NEVER_ABORTED);
+	const split = { kind: set.split, key: set.splitKey, heldOutFraction: HELD_OUT_FRACTION };
+	const request = { description: set.description, split, rows: set.trainingRows + set.heldOutRows };
+	return readingWithSplit(set, (source) => collectWithSides(source, request), NEVER_ABORTED);
 }
 
 export function readWhole(set: RegisteredStream) {

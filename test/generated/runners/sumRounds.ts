@@ -66,7 +66,9 @@ async function runRounds(
 		for (const participant of participants)
 			contributions.push(await contribute(participant, { plan, who }, round, state));
 
-		const ring = (round === plan.rounds - 1 && plan.evaluationRing) || plan;
+		const usual = { ...plan, length: plan.lengthFrom?.(state) ?? plan.length };
+		if (usual.length > plan.length) throw new Error("A vector is longer than the plan allows");
+		const ring = (round === plan.rounds - 1 && plan.evaluationRing) || usual;
 		const { result } = await first.tasks.apply(first.job, { round, state, ...add(contributions, ring) });
 		state = result.state;
 		if (state.length > allowedBytes) throw new Error("A state is too large for another node to fetch");

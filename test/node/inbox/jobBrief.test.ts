@@ -32,6 +32,7 @@ const ALL = [
 	...["digits-8x8", "spambase-boosted-trees"].map((name) =>
 		job(name, { technique: "differential_privacy", robustness: undefined }),
 	),
+	job("breast-cancer-exact", { technique: "local_training" }),
 	job("query-example", {
 		query: undefined,
 		model: { kind: "trained", job: "ab", hash: "ab".repeat(32) },

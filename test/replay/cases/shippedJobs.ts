@@ -46,17 +46,25 @@ const NEEDS: Readonly<Record<string, CaseOptions & { readonly changes?: JobFile 
 	},
 };
 
-export const shippedJobCases: readonly Case[] = readdirSync(FOLDER).map((fileName) => {
-	const name = fileName.replace(/\.yaml$/, "");
-	const file = parse(readFileSync(new URL(fileName, FOLDER), "utf8"));
-	const { changes = {}, ...options } = NEEDS[name] ?? {};
-	const shortened = merged(file, file.training?.rounds === undefined ? {} : { training: { rounds: ROUNDS } });
-	const members = /^(garbled|psi)|encrypted/.test(name) ? 2 : 3;
-	// Without noise there is no distance to measure, only messages and states to compare.
-	const only = file.privacy?.mechanism === "none" ? /first|training record with extreme|cap/ : /./;
-	return jobCase(`configs/jobs/${name}`, TABLES.get(file.data.set)!, merged(shortened, changes), {
-		members,
-		only,
-		...options,
+/** Its statement discloses the number of rounds and the lengths of their sums, so one record may change every message. */
+const WITHOUT_CASE = "breast-cancer-exact.yaml";
+
+export const shippedJobCases: readonly Case[] = readdirSync(FOLDER)
+	.filter((name) => name !== WITHOUT_CASE)
+	.map((fileName) => {
+		const name = fileName.replace(/\.yaml$/, "");
+		const file = parse(readFileSync(new URL(fileName, FOLDER), "utf8"));
+		const { changes = {}, ...options } = NEEDS[name] ?? {};
+		const shortened = merged(
+			file,
+			file.training?.rounds === undefined ? {} : { training: { rounds: ROUNDS } },
+		);
+		const members = /^(garbled|psi)|encrypted/.test(name) ? 2 : 3;
+		// Without noise there is no distance to measure, only messages and states to compare.
+		const only = file.privacy?.mechanism === "none" ? /first|training record with extreme|cap/ : /./;
+		return jobCase(`configs/jobs/${name}`, TABLES.get(file.data.set)!, merged(shortened, changes), {
+			members,
+			only,
+			...options,
+		});
 	});
-});

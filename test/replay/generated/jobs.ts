@@ -15,7 +15,8 @@ import { isAffordable } from "../../generated/runners/cost.ts";
 import { planJob } from "../../generated/runners/plans.ts";
 import { UNITS } from "./units.ts";
 
-const TECHNIQUES = Object.entries<Technique>(catalog);
+/** Boosted splines never have noise. */
+const TECHNIQUES = Object.entries<Technique>(catalog).filter(([name]) => !name.endsWith("Splines"));
 /** Most MPC and homomorphic jobs are exact. */
 const MAX_CANDIDATES = 200;
 const MAX_ROUNDS = 12;

@@ -52,7 +52,14 @@ const VARIANTS = SHIPPED.flatMap(({ name }) =>
 		}
 	}),
 );
-const ALL = [...SHIPPED, ...VARIANTS, alone("digits-8x8"), alone("spambase-boosted-trees"), evaluation];
+const ALL = [
+	...SHIPPED,
+	...VARIANTS,
+	alone("digits-8x8"),
+	alone("spambase-boosted-trees"),
+	job("breast-cancer-exact", { technique: "local_training" }),
+	evaluation,
+];
 
 describe("every disclosure statement", () => {
 	it("is checked here for every technique", () => {

@@ -27,8 +27,8 @@ const testingSchema = z.strictObject({
 	phase: z.literal("test"),
 	tested: bytes,
 	final: bytes,
-	/** For a regression, the approximate mean and standard deviation of the label. */
-	label: z.strictObject({ mean: z.number(), deviation: z.number().positive() }).optional(),
+	/** The mean and the standard deviation of a numeric label. */
+	label: z.strictObject({ mean: z.number(), deviation: z.number().positive() }),
 });
 
 export type FittingState = z.infer<typeof fittingSchema>;

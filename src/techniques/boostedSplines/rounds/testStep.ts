@@ -40,8 +40,8 @@ export function countTestValues(schema: DatasetSchema): number {
 
 /** @param widening the factor by which a regression's width has grown */
 export function buildTestStep(schema: DatasetSchema, state: TestingState, widening: number): TestStep {
-	const centre = state.label?.mean ?? 0;
-	const width = state.label ? WIDTH_IN_DEVIATIONS * widening * state.label.deviation : 1;
+	const centre = state.label.mean;
+	const width = WIDTH_IN_DEVIATIONS * widening * state.label.deviation;
 	const shape = buildShape(schema, centre, width);
 	const length = countTestValues(schema);
 	const model = decodeModel(state.tested);

@@ -1,0 +1,104 @@
+/**
+ * Boosted splines as a technique: the default model without noise. A federation trains it on exact sums from secure
+ * aggregation, and a single organization on the same sums of its own records.
+ */
+
+import { z } from "zod";
+import { AlthingError } from "../../../crypto/error.ts";
+import { sourceColumnsOf } from "../../data/derivation/derivationText.ts";
+import { registeredSchemaOf } from "../../data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
+import { stampEdition } from "../../jobs/edition.ts";
+import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
+import { inWords, modelSetting } from "../../jobs/results/presentation.ts";
+import type { Technique } from "../../jobs/technique.ts";
+import { type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
+import { centralForm } from "../training/central/technique.ts";
+import { LOCAL_TRAINING, SPLINE_KIND } from "../training/job/exactTraining.ts";
+import { contributionTimeContradiction } from "../training/job/scheduleChoice.ts";
+import { keepReleasedItems, splinesDisclosure } from "./disclosure.ts";
+import { boundParameters, requireSupported } from "./fit/limits.ts";
+import { buildFitSetting } from "./job/setting.ts";
+import { type ResolvedSplineJob, type SplineJob, splineJobSchema } from "./job/splineJob.ts";
+import { completePlan, hashSplineJob, planSplines, type SplinePlan } from "./rounds/splinePlan.ts";
+
+export const boostedSplines: Technique<SplineJob, ResolvedSplineJob, SplinePlan> = {
+	name: "federated_learning",
+	modelKinds: [SPLINE_KIND],
+	trains: true,
+	tracked: true,
+	schema: splineJobSchema,
+	validated(spec, where) {
+		const contradiction = contributionTimeContradiction({ ...spec, training: { schedule: "synchronous" } });
+		if (contradiction === undefined) return spec;
+		throw new AlthingError("job.invalid", `${where}: ${contradiction}`, { where });
+	},
+	// There is no earlier edition to fall back to, so a member that lacks this one is named in a refusal.
+	proposed: (spec, _allSupport, smallestCell) => ({
+		...stampEdition(spec, () => true),
+		...(smallestCell !== undefined && { smallestCell: spec.smallestCell ?? smallestCell }),
+	}),
+	capabilities: () => ["edition-5"],
+	resolved(spec, own) {
+		const resolved = described(spec, own);
+		requireSupported(buildFitSetting(resolved));
+		return resolved;
+	},
+	hash: hashSplineJob,
+	traits: deriveTraits,
+	disclosure: splinesDisclosure,
+	present: (spec) => ({
+		subject: inWords(SPLINE_KIND),
+		settings: [
+			modelSetting(SPLINE_KIND, "without noise"),
+			{ label: "smallest cell", value: String(buildFitSetting(spec).smallestCell) },
+		],
+	}),
+	plan: planSplines,
+	jobPlan: completePlan,
+	unfit: schemaMismatch,
+	workerTasks: async (cache) => (await import("./workerTasks.ts")).splineWorkerTasks(cache),
+};
+
+export const localSplines = {
+	...centralForm(
+		{
+			...boostedSplines,
+			disclosure: (spec: ResolvedSplineJob) => keepReleasedItems(splinesDisclosure(spec)),
+		},
+		splineJobSchema.omit({ takesFile: true }).extend({
+			technique: z
+				.literal(LOCAL_TRAINING)
+				.describe("Trains on this organization's records alone, without noise."),
+		}),
+		LOCAL_TRAINING,
+	),
+	title: "Single-organization training without noise",
+};
+
+function deriveTraits(spec: ResolvedSplineJob): JobTraits {
+	const { privacy, model, training, takesFile, data } = spec;
+	const setting = buildFitSetting(spec);
+	return {
+		...PLAIN_ROUNDS,
+		rounds: training.rounds,
+		finishesEarly: true,
+		reportsProgress: true,
+		fixedSet: true,
+		readsSides: true,
+		isExact: true,
+		promise: undefined,
+		smallestCell: setting.smallestCell,
+		identifying: listIdentifyingColumns(data.description),
+		takesFile: takesFile !== undefined,
+		model: { family: SPLINE_KIND, spec, isFinalOnly: true, parameters: () => boundParameters(setting) },
+		recorded: { privacy, mechanism: privacy.mechanism, model },
+	};
+}
+
+/** Returns the registered columns that the job reads, and that the schema marks as identifying. */
+function listIdentifyingColumns(schema: DatasetSchema): string[] {
+	const marked = Object.keys(registeredSchemaOf(schema).identifying ?? {});
+	const read = marked.length === 0 ? undefined : sourceColumnsOf(schema);
+	return marked.filter((name) => read?.includes(name) ?? true);
+}

@@ -1,0 +1,45 @@
+/** The worker tasks of a job that trains boosted splines. */
+
+import { AlthingError } from "../../../crypto/error.ts";
+import type { CodedRecords } from "../../data/dataset.ts";
+import type { JobCache } from "../../jobs/jobCache.ts";
+import { recordsOf } from "../../jobs/kernel/records.ts";
+import type { LocalJob } from "../../jobs/localJob.ts";
+import type { SumTasks } from "../../jobs/sumRounds.ts";
+import { seal } from "../../privacy/kernel/sealing.ts";
+import type { ResolvedSplineJob } from "./job/splineJob.ts";
+import type { SplinePlan } from "./rounds/splinePlan.ts";
+import { SplineRounds } from "./rounds/splineRounds.ts";
+
+type Job = LocalJob<ResolvedSplineJob, SplinePlan>;
+
+export function splineWorkerTasks(cache: JobCache): SumTasks {
+	const open = async ({ spec, plan }: Job, rows: number) => ({
+		rounds: new SplineRounds(spec, plan.participants),
+		bytes: rows * plan.rowBytes,
+		close: async () => {},
+	});
+	return {
+		contribute(job: Job, { state }) {
+			const records = recordsOf(job);
+			if (records?.kind !== "whole")
+				throw new AlthingError("workers.protocol", "boosted splines need all records of a participant");
+			return cache.use(
+				job,
+				() => open(job, records.dataset.rows),
+				async ({ rounds }) => {
+					const vector = rounds.contribute(state, records.dataset as CodedRecords);
+					return { result: { output: seal({ vector }, []) }, transfer: [vector.buffer as ArrayBuffer] };
+				},
+			);
+		},
+		async apply({ spec, plan }: Job, { state, sum, survivors }) {
+			if (survivors !== plan.participants)
+				throw new AlthingError(
+					"training.incomplete_sum",
+					"A sum lacks one of the job's participants. Submit the job again.",
+				);
+			return { result: new SplineRounds(spec, plan.participants).apply(state, sum) };
+		},
+	};
+}

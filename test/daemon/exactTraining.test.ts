@@ -1,0 +1,131 @@
+/** The default training without noise on whole nodes: its refusals, its request, and its way through a crash. */
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { createRpcClient } from "../../node/rpc/client.ts";
+import { buildClinicSchema, CLINIC_FEATURES, simulateClinic } from "../../testnet/simulate/clinicTable.ts";
+import { runCli } from "../node/cli/cli.ts";
+import { Fleet } from "./fleet.ts";
+
+const SITE_ROWS = [660, 360, 180];
+const FEATURES = CLINIC_FEATURES.slice(0, 8);
+const EXACT = { data: "clinic", features: FEATURES, exact: true };
+
+let fleet: Fleet;
+
+async function althing(node: number, ...args: string[]): Promise<string> {
+	const { code, stdout, stderr } = await runCli(["--data-dir", fleet.node(node).directory, ...args]);
+	expect(code, stderr).toBe(0);
+	return stdout;
+}
+
+beforeAll(async () => {
+	fleet = await Fleet.start(3, (index) => ({ policy: { exactResultsPerYear: index === 0 ? 1 : 100 } }));
+	await fleet.found({
+		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"], smallestCell: 12 },
+	});
+	for (const [index, node] of fleet.nodes.entries()) {
+		const path = join(fleet.base, `clinic-${index}.csv`);
+		await writeFile(path, simulateClinic(SITE_ROWS[index]!, index + 1));
+		const description = { ...buildClinicSchema("clinic"), identifying: { age: 10 } };
+		await node.call("data.add", { name: "clinic", path, description });
+	}
+});
+
+afterAll(() => fleet?.end());
+
+it("waits for a member that was killed, and leaves one model at all three", {
+	timeout: 240_000,
+}, async () => {
+	const [submitter, crashing] = [fleet.node(0), fleet.node(1)];
+	const { started } = await submitter.call("train.start", { ...EXACT, federation: true });
+	const { job, plan } = started!;
+	expect(plan).toMatchObject({ model: { kind: "boosted_splines" } });
+	expect(plan.cost).toBeUndefined();
+
+	// The job reads an identifying column, so no policy approves it, not even the submitter's.
+	for (const [index, node] of fleet.nodes.entries()) {
+		const isAsked = async () => (await node.call("inbox.list", {})).requests.length;
+		await expect.poll(isAsked, { timeout: 30_000 }).toBeGreaterThan(0);
+		const waiting = await node.call("job.show", { job });
+		expect(waiting.notices?.join()).toContain("marks as identifying (age)");
+		expect(waiting.spec.smallestCell).toBe(12);
+		if (index === 1) {
+			const request = (await althing(1, "inbox", "show", job)).replace(/\s+/g, " ");
+			expect(request).toMatch(/Shared exactly.* groups as small as one record/);
+			expect(request).toMatch(/At worst.* the values of some individual records/);
+		}
+		await node.call("job.approve", { job });
+	}
+
+	const running = await crashing.untilJob(job, ({ progress }) => progress?.phase === "adding trees");
+	await crashing.kill();
+	expect(running.progress?.secondsLeft).toBeGreaterThan(0);
+	expect(running.model).toBeUndefined();
+	const stalled = await submitter.untilJob(job, ({ state }) => state === "waiting");
+	expect(stalled.reason).toContain(`resumes automatically with ${crashing.organization}`);
+	expect(await althing(0, "job", "ls")).toMatch(/waiting.*\d+ \(adding trees\)/);
+
+	await crashing.start();
+	const watched = await althing(2, "job", "watch", job);
+	expect(watched).toMatch(/final model on the test set.*AUC/s);
+	expect(watched).not.toMatch(/^round \d/m);
+
+	const jobs = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(job)));
+	expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(job)))).size).toBe(1);
+	const { history, finalEvaluation, round, rounds } = jobs[0]!;
+	expect([round, rounds]).toEqual([history.length, history.length]);
+	expect(history.filter(({ survivors }) => ![0, 3].includes(survivors.length))).toEqual([]);
+	expect(history.filter(({ fast }) => fast).length).toBeGreaterThan(0.7 * history.length);
+	const sent = history.flatMap(({ fast, bytesSent }) => (fast ? bytesSent : []));
+	expect(Math.min(...sent)).toBeLessThan(Math.max(...sent) / 3);
+
+	expect(finalEvaluation?.auc).toBeGreaterThan(0.68);
+	expect(finalEvaluation?.testRecords).toBeGreaterThan(180);
+	for (const other of jobs) expect(other.finalEvaluation?.aucInterval).toEqual(finalEvaluation?.aucInterval);
+	expect(await althing(1, "job", "show", job)).toMatch(/AUC/);
+	expect(await althing(1, "model", "show", job)).toMatch(/AUC/);
+	expect((await submitter.call("budget.report", { job })).rows).toEqual([]);
+
+	await expect(submitter.call("train.plan", { ...EXACT, federation: true })).rejects.toThrow(
+		"policy.exactResultsPerYear",
+	);
+});
+
+it("trains alone for an admin, and for nobody else", { timeout: 120_000 }, async () => {
+	const node = fleet.node(1);
+	const { started } = await node.call("train.start", { ...EXACT, label: "cost" });
+	const { finalEvaluation, technique, rounds } = await node.untilCompleted(started!.job);
+	expect(technique).toBe("local_training");
+	expect(rounds).toBeLessThan(1000);
+	expect(finalEvaluation?.r2Interval).toHaveLength(2);
+	expect(await althing(1, "model", "show", started!.job)).toContain("R²");
+
+	const { token } = await node.call("token.create", { name: "analyst", role: "data_scientist" });
+	const scientist = createRpcClient({ endpoint: { socketPath: join(node.directory, "rpc.sock") }, token });
+	await expect(scientist.call("train.start", EXACT)).rejects.toThrow("Only an admin");
+	const spec = { technique: "local_training", data: { set: "clinic" }, privacy: { mechanism: "none" } };
+	await expect(scientist.call("job.submit", { spec })).rejects.toThrow("Only an admin");
+});
+
+it("refuses what it cannot do, and says what to do instead", async () => {
+	const node = fleet.node(2);
+	await expect(node.call("train.plan", { ...EXACT, epsilon: 2 })).rejects.toThrow("only one of --epsilon");
+	await expect(node.call("train.plan", { ...EXACT, hidden: 8 })).rejects.toThrow("--hidden cannot be used");
+	await expect(node.call("train.plan", { ...EXACT, format: "xgboost" })).rejects.toThrow("exported as ONNX");
+
+	const spec = {
+		data: { set: "clinic" },
+		model: { kind: "boosted_splines" },
+		privacy: { mechanism: "none" },
+	};
+	await expect(node.call("job.submit", { spec: { ...spec, smallestCell: 11 } })).rejects.toThrow(
+		"privacyFloor.smallestCell with `althing federation amend",
+	);
+	expect((await node.call("job.plan", { spec })).noForecast).toContain("boosted_splines");
+
+	const path = join(fleet.base, "streamed.csv");
+	await writeFile(path, simulateClinic(200, 9));
+	await node.call("data.add", { name: "large", path, description: buildClinicSchema("large"), stream: true });
+	await expect(node.call("train.plan", { ...EXACT, data: "large" })).rejects.toThrow("without --stream");
+});

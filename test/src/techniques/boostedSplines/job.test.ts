@@ -1,0 +1,213 @@
+/** Runs whole jobs on this thread, from the files of three sites, and compares their test metrics with direct ones. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, describe, expect, it } from "vitest";
+import { floorViolation } from "../../../../node/jobs/admission/charterFloor.ts";
+import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
+import { asProposed, capabilitiesOf, traitsOf } from "../../../../src/catalog/techniques.ts";
+import type { CodedRecords } from "../../../../src/data/dataset.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { describeProgress, ProgressEstimator } from "../../../../src/jobs/progress.ts";
+import type { ResolvedSplineJob } from "../../../../src/techniques/boostedSplines/job/splineJob.ts";
+import { decodeModel } from "../../../../src/techniques/boostedSplines/model/encoding.ts";
+import { predict } from "../../../../src/techniques/boostedSplines/model/model.ts";
+import { decodeJobState, readModels } from "../../../../src/techniques/boostedSplines/rounds/jobState.ts";
+import { decodeTotals, encodeValues } from "../../../../src/techniques/boostedSplines/rounds/ringSums.ts";
+import { planSplines } from "../../../../src/techniques/boostedSplines/rounds/splinePlan.ts";
+import {
+	buildInitialState,
+	SplineRounds,
+} from "../../../../src/techniques/boostedSplines/rounds/splineRounds.ts";
+import { isOpenTraining } from "../../../../src/techniques/training/job/openTraining.ts";
+import {
+	buildClinicSchema,
+	CLINIC_FEATURES,
+	simulateClinic,
+} from "../../../../testnet/simulate/clinicTable.ts";
+import { readWithSides } from "../../../generated/runners/sites.ts";
+import { SETTINGS, surveyed, unread } from "../../../node/data/reading.ts";
+import { addInRing } from "../study/harness.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "althing-splines-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const SITE_ROWS = [550, 300, 150];
+const WHO = { participants: 3, corruption: 1, minimumSurvivors: 3 };
+const features = CLINIC_FEATURES.slice(0, 7);
+
+function resolveJob(data: object, schema: object = buildClinicSchema("clinic")): ResolvedSplineJob {
+	const job = {
+		data: { set: "clinic", ...data },
+		model: { kind: "boosted_splines" },
+		privacy: { mechanism: "none" },
+	};
+	return resolveSpecification(
+		asProposed(checkAnyJob(job)),
+		datasetSchemaShape.parse(schema),
+	) as ResolvedSplineJob;
+}
+
+async function loadSites(spec: ResolvedSplineJob, schema: object = buildClinicSchema("clinic")) {
+	const sites: CodedRecords[] = [];
+	for (const [site, rows] of SITE_ROWS.entries()) {
+		const path = join(folder, `${site}.csv`);
+		writeFileSync(path, simulateClinic(rows, site + 1));
+		const splitKey = new Uint8Array(32).fill(site);
+		const survey = await surveyed(unread(path), datasetSchemaShape.parse(schema), splitKey, "occurrences");
+		const { location, split, trainingRows, heldOutRows } = survey;
+		const set = { location, split, trainingRows, heldOutRows, splitKey, settings: SETTINGS };
+		sites.push(await readWithSides({ ...set, description: spec.data.description }));
+	}
+	return sites;
+}
+
+/** Returns the job's metrics, and the labels and predictions of the pooled test set. */
+function train(spec: ResolvedSplineJob, sites: readonly CodedRecords[]) {
+	const plan = planSplines(spec, WHO);
+	const members = sites.map(() => new SplineRounds(spec, sites.length));
+	for (let state = buildInitialState(spec); ; ) {
+		const { length, widenings } = decodeJobState(state);
+		expect(length).toBeLessThanOrEqual(plan.length);
+		expect(state.length).toBeLessThanOrEqual(plan.stateBytes);
+		const sum = new Uint32Array(2 * length);
+		for (const [i, member] of members.entries()) addInRing(sum, member.contribute(state, sites[i]!), 64);
+
+		const applied = members[0]!.apply(state, sum);
+		if (applied.finished) {
+			expect(applied.state).toEqual(state);
+			return { metrics: applied.metrics, widenings, tested: listTested(state, sites) };
+		}
+		state = applied.state;
+	}
+}
+
+function listTested(state: Uint8Array, sites: readonly CodedRecords[]) {
+	const model = decodeModel(readModels(state).tested);
+	return sites.flatMap(({ features, labels, heldOut }) =>
+		[...predict(model, features)].flatMap((output, row) =>
+			heldOut![row] ? { output, label: labels[row]! } : [],
+		),
+	);
+}
+
+const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
+
+/** Returns the share of the comparable pairs whose first row has the higher output. */
+function measureConcordance(rows: ReturnType<typeof listTested>, isWorse: (a: number, b: number) => boolean) {
+	const pairs = rows.flatMap((a) =>
+		rows.filter((b) => isWorse(a.label, b.label)).map((b) => a.output - b.output),
+	);
+	return mean(pairs.map((difference) => (1 + Math.sign(difference)) / 2));
+}
+
+function expectDirectErrors({ metrics, tested }: ReturnType<typeof train>): void {
+	const meanLabel = mean(tested.map(({ label }) => label));
+	const squaredError = mean(tested.map(({ output, label }) => (output - label) ** 2));
+	const r2 = 1 - squaredError / mean(tested.map(({ label }) => (label - meanLabel) ** 2));
+	expect(metrics.records).toBe(tested.length);
+	expect(metrics.r2).toBeCloseTo(r2, 3);
+	expect(metrics.error! / mean(tested.map(({ output, label }) => Math.abs(output - label)))).toBeCloseTo(
+		1,
+		4,
+	);
+	expect(metrics.loss! / squaredError).toBeCloseTo(1, 3);
+	expect(metrics.meanLabel! / meanLabel).toBeCloseTo(1, 3);
+}
+
+describe("the test metrics", { tags: "slow" }, () => {
+	it.each([
+		["far too wide", [-1e15, 1e15]],
+		["below most labels", [1, 2000]],
+	] as const)("of a skewed label are right if its bounds are %s", async (_, bounds) => {
+		const schema = buildClinicSchema("clinic", bounds);
+		const spec = resolveJob({ label: "cost", features }, schema);
+		const trained = train(spec, await loadSites(spec, schema));
+		expectDirectErrors(trained);
+		expect(Math.max(...trained.tested.map(({ label }) => label))).toBeGreaterThan(15_000);
+		expect(trained.metrics.r2Low).toBeLessThan(trained.metrics.r2!);
+	});
+
+	it("are right if one test label is a million times the others", async () => {
+		const spec = resolveJob({ label: "cost", features });
+		const sites = await loadSites(spec);
+		sites[2]!.labels[sites[2]!.heldOut!.indexOf(1)] = 4e9;
+		expectDirectErrors(train(spec, sites));
+	});
+
+	it("of a classifier are those of its test set", async () => {
+		const spec = resolveJob({ features });
+		const { metrics, tested } = train(spec, await loadSites(spec));
+		expect(metrics.auc).toBeCloseTo(
+			measureConcordance(tested, (a, b) => a > b),
+			2,
+		);
+		const losses = tested.map(({ output, label }) => -Math.log(label === 1 ? output : 1 - output));
+		expect(metrics.loss).toBeCloseTo(mean(losses), 3);
+		expect(metrics.aucLow).toBeGreaterThan(0.6);
+	});
+
+	it("of a survival model have Harrell's concordance", async () => {
+		const spec = resolveJob({ time: "days", event: "died", features });
+		const { metrics, tested } = train(spec, await loadSites(spec));
+		const direct = measureConcordance(tested, (a, b) => a > 0 && a < Math.abs(b));
+		expect(Math.abs(metrics.concordance! - direct)).toBeLessThan(0.01);
+		expect(direct).toBeGreaterThan(0.6);
+	});
+});
+
+describe("a sum", () => {
+	const sum = { name: "sum", length: 2, span: 8 };
+	const add = (...values: number[][]) => {
+		const words = new Uint32Array(6);
+		for (const own of values) addInRing(words, encodeValues(sum, Float64Array.from(own), values.length), 64);
+		return decodeTotals(sum, words, values.length);
+	};
+
+	it("holds values up to its span", () =>
+		expect(add([8, -8], [8, 0.25])).toEqual(Float64Array.of(16, -7.75)));
+
+	it.each([8.001, Number.NaN])("has no totals if one participant has the value %d", (value) =>
+		expect(add([1, 1], [1, value])).toBeUndefined(),
+	);
+});
+
+describe("the job", () => {
+	it("is planned from its data and privacy alone, and is never a private job's fallback", () => {
+		const job = { data: { set: "clinic" }, privacy: { mechanism: "none" } };
+		expect(isOpenTraining(job)).toBe(true);
+		expect(isOpenTraining({ ...job, model: { kind: "boosted_trees" } })).toBe(false);
+		expect(isOpenTraining({ ...job, technique: "differential_privacy" })).toBe(false);
+		expect(() =>
+			checkAnyJob({ ...job, model: { kind: "boosted_splines" }, privacy: { epsilon: 2 } }),
+		).toThrow("privacy");
+	});
+
+	it("needs the newest release, and a charter that allows exact results", () => {
+		const spec = resolveJob({});
+		expect(capabilitiesOf(spec)).toContain("edition-5");
+		const floor = { maximumEpsilon: 8, maximumDelta: 1e-5, techniques: [], requireDifferentialPrivacy: true };
+		expect(floorViolation(spec, floor)?.message).toContain(
+			"privacyFloor.allowExactResults with `althing federation amend",
+		);
+	});
+
+	it("names the identifying columns that it reads, also through a condition or a derived column", () => {
+		const schema = { ...buildClinicSchema("clinic"), identifying: { age: 10, ward: "never" } };
+		const listRead = (data: object) => traitsOf(resolveJob(data, schema)).identifying;
+		expect(listRead({})).toEqual(["age", "ward"]);
+		expect(listRead({ features: ["crp", "sex"] })).toEqual([]);
+		expect(listRead({ features: ["crp", "sex"], where: "age > 40" })).toEqual(["age"]);
+		const derive = { surgical: { expression: "ward == 'surgery'" } };
+		expect(listRead({ derive, features: ["crp", "surgical"] })).toEqual(["ward"]);
+	});
+
+	it("estimates its time left from the usual round, and not from a wait", () => {
+		const estimator = new ProgressEstimator();
+		const noteAt = (nowMs: number) => estimator.noteRound({ phase: "adding trees", roundsLeft: 300 }, nowMs);
+		noteAt(0);
+		expect(describeProgress(estimator.shown)).toBe("adding trees");
+		for (const nowMs of [400, 800, 600_000, 600_400]) noteAt(nowMs);
+		expect(describeProgress(estimator.shown)).toBe("adding trees, about 2 min left");
+	});
+});
