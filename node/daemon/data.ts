@@ -239,12 +239,12 @@ function createModels(
 				if (hasCode(error, "job.not_found") || hasCode(error, "federation.not_member")) return undefined;
 				throw error;
 			}),
-		missed: async () => {
+		unfinished: async () => {
 			const jobs = await later.jobs?.list().catch((error: unknown) => {
 				if (hasCode(error, "federation.not_member")) return [];
 				throw error;
 			});
-			return jobs?.filter(({ state }) => state === "missed") ?? [];
+			return jobs?.filter(({ state }) => state !== "completed") ?? [];
 		},
 		onContinued: ({ record, spec }) => logModel(store.audit, record, spec.data.set),
 		attached: (hash) => later.trainers?.startWith(hash),

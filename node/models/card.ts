@@ -54,12 +54,14 @@ export function cardFacts(
 	const { description } = spec.data;
 	const shown = informative(shownMetrics(facts, spec));
 	const isSingleOrganization = facts.participants === 1;
-	const { modelKind, task, isBinned } = findFamily(spec).describe(spec);
+	const family = findFamily(spec);
+	const { modelKind, task, isBinned } = family.describe(spec);
+	const { localTechnique = "differential_privacy" } = family;
 	const exactFields = describeExactFields(schemaSources ?? []);
 	// A model stores the federated form of its job, even if a single organization trained it.
 	const stated =
 		(disclosureCorrection && disclosure) ??
-		stateDisclosure(isSingleOrganization ? { ...spec, technique: "differential_privacy" } : spec, {
+		stateDisclosure(isSingleOrganization ? { ...spec, technique: localTechnique } : spec, {
 			corruption: assumedCorrupt,
 			nameOf: (peer) => peer,
 		});
@@ -159,6 +161,7 @@ function describeAccountant({ privacy }: ModelSpec, method: string): string {
 function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean): string[] {
 	const { privacy } = spec;
 	if (privacy.mechanism === "none") {
+		if (isSingleOrganization) return [];
 		if (traitsOf(spec).showsContributions)
 			return ["Other participants saw each organization's update individually and without noise."];
 		return [

@@ -16,6 +16,7 @@ import {
 import { keepsOwnLayers } from "../../src/techniques/training/job/personalizationChoice.ts";
 import { usesAllRecords } from "../../src/techniques/training/job/statisticsChoice.ts";
 import { monitoredBy } from "./checkpoints.ts";
+import { findFamily } from "./families.ts";
 import type { ModelSpec } from "./jobModel.ts";
 import { qualityFigure } from "./qualityFigure.ts";
 import type { ModelMetrics } from "./records.ts";
@@ -127,14 +128,18 @@ export function choiceNotes(spec: ModelSpec, { stoppedEarly }: ModelMetrics, isB
 }
 
 function whoseMetrics(spec: ModelSpec, evaluatedRounds: number, rounds: number): string {
+	if (findFamily(spec).hasTestedFit)
+		return "a second model that was fitted in the same way without those records. This model was fitted to all records, including the test sets, so it cannot be tested on them. With more records to learn from, it is usually as good or slightly better";
 	if (evaluatedRounds !== rounds) return `the model after ${evaluatedRounds} rounds, not to this one`;
 	const personalization = "personalization" in spec ? spec.personalization : undefined;
 	if (personalization?.method === "clustered") return "the models that the organizations chose";
 	return keepsOwnLayers(personalization) ? "this model with each organization's own layers" : "this model";
 }
 
-function whoseRecords({ selection, training, privacy }: ModelSpec): string {
-	const isPart = selection !== undefined || ("schedule" in training && training.schedule === "buffered");
+function whoseRecords(spec: ModelSpec): string {
+	const { training, privacy } = spec;
+	const hasSelection = "selection" in spec && spec.selection !== undefined;
+	const isPart = hasSelection || ("schedule" in training && training.schedule === "buffered");
 	const unit = "unit" in privacy ? privacy.unit : "record";
 	const weighted =
 		unit === "record" ? "" : `, with each ${unit === "client" ? "organization" : unit} weighted equally`;

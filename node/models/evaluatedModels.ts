@@ -8,6 +8,7 @@ import type { Specification } from "../../src/jobs/specification.ts";
 import type { ModelName } from "../../src/jobs/traits.ts";
 import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts";
 import type { ResolvedEvaluationJob } from "../../src/techniques/evaluation/technique.ts";
+import { findFamily } from "./families.ts";
 import { isReleased, type LoadedModel, type RecordedModels } from "./recordedModels.ts";
 import { factsOf } from "./records.ts";
 
@@ -23,13 +24,25 @@ export class EvaluatedModels {
 		return this.#recorded.find(name);
 	}
 
-	/** Gives an evaluation job the cohort and columns of its model. Any other job is returned unchanged. */
+	/**
+	 * Gives an evaluation job the cohort and columns of its model, and marks it if it measures a second fit. Any other job
+	 * is returned unchanged.
+	 */
 	async withDerivation(spec: Specification): Promise<Specification> {
-		const { data, model } = spec as Partial<ResolvedEvaluationJob>;
-		const loaded = model?.kind === "trained" ? await this.#recorded.ofJob(model.job) : undefined;
+		const { data, model, evaluation } = spec as Partial<ResolvedEvaluationJob>;
+		const loaded = model?.kind === "trained" ? await this.#findReleased(model) : undefined;
 		// Admission refuses any other model, without revealing whether it exists.
-		if (data === undefined || loaded === undefined || !isReleased(loaded)) return spec;
-		return { ...spec, data: { ...data, ...evaluationKeys(loaded.spec.data.description, data) } };
+		if (data === undefined || evaluation === undefined || loaded === undefined) return spec;
+
+		const { testedFit: _, ...asked } = evaluation;
+		const reference = asked.against && (await this.#findReleased(asked.against));
+		const marked = { evaluation: { ...asked, ...markTestedFit([loaded, reference]) } };
+		return { ...spec, ...marked, data: { ...data, ...evaluationKeys(loaded.spec.data.description, data) } };
+	}
+
+	async #findReleased({ job }: Pick<ModelName, "job">): Promise<LoadedModel | undefined> {
+		const loaded = await this.#recorded.ofJob(job);
+		return loaded !== undefined && isReleased(loaded) ? loaded : undefined;
 	}
 
 	/**
@@ -41,8 +54,8 @@ export class EvaluatedModels {
 	released(names: readonly ModelName[], description: DatasetSchema): Promise<PortableModel[]> {
 		return Promise.all(
 			names.map(async ({ job, hash }) => {
-				const loaded = await this.#recorded.ofJob(job);
-				if (loaded === undefined || !isReleased(loaded) || modelName(loaded).hash !== hash) {
+				const loaded = await this.#findReleased({ job });
+				if (loaded === undefined || modelName(loaded).hash !== hash) {
 					throw new AlthingError(
 						"evaluation.not_released",
 						`This node has no such released global model for job ${job}. Members can jointly evaluate only models that they have finished training together.`,
@@ -55,6 +68,13 @@ export class EvaluatedModels {
 			}),
 		);
 	}
+}
+
+/** Marks an evaluation in which a second fit stands in for any of these models. See `ModelFamily.hasTestedFit`. */
+export function markTestedFit(models: readonly (LoadedModel | undefined)[]): { readonly testedFit?: true } {
+	return models.some((one) => one !== undefined && findFamily(one.spec).hasTestedFit)
+		? { testedFit: true }
+		: {};
 }
 
 export function modelName({ record }: LoadedModel): ModelName {

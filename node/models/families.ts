@@ -6,10 +6,11 @@ import type { JobTraits } from "../../src/jobs/traits.ts";
 import type { ModelFamily } from "./family.ts";
 import type { ModelSpec } from "./jobModel.ts";
 import { networkFamily } from "./networks/family.ts";
+import { splineFamily } from "./splines/family.ts";
 import { treeFamily } from "./trees/family.ts";
 
 function listFamilies() {
-	return [networkFamily, treeFamily];
+	return [networkFamily, treeFamily, splineFamily];
 }
 
 /** Returns the job under which the node records a model, or undefined if the job leaves none. */

@@ -20,6 +20,13 @@ export interface FamilyFacts extends Pick<ModelCardFacts, "modelKind"> {
 export interface ModelFamily<Spec extends ModelSpec = ModelSpec> {
 	/** The `model.family` in the traits of the family's jobs. */
 	readonly name: string;
+	/** The technique of a job that one organization runs alone. The default is `differential_privacy`. */
+	readonly localTechnique?: string;
+	/**
+	 * Whether the model is fitted to the test set too. Its metrics, and `JobModel.portable`, are then those of a second
+	 * fit that left the test set out.
+	 */
+	readonly hasTestedFit?: boolean;
 	open(source: ModelSource<Spec>, options: FamilyOptions): JobModel;
 	describe(spec: Spec): FamilyFacts;
 	/** Returns the metric that chooses a job's best model. Absent if the family keeps only the latest one. */

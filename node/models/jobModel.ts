@@ -3,6 +3,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { Figure } from "../../src/charts/figure.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
+import type { ResolvedSplineJob } from "../../src/techniques/boostedSplines/job/splineJob.ts";
 import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { PersonalEvaluation } from "../../src/techniques/training/local/localState.ts";
@@ -10,7 +11,7 @@ import type { ResolvedTreeJob } from "../../src/techniques/trees/job/treeJob.ts"
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../api/jobs/models.ts";
 
 /** A job that produces a model. */
-export type ModelSpec = ResolvedJobSpec | ResolvedTreeJob;
+export type ModelSpec = ResolvedJobSpec | ResolvedTreeJob | ResolvedSplineJob;
 
 export interface ModelSource<Spec extends ModelSpec> {
 	readonly jobId: string;
@@ -70,7 +71,7 @@ export interface JobModel {
 	 * several models.
 	 */
 	fileHashes(): Promise<Record<string, string> | undefined>;
-	/** Returns the model in a form that can be sent to a worker thread. */
+	/** Returns the model to evaluate on a test set, in a form that can be sent to a worker thread. */
 	portable(personal: boolean): Promise<PortableModel>;
 	/** @throws AlthingError `model.bad_input`, `model.not_finite`, `model.bad_horizon` */
 	predict(

@@ -25,6 +25,7 @@ import {
 	recordedFacts,
 } from "./records.ts";
 import { modelRemoved, type Removal, removedJobs } from "./removedJobs.ts";
+import { createUnfinishedError, type UnfinishedJob } from "./unfinishedJobs.ts";
 
 const MODEL_JOBS = defineCollection("model-jobs", modelJobSchema, "keep");
 
@@ -61,8 +62,8 @@ export interface RecordedModelsOptions {
 	readonly store: Pick<Store, "models" | "blobs" | "collection">;
 	/** Returns the state with this hex hash, if a job still has it in memory. */
 	readonly held?: (hash: string) => Uint8Array | undefined;
-	/** Returns the jobs in the state `missed`, newest first. */
-	readonly missed?: () => Promise<readonly { readonly id: string; readonly name: string }[]>;
+	/** Returns the jobs that have not completed on this node, newest first. */
+	readonly unfinished?: () => Promise<readonly UnfinishedJob[]>;
 	readonly nowMs?: () => number;
 }
 
@@ -80,7 +81,7 @@ export class RecordedModels {
 	readonly checkpoints: Checkpoints;
 	readonly #store: RecordedModelsOptions["store"];
 	readonly #held: NonNullable<RecordedModelsOptions["held"]>;
-	readonly #missed: RecordedModelsOptions["missed"];
+	readonly #unfinished: RecordedModelsOptions["unfinished"];
 	readonly #nowMs: () => number;
 	readonly #modelOf: (source: ModelSource<ModelSpec>) => JobModel;
 	readonly #jobs: Collection<ModelJob>;
@@ -89,12 +90,12 @@ export class RecordedModels {
 	#holding: Promise<void> | undefined;
 
 	constructor(
-		{ store, held = () => undefined, missed, nowMs = Date.now }: RecordedModelsOptions,
+		{ store, held = () => undefined, unfinished, nowMs = Date.now }: RecordedModelsOptions,
 		modelOf: (source: ModelSource<ModelSpec>) => JobModel,
 	) {
 		this.#store = store;
 		this.#held = held;
-		this.#missed = missed;
+		this.#unfinished = unfinished;
 		this.#nowMs = nowMs;
 		this.#modelOf = modelOf;
 		this.#jobs = store.collection(MODEL_JOBS);
@@ -233,17 +234,10 @@ export class RecordedModels {
 		for await (const jobId of matches.length === 0 ? this.#removed.keys() : [])
 			if ((await this.#jobs.get(jobId))?.name === name) await this.refuseRemoved(jobId);
 
-		const missed = (matches.length === 0 ? await this.#missed?.() : [])?.find(
+		const unfinished = (matches.length === 0 ? await this.#unfinished?.() : [])?.find(
 			(job) => job.name === name || (name.length >= SHORTEST_PREFIX && job.id.startsWith(name)),
 		);
-		if (missed !== undefined) {
-			const id = missed.id.slice(0, 12);
-			throw new AlthingError(
-				"model.not_found",
-				`This node missed job ${id}, so it has no model of it. \`althing job show ${id}\` says why, and who took part. Ask a participant to run \`althing model export ${id}\`.`,
-				{ model: name, job: missed.id },
-			);
-		}
+		if (unfinished !== undefined) throw createUnfinishedError(name, unfinished);
 
 		const why =
 			matches.length > 1

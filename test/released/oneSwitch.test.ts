@@ -47,9 +47,9 @@ function listKeys(schema: unknown, path = ""): string[] {
 	];
 }
 
-/** The keys of a survival model, those of the label that they become in a schema, and those of a proposed training. */
+/** The keys of a survival model, those of the label that they become in a schema, those of a proposed training, and the mark of an evaluation of boosted splines. */
 const FEATURE_KEY =
-	/^data\.(time|event|horizons)$|\.label\.(event|horizons)$|^followedBy\.(event|horizons|ranges)/;
+	/^data\.(time|event|horizons)$|\.label\.(event|horizons)$|^followedBy\.(event|horizons|ranges)|^evaluation\.testedFit$/;
 
 describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {
 	it("one capability, and no protocol version", () => {

@@ -29,7 +29,12 @@ import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { type RegisteredDataset, trainerOf } from "../../data/registered.ts";
-import { type EvaluatedModels, modelName, requireSameRecords } from "../../models/evaluatedModels.ts";
+import {
+	type EvaluatedModels,
+	markTestedFit,
+	modelName,
+	requireSameRecords,
+} from "../../models/evaluatedModels.ts";
 import type { FoundFit } from "../../models/fits/studyFits.ts";
 import type { LoadedModel } from "../../models/recordedModels.ts";
 import { evaluateFit, refuseFederatedFit } from "./fitEvaluation.ts";
@@ -60,8 +65,10 @@ export class Evaluations implements EvaluationService {
 		if (fit !== undefined) return evaluateFit(fit, request, context, this.#parts);
 
 		const { caller } = context;
-		if (!ownsData(caller.role))
-			return releasedEvaluation(request, await this.#parts.models.find(request.job), caller.role);
+		if (!ownsData(caller.role)) {
+			const loaded = await this.#parts.models.find(request.job);
+			return { ...releasedEvaluation(request, loaded, caller.role), ...markTestedFit([loaded]) };
+		}
 
 		const { datasets, audit } = this.#parts;
 		const { measured, reference, dataset, description, by } = await this.#resolved(request);
@@ -90,6 +97,7 @@ export class Evaluations implements EvaluationService {
 			dataset,
 			...(registered.description.person !== undefined && { unit: "person" }),
 			...testMetrics,
+			...markTestedFit([measured, reference]),
 			comparison: compared && { ...compared, notes: [...compared.notes, ...notes] },
 		};
 	}

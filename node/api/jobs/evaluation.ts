@@ -116,6 +116,12 @@ export const localEvaluation = z.object({
 		.describe(
 			"Present if the model is a study's fit, and was fitted on these records. The metrics are then optimistic",
 		),
+	testedFit: z
+		.literal(true)
+		.optional()
+		.describe(
+			"Present if the model, or the one it is compared with, was fitted to all records. Its metrics are then those of a second fit, which left out the test set",
+		),
 	notes: z.array(z.string()).optional().describe("For a study's fit, how to read the metrics"),
 	released: z
 		.literal(true)

@@ -4,6 +4,8 @@ import { AlthingError } from "../../../crypto/error.ts";
 export const modelFormats = ["onnx", "tfjs", "safetensors", "xgboost"] as const;
 export const networkFormats = ["onnx", "tfjs", "safetensors"] as const;
 export const treeFormats = ["onnx", "xgboost"] as const;
+/** The formats of the default model without noise. */
+export const splineFormats = ["onnx"] as const;
 
 /**
  * Returns `format` if it is one of `fitting`.
@@ -14,9 +16,10 @@ export function fittingFormat<Format extends string>(format: string, fitting: re
 	if (found !== undefined) return found;
 	const holds =
 		format === "xgboost" ? "explainable boosting and boosted trees" : "neural networks and regressions";
+	const choice = fitting.length === 1 ? `Use ${fitting[0]}` : `Choose one of: ${fitting.join(", ")}`;
 	throw new AlthingError(
 		"model.wrong_format",
-		`The format ${format} is for ${holds}, and this model is neither. Choose one of: ${fitting.join(", ")}.`,
+		`The format ${format} is for ${holds}, and cannot hold this model. ${choice}.`,
 		{ format },
 	);
 }

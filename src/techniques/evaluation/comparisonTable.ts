@@ -3,6 +3,9 @@
 import type { ResultTable } from "../../jobs/results/presentation.ts";
 import { roundedInterval, roundedValue } from "../../statistics/presentation/digits.ts";
 
+export const TESTED_FIT_NOTE =
+	"A model of boosted splines is fitted to all records, including the test set. So a second fit is evaluated in its place, which was made in the same way without the test set.";
+
 const MEASURES = { auc: "AUC", logLoss: "log loss", r2: "R squared" } as const;
 const OTHERS = { own: "your own", column: "your scores", model: "other model" } as const;
 const DECIMALS = 3;

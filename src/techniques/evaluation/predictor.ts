@@ -1,5 +1,9 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { type BackendName, createTrainer } from "../../learning/trainer.ts";
+import type { ResolvedSplineJob } from "../boostedSplines/job/splineJob.ts";
+import { decodeModel } from "../boostedSplines/model/encoding.ts";
+import { predict as predictWithSplines } from "../boostedSplines/model/model.ts";
+import { readModels } from "../boostedSplines/rounds/jobState.ts";
 import type { ResolvedJobSpec } from "../training/job/jobSpec.ts";
 import { modelOf } from "../training/plan/plan.ts";
 import { networkOutputs } from "../training/quality/networkOutputs.ts";
@@ -15,6 +19,11 @@ const READERS = {
 	trees(state: Uint8Array, spec: ResolvedTreeJob): CodePredictor {
 		const trees = modelIn(state, spec);
 		return (codes) => predict(trees, codes);
+	},
+	/** The model that is exported has seen the test set, so evaluations use the fit that has not. */
+	boosted_splines(state: Uint8Array, _spec: ResolvedSplineJob): CodePredictor {
+		const splines = decodeModel(readModels(state).tested);
+		return (codes) => predictWithSplines(splines, codes);
 	},
 };
 

@@ -5,7 +5,7 @@ import { answerDetails } from "../../jobs/results/listing.ts";
 import { personUnitText } from "../../jobs/results/personText.ts";
 import type { JobOutcome, Presentation, ResultTable, ResultView } from "../../jobs/results/presentation.ts";
 import { type Interval, roundedInterval, roundedValue } from "../../statistics/presentation/digits.ts";
-import { type SideBySide, sideBySideTable } from "./comparisonTable.ts";
+import { type SideBySide, sideBySideTable, TESTED_FIT_NOTE } from "./comparisonTable.ts";
 import type { NoisedMetrics } from "./evaluationRound.ts";
 
 const LABELS = {
@@ -48,6 +48,11 @@ interface Evaluation {
 	readonly distance?: Metrics | undefined;
 	readonly groups?: Comparison | undefined;
 	readonly comparison?: SideBySide | undefined;
+	readonly testedFit?: true | undefined;
+}
+
+interface EvaluationKeys extends Pick<Evaluation, "testedFit"> {
+	readonly comparisons?: string | undefined;
 }
 
 export function presentEvaluation(
@@ -56,22 +61,20 @@ export function presentEvaluation(
 		evaluation,
 	}: {
 		readonly model: { readonly job: string };
-		readonly evaluation: { readonly comparisons?: string | undefined };
+		readonly evaluation: EvaluationKeys;
 	},
 	outcome: JobOutcome,
 ): Presentation {
 	return {
 		subject: "evaluation",
 		settings: [{ label: "evaluates", value: `the model of job ${model.job}` }],
-		result:
-			outcome.answer &&
-			federatedResult(outcome.answer as NoisedMetrics, outcome, evaluation.comparisons === "full"),
+		result: outcome.answer && federatedResult(outcome.answer as NoisedMetrics, outcome, evaluation),
 	};
 }
 
 /** Presents the metrics of a local or a federated evaluation. */
 export function evaluationResult(
-	{ measures, distance, groups, comparison: two }: Evaluation,
+	{ measures, distance, groups, comparison: two, testedFit }: Evaluation,
 	counted: Counted = "records",
 ): ResultView {
 	const all = { ...measures, ...distance };
@@ -91,6 +94,7 @@ export function evaluationResult(
 				? ["A person with rows in several groups counts in each by the share of their rows."]
 				: []),
 			...(two === undefined ? [] : [two.summary, ...(two.notes ?? [])]),
+			...(testedFit ? [TESTED_FIT_NOTE] : []),
 		],
 	};
 }
@@ -98,11 +102,12 @@ export function evaluationResult(
 function federatedResult(
 	answer: NoisedMetrics,
 	{ contributors, nameOf }: JobOutcome,
-	isFull: boolean,
+	{ comparisons, testedFit }: EvaluationKeys,
 ): ResultView {
+	const isFull = comparisons === "full";
 	const { sites, records, noiseRecords, person } = answer;
 	const counted = person === undefined ? "records" : "persons";
-	const { tables = [], summary = [] } = evaluationResult(answer, counted);
+	const { tables = [], summary = [] } = evaluationResult({ ...answer, testedFit }, counted);
 	const named = sites && { ...sites, each: sites.each.map((one) => ({ ...one, name: nameOf(one.name) })) };
 	return {
 		warnings: warningsIn(answer),

@@ -80,6 +80,11 @@ export const evaluationJobSchema = queryJobSchema
 				.describe(
 					"With `full`, the second model, the groups and the sites are also compared by AUC or R². With `basic`, they are compared only by accuracy and its rates, or by the mean error. The default is `full`, unless a member runs an older version.",
 				),
+			testedFit: z.literal(true).optional().meta({
+				readOnly: true,
+				description:
+					"The node sets it if a model was fitted to all records, so that a second fit without the test sets is evaluated in its place.",
+			}),
 			privacy: evaluationPrivacySchema,
 			maximumRecordsPerSite: statedRecordCap(),
 		}),
@@ -117,6 +122,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 	hash: (spec) => hashFields("althing/evaluation-job/1", encodeCanonical(spec as never)),
 	capabilities: ({ evaluation, aggregation }) =>
 		capabilitiesWhere({
+			"edition-5": evaluation.testedFit !== undefined,
 			"full-comparisons": evaluation.comparisons !== undefined,
 			"wide-sums": needsWideSums(aggregation, evaluation.maximumRecordsPerSite),
 		}),

@@ -34,11 +34,20 @@ describe("kept models", () => {
 	});
 
 	it("says that a job without a model was missed", async () => {
-		const missed = async () => [{ id: jobId, name: "cox" }];
-		const recorded = new RecordedModels({ store, missed }, () => expect.unreachable());
+		const unfinished = async () => [{ id: jobId, name: "cox", state: "missed" as const }];
+		const recorded = new RecordedModels({ store, unfinished }, () => expect.unreachable());
 		for (const name of [jobId, "5b5b", "cox"])
 			await expect(recorded.find(name)).rejects.toThrow(/missed job 5b5b5b5b5b5b.*Ask a participant/);
 		await expect(recorded.find("6c6c")).rejects.toThrow("`althing model ls`");
+	});
+
+	it.each([
+		["running", /is running, and has no model yet/],
+		["aborted", /ended before it produced one \(state: aborted\)/],
+	] as const)("says why a %s job has no model", async (state, message) => {
+		const unfinished = async () => [{ id: jobId, name: "stays", state }];
+		const recorded = new RecordedModels({ store, unfinished }, () => expect.unreachable());
+		await expect(recorded.find("stays")).rejects.toThrow(message);
 	});
 
 	/** The model after n rounds has the parameters n, and the loss `LOSSES[n]`. */

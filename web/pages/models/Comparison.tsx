@@ -1,7 +1,7 @@
 /** "Is it better than mine?": compares a model with this organization's own, on request. */
 import { useState } from "preact/hooks";
 import { capitalized, cellText } from "../../../src/jobs/results/presentation.ts";
-import { sideBySideTable } from "../../../src/techniques/evaluation/comparisonTable.ts";
+import { sideBySideTable, TESTED_FIT_NOTE } from "../../../src/techniques/evaluation/comparisonTable.ts";
 import { Field, Loaded, Notice, Section, Table, type Tone } from "../../components/index.ts";
 import { formatCount } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
@@ -58,7 +58,7 @@ export function Comparison({ job }: { readonly job: string }) {
 	);
 }
 
-function Outcome({ comparison, unit }: Evaluation) {
+function Outcome({ comparison, unit, testedFit }: Evaluation) {
 	if (comparison === undefined) return null;
 	const { verdict, summary, records, notes } = comparison;
 	const scored = `Both are scored on ${formatCount(records)} test ${unit === "person" ? "persons" : "records"}.`;
@@ -79,7 +79,14 @@ function Outcome({ comparison, unit }: Evaluation) {
 					}))}
 				/>
 			))}
-			<p class="muted">{[scored, "A positive gain favors this model.", ...notes].join(" ")}</p>
+			<p class="muted">
+				{[
+					scored,
+					"A positive gain favors this model.",
+					...notes,
+					...(testedFit ? [TESTED_FIT_NOTE] : []),
+				].join(" ")}
+			</p>
 		</>
 	);
 }

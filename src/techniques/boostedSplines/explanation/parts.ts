@@ -8,7 +8,7 @@ import type { FeatureColumn } from "../../../data/features/featureColumns.ts";
 import { CYCLE_PLACES, type CycleName } from "../../../data/features/timestamps.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExplainedBins } from "../../trees/explanation/captions.ts";
-import { binOf } from "../../trees/model/treeModel.ts";
+import { binOf, edgesUpTo } from "../../trees/model/treeModel.ts";
 import {
 	type BoostedSplinesModel,
 	type Curve,
@@ -116,21 +116,33 @@ function nameNumberBucket(bucket: number, range: Curve["range"] | undefined): st
 	return first <= range[1] && first + NUMBER_MODULUS > range[1] ? String(first) : bucketName(bucket);
 }
 
-/** Evaluates a number or date wherever its effect bends or steps, within the range in which the records lie. */
+/**
+ * Evaluates a number or date within the range in which the records lie: at the knots, and in the middle of each of the
+ * trees' bins that has no knot. The bins' edges lie between the records' values, so they are not used themselves.
+ */
 function listPoints(model: BoostedSplinesModel, { curves, inputs }: Terms, column: FeatureColumn): Cells {
-	const breaks = [
-		...curves.flatMap(({ knots }) => knots),
-		...inputs.flatMap((input) => model.bins[input]!.edges),
-	].sort((a, b) => a - b);
-	const [stated] = curves.map(({ range }) => range);
-	// Nearly all records may have the same value, such as 0. The effect then needs the others too.
-	const hasRange = stated !== undefined && stated[0] < stated[1];
-	const [least = 0, largest = 0] = hasRange ? stated : [breaks[0], breaks.at(-1)];
-	const low = least < largest ? least : largest - Math.max(1, Math.abs(largest) / 8);
+	const knots = curves.flatMap((curve) => curve.knots);
+	const cuts = [...new Set(inputs.flatMap((input) => model.bins[input]!.edges))].sort((a, b) => a - b);
+	const breaks = [...knots, ...cuts].sort((a, b) => a - b);
+	if (breaks.length === 0) {
+		const present: FeatureColumn = { name: column.name, kind: "category", values: ["present"] };
+		return { column: present, codes: [0, Number.NaN], edges: [], lastLabel: "missing" };
+	}
 
-	const points = [...new Set([low, ...breaks.filter((one) => one > low && one < largest), largest])];
+	const [stated] = curves.map(({ range }) => range);
+	const hasRange = stated !== undefined && stated[0] < stated[1];
+	// Without a range, the effect is shown a little beyond its first step too.
+	const margin =
+		cuts[0] === breaks[0] ? (breaks.at(-1)! - breaks[0]!) / 8 || Math.max(1, Math.abs(breaks[0]!) / 8) : 0;
+	const [low, high] = hasRange ? stated : [breaks[0]! - margin, breaks.at(-1)!];
+
+	const known = [low, ...knots.filter((knot) => knot > low && knot < high), high];
+	const filled = new Set(known.map((point) => edgesUpTo(cuts, point)));
+	const middles = cuts.slice(1).flatMap((end, i) => (filled.has(i + 1) ? [] : (cuts[i]! + end) / 2));
+	const inside = middles.filter((middle) => middle > low && middle < high);
+	const points = [...new Set([...known, ...inside])].sort((a, b) => a - b);
 	const edges = points.slice(1).map((point, i) => (points[i]! + point) / 2);
-	return { column, codes: [...points, Number.NaN], edges, points, range: [low, largest] };
+	return { column, codes: [...points, Number.NaN], edges, points, range: [low, high] };
 }
 
 /**

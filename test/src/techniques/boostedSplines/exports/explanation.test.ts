@@ -76,6 +76,20 @@ test("a curve is shown where the records lie, and columns without an effect are 
 	});
 });
 
+test("a number with few values is shown at those values, and one with a single value as present or missing", () => {
+	const [curve] = BASE.curves;
+	const bins = [
+		{ kind: "ordered", edges: [50], shares: HALVES },
+		{ kind: "ordered", edges: [], shares: [0.5, 0.5] },
+	] as const;
+	const inputs = [0, 3].map((column) => ({ column, reads: "value" as const }));
+	const ifPresent = { column: 1, goesLeft: Uint8Array.of(1, 0), left: leaf(1), right: leaf(-1) };
+	const trees = [split(0, leaf(1), leaf(-1)), ifPresent];
+	const { effects } = explainByName({ ...BASE, curves: [curve!], inputs, bins, trees });
+	expect(effects.age.cells).toEqual({ "at 20": -2, "at 80": 2, missing: -5 });
+	expect(effects.unused.cells).toEqual({ present: 1, missing: -1 });
+});
+
 test("an effect is the column's table plus the trees' average effect", () => {
 	const tables = [{ ...BASE.tables[0]!, scores: [1, -1] }];
 	const { baseline, effects } = explainByName({ ...BASE, tables, trees: [split(1, leaf(0), leaf(6))] });

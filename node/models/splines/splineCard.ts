@@ -1,0 +1,155 @@
+/** What the card of boosted splines says about the model, its inputs and its limits. */
+
+import { dateText, numberText } from "../../../src/charts/scales.ts";
+import { bucketOfUnlisted } from "../../../src/data/features/buckets.ts";
+import {
+	columnsOf,
+	type FeatureColumn,
+	isDated,
+	mayBeMissing,
+} from "../../../src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
+import {
+	describeDroppedHorizons,
+	describeRisks,
+	nameRisks,
+} from "../../../src/learning/survival/survivalForm.ts";
+import { sumOf } from "../../../src/statistics/sumOf.ts";
+import { findSurvivalForm, listHashedInputs } from "../../../src/techniques/boostedSplines/formats/onnx.ts";
+import type { BoostedSplinesModel } from "../../../src/techniques/boostedSplines/model/model.ts";
+import { leavesOf } from "../../../src/techniques/trees/model/treeModel.ts";
+
+const FOR_RECIPIENTS = [
+	"Anyone who has the model's files can read its numbers, which were computed from the records without noise. They include quantiles of the numeric columns, the frequent categories, the shares of records that have them, and the outcomes of small groups of records.",
+	"Someone who knows a person's values may be able to tell whether that person was among the records, or to learn more about their outcome. Do not treat the files as anonymous, and share them only with those who may see detailed statistics of these records.",
+];
+const EXTRAPOLATION =
+	"The model does not extrapolate. Far below or above the range of the training records, a column's effect stays constant.";
+const VALIDATION =
+	"The metrics describe records like those of the participants. Validate the model on your own records before you use it elsewhere.";
+const PROPORTIONAL_HAZARDS =
+	"The model assumes proportional hazards, so a column has the same hazard ratio at all times. It also assumes that censoring is unrelated to the risk. If a competing event counts as censoring, the risks are too high.";
+
+/** Returns the value of the card's row on the model's size. */
+export function describeStructure({ curves, tables, trees }: BoostedSplinesModel): string {
+	const leaves = sumOf(trees.map((tree) => leavesOf(tree).length));
+	const ofTrees = trees.length === 0 ? "no trees" : `${count(trees.length, "tree")} with ${leaves} leaves`;
+	return `${count(curves.length, "curve")}, ${count(tables.length, "table")} and ${ofTrees}`;
+}
+
+/** Returns the card's section on what the model is, as lines of Markdown. */
+export function describeMethod(model: BoostedSplinesModel): string[] {
+	const trees =
+		model.trees.length === 0
+			? "Decision trees did not improve it on validation records, so it has none."
+			: "Small decision trees add what these miss, such as interactions between columns. Their number was chosen on validation records.";
+	return [
+		"## How the model works",
+		"",
+		`A record's score is the sum of a curve for each number or date and a table for each category. ${trees} ${describeLink(model)}`,
+		"",
+		'**It was trained without differential privacy.** Read "Limits of the guarantee" below before you pass it on.',
+	];
+}
+
+function describeLink({ task, logLink }: BoostedSplinesModel): string {
+	if (logLink !== undefined)
+		return "The prediction is the exponential of the score, so the effects multiply.";
+	return {
+		binary: "The score is the log-odds of the predicted probability.",
+		multiclass: "Each class has its own score, and the softmax of the scores gives the probabilities.",
+		regression: "The score is the prediction.",
+		survival:
+			"The score is a log hazard ratio, and a baseline hazard turns it into the risk at each horizon.",
+	}[task];
+}
+
+/**
+ * Replaces the facts that the job alone does not settle. This model reads raw values, and ignores the schema's bounds.
+ * @param horizons of an export, if they are not the model's own
+ */
+export function restateFacts(
+	facts: ModelCardFacts,
+	model: BoostedSplinesModel,
+	schema: DatasetSchema,
+	horizons: readonly number[] | undefined,
+): ModelCardFacts {
+	const form = findSurvivalForm(model, schema);
+	const hashed = listHashedInputs(model, schema);
+	const dropped = form && describeDroppedHorizons(form);
+	return {
+		...facts,
+		// The job ends when the model stops improving, so its limit on rounds is not a plan.
+		rounds: { completed: facts.rounds.completed, planned: facts.rounds.completed },
+		backend: "built in",
+		data: {
+			...facts.data,
+			features: describeFeatures(model, schema),
+			label: describeLabel(facts.data.label, model, schema, horizons),
+		},
+		limits: [
+			...FOR_RECIPIENTS,
+			...facts.limits,
+			EXTRAPOLATION,
+			VALIDATION,
+			...(form ? [PROPORTIONAL_HAZARDS] : []),
+			...(dropped ? [dropped] : []),
+			...(hashed.length === 0
+				? []
+				: [
+						`The ONNX file hashes the texts of ${hashed.join(", ")}, for which it needs ONNX Runtime's operators Tokenizer and MurmurHash3 (com.microsoft).`,
+					]),
+		],
+	};
+}
+
+function describeLabel(
+	general: string,
+	model: BoostedSplinesModel,
+	schema: DatasetSchema,
+	horizons: readonly number[] | undefined,
+): string {
+	if (schema.label.kind === "number")
+		return `${schema.label.column}, a number; the output is in its own unit`;
+	const form = findSurvivalForm(model, schema);
+	if (form === undefined) return general;
+	return `${general}; ${horizons === undefined ? describeRisks(form) : `outputs: ${nameRisks(form, horizons).join(", ")}`}`;
+}
+
+function describeFeatures(model: BoostedSplinesModel, { features }: DatasetSchema): string[] {
+	const read = new Set([...model.curves, ...model.tables, ...model.inputs].map(({ column }) => column));
+	return columnsOf(features).map((column, place) => {
+		const unit = column.kind === "number" && column.unit !== undefined ? ` (${column.unit})` : "";
+		const gaps = column.kind === "category" || mayBeMissing(column) ? "" : "; it must not be missing";
+		const use = read.has(place) ? describeValues(model, column, place) : "not used, but still an input";
+		return `${column.name}${unit}: ${use}${gaps}`;
+	});
+}
+
+function describeValues(model: BoostedSplinesModel, column: FeatureColumn, place: number): string {
+	if (column.kind === "yes-no") return "yes or no";
+	const tables = model.tables.filter((table) => table.column === place);
+	if (column.kind === "category") {
+		const listed = column.values.map((value) => (value.includes(",") ? `"${value}"` : value));
+		const unlisted = tables.flatMap(({ keys }) => keys.filter((key) => bucketOfUnlisted(key) !== undefined));
+		const known = listed.length === 0 ? "any code" : `one of ${listed.join(", ")}, or another value`;
+		const codes =
+			unlisted.length === 0 ? "" : `; ${count(unlisted.length, "unlisted code")} told apart by hash`;
+		return `${known}${codes}; rare and unknown values share one effect`;
+	}
+
+	const range = model.curves.find((curve) => curve.column === place)?.range;
+	const [low, high] = (range ?? []).map((code) =>
+		isDated(column) ? dateText(Math.floor(code)) : numberText(code, 4),
+	);
+	const parts = tables.map(({ reads }) => (reads === "bucket" ? "frequent values" : reads));
+	return [
+		`a ${column.kind}${range === undefined ? "" : `, nearly always between ${low} and ${high} in training`}`,
+		...(parts.length === 0 ? [] : [`with further effects for its ${parts.join(", ")}`]),
+	].join(", ");
+}
+
+function count(number: number, noun: string): string {
+	return `${number} ${noun}${number === 1 ? "" : "s"}`;
+}
