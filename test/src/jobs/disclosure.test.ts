@@ -307,6 +307,11 @@ it("every job can be presented before it has an answer", () => {
 	}
 });
 
+function hasBasicMetrics(spec: Specification): boolean {
+	const text = JSON.stringify(spec);
+	return text.includes("finalEvaluationShare") && !text.includes("finalMetrics");
+}
+
 it("names the coarse totals of exact 32-bit studies and exact final evaluations, and of no other job", () => {
 	const names = (spec: Specification) =>
 		disclosureOf(spec).items.some(({ what }) => what.includes("coarsely rounded"));
@@ -316,7 +321,7 @@ it("names the coarse totals of exact 32-bit studies and exact final evaluations,
 		const proposed = techniqueOf(stored).proposed?.(stored as never, isSupported) ?? stored;
 		if (stored.technique === "study") expect(names(proposed)).toBe(false);
 		const spec = stored.technique === "study" ? stored : proposed;
-		const hasTotals = spec.technique === "study" || JSON.stringify(spec).includes("finalEvaluationShare");
+		const hasTotals = spec.technique === "study" || hasBasicMetrics(spec);
 		expect(names(spec), spec.name).toBe(hasTotals && traitsOf(spec).promise === undefined);
 		if (names(spec)) named.add(techniqueOf(spec));
 	}
@@ -330,7 +335,7 @@ it("says that the exact final evaluation of edition 5 depends on how its sums ar
 			(stored) =>
 				techniqueOf(stored).proposed?.(stored as never, (name) => name !== "full-metrics") ?? stored,
 		)
-		.filter((spec) => JSON.stringify(spec).includes("finalEvaluationShare") && !traitsOf(spec).promise);
+		.filter((spec) => hasBasicMetrics(spec) && !traitsOf(spec).promise);
 	expect(exact.length).toBeGreaterThan(1);
 	for (const spec of exact)
 		expect(JSON.stringify(disclosureOf(spec).items), spec.name).toContain("how the sums are split");
