@@ -147,10 +147,9 @@ export function servicesOf(
 			trainings ??= import("../training/trainings.ts").then(
 				({ Trainings }) =>
 					new Trainings({
-						datasets,
-						jobs,
+						store,
+						joint: onDemand.jointTrainings,
 						fileTrainings: models.costs.fileTrainings,
-						isMember: () => federation.chain !== undefined,
 						call: (...call) => callOnBehalf({ services, tokens, calls: parts.entries.calls }, ...call),
 					}),
 			);

@@ -1,8 +1,8 @@
-/** Applies `--where`, `--derive`, `--label` and `--features` to a registered schema. It reads no record. */
+/** Applies `--where`, `--derive`, `--features` and the flags that choose a label to a registered schema. It reads no record. */
 import { AlthingError } from "../../crypto/error.ts";
 import { compileDerivation, readableColumns, withSources } from "../../src/data/derivation/compile.ts";
 import { derivedFeature } from "../../src/data/derivation/derivedFeature.ts";
-import { effectiveSchema, labelName } from "../../src/data/derivation/effectiveSchema.ts";
+import { effectiveSchema, labelName, listLabelColumns } from "../../src/data/derivation/effectiveSchema.ts";
 import { tokensOf } from "../../src/data/expressions/tokens.ts";
 import { type DerivationKeys, derivationKeys } from "../../src/data/features/derivationKeys.ts";
 import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
@@ -13,13 +13,21 @@ import { checkValue } from "../../src/yaml/issues.ts";
 import { looksMeasured, withLabelAsFeature } from "../data/measuring/measuredSchema.ts";
 import { badDeclaration } from "./declarations.ts";
 import { cohortKeysOf, derivedColumnOf } from "./derivationArguments.ts";
-import type { TrainOptions } from "./options.ts";
+import type { CommonOptions, TrainOptions } from "./options.ts";
 import { asExpression, shortConditionOf } from "./shortConditions.ts";
 
-type CohortFlags = Pick<TrainOptions, "label" | "where" | "derive" | "features">;
+type CohortFlags = Pick<
+	TrainOptions,
+	"label" | "where" | "derive" | "features" | "time" | "event" | "horizons"
+>;
 
-export function hasCohortFlags({ where, derive, features }: CohortFlags): boolean {
-	return (where ?? derive ?? features) !== undefined;
+export function hasCohortFlags({ where, derive, features, time }: CohortFlags): boolean {
+	return (where ?? derive ?? features ?? time) !== undefined;
+}
+
+/** Returns the column that a request predicts: its label, or the column of `--event COLUMN=VALUE`. */
+export function findPredicted({ label, event }: Pick<CommonOptions, "label" | "event">): string | undefined {
+	return event === undefined ? label : normalText(event.split("=")[0]!);
 }
 
 /** Returns the label if it is a column of the file, and undefined if it is derived. */
@@ -53,14 +61,16 @@ export function trainedSchema(registered: DatasetSchema, flags: CohortFlags): Da
 	try {
 		const columns = [...readableColumns(registered), ...derivedColumns(registered, flags)];
 		const where = flags.where?.map((text) => asExpression(text, columns));
-		const keys = checked({ ...cohortKeysOf({ ...flags, where }), label, features: flags.features });
+		const { time, event, horizons, features } = flags;
+		const target = time === undefined ? { label } : { time, event, horizons };
+		const keys = checked({ ...cohortKeysOf({ ...flags, where }), ...target, features });
 		return effectiveSchema(registered, keys, "model");
 	} catch (error) {
 		if (!isCohortError(error)) throw error;
 		// The messages name the keys of a job file.
 		const message = error.message
 			.replace(/^data\.derive\./, "--derive ")
-			.replace(/\bdata\.(?=where|derive|label|features)/g, "--");
+			.replace(/\bdata\.(?=where|derive|label|features|time|event|horizons)/g, "--");
 		throw new AlthingError(error.code, message, error.facts);
 	}
 }
@@ -102,7 +112,7 @@ function omittedLabel(
 	const name = derivation && labelName(derivation.from);
 	if (derivation === undefined || name === undefined || features !== undefined) return undefined;
 	const isFeature = columnsOf(schema.features).some((column) => column.name === name);
-	const isSource = withSources(compileDerivation(derivation), [labelName(schema) ?? ""]).has(name);
+	const isSource = withSources(compileDerivation(derivation), listLabelColumns(schema)).has(name);
 	return isFeature || isSource ? undefined : name;
 }
 
@@ -131,13 +141,14 @@ function derivedColumns(from: DatasetSchema, { derive }: CohortFlags): readonly 
  * @throws AlthingError `usage.invalid`, `expression.*`
  */
 export function namedColumns(header: readonly string[], flags: CohortFlags): Set<string> {
-	const { where = [], derive = [], features = [] } = flags;
+	const { where = [], derive = [], features = [], time } = flags;
 	const columns = header.map((name) => ({ name }));
 	const namesIn = (text: string) =>
 		tokensOf(text).flatMap(({ kind, value }) => (kind === "word" || kind === "name" ? [value] : []));
 	const named = new Set(
 		[
 			...features,
+			...(time === undefined ? [] : [time]),
 			...where.flatMap((text) => shortConditionOf(text, columns)?.name ?? namesIn(text)),
 			...derive.flatMap((text) => namesIn(String(derivedColumnOf(text).expression))),
 		].map(caseless),

@@ -5,12 +5,12 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { CallContext } from "../api/call.ts";
 import type { Spent, TrainingProgress } from "../api/jobs/trainings.ts";
 import { NO_TIME_LIMIT_MS } from "../api/untimedMethods.ts";
-import type { FileTrainings } from "../models/cost/fileTrainings.ts";
 import type { MethodName } from "../rpc/methods/index.ts";
 import { describeError, restoreError } from "../workers/messages.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import type { FileHalt, FileTask } from "./fileWorker.ts";
-import type { FileRequest } from "./pipeline.ts";
+import type { Outcome } from "./pipeline.ts";
+import type { FileRequest, NodeSteps } from "./run.ts";
 import { nothingSpent, withCost } from "./spending.ts";
 
 /** Calls a method with the rights of a call's caller. */
@@ -34,24 +34,20 @@ const PAUSE_MS = 3_600_000;
 
 export class FileRuns {
 	readonly #call: CallOnBehalf;
-	readonly #trainings: Pick<FileTrainings, "record">;
+	readonly #stepsFor: (context: CallContext) => NodeSteps;
 	readonly #runs = new Map<string, FileRun>();
 
-	constructor(call: CallOnBehalf, trainings: Pick<FileTrainings, "record">) {
+	constructor(call: CallOnBehalf, stepsFor: (context: CallContext) => NodeSteps) {
 		this.#call = call;
-		this.#trainings = trainings;
+		this.#stepsFor = stepsFor;
 	}
 
-	/** @throws AlthingError `rpc.forbidden`, `train.busy`, and the training's errors, which state what it has spent */
+	/**
+	 * Only an admin may call it, because the thread reads the path before it makes any call that a role could be refused.
+	 * @throws AlthingError `train.busy`, and the training's errors, which state what it has spent
+	 */
 	async start(request: FileRequest, context: CallContext): Promise<TrainingProgress> {
-		const { role, tokenId } = context.caller;
-		// The thread reads the path before it makes any call that a role could be refused.
-		if (role !== "admin")
-			throw new AlthingError(
-				"rpc.forbidden",
-				"Only an admin may train on a file, because the node reads its path. Ask one to register it, and train on the dataset.",
-				{ role },
-			);
+		const { tokenId } = context.caller;
 		if (this.#runs.size >= MAX_FILE_RUNS)
 			throw new AlthingError(
 				"train.busy",
@@ -77,7 +73,7 @@ export class FileRuns {
 		if (run?.expiry === undefined || run.tokenId !== context.caller.tokenId)
 			throw new AlthingError(
 				"train.not_found",
-				"No training of yours waits for this answer. One waits for an hour, and not over a restart. Start it again.",
+				"This training request has expired, or is not yours. Requests expire after an hour, or when the node restarts. Start the training again.",
 			);
 		clearTimeout(run.expiry);
 		run.expiry = undefined;
@@ -98,19 +94,13 @@ export class FileRuns {
 				run.spent = spent;
 
 				if (halt.kind === "failed") throw restoreError(halt.error);
-				if (halt.kind === "started") {
-					const { plan } = halt.started;
-					const warnings = [...new Set([...unseen, ...plan.warnings])];
-					return { spent, started: { ...halt.started, plan: { ...plan, warnings } } };
-				}
-				if (halt.kind === "call") task = await this.#answer(halt, context);
-				else if (halt.kind === "record")
-					task = { kind: "answer", value: await this.#trainings.record(halt.training) };
+				if (halt.kind === "ended") return { spent, ...withWarnings(halt.outcome, unseen) };
+				if (halt.kind === "call" || halt.kind === "node") task = await this.#answer(halt, context);
 				else if (stepwise) {
 					run.expiry = setTimeout(() => void this.#end(run), PAUSE_MS).unref();
 					return { spent, paused: { run: run.id, step: halt.step } };
 				} else {
-					if (halt.step.kind === "rows") unseen.push(...halt.step.warnings);
+					if ("warnings" in halt.step) unseen.push(...halt.step.warnings);
 					// Nobody is asked, and a line that could be a record must not become public names.
 					task = { kind: "answer", value: halt.step.kind !== "header" };
 				}
@@ -122,12 +112,13 @@ export class FileRuns {
 		}
 	}
 
-	async #answer(
-		{ method, params }: Extract<FileHalt, { kind: "call" }>,
-		context: CallContext,
-	): Promise<FileTask> {
+	async #answer(halt: Extract<FileHalt, { kind: "call" | "node" }>, context: CallContext): Promise<FileTask> {
 		try {
-			return { kind: "answer", value: await this.#call(context, method, params) };
+			const value =
+				halt.kind === "call"
+					? await this.#call(context, halt.method, halt.params)
+					: await Reflect.apply(this.#stepsFor(context)[halt.name], undefined, halt.inputs);
+			return { kind: "answer", value };
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;
 			return { kind: "refusal", error: describeError(error) };
@@ -138,4 +129,11 @@ export class FileRuns {
 		this.#runs.delete(id);
 		await thread.stop();
 	}
+}
+
+/** Adds the warnings of the steps that nobody was shown. */
+function withWarnings({ started, proposed }: Outcome, unseen: readonly string[]): Outcome {
+	const after = (others: readonly string[]) => [...new Set([...unseen, ...others])];
+	if (proposed !== undefined) return { proposed: { ...proposed, notices: after(proposed.notices) } };
+	return { started: { ...started!, plan: { ...started!.plan, warnings: after(started!.plan.warnings) } } };
 }

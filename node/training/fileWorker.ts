@@ -2,13 +2,13 @@
  * The thread of one training on a file, which reads the file and holds its exact tallies. Each task runs the training
  * until it needs the node or its caller.
  */
-import type { Spent, StartedTraining, TrainingStep } from "../api/jobs/trainings.ts";
-import type { FileTraining } from "../models/cost/fileTrainings.ts";
+import type { Spent, TrainingStep } from "../api/jobs/trainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { MethodName } from "../rpc/methods/index.ts";
 import { describeError, restoreError, type TransferredError } from "../workers/messages.ts";
 import { serveTasks } from "../workers/serveTasks.ts";
-import { type FileRequest, startOnFile } from "./pipeline.ts";
+import { type Outcome, startTraining } from "./pipeline.ts";
+import type { FileRequest, NodeSteps } from "./run.ts";
 import { nothingSpent } from "./spending.ts";
 
 export type FileTask =
@@ -18,9 +18,9 @@ export type FileTask =
 
 type Halt =
 	| { readonly kind: "call"; readonly method: MethodName; readonly params: unknown }
-	| { readonly kind: "record"; readonly training: FileTraining }
+	| { readonly kind: "node"; readonly name: keyof NodeSteps; readonly inputs: unknown[] }
 	| { readonly kind: "step"; readonly step: TrainingStep }
-	| { readonly kind: "started"; readonly started: StartedTraining }
+	| { readonly kind: "ended"; readonly outcome: Outcome }
 	| { readonly kind: "failed"; readonly error: TransferredError };
 
 export type FileHalt = Halt & { readonly spent: Spent };
@@ -39,9 +39,14 @@ function halt(at: Halt): Promise<unknown> {
 function start(request: FileRequest): void {
 	const call = ((method, params) => halt({ kind: "call", method, params })) as RpcClient["call"];
 	const show = async (step: TrainingStep) => (await halt({ kind: "step", step })) === true;
-	const record = (training: FileTraining) => halt({ kind: "record", training });
-	startOnFile(request, { client: { call }, show, record, spent }).then(
-		(started) => halted.resolve({ kind: "started", started }),
+	const node = new Proxy({} as NodeSteps, {
+		get:
+			(_, name: keyof NodeSteps) =>
+			(...inputs: unknown[]) =>
+				halt({ kind: "node", name, inputs }),
+	});
+	startTraining(request, { client: { call }, node, show, spent }).then(
+		(outcome) => halted.resolve({ kind: "ended", outcome }),
 		(error: unknown) => halted.resolve({ kind: "failed", error: describeError(error) }),
 	);
 }

@@ -1,35 +1,29 @@
 /**
- * Trainings on the members' own files, without a schema file. One member proposes an open schema. Each other member names
- * its file and approves once. The nodes then measure the columns together, register the measured schema, and train.
+ * Keeps the trainings that wait for other members, and resumes each (pipeline.ts) whenever one of its jobs has moved on, also
+ * after a restart.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
-import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
 import type { CallContext, NodeEvent } from "../api/call.ts";
-import type { JsonObject } from "../api/common.ts";
 import { isEnd } from "../api/jobs/jobEnds.ts";
 import type {
 	JointProgress,
 	JointTrainingService,
 	NameFileRequest,
-	Outline,
-	OutlineRequest,
 	OwnFindings,
 	Proposed,
-	ProposeRequest,
 } from "../api/jobs/jointTraining.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { isStoreFailure } from "../store/index.ts";
 import { createWorkerPool } from "../workers/workerPool.ts";
-import { openColumnText } from "./agree/openSchema.ts";
-import type { JointParts } from "./agree/parts.ts";
-import { propose, statusIfKnown } from "./agree/proposing.ts";
-import { type JointRun, storedCaller } from "./agree/runs.ts";
+import { type JointParts, statusIfKnown } from "./agree/parts.ts";
+import { abandon, publish } from "./agree/proposing.ts";
+import { isUnderWay, type JointRun, storedCaller } from "./agree/runs.ts";
 import type { RunTask, Task } from "./agree/tasks.ts";
 import { labelBuckets } from "./joint/ownComparison.ts";
 import { checkFile, registerFile } from "./joint/ownFile.ts";
-import { advance, isUnderWay } from "./measure/jointMeasurement.ts";
+import type { Publication } from "./run.ts";
 
 interface Options extends Omit<JointParts, "run"> {
 	readonly events: { follow(signal: AbortSignal): AsyncIterable<NodeEvent> };
@@ -45,7 +39,7 @@ const PATIENCE_MS = 5000;
 const READING_MS = 86_400_000;
 
 export class JointTrainings implements JointTrainingService {
-	readonly #parts: JointParts;
+	readonly parts: JointParts;
 	readonly #report: Options["report"];
 	readonly #stopping = new AbortController();
 	readonly #thread;
@@ -66,7 +60,7 @@ export class JointTrainings implements JointTrainingService {
 			mayEndIdle: () => true,
 		});
 		const run = ((name, input) => this.#thread.run({ name, input }, { timeoutMs: READING_MS })) as RunTask;
-		this.#parts = { ...parts, run };
+		this.parts = { ...parts, run };
 		this.#report = report;
 
 		parts.datasets.onRemoved((name) => parts.runs.forget(name));
@@ -82,41 +76,48 @@ export class JointTrainings implements JointTrainingService {
 		await Promise.race([this.#inTurn(async () => {}), sleep(PATIENCE_MS, undefined, { ref: false })]);
 	}
 
-	async outline(request: OutlineRequest): Promise<Outline> {
-		const { schema, warnings } = await this.#parts.run("outline", request);
-		const columns = columnsOf(schema.features).map((column, place, { length }) => ({
-			name: column.name,
-			text: `${place === length - 1 ? "label: " : ""}${openColumnText(column)}`,
-		}));
-		const person = schema.person === undefined ? [] : [{ name: schema.person, text: "identifies persons" }];
-		return { schema: schema as unknown as JsonObject, columns: [...columns, ...person], warnings };
+	/** Proposes a training to the members. @throws AlthingError as {@link publish}, and the refusals of a training without noise */
+	async publish(publication: Publication, context: CallContext): Promise<Proposed> {
+		const { parts } = this;
+		const made = await this.#inTurn(async () => {
+			const published = await publish(parts, publication, context);
+			const run = parts.runs.get(published.dataset)!;
+			// Without a measurement to wait for, the caller can be told at once if the training is refused.
+			if (run.isExact)
+				await resume(parts, run, context).catch(async (error: unknown) => {
+					if (parts.runs.get(run.dataset)?.training === undefined) await abandon(parts, run.dataset, context);
+					throw error;
+				});
+			return published;
+		});
+		return { ...(await this.describe(made.dataset)), ...made };
 	}
 
-	async propose(request: ProposeRequest, context: CallContext): Promise<Proposed> {
-		const made = await this.#inTurn(() => propose(this.#parts, request, context));
-		return { ...(await this.#progressOf(this.#parts.runs.get(made.dataset)!)), ...made };
+	/** Returns how far the run on a dataset has come. */
+	describe(dataset: string): Promise<JointProgress> {
+		return this.#progressOf(this.parts.runs.get(dataset)!);
 	}
 
 	nameFile({ job, review, ...file }: NameFileRequest, context: CallContext) {
 		return this.#inTurn(async () => {
-			const { jobs, runs } = this.#parts;
+			const { jobs, runs } = this.parts;
 			const { id, name, dataset = "" } = await jobs.status({ job });
 			const { schema, label, changes } = await this.#askedBy(id, dataset);
-			const checked = await checkFile(this.#parts, file, schema, label);
+			const checked = await checkFile(this.parts, file, schema, label);
 			// An approval may have come while the file was read.
 			await this.#askedBy(id, dataset);
 
 			const caller = storedCaller(context.caller);
 			await runs.put({ ...runs.get(dataset), dataset, name, caller, review, ...changes } as JointRun);
-			const warnings = await registerFile(this.#parts, checked, context);
-			if (runs.get(dataset)?.cover !== undefined) await labelBuckets(this.#parts, dataset);
+			const warnings = await registerFile(this.parts, checked, context);
+			if (runs.get(dataset)?.cover !== undefined) await labelBuckets(this.parts, dataset);
 			return { dataset, warnings };
 		});
 	}
 
 	/** Returns the schema that a job asks a file to have, and what naming one changes in its run. */
 	async #askedBy(jobId: string, set: string) {
-		const { jobs, runs, datasets } = this.#parts;
+		const { jobs, runs, datasets } = this.parts;
 		const run = runs.get(set);
 		if (run?.cover !== undefined) {
 			await this.#requireUnused(set);
@@ -145,7 +146,7 @@ export class JointTrainings implements JointTrainingService {
 	}
 
 	async #requireUnused(dataset: string): Promise<void> {
-		const { jobs } = this.#parts;
+		const { jobs } = this.parts;
 		for (const job of jobs.using(dataset)) {
 			const { state, decision } = await jobs.status({ job });
 			if (decision === "accepted" && !isEnd(state))
@@ -158,7 +159,7 @@ export class JointTrainings implements JointTrainingService {
 	}
 
 	async progress({ job }: { job: string }): Promise<JointProgress> {
-		const { dataset = "" } = await this.#parts.jobs.status({ job });
+		const { dataset = "" } = await this.parts.jobs.status({ job });
 		const run = await this.#current(dataset);
 		if (run !== undefined) return this.#progressOf(run);
 		throw new AlthingError("job.not_found", `This organization has no file for job ${job}.`, { job });
@@ -180,12 +181,12 @@ export class JointTrainings implements JointTrainingService {
 
 	async #progressOf(run: JointRun): Promise<JointProgress> {
 		const needsRemedy = run.training !== undefined && run.warnings !== undefined && run.warnings.length > 0;
-		const training = needsRemedy ? await statusIfKnown(this.#parts, run.training!) : undefined;
+		const training = needsRemedy ? await statusIfKnown(this.parts, run.training!) : undefined;
 		return progressOf(run, training !== undefined && isEnd(training.state));
 	}
 
 	async #current(dataset: string): Promise<JointRun | undefined> {
-		const { runs } = this.#parts;
+		const { runs } = this.parts;
 		if (runs.get(dataset)?.isMeasured === undefined && runs.get(dataset) !== undefined)
 			await Promise.race([this.#look(), sleep(PATIENCE_MS, undefined, { ref: false })]);
 		return runs.get(dataset);
@@ -198,7 +199,7 @@ export class JointTrainings implements JointTrainingService {
 
 	/** Advances every run that is under way. Never rejects. */
 	#look(): Promise<void> {
-		const { runs } = this.#parts;
+		const { runs } = this.parts;
 		if (!runs.all().some(isUnderWay)) return Promise.resolve();
 
 		this.#nextLook ??= this.#inTurn(async () => {
@@ -209,13 +210,13 @@ export class JointTrainings implements JointTrainingService {
 	}
 
 	async #advance(run: JointRun): Promise<void> {
-		const { runs, jobs, log } = this.#parts;
+		const { runs, jobs, log } = this.parts;
 		const { signal } = this.#stopping;
 		const { dataset, caller } = run;
 		if (signal.aborted || performance.now() < (this.#failedMs.get(dataset) ?? -RETRY_MS) + RETRY_MS) return;
 
 		try {
-			await advance(this.#parts, run, { caller, signal });
+			await resume(this.parts, run, { caller, signal });
 		} catch (error) {
 			if (isStoreFailure(error)) throw error;
 			// The node is stopping, or has not opened its federation's jobs yet.
@@ -234,6 +235,12 @@ export class JointTrainings implements JointTrainingService {
 		if (now?.isMeasured !== run.isMeasured || now?.problem !== run.problem || now === undefined)
 			void jobs.reconsider();
 	}
+}
+
+/** Loads the steps when they are first needed, because a daemon starts without the file readers. */
+async function resume(parts: JointParts, run: JointRun, context: CallContext): Promise<void> {
+	const { resumeTraining } = await import("./pipeline.ts");
+	await resumeTraining(parts, run, context);
 }
 
 function progressOf(run: JointRun, hasTrainingEnded: boolean): JointProgress {

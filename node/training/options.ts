@@ -6,6 +6,9 @@ import type { ModelFormat } from "../api/jobs/models.ts";
 import type { CohortOptions } from "./derivationArguments.ts";
 import type { ModelFlags } from "./models.ts";
 
+/** Without noise, a value or a range that fewer records or persons hold is not named, whatever the charter allows. */
+export const MIN_NAMED_UNITS = 10;
+
 export interface CommonOptions extends CohortOptions, ModelFlags {
 	/** The format that the model will be exported in, which may hold only some kinds of model. */
 	readonly format?: ModelFormat | undefined;
@@ -15,20 +18,27 @@ export interface CommonOptions extends CohortOptions, ModelFlags {
 	readonly features?: readonly string[] | undefined;
 	/** If absent, a file's noisy median or a job's default is used. */
 	readonly rowsPerPerson?: number | undefined;
-	/** The total epsilon of the command. */
-	readonly epsilon: number;
+	/** The total epsilon of the command. Absent with `exact`. */
+	readonly epsilon?: number | undefined;
 	/** Train without noise. */
 	readonly exact?: boolean | undefined;
 	/** For a survival model: the time column, the event column or `COLUMN=VALUE`, and the times to predict risks at. */
 	readonly time?: string | undefined;
 	readonly event?: string | undefined;
 	readonly horizons?: readonly number[] | undefined;
-	readonly delta: number;
+	readonly delta?: number | undefined;
+	/** Train with the other members. */
+	readonly federation?: boolean | undefined;
+	/** The job's name. */
+	readonly name?: string | undefined;
+	readonly sitesPerPerson?: number | undefined;
 }
 
 /** The options for a file. */
 export interface TrainOptions extends CommonOptions, StatedFormats {
+	/** For a survival model, the event column, which is measured as a label of classes. */
 	readonly label: string;
+	readonly delta: number;
 	/** The column that identifies persons. It makes the person the unit of privacy. */
 	readonly person?: string | undefined;
 	/** Stream the file regardless of its size. */
@@ -47,4 +57,11 @@ export interface TrainOptions extends CommonOptions, StatedFormats {
 	readonly sheet?: string | undefined;
 	/** The line that holds the column names, counted from 1. */
 	readonly headerLine?: number | undefined;
+}
+
+export type PrivateOptions = TrainOptions & { readonly epsilon: number };
+
+/** Whether a training has differential privacy. */
+export function isPrivate(options: TrainOptions): options is PrivateOptions {
+	return options.epsilon !== undefined;
 }

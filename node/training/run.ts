@@ -1,35 +1,84 @@
 /** State shared by the steps of a training on a file, and the node's check of a job before any charge. */
 
 import { AlthingError, hasCode } from "../../crypto/error.ts";
+import type { SchemaSources } from "../../src/data/fieldSources.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import type { ProposedRange } from "../../src/jobs/keys/proposedRanges.ts";
 import type { FilterLimits } from "../../src/privacy/accounting/filter.ts";
+import type { JsonObject } from "../api/common.ts";
 import type { DatasetDetail } from "../api/data/datasets.ts";
-import type { Spent, TrainingStep } from "../api/jobs/trainings.ts";
+import type { JobCheck } from "../api/jobs/jobStatus.ts";
+import type { Proposed } from "../api/jobs/jointTraining.ts";
+import type { Spent, TrainingStep, TrainStartRequest } from "../api/jobs/trainings.ts";
+import type { Wishes } from "../jobs/plannedDraft.ts";
+import type { FileTraining } from "../models/cost/fileTrainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { ParamsOf } from "../rpc/methods/index.ts";
+import type { FileReading } from "./fileReadings.ts";
 import type { TrainOptions } from "./options.ts";
-import type { Shares } from "./shares.ts";
+import type { Measurement, Shares } from "./shares.ts";
 import { charging } from "./spending.ts";
 
-export interface Run {
-	/** Calls the node with the rights of whoever started the run. */
+export type FileRequest = TrainStartRequest & {
+	readonly file: NonNullable<TrainStartRequest["file"]>;
+	/** The schema that a caller of `train.propose` gave. Its column names are confirmed. */
+	readonly outline?: DatasetSchema | undefined;
+};
+
+/** What the proposer asks the members to agree on. */
+export interface Publication {
+	readonly request: FileRequest;
+	/** The open schema. */
+	readonly schema: DatasetSchema;
+	/** Absent if the caller has declared the whole schema. */
+	readonly sources?: SchemaSources | undefined;
+	readonly ranges: readonly ProposedRange[];
+	/** This organization's own measurement, which counts toward the training's epsilon here. */
+	readonly measurements: readonly Measurement[];
+}
+
+/** What the steps need of the node besides its RPC methods. All of it acts for whoever started the run. */
+export interface NodeSteps {
+	/**
+	 * Returns the fewest records or persons that a value must have to be named without noise.
+	 * @throws AlthingError if the charter or this organization's policy forbids such a training, whatever the file holds
+	 */
+	requireAllowed(options: TrainOptions): Promise<{ readonly smallestCell: number }>;
+	findReading(dataset: string): Promise<FileReading | undefined>;
+	saveReading(reading: FileReading): Promise<void>;
+	/** Registers the members' dataset here, and proposes the job that they approve. */
+	publish(publication: Publication): Promise<Proposed>;
+	/** Plans a job without `model`, and returns this organization's verdict on it. */
+	planJob(job: JsonObject, wishes: Wishes): Promise<JobCheck>;
+	/** Stores the terms from which the node works out the model's cost. */
+	recordTerms(training: FileTraining): Promise<void>;
+}
+
+/** How the steps reach the node, and whoever started the run. */
+export interface Caller {
+	/** Calls the node with that caller's rights. */
 	readonly client: Pick<RpcClient, "call">;
+	readonly node: NodeSteps;
 	/**
 	 * Shows a step to that caller, and returns whether the answer is yes.
 	 * @throws AlthingError `train.cancelled`
 	 */
 	show(step: TrainingStep): Promise<boolean>;
+	readonly spent: Spent;
+}
+
+export interface Run extends Caller {
+	readonly request: FileRequest;
 	/** The absolute path of the data file. */
 	readonly path: string;
 	readonly options: TrainOptions;
-	readonly spent: Spent;
 	/** Warnings for the operator. They may contain exact counts. */
 	readonly warnings: string[];
 }
 
 /**
- * A registered dataset to train on. The node has checked the job, at the dataset's public size, and the
- * queries that precede it.
+ * A registered dataset to train on. With differential privacy, the node has checked the job, at the dataset's public size,
+ * and the queries that precede it.
  */
 export interface Prepared {
 	readonly dataset: string;
@@ -72,11 +121,13 @@ const BY_SIZE =
  *   if persons do not fit in memory
  */
 export async function check(
-	{ client }: Run,
+	{ client, options }: Run,
 	{ schema }: Pick<Prepared, "schema">,
 	request: ParamsOf<"train.check">,
 ): Promise<void> {
 	await client.call("train.check", request).catch((error: unknown) => {
+		// A proposer's job stands in for the federation's, whose technique `requireAllowed` has checked.
+		if (hasCode(error, "policy.technique") && options.federation) return;
 		// This refusal depends on the number of rows, which one person can change. A retry with fewer categories or
 		// other settings would publish it with the model.
 		if (hasCode(error, "policy.memory") && schema.person !== undefined && !request.stream)

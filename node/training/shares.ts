@@ -2,20 +2,30 @@
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { gaussian } from "../../src/privacy/accounting/events.ts";
 import { decimal } from "../../src/privacy/budget/account.ts";
+import { parseQuerySpec } from "../../src/techniques/queries/spec.ts";
 import type { Release } from "../../src/techniques/training/job/epsilonFit.ts";
-import type { MeasuringPlan } from "../data/measuring/measuringPlan.ts";
+import type { JsonObject } from "../api/common.ts";
 import { type SizeQuery, sizeQueryEvent } from "../data/measuring/sizeQueries.ts";
 import type { TrainOptions } from "./options.ts";
 
+/** A Gaussian release that a schema comes from. */
+export interface Measurement {
+	readonly epsilon: number;
+	readonly delta: number;
+	readonly noiseMultiplier: number;
+}
+
 export interface Shares {
-	/** The measurement of the schema, if there is one. */
-	readonly schema?: Pick<MeasuringPlan, "epsilon" | "delta" | "noiseMultiplier"> | undefined;
+	/** The measurements of the schema, whether this command or an earlier one paid for them. */
+	readonly measurements: readonly Measurement[];
 	/** The epsilon of the record count, if the public size cannot stand in for it. */
 	readonly sizeEpsilon?: number | undefined;
 	/** The epsilon of the median number of rows per person, if it is measured. */
 	readonly medianEpsilon?: number | undefined;
 }
 
+/** Gaussian releases compose about by their squares, so this share leaves a training 87% of its epsilon. */
+const MAX_REUSED_SHARE = 0.5;
 const SIZE_SHARE = 0.05;
 /** It gives a count an error of about 35 records, which is precise enough for any job. */
 const MAX_SIZE_EPSILON = 0.04;
@@ -25,36 +35,65 @@ const MIN_MEDIAN_SIGNAL = 50;
 /** The smallest epsilon of a query. */
 const MIN_MEDIAN_EPSILON = 1e-3;
 
-/** @param measured the plan of the schema's measurement, if there is one */
+/** Whether a training can afford to count earlier measurements toward its epsilon, and so reuse their schema. */
+export function canAfford(measurements: readonly Measurement[], epsilon: number): boolean {
+	return Math.hypot(...measurements.map((one) => one.epsilon)) <= MAX_REUSED_SHARE * epsilon;
+}
+
+/** @throws AlthingError `query.invalid` if the node would refuse the count */
 export function sharesOf(
-	{ epsilon, rowsPerPerson }: Pick<TrainOptions, "epsilon" | "rowsPerPerson">,
-	{ derivation, person }: Pick<DatasetSchema, "derivation" | "person">,
+	{ epsilon, rowsPerPerson, federation }: Pick<TrainOptions, "epsilon" | "rowsPerPerson" | "federation">,
+	schema: DatasetSchema,
 	size: { readonly publicTrainingRows: number; readonly hasCapacity: boolean },
-	measured?: Shares["schema"],
+	measurements: readonly Measurement[] = [],
 ): Shares {
-	const isCounted = derivation !== undefined || size.hasCapacity;
+	// In a federation, the members count their records together.
+	if (epsilon === undefined || federation) return { measurements };
+
+	const hasCohort = schema.derivation !== undefined;
+	const sizeEpsilon =
+		hasCohort || size.hasCapacity ? decimal(Math.min(SIZE_SHARE * epsilon, MAX_SIZE_EPSILON)) : undefined;
+	if (sizeEpsilon !== undefined) parseQuerySpec(buildCountQuery(schema, sizeEpsilon));
+
 	const medianEpsilon = decimal(MEDIAN_SHARE * epsilon);
 	const hasMedian =
-		person !== undefined &&
+		schema.person !== undefined &&
 		rowsPerPerson === undefined &&
 		medianEpsilon >= MIN_MEDIAN_EPSILON &&
 		size.publicTrainingRows * medianEpsilon >= MIN_MEDIAN_SIGNAL;
-	return {
-		schema: measured,
-		...(isCounted && { sizeEpsilon: decimal(Math.min(SIZE_SHARE * epsilon, MAX_SIZE_EPSILON)) }),
-		...(hasMedian && { medianEpsilon }),
-	};
+	return { measurements, ...(sizeEpsilon && { sizeEpsilon }), ...(hasMedian && { medianEpsilon }) };
 }
 
 /** @throws AlthingError `query.invalid` if a query's epsilon is out of range */
-export function releasesOf({ schema, sizeEpsilon, medianEpsilon }: Shares): Release[] {
+export function releasesOf({ measurements, sizeEpsilon, medianEpsilon }: Shares): Release[] {
 	const query = (kind: SizeQuery, epsilon: number | undefined) =>
 		epsilon === undefined ? [] : [{ event: sizeQueryEvent(kind, epsilon), epsilon, delta: 0 }];
 	return [
-		...(schema
-			? [{ event: gaussian(schema.noiseMultiplier), epsilon: schema.epsilon, delta: schema.delta }]
-			: []),
+		...measurements.map(({ noiseMultiplier, epsilon, delta }) => ({
+			event: gaussian(noiseMultiplier),
+			epsilon,
+			delta,
+		})),
 		...query("count", sizeEpsilon),
 		...query("rowsPerPerson", medianEpsilon),
 	];
+}
+
+/** Counts records per class, or in total for any other label. A person counts once, with one row drawn at random. */
+export function buildCountQuery(schema: DatasetSchema, epsilon: number): JsonObject {
+	const { label, person } = schema;
+	const asked: JsonObject =
+		label.kind === "class"
+			? { kind: "histogram", by: { column: label.column, categories: label.classes } }
+			: { kind: "count", ...selectLabeled(schema) };
+	return {
+		...asked,
+		privacy: { epsilon, ...(person !== undefined && { unit: "person", rowsPerPerson: 1 }) },
+	};
+}
+
+/** Returns the condition for the rows with a numeric label or a time. Training leaves the others out. */
+export function selectLabeled({ label, derivation }: DatasetSchema): JsonObject {
+	if (derivation === undefined || (label.kind !== "number" && label.kind !== "survival")) return {};
+	return { where: [{ column: label.column, between: [-Number.MAX_VALUE, Number.MAX_VALUE] }] };
 }

@@ -1,12 +1,12 @@
-/** The service behind `train.plan`, `train.start` and `train.continue`. */
+/** The RPC methods that start a default training. Each is an entry to the steps of pipeline.ts, or to the last of them. */
 import { AlthingError } from "../../crypto/error.ts";
-import { derivationKeysOf, labelName } from "../../src/data/derivation/effectiveSchema.ts";
+import { labelName } from "../../src/data/derivation/effectiveSchema.ts";
+import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
-import { openExactJob } from "../../src/techniques/training/job/exactTraining.ts";
+import { DEFAULT_DELTA } from "../../src/techniques/training/job/openTraining.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
-import type { JobCheck } from "../api/jobs/jobStatus.ts";
-import { fittingFormat, networkFormats, treeFormats } from "../api/jobs/modelFormats.ts";
+import type { Outline, OutlineRequest, Proposed, ProposeRequest } from "../api/jobs/jointTraining.ts";
 import type {
 	PlannedTraining,
 	TrainingProgress,
@@ -14,21 +14,28 @@ import type {
 	TrainPlanRequest,
 	TrainStartRequest,
 } from "../api/jobs/trainings.ts";
-import type { Datasets } from "../data/datasets.ts";
-import type { AllJobs } from "../jobs/allJobs.ts";
+import { schemaFrom } from "../data/declarations.ts";
 import type { FileTrainings } from "../models/cost/fileTrainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
+import type { Store } from "../store/index.ts";
+import { requireAllowed } from "./agree/allowed.ts";
+import { findEarlierRun } from "./agree/earlierRun.ts";
+import { buildOutline, isPlaceholder, toFileRequest } from "./agree/outline.ts";
 import { balanceOf } from "./balance.ts";
-import { omittedLabelWarnings, trainedSchema } from "./cohort.ts";
-import { requirePrivacyChoice } from "./exactOptions.ts";
+import { findPredicted, omittedLabelWarnings, trainedSchema } from "./cohort.ts";
+import { FILE_READINGS } from "./fileReadings.ts";
 import { type CallOnBehalf, FileRuns } from "./fileRuns.ts";
-import { isTreeKind, requireOneModel, statedModel, wishesOf } from "./models.ts";
-import { nothingSpent } from "./spending.ts";
+import type { JointTrainings } from "./jointTrainings.ts";
+import { MIN_NAMED_UNITS } from "./options.ts";
+import { misuse, requireConsistent, requireConsistentFile } from "./requests.ts";
+import type { FileRequest, NodeSteps } from "./run.ts";
+import { canAfford, type Shares } from "./shares.ts";
+import { charging, nothingSpent, withCost } from "./spending.ts";
+import { planTraining } from "./train/trainingJob.ts";
 
 export interface TrainingsOptions {
-	readonly datasets: Pick<Datasets, "require">;
-	readonly jobs: Pick<AllJobs, "planTraining">;
-	readonly isMember: () => boolean;
+	readonly store: Pick<Store, "collection">;
+	readonly joint: Pick<JointTrainings, "parts" | "publish" | "describe">;
 	readonly call: CallOnBehalf;
 	readonly fileTrainings: Pick<FileTrainings, "record">;
 }
@@ -39,47 +46,23 @@ export class Trainings implements TrainingService {
 
 	constructor(options: TrainingsOptions) {
 		this.#options = options;
-		this.#files = new FileRuns(options.call, options.fileTrainings);
+		this.#files = new FileRuns(options.call, (context) => this.#stepsFor(context));
 	}
 
-	async plan(request: TrainPlanRequest, { caller }: CallContext): Promise<PlannedTraining> {
-		const { datasets, jobs, isMember } = this.#options;
-		requireConsistent(request);
-		if (request.federation && !isMember())
-			throw new AlthingError(
-				"federation.none",
-				"This node is not a member of a federation. Create or join one with `althing federation`, or leave out --federation to train on this organization's records alone.",
-			);
-		const schema = schemaFor(request, datasets.require(request.data).description);
-
-		const open = request.exact
-			? openExactJob({ ...request, dataset: request.data, schema })
-			: openJobOf(request, schema);
-		const check = await jobs.planTraining(open, wishesOf(request), caller);
-		requireAccepted(check);
-		const warnings = omittedLabelWarnings(schema, request);
-		return { ...check.plan!, schema: schema as unknown as JsonObject, warnings };
+	async plan(request: TrainPlanRequest, context: CallContext): Promise<PlannedTraining> {
+		this.#requireValid(request);
+		return this.#plan(request, context);
 	}
 
 	async start(request: TrainStartRequest, context: CallContext): Promise<TrainingProgress> {
-		const { data, file, label } = request;
-		if (file === undefined) return this.#startOnDataset({ ...request, data: data! }, context);
-
-		requireConsistent(request);
-		if (request.federation)
-			throw misuse(
-				"A federation trains on a registered dataset here. For a file, run `althing train FILE --federation`.",
-			);
-		if (label === undefined) throw misuse("A file needs a label, the column to predict.");
-		const declares = [file.bounds, file.categories, file.ignore, file.embedded].some((list) => list?.length);
-		if (file.schema !== undefined && (declares || file.headerLine !== undefined))
-			throw misuse(
-				"A schema describes every column, so it cannot be combined with declarations or a header line.",
-			);
-		const { epsilon } = request;
-		if (epsilon === undefined)
-			throw misuse("Register the file with `althing data add` to train without noise.");
-		return this.#files.start({ ...request, epsilon, file, label }, context);
+		const { data, file } = request;
+		try {
+			this.#requireValid(request);
+			if (file === undefined) return await this.#startOnDataset({ ...request, data: data! }, context);
+			return await this.#startOnFile({ ...request, file }, context);
+		} catch (error) {
+			throw error instanceof AlthingError ? withCost(error) : error;
+		}
 	}
 
 	async continue(
@@ -88,67 +71,128 @@ export class Trainings implements TrainingService {
 		return this.#files.continue(run, answer, context);
 	}
 
-	async #startOnDataset(request: TrainPlanRequest, context: CallContext): Promise<TrainingProgress> {
-		const call = ((method, params) => this.#options.call(context, method, params)) as RpcClient["call"];
-		const planned = await this.plan(request, context);
-		const { dataset, epsilon: epsilonBefore } = await balanceOf({ call }, request.data);
+	async outline(request: OutlineRequest): Promise<Outline> {
+		return buildOutline(request, await this.#options.joint.parts.run("publicHeader", request));
+	}
 
-		const { id: job, notices = [] } = await call("job.submit", { spec: planned.job });
-		const plan = { ...planned, warnings: [...planned.warnings, ...notices] };
+	async propose(given: ProposeRequest, context: CallContext): Promise<Proposed> {
+		const { joint } = this.#options;
+		const schema = schemaFrom(given.schema);
+		const header = await joint.parts.run("publicHeader", {
+			...given,
+			person: schema.person,
+			isConfirmed: true,
+		});
+		const request = toFileRequest(given, schema, header);
+
+		const earlier = await findEarlierRun(joint.parts, request);
+		if (earlier !== undefined) return { ...(await joint.describe(earlier.dataset)), ...earlier, notices: [] };
+		if (columnsOf(schema.features).some(isPlaceholder))
+			return (await this.#files.start(request, context)).proposed!;
+		return joint.publish({ request, schema, ranges: [], measurements: [] }, context);
+	}
+
+	async #startOnFile(request: FileRequest, context: CallContext): Promise<TrainingProgress> {
+		const { joint } = this.#options;
+		const { role } = context.caller;
+		if (role !== "admin")
+			throw new AlthingError(
+				"rpc.forbidden",
+				"Only an admin may train on a file, because the node reads its path. Ask one to register it, and train on the dataset.",
+				{ role },
+			);
+		requireConsistentFile(request);
+
+		const found = request.federation ? await findEarlierRun(joint.parts, request) : undefined;
+		if (found === undefined) return this.#files.start(request, context);
+		const { dataset: data, earlier } = found;
+		if (earlier === "same")
+			return { spent: nothingSpent(), proposed: { ...(await joint.describe(data)), earlier, notices: [] } };
+
+		const { measurements = [] } = await this.#clientFor(context).call("train.open", { dataset: data });
+		if (!canAfford(measurements, request.epsilon!)) return this.#files.start(request, context);
+		const { delta = DEFAULT_DELTA } = request;
+		const notice = `The members have already measured this file as dataset ${data}, so only the training is proposed. Each of them approves it without a file.`;
+		return this.#startOnDataset({ ...request, data, delta, features: undefined }, context, { measurements }, [
+			notice,
+		]);
+	}
+
+	/** @param shares the releases that the dataset's schema comes from, if they count toward the training's epsilon */
+	async #startOnDataset(
+		request: TrainPlanRequest,
+		context: CallContext,
+		shares?: Shares,
+		earlierNotices: readonly string[] = [],
+	): Promise<TrainingProgress> {
+		const client = this.#clientFor(context);
+		const planned = await this.#plan(request, context, shares);
+		const { dataset, epsilon: epsilonBefore } = await balanceOf(client, request.data);
+
+		const spent = nothingSpent();
+		const epsilon = shares === undefined ? request.epsilon : planned.cost?.jobEpsilon;
+		const { id: job, notices = [] } = await charging(spent, "training", epsilon ?? 0, () =>
+			client.call("job.submit", { spec: planned.job }),
+		).catch((error: unknown) =>
+			Promise.reject(error instanceof AlthingError ? withCost(error, spent) : error),
+		);
+		const plan = { ...planned, warnings: [...earlierNotices, ...planned.warnings, ...notices] };
+		return { spent, started: { job, dataset, plan, epsilonBefore } };
+	}
+
+	async #plan(request: TrainPlanRequest, context: CallContext, shares?: Shares): Promise<PlannedTraining> {
+		const { data: dataset, waitFor } = request;
+		const schema = applyRequest(request, this.#options.joint.parts.datasets.require(dataset).description);
+		const training = { dataset, schema, options: request, waitFor, shares };
+		const plan = await planTraining(this.#stepsFor(context).planJob, training);
 		return {
-			spent: { ...nothingSpent(), training: request.epsilon ?? 0 },
-			started: { job, dataset, plan, epsilonBefore },
+			...plan,
+			schema: schema as unknown as JsonObject,
+			warnings: omittedLabelWarnings(schema, request),
+		};
+	}
+
+	/** @throws AlthingError `federation.none`, and as {@link requireConsistent} */
+	#requireValid(request: Omit<TrainPlanRequest, "data">): void {
+		requireConsistent(request);
+		if (request.federation && this.#options.joint.parts.rules() === undefined)
+			throw new AlthingError(
+				"federation.none",
+				"This node is not a member of a federation. Create or join one with `althing federation`, or leave out --federation to train on this organization's records alone.",
+			);
+	}
+
+	#clientFor(context: CallContext): Pick<RpcClient, "call"> {
+		return { call: ((method, params) => this.#options.call(context, method, params)) as RpcClient["call"] };
+	}
+
+	#stepsFor(context: CallContext): NodeSteps {
+		const { store, joint, fileTrainings } = this.#options;
+		const { parts } = joint;
+		const readings = store.collection(FILE_READINGS);
+		return {
+			async requireAllowed(options) {
+				await requireAllowed(parts, options, context);
+				return { smallestCell: Math.max(MIN_NAMED_UNITS, parts.rules()?.privacyFloor.smallestCell ?? 0) };
+			},
+			findReading: (dataset) => readings.get(dataset),
+			// The store takes no undefined values.
+			saveReading: (reading) => readings.put(reading.dataset, JSON.parse(JSON.stringify(reading))),
+			publish: (publication) => joint.publish(publication, context),
+			planJob: (job, wishes) => parts.jobs.planTraining(job, wishes, context.caller),
+			recordTerms: (training) => fileTrainings.record(training),
 		};
 	}
 }
 
-/** @throws AlthingError `usage.invalid` for an option that would have no effect, `model.wrong_format` */
-function requireConsistent(request: Omit<TrainPlanRequest, "data">): void {
-	const { federation, sitesPerPerson, waitFor, format, model } = request;
-	if (!federation && (sitesPerPerson ?? waitFor) !== undefined)
-		throw misuse("sitesPerPerson and waitFor apply only in a federation.");
-	requirePrivacyChoice(request);
-	requireOneModel(request);
-	if (format !== undefined && statedModel(request) !== undefined)
-		fittingFormat(format, isTreeKind(model) ? treeFormats : networkFormats);
-}
-
-/** @throws AlthingError `usage.invalid`, or as {@link trainedSchema} */
-function schemaFor(request: TrainPlanRequest, registered: DatasetSchema): DatasetSchema {
-	const { data: name, rowsPerPerson, sitesPerPerson, label = labelName(registered) } = request;
+/** Returns the schema to train with. @throws AlthingError `usage.invalid`, or as {@link trainedSchema} */
+function applyRequest(request: TrainPlanRequest, registered: DatasetSchema): DatasetSchema {
+	const { data: name, rowsPerPerson, sitesPerPerson } = request;
+	const label = findPredicted(request) ?? labelName(registered);
 	if (label === undefined) throw misuse(`The schema of dataset ${name} has no label. Name one with --label.`);
 	if (registered.person === undefined && (rowsPerPerson ?? sitesPerPerson) !== undefined)
 		throw misuse(
 			`--rows-per-person and --sites-per-person do not apply, because the schema of dataset ${name} names no person.`,
 		);
 	return trainedSchema(registered, { ...request, label });
-}
-
-/** Returns the job file without `model` that asks for the same. */
-function openJobOf(request: TrainPlanRequest, schema: DatasetSchema): JsonObject {
-	const { data, federation, waitFor, rounds, epsilon, delta, rowsPerPerson, sitesPerPerson } = request;
-	const job = {
-		name: request.name ?? data,
-		technique: federation ? "federated_learning" : "differential_privacy",
-		waitFor,
-		data: { set: data, ...derivationKeysOf(schema) },
-		training: { rounds },
-		privacy: { epsilon, delta, rowsPerPerson, sitesPerPerson },
-	};
-	// This drops the keys that were not given.
-	return JSON.parse(JSON.stringify(job));
-}
-
-/** @throws AlthingError if this organization would refuse the job, or the members would by their published schemas */
-function requireAccepted({ problems, schemas }: JobCheck): void {
-	const differing = (schemas?.members ?? []).filter(({ fit }) => fit === "differs");
-	const message = differing.map((member) => `${member.organization} ${member.message}`).join("; ");
-	const differs = schemas?.enough === "no" && differing.some(({ self }) => !self);
-	const [problem] = differs ? [...problems, { code: "job.schemas_differ", message }] : problems;
-	if (problem !== undefined)
-		throw new AlthingError(problem.code, `The job would be refused: ${problem.message.replace(/\.$/, "")}.`);
-}
-
-function misuse(message: string): AlthingError {
-	return new AlthingError("usage.invalid", message);
 }

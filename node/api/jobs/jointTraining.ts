@@ -40,14 +40,16 @@ export const outlineRequest = z.strictObject({
 });
 
 export const outline = z.object({
-	schema: jsonObject.describe("The open schema, which train.propose publishes to all members"),
+	schema: jsonObject.describe(
+		"For train.propose. It holds the column names and the declarations. Every other column is a placeholder, which train.propose measures with noise",
+	),
 	columns: z.array(z.object({ name: z.string(), text: z.string() })).describe("The same, in words"),
 	warnings: z.array(z.string()).describe("For the operator only"),
 });
 
 export const trainingChoices = z.strictObject({
 	label: column,
-	epsilon: z.number().min(0.1).max(100).describe("For the measurement and the training together"),
+	epsilon: z.number().min(0.1).max(100).describe("For the measurements and the training together"),
 	delta: z.number().positive().max(1e-2).default(1e-6),
 	model,
 	hidden: z.int().min(1).optional(),
@@ -60,7 +62,9 @@ export const trainingChoices = z.strictObject({
 export const proposeRequest = z.strictObject({
 	...registrationKeys,
 	...trainingChoices.shape,
-	schema: jsonObject.describe("From train.outline"),
+	schema: jsonObject.describe(
+		"From train.outline. Columns that are not placeholders count as declared, and are published as they are",
+	),
 	name: shortName
 		.optional()
 		.describe(
@@ -72,7 +76,12 @@ export const proposeRequest = z.strictObject({
 export const jointProgress = z.object({
 	name: z.string(),
 	dataset: z.string(),
-	measurement: z.string().optional().describe("The ID of the job that measures the columns"),
+	measurement: z
+		.string()
+		.optional()
+		.describe(
+			"The ID of the job that the members approve: the one that measures the columns or, without noise, the training",
+		),
 	measurementEpsilon: z.number(),
 	isMeasured: z.boolean().describe("Whether the dataset has its measured schema"),
 	training: z.string().optional().describe("The ID of the training, once it is proposed"),
@@ -120,8 +129,6 @@ export interface OwnFindings {
 }
 
 export interface JointTrainingService {
-	outline(params: OutlineRequest): Promise<Outline>;
-	propose(params: ProposeRequest, context: CallContext): Promise<Proposed>;
 	nameFile(params: NameFileRequest, context: CallContext): Promise<z.output<typeof namedFile>>;
 	progress(params: { job: string }): Promise<JointProgress>;
 	/** Empty for other roles, and for a dataset that the members did not measure together. */

@@ -2,11 +2,20 @@
 import { z } from "zod";
 import { statementSchema } from "../../../src/audit/declarations/statement.ts";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
+import { horizonsKey } from "../../../src/data/features/derivationKeys.ts";
 import { imageColumn, textColumn } from "../../../src/data/features/embeddedColumns.ts";
 import { rowsPerPerson, sitesPerPerson } from "../../../src/jobs/keys/privacyUnit.ts";
 import type { CallContext } from "../call.ts";
 import { count, jsonObject, shortName } from "../common.ts";
 import { fileFormat } from "../data/fileFormat.ts";
+import {
+	type Outline,
+	type OutlineRequest,
+	outline,
+	type Proposed,
+	type ProposeRequest,
+	proposed,
+} from "./jointTraining.ts";
 import { modelFormats } from "./modelFormats.ts";
 import { MODEL_KINDS } from "./modelKinds.ts";
 import { trainingPlan } from "./trainingPlan.ts";
@@ -38,11 +47,22 @@ const wanted = {
 
 const exact = z.boolean().optional().describe("Train without noise, and so without differential privacy");
 
+const survival = {
+	time: column
+		.optional()
+		.describe("For a survival model, instead of `label`: the time to the event or to censoring"),
+	event: column.optional().describe("With `time`: the event column, or `COLUMN=VALUE`"),
+	horizons: horizonsKey
+		.optional()
+		.describe("With `time`: the ascending times at which the model predicts risks"),
+};
+
 export const trainPlanRequest = z.strictObject({
 	data: shortName.describe("A registered dataset"),
 	...wanted,
 	name: shortName.optional().describe("The job's name; by default, the dataset's"),
 	exact,
+	...survival,
 });
 
 const trainingFile = z.strictObject({
@@ -88,6 +108,10 @@ export const trainStartRequest = z
 			.optional()
 			.describe("With a file, return at each step, and wait for train.continue"),
 		exact,
+		...survival,
+		name: shortName
+			.optional()
+			.describe("The job's name. With a file and `federation`, the members' dataset gets it too"),
 	})
 	.refine(({ data, file }) => (data === undefined) !== (file === undefined), "give either data or file");
 
@@ -114,6 +138,13 @@ const trainingStep = z.discriminatedUnion("kind", [
 	z.object({ kind: z.literal("grounds"), dataset: z.string() }),
 	/** Warnings about rows. With `isQuestion`, they weaken the guarantee or the model, and it asks whether to train anyway. */
 	z.object({ kind: z.literal("rows"), warnings: texts, isQuestion: z.boolean() }),
+	/** Asks whether to publish these columns to the members. With `isExact`, they were read without noise. */
+	z.object({
+		kind: z.literal("proposal"),
+		columns: outline.shape.columns,
+		isExact: z.boolean(),
+		warnings: texts,
+	}),
 	/** The budget is about to be charged for a part of `spent`. */
 	z.object({
 		kind: z.literal("charge"),
@@ -140,6 +171,8 @@ export const trainingProgress = z.object({
 	/** With `stepwise`, until the job is submitted. */
 	paused: z.object({ run: z.string(), step: trainingStep }).optional(),
 	started: startedTraining.optional(),
+	/** For a file in a federation, instead of `started`. Follow it with `train.progress`. */
+	proposed: proposed.optional(),
 });
 
 export type TrainPlanRequest = z.infer<typeof trainPlanRequest>;
@@ -154,5 +187,7 @@ export interface TrainingService {
 	/** Throws the error that would refuse the job. Charges nothing. */
 	plan(params: TrainPlanRequest, context: CallContext): Promise<PlannedTraining>;
 	start(params: TrainStartRequest, context: CallContext): Promise<TrainingProgress>;
+	outline(params: OutlineRequest): Promise<Outline>;
+	propose(params: ProposeRequest, context: CallContext): Promise<Proposed>;
 	continue(params: z.infer<typeof trainContinueRequest>, context: CallContext): Promise<TrainingProgress>;
 }

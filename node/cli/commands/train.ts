@@ -1,13 +1,14 @@
 /** `althing train`: declares the command's options, and trains on a file or a registered dataset. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
 import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
 import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
 import { MODEL_KINDS } from "../../api/jobs/modelKinds.ts";
+import type { RpcClient } from "../../rpc/client.ts";
 import { DERIVE_OPTION, WHERE_OPTION } from "../../training/derivationArguments.ts";
-import { isTreeKind, requireOneModel, statedModel } from "../../training/models.ts";
-import { headerLineOption, repeated } from "../common/arguments.ts";
+import { isTreeKind } from "../../training/models.ts";
+import { misuse, requireConsistent, requireShareable } from "../../training/requests.ts";
+import { headerLineOption, parseHorizons, repeated } from "../common/arguments.ts";
 import type { Bind, Session } from "../common/session.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
 import {
@@ -18,17 +19,11 @@ import {
 } from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { waitForOption } from "../jobs/waitForOption.ts";
-import type { JointOptions } from "../train/joint/trainJointly.ts";
-import type { DatasetOptions, TrainOptions } from "../train/options.ts";
+import type { TrainOptions } from "../train/options.ts";
 
-type FileFlags = Omit<TrainOptions, "label" | "force" | keyof FormatFlags> & FormatFlags & EmbeddingFlags;
-
-interface Options extends FileFlags, Omit<DatasetOptions, "data" | "force" | "name"> {
-	data?: string;
+interface Options extends Omit<TrainOptions, "force" | keyof FormatFlags>, FormatFlags, EmbeddingFlags {
 	again?: string;
 	force?: true;
-	name?: string;
-	yes?: true;
 	passphraseFile?: string;
 }
 
@@ -59,7 +54,10 @@ export function registerTrain(program: Command, bind: Bind): void {
 				"--name <name>",
 				"name of the job, with --data or --federation; a file's dataset gets it too (default: from the dataset or the label)",
 			)
-			.option("--yes", "with a file and --federation, do not ask before publishing its columns and classes")
+			.option(
+				"--yes",
+				"with a file and --federation, do not ask before measuring it and publishing its columns",
+			)
 			.addOption(waitForOption())
 			.option("--label <column>", "column to predict, from the records or --derive; required for a file")
 			.addOption(
@@ -77,7 +75,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 			.option(
 				"--horizons <times>",
 				"with --time: the times at which to predict risks, such as 365,1825",
-				times,
+				parseHorizons,
 			)
 			.addOption(
 				new Option(
@@ -146,64 +144,45 @@ export function registerTrain(program: Command, bind: Bind): void {
 				"--passphrase-file <file>",
 				"passphrase of the node in the data directory, if it is not running",
 			),
-		async (session, [file], { force = false, ...flags }) => {
-			requireOneForm(file, flags);
-			const { data } = flags;
-			const options = { ...flags, force, ...(await namedColumns(flags)) };
-			if (data !== undefined) return trainOnDataset(session, { ...options, data });
+		async (session, [file], { force = false, delta, ...flags }) => {
+			const options = { ...flags, force, ...(!flags.exact && { delta }), ...(await namedColumns(flags)) };
+			requireOneForm(file, options);
+			if (file === undefined) return runTraining(session, undefined, options);
+
 			const { CLASS_COLUMN, IMAGE_COLUMN, writeImageTable } = await import("../data/imageFolder.ts");
-			const table = flags.image ? undefined : await writeImageTable(file!, session.out);
+			const table = flags.image ? undefined : await writeImageTable(file, session.out);
 			if (table && flags.federation)
 				throw misuse(
 					"In a federation, images need a dataset that the members have registered with `althing data describe` and `althing data add`. Name it with --data.",
 				);
 			const { label = table && CLASS_COLUMN, image = table && !flags.description ? [IMAGE_COLUMN] : [] } =
 				flags;
-			if (label === undefined) throw misuse("required option '--label <column>' not specified");
-			const { passphraseFile, decimal, dateFormat, missingValues, encoding, layout, ...others } = options;
+			if ((label ?? flags.time) === undefined)
+				throw misuse("required option '--label <column>' not specified");
+			const { decimal, dateFormat, missingValues, encoding, layout, ...others } = options;
 			const formats = await statedByFlags({ decimal, dateFormat, missingValues, encoding, layout });
-			if (flags.federation) return trainOnFiles(session, file!, { ...others, label, ...formats });
 			// With a mapping, the schema has its own name for the person.
 			const person = others.person ?? (flags.mapping === undefined ? table?.person : undefined);
-			const ofFile = { ...others, label, image, ...(person !== undefined && { person }), ...formats };
-			return trainOnFile(session, table?.path ?? file!, ofFile, passphraseFile);
+			return runTraining(session, table?.path ?? file, { ...others, label, image, person, ...formats });
 		},
 	);
 }
 
-/** @throws AlthingError `usage.invalid` for a flag that would have no effect */
+/** @throws AlthingError `usage.invalid` for a flag that would have no effect, `model.wrong_format` */
 function requireOneForm(file: string | undefined, flags: Omit<Options, "force">): void {
-	const { data, federation, sitesPerPerson } = flags;
+	const { data, federation, where, derive, description: schema, mapping, text, image } = flags;
 	if (flags.yes && (!federation || data !== undefined)) throw misuse("--yes needs a file and --federation.");
 	if (flags.name !== undefined && !federation && data === undefined)
 		throw misuse("--name needs --data or --federation.");
 	if ((file === undefined) === (data === undefined)) throw misuse("Give either a file or --data NAME.");
-	if (sitesPerPerson !== undefined && !federation) throw misuse("--sites-per-person needs --federation.");
-	if (flags.waitFor !== undefined && !federation) throw misuse("--wait-for needs --federation.");
-	if (flags.epsilon === undefined && !flags.exact)
-		throw misuse(
-			"Give --epsilon NUMBER to train with differential privacy, or --exact to train without noise.",
-		);
-	if ((flags.time === undefined) !== (flags.event === undefined))
-		throw misuse("A survival model needs both --time and --event.");
-	if (flags.horizons !== undefined && flags.time === undefined)
-		throw misuse("--horizons needs --time and --event.");
-	requireOneModel(flags);
+	requireConsistent(flags);
+	if (file !== undefined && federation) requireShareable({ where, derive, schema, mapping, text, image });
 }
 
-function misuse(message: string): AlthingError {
-	return new AlthingError("usage.invalid", message);
-}
-
-function requireFormat({ format, model }: Pick<Options, "format" | "model">): void {
-	fittingFormat(format, isTreeKind(model) ? treeFormats : networkFormats);
-}
-
-async function trainOnFile(
+async function runTraining(
 	session: Session,
-	file: string,
-	options: TrainOptions & EmbeddingFlags,
-	passphraseFile: string | undefined,
+	file: string | undefined,
+	options: TrainOptions & EmbeddingFlags & Pick<Options, "passphraseFile">,
 ): Promise<void> {
 	const { withNode } = await import("../train/commandNode.ts");
 	const { requireOutputFolder } = await import("../train/outputFolder.ts");
@@ -211,38 +190,23 @@ async function trainOnFile(
 	const { withCost } = await import("../../training/spending.ts");
 	const { train } = await import("../train/train.ts");
 	const { embeddedColumns } = await import("../data/encoders.ts");
-	let hasStarted = false;
+	const isAloneOnFile = file !== undefined && !options.federation;
 	try {
-		requireFormat(options);
+		if (isAloneOnFile)
+			fittingFormat(options.format, isTreeKind(options.model) ? treeFormats : networkFormats);
 		await requireOutputFolder(options);
 		if (options.format === "tfjs" && (options.text?.length || options.image?.length))
 			throw misuse("A model of text or images has no TensorFlow.js format. Omit --format.");
-		const embedded = await embeddedColumns(session, options);
-		const trained = await withNode(session, { passphraseFile }, (client) => {
-			hasStarted = true;
-			return train(session, client, file, { ...options, embedded });
-		});
+		const embedded = isAloneOnFile ? await embeddedColumns(session, options) : undefined;
+
+		const trainAt = (client: RpcClient) => train(session, client, file, { ...options, embedded });
+		const trained = isAloneOnFile
+			? await withNode(session, options, trainAt)
+			: await trainAt(await session.client());
 		session.out.result(trained, () => reportText(trained));
 	} catch (error) {
-		// Once training has started, its errors already state their privacy cost.
-		throw hasStarted ? error : withCost(error);
+		throw withCost(error);
 	}
-}
-
-async function trainOnFiles(session: Session, file: string, options: JointOptions): Promise<void> {
-	const { trainJointly } = await import("../train/joint/trainJointly.ts");
-	const { reportText } = await import("../train/result/reportText.ts");
-	if (statedModel(options) !== undefined) requireFormat(options);
-	const trained = await trainJointly(session, file, options);
-	session.out.result(trained, () => reportText(trained));
-}
-
-async function trainOnDataset(session: Session, options: DatasetOptions): Promise<void> {
-	const { trainRegistered } = await import("../train/registered/trainRegistered.ts");
-	const { reportText } = await import("../train/result/reportText.ts");
-	if (statedModel(options) !== undefined) requireFormat(options);
-	const trained = await trainRegistered(session, await session.client(), options);
-	session.out.result(trained, () => reportText(trained));
 }
 
 function declaring(flags: string, description: string): Option {
@@ -263,10 +227,6 @@ function rowCount(text: string): number {
 	const value = Number(text);
 	if (Number.isInteger(value) && value >= 1 && value <= MAX_ROWS_PER_PERSON) return value;
 	throw new InvalidArgumentError(`It must be a whole number from 1 to ${MAX_ROWS_PER_PERSON}.`);
-}
-
-function times(text: string): number[] {
-	return text.split(",").map(positive);
 }
 
 function positive(text: string): number {

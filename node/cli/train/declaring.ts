@@ -65,22 +65,10 @@ export async function askDeclarations({ label, open }: Undeclared): Promise<Decl
  * Writes a schema file to complete, next to the output folder.
  * @returns the error that names the open columns, the file and the command to run next
  */
-export async function withTemplate(
-	{ columns, open, label, cause, name, template }: Undeclared,
-	output: string,
-): Promise<AlthingError> {
+export async function withTemplate(undeclared: Undeclared, output: string): Promise<AlthingError> {
+	const { columns, cause, name, template } = undeclared;
 	const schemaFile = await writeOnce(join(dirname(resolve(output)), name), template);
 	const command = commandWith(process.argv.slice(2), schemaFile);
-	const flags = open.map(({ name: column, kind }) =>
-		kind === "number" || kind === "date"
-			? formatOption("--bounds", `${column}=MIN,MAX`)
-			: formatOption("--categories", `${column}=${kind === "yes-no" ? "yes,no" : "A,B"}`),
-	);
-	const asQuantity = open.some((column) => column.name === label && column.kind === "category")
-		? [
-				`If the label is a quantity, pass ${formatOption("--bounds", `${label}=MIN,MAX`)} instead of its classes.`,
-			]
-		: [];
 	return new AlthingError(
 		"train.too_few_records",
 		[
@@ -90,12 +78,32 @@ export async function withTemplate(
 			"",
 			"Or repeat your command with these flags filled in; --ignore COLUMN leaves a column out, and --text COLUMN reads free text:",
 			"",
-			`  ${flags.join(" ")}`,
-			"",
-			...asQuantity,
+			...listFlagLines(undeclared),
 		].join("\n"),
 		{ columns, schemaFile, command },
 	);
+}
+
+/** Returns the error that names the open columns of a proposal, which takes no schema file. */
+export function withDeclarationFlags(undeclared: Undeclared): AlthingError {
+	const { columns, cause } = undeclared;
+	const lines = [
+		`${cause} Ask a member with more records to propose, or repeat your command with these flags filled in from public knowledge; --ignore COLUMN leaves a column out:`,
+		"",
+		...listFlagLines(undeclared),
+	];
+	return new AlthingError("train.too_few_records", lines.join("\n"), { columns });
+}
+
+function listFlagLines({ open, label }: Undeclared): string[] {
+	const flags = open.map(({ name: column, kind }) =>
+		kind === "number" || kind === "date"
+			? formatOption("--bounds", `${column}=MIN,MAX`)
+			: formatOption("--categories", `${column}=${kind === "yes-no" ? "yes,no" : "A,B"}`),
+	);
+	const asQuantity = `If the label is a quantity, pass ${formatOption("--bounds", `${label}=MIN,MAX`)} instead of its classes.`;
+	const mayBeQuantity = open.some((column) => column.name === label && column.kind === "category");
+	return [`  ${flags.join(" ")}`, "", ...(mayBeQuantity ? [asQuantity] : [])];
 }
 
 /**

@@ -1,32 +1,46 @@
-/** Starts a training on a file in the node, and shows or asks what each of its steps has to say. */
+/** Starts a training in the node, and shows or asks what each of its steps has to say. */
 import { shortList } from "../../../src/data/shortList.ts";
-import type { StartedTraining, TrainingStep, TrainStartRequest } from "../../api/jobs/trainings.ts";
-import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
-import { printable } from "../common/text.ts";
+import type { TrainingProgress, TrainingStep, TrainStartRequest } from "../../api/jobs/trainings.ts";
+import { askingOnTerminal, confirmOnTerminal, isInteractive } from "../common/prompt.ts";
+import { printable, table } from "../common/text.ts";
 import { fileFormatsText } from "../data/formatsText.ts";
 import { withEmbeddingProgress } from "../data/passProgress.ts";
 import { completeGrounds } from "../data/statement/completion.ts";
+import { isPassing } from "../jobs/watch.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Follower } from "./result/following.ts";
 
 /** A long timeout for calls that read the whole file. */
-export const READING = { timeoutMs: 86_400_000 };
+const READING = { timeoutMs: 86_400_000 };
 const MAX_SHOWN_NAMES = 40;
+const MEASURED =
+	"All members will see this about your file. The names are its header. The rest was measured with noise, or declared by you:";
+const READ_EXACTLY =
+	"All members will see this about your file. It was read WITHOUT NOISE, but names no rare value, and its ranges are rounded. In the training, they will also see exact sums over all members' records:";
 
 /** Keeps `spent` an upper bound throughout: the node announces each charge before it makes it. */
-export async function startedOnFile(
+export async function runSteps(
 	follower: Follower,
 	request: TrainStartRequest,
 	options: TrainOptions,
-): Promise<StartedTraining> {
+): Promise<TrainingProgress> {
 	const { client, out, spent } = follower;
-	let progress = await client.call("train.start", { ...request, stepwise: true }, READING);
+	let progress = await client
+		.call("train.start", { ...request, stepwise: true }, READING)
+		.catch((error: unknown) => {
+			// A dataset's job is submitted without a pause, so it may be running although the answer was lost.
+			if (request.data !== undefined && isPassing(error)) spent.training = request.epsilon ?? 0;
+			throw error;
+		});
 	let dataset: string | undefined;
 	while (progress.paused !== undefined) {
 		const { run, step } = progress.paused;
+		const before = { ...spent };
 		Object.assign(spent, progress.spent);
 		const isYes = await answerTo(step, follower, options).catch(async (error: unknown) => {
 			await client.call("train.continue", { run, answer: "cancel" }).catch(() => undefined);
+			// The announced charge was not made.
+			if (step.kind === "charge") spent[step.part] = before[step.part];
 			throw error;
 		});
 
@@ -35,7 +49,7 @@ export async function startedOnFile(
 		progress = await (dataset === undefined ? next : withEmbeddingProgress(client, out, dataset, next));
 	}
 	Object.assign(spent, progress.spent);
-	return progress.started!;
+	return progress;
 }
 
 export async function answerTo(
@@ -64,13 +78,34 @@ export async function answerTo(
 			return true;
 		case "charge":
 			if (step.part === "description")
-				out.note(
-					`Measuring ${step.columns} of the columns, for epsilon ${Number(spent.description.toPrecision(3))} ...`,
-				);
+				await announceMeasurement(step.columns!, spent.description, out, options);
 			return true;
+		case "proposal": {
+			const rows = step.columns.map(({ name, text }) => [name, text]);
+			out.alwaysNote(`${step.isExact ? READ_EXACTLY : MEASURED}\n\n${table(["COLUMN", "KIND"], rows, "")}\n`);
+			for (const warning of step.warnings) out.note(`warning: ${printable(warning)}`);
+			if (!options.yes) await confirmOnTerminal(out, "Propose it?");
+			return true;
+		}
 		case "reading":
 			return true;
 	}
+}
+
+/** A proposer is asked first, because it pays before it has seen the proposal. */
+async function announceMeasurement(
+	columns: number,
+	epsilon: number,
+	out: Follower["out"],
+	options: TrainOptions,
+) {
+	const cost = `epsilon ${Number(epsilon.toPrecision(3))}`;
+	if (options.federation && !options.yes)
+		await confirmOnTerminal(
+			out,
+			`Measure your file for ${cost} of the ${options.epsilon}? Nothing is sent until you have seen the result. If you then decline, that part stays spent, and a later proposal reuses it.`,
+		);
+	out.note(`Measuring ${columns} of the columns, for ${cost} ...`);
 }
 
 async function confirms(question: string): Promise<boolean> {

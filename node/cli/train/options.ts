@@ -1,7 +1,7 @@
 /** The options of `althing train`. */
 
 import type { ModelFormat } from "../../api/jobs/models.ts";
-import type { CommonOptions, TrainOptions as FileOptions } from "../../training/options.ts";
+import type { TrainOptions as FileOptions } from "../../training/options.ts";
 import type { Grounds } from "../data/statement/flags.ts";
 import type { WaitForFlag } from "../jobs/waitForOption.ts";
 
@@ -11,27 +11,17 @@ export interface ExportOptions {
 	readonly force: boolean;
 }
 
-/** The options for a registered dataset. */
-export interface DatasetOptions extends Omit<CommonOptions, "format">, ExportOptions, WaitForFlag {
-	/** The dataset's name. */
-	readonly data: string;
-	/** The job's name. */
-	readonly name?: string | undefined;
-	/** Train with the other members. */
-	readonly federation?: true | undefined;
-	readonly sitesPerPerson?: number | undefined;
-}
-
-/** The options for a file. */
-export interface TrainOptions extends Omit<FileOptions, "format">, ExportOptions, Grounds {
+export interface TrainOptions
+	extends Omit<FileOptions, "format" | "label" | "delta">,
+		ExportOptions,
+		Grounds,
+		WaitForFlag {
+	/** The registered dataset to train on, instead of a file. */
+	readonly data?: string | undefined;
+	readonly label?: string | undefined;
+	readonly delta?: number | undefined;
+	/** Propose a file without asking. */
+	readonly yes?: boolean | undefined;
 	/** False for `--no-prompt`. */
 	readonly prompt?: boolean | undefined;
-}
-
-/** Returns the options that a file and a dataset have in common, as `train.plan` and `train.start` take them. */
-export function wantedOf(options: CommonOptions) {
-	const { epsilon, delta, label, model, hidden, format, where, derive, features, rounds, rowsPerPerson } =
-		options;
-	const cohort = { where: where?.slice(), derive: derive?.slice(), features: features?.slice() };
-	return { epsilon, delta, label, model, hidden, format, rounds, rowsPerPerson, ...cohort };
 }

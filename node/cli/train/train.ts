@@ -1,67 +1,61 @@
-/** `althing train FILE`: has the node train a model on one local file (central DP), and reports its privacy cost. */
+/** `althing train`: starts the node's steps (node/training/pipeline.ts), follows them to the model, and reports on it. */
 
-import { basename, dirname, resolve } from "node:path";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { overriding } from "../../../src/data/formats/statedFormats.ts";
-import type { JsonObject } from "../../api/common.ts";
-import type { TrainStartRequest } from "../../api/jobs/trainings.ts";
-import { isAddress } from "../../data/sources/address.ts";
+import { quotePath } from "../../../src/shell.ts";
+import type { TrainingProgress } from "../../api/jobs/trainings.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Undeclared } from "../../training/read/smallTable.ts";
 import { nothingSpent, withCost } from "../../training/spending.ts";
-import { readInput } from "../common/inputFile.ts";
 import { isInteractive } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
-import { namedSchema } from "../data/addDataset.ts";
-import { IMAGE_TABLE } from "../data/imageListing.ts";
-import { isDictionary } from "../data/redcap.ts";
-import { givenGrounds } from "../data/statement/completion.ts";
-import { qualityWarnings } from "./baseline.ts";
-import { askDeclarations, withTemplate } from "./declaring.ts";
-import { startedOnFile } from "./fileSteps.ts";
-import { type TrainOptions, wantedOf } from "./options.ts";
+import { shortId } from "../common/text.ts";
+import { planText } from "../jobs/planText.ts";
+import { askDeclarations, withDeclarationFlags, withTemplate } from "./declaring.ts";
+import { runSteps } from "./fileSteps.ts";
+import type { TrainOptions } from "./options.ts";
+import { followProposal } from "./proposal.ts";
+import { buildRequest } from "./request.ts";
 import { type Follower, followJob } from "./result/following.ts";
-import { exportTrainedModel, plannedFacts, schemaOfPlan, type Trained } from "./result/trainedModel.ts";
+import { reportModel, type Trained } from "./result/trainedModel.ts";
 
-/** @throws AlthingError `train.*`, `data.*` and the node's refusals. Each reports the budget spent so far. */
+/**
+ * @param file undefined with `--data`
+ * @throws AlthingError `train.*`, `data.*`, `usage.*` and the node's refusals. Each reports the budget spent so far.
+ */
 export async function train(
 	{ out }: Pick<Session, "out">,
 	client: RpcClient,
-	file: string,
+	file: string | undefined,
 	options: TrainOptions,
 ): Promise<Trained> {
-	if (isAddress(file))
-		throw new AlthingError(
-			"data.bad_address",
-			"This command reads a local file or folder. Register a remote source with `althing data add`, and submit a job.",
-		);
 	const follower = { client, out, spent: nothingSpent() };
 	try {
-		const { job, dataset, plan, epsilonBefore, cohortSize } = await declaring(
-			follower,
-			resolve(file),
-			options,
-		);
-		await followJob(follower, job, { dataset, epsilon: epsilonBefore });
-
-		const model = await exportTrainedModel(client, { job, dataset }, options);
-		const warnings = [...plan.warnings, ...(await qualityWarnings(client, model, schemaOfPlan(plan)))];
-		return { ...model, ...plannedFacts(plan, cohortSize), epsilon: follower.spent, warnings };
+		const progress = await startDeclaring(follower, file, options);
+		// A file that trains alone may have a temporary node, which ends with this command.
+		const isDetachable = file === undefined || options.federation === true;
+		const started = await followInterruptibly(follower, progress, options, isDetachable);
+		return await reportModel(follower, started, options);
 	} catch (error) {
 		throw withCost(error, follower.spent, options.epsilon);
 	}
 }
 
-/** Starts the training. If columns need declarations, it asks for them on a terminal, and otherwise writes a template. */
-async function declaring(follower: Follower, path: string, asked: TrainOptions) {
+/** Starts the training. If columns need declarations, it asks for them on a terminal, and otherwise says how to give them. */
+async function startDeclaring(
+	follower: Follower,
+	file: string | undefined,
+	asked: TrainOptions,
+): Promise<TrainingProgress> {
 	for (let options = asked; ; )
 		try {
-			return await startedOnFile(follower, await requestOf(path, options, follower.out), options);
+			return await runSteps(follower, await buildRequest(file, options, follower.out), options);
 		} catch (error) {
-			if (!hasCode(error, "train.too_few_records")) throw error;
+			if (!hasCode(error, "train.too_few_records") || !("open" in error.facts)) throw error;
 			const undeclared = error.facts as Undeclared;
 			if (follower.spent.description > 0 || !isInteractive(follower.out))
-				throw await withTemplate(undeclared, options.output);
+				throw options.federation
+					? withDeclarationFlags(undeclared)
+					: await withTemplate(undeclared, options.output);
 
 			const { bounds, categories, ignore } = await askDeclarations(undeclared);
 			options = {
@@ -73,49 +67,56 @@ async function declaring(follower: Follower, path: string, asked: TrainOptions) 
 		}
 }
 
-/** Returns the text of a mapping file, or of the mapping that a REDCap dictionary gives. */
-async function mappingText(
-	path: string,
+/** Resolves when the job has completed. @param isDetachable whether Ctrl-C leaves the node working, and says so */
+async function followInterruptibly(
+	follower: Follower,
+	progress: TrainingProgress,
 	options: TrainOptions,
-	schema: string | JsonObject,
-	out: Follower["out"],
+	isDetachable: boolean,
 ) {
-	const { mapping: file, description, sheet } = options;
-	if (!(await isDictionary(file ?? description))) return file && readInput(file);
-	const { mappingParam } = await import("../data/mappingFile.ts");
-	const warn = (warning: string) => out.note(`warning: ${warning}`);
-	const { mapping } = await mappingParam(options, schema, { path, sheet, stated: options, warn });
-	return mapping && JSON.stringify(mapping);
+	const interrupted = new AbortController();
+	const { signal } = interrupted;
+	const interrupt = () => interrupted.abort();
+	if (isDetachable) process.once("SIGINT", interrupt);
+	try {
+		const started = progress.started ?? (await followProposal(follower, progress.proposed!, signal));
+		const { job, dataset, plan, epsilonBefore } = started;
+		follower.out.note(planText(plan));
+		if (isDetachable && progress.started !== undefined)
+			follower.out.note(
+				`Submitted job ${shortId(job)}. \`althing job show ${shortId(job)}\` shows what it reveals.`,
+			);
+		await followJob(follower, job, { dataset, epsilon: epsilonBefore }, signal);
+		return started;
+	} catch (error) {
+		throw signal.aborted ? describeInterruption(progress, options) : error;
+	} finally {
+		process.removeListener("SIGINT", interrupt);
+	}
 }
 
-/** @throws AlthingError `usage.*`, or the errors of a schema file */
-async function requestOf(
-	path: string,
-	options: TrainOptions,
-	out: Follower["out"],
-): Promise<TrainStartRequest> {
-	const { description, mapping, person, bounds, categories, ignore, embedded, sheet, headerLine, stream } =
-		options;
-	const schema = description === undefined ? undefined : await namedSchema(description);
-	const file = {
-		path,
-		// The table of a folder of images has the same name in every folder.
-		name: basename(path) === IMAGE_TABLE ? dirname(path) : undefined,
-		statement: givenGrounds(options),
-		schema,
-		schemaName: description,
-		// Without a schema, the node refuses any mapping.
-		mapping: schema === undefined ? mapping && "" : await mappingText(path, options, schema, out),
-		mappingName: mapping,
-		person,
-		bounds: bounds?.slice(),
-		categories: categories?.slice(),
-		ignore: ignore?.slice(),
-		embedded: embedded?.slice(),
-		sheet,
-		headerLine,
-		stream,
-		...overriding({}, options),
-	};
-	return { ...wantedOf(options), file };
+function describeInterruption(
+	{ started, proposed }: TrainingProgress,
+	{ format, output, force }: TrainOptions,
+): AlthingError {
+	if (proposed !== undefined)
+		return new AlthingError(
+			"train.interrupted",
+			`The node continues without this command. Repeat the command to pick it up, which costs nothing more. To stop it, run \`althing job abort ${proposed.name}\`.`,
+			{ job: proposed.measurement },
+		);
+
+	const id = shortId(started!.job);
+	const flags = `--format ${format} --output ${quotePath(output)}${force ? " --force" : ""}`;
+	return new AlthingError(
+		"train.interrupted",
+		[
+			`Job ${id} continues without this command, and repeating the command would pay for a second job. To pick it up, run:`,
+			"",
+			`  althing job watch ${id} && althing model export ${id} ${flags}`,
+			"",
+			`To stop it, run \`althing job abort ${id}\`.`,
+		].join("\n"),
+		{ job: started!.job },
+	);
 }

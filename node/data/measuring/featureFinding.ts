@@ -21,7 +21,9 @@ import {
 	type Bulk,
 	dateBounds,
 	dateBulk,
+	estimateRange,
 	type NoisyCells,
+	type NumberRange,
 	numberBounds,
 	numberBulk,
 	seemsBinary,
@@ -34,6 +36,8 @@ import {
 export type Finding = (Declaration | { readonly kind: "yes-no" }) & {
 	/** A number or date near the median, which stands in for missing ones. */
 	readonly typical?: number | string;
+	/** Where most values of a number lie, if its histogram shows most of them. */
+	readonly range?: NumberRange | undefined;
 	/** Whether a number shows no value but 0 and 1. */
 	readonly seemsBinary?: boolean;
 	/** Whether a number has wide public bounds, because the histograms missed many of its values. */
@@ -102,15 +106,19 @@ export function featureFinding(plan: MeasuringPlan, place: number, measured: Mea
 	return {
 		kind: "number",
 		...(survey && numbers && seen(numbers) && !hidesAmounts
-			? { bounds: numberBounds(numbers, numberCells(survey)), seemsBinary: seemsBinary(numbers) }
+			? {
+					bounds: numberBounds(numbers, numberCells(survey)),
+					seemsBinary: seemsBinary(numbers),
+					range: estimateRange(numberCells(survey)),
+				}
 			: { bounds: [...WIDE.numbers], isWide: true }),
 		typical: numbers ? typicalNumber(numbers) : 0,
 		...(mayBeCodes && codesIf(measured.repeats, REPEATED_SHARE.numbers * most)),
 	};
 }
 
-function textFinding({ publicRows, repeatFloor }: MeasuringPlan, measured: Measured): Finding {
-	const { values, valueSigma, repeats } = measured;
+function textFinding({ publicRows, repeatFloor, isShared }: MeasuringPlan, measured: Measured): Finding {
+	const { forms, values, valueSigma, repeats } = measured;
 	// The count of repeats leaves out 0 and 1.
 	const named = values.filter(([value]) => value !== "0" && value !== "1");
 	const unnamed = repeats && {
@@ -120,9 +128,14 @@ function textFinding({ publicRows, repeatFloor }: MeasuringPlan, measured: Measu
 	const codes = codesIf(unnamed, REPEATED_SHARE.texts * publicRows);
 
 	const categories = categoriesAmong(values);
-	return categories.length === 0 && !codes
-		? { kind: "ignored" }
-		: { kind: "category", values: categories, ...codes };
+	if (categories.length > 0 || codes) return { kind: "category", values: categories, ...codes };
+
+	// The members together may have enough records for texts whose repeats the noise hides in this file.
+	const mayRepeat =
+		repeats && repeats.count + CLEAR_SIGMAS.repeats * repeats.sigma > REPEATED_SHARE.texts * publicRows;
+	return isShared && mayRepeat && forms && recordsIn(forms, ["text"]) > 0
+		? { kind: "category", values: [], codeRecords: recordsIn(forms, ["text"]) }
+		: { kind: "ignored" };
 }
 
 function codesIf(
@@ -134,7 +147,7 @@ function codesIf(
 }
 
 function dateFinding(
-	{ training, publicRows, compared }: MeasuringPlan,
+	{ training, publicRows, compared, isShared }: MeasuringPlan,
 	name: string,
 	forms: NoisyCells,
 	dates: Bulk | undefined,
@@ -149,11 +162,12 @@ function dateFinding(
 		annotated,
 		spanYears: dates && (dates.span[1] - dates.span[0]) / DAYS_IN_YEAR,
 	};
+	const signal = isShared ? Number.POSITIVE_INFINITY : publicRows * (training?.epsilon ?? 0);
 	return {
 		kind: "date",
 		bounds: dates ? dateBounds(dates) : [...WIDE.dates],
 		typical: dates ? typicalDate(dates) : WIDE.typicalDate,
-		cycles: compared?.has(name) ? [] : cyclesFor(column, publicRows * (training?.epsilon ?? 0)),
+		cycles: compared?.has(name) ? [] : cyclesFor(column, signal),
 	};
 }
 

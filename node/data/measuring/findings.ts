@@ -15,12 +15,14 @@ import {
 } from "../../../src/privacy/mechanisms/partitionSelection.ts";
 import { CLEARLY_FILLED } from "../../../src/techniques/queries/measuredBounds.ts";
 import { PUBLIC_WORDS } from "../describing/publicWords.ts";
+import { mayHoldCodes } from "../describing/repeatedIds.ts";
 import { RANGE_CELLS } from "./columnTally.ts";
 import { type Findings, featureFinding, withFewCodes } from "./featureFinding.ts";
 import type { FileTallies } from "./fileTallies.ts";
+import { recordsIn } from "./forms.ts";
 import { labelFinding } from "./labelFinding.ts";
 import type { Counted, Measured, NoisyCount, Survey } from "./measured.ts";
-import { type MeasuringPlan, sigmaOf } from "./measuringPlan.ts";
+import { isExactReading, type MeasuringPlan, sigmaOf } from "./measuringPlan.ts";
 import { lastPassShares, secondLookShares, surveyShares } from "./passShares.ts";
 import type { NoisyCells } from "./ranges.ts";
 
@@ -61,6 +63,7 @@ export async function measureColumns(
  * private: it may only help to decide whether to spend budget, and must never reach a schema.
  */
 export function rehearseColumns(plan: MeasuringPlan, tallies: FileTallies, sigmas: number): Findings {
+	if (isExactReading(plan)) return readColumnsExactly(plan, tallies);
 	return findingsBy(plan, tallies, ({ cells, keys }, selection, isSummary) => {
 		if (isSummary) return { cells, keys };
 		const noise = sigmas * selection.sigma;
@@ -73,8 +76,40 @@ export function rehearseColumns(plan: MeasuringPlan, tallies: FileTallies, sigma
 	});
 }
 
+/**
+ * Returns the findings of an exact reading, which are not private. They follow from the same rules as noisy ones, but
+ * only from the counts of at least the plan's `minimumCount`.
+ */
+export function readColumnsExactly(plan: MeasuringPlan, tallies: FileTallies): Findings {
+	const { minimumCount } = plan;
+	// The rules judge counts by their noise. At this level, every count that is kept stands out.
+	const sigma = (minimumCount - 1) / CLEARLY_FILLED;
+	const suppress = (counts: readonly number[]) => counts.map((count) => (count < minimumCount ? 0 : count));
+
+	const measured = plan.columns.map(({ name }): Measured => {
+		const tally = tallies.columns.get(name)!;
+		const forms = { counts: suppress(tally.forms), sigma };
+		const cells = suppress([...tally.ranges, tally.kinds.text + tally.doubtfulCells]);
+		const keys = new Map([...tally.values.keys].filter(([, count]) => count >= minimumCount));
+		const hasSerials = recordsIn(forms, ["serial"]) > recordsIn(forms, ["text"]);
+		return {
+			forms,
+			survey: surveyOf({ counts: cells, sigma }),
+			values: selectedValues({ cells: suppress(tally.values.cells), keys }, sigma),
+			valueSigma: sigma,
+			pairs: { count: tally.consecutivePairs, sigma },
+			repeats: mayHoldCodes(name, hasSerials) ? { count: tally.repeats, sigma } : undefined,
+		};
+	});
+	return interpret(plan, measured);
+}
+
 function findingsBy(plan: MeasuringPlan, tallies: FileTallies, release: Release): Findings {
-	const findings = releasedBy(plan, tallies, release).map((measured, place) => {
+	return interpret(plan, releasedBy(plan, tallies, release));
+}
+
+function interpret(plan: MeasuringPlan, columns: readonly Measured[]): Findings {
+	const findings = columns.map((measured, place) => {
 		const { name } = plan.columns[place]!;
 		const found = name === plan.label ? labelFinding(plan, measured) : featureFinding(plan, place, measured);
 		return [name, found] as const;

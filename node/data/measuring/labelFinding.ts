@@ -6,12 +6,14 @@ import type { Finding } from "./featureFinding.ts";
 import { recordsIn, TEXT_FORMS } from "./forms.ts";
 import { type Counted, categoriesAmong, type Measured, numberCells, reaches, total } from "./measured.ts";
 import type { MeasuringPlan } from "./measuringPlan.ts";
-import { numberBounds, numberBulk, smallLabelBounds } from "./ranges.ts";
+import { estimateRange, numberBounds, numberBulk, smallLabelBounds } from "./ranges.ts";
 
 /** A numeric label with more selected values than this is treated as a quantity. */
 export const MAX_NUMERIC_CLASSES = 20;
 /** A numeric label is also a quantity if its selected values cover less than this share of its numbers. */
 const MIN_CLASS_COVERAGE = 0.8;
+/** Two named numbers that cover this share of a label are its classes, however large the rest are, such as a code 99. */
+const BINARY_COVERAGE = 0.95;
 /** Class codes rarely reach this number. */
 export const QUANTITY_MAGNITUDE = 64;
 /** If a label's range cells reach this number and some values have no name, too many classes would be lost. */
@@ -44,18 +46,20 @@ export function labelFinding(
 		return classes(values, leaves(values, survey.texts, cells.sigma ** 2));
 
 	const hasRareNumbers = leaves(numeric, numbers.count, numbers.filledCells * cells.sigma ** 2);
+	const isBinary = numeric.length === 2 && total(numeric) >= BINARY_COVERAGE * numbers.count;
 	const isQuantity =
 		wanted === "number" ||
 		numeric.length > MAX_NUMERIC_CLASSES ||
 		numeric.some(([value]) => !/^[+-]?\d+$/.test(value)) ||
 		(numeric.length > 2 && hasFractions(cells.counts, cells.sigma)) ||
 		(total(numeric) < MIN_CLASS_COVERAGE * numbers.count && (numeric.length < 2 || hasRareNumbers)) ||
-		(hasRareNumbers && reaches(numbers, wanted === "class" ? QUANTITY_MAGNITUDE : MANY_CODES)) ||
+		(hasRareNumbers && !isBinary && reaches(numbers, wanted === "class" ? QUANTITY_MAGNITUDE : MANY_CODES)) ||
 		(wanted === undefined && fadesOut(numeric, valueSigma));
 	if (!isQuantity) return classes(values, hasRareNumbers);
 	return {
 		kind: "number",
 		bounds: size === "large" ? numberBounds(numbers, cells) : smallLabelBounds(numbers, cells),
+		range: estimateRange(cells),
 	};
 }
 

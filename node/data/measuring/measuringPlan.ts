@@ -50,6 +50,8 @@ export interface MeasuringRequest extends Privacy {
 	readonly operands?: ReadonlySet<string> | undefined;
 	/** The columns that expressions compare with one another. They stay dates, because timestamps cannot be compared. */
 	readonly compared?: ReadonlySet<string> | undefined;
+	/** Whether other members' records will be trained on too. This file's size then limits neither codes nor cycles. */
+	readonly isShared?: boolean | undefined;
 }
 
 export interface MeasuredColumn {
@@ -68,7 +70,7 @@ export interface MeasuringPlan extends MeasuringRequest {
 	readonly size: "tiny" | "small" | "large";
 	/** The columns to measure. If empty, nothing is charged. */
 	readonly columns: readonly MeasuredColumn[];
-	/** The noise multiplier of the single Gaussian mechanism to which all releases compose. */
+	/** The noise multiplier of the single Gaussian mechanism to which all releases compose. It is 0 in an exact reading. */
 	readonly noiseMultiplier: number;
 	/**
 	 * The probability that a key made a candidate by one record passes the thresholds. It is part of `delta`.
@@ -84,9 +86,10 @@ export interface MeasuringPlan extends MeasuringRequest {
 
 /**
  * The share of a command's epsilon grows with the columns, because they divide it and each category must stand out from
- * the noise. A small table takes up to `ofSmall`, which is a fifth of the command's 1 / z^2.
+ * the noise. A small table takes up to `ofSmall`, which is a fifth of the command's 1 / z^2. A small
+ * proposer takes less, because all members train with what it leaves.
  */
-const EPSILON_SHARE = { least: 0.15, perColumn: 0.01, largest: 0.23, ofSmall: 0.45 };
+const EPSILON_SHARE = { least: 0.15, perColumn: 0.01, largest: 0.23, ofSmall: 0.45, ofSmallProposer: 0.35 };
 /** The fraction of a command's delta that estimates its schema. */
 export const DELTA_SHARE = 0.1;
 /**
@@ -116,8 +119,13 @@ export function undeclaredFeatures({
 }
 
 /** Returns the part of a command's epsilon and delta that estimates a schema with this many undeclared features. */
-export function measuringShareOf(command: Privacy, features: number, publicRows: number): Privacy {
-	const { least, perColumn, largest, ofSmall } = EPSILON_SHARE;
+export function measuringShareOf(
+	command: Privacy & { readonly federation?: boolean | undefined },
+	features: number,
+	publicRows: number,
+): Privacy {
+	const { least, perColumn, largest } = EPSILON_SHARE;
+	const ofSmall = command.federation ? EPSILON_SHARE.ofSmallProposer : EPSILON_SHARE.ofSmall;
 	const delta = decimal(DELTA_SHARE * command.delta);
 	const usual = Math.min(largest, least + perColumn * features);
 
@@ -129,20 +137,12 @@ export function measuringShareOf(command: Privacy, features: number, publicRows:
 
 /** Plans as much as the file's size allows: all columns, or only the label's classes. */
 export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
-	const { label, person, publicRows, epsilon, delta, training } = request;
-	const declared = new Map(request.declared);
-	if (person !== undefined) declared.set(person, { kind: "ignored" });
-	const labels = label === undefined || declared.has(label) ? [] : [label];
-	const features = undeclaredFeatures(request);
+	const { epsilon, delta } = request;
+	const [labels, features] = [undeclaredLabels(request), undeclaredFeatures(request)];
 	const common = {
-		...request,
-		declared,
+		...planCounting(request),
 		noiseMultiplier: gaussianNoiseMultiplier(epsilon, accountedDelta(delta)),
 		selectionDelta: SELECTION_SHARE * delta,
-		// Above rows / COUNTED_VALUES, so that counting in bounded memory misses no candidate.
-		minimumCount: 2 + Math.floor(publicRows / COUNTED_VALUES),
-		maxCodeColumns: training?.learnsCodes ? codePlacesFor(publicRows, training.epsilon) : 0,
-		repeatFloor: repeatFloorOf(publicRows, training?.epsilon ?? epsilon),
 	};
 
 	const weights = features.length + labels.length * LABEL_COLUMNS;
@@ -159,6 +159,49 @@ export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
 	];
 	const isSmall = weights * shareFor(common, LARGE_ROWS_PER_SIGMA) > 1;
 	return { ...common, size: isSmall ? "small" : "large", columns };
+}
+
+/**
+ * Plans a reading of all columns without noise, for a training without differential privacy.
+ * @param smallestCell values and ranges that fewer records or persons hold are treated as absent
+ */
+export function planExactReading(
+	request: Omit<MeasuringRequest, keyof Privacy | "training">,
+	smallestCell: number,
+): MeasuringPlan {
+	const epsilon = Number.POSITIVE_INFINITY;
+	const counting = planCounting({ ...request, epsilon, delta: 0, training: { epsilon, learnsCodes: true } });
+	const columns = [...undeclaredLabels(request), ...undeclaredFeatures(request)].map((name) => ({
+		name,
+		findsBounds: name === request.label || !isCodeName(name),
+		formShare: 0,
+	}));
+	const minimumCount = Math.max(smallestCell, counting.minimumCount);
+	return { ...counting, size: "large", columns, noiseMultiplier: 0, selectionDelta: 0, minimumCount };
+}
+
+export function isExactReading({ noiseMultiplier }: MeasuringPlan): boolean {
+	return noiseMultiplier === 0;
+}
+
+function undeclaredLabels({ label, declared }: Pick<MeasuringRequest, "label" | "declared">): string[] {
+	return label === undefined || declared.has(label) ? [] : [label];
+}
+
+/** Plans what the pass over the file counts. */
+function planCounting(request: MeasuringRequest) {
+	const { person, publicRows, epsilon, training, isShared } = request;
+	const declared = new Map(request.declared);
+	if (person !== undefined) declared.set(person, { kind: "ignored" });
+	const trainedRows = isShared ? Number.POSITIVE_INFINITY : publicRows;
+	return {
+		...request,
+		declared,
+		// Above rows / COUNTED_VALUES, so that counting in bounded memory misses no candidate.
+		minimumCount: 2 + Math.floor(publicRows / COUNTED_VALUES),
+		maxCodeColumns: training?.learnsCodes ? codePlacesFor(trainedRows, training.epsilon) : 0,
+		repeatFloor: repeatFloorOf(publicRows, training?.epsilon ?? epsilon),
+	};
 }
 
 /** Returns the share of the plan at which a release has this many of the table's records per sigma. It may exceed 1. */

@@ -87,6 +87,25 @@ function withoutStrayCells(isFilled: readonly boolean[], { counts, sigma }: Nois
 	return isFilled.map((filled, cell) => filled && !(isStray && beyond.includes(cell)));
 }
 
+/** Rough percentiles of a column: the 10th, the 50th and the 90th. */
+export type NumberRange = Readonly<Record<"low" | "median" | "high", number>>;
+
+/** Estimates percentiles from the filled cells, by logarithmic interpolation within each, rounded to two digits. */
+export function estimateRange(cells: NoisyCells): NumberRange | undefined {
+	const isFilled = withoutStrayCells(filledCellsOf(NUMBER_RUNS, cells, ZERO_CELL), cells);
+	const kept = cells.counts.map((count, cell) => (isFilled[cell] ? Math.max(0, count) : 0));
+	const total = sumOf(kept);
+	if (total === 0) return undefined;
+
+	const findPercentile = (share: number) => {
+		let [cell, rest] = [0, share * total];
+		while (rest > kept[cell]!) rest -= kept[cell++]!;
+		const [from, to] = [NUMBER_EDGES[cell]!, NUMBER_EDGES[cell + 1]!];
+		return from * to === 0 ? 0 : Number((from * (to / from) ** (rest / kept[cell]!)).toPrecision(2));
+	};
+	return { low: findPercentile(0.1), median: findPercentile(0.5), high: findPercentile(0.9) };
+}
+
 export function dateBulk(cells: NoisyCells): Bulk | undefined {
 	return bulkOf(DATE_EDGES, filledCellsOf(DATE_RUNS, cells), cells);
 }

@@ -18,7 +18,7 @@ export const jointTrainingMethods = [
 	defineMethod({
 		name: "train.outline",
 		summary:
-			"Show what proposing a file to the federation would publish: its columns, their kinds and the label's classes",
+			"List the columns of a file for train.propose, from its header and the declarations; nothing is measured or spent",
 		roles: [],
 		params: outlineRequest,
 		result: outline,
@@ -31,12 +31,12 @@ export const jointTrainingMethods = [
 			"train.bad_declaration",
 		],
 		timeoutMs: READING_MS,
-		service: "jointTrainings",
+		service: "trainings",
 	}),
 	defineMethod({
 		name: "train.propose",
 		summary:
-			"Propose that the members measure their files together and then train on them, within one epsilon and one approval",
+			"Measure a file with noise, and propose that the members measure theirs and train on them, within one epsilon and one approval",
 		roles: [],
 		params: proposeRequest,
 		result: proposed,
@@ -50,12 +50,12 @@ export const jointTrainingMethods = [
 			"budget.unit",
 		],
 		timeoutMs: READING_MS,
-		service: "jointTrainings",
+		service: "trainings",
 	}),
 	defineMethod({
 		name: "train.progress",
 		summary:
-			"Show how far a proposal of train.propose has come here, and how this organization's file differs",
+			"Show how far a proposal of train.start or train.propose has come here, and how this organization's file differs",
 		roles: ["privacy_officer"],
 		params: progressRequest,
 		result: jointProgress,

@@ -1,7 +1,10 @@
 /** What the steps of a joint training work with. */
+
+import { hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 import type { Logger } from "../../logging/logger.ts";
@@ -21,4 +24,11 @@ export interface JointParts {
 	readonly rules: () => Charter["rules"] | undefined;
 	readonly run: RunTask;
 	readonly log: Logger;
+}
+
+/** Returns undefined for a job that this node has forgotten, as it does with old proposals that never started. */
+export function statusIfKnown({ jobs }: JointParts, job: string): Promise<JobStatus | undefined> {
+	return jobs
+		.status({ job })
+		.catch((error) => (hasCode(error, "job.not_found") ? undefined : Promise.reject(error)));
 }

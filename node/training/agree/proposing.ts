@@ -1,160 +1,135 @@
-/** Proposes the measurement of the members' files, with the terms of the training that follows it. */
+/** Publishes a proposal: registers the members' dataset here, and submits the job that measures their files. */
 
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { normalText } from "../../../src/data/features/text.ts";
+import { overriding } from "../../../src/data/formats/statedFormats.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { isSameValue } from "../../../src/data/schemaDifferences.ts";
-import { JOB_CAPABILITIES } from "../../../src/jobs/capabilities.ts";
-import { DEFAULT_SAMPLED_ROWS } from "../../../src/jobs/keys/personLimits.ts";
 import { formatOption } from "../../../src/shell.ts";
-import { type Measuring, measuredColumnsOf } from "../../../src/techniques/queries/followedBy.ts";
+import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
 import type { CallContext } from "../../api/call.ts";
-import { isFinal } from "../../api/jobs/jobEnds.ts";
-import type { JobStatus } from "../../api/jobs/jobStatus.ts";
-import type { Proposed, ProposeRequest, TrainingChoices } from "../../api/jobs/jointTraining.ts";
-import { schemaFrom } from "../../data/declarations.ts";
-import { checkFile, registerFile } from "../joint/ownFile.ts";
-import { planTraining } from "../train/jointJob.ts";
+import { registerFile } from "../joint/ownFile.ts";
+import type { Publication } from "../run.ts";
+import { planTraining } from "../train/trainingJob.ts";
+import { describeTraining, measuringJob } from "./agreedTraining.ts";
+import { buildChoices, chooseWaitFor, requireProposable } from "./allowed.ts";
+import { digestColumnFlags } from "./earlierRun.ts";
 import { isOpen, jobNameFor } from "./openSchema.ts";
 import type { JointParts } from "./parts.ts";
 import { type JointRun, storedCaller } from "./runs.ts";
 
-/** Gaussian releases compose about by their squares, so this share costs the training a twentieth of its epsilon. */
-const MEASUREMENT_SHARE = { epsilon: 0.3, delta: 0.1 };
 /** The records per standard error of a count from which the range of a number is reliably found. */
 const UNITS_PER_SIGMA = 20;
 
-type Made = Pick<Proposed, "dataset" | "earlier" | "notices">;
-
 /**
- * Spends nothing. After a refusal, the file is not registered.
+ * Stores the run, and returns its dataset with notices for the operator. A training without noise is left for the step
+ * "train" to submit. Spends nothing. After a refusal, the dataset is not registered.
  * @throws AlthingError `data.*`, `job.*`, `policy.*`, `budget.*`, `train.too_few_records`, `federation.not_member`
  */
-export async function propose(
+export async function publish(
 	parts: JointParts,
-	request: ProposeRequest,
+	publication: Publication,
 	context: CallContext,
-): Promise<Made> {
-	const { runs, jobs } = parts;
-	const { schema, name: givenName, waitFor, ...rest } = request;
-	const { label, epsilon, delta, model, hidden, rounds, format, rowsPerPerson, sitesPerPerson, ...file } =
-		rest;
-	const given = {
-		label: normalText(label),
-		epsilon,
-		delta,
-		model,
-		hidden,
-		rounds,
-		format,
-		rowsPerPerson,
-		sitesPerPerson,
+): Promise<{ dataset: string; notices: string[] }> {
+	const { runs } = parts;
+	const { request, ranges, measurements } = publication;
+	const choices = buildChoices(request);
+	const name = request.name ?? jobNameFor(choices.event ?? choices.label);
+	const dataset = chooseDatasetName(parts, name, request.name !== undefined);
+	const schema = { ...publication.schema, name: dataset };
+
+	const proposal = {
+		choices,
+		columnFlags: digestColumnFlags(request),
+		measurements: measurements.map(({ epsilon, delta, noiseMultiplier }) => ({
+			epsilon,
+			delta,
+			noiseMultiplier,
+		})),
+		ranges: [...ranges],
+		waitFor: chooseWaitFor(parts, request.waitFor),
 	};
-	const choices: TrainingChoices = JSON.parse(JSON.stringify(given));
-	const open = schemaFrom(schema);
-	const openSchema = toHex(hashFields("althing/open-schema/1", encodeCanonical(open as never)));
-	const earlier = await earlierRun(parts, file.path, { choices, openSchema });
-	if (earlier !== undefined) return { ...earlier, notices: [] };
-
-	const name = givenName ?? jobNameFor(choices.label);
-	// The name must be free at every member, and this node does not know theirs.
-	const isFree = givenName !== undefined && parts.datasets.latest(givenName) === undefined;
-	const dataset = isFree ? name : `${name.slice(0, 56)}-${toHex(randomBytes(3))}`;
-	const description = { ...open, name: dataset };
-	const rules = parts.rules();
-	const waits = waitFor ?? rules?.jobDefaults?.waitFor ?? "all";
-	const job = measuringJob(name, description, choices, rules?.privacyFloor.minimumSitesPerPerson);
-	const spec = JSON.parse(JSON.stringify({ ...job, waitFor: waits }));
-
-	const checked = await checkFile(parts, file, description, choices.label);
-	const caller = storedCaller(context.caller);
-	await runs.put({
-		dataset,
-		name,
-		measurementEpsilon: job.query.privacy.epsilon,
-		caller,
-		proposal: { choices, openSchema },
-	});
+	const leastSites = parts.rules()?.privacyFloor.minimumSitesPerPerson;
+	const job = request.exact ? undefined : measuringJob(name, schema, proposal, leastSites);
+	const kind = job
+		? { measurementEpsilon: job.query.privacy.epsilon }
+		: { measurementEpsilon: 0, isExact: true, isMeasured: true };
+	const run = { dataset, name, caller: storedCaller(context.caller), proposal, ...kind };
+	await runs.put(run);
 	try {
-		const warnings = await registerFile(parts, checked, context);
-		const units = await checkMeasurement(parts, spec, context);
-		requireFindableLabel(job, units);
-		await planTraining(parts, { measurement: job, choices, units }, context.caller);
-
-		const { id, notices = [] } = (await jobs.submit({ spec }, context)) as { id: string; notices?: string[] };
-		await runs.update(dataset, { measurement: id });
-		return { dataset, notices: [...warnings, ...notices] };
+		await registerOwnFile(parts, { ...publication, schema }, context);
+		return { dataset, notices: job ? await submitMeasurement(parts, run, job, context) : [] };
 	} catch (error) {
 		if (runs.get(dataset)?.measurement === undefined) await abandon(parts, dataset, context);
 		throw error;
 	}
 }
 
-/** Removes a run and its dataset. The records keep their budget. */
-export async function abandon(
-	{ runs, datasets }: JointParts,
-	name: string,
+/** The name must be free at every member, and this node does not know theirs. */
+function chooseDatasetName({ datasets, ledger }: JointParts, name: string, isGiven: boolean): string {
+	// A file that is added under the name of missed jobs would take their spending.
+	const isFree =
+		datasets.latest(name) === undefined && !ledger.unattributed.some(({ mark }) => mark === name);
+	return isGiven && isFree ? name : `${name.slice(0, 56)}-${toHex(randomBytes(3))}`;
+}
+
+/** The schema was made from this file, so the file is not compared with it as another member's is. */
+async function registerOwnFile(
+	parts: JointParts,
+	{ request, schema, sources }: Publication,
 	context: CallContext,
 ): Promise<void> {
-	if (datasets.get(name) !== undefined) await datasets.remove({ name }, context);
-	await runs.forget(name);
-}
+	const { path, sheet, stream, statement } = request.file;
+	const stated = overriding({}, request.file);
+	const used = listColumnNames(schema);
+	const header = await parts.run("header", {
+		path,
+		sheet,
+		stated,
+		labelsFor: { schema },
+		given: { columns: used },
+	});
+	const ignore = [...new Set(header)].filter((name) => !used.includes(name));
 
-/** Returns undefined for a job that this node has forgotten, as it does with old proposals that never started. */
-export function statusIfKnown({ jobs }: JointParts, job: string): Promise<JobStatus | undefined> {
-	return jobs
-		.status({ job })
-		.catch((error) => (hasCode(error, "job.not_found") ? undefined : Promise.reject(error)));
-}
-
-/** @throws AlthingError `usage.invalid` */
-export function measuringJob(
-	name: string,
-	description: DatasetSchema,
-	choices: TrainingChoices,
-	leastSites = 1,
-) {
-	const {
-		label,
-		epsilon,
-		delta,
-		rowsPerPerson = DEFAULT_SAMPLED_ROWS,
-		sitesPerPerson = leastSites,
-	} = choices;
-	const hasPersons = description.person !== undefined;
-	if (!hasPersons && (choices.rowsPerPerson ?? choices.sitesPerPerson) !== undefined)
-		throw new AlthingError("usage.invalid", "--rows-per-person and --sites-per-person need --person.");
-
-	const privacy = {
-		epsilon: Number((MEASUREMENT_SHARE.epsilon * epsilon).toPrecision(3)),
-		delta: Number((MEASUREMENT_SHARE.delta * delta).toPrecision(3)),
-		...(hasPersons && { unit: "person" as const, rowsPerPerson: 1, sitesPerPerson }),
+	const file = {
+		...stated,
+		path,
+		sheet,
+		stream,
+		statement,
+		...(ignore.length > 0 && { mapping: { ignore } }),
 	};
-	return {
-		name,
-		technique: "query",
-		data: { set: description.name, description },
-		query: { kind: "columns" as const, columns: measuredColumnsOf(description), where: [], privacy },
-		followedBy: { label, epsilon, delta, ...(hasPersons && { rowsPerPerson }) },
-	};
+	const registration = { ...file, name: schema.name, description: schema, sources, accept: true };
+	await registerFile(parts, { registration, header, warnings: [] }, context);
 }
 
-/** @returns the number of units at all members, if each has as many as this organization's public size */
-async function checkMeasurement({ jobs }: JointParts, spec: object, context: CallContext): Promise<number> {
+function listColumnNames({ features, person }: DatasetSchema): string[] {
+	return [...columnsOf(features).map(({ name }) => name), ...(person === undefined ? [] : [person])];
+}
+
+/** Submits the measurement only if the training after it would be accepted too. @returns the submission's notices */
+async function submitMeasurement(
+	parts: JointParts,
+	{ dataset, proposal }: JointRun,
+	job: ReturnType<typeof measuringJob>,
+	context: CallContext,
+): Promise<string[]> {
+	const { runs, jobs } = parts;
+	const spec = JSON.parse(JSON.stringify({ ...job, waitFor: proposal!.waitFor }));
 	const { problems, cost } = await jobs.check({ file: JSON.stringify(spec) }, context);
-	const [problem] = problems;
-	if (problem === undefined) return cost!.participants * cost!.declaredSize!;
+	requireProposable(problems);
 
-	const message = problem.message.replace(
-		JOB_CAPABILITIES.waiting.avoid,
-		"name the other members with --wait-for",
-	);
-	throw new AlthingError(problem.code, `The proposal would be refused: ${message.replace(/\.$/, "")}.`);
+	// Until the members have counted their records, each is taken to have as many as this organization.
+	const units = cost!.participants * cost!.declaredSize!;
+	requireFindableLabel(job, units);
+	const training = describeTraining(job, proposal!, { schema: job.data.description, units });
+	await planTraining((open, wishes) => jobs.planTraining(open, wishes, context.caller), training);
+
+	const { id, notices = [] } = (await jobs.submit({ spec }, context)) as { id: string; notices?: string[] };
+	await runs.update(dataset, { measurement: id });
+	return notices;
 }
 
 function requireFindableLabel(
@@ -171,34 +146,12 @@ function requireFindableLabel(
 	);
 }
 
-/** Finds the newest run on the same unchanged file that a repeated command must not pay for again. */
-async function earlierRun(
-	parts: JointParts,
-	path: string,
-	{ choices, openSchema }: NonNullable<JointRun["proposal"]>,
-): Promise<Omit<Made, "notices"> | undefined> {
-	const { runs, datasets } = parts;
-	const alike = runs
-		.all()
-		.flatMap((run) => {
-			const dataset = datasets.get(run.dataset);
-			const isAlike = dataset?.path === path && run.proposal?.openSchema === openSchema;
-			return isAlike && run.measurement !== undefined ? { run, dataset } : [];
-		})
-		.sort((a, b) => b.dataset.addedAt.localeCompare(a.dataset.addedAt));
-
-	for (const { run, dataset } of alike) {
-		const isUnchanged = await datasets.requireUnchanged(dataset).then(
-			() => true,
-			(error) => (hasCode(error, "data.changed") ? false : Promise.reject(error)),
-		);
-		if (!isUnchanged) continue;
-
-		const { state = "aborted" } = (await statusIfKnown(parts, run.training ?? run.measurement!)) ?? {};
-		const isAlive = run.problem === undefined && (state === "completed" || !isFinal(state));
-		if (isAlive && isSameValue(run.proposal?.choices, choices))
-			return { dataset: dataset.name, earlier: "same" };
-		if (run.isMeasured) return { dataset: dataset.name, earlier: "measured" };
-	}
-	return undefined;
+/** Removes a run and its dataset. The records keep their budget. */
+export async function abandon(
+	{ runs, datasets }: JointParts,
+	name: string,
+	context: CallContext,
+): Promise<void> {
+	if (datasets.get(name) !== undefined) await datasets.remove({ name }, context);
+	await runs.forget(name);
 }

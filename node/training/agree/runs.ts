@@ -1,5 +1,6 @@
 /** The stored state of the joint trainings for which this organization has named a file, by the name of their dataset. */
 import { z } from "zod";
+import { proposedRangesSchema } from "../../../src/jobs/keys/proposedRanges.ts";
 import { followedBySchema } from "../../../src/techniques/queries/followedBy.ts";
 import type { Caller } from "../../api/call.ts";
 import { role } from "../../api/common.ts";
@@ -22,6 +23,24 @@ const coverSchema = followedBySchema.extend({
 	assumptions: z.array(z.string()),
 });
 
+/** For a survival model, `label` is the time. Without `epsilon`, the training has no noise. */
+export const choicesSchema = trainingChoices
+	.partial({ epsilon: true })
+	.extend({ event: followedBySchema.shape.event, horizons: followedBySchema.shape.horizons });
+
+const proposalSchema = z.strictObject({
+	choices: choicesSchema,
+	/** A digest of the flags that decide the columns. Version 0.4.0 stored one of the open schema instead. */
+	columnFlags: z.string().optional(),
+	openSchema: z.string().optional(),
+	/** The proposer's measurement of its own file. */
+	measurements: z
+		.array(z.strictObject({ epsilon: z.number(), delta: z.number(), noiseMultiplier: z.number() }))
+		.optional(),
+	ranges: proposedRangesSchema.optional(),
+	waitFor: z.union([z.string(), z.array(z.string())]).optional(),
+});
+
 const runSchema = z.strictObject({
 	dataset: z.string(),
 	/** The name of both jobs. */
@@ -37,7 +56,11 @@ const runSchema = z.strictObject({
 		role,
 	}),
 	/** Present at the proposer. */
-	proposal: z.strictObject({ choices: trainingChoices, openSchema: z.string() }).optional(),
+	proposal: proposalSchema.optional(),
+	/** Set for a training without noise. Its one job is both `measurement` and `training`. */
+	isExact: z.boolean().optional(),
+	/** Set once that job has completed. If it never does, the run and its dataset are removed. */
+	hasCompleted: z.boolean().optional(),
 	/** The operator wants to decide on the training separately. */
 	review: z.boolean().optional(),
 	/** Set once the dataset has its measured schema. */
@@ -56,7 +79,14 @@ const runSchema = z.strictObject({
 });
 
 export type JointRun = z.infer<typeof runSchema>;
+export type OwnProposal = z.infer<typeof proposalSchema>;
 export type Cover = z.infer<typeof coverSchema>;
+
+/** Whether this node still has a step to take. */
+export function isUnderWay({ isMeasured, proposal, training, isExact, hasCompleted }: JointRun): boolean {
+	if (isExact) return !hasCompleted;
+	return !isMeasured || (proposal !== undefined && training === undefined);
+}
 
 export function storedCaller({ tokenId, tokenName, person, role }: Caller): JointRun["caller"] {
 	return { tokenId, tokenName, role, ...(person !== undefined && { person }) };

@@ -1,43 +1,36 @@
-/** The noisy queries from which a training on a file chooses its settings. Both read only the cohort. */
+/** The step "measure" at one organization: the noisy queries that the job's settings follow. Both read only the cohort. */
 import { derivationKeysOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { RowCountsAnswer } from "../../../src/techniques/queries/rowCounts.ts";
-import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { type Prepared, paying, type Run } from "../run.ts";
+import { buildCountQuery, selectLabeled } from "../shares.ts";
+import type { Training } from "../train/trainingJob.ts";
 
 /** More rows in a person's mean cost time and gain little. */
 const MAX_MEDIAN_ROWS = 32;
 
-/**
- * Counts records per class, or in total for a numeric label. A person counts once, with one row drawn at random.
- * @throws AlthingError `query.invalid` if the node would refuse the query
- */
-export function countQuery(schema: DatasetSchema, epsilon: number): JsonObject {
-	const { label, person } = schema;
-	const asked: JsonObject =
-		label.kind === "class"
-			? { kind: "histogram", by: { column: label.column, categories: label.classes } }
-			: { kind: "count", ...withLabel(schema) };
-	const query = {
-		...asked,
-		privacy: { epsilon, ...(person !== undefined && { unit: "person", rowsPerPerson: 1 }) },
+/** Returns the training to plan, and the noisy size of its cohort if it has one. */
+export async function measureAlone(
+	run: Run,
+	prepared: Prepared,
+): Promise<Training & { readonly cohortSize?: number | undefined }> {
+	const { dataset, schema, shares } = prepared;
+	const size = await noisySize(run, prepared);
+	const rowsPerPerson = run.options.rowsPerPerson ?? (await medianRows(run, prepared));
+	return {
+		...{ dataset, schema, shares },
+		options: { ...run.options, rowsPerPerson },
+		countedRows: size && (1 - HELD_OUT_FRACTION) * size,
+		cohortSize: schema.derivation && size,
 	};
-	parseQuerySpec(query);
-	return query;
-}
-
-/** A label that the job chooses may be null, and training leaves such rows out. */
-function withLabel({ label, derivation }: DatasetSchema): JsonObject {
-	if (derivation === undefined || label.kind !== "number") return {};
-	return { where: [{ column: label.column, between: [-Number.MAX_VALUE, Number.MAX_VALUE] }] };
 }
 
 /** Returns the noisy number of records or persons that the job will use, or undefined if they need no count. */
-export async function noisySize(run: Run, prepared: Prepared): Promise<number | undefined> {
+async function noisySize(run: Run, prepared: Prepared): Promise<number | undefined> {
 	const { sizeEpsilon } = prepared.shares;
 	if (sizeEpsilon === undefined) return undefined;
-	const answer = await ask(run, prepared, countQuery(prepared.schema, sizeEpsilon), sizeEpsilon);
+	const answer = await ask(run, prepared, buildCountQuery(prepared.schema, sizeEpsilon), sizeEpsilon);
 	const { counts, count } = answer as { counts?: number[]; count?: { value: number } };
 	const cells = counts ?? [count!.value];
 	const size = cells.reduce((sum, cell) => sum + cell, 0);
@@ -49,12 +42,12 @@ export async function noisySize(run: Run, prepared: Prepared): Promise<number | 
 }
 
 /** Returns the noisy median of the rows per person, or undefined if it has no budget or is lost in the noise. */
-export async function medianRows(run: Run, prepared: Prepared): Promise<number | undefined> {
+async function medianRows(run: Run, prepared: Prepared): Promise<number | undefined> {
 	const { medianEpsilon: epsilon } = prepared.shares;
 	if (epsilon === undefined) return undefined;
 	const query = {
 		kind: "rowsPerPerson",
-		...withLabel(prepared.schema),
+		...selectLabeled(prepared.schema),
 		privacy: { epsilon, unit: "person" },
 	};
 	const { quantiles } = (await ask(run, prepared, query, epsilon)) as unknown as RowCountsAnswer;

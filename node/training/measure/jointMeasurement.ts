@@ -1,24 +1,26 @@
-/**
- * Takes a run from its measurement to its training. Each step is decided from stored state and can be repeated, so a
- * restart at any point only delays it.
- */
+/** The step "measure" in a federation: takes the members' joint measurement, and gives this node's dataset its schema. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { JobAgreement } from "../../../protocols/agreement/index.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { stampRefinedSchema } from "../../../src/data/fieldSources.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
+import { isEdition5 } from "../../../src/jobs/edition.ts";
 import { MAX_NAMED } from "../../../src/jobs/keys/waitingKeys.ts";
 import type { ColumnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
 import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
 import type { CallContext } from "../../api/call.ts";
 import { isEnd, isFinal } from "../../api/jobs/jobEnds.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
-import type { Follower } from "../../jobs/admission/followUps.ts";
-import type { JointParts } from "../agree/parts.ts";
-import { abandon, statusIfKnown } from "../agree/proposing.ts";
+import { type Follower, filterOf } from "../../jobs/admission/followUps.ts";
+import { describeExactTraining, describeTraining } from "../agree/agreedTraining.ts";
+import { isOpen } from "../agree/openSchema.ts";
+import { type JointParts, statusIfKnown } from "../agree/parts.ts";
+import { abandon } from "../agree/proposing.ts";
 import type { JointRun } from "../agree/runs.ts";
 import { coverOf } from "../joint/cover.ts";
 import { compareFile } from "../joint/ownComparison.ts";
 import { changeSchema } from "../joint/ownFile.ts";
-import { planTraining } from "../train/jointJob.ts";
+import type { Training } from "../train/trainingJob.ts";
 import { presentIn, settledSchema } from "./settledSchema.ts";
 
 interface Measured {
@@ -27,87 +29,118 @@ interface Measured {
 	readonly detail: JobDetail;
 }
 
-/** Whether this node still has a step to take. */
-export function isUnderWay({ isMeasured, proposal, training }: JointRun): boolean {
-	return !isMeasured || (proposal !== undefined && training === undefined);
-}
+/**
+ * Returns the training, if this node is the proposer and must submit it now. A run whose job has come to nothing is removed.
+ * @throws AlthingError `train.failed`, `train.too_few_records`, `data.changed`
+ */
+export async function measureTogether(
+	parts: JointParts,
+	run: JointRun,
+	context: CallContext,
+): Promise<Training | undefined> {
+	const { runs, datasets } = parts;
+	const { dataset, proposal } = run;
+	const submitted = proposal && (await findOwnJob(parts, dataset, "federated_learning"));
+	if (submitted !== undefined && run.training === undefined) {
+		await runs.update(dataset, {
+			training: submitted,
+			measurement: run.measurement ?? submitted,
+			problem: undefined,
+		});
+		return undefined;
+	}
 
-/** @throws AlthingError if a step fails. Calling it again retries that step */
-export async function advance(parts: JointParts, run: JointRun, context: CallContext): Promise<void> {
-	const { runs, jobs } = parts;
-	const { dataset } = run;
-	const id = run.measurement ?? (await ownJobOn(parts, dataset, "query"));
-	if (id === undefined) return abandon(parts, dataset, context);
-	if (run.measurement === undefined) await runs.update(dataset, { measurement: id });
+	// A model without noise finds its own quantiles, so the members approve the training itself.
+	if (run.isExact && run.training === undefined && datasets.get(dataset) !== undefined)
+		return describeExactTraining(run, datasets.require(dataset).description);
+	const id = await findCompletedJob(parts, run, context);
+	if (id === undefined) return undefined;
+	if (run.isExact) return void (await runs.update(dataset, { hasCompleted: true }));
 
-	const status = await statusIfKnown(parts, id);
-	if (status === undefined) return run.isMeasured ? undefined : abandon(parts, dataset, context);
-	const { state, decision, reason } = status;
-	const hasTakenPart = state === "completed" && decision === "accepted";
-	if (!hasTakenPart && (isFinal(state) || state === "missed")) return abandon(parts, dataset, context);
-	if (!hasTakenPart && isEnd(state))
-		throw new AlthingError("train.failed", `The measurement failed: ${reason}`, { job: id });
-	if (!hasTakenPart)
-		return run.problem === undefined ? undefined : runs.update(dataset, { problem: undefined });
-
-	const detail = await jobs.show({ job: id });
+	const detail = await parts.jobs.show({ job: id });
 	// A job's state may be stored a moment before its answer can be shown.
-	if (detail.answer === undefined) return;
-	const job = (await jobs.runtimeOf(id)) as unknown as Measured["job"];
+	if (detail.answer === undefined) return undefined;
+	const job = (await parts.jobs.runtimeOf(id)) as unknown as Measured["job"];
 	const measured = { job, detail, answer: detail.answer as unknown as ColumnsAnswer };
 	if (!run.isMeasured) await adoptSchema(parts, run, measured, context);
-	if (run.proposal !== undefined) await submitTraining(parts, run, measured, context);
+	return proposal && submitted === undefined ? describeMeasuredTraining(parts, run, measured) : undefined;
+}
+
+/** Returns the ID of the job that the members approve, once it has completed with this organization. */
+async function findCompletedJob(
+	parts: JointParts,
+	run: JointRun,
+	context: CallContext,
+): Promise<string | undefined> {
+	const { runs } = parts;
+	const { dataset } = run;
+	const id = run.measurement ?? (await findOwnJob(parts, dataset, "query"));
+	if (id !== undefined && run.measurement === undefined) await runs.update(dataset, { measurement: id });
+
+	const status = id === undefined ? undefined : await statusIfKnown(parts, id);
+	if (status?.state === "completed" && status.decision === "accepted") return id;
+	if (status === undefined || isFinal(status.state) || status.state === "missed") {
+		if (run.isExact || !run.isMeasured) await abandon(parts, dataset, context);
+	} else if (isEnd(status.state) && !run.isExact)
+		throw new AlthingError("train.failed", `The measurement failed: ${status.reason}`, { job: id });
+	else if (run.problem !== undefined) await runs.update(dataset, { problem: undefined });
+	return undefined;
 }
 
 async function adoptSchema(
 	parts: JointParts,
 	run: JointRun,
-	measured: Measured,
+	{ job, answer }: Measured,
 	context: CallContext,
 ): Promise<void> {
 	const { runs, datasets } = parts;
-	const { job, answer } = measured;
-	const schema = settledSchema(job.spec.data.description, job.spec.followedBy, answer);
+	const { data, followedBy } = job.spec;
+	const schema = settledSchema(data.description, followedBy, answer, isEdition5(job.spec));
 	const dataset = datasets.require(run.dataset);
 	if (run.warnings === undefined) await compareFile(parts, dataset, schema, job, answer);
-	if (!isSameValue(dataset.description, schema)) await changeSchema(parts, dataset, schema, context);
+	if (!isSameValue(dataset.description, schema)) {
+		const refined = columnsOf(data.description.features).flatMap((one) => (isOpen(one) ? one.name : []));
+		const earlier = await datasets.findSources(run.dataset);
+		const sources =
+			earlier && stampRefinedSchema(schema, earlier, refined, { kind: "measured", release: job.jobId });
+		await changeSchema(parts, dataset, schema, context, sources);
+	}
 
 	const cover = coverOf(job, datasets.require(run.dataset));
 	await runs.update(run.dataset, { isMeasured: true, cover, problem: undefined });
 }
 
-async function submitTraining(
-	parts: JointParts,
+function describeMeasuredTraining(
+	{ datasets, ledger }: JointParts,
 	{ dataset, proposal }: JointRun,
-	{ job: { jobId, spec: measurement, agreement }, answer, detail }: Measured,
-	context: CallContext,
-): Promise<void> {
-	const { runs, jobs } = parts;
-	const submitted = await ownJobOn(parts, dataset, "federated_learning");
-	if (submitted !== undefined) return runs.update(dataset, { training: submitted, problem: undefined });
-
-	const labels = answer.columns.find(({ column }) => column === measurement.followedBy.label)!;
-	const units = presentIn(labels, answer.standardError);
+	{ job: { jobId, spec, agreement }, answer, detail }: Measured,
+): Training {
+	const labels = answer.columns.find(({ column }) => column === spec.followedBy.label)!;
 	const cohort = detail.history.at(-1)?.cohort;
 	const members = detail.participants.filter(
 		({ peer, decision }) => cohort?.includes(peer) ?? decision === "accepted",
 	);
-	const ledgers = (agreement.started?.start.participants ?? [])
+	const stated = (agreement.started?.start.participants ?? [])
 		.filter(({ response }) => members.some(({ peer }) => peer === response.peer))
 		.flatMap(({ response }) => agreement.readReason(response).budgetLimits ?? []);
-	const charges = parts.ledger.jobs.timesCharged(jobId);
-	const planning = { measurement, choices: proposal!.choices, units, ledgers, charges };
-	const plan = await planTraining(parts, planning, context.caller);
-	await runs.update(dataset, { plan });
+	const ledgers = stated.filter(
+		(one, place) =>
+			![filterOf(ledger, dataset), ...stated.slice(0, place)].some((other) => isSameValue(one, other)),
+	);
 
+	const measured = {
+		schema: datasets.require(dataset).description,
+		units: presentIn(labels, answer.standardError),
+		// Version 0.4.0 could charge a measurement again after a restart.
+		charges: Math.max(1, ledger.jobs.timesCharged(jobId)),
+	};
 	// The members that have paid for the measurement are waited for, even while they restart.
 	const waitFor = members.length > MAX_NAMED ? "all" : members.map(({ peer }) => peer);
-	const { id } = await jobs.submit({ spec: { ...plan.job, waitFor } }, context);
-	await runs.update(dataset, { training: id, problem: undefined });
+	return { ...describeTraining(spec, proposal!, measured), ledgers, waitFor };
 }
 
-/** Finds a job that this node submitted just before it stopped. */
-async function ownJobOn(
+/** Finds a job that this node has submitted, also if it stopped before it stored the ID. */
+async function findOwnJob(
 	{ jobs, self }: JointParts,
 	dataset: string,
 	technique: string,

@@ -13,6 +13,7 @@ import {
 	type FeatureColumn,
 	isDated,
 } from "../../../src/data/features/featureColumns.ts";
+import type { CycleName } from "../../../src/data/features/timestamps.ts";
 import { keepsNa } from "../../../src/data/features/valueWords.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { formatOption } from "../../../src/shell.ts";
@@ -30,7 +31,7 @@ import {
 	typicalDate,
 	typicalNumber,
 } from "../../data/measuring/ranges.ts";
-import { isOpen, withCycles } from "../agree/openSchema.ts";
+import { isOpen } from "../agree/openSchema.ts";
 
 type NumberColumn = Extract<FeatureColumn, { kind: "number" }>;
 
@@ -46,6 +47,16 @@ const AMPLE_UNITS_PER_SIGMA = 50;
 const SIGNAL_PER_CODE_COLUMN = 1000;
 const DAYS_IN_YEAR = 365.25;
 
+type Buckets = readonly { readonly bucket: number; readonly count: number }[];
+
+interface Settled {
+	readonly column: FeatureColumn;
+	/** The noisy number of records from which the model could learn the column's codes. */
+	readonly codeRecords?: number;
+	/** Whether a frequent category has no name, so that the column keeps its codes however small the table is. */
+	readonly needsCodes?: boolean;
+}
+
 /** What the answer says of one column. All counts are noisy. */
 interface Evidence {
 	readonly sigma: number;
@@ -57,23 +68,35 @@ interface Evidence {
 
 /**
  * A column whose histogram shows too little stays open.
+ * @param keepsNames whether the job has edition 5, in which a category lists only the proposer's names, and codes serve all
+ *   other values. Version 0.4.0 lists the buckets of a category without names, and takes the codes from one with names.
  * @throws AlthingError `train.too_few_records` if that column is the label
  */
 export function settledSchema(
 	open: DatasetSchema,
 	{ label, epsilon }: TrainingTerms,
 	answer: ColumnsAnswer,
+	keepsNames = false,
 ): DatasetSchema {
 	const counted = new Map(answer.columns.map((one) => [one.column, one]));
 	const sigma = answer.standardError;
 	const units = presentIn(counted.get(label)!, sigma) + Math.max(0, counted.get(label)!.missing);
 	const signal = units * epsilon;
 
-	const settled = columnsOf(open.features).map((column): { column: FeatureColumn; codeRecords?: number } => {
+	const settled = columnsOf(open.features).map((column): Settled => {
 		const counts = counted.get(column.name);
-		if (counts === undefined || !isOpen(column)) return { column };
+		if (counts === undefined) return { column };
 
 		const evidence = { sigma, present: units - Math.max(0, counts.missing), signal };
+		if (
+			keepsNames &&
+			counts.grid === "buckets" &&
+			column.kind === "category" &&
+			column.codes &&
+			!column.hashed
+		)
+			return weighUnnamed(column, counts.buckets, evidence);
+		if (!isOpen(column)) return { column };
 		if (counts.grid === "buckets") return settledCategory(column as CategoryColumn, counts.buckets, evidence);
 		const cells = { counts: counts.counts, sigma };
 		if (isDated(column)) return { column: settledDate(column, cells, evidence) };
@@ -85,6 +108,7 @@ export function settledSchema(
 		"codes" in column && records ? { name: column.name, isText: column.kind === "category", records } : [],
 	);
 	const coded = codeColumnsAmong(candidates, Math.floor(signal / SIGNAL_PER_CODE_COLUMN));
+	for (const { column, needsCodes } of settled) if (needsCodes) coded.add(column.name);
 	const columns = settled.map(({ column }) => (coded.has(column.name) ? column : withoutCodes(column)));
 	return { ...open, features: { scale: open.features.scale, columns } };
 }
@@ -102,24 +126,31 @@ function withoutCodes(column: FeatureColumn): FeatureColumn {
 	return plain;
 }
 
-function settledCategory(
-	column: CategoryColumn,
-	buckets: readonly { readonly bucket: number; readonly count: number }[],
-	{ sigma, present }: Evidence,
-): { column: FeatureColumn; codeRecords?: number } {
-	const listed = buckets.slice(0, MAX_LISTED);
+/** Finds out how many of the members' records hold categories that the proposal does not name. */
+function weighUnnamed(column: CategoryColumn, buckets: Buckets, evidence: Evidence): Settled {
+	const named = new Set(column.values.map(bucketOfText));
+	const listed = buckets.filter(({ bucket }) => named.has(bucket));
+	return { column, ...countUnlisted(listed, evidence), needsCodes: listed.length < buckets.length };
+}
+
+function countUnlisted(listed: Buckets, { sigma, present }: Evidence): Pick<Settled, "codeRecords"> {
 	const unlisted = listed.reduce((rest, { count }) => rest - count, present);
 	// The number of records is itself a sum of a few noisy counts.
 	const isClear =
 		unlisted > Math.max(REPEATED_SHARE.texts * present, 2.5 * sigma * Math.sqrt(listed.length + 4));
+	return isClear ? { codeRecords: unlisted } : {};
+}
 
+/** Lists the frequent buckets of a category, as version 0.4.0 does. */
+function settledCategory(column: CategoryColumn, buckets: Buckets, evidence: Evidence): Settled {
+	const listed = buckets.slice(0, MAX_LISTED);
 	const values = listed.map(({ bucket }) => bucketName(bucket)).sort();
 	const { hashed: _, missingValues: __, ...plain } = column;
 	// Without its bucket in the list, `NA` is missing anyway.
 	const kept = keepsNa(column) && !values.includes(bucketName(bucketOfText("Na"))) ? plain : column;
 	return {
 		column: { ...kept, values, ...(values.length > 0 && { hashed: true }) },
-		...(isClear && { codeRecords: unlisted }),
+		...countUnlisted(listed, evidence),
 	};
 }
 
@@ -132,6 +163,12 @@ function settledDate(column: DatedColumn, cells: NoisyCells, { present, signal }
 	const spanYears = bulk && (bulk.span[1] - bulk.span[0]) / DAYS_IN_YEAR;
 	const forms = { name: column.name, days: 1 - moments, moments, annotated: 0, spanYears };
 	return withCycles(bounded, cyclesFor(forms, signal));
+}
+
+/** Returns a timestamp with these parts, or a date if there are none. */
+function withCycles(column: DatedColumn, parts: CycleName[]): DatedColumn {
+	const { parts: _, ...dated } = column as DatedColumn & { parts?: unknown };
+	return parts.length === 0 ? { ...dated, kind: "date" } : { ...dated, kind: "timestamp", parts };
 }
 
 function settledNumber(column: NumberColumn, cells: NoisyCells, { present }: Evidence): NumberColumn {

@@ -1,19 +1,25 @@
 /**
- * Registers a file that has no schema: validates it, charges the budget, then estimates the schema with
- * differential privacy. Only the final schema reaches the node's store.
+ * Registers a file that has no schema: charges the budget, and then estimates the schema with differential privacy, or reads
+ * it without noise for an exact training. Only the final schema reaches the node's store.
  */
 
+import { effectiveSchema, findEvent } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { MAX_DRAFTED_IGNORED_COLUMNS } from "../../../src/data/features/sourceColumns.ts";
+import { type FieldSource, stampFileSchema } from "../../../src/data/fieldSources.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isFraction } from "../../../src/techniques/training/job/additiveChoice.ts";
 import type { JsonObject } from "../../api/common.ts";
-import type { DatasetDetail } from "../../api/data/datasets.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
-import { type FileTallies, withUndescribedFile } from "../../data/measuring/fileTallies.ts";
-import { type Findings, measureColumns, rehearseColumns } from "../../data/measuring/findings.ts";
+import type { FileTallies } from "../../data/measuring/fileTallies.ts";
+import {
+	type Findings,
+	measureColumns,
+	readColumnsExactly,
+	rehearseColumns,
+} from "../../data/measuring/findings.ts";
 import {
 	MAX_CATEGORIES,
 	schemaOf,
@@ -21,22 +27,15 @@ import {
 	withLabelAsFeature,
 	withNamedClassesOnly,
 } from "../../data/measuring/measuredSchema.ts";
+import { isExactReading } from "../../data/measuring/measuringPlan.ts";
 import { addDataset } from "../../rpc/addDataset.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
-import { fileLabel, isCohortError, trainedSchema } from "../cohort.ts";
-import { sketchDeclaredSchema } from "../declarations.ts";
-import { countQuery } from "../measure/countQuery.ts";
-import {
-	confirmHeader,
-	hiddenKeysWarning,
-	inheritanceFrom,
-	measuredLayout,
-	showFormat,
-} from "../read/fileFormat.ts";
-import { LUCKY_SIGMAS, planFile } from "../read/filePlan.ts";
+import { isCohortError, trainedSchema } from "../cohort.ts";
+import { measuredLayout } from "../read/fileFormat.ts";
+import { LUCKY_SIGMAS } from "../read/filePlan.ts";
+import type { CountedFile } from "../read/readFile.ts";
 import { tooFewRecords, undeclaredColumns } from "../read/smallTable.ts";
 import {
-	check,
 	confirmRows,
 	confirmWarnings,
 	isBySize,
@@ -46,43 +45,23 @@ import {
 	rowWarnings,
 } from "../run.ts";
 import { sharesOf } from "../shares.ts";
-import { checkRequest } from "../train/trainingJob.ts";
+import { prepareEarlyCheck } from "../train/earlyCheck.ts";
 import { lossWarnings } from "./losses.ts";
 
 const CATEGORY_LIMITS = [MAX_CATEGORIES, 100, 10, 1];
 
 /**
  * @param beforeUse called once, before the log records any use of the records
- * @param registration the latest of the same file, whose format is inherited
- * @throws AlthingError `train.no_column`, `train.bad_declaration`, `train.too_few_records`, `data.*`, and the node's refusals
+ * @throws AlthingError `train.too_few_records`, `data.*`, and the node's refusals
  */
 export async function addMeasured(
 	run: Run,
-	name: string,
+	counted: CountedFile,
 	beforeUse: () => Promise<void>,
-	registration?: DatasetDetail,
 ): Promise<Prepared> {
-	const { client, path, options } = run;
-	const { person, decimal, sheet, headerLine } = options;
-	const columns = [fileLabel(options), person].filter((column) => column !== undefined);
-	const labelsFor = { schema: sketchDeclaredSchema(options) };
-	const { plan, tallies, isLabelOptional, hidden, doubts, fileFormats } = await withUndescribedFile(
-		{
-			path,
-			sheet,
-			person,
-			labelsFor,
-			given: { columns, line: headerLine },
-			...inheritanceFrom(registration),
-		},
-		options,
-		async (file) => {
-			await confirmHeader(run, file);
-			return { ...(await planFile(options, name, file)), fileFormats: file.fileFormats };
-		},
-	);
-	await showFormat(run, fileFormats, plan.header);
-	if (hidden.length > 0) run.warnings.push(hiddenKeysWarning(hidden, person));
+	const { client, node, path, options } = run;
+	const { person, decimal, sheet } = options;
+	const { dataset: name, plan, tallies, isLabelOptional, hidden, doubts, fileFormats } = counted;
 
 	const { label } = plan;
 	const reading = {
@@ -104,8 +83,10 @@ export async function addMeasured(
 	const { filter, warnings, ...size } = await client.call("train.open", { dataset: name, file });
 	run.warnings.push(...warnings, ...tallies.warnings);
 
-	const isMeasured = plan.columns.length > 0;
+	const isExact = isExactReading(plan);
+	const isMeasured = plan.columns.length > 0 && !isExact;
 	const measurement = { noiseMultiplier: plan.noiseMultiplier, selectionDelta: plan.selectionDelta };
+	const ownMeasurement = { epsilon: plan.epsilon, delta: plan.delta, noiseMultiplier: plan.noiseMultiplier };
 	/** @param before the measurement, if it is not charged yet and `findings` are only rehearsed */
 	const fitted = async (findings: Findings, before: Pick<ParamsOf<"train.check">, "measurement">) => {
 		let refusal: unknown;
@@ -126,13 +107,12 @@ export async function addMeasured(
 			);
 			const trained = withCohort(registered, options, refusal);
 			const schema = before.measurement === undefined ? trained : anonymous(trained);
-			const shares = sharesOf(options, trained, size, isMeasured ? plan : undefined);
-			if (shares.sizeEpsilon !== undefined) countQuery(schema, shares.sizeEpsilon);
+			const shares = sharesOf(options, trained, size, isMeasured ? [ownMeasurement] : []);
 			const sized = { dataset: name, schema, publicTrainingRows: size.publicTrainingRows, shares, filter };
-			const request = checkRequest(options, { ...sized, stream: false });
+			const checkWith = prepareEarlyCheck(run, sized, before);
 			for (const stream of options.stream ? [true] : [false, true]) {
 				try {
-					await check(run, sized, { ...request, stream, ...before });
+					await checkWith(stream);
 					return { measured, registered, unlisted, prepared: { ...sized, stream }, limit };
 				} catch (error) {
 					if (!isBySize(error)) throw error;
@@ -144,20 +124,39 @@ export async function addMeasured(
 	};
 
 	let findings: Findings = new Map();
+	let source: FieldSource = { kind: "declared" };
+	if (isExact) {
+		await confirmWarnings(run, doubts, true);
+		findings = readColumnsExactly(plan, tallies);
+		source = { kind: "exact" };
+	}
 	if (isMeasured) {
 		await fitted(rehearseColumns(plan, tallies, LUCKY_SIGMAS), { measurement });
 		await confirmWarnings(run, doubts, true);
 		await beforeUse();
 		const step = { part: "description", epsilon: plan.epsilon, columns: plan.columns.length } as const;
-		const charge = () => paying(run, step, () => client.call("train.charge", { dataset: name, measurement }));
-		findings = await measureColumns(plan, tallies, charge);
+		findings = await measureColumns(plan, tallies, async () => {
+			const { release } = await paying(run, step, () =>
+				client.call("train.charge", { dataset: name, measurement }),
+			);
+			source = { kind: "measured", release };
+		});
 	}
 	const { measured, registered: schema, unlisted, prepared, limit } = await fitted(findings, {});
 	const description = schema as unknown as JsonObject;
+	const ranges = [...findings].flatMap(([column, { range }]) => (range ? { column, ...range } : []));
+	await node.saveReading({
+		dataset: name,
+		schema,
+		label,
+		ranges,
+		...(isExact && { smallestCell: plan.minimumCount }),
+	});
 	const added = await addDataset(client, {
 		name,
 		path,
 		description,
+		sources: stampFileSchema(schema, plan.declared.keys(), source),
 		stream: prepared.stream,
 		accept: true,
 		...reading,
@@ -200,7 +199,16 @@ function withCohort(registered: DatasetSchema, options: Run["options"], refusal:
 }
 
 /** Returns a schema for a model of the same size, without any value or bound from the records. */
-function anonymous({ name, label, person, features }: DatasetSchema): DatasetSchema {
+function anonymous(schema: DatasetSchema): DatasetSchema {
+	const { name, label, person, features } = schema;
+	if (label.kind === "survival") {
+		const time = { name: label.column, kind: "number", bounds: [0, 1], missing: 0 } as const;
+		const event = { name: findEvent(schema).column.name, kind: "yes-no" } as const;
+		const named = anonymous({ ...schema, label: { kind: "none" } });
+		const columns = [...columnsOf(named.features), time, event] as FeatureColumn[];
+		const keys = { time: time.name, event: event.name };
+		return effectiveSchema({ ...named, features: { scale: features.scale, columns } }, keys, "model");
+	}
 	const columns = columnsOf(features).map(anonymousColumn);
 	return {
 		name,

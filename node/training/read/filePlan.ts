@@ -14,6 +14,7 @@ import {
 	type Declaration,
 	type MeasuringPlan,
 	measuringShareOf,
+	planExactReading,
 	planMeasuring,
 	undeclaredFeatures,
 } from "../../data/measuring/measuringPlan.ts";
@@ -21,7 +22,7 @@ import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchem
 import { badDeclaration, declarationsOf, noColumn } from "../declarations.ts";
 import { derivedColumnOf } from "../derivationArguments.ts";
 import { labelKindFor, statedModel } from "../models.ts";
-import type { TrainOptions } from "../options.ts";
+import { isPrivate, MIN_NAMED_UNITS, type TrainOptions } from "../options.ts";
 import { shortConditionOf } from "../shortConditions.ts";
 import { kindWarnings, requireNoCodes } from "./kindCheck.ts";
 import { openColumns, tooFewRecords } from "./smallTable.ts";
@@ -34,7 +35,7 @@ export const LUCKY_SIGMAS = 3;
 /** A finding must hold with counts this many standard deviations off to count as reliable. */
 const CAUTION_SIGMAS = -2;
 
-interface Planned {
+export interface Planned {
 	readonly plan: MeasuringPlan;
 	readonly tallies: FileTallies;
 	/**
@@ -50,13 +51,25 @@ interface Planned {
 
 /**
  * Returns the measuring plan. Charges nothing.
+ * @param smallestCell without noise, the fewest records or persons that hold a named value
  * @throws AlthingError `train.*`, `data.*`, `expression.*`
  */
-export async function planFile(options: TrainOptions, name: string, file: UndescribedFile): Promise<Planned> {
+export async function planFile(
+	options: TrainOptions,
+	name: string,
+	file: UndescribedFile,
+	smallestCell = MIN_NAMED_UNITS,
+): Promise<Planned> {
 	const { publicRows } = file;
-	const { person } = options;
+	const { person, time, federation: isShared } = options;
 	const label = fileLabel(options);
 	if (label !== undefined && !file.header.includes(label)) throw noColumn(label, file.header);
+	if (
+		time !== undefined &&
+		fileLabel({ ...options, label: time }) !== undefined &&
+		!file.header.includes(time)
+	)
+		throw noColumn(time, file.header);
 	const declared = declarationsOf(options, file.header);
 	const lacked = file.partial.find(
 		(name) => declared.get(name)?.kind !== "ignored" && !isIdentifierName(name),
@@ -78,15 +91,19 @@ export async function planFile(options: TrainOptions, name: string, file: Undesc
 		label,
 		declared,
 	);
-	const columns = { header, label, labelKind: labelKindFor(options), person, declared };
+	const labelKind = time === undefined ? labelKindFor(options) : "class";
+	const columns = { header, label, labelKind, person, declared };
 	const uses = {
-		training: { epsilon: options.epsilon, learnsCodes: isForAdditive(options) },
+		isShared,
 		operands: namedColumns(header, { ...options, features: undefined }),
 		compared: comparedColumns(header, options),
 	};
 	const planned = () => {
+		const request = { ...columns, ...uses, publicRows };
+		if (!isPrivate(options)) return planExactReading(request, smallestCell);
 		const share = measuringShareOf(options, undeclaredFeatures(columns).length, publicRows);
-		return planMeasuring({ ...columns, ...uses, ...share, publicRows });
+		const training = { epsilon: options.epsilon, learnsCodes: isForAdditive(options) };
+		return planMeasuring({ ...request, ...share, training });
 	};
 	const undeclared = header.filter((column) => !declared.has(column));
 	const unused = undeclared.filter((column) => column !== label && !named.has(column));
@@ -100,10 +117,15 @@ export async function planFile(options: TrainOptions, name: string, file: Undesc
 	const plan = planned();
 	const tallies = await file.tally(plan);
 	requireUsable(plan, tallies);
-	const isLabelOptional = tallies.missingLabels > 0 || excludesNullLabel(options);
+	// Any member's labels may be missing, so a proposal does not tell whether the proposer's are.
+	const isAlwaysOptional = isShared || options.exact || time !== undefined || excludesNullLabel(options);
+	const isLabelOptional = isAlwaysOptional || tallies.missingLabels > 0;
 	const cautious = rehearseColumns(plan, tallies, CAUTION_SIGMAS);
 	const findings = isLabelOptional ? withNamedClassesOnly(cautious) : cautious;
 	const open = openColumns(plan, tallies, findings, named);
+	// The members find the range of the time together, and a model without noise finds it by itself.
+	const needsRange = time !== undefined && !isShared && !options.exact && findings.get(time)?.isWide;
+	if (needsRange && !open.some(({ name }) => name === time)) open.push({ name: time, kind: "number" });
 	if (open.length > 0) throw tooFewRecords(name, plan, tallies, { open, isLabelOptional });
 
 	const lucky = rehearseColumns(plan, tallies, LUCKY_SIGMAS);

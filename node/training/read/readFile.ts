@@ -1,8 +1,8 @@
-/** Finds or registers the dataset of a training on a file, and has the node check the run before any charge. */
+/** The step "read": finds a registration of the file to reuse, or counts its cells. Nothing is charged or registered. */
 
 import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { AlthingError } from "../../../crypto/error.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import { readableColumns } from "../../../src/data/derivation/compile.ts";
 import { normalText } from "../../../src/data/features/text.ts";
@@ -10,75 +10,82 @@ import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
 import { mappingShapeFor } from "../../../src/data/mapping/check.ts";
 import { ignoredBy, mappingShape } from "../../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import { DEFAULT_DELTA } from "../../../src/techniques/training/job/openTraining.ts";
 import { readYaml } from "../../../src/yaml/read.ts";
 import type { JsonObject } from "../../api/common.ts";
-import type { Dataset } from "../../api/data/datasets.ts";
-import type { TrainStartRequest } from "../../api/jobs/trainings.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
+import type { FileFormat } from "../../api/data/fileFormat.ts";
 import { schemaFrom } from "../../data/declarations.ts";
-import { addDataset } from "../../rpc/addDataset.ts";
+import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
-import { fileLabel, omittedLabelWarnings, reusedSchema, trainedSchema } from "../cohort.ts";
+import { fileLabel, findPredicted, trainedSchema } from "../cohort.ts";
+import { sketchDeclaredSchema } from "../declarations.ts";
 import type { TrainOptions } from "../options.ts";
-import { sharesOf } from "../shares.ts";
-import { checkRequest } from "../train/trainingJob.ts";
-import { withPerson } from "./schemaPerson.ts";
-
-/** What a caller states about a file, beyond the options that shape its training. */
-export type Stated = Pick<
-	NonNullable<TrainStartRequest["file"]>,
-	"name" | "schema" | "mapping" | "statement"
->;
-
-import { countQuery } from "../measure/countQuery.ts";
-import { describedLosses } from "../propose/losses.ts";
-import { addMeasured } from "../propose/measuredDataset.ts";
-import { check, confirmRows, isBySize, type Prepared, type Run, rowWarnings } from "../run.ts";
-import { showFormat } from "./fileFormat.ts";
+import { type Caller, confirmRows, type FileRequest, type Run, rowWarnings } from "../run.ts";
+import { describedLosses } from "./describedLosses.ts";
+import { confirmHeader, hiddenKeysWarning, inheritanceFrom, showFormat } from "./fileFormat.ts";
+import { type Planned, planFile } from "./filePlan.ts";
 import { requireImages } from "./imageCheck.ts";
+import { type Opened, openIfReusable } from "./reusable.ts";
 import {
 	fitsFlags,
-	formatOptionsOf,
 	hasFormats,
 	measuredClassWarnings,
 	personColumnFor,
+	type Registration,
 	registrationsOf,
 	requireSamePersons,
 	reuseWarnings,
 } from "./reuse.ts";
+import { withPerson } from "./schemaPerson.ts";
 
-/**
- * Returns the dataset to train on, reusing the file's registration if one matches. The purpose and legal basis are
- * logged before the first use of its records.
- */
-export async function prepare(asked: Run, stated: Stated): Promise<Prepared> {
-	const { client, show } = asked;
-	const { statement } = stated;
-	const { datasets } = await client.call("data.list", {});
-	const stateGrounds = async (dataset: string) => {
-		if (statement !== undefined) await client.call("processing.state", { dataset, statement });
-		if (!datasets.some(({ name }) => name === dataset)) await show({ kind: "grounds", dataset });
-	};
+/** A file without a schema, with its exact counts. */
+export interface CountedFile extends Planned {
+	readonly kind: "counted";
+	readonly dataset: string;
+	readonly fileFormats: readonly FileFormat[];
+}
+
+export type ReadFile =
+	| CountedFile
+	| {
+			readonly kind: "registered";
+			readonly dataset: string;
+			readonly registration: Registration;
+			readonly opened: Opened;
+	  }
+	| ({ readonly kind: "described"; readonly dataset: string } & Pick<
+			ParamsOf<"data.add">,
+			"description" | "mapping"
+	  >);
+
+/** @throws AlthingError `train.*`, `data.*`, `usage.invalid`, and the refusals of the charter and the policy */
+export async function read(request: FileRequest, caller: Caller): Promise<{ run: Run; file: ReadFile }> {
+	const { path, schema: stated, name: stem } = request.file;
+	const asked = { ...caller, request, path, options: buildOptions(request), warnings: [] };
+	const { datasets } = await caller.client.call("data.list", {});
 	const registrations = await registrationsOf(asked, datasets);
-	const options = {
-		...asked.options,
-		person: personColumnFor(asked.options, parsed(stated.schema), registrations),
-	};
-	const run = { ...asked, options };
-	const given = stated.schema === undefined ? undefined : withPerson(stated.schema, options.person);
+	const person = personColumnFor(asked.options, parsed(stated), registrations);
+	const run: Run = { ...asked, options: { ...asked.options, person } };
+	const { options } = run;
+	const { smallestCell } = await run.node.requireAllowed(options);
+
+	const given = stated === undefined ? undefined : withPerson(stated, person);
 	const wanted = parsed(given);
 	if (wanted !== undefined) requireFlagsFit(wanted, options);
-	const mapped = mappingFor(stated.mapping, options, given);
-	for (const { detail, schema } of registrations) {
+	const mapped = mappingFor(request.file.mapping, options, given);
+	for (const registration of registrations) {
+		const { detail, schema } = registration;
 		if (mapped.mapping !== undefined && !isDeepStrictEqual(detail.mapping, mapped.mapping)) continue;
-		// The flags may name columns that only the mapping lists.
-		const omitted = ignoredBy(mappingShape.parse(detail.mapping ?? {}));
-		const ofFile =
-			omitted.length === 0 ? schema : { ...schema, ignore: [...(schema.ignore ?? []), ...omitted] };
+		const ofFile = withMappedIgnore(registration);
 		const fits =
 			given === undefined
 				? fitsFlags(ofFile, options)
 				: isDeepStrictEqual(schema, wanted && sharedSchema(wanted));
-		if (!fits || !hasFormats(detail, ofFile, options)) continue;
+		const opened =
+			fits && hasFormats(detail, ofFile, options) && (await openIfReusable(run, registration, smallestCell));
+		if (!opened) continue;
+
 		run.warnings.push(
 			...reuseWarnings(detail, schema, options),
 			...measuredClassWarnings(ofFile, options),
@@ -87,24 +94,83 @@ export async function prepare(asked: Run, stated: Stated): Promise<Prepared> {
 		);
 		await showFormat(run, detail.fileFormats);
 		await confirmRows(run, detail);
-		const reused = await opened(run, detail, schema);
-		await stateGrounds(reused.dataset);
-		return reused;
+		return { run, file: { kind: "registered", dataset: detail.name, registration, opened } };
 	}
-	requireSamePersons(registrations, options.person, mapped.mapping);
+
+	requireSamePersons(registrations, person, mapped.mapping);
 	const taken = [
 		...datasets.map((set) => set.name),
-		...(stated.name === undefined ? await listUnattributed(run) : []),
+		...(stem === undefined ? await listUnattributed(run) : []),
+		// The members' dataset gets this name.
+		...(options.name === undefined ? [] : [options.name]),
 	];
-	const name = freeName(stated.name ?? run.path, new Set(taken));
-	await show({ kind: "reading", dataset: name });
-	if (given === undefined) {
-		await requireImages(run);
-		return addMeasured(run, name, () => stateGrounds(name), registrations[0]?.detail);
-	}
-	const added = await addDescribed(run, name, { description: given, ...mapped });
-	await stateGrounds(name);
-	return added;
+	const dataset = freeName(stem ?? path, new Set(taken));
+	await run.show({ kind: "reading", dataset });
+	if (given !== undefined)
+		return { run, file: { kind: "described", dataset, description: given, ...mapped } };
+	return { run, file: await countCells(run, dataset, smallestCell, registrations[0]?.detail) };
+}
+
+function buildOptions({
+	file,
+	delta = DEFAULT_DELTA,
+	format = "onnx",
+	...wanted
+}: FileRequest): TrainOptions {
+	const {
+		schema,
+		schemaName = "that was given",
+		mapping,
+		mappingName = "mapping",
+		person,
+		name: _,
+		...declared
+	} = file;
+	return {
+		...wanted,
+		...declared,
+		label: normalText(findPredicted(wanted)!),
+		time: wanted.time && normalText(wanted.time),
+		delta,
+		format,
+		person: person && normalText(person),
+		description: schema === undefined ? undefined : schemaName,
+		mapping: mapping === undefined ? undefined : mappingName,
+	};
+}
+
+/** The flags may name columns that only a registration's mapping lists. */
+function withMappedIgnore({ detail, schema }: Registration): DatasetSchema {
+	const omitted = ignoredBy(mappingShape.parse(detail.mapping ?? {}));
+	return omitted.length === 0 ? schema : { ...schema, ignore: [...(schema.ignore ?? []), ...omitted] };
+}
+
+/** @param registration the latest of the same file, whose format is inherited */
+async function countCells(
+	run: Run,
+	dataset: string,
+	smallestCell: number,
+	registration: DatasetDetail | undefined,
+): Promise<CountedFile> {
+	const { path, options, request } = run;
+	const { person, sheet, headerLine } = options;
+	await requireImages(run);
+
+	const columns = [fileLabel(options), person].filter((column) => column !== undefined);
+	const labelsFor = { schema: sketchDeclaredSchema(options) };
+	const named = { path, sheet, person, labelsFor, given: { columns, line: headerLine } };
+	const counted = await withUndescribedFile(
+		{ ...named, ...inheritanceFrom(registration) },
+		options,
+		async (file) => {
+			if (request.outline === undefined) await confirmHeader(run, file);
+			return { ...(await planFile(options, dataset, file, smallestCell)), fileFormats: file.fileFormats };
+		},
+	);
+
+	await showFormat(run, counted.fileFormats, counted.plan.header);
+	if (counted.hidden.length > 0) run.warnings.push(hiddenKeysWarning(counted.hidden, person));
+	return { kind: "counted", dataset, ...counted };
 }
 
 /** @throws AlthingError `usage.invalid`, `data.bad_mapping` */
@@ -141,62 +207,6 @@ function requireFlagsFit(schema: DatasetSchema, options: TrainOptions): void {
 			{ label },
 		);
 	trainedSchema(schema, options);
-}
-
-/** Registers the file with a given schema, and streams it if the job does not fit in memory otherwise. */
-async function addDescribed(
-	run: Run,
-	name: string,
-	described: Pick<ParamsOf<"data.add">, "description" | "mapping">,
-): Promise<Prepared> {
-	const { client, path, options } = run;
-	const add = async (stream: boolean): Promise<Prepared> => {
-		const added = await addDataset(client, {
-			name,
-			path,
-			...described,
-			stream,
-			accept: true,
-			...formatOptionsOf(options),
-			...(options.sheet === undefined ? {} : { sheet: options.sheet }),
-		});
-		run.warnings.push(...(added.warnings ?? []), ...describedLosses(added));
-		await showFormat(run, added.fileFormats);
-		await confirmRows(run, added);
-		return opened(run, added, datasetSchemaShape.parse(added.records));
-	};
-	if (options.stream) return add(true);
-	return add(false).catch(async (refusal: unknown) => {
-		if (!hasCode(refusal, "policy.memory")) throw refusal;
-		await client.call("data.remove", { name });
-		return add(true).catch((error: unknown) => {
-			throw isBySize(error) ? refusal : error;
-		});
-	});
-}
-
-/** Opens a registered dataset and has the node check the queries and the job. */
-async function opened(
-	run: Run,
-	{ name: dataset, streamed = false }: Dataset,
-	registered: DatasetSchema,
-): Promise<Prepared> {
-	const { client, options } = run;
-	const { filter, ...size } = await client.call("train.open", { dataset });
-	const schema = reusedSchema(registered, options);
-	run.warnings.push(...omittedLabelWarnings(schema, options));
-	const shares = sharesOf(options, schema, size);
-	if (shares.sizeEpsilon !== undefined) countQuery(schema, shares.sizeEpsilon);
-	const prepared = {
-		dataset,
-		schema,
-		publicTrainingRows: size.publicTrainingRows,
-		shares,
-		filter,
-		stream: streamed,
-	};
-	await check(run, prepared, checkRequest(options, prepared));
-	return prepared;
 }
 
 /** Only a person may choose one of these names, because a file that is added under it takes the spending of missed jobs. */

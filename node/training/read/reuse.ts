@@ -25,7 +25,7 @@ import type { TrainOptions } from "../options.ts";
 import type { Run } from "../run.ts";
 import { isForAdditive } from "./filePlan.ts";
 
-interface Registration {
+export interface Registration {
 	readonly detail: DatasetDetail;
 	readonly schema: DatasetSchema;
 }

@@ -20,7 +20,7 @@ import { type Findings, ROW_NUMBER_PAIRS } from "../../data/measuring/featureFin
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import { MAX_NUMERIC_CLASSES } from "../../data/measuring/labelFinding.ts";
 import { labelOf, schemaOf, UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
-import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
+import { isExactReading, type MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 
 /** A column that needs a declaration, with the most common kind among its cells. */
 export interface OpenColumn {
@@ -194,7 +194,9 @@ export function tooFewRecords(
 	const few =
 		plan.size === "tiny" ? `The file has too few ${units}` : `Too few ${units} share the values of ${listed}`;
 	const fewer = plan.size === "tiny" && open.length > MANY_OPEN ? " Fewer features need fewer of them." : "";
-	const cause = `${few} to find bounds, categories or classes privately at this epsilon.${fewer}`;
+	const cause = isExactReading(plan)
+		? `${few}. A class, a category or a range is named only if at least ${plan.minimumCount} ${units} have it.`
+		: `${few} to find bounds, categories or classes privately at this epsilon.${fewer}`;
 	const template = templateOf(name, plan, tallies, isLabelOptional);
 	const facts: Undeclared = { columns, open, label: plan.label, cause, name, template };
 	return new AlthingError(

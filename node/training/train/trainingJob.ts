@@ -1,61 +1,83 @@
-/** The job of a training on a file: the planner's, with the releases before it and the model card's statement. */
-import {
-	type ModelChoice,
-	modelChoices,
-	type PlannedJob,
-	plannedJob,
-	type TrainingRequest,
-} from "../../../src/techniques/training/job/plannedJob.ts";
+/** Builds the job of every default training: on a file or a registered dataset, alone or together, with or without noise. */
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { derivationKeysOf } from "../../../src/data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { FilterLimits } from "../../../src/privacy/accounting/filter.ts";
+import { type ExactRequest, openExactJob } from "../../../src/techniques/training/job/exactTraining.ts";
 import type { JsonObject } from "../../api/common.ts";
-import type { ParamsOf } from "../../rpc/methods/index.ts";
+import type { JobCheck } from "../../api/jobs/jobStatus.ts";
+import type { TrainingPlanView } from "../../api/jobs/trainingPlan.ts";
 import { wishesOf } from "../models.ts";
-import type { TrainOptions } from "../options.ts";
-import type { Prepared } from "../run.ts";
-import { releasesOf } from "../shares.ts";
+import type { CommonOptions } from "../options.ts";
+import type { NodeSteps } from "../run.ts";
+import { releasesOf, type Shares } from "../shares.ts";
 import { cardText } from "./cardText.ts";
 
-/** What the noisy queries found. */
-export type Counted = Pick<TrainingRequest, "countedRows" | "rowsPerPerson">;
-
-export function requestOf(options: TrainOptions, prepared: Prepared, counted: Counted = {}): TrainingRequest {
-	const { dataset, schema, publicTrainingRows, shares, filter } = prepared;
-	const { epsilon, delta, rounds, rowsPerPerson } = options;
-	return {
-		dataset,
-		schema,
-		isFederated: false,
-		trainingRows: publicTrainingRows,
-		// The public size stands in, because whether there is a count decides how the releases compose.
-		...(shares.sizeEpsilon !== undefined && { countedRows: publicTrainingRows }),
-		ledger: filter,
-		before: releasesOf(shares),
-		epsilon,
-		delta,
-		rounds,
-		rowsPerPerson,
-		...wishesOf(options),
-		...counted,
-	};
+/** All that a training's job follows from. */
+export interface Training extends Pick<ExactRequest, "waitFor" | "takesFile"> {
+	readonly dataset: string;
+	/** The schema to train with: the registered one, or an effective one. */
+	readonly schema: DatasetSchema;
+	readonly options: Omit<CommonOptions, "horizons">;
+	/** For a training on a file: the releases before the job, which count toward its epsilon. */
+	readonly shares?: Shares | undefined;
+	/** The noisy number of training records or persons, if they were counted. */
+	readonly countedRows?: number | undefined;
+	/** The limits of the other participants' budgets, where they differ from this organization's. */
+	readonly ledgers?: readonly FilterLimits[] | undefined;
 }
 
-/** @throws AlthingError `train.epsilon_too_small`, `job.invalid` */
-export function trainingJob(
-	request: TrainingRequest,
-	{ shares }: Pick<Prepared, "shares">,
-	choice?: ModelChoice,
-): { readonly planned: PlannedJob; readonly spec: JsonObject } {
-	const { dataset, schema } = request;
-	const planned = plannedJob(request, choice);
-	const { job } = planned;
-	// The dataset may not be registered yet, so the job states its schema.
-	const data = { ...job.data, description: schema };
-	return { planned, spec: { ...job, description: cardText(dataset, schema, request, shares), data } };
+/**
+ * Returns the plan with the best model that this organization accepts, and the largest epsilon that no participant's ledger
+ * counts as too much.
+ * @throws AlthingError with the code that the job would be refused with
+ */
+export async function planTraining(
+	planJob: NodeSteps["planJob"],
+	training: Training,
+): Promise<TrainingPlanView> {
+	const { options, shares, countedRows, ledgers = [] } = training;
+	const job = buildOpenJob(training);
+	const wishes = { ...wishesOf(options), before: shares && releasesOf(shares), countedRows };
+
+	let plan = requireAccepted(await planJob(job, wishes));
+	for (const ledger of ledgers) {
+		const other = await planJob(job, { ...wishes, ledger })
+			.then(requireAccepted)
+			.catch((error: unknown) => {
+				// If no job fits another member's ledger, its operator is asked.
+				if (hasCode(error, "train.epsilon_too_small") || hasCode(error, "budget.exceeded")) return plan;
+				throw error;
+			});
+		if (other.cost!.jobEpsilon < plan.cost!.jobEpsilon) plan = other;
+	}
+	return plan;
 }
 
-/** Returns the request that checks a run's queries, and its job with the smallest model that it may get. */
-export function checkRequest(options: TrainOptions, prepared: Prepared): ParamsOf<"train.check"> {
-	const { dataset, stream, shares } = prepared;
-	const request = requestOf(options, prepared);
-	const { spec } = trainingJob(request, prepared, modelChoices(request).at(-1));
-	return { dataset, spec, stream, queryEpsilon: shares.sizeEpsilon, medianEpsilon: shares.medianEpsilon };
+/** Returns the job file without `model` that asks for a training. */
+export function buildOpenJob({ dataset, schema, options, shares, waitFor, takesFile }: Training): JsonObject {
+	const { federation, name = dataset, rounds, epsilon, delta, rowsPerPerson, sitesPerPerson } = options;
+	const job = options.exact
+		? openExactJob({ dataset, schema, federation, name, waitFor, takesFile })
+		: {
+				name,
+				technique: federation ? "federated_learning" : "differential_privacy",
+				waitFor,
+				data: { set: dataset, ...derivationKeysOf(schema) },
+				training: { rounds },
+				privacy: { epsilon, delta, rowsPerPerson, sitesPerPerson },
+			};
+	const description = shares && cardText(dataset, schema, options, shares);
+	// This drops the keys that were not given.
+	return JSON.parse(JSON.stringify({ ...job, description }));
+}
+
+/** @throws AlthingError if this organization would refuse the job, or the members would by their published schemas */
+function requireAccepted({ problems, schemas, plan }: JobCheck): TrainingPlanView {
+	const differing = (schemas?.members ?? []).filter(({ fit }) => fit === "differs");
+	const message = differing.map((member) => `${member.organization} ${member.message}`).join("; ");
+	const differs = schemas?.enough === "no" && differing.some(({ self }) => !self);
+	const [problem] = differs ? [...problems, { code: "job.schemas_differ", message }] : problems;
+	if (problem === undefined) return plan!;
+	throw new AlthingError(problem.code, `The job would be refused: ${problem.message.replace(/\.$/, "")}.`);
 }

@@ -7,8 +7,34 @@ import { bytesText, figure, printable, shortId, table } from "../../common/text.
 import { qualityTable } from "../../jobs/roundsText.ts";
 import type { Trained } from "./trainedModel.ts";
 
+type PrivatelyTrained = Trained & Required<Pick<Trained, "totalEpsilon" | "jobEpsilon" | "delta">>;
+
 export function reportText(trained: Trained): string {
-	const { files, epsilon, delta, budget, dataset, job, warnings, unit } = trained;
+	const { files, job, warnings } = trained;
+	return [
+		`${files.map((file) => `${file.path}  ${bytesText(file.sizeBytes)}`).join("\n")}`,
+		"",
+		...settingsLines(trained),
+		...qualityLines(trained),
+		...warnings.map((warning) => `warning: ${printable(warning)}`),
+		"",
+		...(isPrivate(trained)
+			? costLines(trained)
+			: [
+					"The model was trained without differential privacy, and can reveal individual records. No privacy budget was spent.",
+				]),
+		`Predict with \`althing model predict ${shortId(job)} FILE\`, after \`althing start\` if the node is not running.`,
+		...(isPrivate(trained) ? auditLines(trained) : []),
+		`To compare it with your own model, run \`althing model evaluate ${shortId(job)} --against own\`. This uses no privacy budget.`,
+	].join("\n");
+}
+
+function isPrivate(trained: Trained): trained is PrivatelyTrained {
+	return trained.totalEpsilon !== undefined;
+}
+
+function costLines(trained: PrivatelyTrained): string[] {
+	const { epsilon, delta, budget, dataset, unit } = trained;
 	const { description, size } = epsilon;
 	const training = trained.jobEpsilonSpent ?? trained.jobEpsilon;
 	const costs = [
@@ -20,12 +46,6 @@ export function reportText(trained: Trained): string {
 			: ["total, composed", figure(trained.totalEpsilon)],
 	];
 	return [
-		`${files.map((file) => `${file.path}  ${bytesText(file.sizeBytes)}`).join("\n")}`,
-		"",
-		...settingsLines(trained),
-		...qualityLines(trained),
-		...warnings.map((warning) => `warning: ${printable(warning)}`),
-		"",
 		table(["PRIVACY COST", "EPSILON"], costs, ""),
 		"",
 		`At delta ${delta}${unit === "person" ? ", per person" : ""}. Dataset ${dataset} has spent ${figure(budget.spent)} of its budget of ${figure(budget.limit)} at delta ${budget.delta}.`,
@@ -35,14 +55,11 @@ export function reportText(trained: Trained): string {
 			: []),
 		...earlierLines(trained),
 		`Not protected: ${trained.cost.notProtected.join("; ")}.`,
-		`Predict with \`althing model predict ${shortId(job)} FILE\`, after \`althing start\` if the node is not running.`,
-		...auditLines(trained),
-		`Is it better than your own? \`althing model evaluate ${shortId(job)} --against own\` tells, and costs no budget.`,
-	].join("\n");
+	];
 }
 
 /** The table has what this command spent. A model costs more if it also contains an earlier release. */
-function earlierLines({ cost, epsilon, totalEpsilon }: Trained): string[] {
+function earlierLines({ cost, epsilon, totalEpsilon }: PrivatelyTrained): string[] {
 	const isAlone = epsilon.description + epsilon.size === 0;
 	const exceedsTable = isAlone
 		? cost.parts.length > 1
@@ -60,7 +77,7 @@ function auditLines({ job, model }: Trained): string[] {
 	];
 }
 
-function loweredLines({ epsilon: { training }, jobEpsilon }: Trained): string[] {
+function loweredLines({ epsilon: { training }, jobEpsilon }: PrivatelyTrained): string[] {
 	if (jobEpsilon >= training) return [];
 	return [
 		`The training got epsilon ${figure(jobEpsilon)} instead of ${figure(training)}, so that the budget is charged at most ${figure(training)}. The ledger, which adds up all jobs, accounts less tightly than the model card.`,
@@ -89,5 +106,5 @@ function qualityLines(trained: Trained): string[] {
 		return [`On the test set, with noise: ${TOO_NOISY}; more ${unit}s or a larger epsilon would help.`];
 	const rows = qualityRows(trained, label);
 	if (rows.length === 0) return ["The model was not evaluated."];
-	return [qualityTable(rows), "", intervalNote(trained, { hasNoise: true, unit })];
+	return [qualityTable(rows), "", intervalNote(trained, { hasNoise: isPrivate(trained), unit })];
 }

@@ -1,8 +1,10 @@
 /** The result of `althing train`, and the export of its model. */
 import { resolve } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../../../../src/data/derivation/derivationText.ts";
 import { type DatasetSchema, privacyUnitOf } from "../../../../src/data/schema.ts";
+import { coveredMembers } from "../../../../src/jobs/results/coverage.ts";
 import type { ModelCost } from "../../../../src/learning/formats/modelCost.ts";
 import type { AccountUnit } from "../../../../src/privacy/budget/records.ts";
 import type { ShownMetrics } from "../../../../src/techniques/training/evaluation/metricText.ts";
@@ -12,11 +14,13 @@ import {
 	type ShownLabel,
 } from "../../../../src/techniques/training/evaluation/qualityText.ts";
 import { heldOutMetrics } from "../../../api/jobs/metrics.ts";
-import type { PlannedTraining, Spent } from "../../../api/jobs/trainings.ts";
+import type { Spent, StartedTraining } from "../../../api/jobs/trainings.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
 import { shortId } from "../../common/text.ts";
 import { exportModel, type WrittenFile } from "../../models/modelExport.ts";
+import { qualityWarnings } from "../baseline.ts";
 import type { ExportOptions } from "../options.ts";
+import { type Follower, refusalsIn } from "./following.ts";
 
 /** A completed job's model. The metrics are the final model's, on the test set, with noise. */
 interface ExportedModel extends ShownMetrics {
@@ -58,26 +62,66 @@ export interface Trained extends ExportedModel {
 	readonly cohort?: { readonly size?: number; readonly facts: readonly DerivationFact[] } | undefined;
 	/** The parts of the command's epsilon. `size` includes the median number of rows per person. */
 	readonly epsilon: Readonly<Spent>;
-	/** The guarantee of the command's parts together, at `delta`. They compose, so it can be below their sum. */
-	readonly totalEpsilon: number;
+	/** The guarantee of the command's parts together, at `delta`. They compose, so it can be below their sum. Absent without noise, as are `jobEpsilon` and `delta`. */
+	readonly totalEpsilon?: number;
 	/** Identifies the job that the node chose, whichever client asked for it. */
 	readonly planHash: string;
 	/** The job's own epsilon. It is below the training's part if the ledger would otherwise count too much. */
-	readonly jobEpsilon: number;
-	readonly delta: number;
+	readonly jobEpsilon?: number;
+	readonly delta?: number;
 	/** Warnings for the operator. They may contain exact counts. */
 	readonly warnings: readonly string[];
 }
 
-export function schemaOfPlan({ schema }: PlannedTraining): DatasetSchema {
-	return schema as unknown as DatasetSchema;
+/** The members sign a model just after its job ends, if their federation has a key. */
+const SIGNATURE_WAIT_MS = 5000;
+const POLL_MS = 250;
+
+/**
+ * The step "report": exports the model of a completed job, and returns it with its facts and warnings.
+ * @throws AlthingError `train.not_exported`
+ */
+export async function reportModel(
+	{ client, spent }: Follower,
+	started: StartedTraining,
+	options: ExportOptions & { readonly federation?: boolean | undefined },
+): Promise<Trained> {
+	const { job, plan } = started;
+	const isUnsigned = options.federation && !(await isSigned(client, job));
+	const model = await exportTrainedModel(client, started, options);
+	const detail = await client.call("job.show", { job });
+	const coverage = options.federation ? detail.coverage : undefined;
+	const warnings = [
+		...plan.warnings,
+		...(coverage?.warnings ?? []).map(({ message }) => message),
+		...refusalsIn(detail),
+		...(detail.notices ?? []),
+		...(await qualityWarnings(client, model, plan.schema as unknown as DatasetSchema)),
+		...(isUnsigned
+			? ["The federation has not signed the model. A later `althing model export` may include its signature."]
+			: []),
+	];
+	return {
+		...model,
+		...listPlannedFacts(started),
+		participants: coverage && coveredMembers(coverage).map(({ organization }) => organization),
+		epsilon: spent,
+		warnings: [...new Set(warnings)],
+	};
 }
 
-/** Returns the part of a result that its plan decides. @param size the noisy size of a file's cohort */
-export function plannedFacts(plan: PlannedTraining, size?: number) {
+async function isSigned(client: RpcClient, job: string): Promise<boolean> {
+	for (let waitedMs = 0; waitedMs < SIGNATURE_WAIT_MS; waitedMs += POLL_MS) {
+		if ((await client.call("model.show", { job })).signature !== undefined) return true;
+		await setTimeout(POLL_MS);
+	}
+	return false;
+}
+
+function listPlannedFacts({ plan, cohortSize: size }: StartedTraining) {
 	const { hash: planHash, model, cost, job } = plan;
 	const { rowsPerPerson, sitesPerPerson } = job.privacy as Pick<Trained, "rowsPerPerson" | "sitesPerPerson">;
-	const schema = schemaOfPlan(plan);
+	const schema = plan.schema as unknown as DatasetSchema;
 	return {
 		model,
 		planHash,
@@ -85,9 +129,7 @@ export function plannedFacts(plan: PlannedTraining, size?: number) {
 		rowsPerPerson,
 		sitesPerPerson,
 		cohort: schema.derivation && { ...(size !== undefined && { size }), facts: derivationFacts(schema) },
-		jobEpsilon: cost.jobEpsilon,
-		totalEpsilon: cost.epsilon,
-		delta: cost.delta,
+		...(cost && { jobEpsilon: cost.jobEpsilon, totalEpsilon: cost.epsilon, delta: cost.delta }),
 	};
 }
 
@@ -95,7 +137,7 @@ export function plannedFacts(plan: PlannedTraining, size?: number) {
  * Writes a completed job's model and card, and returns them with the test metrics.
  * @throws AlthingError `train.not_exported`
  */
-export async function exportTrainedModel(
+async function exportTrainedModel(
 	client: RpcClient,
 	{ job, dataset }: Pick<ExportedModel, "job" | "dataset">,
 	{ format, output, force: replace }: ExportOptions,

@@ -1,0 +1,89 @@
+/** Turns the flags of `althing train` into a request of `train.start`. */
+
+import { basename, dirname, resolve } from "node:path";
+import { AlthingError } from "../../../crypto/error.ts";
+import { overriding } from "../../../src/data/formats/statedFormats.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { TrainStartRequest } from "../../api/jobs/trainings.ts";
+import { isAddress } from "../../data/sources/address.ts";
+import { readInput } from "../common/inputFile.ts";
+import { namedSchema } from "../data/addDataset.ts";
+import { IMAGE_TABLE } from "../data/imageListing.ts";
+import { isDictionary } from "../data/redcap.ts";
+import { givenGrounds } from "../data/statement/completion.ts";
+import { waitForKey } from "../jobs/waitForOption.ts";
+import type { TrainOptions } from "./options.ts";
+import type { Follower } from "./result/following.ts";
+
+/** @throws AlthingError `usage.*`, `data.bad_address`, or the errors of a schema file */
+export async function buildRequest(
+	file: string | undefined,
+	options: TrainOptions,
+	out: Follower["out"],
+): Promise<TrainStartRequest> {
+	const { data, name, federation, label, time, event, model, hidden, format, rounds } = options;
+	const { epsilon, delta, exact, rowsPerPerson, sitesPerPerson } = options;
+	const request = {
+		...{ data, name, federation, label, time, event, model, hidden, format, rounds },
+		...{ epsilon, delta, exact, rowsPerPerson, sitesPerPerson },
+		...waitForKey(options),
+		horizons: options.horizons?.slice(),
+		where: options.where?.slice(),
+		derive: options.derive?.slice(),
+		features: options.features?.slice(),
+	};
+	if (file === undefined) return request;
+
+	if (isAddress(file))
+		throw new AlthingError(
+			"data.bad_address",
+			"This command reads a local file or folder. Register a remote source with `althing data add`, and submit a job.",
+		);
+	return { ...request, file: await describeFile(resolve(file), options, out) };
+}
+
+/** @throws AlthingError `usage.*`, or the errors of a schema file */
+async function describeFile(
+	path: string,
+	options: TrainOptions,
+	out: Follower["out"],
+): Promise<TrainStartRequest["file"]> {
+	const { description, mapping, person, bounds, categories, ignore, embedded, sheet, headerLine, stream } =
+		options;
+	const schema = description === undefined ? undefined : await namedSchema(description);
+	return {
+		path,
+		// The table of a folder of images has the same name in every folder.
+		name: basename(path) === IMAGE_TABLE ? dirname(path) : undefined,
+		statement: givenGrounds(options),
+		schema,
+		schemaName: description,
+		// Without a schema, the node refuses any mapping.
+		mapping: schema === undefined ? mapping && "" : await mappingText(path, options, schema, out),
+		mappingName: mapping,
+		person,
+		bounds: bounds?.slice(),
+		categories: categories?.slice(),
+		ignore: ignore?.slice(),
+		embedded: embedded?.slice(),
+		sheet,
+		headerLine,
+		stream,
+		...overriding({}, options),
+	};
+}
+
+/** Returns the text of a mapping file, or of the mapping that a REDCap dictionary gives. */
+async function mappingText(
+	path: string,
+	options: TrainOptions,
+	schema: string | JsonObject,
+	out: Follower["out"],
+) {
+	const { mapping: file, description, sheet } = options;
+	if (!(await isDictionary(file ?? description))) return file && readInput(file);
+	const { mappingParam } = await import("../data/mappingFile.ts");
+	const warn = (warning: string) => out.note(`warning: ${warning}`);
+	const { mapping } = await mappingParam(options, schema, { path, sheet, stated: options, warn });
+	return mapping && JSON.stringify(mapping);
+}

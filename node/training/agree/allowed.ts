@@ -1,0 +1,106 @@
+/** Refuses a training that the charter or this organization's policy forbids, before its file is read. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
+import { normalText } from "../../../src/data/features/text.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { JOB_CAPABILITIES } from "../../../src/jobs/capabilities.ts";
+import { checkValue } from "../../../src/yaml/issues.ts";
+import type { CallContext } from "../../api/call.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { JobCheck } from "../../api/jobs/jobStatus.ts";
+import type { CommonOptions, TrainOptions } from "../options.ts";
+import { buildOpenJob } from "../train/trainingJob.ts";
+import { measuringJob } from "./agreedTraining.ts";
+import type { JointParts } from "./parts.ts";
+import { choicesSchema, type OwnProposal } from "./runs.ts";
+
+type WaitFor = NonNullable<OwnProposal["waitFor"]>;
+
+/** The refusals that say only that the trial's dataset is not a real one. */
+const ABOUT_THE_DATASET = ["policy.no_data", "policy.data"];
+
+/** Returns the terms that a proposal stores. @throws AlthingError `usage.invalid` for a value out of range */
+export function buildChoices(options: CommonOptions): OwnProposal["choices"] {
+	const { time, event, horizons, epsilon, delta, model, hidden, rounds, rowsPerPerson, sitesPerPerson } =
+		options;
+	const label = normalText(time ?? options.label!);
+	const { format = "onnx" } = options;
+	const given = {
+		label,
+		event,
+		horizons,
+		epsilon,
+		delta,
+		model,
+		hidden,
+		rounds,
+		format,
+		rowsPerPerson,
+		sitesPerPerson,
+	};
+	return checkValue(JSON.parse(JSON.stringify(given)), choicesSchema, {
+		code: "usage.invalid",
+		root: "flags",
+	});
+}
+
+/** Returns whom a proposal waits for. Each member must name a file, so by default that is everyone. */
+export function chooseWaitFor({ rules }: JointParts, waitFor: WaitFor | undefined): WaitFor {
+	return waitFor ?? rules()?.jobDefaults?.waitFor ?? "all";
+}
+
+/**
+ * Checks the job that the training would propose first, on a made-up schema. Nothing is signed or stored.
+ * @throws AlthingError with the code and the remedy of the rule that forbids it
+ */
+export async function requireAllowed(
+	parts: JointParts,
+	options: TrainOptions & { readonly waitFor?: WaitFor | undefined },
+	context: CallContext,
+): Promise<void> {
+	const { federation, exact, time, person } = options;
+	// The check before the first charge covers a private training at one organization.
+	if (!federation && !exact) return;
+
+	const schema = buildTrialSchema(person);
+	const waitFor = federation ? chooseWaitFor(parts, options.waitFor) : undefined;
+	const target = time === undefined ? { label: "y" } : { label: "x", event: "y" };
+	let job: JsonObject;
+	if (exact) {
+		const trained = effectiveSchema(schema, { label: "y" }, "model");
+		const open = buildOpenJob({ dataset: schema.name, schema: trained, options, waitFor });
+		job = { ...open, data: { set: schema.name, description: trained } };
+	} else {
+		const choices = { ...buildChoices(options), horizons: undefined, ...target };
+		const leastSites = parts.rules()?.privacyFloor.minimumSitesPerPerson;
+		job = { ...measuringJob(schema.name, schema, { choices }, leastSites), waitFor };
+	}
+	const { problems } = await parts.jobs.check({ file: JSON.stringify(job) }, context);
+	requireProposable(problems.filter(({ code }) => !ABOUT_THE_DATASET.includes(code)));
+}
+
+/** @throws AlthingError for the first problem */
+export function requireProposable([problem]: JobCheck["problems"]): void {
+	if (problem === undefined) return;
+	const message = problem.message.replace(
+		JOB_CAPABILITIES.waiting.avoid,
+		"name the other members with --wait-for",
+	);
+	throw new AlthingError(problem.code, `The training would be refused: ${message.replace(/\.$/, "")}.`);
+}
+
+function buildTrialSchema(person: string | undefined): DatasetSchema {
+	const number = { kind: "number", missing: 0, unreadable: "missing" } as const;
+	return {
+		name: "trial-of-a-proposal",
+		label: { kind: "none" },
+		...(person !== undefined && { person: "person" }),
+		features: {
+			scale: "symmetric",
+			columns: [
+				{ name: "x", bounds: [0, 1], ...number },
+				{ name: "y", kind: "category", values: ["0", "1"] },
+			],
+		},
+	};
+}

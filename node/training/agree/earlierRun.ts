@@ -1,0 +1,101 @@
+/** Finds an earlier proposal of the same file, which a repeated command must not pay for again. */
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hasCode } from "../../../crypto/error.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { overriding } from "../../../src/data/formats/statedFormats.ts";
+import { isSameValue } from "../../../src/data/schemaDifferences.ts";
+import { isFinal } from "../../api/jobs/jobEnds.ts";
+import type { RegisteredDataset } from "../../data/registered.ts";
+import type { FileRequest } from "../run.ts";
+import { buildChoices } from "./allowed.ts";
+import { type JointParts, statusIfKnown } from "./parts.ts";
+import type { JointRun } from "./runs.ts";
+
+export interface EarlierRun {
+	readonly dataset: string;
+	/** `same`: this request was made before. `measured`: the members have measured these columns for other terms. */
+	readonly earlier: "same" | "measured";
+}
+
+/** Returns a digest of all in a request that decides the proposal's columns. */
+export function digestColumnFlags({
+	label,
+	time,
+	event,
+	features,
+	exact = false,
+	file,
+}: FileRequest): string {
+	const { person, sheet, bounds = [], categories = [], ignore = [] } = file;
+	const flags = [
+		label,
+		time,
+		event,
+		features,
+		exact,
+		person,
+		sheet,
+		bounds,
+		categories,
+		ignore,
+		overriding({}, file),
+	];
+	return toHex(hashFields("althing/column-flags/1", Buffer.from(JSON.stringify(flags))));
+}
+
+/** Returns the newest such run on the unchanged file. */
+export async function findEarlierRun(
+	parts: JointParts,
+	request: FileRequest,
+): Promise<EarlierRun | undefined> {
+	const { runs, datasets } = parts;
+	const choices = buildChoices(request);
+	const alike = runs
+		.all()
+		.flatMap((run) => {
+			const dataset = datasets.get(run.dataset);
+			const isAlike = dataset?.path === request.file.path && hasSameColumns(run, dataset, request);
+			return isAlike && run.measurement !== undefined ? { run, dataset } : [];
+		})
+		.sort((a, b) => b.dataset.addedAt.localeCompare(a.dataset.addedAt));
+
+	for (const { run, dataset } of alike) {
+		const isUnchanged = await datasets.requireUnchanged(dataset).then(
+			() => true,
+			(error) => (hasCode(error, "data.changed") ? false : Promise.reject(error)),
+		);
+		if (!isUnchanged) continue;
+
+		const { state = "aborted" } = (await statusIfKnown(parts, run.training ?? run.measurement!)) ?? {};
+		const isAlive = run.problem === undefined && (state === "completed" || !isFinal(state));
+		if (isAlive && isSameValue({ format: "onnx", ...run.proposal!.choices }, choices))
+			return { dataset: dataset.name, earlier: "same" };
+		if (run.isMeasured && !run.isExact) return { dataset: dataset.name, earlier: "measured" };
+	}
+	return undefined;
+}
+
+function hasSameColumns(
+	{ proposal }: JointRun,
+	{ description }: RegisteredDataset,
+	request: FileRequest,
+): boolean {
+	if (proposal === undefined) return false;
+	if (proposal.columnFlags !== undefined) return proposal.columnFlags === digestColumnFlags(request);
+
+	// Version 0.4.0 stored no flags, so the request is compared with the schema that they led to.
+	const { label, features, exact, file } = request;
+	const columns = columnsOf(description.features);
+	const names = columns.map(({ name }) => name);
+	const isDeclared = (text: string) =>
+		columns.some((one) => text.startsWith(`${one.name}=`) && !("hashed" in one && one.hashed));
+	return (
+		!exact &&
+		proposal.choices.label === label &&
+		description.person === file.person &&
+		(features === undefined || isSameValue(features.toSorted(), names.slice(0, -1).toSorted())) &&
+		!file.ignore?.some((name) => names.includes(name)) &&
+		[...(file.bounds ?? []), ...(file.categories ?? [])].every(isDeclared)
+	);
+}

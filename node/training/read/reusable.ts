@@ -1,0 +1,52 @@
+/** Decides by where its schema comes from whether a training may reuse a registration of its file. */
+import { hasCode } from "../../../crypto/error.ts";
+import { isSameValue } from "../../../src/data/schemaDifferences.ts";
+import type { ResultOf } from "../../rpc/methods/index.ts";
+import { fileLabel } from "../cohort.ts";
+import type { Run } from "../run.ts";
+import { canAfford } from "../shares.ts";
+import type { Registration } from "./reuse.ts";
+
+export type Opened = ResultOf<"train.open">;
+
+/**
+ * Opens a registration that fits the flags, or returns undefined if the file must be read again.
+ * @param smallestCell the fewest records or persons that an exact reading must have required of a named value
+ * @throws AlthingError `data.changed`
+ */
+export async function openIfReusable(
+	run: Run,
+	registration: Registration,
+	smallestCell: number,
+): Promise<Opened | undefined> {
+	const { client, options } = run;
+	const { epsilon, federation, description } = options;
+	const isStated = description !== undefined;
+	if (!isStated && !(await hasUsableOrigin(run, registration, smallestCell))) return undefined;
+
+	const opened = await client
+		.call("train.open", { dataset: registration.detail.name })
+		.catch((error: unknown) => {
+			// A proposal is about the file as it is now.
+			if (federation && hasCode(error, "data.changed")) return undefined;
+			throw error;
+		});
+	const isAffordable = epsilon === undefined || isStated || canAfford(opened?.measurements ?? [], epsilon);
+	return isAffordable ? opened : undefined;
+}
+
+async function hasUsableOrigin(
+	{ node, options }: Run,
+	{ detail, schema }: Registration,
+	smallestCell: number,
+): Promise<boolean> {
+	const kinds = new Set(detail.sources?.map(({ source }) => source.kind));
+	// What was read without noise must never reach a private model. A noisy schema would make an exact model worse.
+	if (kinds.has(options.exact ? "measured" : "exact")) return false;
+	if (!options.federation) return true;
+
+	// Only a schema that a training made from the file is published. One that a person wrote may not be meant for others.
+	const reading = await node.findReading(detail.name);
+	if (reading === undefined || !isSameValue(reading.schema, schema)) return false;
+	return reading.label === fileLabel(options) && (reading.smallestCell ?? smallestCell) >= smallestCell;
+}
