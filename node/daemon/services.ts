@@ -32,6 +32,7 @@ import { ConfirmedBudgets } from "../recovery/confirmedBudgets.ts";
 import { callOnBehalf } from "../rpc/callOnBehalf.ts";
 import type { RpcServices } from "../rpc/methods/index.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
+import type { JointTrainings } from "../training/jointTrainings.ts";
 import type { Trainings } from "../training/trainings.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
@@ -53,9 +54,9 @@ export function servicesOf(
 		schedules,
 		audits,
 		...onDemand
-	}: { tokens: TokenStore; audits: LedgerAudits } & Pick<
+	}: { tokens: TokenStore; audits: LedgerAudits; jointTrainings: JointTrainings } & Pick<
 		RpcServices,
-		"alerts" | "controls" | "disk" | "jointTrainings" | "mlflow" | "schedules"
+		"alerts" | "controls" | "disk" | "mlflow" | "schedules"
 	>,
 ): RpcServices {
 	const { directory, config, self } = node;

@@ -109,9 +109,9 @@ export class Trainings implements TrainingService {
 		if (earlier === "same")
 			return { spent: nothingSpent(), proposed: { ...(await joint.describe(data)), earlier, notices: [] } };
 
-		const { measurements = [] } = await this.#clientFor(context).call("train.open", { dataset: data });
-		if (!canAfford(measurements, request.epsilon!)) return this.#files.start(request, context);
 		const { delta = DEFAULT_DELTA } = request;
+		const { measurements } = await this.#clientFor(context).call("train.open", { dataset: data, delta });
+		if (!canAfford(measurements, request.epsilon!)) return this.#files.start(request, context);
 		const notice = `The members have already measured this file as dataset ${data}, so only the training is proposed. Each of them approves it without a file.`;
 		return this.#startOnDataset({ ...request, data, delta, features: undefined }, context, { measurements }, [
 			notice,

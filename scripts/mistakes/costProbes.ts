@@ -1,7 +1,6 @@
 /** Probes that compare the cost that a user is told with that of the noise. */
 import { hasCode } from "../../crypto/error.ts";
 import { answerQuestion, costOfQuestion } from "../../node/jobs/tasks/queryWork.ts";
-import { trainingJob } from "../../node/training/train/trainingJob.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { composed, gaussian, selfComposed } from "../../src/privacy/accounting/events.ts";
 import { gaussianNoiseMultiplier } from "../../src/privacy/accounting/gaussian.ts";
@@ -10,6 +9,7 @@ import { unseal } from "../../src/privacy/kernel/sealing.ts";
 import { releaseEvent } from "../../src/privacy/planning/severalSites.ts";
 import { parseQuerySpec } from "../../src/techniques/queries/spec.ts";
 import { sumRecords } from "../../src/techniques/queries/streamedSums.ts";
+import { plannedJob } from "../../src/techniques/training/job/plannedJob.ts";
 import { openSite, planJob, tableOf } from "../../test/src/jobs/kernel/site.ts";
 import { PRIVACY, PURE, planSum, releaseSum, SET } from "./sumProbes.ts";
 
@@ -60,7 +60,7 @@ async function priceTraining(): Promise<string> {
 		delta: DELTA / 10,
 	};
 	const request = { dataset: "visits", schema: SET.description, isFederated: true, epsilon: 1, delta: DELTA };
-	const { planned } = trainingJob({ ...request, before: [measured] }, { shares: {} as never });
+	const planned = plannedJob({ ...request, before: [measured] });
 
 	const { plan } = planSum(planned.job);
 	const { epsilon } = tightAnswer({ event: composed(measured.event, plan.total[0]!.event), delta: DELTA });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { Session } from "../../node/cli/common/session.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
-import { trainRegistered } from "../../node/cli/train/registered/trainRegistered.ts";
+import { train } from "../../node/cli/train/train.ts";
 import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { Fleet } from "./fleet.ts";
@@ -70,7 +70,7 @@ it("trains after one approval, within epsilon at every node, and exports the mod
 	} as const;
 	const approver = fleet.node(2);
 	const [trained] = await Promise.all([
-		trainRegistered(session, fleet.node(0).client, options),
+		train(session, fleet.node(0).client, undefined, options),
 		approver
 			.until("a proposal", async () => (await approver.call("job.list", {})).jobs[0]?.id)
 			.then((job) => approver.call("job.approve", { job })),

@@ -147,7 +147,8 @@ export function registerTrain(program: Command, bind: Bind): void {
 		async (session, [file], { force = false, delta, ...flags }) => {
 			const options = { ...flags, force, ...(!flags.exact && { delta }), ...(await namedColumns(flags)) };
 			requireOneForm(file, options);
-			if (file === undefined) return runTraining(session, undefined, options);
+			const { decimal, dateFormat, missingValues, encoding, layout, ...others } = options;
+			if (file === undefined) return runTraining(session, undefined, others);
 
 			const { CLASS_COLUMN, IMAGE_COLUMN, writeImageTable } = await import("../data/imageFolder.ts");
 			const table = flags.image ? undefined : await writeImageTable(file, session.out);
@@ -159,7 +160,6 @@ export function registerTrain(program: Command, bind: Bind): void {
 				flags;
 			if ((label ?? flags.time) === undefined)
 				throw misuse("required option '--label <column>' not specified");
-			const { decimal, dateFormat, missingValues, encoding, layout, ...others } = options;
 			const formats = await statedByFlags({ decimal, dateFormat, missingValues, encoding, layout });
 			// With a mapping, the schema has its own name for the person.
 			const person = others.person ?? (flags.mapping === undefined ? table?.person : undefined);

@@ -4,7 +4,7 @@ import { access, readdir, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
-import type { DatasetOptions, ExportOptions } from "./options.ts";
+import type { ExportOptions, TrainOptions } from "./options.ts";
 
 const MODEL_FILES: Readonly<Record<ModelFormat, readonly string[]>> = {
 	onnx: ["model.onnx"],
@@ -21,7 +21,7 @@ const EXPLANATION_FILE = /^(?:effects\.json|(?:quality|importances|curves(?:-\d+
  * @throws AlthingError `model.file_exists`, `train.bad_output`
  */
 export async function requireOutputFolder(
-	options: ExportOptions & Pick<DatasetOptions, "federation">,
+	options: ExportOptions & Pick<TrainOptions, "federation">,
 ): Promise<void> {
 	const { output, force, format, federation } = options;
 	const directory = resolve(output);

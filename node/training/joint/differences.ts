@@ -19,8 +19,8 @@ import {
 } from "../../../src/techniques/queries/columnGrids.ts";
 import type { OwnFindings } from "../../api/jobs/jointTraining.ts";
 import { PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
-import { MIN_NAMED_ROWS } from "../agree/openSchema.ts";
 import { percent, quoted } from "../agree/warningText.ts";
+import { MIN_NAMED_UNITS } from "../options.ts";
 import type { SeenFile } from "./fileFit.ts";
 import { otherUnitOf } from "./unitFactor.ts";
 
@@ -49,7 +49,7 @@ export function ownTextsOf(schema: DatasetSchema, mapping: Mapping, { cells }: S
 		categories.map(({ name }) => {
 			const meant = new Map(Object.entries(entries.get(name)?.values ?? {}));
 			const texts = [...(cells.get(inFile(name)) ?? [])]
-				.filter(([text, count]) => count >= MIN_NAMED_ROWS && !isMissingMark(normalText(text)))
+				.filter(([text, count]) => count >= MIN_NAMED_UNITS && !isMissingMark(normalText(text)))
 				.sort(([, a], [, b]) => a - b)
 				.map(([text]) => normalText(text));
 			return [name, new Map(texts.map((text) => [bucketOfText(meant.get(text) ?? text), text]))];
@@ -84,7 +84,7 @@ export function differencesOf(
 	const sigma = pooled.standardError;
 	return own.columns.flatMap((here, place) => {
 		const compared = comparedCells(here, pooled.columns[place]!, sigma);
-		if (compared.own < MIN_NAMED_ROWS || compared.others < 2 * FILLED_BUCKET * sigma) return [];
+		if (compared.own < MIN_NAMED_UNITS || compared.others < 2 * FILLED_BUCKET * sigma) return [];
 
 		const { column, grid } = here;
 		if (grid !== "buckets") {
@@ -185,7 +185,7 @@ function spellingDifference(
 	texts: ReadonlyMap<number, string> = new Map(),
 ): string[] {
 	const alone = compared.cells
-		.filter(({ own, others }) => own >= MIN_NAMED_ROWS && others <= 3 * sigma && own > 3 * sigma)
+		.filter(({ own, others }) => own >= MIN_NAMED_UNITS && others <= 3 * sigma && own > 3 * sigma)
 		.filter(({ own }) => (own / compared.own) * compared.others > (3 + DOUBT) * sigma)
 		.sort((a, b) => b.own - a.own);
 	const lacked = compared.cells

@@ -2,6 +2,7 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import type { SchemaSources } from "../../../src/data/fieldSources.ts";
 import { withFileNames } from "../../../src/data/mapping/fileFormats.ts";
 import { fileNamer, type Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -130,10 +131,19 @@ export async function changeSchema(
 	dataset: RegisteredDataset,
 	description: DatasetSchema,
 	context: CallContext,
+	sources?: SchemaSources,
 ): Promise<void> {
 	await datasets.requireUnchanged(dataset);
 	const { name, capacity, safeHarbor, streamed } = dataset;
-	const again = { name, description, capacity, safeHarbor, stream: streamed !== undefined, accept: true };
+	const again = {
+		name,
+		description,
+		sources,
+		capacity,
+		safeHarbor,
+		stream: streamed !== undefined,
+		accept: true,
+	};
 	await datasets.put({ ...givenFileOf(dataset), ...again }, context);
 }
 

@@ -59,7 +59,7 @@ async function addDescribed(
 		run.warnings.push(...(added.warnings ?? []), ...describedLosses(added));
 		await showFormat(run, added.fileFormats);
 		await confirmRows(run, added);
-		const opened = await client.call("train.open", { dataset: name });
+		const opened = await client.call("train.open", { dataset: name, delta: options.delta });
 		return prepareRegistered(run, { detail: added, schema: datasetSchemaShape.parse(added.records) }, opened);
 	};
 	if (options.stream) return add(true);
@@ -76,7 +76,7 @@ async function addDescribed(
 async function prepareRegistered(
 	run: Run,
 	{ detail, schema: registered }: Registration,
-	{ filter, measurements = [], ...size }: Opened,
+	{ filter, measurements, ...size }: Opened,
 ): Promise<Prepared> {
 	const { options } = run;
 	const schema = reusedSchema(registered, options);

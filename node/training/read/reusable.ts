@@ -25,7 +25,7 @@ export async function openIfReusable(
 	if (!isStated && !(await hasUsableOrigin(run, registration, smallestCell))) return undefined;
 
 	const opened = await client
-		.call("train.open", { dataset: registration.detail.name })
+		.call("train.open", { dataset: registration.detail.name, delta: options.delta })
 		.catch((error: unknown) => {
 			// A proposal is about the file as it is now.
 			if (federation && hasCode(error, "data.changed")) return undefined;

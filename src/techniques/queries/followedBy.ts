@@ -4,6 +4,8 @@
  * the terms of `followedBy`.
  */
 import { z } from "zod";
+import { listLabelColumns, registeredSchemaOf } from "../../data/derivation/effectiveSchema.ts";
+import { horizonsKey } from "../../data/features/derivationKeys.ts";
 import { columnsOf, type FeatureColumn, isDated, isLenient } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { isSameValue } from "../../data/schemaDifferences.ts";
@@ -29,10 +31,7 @@ export const followedBySchema = z
 		event: columnName
 			.optional()
 			.describe("For a survival model: the event column, or `COLUMN=VALUE`, as in `data.event`."),
-		horizons: z
-			.array(z.number().positive())
-			.min(1)
-			.max(100)
+		horizons: horizonsKey
 			.optional()
 			.describe("For a survival model: the times at which it predicts risks, as in `data.horizons`."),
 		ranges: proposedRangesSchema.optional(),
@@ -67,10 +66,19 @@ export interface Proposal {
 
 /** Returns the proposal of a resolved job, or undefined if the job takes no file. */
 export function proposalIn(spec: Specification): Proposal | undefined {
-	if (!isMeasuring(spec)) return undefined;
+	if (!isMeasuring(spec)) return findExactProposal(spec);
 	const { description: schema } = spec.data;
 	const { label, event, ranges = [] } = spec.followedBy;
 	return { schema, targets: listTargets(schema, label, event), ranges };
+}
+
+/** A training without noise needs no measurement, so its own job asks for the files. */
+function findExactProposal(spec: Specification): Proposal | undefined {
+	const { takesFile } = spec as { takesFile?: { ranges?: ProposedRange[] } };
+	const { description } = spec.data;
+	if (takesFile === undefined || description === undefined) return undefined;
+	const { ranges = [] } = takesFile;
+	return { schema: registeredSchemaOf(description), targets: listLabelColumns(description), ranges };
 }
 
 function listTargets({ features }: DatasetSchema, label: string, event: string | undefined): string[] {

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { ColumnTally } from "../../../../node/data/measuring/columnTally.ts";
-import { describedLosses, lossWarnings } from "../../../../node/training/propose/losses.ts";
+import { lossWarnings } from "../../../../node/training/propose/losses.ts";
+import { describedLosses } from "../../../../node/training/read/describedLosses.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
 

@@ -4,9 +4,13 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Session } from "../../../../node/cli/common/session.ts";
-import type { DatasetOptions } from "../../../../node/cli/train/options.ts";
-import { trainRegistered } from "../../../../node/cli/train/registered/trainRegistered.ts";
+import type { TrainOptions } from "../../../../node/cli/train/options.ts";
+import { train } from "../../../../node/cli/train/train.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
+import { runCli } from "../cli.ts";
+
+const JOB = "ab".repeat(32);
+const PLAN = { job: {}, hash: "cd".repeat(32), reasons: ["Model: additive, because it is the default."] };
 
 interface Scripted {
 	readonly later?: Record<string, () => unknown>;
@@ -14,12 +18,11 @@ interface Scripted {
 }
 
 /** Returns the error that stops the command. */
-async function outcome(flags: Partial<DatasetOptions>, node: Scripted = {}) {
+async function outcome(flags: Partial<TrainOptions>, node: Scripted = {}) {
 	const answers: Record<string, () => unknown> = {
-		"train.plan": () => ({
-			job: {},
-			hash: "cd".repeat(32),
-			reasons: ["Model: additive, because it is the default."],
+		"train.start": () => ({
+			spent: { description: 0, size: 0, training: 2 },
+			started: { job: JOB, dataset: "table", epsilonBefore: 0, plan: PLAN },
 		}),
 		"budget.show": () => ({ budgets: [] }),
 		...node.later,
@@ -35,22 +38,33 @@ async function outcome(flags: Partial<DatasetOptions>, node: Scripted = {}) {
 		output,
 	} as const;
 	const session = { out: { note: (text: string) => node.notes?.push(text) } } as unknown as Session;
-	return trainRegistered(session, client, { ...options, force: false, ...flags }).catch(
+	return train(session, client, undefined, { ...options, force: false, ...flags }).catch(
 		(thrown: unknown) => thrown,
 	);
 }
 
-it("spends nothing if the node refuses the plan, or the output cannot be written", async () => {
-	const later = { "train.plan": () => Promise.reject(new AlthingError("budget.exceeded", "No.")) };
-	expect(await outcome({}, { later })).toMatchObject({ code: "budget.exceeded", facts: { epsilonSpent: 0 } });
-	expect(await outcome({ output: join(import.meta.filename, "below") })).toMatchObject({
-		code: "train.bad_output",
-		facts: { epsilonSpent: 0 },
-	});
+it("spends nothing if the node refuses the plan, but may have if the answer is lost", async () => {
+	const failWith = (code: string) =>
+		outcome({}, { later: { "train.start": () => Promise.reject(new AlthingError(code, "No.")) } });
+	expect(await failWith("budget.exceeded")).toMatchObject({ facts: { epsilonSpent: 0 } });
+	expect(await failWith("rpc.timeout")).toMatchObject({ facts: { epsilonSpent: 2 } });
 });
 
-const JOB = "ab".repeat(32);
-const SUBMITTED = { "job.submit": () => ({ id: JOB }) };
+it("spends nothing if the output cannot be written", async () => {
+	const output = join(import.meta.filename, "below");
+	const { stdout } = await runCli([
+		"--json",
+		"train",
+		"--data",
+		"table",
+		"--epsilon",
+		"2",
+		"--output",
+		output,
+	]);
+	expect(JSON.parse(stdout)).toMatchObject({ code: "train.bad_output", facts: { epsilonSpent: 0 } });
+});
+
 const PROPOSED = { state: "proposed", round: 0, rounds: 100 };
 
 it("names whom it waits for, and how to pick the job up after Ctrl-C", async () => {
@@ -60,7 +74,7 @@ it("names whom it waits for, and how to pick the job up after Ctrl-C", async () 
 		process.listeners("SIGINT").find((listener) => !others.includes(listener))!("SIGINT");
 		return { ...PROPOSED, now: { step: "approval", message: "Waiting for North to decide" } };
 	};
-	expect(await outcome({}, { notes, later: { ...SUBMITTED, "job.status": status } })).toMatchObject({
+	expect(await outcome({}, { notes, later: { "job.status": status } })).toMatchObject({
 		code: "train.interrupted",
 		message: expect.stringContaining(`althing job watch ${JOB.slice(0, 12)} && althing model export`),
 	});
@@ -70,7 +84,6 @@ it("names whom it waits for, and how to pick the job up after Ctrl-C", async () 
 
 it("reports a member's refusal, which costs nothing", async () => {
 	const later = {
-		...SUBMITTED,
 		"job.status": () => ({ ...PROPOSED, state: "rejected" }),
 		"budget.report": () => ({ rows: [] }),
 		"job.show": () => ({

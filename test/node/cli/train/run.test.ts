@@ -11,7 +11,7 @@ it.each([
 	"retries for lack of memory only if no person's rows decide it: %o",
 	async ({ person, stream, isRetried }) => {
 		const call = () => Promise.reject(new AlthingError("policy.memory", "The job needs more memory."));
-		const run = { client: { call } } as unknown as Run;
+		const run = { client: { call }, options: {} } as unknown as Run;
 		const refusal = await check(
 			run,
 			{ schema: { person } as DatasetSchema },

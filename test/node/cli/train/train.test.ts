@@ -9,17 +9,14 @@ import type { Session } from "../../../../node/cli/common/session.ts";
 import type { TrainOptions } from "../../../../node/cli/train/options.ts";
 import { train } from "../../../../node/cli/train/train.ts";
 import { looksMeasured } from "../../../../node/data/measuring/measuredSchema.ts";
-import type { RpcClient } from "../../../../node/rpc/client.ts";
 import { omittedLabelWarnings, reusedSchema } from "../../../../node/training/cohort.ts";
-import { type FileRequest, startOnFile } from "../../../../node/training/pipeline.ts";
 import { measuredClassWarnings } from "../../../../node/training/read/reuse.ts";
-import { nothingSpent, withCost } from "../../../../node/training/spending.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { type Answers, OPENED, ScriptedNode } from "../../training/scriptedNode.ts";
 import { runCli } from "../cli.ts";
 
 const TEST = { timeout: 60_000 };
-const FILTER = { epsilonLimit: 10, deltaLimit: 1e-5, weights: "broad" };
 const SCHEMA = {
 	name: "table",
 	label: { kind: "class", column: "y", classes: ["no", "yes"] },
@@ -35,39 +32,16 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-type Answers = Record<string, (params: Record<string, unknown>) => unknown>;
-
 function trainWith(
 	answers: Answers,
 	description?: string,
 	flags: Partial<TrainOptions> = {},
 	path = join(folder, "table.csv"),
 ) {
-	const node: Answers = {
-		"data.list": () => ({ datasets: [] }),
-		"data.add": () => ({ records: SCHEMA }),
-		"train.open": () => ({ publicTrainingRows: 2400, filter: FILTER, warnings: [] }),
-		"job.show": () => ({ spec: { data: {} } }),
-		"budget.show": () => ({ budgets: [] }),
-		"budget.tree": () => ({ accounts: [] }),
-		"query.ask": () => ({ answer: { counts: [1500, 1500] } }),
-		// The node's steps run on this thread, where the scripted answers are.
-		"train.start": async (request) => {
-			const spent = nothingSpent();
-			const caller = {
-				client: { call } as unknown as RpcClient,
-				show: async () => true,
-				record: async () => {},
-				spent,
-			};
-			const started = await startOnFile(request as FileRequest, caller).catch((error: unknown) => {
-				throw withCost(error, spent, Number(request.epsilon));
-			});
-			return { spent, started };
-		},
+	const { client } = new ScriptedNode({
+		...(description && { "data.add": () => ({ records: SCHEMA }) }),
 		...answers,
-	};
-	const call = async (method: string, params: Record<string, unknown>) => node[method]?.(params) ?? {};
+	});
 	const session = { out: { note: () => {}, json: true } } as unknown as Session;
 	const options = {
 		label: "y",
@@ -77,7 +51,7 @@ function trainWith(
 		output: folder,
 		force: true,
 	} as const;
-	return train(session, { call } as unknown as RpcClient, path, {
+	return train(session, client, path, {
 		...options,
 		description,
 		...flags,
@@ -158,19 +132,19 @@ it("counts no records if the public size is theirs, and gives the job the rest",
 	await expect(trainWith(answers)).rejects.toMatchObject({ code: "job.reached" });
 	expect(submitted[0]!.privacy.epsilon).toBeGreaterThan(1.7);
 
-	const ofCapacity = () => ({ publicTrainingRows: 1e6, filter: FILTER, hasCapacity: true, warnings: [] });
+	const ofCapacity = () => ({ ...OPENED, publicTrainingRows: 1e6, hasCapacity: true });
 	await expect(trainWith({ ...answers, "train.open": ofCapacity })).rejects.toMatchObject({
 		code: "query.reached",
 	});
 });
 
-it("falls back to a linear model that the node accepts", TEST, async () => {
+it("checks the smallest model that it may get before it spends anything", TEST, async () => {
 	const kindOf = (spec: unknown) => (spec as { model: { kind: string } }).model.kind;
 	const answers: Answers = {
 		"train.check": ({ spec }) => (kindOf(spec) === "additive" ? failing("policy.model_size")() : {}),
-		"job.submit": ({ spec }) => failing(`job.${kindOf(spec)}`)(),
+		"job.submit": failing("job.reached"),
 	};
-	await expect(trainWith(answers)).rejects.toMatchObject({ code: "job.softmax_regression" });
+	await expect(trainWith(answers)).rejects.toMatchObject({ code: "job.reached" });
 	await expect(trainWith(answers, undefined, { model: "additive" })).rejects.toMatchObject({
 		code: "policy.model_size",
 		facts: { epsilonSpent: 0 },
@@ -211,7 +185,7 @@ it(
 	async () => {
 		let submitted: unknown;
 		const answers: Answers = {
-			"train.open": () => ({ publicTrainingRows: 80_000, filter: FILTER, warnings: [] }),
+			"train.open": () => ({ ...OPENED, publicTrainingRows: 80_000 }),
 			"train.charge": failing("train.charged"),
 			"job.submit": ({ spec }) => {
 				submitted = spec;
@@ -328,7 +302,7 @@ it("keeps an earlier run's label as a feature, unless the new label is computed 
 it("names the label of a written schema if another label leaves it out", () => {
 	const columns = { ...SCHEMA.features.columns, weight: SCHEMA.features.columns.age };
 	const written = datasetSchemaShape.parse({ ...SCHEMA, features: { ...SCHEMA.features, columns } });
-	const warningsWith = (flags: Pick<TrainOptions, "label" | "features" | "where">) =>
+	const warningsWith = (flags: { label: string } & Pick<TrainOptions, "features" | "where">) =>
 		omittedLabelWarnings(reusedSchema(written, flags), flags);
 	expect(warningsWith({ label: "age" })).toEqual([expect.stringContaining("schema: y.")]);
 	expect(warningsWith({ label: "age", features: ["weight"] })).toEqual([]);
@@ -338,8 +312,7 @@ it("names the label of a written schema if another label leaves it out", () => {
 it("warns that a label from a measured feature may lack classes", () => {
 	const columns = { ward: { kind: "category", values: ["east", "west"] } };
 	const measured = datasetSchemaShape.parse({ ...SCHEMA, features: { ...SCHEMA.features, columns } });
-	const warningsWith = (flags: Partial<TrainOptions>) =>
-		measuredClassWarnings(measured, flags as TrainOptions);
+	const warningsWith = (flags: Partial<TrainOptions>) => measuredClassWarnings(measured, flags as never);
 	expect(warningsWith({ label: "ward" })).toEqual([expect.stringContaining("has the 2 classes")]);
 	expect(warningsWith({ label: "ward", categories: ["ward=east,west"] })).toEqual([]);
 	expect(warningsWith({ label: "y" })).toEqual([]);

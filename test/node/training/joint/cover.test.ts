@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { costsOf } from "../../../../node/jobs/admission/budgetOutlook.ts";
 import type { Follower } from "../../../../node/jobs/admission/followUps.ts";
 import { requireWaitable } from "../../../../node/jobs/admission/waiting.ts";
-import { measuringJob } from "../../../../node/training/agree/proposing.ts";
+import { measuringJob } from "../../../../node/training/agree/agreedTraining.ts";
 import { type JointRun, JointRuns } from "../../../../node/training/agree/runs.ts";
 import { coverOf, FileApprovals } from "../../../../node/training/joint/cover.ts";
 import { SPOKEN } from "../../../../protocols/version.ts";
@@ -31,7 +31,7 @@ const resolved = (job: object) => resolveSpecification(asProposed(checkAnyJob(jo
 const charterOf = (...peers: string[]) =>
 	({ members: peers.map((peer) => ({ peer })) }) as unknown as Follower["charter"];
 const proposed = { charter: charterOf("a", "b", "c"), proposal: { submitter: "a" } };
-const proposal = measuringJob("ill", schema, { label: "ill", epsilon: 2, delta: 1e-6 });
+const proposal = measuringJob("ill", schema, { choices: { label: "ill", epsilon: 2, delta: 1e-6 } });
 const measurement = { ...proposed, jobId: "measurement", spec: resolved(proposal) as Measuring };
 
 function plannedFor(kind: string, ledger: FilterLimits = LEDGER) {

@@ -1,11 +1,6 @@
-/** From the members' files to one schema: what is published, what is derived, and what each member is told. */
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
-import type { OutlineRequest } from "../../../../node/api/jobs/jointTraining.ts";
-import { jobNameFor, openColumnText } from "../../../../node/training/agree/openSchema.ts";
-import { TASKS } from "../../../../node/training/agree/tasks.ts";
+import { describe, expect, it } from "vitest";
+import { WIDE } from "../../../../node/data/measuring/ranges.ts";
+import { jobNameFor } from "../../../../node/training/agree/openSchema.ts";
 import { differencesOf, ownTextsOf } from "../../../../node/training/joint/differences.ts";
 import { completedMapping, fitWarnings } from "../../../../node/training/joint/fileFit.ts";
 import { settledSchema } from "../../../../node/training/measure/settledSchema.ts";
@@ -13,6 +8,8 @@ import { bucketName } from "../../../../src/data/features/bucketName.ts";
 import { bucketOfText } from "../../../../src/data/features/buckets.ts";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
+import { CYCLES } from "../../../../src/data/features/timestamps.ts";
+import { MARKS_BESIDE_NA, VALUE_WORDS } from "../../../../src/data/features/valueWords.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
 import { VALUE_STEPS } from "../../../../src/privacy/kernel/cells.ts";
 import { columnsAnswer } from "../../../../src/techniques/queries/columnGrids.ts";
@@ -22,17 +19,44 @@ import { sumRecords } from "../../../../src/techniques/queries/streamedSums.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
 import { type Habits, patientsCsv } from "./patients.ts";
 
-const folder = await mkdtemp(join(tmpdir(), "althing-"));
-afterAll(() => rm(folder, { recursive: true }));
-
-async function outlineOf(text: string, request: Partial<OutlineRequest> = {}) {
-	const path = join(folder, "file.csv");
-	await writeFile(path, text);
-	return TASKS.outline({ path, label: "ill", ...request });
-}
-
 const PATIENTS = patientsCsv({ seed: 1 });
-const { schema: open, warnings } = await outlineOf(PATIENTS);
+const bucketsOf = (...texts: string[]) => texts.map((text) => bucketName(bucketOfText(text))).sort();
+const NUMBER = {
+	kind: "number",
+	bounds: WIDE.numbers,
+	spacing: "logarithmic",
+	missing: 0,
+	unreadable: "missing",
+};
+const HASHED = {
+	kind: "category",
+	values: bucketsOf(...VALUE_WORDS),
+	hashed: true,
+	codes: true,
+	missingValues: MARKS_BESIDE_NA,
+};
+const COLUMNS = {
+	age: NUMBER,
+	weight: NUMBER,
+	sex: HASHED,
+	ward: HASHED,
+	admitted: {
+		kind: "timestamp",
+		parts: CYCLES,
+		bounds: WIDE.dates,
+		missing: WIDE.typicalDate,
+		unreadable: "missing",
+	},
+	ill: { kind: "category", values: ["sick", "well"] },
+};
+const buildSchema = (columns: object) =>
+	registeredSchemaShape.parse({
+		name: "open",
+		label: { kind: "none" },
+		features: { scale: "symmetric", columns },
+	});
+/** What version 0.4.0 proposes for the patients. */
+const open = buildSchema(COLUMNS);
 const TERMS = { label: "ill", epsilon: 2, delta: 1e-6 };
 
 function cellsOf(text: string) {
@@ -69,68 +93,7 @@ function measured(texts: readonly string[], sigma: number, schema: DatasetSchema
 	};
 }
 
-describe("an open schema", () => {
-	it("publishes names, kinds and classes, and no identifier, value or bound", () => {
-		expect(columnsOf(open.features).map((column) => `${column.name}: ${openColumnText(column)}`)).toEqual([
-			"age: number",
-			"weight: number",
-			"sex: category",
-			"ward: category",
-			"admitted: date and time",
-			"ill: one of sick, well",
-		]);
-		expect(registeredSchemaShape.parse(open)).toEqual(open);
-		expect(warnings.join()).toContain("Left out as identifiers or free text: id.");
-	});
-
-	it("is the same for other records of the same kinds", async () => {
-		expect((await outlineOf(patientsCsv({ seed: 2, pounds: true, letters: true }))).schema).toEqual(open);
-	});
-
-	it("publishes a class only from ten records on, unless it is declared", async () => {
-		const withRare = (rows: number) => PATIENTS + "x,50,70.5,male,east,2022-05-01T10:00,rare\n".repeat(rows);
-		await expect(outlineOf(withRare(9))).rejects.toThrow(/a value in fewer than 10 records(?!.*rare)/);
-		expect(JSON.stringify(await outlineOf(withRare(10)))).toContain('["rare","sick","well"]');
-		expect(JSON.stringify(await outlineOf(withRare(9), { categories: ["ill=well,sick"] }))).not.toContain(
-			"rare",
-		);
-	});
-
-	it("counts persons toward those ten, however many records and spellings each has", async () => {
-		const visitsOf = (id: number) =>
-			["rare", "Rare"].map((ill) => `x${id},50,70.5,male,east,2022-05-01T10:00,${ill}\n`.repeat(6)).join("");
-		const withRare = (persons: number) =>
-			outlineOf(
-				patientsCsv({ seed: 1, rows: 100 }) +
-					Array.from({ length: persons }, (_, id) => visitsOf(id)).join(""),
-				{ person: "id" },
-			);
-		await expect(withRare(9)).rejects.toThrow(/a value in fewer than 10 persons(?!.*rare)/);
-		expect(JSON.stringify(await withRare(10))).toContain('["rare","sick","well"]');
-	});
-
-	it("tells a class Na from a missing label", async () => {
-		const withNa = (rows: number) =>
-			PATIENTS +
-			["Na", "NA"].map((ill) => `x,50,70.5,male,east,2022-05-01T10:00,${ill}\n`.repeat(rows)).join("");
-		const label = columnsOf((await outlineOf(withNa(10))).schema.features).at(-1)!;
-		expect(["Na", "NA"].map(codeOf(label))).toEqual([0, NaN]);
-		await expect(outlineOf(withNa(9))).rejects.toThrow("fewer than 10 records");
-	});
-
-	it("names only the chosen columns", async () => {
-		const { schema } = await outlineOf(PATIENTS, { features: ["age", "ward"], bounds: ["age=0,110"] });
-		expect(columnsOf(schema.features).map(openColumnText)).toEqual([
-			"number, 0 to 110",
-			"category",
-			"one of sick, well",
-		]);
-		await expect(outlineOf(PATIENTS, { features: ["id"] })).rejects.toMatchObject({
-			code: "train.no_features",
-		});
-		await expect(outlineOf(PATIENTS, { label: "cured" })).rejects.toMatchObject({ code: "train.no_column" });
-	});
-
+describe("a proposal", () => {
 	it.each([
 		["Länge (cm)", "lange-cm"],
 		["dead", "predict-dead"],
@@ -165,7 +128,6 @@ describe("a member's file", () => {
 
 describe("the measured schema", () => {
 	const files = [1, 2, 3].map((seed) => patientsCsv({ seed }));
-	const bucketsOf = (...texts: string[]) => texts.map((text) => bucketName(bucketOfText(text))).sort();
 
 	// Members with different builds must derive the same schema. If this changes, add a job capability.
 	it("is exactly this for a given answer", () => {
@@ -184,10 +146,8 @@ describe("the measured schema", () => {
 		]);
 	});
 
-	it.each(["none", "None", "nil", "Na", "-", "--"])("keeps the category %s, and NA missing", async (word) => {
+	it.each(["none", "None", "nil", "Na", "-", "--"])("keeps the category %s, and NA missing", (word) => {
 		const edited = files.map((text) => text.replaceAll("east", word).replaceAll("north", "NA"));
-		expect((await outlineOf(edited[0]!)).schema).toEqual(open);
-
 		const schema = settledSchema(open, TERMS, measured(edited, 20).pooled);
 		const ward = columnsOf(registeredSchemaShape.parse(schema).features)[3]!;
 		const values = bucketsOf(word, "west");
@@ -199,6 +159,40 @@ describe("the measured schema", () => {
 			NaN,
 		]);
 		expect(ownTextsOf(schema, {}, cellsOf(edited[0]!)).get("ward")?.get(bucketOfText(word))).toBe(word);
+	});
+
+	describe("with named categories", () => {
+		const named = (...values: string[]) => ({ kind: "category", values, codes: true });
+		const proposed = buildSchema({ ...COLUMNS, sex: named("female", "male"), ward: named("east", "north") });
+		const settle = (schema: DatasetSchema, keepsNames: boolean, terms = TERMS) =>
+			columnsOf(settledSchema(schema, terms, measured(files, 20, schema).pooled, keepsNames).features).slice(
+				2,
+				4,
+			);
+
+		it("keeps the names, and codes only where the members hold other categories", () => {
+			const expected = [
+				{ name: "sex", kind: "category", values: ["female", "male"] },
+				{ name: "ward", ...named("east", "north") },
+			];
+			expect(settle(proposed, true)).toEqual(expected);
+			expect(settle(proposed, true, { ...TERMS, epsilon: 0.1 })).toEqual(expected);
+		});
+
+		it("lists no bucket for a category of which the proposer has named no value", () => {
+			expect(settle(buildSchema({ ...COLUMNS, ward: named() }), true)[1]).toEqual({
+				name: "ward",
+				...named(),
+			});
+		});
+
+		it("is what version 0.4.0 derives, without the edition", () => {
+			expect(settle(proposed, false)[1]).toEqual({
+				name: "ward",
+				kind: "category",
+				values: ["east", "north"],
+			});
+		});
 	});
 
 	it("reads stored columns as before", () => {
@@ -227,11 +221,12 @@ describe("the measured schema", () => {
 		expect(ageOf((row) => Number(row % 100 === 0))).not.toHaveProperty("spacing");
 	});
 
-	it("leaves open what the noise hides, but not a label", async () => {
+	it("leaves open what the noise hides, but not a label", () => {
 		const [age, , sex] = columnsOf(settledSchema(open, TERMS, measured(files, 2000).pooled).features);
 		expect([age, sex]).toMatchObject([{ spacing: "logarithmic" }, { values: [], codes: true }]);
 
-		const { schema } = await outlineOf(PATIENTS, { label: "weight" });
+		const { weight, ...others } = COLUMNS;
+		const schema = buildSchema({ ...others, weight });
 		const settled = (sigma: number) =>
 			settledSchema(schema, { ...TERMS, label: "weight" }, measured(files, sigma, schema).pooled);
 		expect(columnsOf(settled(20).features).at(-1)).not.toHaveProperty("spacing");
