@@ -5,15 +5,11 @@ import { decimal } from "../../src/privacy/budget/account.ts";
 import { parseQuerySpec } from "../../src/techniques/queries/spec.ts";
 import type { Release } from "../../src/techniques/training/job/epsilonFit.ts";
 import type { JsonObject } from "../api/common.ts";
+import type { SchemaMeasurement } from "../data/measuring/schemaMeasurements.ts";
 import { type SizeQuery, sizeQueryEvent } from "../data/measuring/sizeQueries.ts";
 import type { TrainOptions } from "./options.ts";
 
-/** A Gaussian release that a schema comes from. */
-export interface Measurement {
-	readonly epsilon: number;
-	readonly delta: number;
-	readonly noiseMultiplier: number;
-}
+export type Measurement = Pick<SchemaMeasurement, "epsilon" | "delta" | "noiseMultiplier">;
 
 export interface Shares {
 	/** The measurements of the schema, whether this command or an earlier one paid for them. */
@@ -24,8 +20,6 @@ export interface Shares {
 	readonly medianEpsilon?: number | undefined;
 }
 
-/** Gaussian releases compose about by their squares, so this share leaves a training 87% of its epsilon. */
-const MAX_REUSED_SHARE = 0.5;
 const SIZE_SHARE = 0.05;
 /** It gives a count an error of about 35 records, which is precise enough for any job. */
 const MAX_SIZE_EPSILON = 0.04;
@@ -34,11 +28,6 @@ const MEDIAN_SHARE = 0.025;
 const MIN_MEDIAN_SIGNAL = 50;
 /** The smallest epsilon of a query. */
 const MIN_MEDIAN_EPSILON = 1e-3;
-
-/** Whether a training can afford to count earlier measurements toward its epsilon, and so reuse their schema. */
-export function canAfford(measurements: readonly Measurement[], epsilon: number): boolean {
-	return Math.hypot(...measurements.map((one) => one.epsilon)) <= MAX_REUSED_SHARE * epsilon;
-}
 
 /** @throws AlthingError `query.invalid` if the node would refuse the count */
 export function sharesOf(

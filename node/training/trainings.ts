@@ -15,6 +15,7 @@ import type {
 	TrainStartRequest,
 } from "../api/jobs/trainings.ts";
 import { schemaFrom } from "../data/declarations.ts";
+import { leavesRoomForJob } from "../data/measuring/schemaMeasurements.ts";
 import type { FileTrainings } from "../models/cost/fileTrainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { Store } from "../store/index.ts";
@@ -29,7 +30,7 @@ import type { JointTrainings } from "./jointTrainings.ts";
 import { MIN_NAMED_UNITS } from "./options.ts";
 import { misuse, requireConsistent, requireConsistentFile } from "./requests.ts";
 import type { FileRequest, NodeSteps } from "./run.ts";
-import { canAfford, type Shares } from "./shares.ts";
+import type { Shares } from "./shares.ts";
 import { charging, nothingSpent, withCost } from "./spending.ts";
 import { planTraining } from "./train/trainingJob.ts";
 
@@ -111,7 +112,8 @@ export class Trainings implements TrainingService {
 
 		const { delta = DEFAULT_DELTA } = request;
 		const { measurements } = await this.#clientFor(context).call("train.open", { dataset: data, delta });
-		if (!canAfford(measurements, request.epsilon!)) return this.#files.start(request, context);
+		if (!leavesRoomForJob(measurements, { epsilon: request.epsilon!, delta }))
+			return this.#files.start(request, context);
 		const notice = `The members have already measured this file as dataset ${data}, so only the training is proposed. Each of them approves it without a file.`;
 		return this.#startOnDataset({ ...request, data, delta, features: undefined }, context, { measurements }, [
 			notice,

@@ -1,4 +1,5 @@
 /** Starts a training in the node, and shows or asks what each of its steps has to say. */
+import { hasCode } from "../../../crypto/error.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import type { TrainingProgress, TrainingStep, TrainStartRequest } from "../../api/jobs/trainings.ts";
 import { askingOnTerminal, confirmOnTerminal, isInteractive } from "../common/prompt.ts";
@@ -6,12 +7,12 @@ import { printable, table } from "../common/text.ts";
 import { fileFormatsText } from "../data/formatsText.ts";
 import { withEmbeddingProgress } from "../data/passProgress.ts";
 import { completeGrounds } from "../data/statement/completion.ts";
-import { isPassing } from "../jobs/watch.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Follower } from "./result/following.ts";
 
 /** A long timeout for calls that read the whole file. */
 const READING = { timeoutMs: 86_400_000 };
+const LOST_ANSWERS = ["rpc.timeout", "rpc.connection_lost"];
 const MAX_SHOWN_NAMES = 40;
 const MEASURED =
 	"All members will see this about your file. The names are its header. The rest was measured with noise, or declared by you:";
@@ -29,7 +30,8 @@ export async function runSteps(
 		.call("train.start", { ...request, stepwise: true }, READING)
 		.catch((error: unknown) => {
 			// A dataset's job is submitted without a pause, so it may be running although the answer was lost.
-			if (request.data !== undefined && isPassing(error)) spent.training = request.epsilon ?? 0;
+			if (request.data !== undefined && LOST_ANSWERS.some((code) => hasCode(error, code)))
+				spent.training = request.epsilon ?? 0;
 			throw error;
 		});
 	let dataset: string | undefined;

@@ -84,11 +84,13 @@ export function withNamedClassesOnly(findings: Findings): Findings {
 /**
  * Moves a schema's label to the end of its features. Unlike a registered label, a feature may be missing, and a job
  * that chooses it as its label leaves those rows out.
+ * @param acceptsTexts whether a numeric label also takes texts, as missing values
  */
-export function withLabelAsFeature(schema: DatasetSchema): DatasetSchema {
+export function withLabelAsFeature(schema: DatasetSchema, acceptsTexts = false): DatasetSchema {
 	const { label, features } = schema;
 	if (label.kind === "none") return schema;
-	const columns = [...columnsOf(features), labelFeatureOf(label)];
+	const lenient = acceptsTexts && label.kind === "number" && ({ unreadable: "missing" } as const);
+	const columns = [...columnsOf(features), { ...labelFeatureOf(label), ...lenient }];
 	return { ...schema, label: { kind: "none" }, features: { scale: features.scale, columns } };
 }
 

@@ -187,6 +187,14 @@ function lostLabels({ plan, tallies, schema: { label }, isLabelOptional }: Estim
 		warnings.push(
 			`Label "${plan.label}" is missing in ${missing} of ${tallies.allRows} records, which are left out. The model card shows that labels may be missing, but not how many.${label.kind === "class" ? " If a word such as NA is a class, list all classes with --categories." : ""}`,
 		);
+	const fitting =
+		tallies.readable.get(plan.label ?? "") ??
+		(label.kind === "number" ? tallies.wholeLabel?.kinds.number : undefined);
+	const strays = fitting === undefined ? 0 : tallies.allRows - tallies.missingLabels - fitting;
+	if (strays > 0)
+		warnings.push(
+			`${strays} records have a label that does not fit its classes or is not a number, and are left out.`,
+		);
 	if (label.kind !== "class") return warnings;
 	const tally = tallies.columns.get(label.column);
 	if (tally === undefined) return warnings;

@@ -103,7 +103,10 @@ export async function addMeasured(
 					isLabelOptional,
 				});
 			const { schema: registered, unlisted } = detachLongIgnore(
-				withDurationUnit(isLabelOptional ? withLabelAsFeature(measured) : measured, tallies.durations),
+				withDurationUnit(
+					isLabelOptional ? withLabelAsFeature(measured, plan.isShared || isExact) : measured,
+					tallies.durations,
+				),
 			);
 			const trained = withCohort(registered, options, refusal);
 			const schema = before.measurement === undefined ? trained : anonymous(trained);

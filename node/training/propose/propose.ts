@@ -1,16 +1,18 @@
 /** The step "propose": gives the file a schema and registers it, unless an earlier registration is reused. */
 import { hasCode } from "../../../crypto/error.ts";
 import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { leavesRoomForJob } from "../../data/measuring/schemaMeasurements.ts";
 import { addDataset } from "../../rpc/addDataset.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { omittedLabelWarnings, reusedSchema } from "../cohort.ts";
+import { isPrivate } from "../options.ts";
 import { describedLosses } from "../read/describedLosses.ts";
 import { showFormat } from "../read/fileFormat.ts";
 import type { ReadFile } from "../read/readFile.ts";
 import type { Opened } from "../read/reusable.ts";
 import { formatOptionsOf, type Registration } from "../read/reuse.ts";
 import { confirmRows, isBySize, type Prepared, type Run } from "../run.ts";
-import { canAfford, sharesOf } from "../shares.ts";
+import { sharesOf } from "../shares.ts";
 import { checkEarly } from "../train/earlyCheck.ts";
 import { addMeasured } from "./measuredDataset.ts";
 
@@ -83,7 +85,7 @@ async function prepareRegistered(
 	run.warnings.push(...omittedLabelWarnings(schema, options));
 
 	// A stated schema is used even if it is a copy of a costly measurement. The model's card then adds that cost.
-	const counted = canAfford(measurements, options.epsilon ?? 0) ? measurements : [];
+	const counted = isPrivate(options) && leavesRoomForJob(measurements, options) ? measurements : [];
 	const prepared = {
 		dataset: detail.name,
 		schema,

@@ -32,6 +32,8 @@ import { openColumns, tooFewRecords } from "./smallTable.ts";
  * model.
  */
 export const LUCKY_SIGMAS = 3;
+/** The share of a proposer's labels that may not fit, as at any other member. Those records are left out. */
+const STRAY_LABELS = 0.02;
 /** A finding must hold with counts this many standard deviations off to count as reliable. */
 const CAUTION_SIGMAS = -2;
 
@@ -116,9 +118,9 @@ export async function planFile(
 
 	const plan = planned();
 	const tallies = await file.tally(plan);
-	requireUsable(plan, tallies);
 	// Any member's labels may be missing, so a proposal does not tell whether the proposer's are.
 	const isAlwaysOptional = isShared || options.exact || time !== undefined || excludesNullLabel(options);
+	requireUsable(plan, tallies, isShared || options.exact ? STRAY_LABELS : 0);
 	const isLabelOptional = isAlwaysOptional || tallies.missingLabels > 0;
 	const cautious = rehearseColumns(plan, tallies, CAUTION_SIGMAS);
 	const findings = isLabelOptional ? withNamedClassesOnly(cautious) : cautious;
@@ -211,13 +213,15 @@ function noFeatures(): AlthingError {
 
 /**
  * Rejects, before the charge, a file that would later fail registration.
+ * @param strayShare the share of the labels that may be unreadable
  * @throws AlthingError `train.bad_declaration`, `data.*`
  */
-function requireUsable(plan: MeasuringPlan, tallies: FileTallies): void {
+function requireUsable(plan: MeasuringPlan, tallies: FileTallies, strayShare: number): void {
 	const { label } = plan;
 	const { allRows, missingLabels, readable, wholeLabel } = tallies;
 	const kinds = wholeLabel?.kinds;
 	const rows = allRows - missingLabels;
+	const neededRows = (1 - strayShare) * rows;
 	if (label !== undefined && rows + (wholeLabel?.doubtfulCells ?? 0) === 0)
 		throw new AlthingError(
 			"data.missing_label",
@@ -226,14 +230,17 @@ function requireUsable(plan: MeasuringPlan, tallies: FileTallies): void {
 		);
 	for (const [column, count] of readable) {
 		if (count === 0) throw badDeclaration(column, "no cell of the column holds such a value");
-		if (column === label && count < rows)
+		if (column === label && count < neededRows)
 			throw badDeclaration(
 				column,
 				`${rows - count} of ${rows} labels do not fit it. Complete it, or remove these records`,
 			);
 	}
 	if (label === undefined || kinds === undefined) return;
-	if (kinds.number < rows && rehearseColumns(plan, tallies, -LUCKY_SIGMAS).get(label)?.kind === "number")
+	if (
+		kinds.number < neededRows &&
+		rehearseColumns(plan, tallies, -LUCKY_SIGMAS).get(label)?.kind === "number"
+	)
 		throw new AlthingError(
 			"data.not_numeric",
 			`Label "${label}" is not a number in ${rows - kinds.number} of ${allRows} records. Correct or remove them, or list all classes with --categories.`,

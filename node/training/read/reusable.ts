@@ -1,10 +1,10 @@
 /** Decides by where its schema comes from whether a training may reuse a registration of its file. */
 import { hasCode } from "../../../crypto/error.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
+import { leavesRoomForJob } from "../../data/measuring/schemaMeasurements.ts";
 import type { ResultOf } from "../../rpc/methods/index.ts";
 import { fileLabel } from "../cohort.ts";
 import type { Run } from "../run.ts";
-import { canAfford } from "../shares.ts";
 import type { Registration } from "./reuse.ts";
 
 export type Opened = ResultOf<"train.open">;
@@ -20,18 +20,19 @@ export async function openIfReusable(
 	smallestCell: number,
 ): Promise<Opened | undefined> {
 	const { client, options } = run;
-	const { epsilon, federation, description } = options;
+	const { epsilon, delta, federation, description } = options;
 	const isStated = description !== undefined;
 	if (!isStated && !(await hasUsableOrigin(run, registration, smallestCell))) return undefined;
 
 	const opened = await client
-		.call("train.open", { dataset: registration.detail.name, delta: options.delta })
+		.call("train.open", { dataset: registration.detail.name, delta })
 		.catch((error: unknown) => {
 			// A proposal is about the file as it is now.
 			if (federation && hasCode(error, "data.changed")) return undefined;
 			throw error;
 		});
-	const isAffordable = epsilon === undefined || isStated || canAfford(opened?.measurements ?? [], epsilon);
+	const isAffordable =
+		epsilon === undefined || isStated || leavesRoomForJob(opened?.measurements ?? [], { epsilon, delta });
 	return isAffordable ? opened : undefined;
 }
 

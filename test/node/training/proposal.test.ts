@@ -75,7 +75,7 @@ describe("with noise", { timeout: 60_000 }, () => {
 		expect(declined).toMatchObject({ code: "train.cancelled", facts: { epsilonSpent: 0.8 } });
 		expect(node.published).toEqual([]);
 
-		measurements = [{ ...node.charges[0], epsilon: 0.8, delta: 1e-7 }];
+		measurements = [{ ...node.charges[0], epsilon: 0.8, delta: 1e-7, slackDelta: 0 }];
 		expect((await node.start(request)).spent.description).toBe(0);
 		expect(node.published[0]!.measurements).toEqual(measurements);
 		const [first, second] = node.steps.filter(({ kind }) => kind === "proposal");
@@ -167,9 +167,21 @@ describe("without noise", () => {
 		expect([await withRare(9), await withRare(10)]).toEqual(["ill: one of 0, 1", "ill: one of 0, 1, 9"]);
 	});
 
-	it("keeps two classes beside many rare codes", async () => {
-		const codes = Array.from({ length: 30 }, (_, code) => writeRecord({ ill: 70 + code }));
+	it("keeps two classes beside rare codes that together fill a range", async () => {
+		const codes = [98, 99].map((ill) => writeRecord({ ill }).repeat(9));
 		expect(listColumns(await publish(TABLE + codes.join(""), EXACT)).at(-1)).toBe("ill: one of 0, 1");
+	});
+
+	it("leaves out a few labels that are not declared classes or numbers, and says so", async () => {
+		const node = new ScriptedNode();
+		const declared = { ...EXACT, file: { categories: ["ill=0,1"] } };
+		await node.start(await buildRequest(TABLE + writeRecord({ ill: 9 }).repeat(30), declared));
+		expect(listColumns(node.published[0]!).at(-1)).toBe("ill: one of 0, 1");
+		expect(JSON.stringify(node.steps.at(-1))).toContain("30 records have a label that does not fit");
+		await expect(publish(TABLE + writeRecord({ ill: 9 }).repeat(70), declared)).rejects.toThrow("do not fit");
+
+		const ages = await publish(TABLE + writeRecord({ age: "X" }), { ...EXACT, label: "age" });
+		expect(listColumns(ages).at(-1)).toMatch(/^age: number/);
 	});
 
 	it("tells a class Na from a missing label", async () => {

@@ -1,6 +1,7 @@
 /** Follows the job of `althing train` to its end, and reports whom it waits for. */
 import { setTimeout } from "node:timers/promises";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { describeProgress } from "../../../../src/jobs/progress.ts";
 import { isEnd } from "../../../api/jobs/jobEnds.ts";
 import type { JobStatus } from "../../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../../api/jobs/jobs.ts";
@@ -12,6 +13,8 @@ import { printable } from "../../common/text.ts";
 import { isPassing } from "../../jobs/watch.ts";
 
 const POLL_MS = 250;
+/** How often a job without a known number of rounds repeats its estimate. */
+const PROGRESS_MS = 10_000;
 /** The steps that can last until a person acts. The steps of a round change too quickly to report. */
 const LONG_STEPS = ["approval", "queue", "quorum"];
 
@@ -33,6 +36,7 @@ export async function followJob(
 ): Promise<void> {
 	const { client, out } = run;
 	let [reported, said, isShared] = [0, "", false];
+	let [phase, reportedMs] = ["", 0];
 	const say = (text = said) => {
 		if (text !== said) out.note(printable(text));
 		said = text;
@@ -43,9 +47,15 @@ export async function followJob(
 			say("Lost the connection to the node; trying again ...");
 		});
 		if (status === undefined) continue;
-		const { state, round, rounds, singleOrganization } = status;
+		const { state, round, rounds, singleOrganization, progress } = status;
 		isShared = !singleOrganization;
-		if (round - reported >= rounds / 10) {
+		if (progress !== undefined) {
+			const isDue = progress.phase !== phase || performance.now() - reportedMs >= PROGRESS_MS;
+			if (isDue && state === "running") {
+				say(describeProgress(progress));
+				[phase, reportedMs] = [progress.phase, performance.now()];
+			}
+		} else if (round - reported >= rounds / 10) {
 			say(`trained ${round} of ${rounds} rounds`);
 			reported = round;
 		}
@@ -83,10 +93,11 @@ async function failure(
 	return new AlthingError("train.rejected", [summary, ...refusals].join("\n"), { job });
 }
 
-function summaryOf({ state, reason = "see the node's log", round, rounds }: JobStatus): string {
+function summaryOf({ state, reason = "see the node's log", round, rounds, progress }: JobStatus): string {
 	const verb =
 		state === "failed" || state === "expired" ? state : `${state === "waiting" ? "is" : "was"} ${state}`;
-	const when = round > 0 ? ` after ${round} of ${rounds} rounds` : "";
+	const total = progress === undefined ? ` of ${rounds}` : "";
+	const when = round > 0 ? ` after ${round}${total} rounds` : "";
 	const why = reason.replace(/\.$/, "");
 	// Such as "aborted by its operator".
 	if (why.startsWith(`${state} by `)) return `The training was ${why}${when}.`;
