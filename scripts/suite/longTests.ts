@@ -31,6 +31,7 @@ export const LONG_TESTS = [
 	"node/data/overlap/{lostIds,notations,overlap}",
 	"node/data/s3/transfers",
 	"node/training/joint/*",
+	"node/training/proposal",
 	"node/inbox/jobBrief",
 	"node/jobs/status",
 	"node/jobs/containment/{aftermath,alone,containment,droppedProposals,haltedProposal,peerErrors}",

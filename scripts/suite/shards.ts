@@ -48,7 +48,7 @@ export const ALWAYS = {
 	tests: [
 		"journeys/**",
 		"generated/!(sweep)",
-		"daemon/{generatedJobs,jobFailures,replayDefaults}",
+		"daemon/{generatedJobs,jobFailures,neighboringFiles,replayDefaults}",
 		// Budgets, erasure and admission.
 		"limits/**",
 		"src/privacy/budget/**",
@@ -59,6 +59,7 @@ export const ALWAYS = {
 		"node/data/{deliveries/*,measuring/measuring,offers,overlap/*,sameTable}",
 		"node/{federation/largeFederation,federation/namedBudgets,network/versions}",
 		"node/{approvals,training/joint}/*",
+		"node/training/proposal",
 		"node/jobs/{admission/*,containment/*,machineDriver}",
 		"node/workers/ending",
 		"node/jobs/runs/{cohortRefunds,repeatedCharges,queriedKeys,trainingWork,treeSettlement,unsentUpdates}",

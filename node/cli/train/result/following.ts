@@ -51,7 +51,7 @@ export async function followJob(
 		isShared = !singleOrganization;
 		if (progress !== undefined) {
 			const isDue = progress.phase !== phase || performance.now() - reportedMs >= PROGRESS_MS;
-			if (isDue && state === "running") {
+			if (isDue && round > 0 && !isEnd(state)) {
 				say(describeProgress(progress));
 				[phase, reportedMs] = [progress.phase, performance.now()];
 			}
