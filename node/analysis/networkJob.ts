@@ -26,6 +26,11 @@ export function checkNetworkJob(
 			"job.invalid",
 			"The job trains boosted splines, which have no setting to tune and no privacy guarantee to audit. Submit it as it is.",
 		);
+	if (Object(spec.data).time !== undefined)
+		throw new AlthingError(
+			"job.invalid",
+			"Neither tuning nor the canary audit supports a survival model. It has no setting to tune, and `althing budget audit` checks that every release was charged.",
+		);
 	if (!isTreeJob(named)) return checkJobSpec(spec);
 	const { kind } = named.model;
 	throw new AlthingError("job.invalid", `The job's model is ${kind}. ${REFUSALS[use]}.`, { kind });

@@ -170,7 +170,8 @@ function dataChoicesOf(spec: ResolvedSpecification): DerivationKeys[] {
 	if (schema?.derivation === undefined) return [];
 	const { from, where, columns } = schema.derivation;
 	const label = labelName(schema);
-	return [{ where, derive: columns, label: label === labelName(from) ? undefined : label }];
+	const isRegistered = label === labelName(from) && schema.label.kind !== "survival";
+	return [{ where, derive: columns, label: isRegistered ? undefined : label }];
 }
 
 /** Whether a query, a program or an analysis has conditions of its own. */

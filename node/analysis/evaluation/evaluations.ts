@@ -197,6 +197,11 @@ function rivalOf(
 	{ label }: DatasetSchema,
 	reference: Omit<Extract<Rival, { kind: "model" }>, "kind"> | undefined,
 ): Rival | undefined {
+	if (label.kind === "survival" && (against ?? column) !== undefined)
+		throw new AlthingError(
+			"rpc.invalid_params",
+			"A survival model cannot be compared with another model or a column. Evaluate each model on its own.",
+		);
 	if (column === undefined)
 		return against === OWN_MODEL ? { kind: "own" } : reference && { kind: "model", ...reference };
 	if (against !== undefined)

@@ -44,6 +44,7 @@ export function releasedEvaluation(
 	const estimates = [
 		["accuracy", metrics.accuracy, metrics.accuracyInterval],
 		["auc", metrics.auc, metrics.aucInterval],
+		["concordance", metrics.concordance, metrics.concordanceInterval],
 		["meanAbsoluteError", metrics.meanError, metrics.meanErrorInterval],
 		["r2", metrics.r2, metrics.r2Interval],
 	] as const;

@@ -71,6 +71,7 @@ const compared = figures(
 	"auc",
 	"logLoss",
 	"r2",
+	"concordance",
 	"positiveRate",
 	"truePositiveRate",
 	"falsePositiveRate",

@@ -3,6 +3,8 @@ import { AlthingError } from "../../../crypto/error.ts";
 
 export const modelFormats = ["onnx", "tfjs", "safetensors", "xgboost"] as const;
 export const networkFormats = ["onnx", "tfjs", "safetensors"] as const;
+/** The other formats of a network hold only its layers, which give a survival model's score and no risk. */
+export const survivalFormats = ["onnx"] as const;
 export const treeFormats = ["onnx", "xgboost"] as const;
 /** The formats of the default model without noise. */
 export const splineFormats = ["onnx"] as const;

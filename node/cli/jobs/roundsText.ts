@@ -89,6 +89,8 @@ function listQualityColumns(
 	const loss = { title: "LOSS", textOf: (one: RoundView) => lossText(one) ?? figure(one.trainingLoss) };
 	const accuracy = { title: "ACCURACY", textOf: accuracyText };
 	const error = { title: "MEAN ERROR", textOf: errorText };
+	// A survival model is evaluated only at the end.
+	if (Object(spec?.data).time !== undefined) return [];
 	if (Object(spec?.model).kind !== "trainer") return has("meanError") ? [error] : [loss, accuracy];
 
 	const names = history.flatMap(({ namedMetrics = [], notFinite = [] }) => [

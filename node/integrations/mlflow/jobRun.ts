@@ -10,6 +10,7 @@ import { MLFLOW_ACTOR } from "../../../src/audit/actor.ts";
 import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
 import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import { describeTotal } from "../../../src/learning/formats/modelCost.ts";
+import { labelIn } from "../../../src/techniques/training/evaluation/qualityText.ts";
 import type { JobDetail, JobState } from "../../api/jobs/jobs.ts";
 import type { ModelDetail, ModelFile } from "../../api/jobs/models.ts";
 import type { LocalRpc } from "../../api/localRpc.ts";
@@ -129,6 +130,11 @@ async function sendModel(
 		const { files, reason } = await exported(model, parts);
 		for (const file of files) await api.upload(folder, file);
 		if (reason !== undefined) return { reason };
+		if (labelIn(model)?.kind === "survival")
+			return {
+				reason:
+					"The MLflow loader cannot serve a survival model. Its ONNX file is among the run's artifacts.",
+			};
 		for (const file of await packageFiles(model, run.id)) await api.upload(folder, file);
 		version = await api.createVersion(name, run, {
 			folder: MODEL_FOLDER,

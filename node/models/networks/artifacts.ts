@@ -14,7 +14,8 @@ import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
 import { recordsJson } from "../../../src/learning/formats/recordsJson.ts";
 import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
-import { networkFormats } from "../../api/jobs/modelFormats.ts";
+import type { RiskRequest } from "../../../src/learning/survival/onnxRisks.ts";
+import { networkFormats, survivalFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact } from "../../api/jobs/models.ts";
 import { collectGarbageIfLarge } from "../../workers/collectGarbage.ts";
 import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
@@ -25,6 +26,7 @@ type NetworkFormat = (typeof networkFormats)[number];
  * Exports a network. The main file comes first, and the card follows as Markdown and JSON.
  * @param records the input schema; the exported files accept raw records
  * @param cardOf returns the card's facts, given the hashes of the exported files
+ * @param risks for a survival model, which has only the format ONNX
  * @throws AlthingError from the exporters, mainly `learning.not_finite`
  */
 export function artifactsOf(
@@ -32,8 +34,9 @@ export function artifactsOf(
 	format: NetworkFormat,
 	records: DescribedRecords,
 	cardOf: (files: Record<string, string>) => ModelCardFacts,
+	risks?: RiskRequest,
 ): ModelArtifact[] {
-	const files = modelFiles(trained, format, records);
+	const files = modelFiles(trained, format, records, risks);
 	const card = createModelCard(trained, cardOf(hashesOf(files)));
 	return [...files, ...cardFiles(card, modelCardMarkdown(card))];
 }
@@ -51,11 +54,12 @@ const WITHOUT_FILE = ["learning.unsupported_layer", "learning.computed_elsewhere
 export async function fileHashesOf(
 	trained: TrainedModel,
 	records: DescribedRecords,
+	risks?: RiskRequest,
 ): Promise<Record<string, string>> {
 	const hashes: Record<string, string> = {};
-	for (const format of networkFormats) {
+	for (const format of risks ? survivalFormats : networkFormats) {
 		try {
-			for (const { name, bytes } of modelFiles(trained, format, records)) {
+			for (const { name, bytes } of modelFiles(trained, format, records, risks)) {
 				// An exporter's own buffers take up to three times the file.
 				collectGarbageIfLarge();
 				hashes[name] = toHex(await hashInTurns(bytes));
@@ -75,10 +79,11 @@ function modelFiles(
 	trained: TrainedModel,
 	format: NetworkFormat,
 	records: DescribedRecords,
+	risks: RiskRequest | undefined,
 ): ModelArtifact[] {
 	switch (format) {
 		case "onnx":
-			return [{ name: "model.onnx", mediaType: BINARY, bytes: exportOnnx(trained, records) }];
+			return [{ name: "model.onnx", mediaType: BINARY, bytes: exportOnnx(trained, records, risks) }];
 		case "safetensors":
 			return [
 				{ name: "model.safetensors", mediaType: BINARY, bytes: exportSafetensors(trained, records) },

@@ -13,14 +13,17 @@ import {
 } from "../../../src/learning/formats/modelCard.ts";
 import { joinTensors, type TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
 import { parameterCount } from "../../../src/learning/model.ts";
+import type { RiskRequest } from "../../../src/learning/survival/onnxRisks.ts";
+import { addSurvivalFacts } from "../../../src/learning/survival/survivalCard.ts";
 import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
+import { readSurvivalForm } from "../../../src/techniques/training/additive/survival/survivalModel.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { clustersOf } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { trainedPart } from "../../../src/techniques/training/release/appendedSums.ts";
 import { canonicalHash } from "../../../src/techniques/training/release/canonicalHash.ts";
 import { decodeGlobalState, type GlobalState } from "../../../src/techniques/training/release/globalState.ts";
-import { fittingFormat, networkFormats } from "../../api/jobs/modelFormats.ts";
+import { fittingFormat, networkFormats, survivalFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { CARD_FILE, hashesOf, qualityFiles } from "../exportedFiles.ts";
 import {
@@ -30,6 +33,7 @@ import {
 	type ModelSource,
 	noPersonalModel,
 } from "../jobModel.ts";
+import { buildRiskPredictions } from "../riskPredictions.ts";
 import { featuresOf, predictionsOf } from "../rows.ts";
 import { type Encoders, embeddedFeatures } from "./embeddedInputs.ts";
 import type { ExplainedNetwork } from "./explanation.ts";
@@ -52,6 +56,7 @@ export interface NetworkOptions extends HeaderOptions {
 export class JobNetwork implements JobModel {
 	readonly formats: readonly ModelFormat[];
 	readonly isCommon: boolean;
+	readonly hasHorizons: boolean;
 	readonly #source: ModelSource<ResolvedJobSpec>;
 	readonly #options: NetworkOptions;
 
@@ -59,7 +64,9 @@ export class JobNetwork implements JobModel {
 		this.#source = source;
 		this.#options = options;
 		// Of a trainer's model, the node has only the weights.
-		this.formats = source.spec.model.kind === "trainer" ? ["safetensors"] : networkFormats;
+		const formats = source.spec.model.kind === "trainer" ? (["safetensors"] as const) : networkFormats;
+		this.hasHorizons = source.spec.data.description.label.kind === "survival";
+		this.formats = this.hasHorizons ? survivalFormats : formats;
 		// With gossip, every participant has its own model.
 		this.isCommon = source.spec.training.schedule !== "gossip";
 	}
@@ -78,7 +85,11 @@ export class JobNetwork implements JobModel {
 
 	async card(facts: ModelCardFacts): Promise<string> {
 		const [common] = await this.#common();
-		const card = createModelCard(trainedPart(this.#source.spec, common), this.#facts(facts, undefined));
+		const risks = await this.#readRisks();
+		const card = createModelCard(
+			trainedPart(this.#source.spec, common),
+			this.#facts(facts, undefined, risks),
+		);
 		releaseBuffer(common.parameters);
 		return modelCardMarkdown(card);
 	}
@@ -93,8 +104,10 @@ export class JobNetwork implements JobModel {
 		facts: ModelCardFacts,
 		personal: boolean,
 		showsOwnMetrics: boolean,
+		horizons?: readonly number[],
 	): Promise<ModelArtifact[]> {
-		const fitting = fittingFormat(format, networkFormats);
+		const risks = await this.#readRisks(horizons);
+		const fitting = fittingFormat(format, risks ? survivalFormats : networkFormats);
 		const own = personal ? await this.#requirePersonal() : undefined;
 		const trained = own?.trained ?? trainedPart(this.#source.spec, await this.#requireOnlyCommon());
 		const { description } = this.#source.spec.data;
@@ -106,8 +119,13 @@ export class JobNetwork implements JobModel {
 		const { exportedExplanation } = await import("./explanation.ts");
 		const { section: explanation, files: effects } = await exportedExplanation(await this.#explained());
 		const pictures = [...qualityFiles(facts), ...effects];
-		const all = artifactsOf(trained, fitting, description, (files) =>
-			this.#facts({ ...facts, explanation, files: { ...files, ...hashesOf(pictures) } }, undefined),
+		const all = artifactsOf(
+			trained,
+			fitting,
+			description,
+			(files) =>
+				this.#facts({ ...facts, explanation, files: { ...files, ...hashesOf(pictures) } }, undefined, risks),
+			risks,
 		);
 		return all.toSpliced(
 			all.findIndex(({ name }) => name === CARD_FILE),
@@ -141,13 +159,24 @@ export class JobNetwork implements JobModel {
 		);
 	}
 
+	/** Returns what turns the network's output into risks, or undefined if it is not a survival model. */
+	async #readRisks(horizons?: readonly number[]): Promise<RiskRequest | undefined> {
+		if (!this.hasHorizons) return undefined;
+		const { additive } = await this.#state();
+		return { form: readSurvivalForm(this.#source.spec.data.description, additive)!, horizons };
+	}
+
 	async fileHashes(): Promise<Record<string, string> | undefined> {
 		const { fileHashesOf } = await import("./artifacts.ts");
 		const trained = await this.onlyCommon();
 		if (trained === undefined) return undefined;
 
 		const { spec } = this.#source;
-		const hashes = await fileHashesOf(trainedPart(spec, trained), spec.data.description);
+		const hashes = await fileHashesOf(
+			trainedPart(spec, trained),
+			spec.data.description,
+			await this.#readRisks(),
+		);
 		releaseBuffer(trained.parameters);
 		return hashes;
 	}
@@ -159,7 +188,11 @@ export class JobNetwork implements JobModel {
 		return { spec: this.#source.spec, parameters };
 	}
 
-	async predict(rows: readonly PredictedRow[], personal: boolean): Promise<Predictions> {
+	async predict(
+		rows: readonly PredictedRow[],
+		personal: boolean,
+		horizons?: readonly number[],
+	): Promise<Predictions> {
 		const { spec } = this.#source;
 		const { description } = spec.data;
 		const { encoders } = this.#options;
@@ -167,7 +200,11 @@ export class JobNetwork implements JobModel {
 			? await embeddedFeatures(rows, description, encoders)
 			: featuresOf(rows, description);
 		const { parameters } = await this.portable(personal);
-		return predictionsOf(await this.#options.predict(spec, parameters, features), rows.length, description);
+		const outputs = await this.#options.predict(spec, parameters, features);
+		const risks = await this.#readRisks();
+		return risks
+			? buildRiskPredictions(risks.form, outputs, horizons)
+			: predictionsOf(outputs, rows.length, description);
 	}
 
 	/** Returns the personal model's parameters if the job has one, and otherwise the global model's. */
@@ -225,8 +262,9 @@ export class JobNetwork implements JobModel {
 		);
 	}
 
-	#facts(facts: ModelCardFacts, personal: PersonalModel | undefined): ModelCardFacts {
+	#facts(facts: ModelCardFacts, personal: PersonalModel | undefined, risks?: RiskRequest): ModelCardFacts {
 		const { spec } = this.#source;
+		if (risks !== undefined) return addSurvivalFacts(facts, risks);
 		if (personal !== undefined) return personalCardFacts(spec, facts, personal.evaluation);
 		return { ...facts, limits: [...facts.limits, ...globalModelLimits(spec)] };
 	}

@@ -21,6 +21,7 @@ export function unsimulatedKey(job: Specification): string | undefined {
 	if (!techniqueOf(job).trains) return `technique ${job.technique}`;
 	if (isSplineJob(job)) return `model.kind ${job.model.kind}`;
 	const spec = job as SimulatedJob;
+	if (spec.data.time !== undefined) return "data.time";
 	// Simulated records have no persons, and a result for rows would not hold for them.
 	if ("unit" in spec.privacy && spec.privacy.unit === "person") return "privacy.unit person";
 	if (spec.selection !== undefined) return "selection";

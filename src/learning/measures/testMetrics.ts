@@ -42,6 +42,8 @@ export interface Measures<Figure = number> {
 	readonly rootMeanSquaredError?: Figure | undefined;
 	/** The share of the labels' variance that the model explains. */
 	readonly r2?: Figure | undefined;
+	/** For a survival model, Harrell's concordance index. */
+	readonly concordance?: Figure | undefined;
 }
 
 /**
@@ -57,7 +59,7 @@ const COMPARED = [
 ] as const;
 type Compared<Figure> = { readonly [Name in (typeof COMPARED)[number]]?: Figure | undefined };
 /** What a full tally adds to them. The log loss replaces the AUC where there are too many classes. */
-type Skill = { readonly [Name in "auc" | "logLoss" | "r2"]?: Estimated | undefined };
+type Skill = { readonly [Name in "auc" | "logLoss" | "r2" | "concordance"]?: Estimated | undefined };
 
 interface Comparison {
 	readonly each: {

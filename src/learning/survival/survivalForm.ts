@@ -107,11 +107,11 @@ export function nameRisks({ time, event }: SurvivalForm, horizons: readonly numb
 	return horizons.map((horizon) => `risk of ${event} by ${time}=${horizon}`);
 }
 
-/** Describes the default outputs, as a clause for the label line of a model card. */
-export function describeRisks(form: SurvivalForm): string {
+/** Describes the outputs at these horizons or the default ones, as a clause for the label line of a model card. */
+export function describeRisks(form: SurvivalForm, horizons?: readonly number[]): string {
 	const end = findFollowUpEnd(form.baseline);
 	if (!(end > 0)) return "the model has no baseline hazard yet";
-	return `outputs: ${nameRisks(form, chooseHorizons(form)).join(", ")}; other horizons can be chosen up to ${roundDown(end)}`;
+	return `outputs: ${nameRisks(form, chooseHorizons(form, horizons)).join(", ")}; other horizons can be chosen up to ${roundDown(end)}`;
 }
 
 const ROUND_TIMES = 3;

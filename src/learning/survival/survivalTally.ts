@@ -27,8 +27,8 @@ export interface SurvivalGrid {
 
 /** Every sum gets noise, so a noised tally has fewer. */
 export const SIZES = {
-	exact: { timeBins: 32, scoreBins: 64, ties: 512, intervals: 64 },
-	noised: { timeBins: 16, scoreBins: 16, ties: 32, intervals: 4 },
+	exact: { timeBins: 32, scoreBins: 64, ties: 509, intervals: 128 },
+	noised: { timeBins: 16, scoreBins: 16, ties: 61, intervals: 4 },
 };
 
 export type TallySize = keyof typeof SIZES;
@@ -132,13 +132,18 @@ export class SurvivalTally extends RecordSums<SurvivalRecords> {
 
 			const isInTable = time <= Math.fround(horizon);
 			const share = isInTable ? place / placeAmongTimes(grid.times, Math.fround(horizon)) : 1;
-			this.#addExit(lifeTable.first, 1, (share || 0) * intervals, hasEvent && isInTable);
+			const position = (share || 0) * intervals;
+			// In narrow intervals, a censored record outlives the events, as it does at a tied time in the Kaplan-Meier estimate.
+			const exit = this.#size === "exact" ? Math.max(1, Math.ceil(position)) : position;
+			this.#addExit(lifeTable.first, 1, exit, hasEvent && isInTable);
 
 			const risk = -Math.expm1(-grid.hazard * Math.exp(score));
 			this.addSplit(risk, risks.first, risks.first + 1, risks.first + 2);
 
+			// Ties matter most among a few whole numbers, which then get a sum each. The number of sums is prime.
 			const hash = hashTime(time);
-			if (hasEvent) this.addTerm(ties.first + ((hash >>> 1) % ties.length), hash & 1 ? 1 : -1);
+			const bucket = (Number.isInteger(time) ? time : hash >>> 1) % ties.length;
+			if (hasEvent) this.addTerm(ties.first + bucket, hash & 1 ? 1 : -1);
 		}
 	}
 

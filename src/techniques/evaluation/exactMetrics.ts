@@ -1,9 +1,10 @@
 /** A model's exact metrics on this organization's test set, for its operator. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
+import { widthOf } from "../../learning/measures/predictions.ts";
 import { Tally } from "../../learning/measures/tally.ts";
 import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
 import { refineMeasures } from "../../learning/measures/wholeTestSet.ts";
+import { measureConcordances, type ScoredBlock } from "./exactConcordance.ts";
 import { groupNames, groupsOf } from "./groups.ts";
 import type { HeldOutRecords } from "./heldOutBlocks.ts";
 import { predicted } from "./heldOutPass.ts";
@@ -22,8 +23,8 @@ type TestSet = Pick<HeldOutRecords, "description" | "heldOutRows">;
 /** What some of the test records add to the exact metrics, as plain data. */
 export interface MetricsPart {
 	readonly sums: Float64Array;
-	/** Empty unless the whole test set is kept. */
-	readonly kept: readonly Pick<Predictions, "outputs" | "labels">[];
+	/** Empty unless the whole test set is kept. Only a survival model's blocks have groups and persons. */
+	readonly kept: readonly ScoredBlock[];
 }
 
 /**
@@ -50,6 +51,8 @@ export async function metricsOfParts(
 			"The dataset has no test records. Evaluate on a larger dataset.",
 		);
 	}
+	if (set.description.label.kind === "survival") return await measureSurvival(heldOutRows, question, read);
+
 	const { shape, tally, isKept } = fineTally(set, question);
 	const width = widthOf(shape);
 	const kept = isKept
@@ -74,20 +77,44 @@ export async function metricsOfParts(
 		: { ...figures, measures: refineMeasures(figures.measures, kept, tally.width) };
 }
 
+/** Ranking needs all rows at once, and each takes about 250 bytes. */
+const MAX_RANKED_ROWS = 2_000_000;
+
+/** @throws AlthingError `evaluation.too_large` */
+async function measureSurvival(
+	heldOutRows: number,
+	{ by }: EvaluationRequest,
+	read: (take: (part: MetricsPart) => void) => Promise<void>,
+): Promise<TestMetrics> {
+	if (heldOutRows > MAX_RANKED_ROWS)
+		throw new AlthingError(
+			"evaluation.too_large",
+			`The exact concordance is limited to ${MAX_RANKED_ROWS.toLocaleString("en")} test records. Select fewer with --where.`,
+		);
+	const parts: MetricsPart["kept"][] = [];
+	await read(({ kept }) => parts.push(kept));
+	return measureConcordances(parts.flat(), groupNames(by));
+}
+
 /** @throws as {@link exactMetrics} */
 export async function metricsPart(
 	records: HeldOutRecords,
 	question: EvaluationRequest,
 ): Promise<MetricsPart> {
 	const { tally, isKept } = fineTally(records, question);
-	const kept: MetricsPart["kept"][number][] = [];
+	const kept: ScoredBlock[] = [];
 	const set = { description: records.description, columns: records.source.columns };
 	for await (const { block, predictions, reference } of predicted(records, question)) {
 		const { outputs, labels } = predictions;
 		if (!Array.from(outputs).every(Number.isFinite)) throw notFinite();
 		const groups = question.by && groupsOf(question.by, set, { ...block, features: block.codes });
-		tally.add({ predictions, reference, groups, personStarts: block.personStarts });
-		if (isKept) kept.push({ outputs, labels: new Float32Array(labels) });
+		const { personStarts } = block;
+		if (records.description.label.kind === "survival")
+			kept.push({ outputs, labels: Float64Array.from(labels), groups, personStarts: personStarts?.slice() });
+		else {
+			tally.add({ predictions, reference, groups, personStarts });
+			if (isKept) kept.push({ outputs, labels: new Float32Array(labels) });
+		}
 	}
 	return { sums: tally.sums, kept };
 }

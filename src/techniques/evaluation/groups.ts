@@ -33,7 +33,9 @@ function queried(
 	codes: Codes,
 ): QueryRecords {
 	const labelNames = labelNamesOf(label);
-	return { dataset: { ...codes, columns, labelNames }, label, features: columnsOf(features) };
+	// A survival label is a signed time, and groups of it would not mean what they say.
+	const grouped = label.kind === "survival" ? ({ kind: "none" } as const) : label;
+	return { dataset: { ...codes, columns, labelNames }, label: grouped, features: columnsOf(features) };
 }
 
 /**

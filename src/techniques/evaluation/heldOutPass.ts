@@ -113,7 +113,7 @@ async function predictionsOf(
 ): Promise<Predictions> {
 	const { classes, bounds } = shapeOf(description, undefined);
 	const given = block.labels.subarray(0, block.rows);
-	const labels = classes === 0 ? given.map((label) => clamp(label, bounds)) : given;
+	const labels = description.label.kind === "number" ? given.map((label) => clamp(label, bounds)) : given;
 	return { classes, labels, outputs: await outputsOf(predictor, block, widthOf({ classes })) };
 }
 

@@ -40,12 +40,22 @@ const APPENDED =
 	"the statistics that the trainer computes in each round (for a GLM in R: counts of used, incomplete and clamped records, column moments, score, deviance and the information matrix, which holds all two-way counts and, without noise, the values of a record that alone has a level)";
 
 const ADDITIVE =
-	"the sums of each round (the number of sampled records or persons, histograms of the numeric columns and of a numeric label, the means and covariances of the model's terms, and gradients with their clipping counts, also for interactions and for calibration)";
+	"the number of sampled records or persons, histograms of the numeric columns and of a numeric label, the means and covariances of the model's terms, and gradients with their clipping counts, also for interactions and for calibration";
+const SURVIVAL =
+	"histograms of the times, and the events, censored records, residuals and their weights in each interval of time";
 const CELLS =
 	"counts of the buckets into which codes are hashed, and sums of residuals and their weights for each frequent bucket and for each cell of a table of two columns";
 
 function measured(spec: ResolvedJobSpec): string {
-	if (isAdditive(spec)) return cellsOf(spec) === undefined ? ADDITIVE : `${ADDITIVE.slice(0, -1)}; ${CELLS})`;
+	if (isAdditive(spec)) {
+		const isSurvival = spec.data.description.label.kind === "survival";
+		const parts = [
+			ADDITIVE,
+			...(isSurvival ? [SURVIVAL] : []),
+			...(cellsOf(spec) === undefined ? [] : [CELLS]),
+		];
+		return `the sums of each round (${parts.join("; ")})`;
+	}
 	const isExact = spec.privacy.mechanism === "none";
 	const calibration = spec.training.calibration
 		? "; in a classifier's last rounds, the sums that calibrate it"

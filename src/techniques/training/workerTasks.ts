@@ -339,7 +339,7 @@ export function evaluated(
 	const isValueTally = plan.final!.quality?.classes === 0;
 	const centre = isValueTally && publicCentre(spec, decodeGlobalState(state, globalParameterCount(plan)));
 	// A centre that the network predicts may differ in its last bits between machines, and the metrics are certified.
-	const known = typeof centre === "number" ? centre : undefined;
+	const known = centre === false || centre instanceof Float32Array ? undefined : centre;
 	return { result: { state, metrics: releasedMetrics(plan.final!, opened, spec.data.description, known) } };
 }
 

@@ -147,6 +147,8 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 	[/derive\.(\*\.)?bounds$/, ({ parent }) => boundsOf(DERIVED[String(parent.expression)])],
 	[/derive\.(\*\.)?missing$/, oneOf(0, true, "no")],
 	[/^data\.label$/, column()],
+	[/^data\.time$/, column("number")],
+	[/^data\.event$/, column("yes-no")],
 	[/^(data\.(at\.\*\.)?features|analyses\.columns)$/, (place) => place.dice.some(columnNames(place))],
 	[/^data\.classes$/, ({ table }) => LABELS[table.label === "classes" ? "classes" : "binary"].values],
 

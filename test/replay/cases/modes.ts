@@ -95,6 +95,19 @@ const training = [
 			{ ...ALONE, mustMove: true, isSlow: tables === numbers, only: /training record with extreme/ },
 		),
 	),
+	...Object.entries({ "in memory": classes, streamed }).map(([name, tables]) =>
+		jobCase(
+			`training/survival model, ${name}`,
+			tables,
+			job("differential_privacy", {
+				data: { time: "months", event: "outcome", horizons: [12, 36] },
+				model: { kind: "additive" },
+				training: { rounds: 50 },
+				privacy: { ...shared, samplingRate: 1 },
+			}),
+			{ ...ALONE, mustMove: true, isSlow: tables === streamed, only: /first record|duplicate/ },
+		),
+	),
 	jobCase(
 		"training/times and codes",
 		withTimesAndCodes(classes),

@@ -71,7 +71,7 @@ export function ModelPage({ job }: { readonly job: string }) {
 									detail="95 % interval"
 								/>
 							)}
-							{!model.analysis && (
+							{!model.analysis && labelIn(model)?.kind !== "survival" && (
 								<>
 									<Stat
 										label={model.meanError === undefined ? "Accuracy" : "Mean error"}
@@ -98,9 +98,10 @@ export function ModelPage({ job }: { readonly job: string }) {
 							label={labelIn(model)}
 							guarantee={model.cost.status === "not_private" ? undefined : model}
 						/>
-						{seesExactValues() && model.records !== undefined && !model.analysis && (
-							<Comparison job={model.job} />
-						)}
+						{seesExactValues() &&
+							model.records !== undefined &&
+							!model.analysis &&
+							labelIn(model)?.kind !== "survival" && <Comparison job={model.job} />}
 						{may("model.export") && <Files model={model} />}
 						{model.evaluatedRounds !== undefined && may("job.figures") && (
 							<Curves job={model.job} name={model.name} />

@@ -44,8 +44,8 @@ function ModelList() {
 									),
 								},
 								{
-									title: "AUC or R²",
-									value: (one) => informative(one).auc ?? informative(one).r2,
+									title: "AUC, R² or concordance",
+									value: (one) => informative(one).auc ?? informative(one).r2 ?? one.concordance,
 									cell: (one) => skillOf(one)?.text,
 									numeric: true,
 								},

@@ -21,9 +21,11 @@ export function scoreOf(model: Model): string {
 	return (model.accuracyInterval && accuracyText(model)) ?? formatPercent(model.accuracy);
 }
 
-/** The AUC or R², if the final evaluation measured it. */
+/** The AUC, R² or concordance, if the final evaluation measured it. */
 export function skillOf(model: Model): { readonly title: string; readonly text: string } | undefined {
-	const { auc, aucInterval, r2, r2Interval } = informative(model);
+	const { auc, aucInterval, r2, r2Interval, concordance, concordanceInterval } = informative(model);
+	if (concordance !== undefined)
+		return { title: "Concordance", text: formatAuc(concordance, concordanceInterval)! };
 	if (auc !== undefined) return { title: "AUC", text: formatAuc(auc, aucInterval)! };
 	return r2 === undefined ? undefined : { title: "R²", text: estimateText(r2, r2Interval)! };
 }

@@ -17,6 +17,7 @@ import {
 	type OnnxNode,
 } from "../../engine/onnxProtobuf.ts";
 import { type Model, outputUnits, parameterCount, parameterLayout, parseModel } from "../../model.ts";
+import { type RiskRequest, SURVIVAL_KEY, writeRisks } from "../../survival/onnxRisks.ts";
 import { DERIVATION_KEY } from "../derivationJson.ts";
 import {
 	type DescribedRecords,
@@ -44,13 +45,22 @@ const MODEL = "althing.model";
 
 /**
  * Returns the bytes of an `.onnx` file.
- * @throws AlthingError as {@link requireTrainedModel}.
+ * @param risks for a survival model, whose network computes the score
+ * @throws AlthingError as {@link requireTrainedModel}, `model.bad_horizon`.
  */
-export function exportOnnx(trained: TrainedModel, records?: DescribedRecords): Uint8Array {
-	return encodeOnnxModel(graphOf(requireTrainedModel(trained), records));
+export function exportOnnx(
+	trained: TrainedModel,
+	records?: DescribedRecords,
+	risks?: RiskRequest,
+): Uint8Array {
+	return encodeOnnxModel(graphOf(requireTrainedModel(trained), records, risks));
 }
 
-function graphOf({ model, parameters }: TrainedModel, records: DescribedRecords | undefined): OnnxGraph {
+function graphOf(
+	{ model, parameters }: TrainedModel,
+	records: DescribedRecords | undefined,
+	risks?: RiskRequest,
+): OnnxGraph {
 	requireLayers(model);
 	const metadata = { [MODEL]: JSON.stringify(model) };
 	if (records === undefined) {
@@ -69,13 +79,18 @@ function graphOf({ model, parameters }: TrainedModel, records: DescribedRecords 
 	const offsets = offsetsOf(records);
 	const inputs = recordInputs(records, offsets);
 	const output = writeNetwork(writer, writeFeatures(writer, records, offsets), model, records);
+	const survival = risks && writeRisks(writer, output, risks, inputs);
 	return {
 		name: "althing",
 		nodes: writer.nodes,
 		initializers: writer.initializers,
 		inputs,
-		outputs: [{ name: output, shape: ["batch", outputUnits(model)] }],
-		metadata: { ...metadata, ...recordMetadata(model, records, graphColumns(records)) },
+		outputs: [survival?.output ?? { name: output, shape: ["batch", outputUnits(model)] }],
+		metadata: {
+			...metadata,
+			...recordMetadata(model, records, graphColumns(records)),
+			...survival?.metadata,
+		},
 		operatorSet: writer.operatorSet,
 	};
 }
@@ -102,6 +117,8 @@ function writeNetwork(writer: ModelWriter, input: string, model: Model, records:
  */
 export function importOnnx(bytes: Uint8Array): TrainedModel & { readonly isRehearsed?: true } {
 	const graph = decodeOnnxModel(bytes);
+	if (graph.metadata?.[SURVIVAL_KEY] !== undefined)
+		throw invalidOnnx("it holds a survival model, from which no job can start");
 	if (graph.nodes.some(({ opType }) => opType.startsWith("TreeEnsemble")))
 		throw invalidOnnx("it holds trees, and a job can only start from a neural network");
 	const { [MODEL]: model, [RECORDS_KEY]: records } = graph.metadata ?? {};

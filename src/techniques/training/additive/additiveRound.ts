@@ -23,6 +23,8 @@ import { covariancesPhase, meansPhase } from "./moments.ts";
 import { networkOf } from "./network.ts";
 import { quantilesPhase } from "./quantiles.ts";
 import { screeningPhase } from "./screening.ts";
+import { baselinePhase } from "./survival/baselinePhase.ts";
+import { intervalsPhase } from "./survival/intervalsPhase.ts";
 import { type Terms, termsOf } from "./terms.ts";
 
 const RULES: Readonly<Record<Phase, PhaseRules>> = {
@@ -39,6 +41,12 @@ const RULES: Readonly<Record<Phase, PhaseRules>> = {
 	cells: fitPhase,
 	calibration: calibrationPhase,
 };
+
+const SURVIVAL_RULES: Partial<typeof RULES> = { label: intervalsPhase, calibration: baselinePhase };
+
+function findRules({ task }: Terms, phase: Phase): PhaseRules {
+	return (task === "survival" && SURVIVAL_RULES[phase]) || RULES[phase];
+}
 
 export type AdditiveJob = AdditivePlan & Pick<PhaseRound, "spec">;
 
@@ -58,13 +66,13 @@ export function workOf({ terms, schedule }: AdditivePlan, round: number): string
 
 /** Returns the number of values that a participant sends in each round. */
 export function additiveLength(terms: Terms): number {
-	return Math.max(...PHASES.map((phase) => RULES[phase].length(terms)));
+	return Math.max(...PHASES.map((phase) => findRules(terms, phase).length(terms)));
 }
 
 /** Describes what a participant sums in a round, counted from 0. */
 export function additiveStatistic(job: AdditiveJob, state: AdditiveState, round: number): RowStatistic {
 	const now = roundOf(job, state, round);
-	const write = RULES[now.state.phase].writer(now);
+	const write = findRules(job.terms, now.state.phase).writer(now);
 	return { kind: "rows", length: lengthIn(now), write, factor: exampleNorm(job.spec) };
 }
 
@@ -82,7 +90,7 @@ export function afterAdditiveRound(
 	const bound = exampleNorm(job.spec);
 	const now = roundOf(job, before, round);
 	const { state } = now;
-	const rules = RULES[state.phase];
+	const rules = findRules(terms, state.phase);
 
 	const counts = rules.counts ? countsAfter(state.counts, total, bound) : state.counts;
 	const examples = examplesIn(counts, total, bound);
@@ -101,7 +109,7 @@ export function afterAdditiveRound(
 }
 
 function lengthIn(round: PhaseRound): number {
-	const rules = RULES[round.state.phase];
+	const rules = findRules(round.terms, round.state.phase);
 	return rules.lengthIn?.(round) ?? rules.length(round.terms);
 }
 
@@ -114,7 +122,7 @@ function roundOf(job: AdditiveJob, before: AdditiveState, round: number): PhaseR
 function inPhaseOf({ terms, schedule }: AdditivePlan, before: AdditiveState, round: number): AdditiveState {
 	let state = before;
 	for (let at = PHASES.indexOf(state.phase); at < PHASES.indexOf(phaseOf(schedule, round)); at++) {
-		const changes = RULES[state.phase].end?.(terms, state);
+		const changes = findRules(terms, state.phase).end?.(terms, state);
 		state = { ...state, ...changes, phase: PHASES[at + 1]!, sums: 0, pooled: NO_VALUES };
 	}
 	return state;

@@ -8,6 +8,7 @@ import { finiteVector } from "../automatic/storedVectors.ts";
 import { KNOTS, MAX_PAIRS, PHASES, type Schedule } from "../job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { groupSchema } from "./cells/groups.ts";
+import { hazardsSchema } from "./survival/hazards.ts";
 import type { Terms } from "./terms.ts";
 
 const count = z.int().min(0);
@@ -57,6 +58,8 @@ export const additiveStateSchema = z.strictObject({
 	rareGaps: z.array(count).optional(),
 	/** With `model.cells`: the groups of cells that are being tested, and those of the model (cells/). */
 	cells: z.strictObject({ tested: z.array(groupSchema), kept: z.array(groupSchema) }).optional(),
+	/** For a survival label, once it is measured: the baseline (survival/). */
+	survival: hazardsSchema.optional(),
 });
 
 export type AdditiveState = Readonly<z.output<typeof additiveStateSchema>>;

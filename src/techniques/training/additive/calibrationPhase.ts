@@ -4,13 +4,9 @@
  */
 import { clamp } from "../../../statistics/clamp.ts";
 import { calibrated, calibrationLength, calibrationWriter } from "../automatic/calibration.ts";
-import type { AdditiveState, PhaseRound, PhaseRules } from "./additiveState.ts";
-import { varianceOf } from "./cells/groups.ts";
-import { scoreEffect } from "./effects.ts";
-import { PAIR_VARIANCE } from "./pairs.ts";
+import type { PhaseRound, PhaseRules } from "./additiveState.ts";
+import { estimateScoreMoments } from "./scoreMoments.ts";
 import { scorerOf } from "./scorer.ts";
-import type { Terms } from "./terms.ts";
-import { termWeights } from "./whitening.ts";
 
 /** About the noise that the whole phase adds to the intercept, in scales of the label. */
 const WANTED_NOISE = 0.025;
@@ -20,7 +16,6 @@ const CLIPPING_RANGE = [2, 200] as const;
 const PRIOR_VARIANCE = 0.1;
 /** Steps shrink a little more slowly than in a plain mean, because clipping lowers the curvature. */
 const PATIENCE = 0.7;
-const MIN_DEVIATION = 1e-6;
 
 export const calibrationPhase: PhaseRules = {
 	length: ({ label, outputs }) => (label === undefined ? calibrationLength(outputs) : 2),
@@ -37,7 +32,7 @@ export const calibrationPhase: PhaseRules = {
 		}
 
 		const { slope, offsets } = state.calibration;
-		const { mean, deviation } = scoreMoments(terms, state);
+		const { mean, deviation } = estimateScoreMoments(terms, state);
 		const bound = clippingNormOf(round);
 		return (row, into) => {
 			score(row);
@@ -53,7 +48,7 @@ export const calibrationPhase: PhaseRules = {
 		if (terms.label === undefined) return { calibration: calibrated(state.calibration, means, remaining) };
 
 		const { slope, offsets } = state.calibration;
-		const { mean, deviation } = scoreMoments(terms, state);
+		const { mean, deviation } = estimateScoreMoments(terms, state);
 		const bound = clippingNormOf(round);
 		const noise = means.noise * bound;
 		const gain = 1 / (1 + PATIENCE * state.sums + (noise * noise) / PRIOR_VARIANCE);
@@ -68,18 +63,4 @@ export const calibrationPhase: PhaseRules = {
 function clippingNormOf({ schedule, state }: PhaseRound): number {
 	const noise = state.noise / Math.sqrt(schedule.calibration - schedule.cells);
 	return clamp(WANTED_NOISE / noise, ...CLIPPING_RANGE);
-}
-
-/** Estimates the mean and the standard deviation of a regression's score. */
-function scoreMoments(terms: Terms, { covariances, whitening, average, bias, pairs, cells }: AdditiveState) {
-	let { importance: variance } = scoreEffect(terms, covariances, termWeights(terms, whitening, average));
-	for (const [i, { scale }] of pairs.entries()) {
-		const weight = scale * average[terms.count + i]!;
-		variance += PAIR_VARIANCE * weight * weight;
-	}
-	for (const group of cells?.kept ?? []) variance += varianceOf(group, terms.outputs);
-	return {
-		mean: average.at(-1)! * bias,
-		deviation: Math.max(MIN_DEVIATION, Math.sqrt(Math.max(0, variance))),
-	};
 }

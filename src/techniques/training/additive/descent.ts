@@ -22,6 +22,7 @@ interface Rule {
 const RULES = {
 	classes: { clipping: 0.8, outputNoise: 0.8, maxRate: 8 },
 	number: { clipping: 1, outputNoise: 0.6, maxRate: 3.3 },
+	survival: { clipping: 0.6, outputNoise: 0.7, maxRate: 8 },
 } satisfies Record<string, Rule>;
 
 const FEW_CLASSES = 2.5;
@@ -121,7 +122,7 @@ export const jointPhase: PhaseRules = {
 
 		const length = Math.max(state.bias, tracked(state.length, values.at(-2)!, 0.5, noise));
 		const residual =
-			terms.label === undefined ? state.residual : residualAfter(terms, state, values.at(-1)!, noise);
+			terms.task === "number" ? residualAfter(terms, state, values.at(-1)!, noise) : state.residual;
 		return { velocity, weights, average, averaged, length, residual };
 	},
 };

@@ -2,6 +2,7 @@
  * Finds the quantiles of each number, however loose its bounds are. A round counts the rows between the current estimates.
  * The next estimates come from all counts so far, made monotone, so one noisy round cannot lose a part of the range.
  */
+import { decodeTime } from "../../../data/survivalLabel.ts";
 import { clamp } from "../../../statistics/clamp.ts";
 import { isotonic } from "../../../statistics/isotonic.ts";
 import { COUNT_UNIT, STATISTICS_NORM } from "../automatic/measuring.ts";
@@ -41,11 +42,12 @@ export const quantilesPhase: PhaseRules = {
 		const measured = measuredOf(terms);
 		const units = measured.map((column) => binUnit(terms, column));
 		return (row, into) => {
+			const label = terms.task === "survival" ? decodeTime(row.label) : row.label;
 			into[0] = COUNT_UNIT;
 			for (let i = 0; i < measured.length; i++) {
 				const { input, hasFlag } = measured[i]!;
 				const at = input ?? 0;
-				const value = input === undefined ? row.label : row.features[at]!;
+				const value = input === undefined ? label : row.features[at]!;
 				let bin = 0;
 				for (let k = 0; k < KNOTS; k++) bin += value > quantiles[i * KNOTS + k]! ? 1 : 0;
 				into[1 + i * BINS + (hasFlag && row.features[at + 1] !== 0 ? BINS - 1 : bin)] = units[i]!;

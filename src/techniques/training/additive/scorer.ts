@@ -1,9 +1,10 @@
 /** Computes a row's coordinates, and the model's outputs and residuals for it. */
 import type { Row } from "../../../jobs/kernel/statistic.ts";
 import { softmaxInPlace } from "../automatic/calibration.ts";
-import { type AdditiveState, coordinateCount } from "./additiveState.ts";
+import { type AdditiveState, coordinateCount, NO_VALUES } from "./additiveState.ts";
 import { cellAdder } from "./cells/groups.ts";
 import { pairWriter } from "./pairs.ts";
+import { createIntervalScorer } from "./survival/hazards.ts";
 import { shapesOf, type Terms, writeTerms } from "./terms.ts";
 import { whitener } from "./whitening.ts";
 
@@ -12,10 +13,12 @@ export interface Scorer {
 	/** The uncentered terms. */
 	readonly values: Float64Array;
 	readonly coordinates: Float64Array;
-	/** The logits, or the standardized prediction. */
+	/** The logits, the standardized prediction, or the log hazard ratio. */
 	readonly scores: Float64Array;
 	/** The gradient of the loss with respect to the scores. */
 	readonly residuals: Float64Array;
+	/** For survival, the curvature of the loss in each interval. Otherwise it is empty. */
+	readonly curvatures: Float64Array;
 	/** Overwrites all vectors with a row's values. */
 	score(row: Row): void;
 }
@@ -28,6 +31,7 @@ export function scorerOf(terms: Terms, state: AdditiveState, weights: Float64Arr
 	const [values, coordinates] = [new Float64Array(count), new Float64Array(coordinateCount(terms))];
 	const [scores, residuals] = [new Float64Array(outputs), new Float64Array(outputs)];
 	const addCells = cellAdder(terms, state.cells?.kept ?? []);
+	const intervals = state.survival && createIntervalScorer(state.survival);
 	coordinates[coordinates.length - 1] = state.bias;
 
 	const score = (row: Row): void => {
@@ -43,13 +47,14 @@ export function scorerOf(terms: Terms, state: AdditiveState, weights: Float64Arr
 		addCells(row, scores);
 
 		residuals.set(scores);
-		if (label !== undefined) residuals[0]! -= (row.label - state.label.center) / state.label.scale;
+		if (intervals !== undefined) residuals[0] = intervals.score(scores[0]!, row.label);
+		else if (label !== undefined) residuals[0]! -= (row.label - state.label.center) / state.label.scale;
 		else {
 			softmaxInPlace(residuals);
 			residuals[row.label]! -= 1;
 		}
 	};
-	return { values, coordinates, scores, residuals, score };
+	return { values, coordinates, scores, residuals, curvatures: intervals?.curvatures ?? NO_VALUES, score };
 }
 
 /**

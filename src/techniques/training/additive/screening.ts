@@ -89,7 +89,7 @@ function keptPairs({ outputs }: Terms, state: AdditiveState): Pair[] {
 		.map(({ pair, squares }) => ({ ...pair, scale: PAIR_SCALE * Math.sqrt(1 - (0.7 * limit) / squares) }));
 }
 
-/** Returns each term's factor: its column's relative importance to the power of 1/2 for classes, and of 3/8 for a number. */
+/** Returns each term's factor: its column's relative importance to the power of 3/8 for a number, and otherwise of 1/2. */
 function emphasisOf(terms: Terms, { covariances }: AdditiveState, weights: Float64Array): Float64Array {
 	const effects = columnEffects(terms, covariances, weights);
 	const mean = effects.reduce((sum, { importance }) => sum + importance, 0) / effects.length;
@@ -98,7 +98,7 @@ function emphasisOf(terms: Terms, { covariances }: AdditiveState, weights: Float
 
 	for (const { range, importance } of effects) {
 		const root = Math.sqrt((Math.max(0, importance) / mean + MIN_IMPORTANCE) / (1 + MIN_IMPORTANCE));
-		emphasis.fill(terms.task === "classes" ? root : root / Math.sqrt(Math.sqrt(root)), ...range);
+		emphasis.fill(terms.task === "number" ? root / Math.sqrt(Math.sqrt(root)) : root, ...range);
 	}
 	return emphasis;
 }

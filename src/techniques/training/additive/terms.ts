@@ -8,7 +8,7 @@ import { clamp } from "../../../statistics/clamp.ts";
 import { type Blocks, blocksOf } from "../automatic/columns.ts";
 import { curvedAmong, KNOTS } from "../job/additiveChoice.ts";
 
-/** A numeric column or label, whose quantiles are measured. */
+/** A numeric column, a numeric label or a survival time, whose quantiles are measured. */
 export interface Measured {
 	/** Its encoded bounds. */
 	readonly least: number;
@@ -64,7 +64,7 @@ export type Levels =
 	| { readonly curve: number }
 	| (Pick<Direct, "input" | "firstTerm" | "size"> & { readonly cycle?: CycleName });
 
-type Task = "classes" | "number";
+type Task = "classes" | "number" | "survival";
 
 interface CurveRule {
 	readonly rampHeight: number;
@@ -92,6 +92,8 @@ export interface Terms extends Blocks, CurveRule {
 	/** `model.cells`, or 0. */
 	readonly cells: number;
 	readonly label: Measured | undefined;
+	/** The times at which a survival job asks for risks. */
+	readonly horizons: readonly number[];
 	/** The usual total variance of the terms. */
 	readonly variance: number;
 	/** The share of it that belongs to embeddings. */
@@ -105,6 +107,7 @@ export interface Terms extends Blocks, CurveRule {
 const CURVE_RULES = {
 	classes: { rampHeight: 0.4, lineHeight: 1.5, tailSpreads: 3 },
 	number: { rampHeight: 0.6, lineHeight: 1, tailSpreads: 8 },
+	survival: { rampHeight: 0.25, lineHeight: 1.5, tailSpreads: 3 },
 } satisfies Record<Task, CurveRule>;
 const YES_NO_HEIGHT = 1.4;
 const VECTOR_NORM = 2;
@@ -164,9 +167,8 @@ export function termsOf({ features, label }: DatasetSchema, cells = 0, hasNeutra
 		}
 	}
 
-	const [least, largest] =
-		label.kind === "number" ? label.bounds.map((bound) => scaledLabel(bound, label.bounds, scale)) : [];
-	const task = label.kind === "number" ? "number" : "classes";
+	const [least, largest] = encodeLabelBounds(label, scale);
+	const task = label.kind === "number" || label.kind === "survival" ? label.kind : "classes";
 	const usual = Math.max(VARIANCE.yesNo, variance);
 	return {
 		task,
@@ -183,10 +185,16 @@ export function termsOf({ features, label }: DatasetSchema, cells = 0, hasNeutra
 		gaps: hasNeutralGaps ? gapsOf(encoder, direct) : [],
 		cells,
 		label: least === undefined ? undefined : { least, largest: largest!, input: undefined, hasFlag: false },
+		horizons: (label.kind === "survival" && label.horizons) || [],
 		variance: usual,
 		embeddedShare: (VARIANCE.vector * layout.filter(({ kind }) => kind === "vector").length) / usual,
 		...blocksOf(count),
 	};
+}
+
+function encodeLabelBounds(label: DatasetSchema["label"], scale: FeatureEncoder["scale"]): readonly number[] {
+	if (label.kind === "survival") return label.bounds;
+	return label.kind === "number" ? label.bounds.map((bound) => scaledLabel(bound, label.bounds, scale)) : [];
 }
 
 function gapsOf(encoder: FeatureEncoder, direct: readonly Direct[]): Gap[] {

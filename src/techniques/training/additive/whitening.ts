@@ -15,7 +15,7 @@ import type { AdditiveState } from "./additiveState.ts";
 import type { Terms } from "./terms.ts";
 
 /** A direction is stretched as if it had this much more variance: a constant, and a multiple of the noise's eigenvalues. */
-const RIDGE = { least: 0.02, noises: { classes: 4, number: 2 } };
+const RIDGE = { least: 0.02, noises: { classes: 4, number: 2, survival: 4 } };
 /** The bias shrinks where the terms have less total variance, because it would dominate each clipped gradient. */
 const VARIANCE_OF_FULL_BIAS = 8;
 const MIN_LARGEST_VARIANCE = 0.05;

@@ -45,6 +45,11 @@ const PHASE_SHARES = {
 	calibration: 0.12,
 };
 
+/**
+ * A survival model measures a life table in the label's phase, and fits its baseline in the calibration. Only its events
+ * carry much information, and with a few thousand of them the interactions that it found were mostly noise.
+ */
+const SURVIVAL_SHARES = { label: 0.05, screening: 0, calibration: 0.14 };
 const CODE_SHARES = { buckets: 0.04, codes: 0.04 };
 const TABLE_SHARES = { joint: 0.22, tables: 0.06, cells: 0.2 };
 
@@ -92,7 +97,8 @@ export function withNeutralGaps<Spec extends Pick<AdditiveKeys, "model">>(
 /** Returns the `model.cells` for about this many training records or persons. */
 export function cellsFor(schema: DatasetSchema, trainingRecords: number): number {
 	const codes = codeColumnCount(schema) === 0 ? 0 : trainingRecords / RECORDS_PER_CODE;
-	const hasTables = trainingRecords >= MIN_RECORDS_FOR_TABLES && axisCount(schema) > 1;
+	const hasTables =
+		trainingRecords >= MIN_RECORDS_FOR_TABLES && axisCount(schema) > 1 && schema.label.kind !== "survival";
 
 	const cells = MIN_CELLS * Math.max(1, Math.ceil(codes / MIN_CELLS));
 	return Math.min(MAX_CELLS, hasTables ? Math.max(MIN_CELLS_FOR_TABLES, TABLE_CELLS + cells) : cells);
@@ -135,9 +141,11 @@ export function scheduleOf({
 }: AdditiveKeys): Schedule {
 	const { cells = 0 } = model;
 	const { columns, layout } = new FeatureEncoder(schema.features);
-	const hasNumericLabel = schema.label.kind === "number";
+	const isSurvival = schema.label.kind === "survival";
+	const hasNumericLabel = isSurvival || schema.label.kind === "number";
 	const shares = {
 		...PHASE_SHARES,
+		...(isSurvival && SURVIVAL_SHARES),
 		...(cells > 0 && codeColumnCount(schema) > 0 && CODE_SHARES),
 		...(hasTables(cells) && TABLE_SHARES),
 		...(!hasNumericLabel && { label: 0 }),

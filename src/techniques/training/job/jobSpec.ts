@@ -30,6 +30,7 @@ import { withoutRetiredOptions } from "./retiredOptions.ts";
 import { contributionTimeContradiction, scheduleContradiction } from "./scheduleChoice.ts";
 import { statisticsContradiction } from "./statisticsChoice.ts";
 import { trainingContradiction } from "./trainingChoice.ts";
+import { SURVIVAL_EVALUATION } from "./untunedJob.ts";
 
 /** A job with its schema filled in. This is what is hashed, signed and run. */
 export type ResolvedJobSpec = JobSpec & { data: { description: DatasetSchema } };
@@ -74,6 +75,7 @@ export function validated(spec: JobSpec, where: string): JobSpec {
 	const robustness = robustnessOf(spec);
 	const alike = privacy.mechanism !== "none" || weighsAlike({ robustness });
 	const contradicts =
+		findSurvivalContradiction(spec) ??
 		loopContradiction(spec) ??
 		sentCodeContradiction(spec) ??
 		buffersContradiction(spec) ??
@@ -98,6 +100,15 @@ export function validated(spec: JobSpec, where: string): JobSpec {
 		sharedContradiction(spec);
 	if (contradicts !== undefined) refuse(contradicts);
 	return spec;
+}
+
+function findSurvivalContradiction({ data, model, training }: JobSpec): string | undefined {
+	if (data.time === undefined) return undefined;
+	if (model.kind !== "additive")
+		return `model.kind ${model.kind} cannot predict a time to an event. Leave out the model to get the default one.`;
+	const keys = Object.keys(SURVIVAL_EVALUATION) as (keyof typeof SURVIVAL_EVALUATION)[];
+	const changed = keys.find((key) => training[key] !== SURVIVAL_EVALUATION[key]);
+	return changed && `a survival model is evaluated once, by its concordance. Remove training.${changed}.`;
 }
 
 /**

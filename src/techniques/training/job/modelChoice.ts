@@ -292,8 +292,6 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 		refuse(
 			"its records have no label. Choose a column with data.label. To train with another organization's labels, use technique vertical_learning.",
 		);
-	if (description.label.kind === "survival" && choice.kind !== "additive")
-		refuse("it cannot predict a time to an event. Leave out the model to get the default one.");
 	if ("inputShape" in choice && choice.inputShape !== undefined) {
 		const values = choice.inputShape.reduce((product, length) => product * length, 1);
 		if (values !== inputs)
@@ -316,6 +314,8 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 				task: classes === 0 ? "regression" : "multiclass",
 			});
 		case "additive":
+			if (curveCount(description) > MAX_CURVES && description.label.kind === "survival")
+				refuse(`it has more than ${MAX_CURVES} numbers and dates. Choose some with data.features.`);
 			if (curveCount(description) > MAX_CURVES)
 				refuse(
 					`it has more than ${MAX_CURVES} numbers and dates. Choose some with data.features, or use ${classes === 0 ? "linear_regression" : "softmax_regression"}.`,

@@ -2,6 +2,7 @@
  * The planner: the one place that chooses a training job for a user who gives only a dataset and an epsilon. It is a
  * pure function of public or already noised values, so every client gets the same job.
  */
+import { AlthingError } from "../../../../crypto/error.ts";
 import { derivationKeysOf } from "../../../data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import type { JobCapability } from "../../../jobs/capabilities.ts";
@@ -101,6 +102,7 @@ export function plannedJob(request: TrainingRequest, choice = modelChoices(reque
 export function modelChoices(request: ModelRequest): ModelChoice[] {
 	const { schema, model, needsTrees, lacked = [] } = request;
 	if (model?.kind === "additive") return additiveChoices(request, "you asked for it");
+	if (schema.label.kind === "survival") return listSurvivalChoices(request);
 	if (model !== undefined) return [{ model, reason: "you asked for it" }];
 	if (needsTrees)
 		return [{ model: { kind: "explainable_boosting" }, reason: "the format holds only tree models" }];
@@ -115,6 +117,18 @@ export function modelChoices(request: ModelRequest): ModelChoice[] {
 		...additiveChoices(request, "it is the default"),
 		linearChoice(schema, "an additive model would be refused"),
 	];
+}
+
+/** @throws AlthingError `job.model_mismatch` if the request asks for another model than the additive one */
+function listSurvivalChoices(request: ModelRequest): ModelChoice[] {
+	const { model, needsTrees } = request;
+	if (model === undefined && !needsTrees) return additiveChoices(request, "it is the default");
+	throw new AlthingError(
+		"job.model_mismatch",
+		model === undefined
+			? "A survival model can only be exported as ONNX. Leave out --format."
+			: `The model ${model.kind} cannot predict a time to an event. Leave out --model to get the default one.`,
+	);
 }
 
 /** Cells, the weights of codes and of interaction tables, make the model much larger. */

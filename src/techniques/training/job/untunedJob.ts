@@ -28,6 +28,8 @@ const PERCEPTRON_ROUNDS = 200;
 /** The points of the learning curve share its budget, so fewer are more precise. */
 const CURVE = { evaluateEveryRounds: 10 };
 
+export const SURVIVAL_EVALUATION = { finalEvaluationShare: 1, finalMetrics: "full" } as const;
+
 /** Wraps the schema of a training job, so that it fills in the defaults that depend on other keys. */
 export function withUntunedSettings<Job>(schema: z.ZodType<Job>): z.ZodType<Job> {
 	return z.preprocess(completed, schema);
@@ -91,8 +93,11 @@ function isUntunedTrainer(job: JobKeys): boolean {
 	);
 }
 
-function trainingDefaults(job: JobKeys): Keys {
+function trainingDefaults(job: JobKeys & { readonly data?: unknown }): Keys {
 	const { algorithm = "fedsgd", schedule, rounds = TRAINER_ROUNDS } = job.training;
+	// A learning curve shows a loss and a score for each record, which a censored record does not have.
+	if (isAdditive(job) && isMapping(job.data) && job.data.time !== undefined)
+		return { optimizer: "automatic", momentum: ADDITIVE_MOMENTUM, ...CURVE, ...SURVIVAL_EVALUATION };
 	if (isAdditive(job)) return { optimizer: "automatic", momentum: ADDITIVE_MOMENTUM, ...CURVE };
 	if (isAutomatic(job)) return automaticDefaults(job);
 	if (choosesOptimizer(job)) return {};

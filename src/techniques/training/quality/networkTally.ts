@@ -1,9 +1,11 @@
 import { inUnitOf } from "../../../jobs/kernel/samples.ts";
 import { unitOf } from "../../../learning/formats/describedRecords.ts";
 import { widthOf } from "../../../learning/measures/predictions.ts";
+import type { SurvivalGrid } from "../../../learning/survival/survivalTally.ts";
 import type { Trainer } from "../../../learning/trainer.ts";
 import { misuse } from "../../../privacy/kernel/custody.ts";
 import type { CellSum } from "../../../privacy/kernel/sumCells.ts";
+import { planSurvivalGrid } from "../additive/survival/survivalModel.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { LocalData } from "../local/localData.ts";
 import type { LocalState } from "../local/localState.ts";
@@ -70,15 +72,19 @@ export async function networkTally(
 	return sum.result();
 }
 
-/** A public guess of a regression's mean label, or a typical record's inputs, for which the network makes the guess. */
-export type Centre = number | Float32Array;
+/**
+ * A public guess of a regression's mean label, or a typical record's inputs, for which the network makes the guess. A
+ * survival model has the bins of its tally instead.
+ */
+export type Centre = number | Float32Array | SurvivalGrid;
 
-export async function centreOf(centre: Centre, predict: Predict): Promise<number> {
-	return typeof centre === "number" ? centre : (await predict(centre))[0]!;
+export async function centreOf(centre: Centre, predict: Predict): Promise<number | SurvivalGrid> {
+	return centre instanceof Float32Array ? (await predict(centre))[0]! : centre;
 }
 
 export function publicCentre(spec: ResolvedJobSpec, state: GlobalState): Centre {
 	const { description } = spec.data;
+	if (description.label.kind === "survival") return planSurvivalGrid(description, state.additive!);
 	const unit = unitOf(description);
 	if (unit === undefined) return 0;
 	const { label, values } = typicalInputs(description, state);

@@ -91,7 +91,14 @@ function ofAdditive(description: DatasetSchema, stated: TypicalInputs, state: Ad
 	for (const input of ranges.keys())
 		if (!quantiles.has(input))
 			spreads.set(input, { center: values[input]!, deviation: undefined, isStraight: true });
-	return { values, ranges, quantiles, spreads, label: terms.label && state.label.center, isMeasured: true };
+	return {
+		values,
+		ranges,
+		quantiles,
+		spreads,
+		label: terms.task === "number" ? state.label.center : undefined,
+		isMeasured: true,
+	};
 }
 
 function ofAutomatic(

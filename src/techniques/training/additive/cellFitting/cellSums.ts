@@ -3,6 +3,7 @@
  * The groups divide a row's norm.
  */
 import type { WriteRow } from "../../../../jobs/kernel/statistic.ts";
+import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { UnitMeans } from "../../automatic/measuring.ts";
 import type { AdditiveState, PhaseRound } from "../additiveState.ts";
 import { type Group, locatorOf } from "../cells/groups.ts";
@@ -39,8 +40,9 @@ export function residualBound(terms: Terms, state: AdditiveState): number {
 	return clippingNormOf(terms, state, 1);
 }
 
-/** Returns the factor on a classifier's curvatures. They are small if a class is rare, which its intercepts show. */
-function curvatureFactor({ label, outputs }: Terms, { average, bias }: AdditiveState): number {
+/** Returns the factor on the curvatures. They are small if the event is rare, or a class, which its intercepts show. */
+function curvatureFactor({ label, outputs }: Terms, { average, bias, survival }: AdditiveState): number {
+	if (survival !== undefined) return Math.min(MAX_CURVATURE_FACTOR, 1 + 0.1 / sumOf(survival.eventShares));
 	if (label !== undefined) return 1;
 	const intercepts = average.slice(-outputs).sort();
 	const lead = bias * (intercepts.at(-1)! - intercepts.at(-2)!);
@@ -49,10 +51,15 @@ function curvatureFactor({ label, outputs }: Terms, { average, bias }: AdditiveS
 
 export function cellWriter({ terms, state }: PhaseRound, summed: readonly Summed[]): WriteRow {
 	const { outputs } = terms;
-	const { residuals, score } = scorerOf(terms, state, state.average);
+	const { residuals, curvatures, score } = scorerOf(terms, state, state.average);
 	const [bound, factor] = [residualBound(terms, state), curvatureFactor(terms, state)];
 	const locators = summed.map(({ group }) => locatorOf(terms, group));
 	const values = new Float64Array(outputs + 1);
+	const findCurvature = {
+		classes: (label: number) => curvatureOf(residuals, label),
+		number: () => 1,
+		survival: () => sumOf(curvatures),
+	}[terms.task];
 
 	return (row, into) => {
 		score(row);
@@ -60,8 +67,7 @@ export function cellWriter({ terms, state }: PhaseRound, summed: readonly Summed
 		values.fill(0);
 		for (let k = 0; k < outputs; k++) values[k] = scale * residuals[k]!;
 		const room = Math.sqrt(1 - normOf(values) ** 2);
-		const curvature = terms.label === undefined ? curvatureOf(residuals, row.label) : 1;
-		values[outputs] = Math.min(room, factor * curvature);
+		values[outputs] = Math.min(room, factor * findCurvature(row.label));
 
 		let start = 0;
 		for (let g = 0; g < summed.length; g++) {

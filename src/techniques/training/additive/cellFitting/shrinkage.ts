@@ -11,8 +11,8 @@ import { residualBound } from "./cellSums.ts";
 
 /** A cell keeps its own estimate if the square exceeds its variance about this many times, however small the others are. */
 const OUTSTANDING = 12;
-/** About the variance of a clipped residual: over its row's curvature for classes, and over the square of the bound for a number. */
-const RESIDUAL_VARIANCE = { classes: 0.7, number: 0.4 };
+/** About the variance of a clipped residual: over its row's curvature for classes and survival, and over the square of the bound for a number. */
+const RESIDUAL_VARIANCE = { classes: 0.7, number: 0.4, survival: 0.6 };
 const SWEEPS = 8;
 /** This many of the most precise cells count equally in the test, so that one with most of the rows does not decide it. */
 const LARGEST_CELLS = 3;
@@ -97,7 +97,7 @@ function mayBeEmpty({ hasNeutralGaps }: Terms, { curvatures, curvatureNoise }: G
 }
 
 function estimatesOf(terms: Terms, state: AdditiveState, group: Group, damping: number): Estimates {
-	const { outputs, label } = terms;
+	const { outputs, task } = terms;
 	const { meanWeights, residuals, residualNoise, curvatureNoise, samplingNoise } = group;
 	const bound = residualBound(terms, state);
 	// Never below their noise, so that a nearly empty cell takes no long step.
@@ -115,7 +115,7 @@ function estimatesOf(terms: Terms, state: AdditiveState, group: Group, damping: 
 				memory * meanWeights[cell * outputs + k]! - (damping * (residual - mean)) / curvature;
 	}
 
-	const ofRow = RESIDUAL_VARIANCE[terms.task] * (label === undefined ? 1 : bound * bound);
+	const ofRow = RESIDUAL_VARIANCE[task] * (task === "number" ? bound * bound : 1);
 	const precisions = curvatures.map(
 		(curvature) => (curvature * curvature) / (residualNoise + ofRow * curvature * samplingNoise),
 	);
