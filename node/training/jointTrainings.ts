@@ -21,8 +21,8 @@ import { type JointParts, statusIfKnown } from "./agree/parts.ts";
 import { abandon, publish } from "./agree/proposing.ts";
 import { isUnderWay, type JointRun, storedCaller } from "./agree/runs.ts";
 import type { RunTask, Task } from "./agree/tasks.ts";
-import { labelBuckets } from "./joint/ownComparison.ts";
-import { checkFile, registerFile } from "./joint/ownFile.ts";
+import { labelBuckets } from "./member/ownComparison.ts";
+import { checkFile, registerFile } from "./member/ownFile.ts";
 import type { Publication } from "./run.ts";
 
 interface Options extends Omit<JointParts, "run"> {

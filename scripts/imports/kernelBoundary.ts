@@ -117,7 +117,7 @@ const POWERS: readonly Power[] = [
 				"node/",
 				"analysis/evaluation/evaluations analysis/privacy/privacyService analysis/queries/queries",
 				"analysis/tuning/tunings cli/data/ data/ jobs/admission/keyChecks",
-				"jobs/admission/minimumRecords jobs/tasks/localWork training/joint/ownComparison",
+				"jobs/admission/minimumRecords jobs/tasks/localWork training/member/ownComparison",
 			),
 		],
 	},

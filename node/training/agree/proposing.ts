@@ -10,7 +10,7 @@ import { formatOption } from "../../../src/shell.ts";
 import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
 import type { CallContext } from "../../api/call.ts";
-import { registerFile } from "../joint/ownFile.ts";
+import { registerFile } from "../member/ownFile.ts";
 import type { Publication } from "../run.ts";
 import { planTraining } from "../train/trainingJob.ts";
 import { describeTraining, measuringJob } from "./agreedTraining.ts";

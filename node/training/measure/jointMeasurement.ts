@@ -18,8 +18,8 @@ import { type JointParts, statusIfKnown } from "../agree/parts.ts";
 import { abandon } from "../agree/proposing.ts";
 import type { JointRun } from "../agree/runs.ts";
 import { coverOf } from "../joint/cover.ts";
-import { compareFile } from "../joint/ownComparison.ts";
-import { changeSchema } from "../joint/ownFile.ts";
+import { compareFile } from "../member/ownComparison.ts";
+import { changeSchema } from "../member/ownFile.ts";
 import type { Training } from "../train/trainingJob.ts";
 import { presentIn, settledSchema } from "./settledSchema.ts";
 

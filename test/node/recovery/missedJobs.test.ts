@@ -18,7 +18,7 @@ import { MissedJobs } from "../../../node/recovery/missedJobs.ts";
 import { Recovery } from "../../../node/recovery/recovery.ts";
 import { attributeSpending, describeUnattributed } from "../../../node/recovery/unattributed.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
-import { checkFile } from "../../../node/training/joint/ownFile.ts";
+import { checkFile } from "../../../node/training/member/ownFile.ts";
 import type { NewEntry } from "../../../src/audit/entry.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";

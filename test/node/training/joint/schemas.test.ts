@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { WIDE } from "../../../../node/data/measuring/ranges.ts";
 import { jobNameFor } from "../../../../node/training/agree/openSchema.ts";
-import { differencesOf, ownTextsOf } from "../../../../node/training/joint/differences.ts";
+import { differencesOf, ownTextsOf } from "../../../../node/training/member/differences.ts";
 import { completedMapping, fitWarnings } from "../../../../node/training/joint/fileFit.ts";
 import { settledSchema } from "../../../../node/training/measure/settledSchema.ts";
 import { bucketName } from "../../../../src/data/features/bucketName.ts";

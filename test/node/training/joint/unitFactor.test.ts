@@ -1,6 +1,6 @@
 /** Another unit in a column that spreads over many powers of two, and is often zero. */
 import { describe, expect, it } from "vitest";
-import { differencesOf } from "../../../../node/training/joint/differences.ts";
+import { differencesOf } from "../../../../node/training/member/differences.ts";
 import { type ColumnsAnswer, EDGES } from "../../../../src/techniques/queries/columnGrids.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
 

@@ -52,7 +52,7 @@ export async function checkFile(
 	const file = namedFile(given, schema, stated);
 	const header = await run("header", file);
 	// It loads the file readers, which a daemon starts without.
-	const { completedMapping, fitWarnings } = await import("./fileFit.ts");
+	const { completedMapping, fitWarnings } = await import("../joint/fileFit.ts");
 	const mapping = completedMapping(schema, header, stated);
 
 	// Until its measurement has run, a dataset's own person column may be corrected.

@@ -8,7 +8,7 @@ import { Datasets } from "../../../../node/data/datasets.ts";
 import { accountOf } from "../../../../node/data/registered.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { TASKS } from "../../../../node/training/agree/tasks.ts";
-import { checkFile, registerFile } from "../../../../node/training/joint/ownFile.ts";
+import { checkFile, registerFile } from "../../../../node/training/member/ownFile.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 
 const folder = await mkdtemp(join(tmpdir(), "althing-"));

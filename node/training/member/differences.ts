@@ -21,8 +21,8 @@ import type { OwnFindings } from "../../api/jobs/jointTraining.ts";
 import { PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import { percent, quoted } from "../agree/warningText.ts";
 import { MIN_NAMED_UNITS } from "../options.ts";
-import type { SeenFile } from "./fileFit.ts";
-import { otherUnitOf } from "./unitFactor.ts";
+import type { SeenFile } from "../joint/fileFit.ts";
+import { otherUnitOf } from "../joint/unitFactor.ts";
 
 /** This organization's texts by column and bucket. */
 export type OwnTexts = ReadonlyMap<string, ReadonlyMap<number, string>>;
