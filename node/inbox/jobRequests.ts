@@ -20,7 +20,7 @@ import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
 import { unitText } from "../../src/privacy/budget/unitText.ts";
-import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
+import { isMeasuring, proposalIn } from "../../src/techniques/queries/followedBy.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
 import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
@@ -77,7 +77,7 @@ export function jobItem(job: WaitingJob, nameOf: (peer: PeerId) => string): Inbo
 		askedBy: nameOf(proposal.submitter),
 		askedAt: proposal.createdAt,
 		...(expiryMs !== undefined && { expiresAt: new Date(expiryMs).toISOString() }),
-		summary: `${isMeasuring(spec) ? "training on a file that you name" : `${words(spec.technique)} on ${spec.data.set}`}, ${summary}`,
+		summary: `${proposalIn(spec) ? "training on a file that you name" : `${words(spec.technique)} on ${spec.data.set}`}, ${summary}`,
 	};
 }
 
@@ -124,7 +124,7 @@ function explainedColumns(
 	const { spec } = job;
 	const { own, self } = around;
 	// A file that is named for a training is registered with the submitter's schema, which the brief quotes.
-	if (own === undefined || isMeasuring(spec) || traitsOf(spec).bringsRecords?.(self) === false) return {};
+	if (own === undefined || proposalIn(spec) || traitsOf(spec).bringsRecords?.(self) === false) return {};
 	// The node cannot tell which columns a trainer reads.
 	if ("heldBy" in own.description.features) return {};
 

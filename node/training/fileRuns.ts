@@ -3,7 +3,7 @@ import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { CallContext } from "../api/call.ts";
-import type { Spent, TrainingProgress } from "../api/jobs/trainings.ts";
+import type { Spent, StartedTraining, TrainingProgress } from "../api/jobs/trainings.ts";
 import { NO_TIME_LIMIT_MS } from "../api/untimedMethods.ts";
 import type { MethodName } from "../rpc/methods/index.ts";
 import { describeError, restoreError } from "../workers/messages.ts";
@@ -15,6 +15,8 @@ import { nothingSpent, withCost } from "./spending.ts";
 
 /** Calls a method with the rights of a call's caller. */
 export type CallOnBehalf = (context: CallContext, method: MethodName, params: unknown) => Promise<unknown>;
+
+type OnStarted = (request: FileRequest, started: StartedTraining) => Promise<void>;
 
 interface FileRun {
 	readonly id: string;
@@ -35,9 +37,11 @@ const PAUSE_MS = 3_600_000;
 export class FileRuns {
 	readonly #call: CallOnBehalf;
 	readonly #stepsFor: (context: CallContext) => NodeSteps;
+	readonly #onStarted: OnStarted;
 	readonly #runs = new Map<string, FileRun>();
 
-	constructor(call: CallOnBehalf, stepsFor: (context: CallContext) => NodeSteps) {
+	constructor(call: CallOnBehalf, stepsFor: (context: CallContext) => NodeSteps, onStarted: OnStarted) {
+		this.#onStarted = onStarted;
 		this.#call = call;
 		this.#stepsFor = stepsFor;
 	}
@@ -94,7 +98,10 @@ export class FileRuns {
 				run.spent = spent;
 
 				if (halt.kind === "failed") throw restoreError(halt.error);
-				if (halt.kind === "ended") return { spent, ...withWarnings(halt.outcome, unseen) };
+				if (halt.kind === "ended") {
+					if (halt.outcome.started !== undefined) await this.#onStarted(run.request, halt.outcome.started);
+					return { spent, ...withWarnings(halt.outcome, unseen) };
+				}
 				if (halt.kind === "call" || halt.kind === "node") task = await this.#answer(halt, context);
 				else if (stepwise) {
 					run.expiry = setTimeout(() => void this.#end(run), PAUSE_MS).unref();

@@ -4,12 +4,12 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
-import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
 import type { CallContext, NodeEvent } from "../api/call.ts";
 import { isEnd } from "../api/jobs/jobEnds.ts";
 import type {
 	JointProgress,
 	JointTrainingService,
+	NamedFileResult,
 	NameFileRequest,
 	OwnFindings,
 	Proposed,
@@ -19,10 +19,8 @@ import { isStoreFailure } from "../store/index.ts";
 import { createWorkerPool } from "../workers/workerPool.ts";
 import { type JointParts, statusIfKnown } from "./agree/parts.ts";
 import { abandon, publish } from "./agree/proposing.ts";
-import { isUnderWay, type JointRun, storedCaller } from "./agree/runs.ts";
+import { isUnderWay, type JointRun } from "./agree/runs.ts";
 import type { RunTask, Task } from "./agree/tasks.ts";
-import { labelBuckets } from "./member/ownComparison.ts";
-import { checkFile, registerFile } from "./member/ownFile.ts";
 import type { Publication } from "./run.ts";
 
 interface Options extends Omit<JointParts, "run"> {
@@ -45,7 +43,7 @@ export class JointTrainings implements JointTrainingService {
 	readonly #thread;
 	readonly #timer: NodeJS.Timeout;
 	/** No step of a run overlaps another, or the naming of a file. */
-	readonly #inTurn = oneAtATime();
+	readonly inTurn = oneAtATime();
 	/** The look at all runs that has not begun yet. */
 	#nextLook: Promise<void> | undefined;
 	/** By dataset, when a step last failed. */
@@ -73,13 +71,13 @@ export class JointTrainings implements JointTrainingService {
 		clearInterval(this.#timer);
 		await this.#thread.stop();
 		// A pass over a large file ends only when the datasets stop.
-		await Promise.race([this.#inTurn(async () => {}), sleep(PATIENCE_MS, undefined, { ref: false })]);
+		await Promise.race([this.inTurn(async () => {}), sleep(PATIENCE_MS, undefined, { ref: false })]);
 	}
 
 	/** Proposes a training to the members. @throws AlthingError as {@link publish}, and the refusals of a training without noise */
 	async publish(publication: Publication, context: CallContext): Promise<Proposed> {
 		const { parts } = this;
-		const made = await this.#inTurn(async () => {
+		const made = await this.inTurn(async () => {
 			const published = await publish(parts, publication, context);
 			const run = parts.runs.get(published.dataset)!;
 			// Without a measurement to wait for, the caller can be told at once if the training is refused.
@@ -98,64 +96,9 @@ export class JointTrainings implements JointTrainingService {
 		return this.#progressOf(this.parts.runs.get(dataset)!);
 	}
 
-	nameFile({ job, review, ...file }: NameFileRequest, context: CallContext) {
-		return this.#inTurn(async () => {
-			const { jobs, runs } = this.parts;
-			const { id, name, dataset = "" } = await jobs.status({ job });
-			const { schema, label, changes } = await this.#askedBy(id, dataset);
-			const checked = await checkFile(this.parts, file, schema, label);
-			// An approval may have come while the file was read.
-			await this.#askedBy(id, dataset);
-
-			const caller = storedCaller(context.caller);
-			await runs.put({ ...runs.get(dataset), dataset, name, caller, review, ...changes } as JointRun);
-			const warnings = await registerFile(this.parts, checked, context);
-			if (runs.get(dataset)?.cover !== undefined) await labelBuckets(this.parts, dataset);
-			return { dataset, warnings };
-		});
-	}
-
-	/** Returns the schema that a job asks a file to have, and what naming one changes in its run. */
-	async #askedBy(jobId: string, set: string) {
-		const { jobs, runs, datasets } = this.parts;
-		const run = runs.get(set);
-		if (run?.cover !== undefined) {
-			await this.#requireUnused(set);
-			// Nobody has approved this reading of the file, and the earlier comparison is not about it.
-			const changes = { review: true, warnings: [], bucketLabels: [] };
-			return { schema: datasets.require(set).description, label: run.cover.label, changes };
-		}
-
-		const { spec } = (await jobs.runtimeOf(jobId)) ?? {};
-		if (spec === undefined || !isMeasuring(spec))
-			throw new AlthingError(
-				"job.takes_no_file",
-				`The job uses the registered dataset ${set}, and takes no file. Register one with \`althing data add\`.`,
-			);
-		const { state, decision } = await jobs.status({ job: jobId });
-		if (decision !== "pending" || isEnd(state))
-			throw new AlthingError("job.decided", "The job is no longer waiting for this organization's file.");
-		// The proposer chose the name, and must not get a dataset replaced.
-		if (run === undefined ? datasets.latest(set) !== undefined : run.measurement !== jobId)
-			throw new AlthingError(
-				"data.exists",
-				`This organization has used the name ${set} for another dataset. Ask for a proposal with another --name.`,
-			);
-		const changes = { measurement: jobId, measurementEpsilon: spec.query.privacy.epsilon };
-		return { schema: spec.data.description, label: spec.followedBy.label, changes };
-	}
-
-	async #requireUnused(dataset: string): Promise<void> {
-		const { jobs } = this.parts;
-		for (const job of jobs.using(dataset)) {
-			const { state, decision } = await jobs.status({ job });
-			if (decision === "accepted" && !isEnd(state))
-				throw new AlthingError(
-					"job.decided",
-					`Job ${job.slice(0, 12)} is using dataset ${dataset}. Wait for its end, or stop it with \`althing job abort\`.`,
-					{ job },
-				);
-		}
+	async nameFile(request: NameFileRequest, context: CallContext): Promise<NamedFileResult> {
+		const { nameFile } = await import("./member/naming.ts");
+		return this.inTurn(() => nameFile(this.parts, request, context));
 	}
 
 	async progress({ job }: { job: string }): Promise<JointProgress> {
@@ -180,7 +123,7 @@ export class JointTrainings implements JointTrainingService {
 	}
 
 	async #progressOf(run: JointRun): Promise<JointProgress> {
-		const needsRemedy = run.training !== undefined && run.warnings !== undefined && run.warnings.length > 0;
+		const needsRemedy = run.training !== undefined && listWarnings(run).length > 0;
 		const training = needsRemedy ? await statusIfKnown(this.parts, run.training!) : undefined;
 		return progressOf(run, training !== undefined && isEnd(training.state));
 	}
@@ -202,7 +145,7 @@ export class JointTrainings implements JointTrainingService {
 		const { runs } = this.parts;
 		if (!runs.all().some(isUnderWay)) return Promise.resolve();
 
-		this.#nextLook ??= this.#inTurn(async () => {
+		this.#nextLook ??= this.inTurn(async () => {
 			this.#nextLook = undefined;
 			for (const run of runs.all().filter(isUnderWay)) await this.#advance(run);
 		}).catch(this.#report);
@@ -243,9 +186,13 @@ async function resume(parts: JointParts, run: JointRun, context: CallContext): P
 	await resumeTraining(parts, run, context);
 }
 
+function listWarnings({ fitWarnings = [], warnings = [] }: JointRun): string[] {
+	return [...fitWarnings, ...warnings];
+}
+
 function progressOf(run: JointRun, hasTrainingEnded: boolean): JointProgress {
 	const { name, dataset, measurement, measurementEpsilon, isMeasured = false, training, plan, problem } = run;
-	const { warnings = [] } = run;
+	const warnings = listWarnings(run);
 	const effect = hasTrainingEnded
 		? "The training has ended, and read the file as it is, so a mapping corrects only later jobs."
 		: "A training that is under way reads the file as it is, and `althing job abort` saves the epsilon of its remaining rounds.";

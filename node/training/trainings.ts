@@ -1,4 +1,5 @@
 /** The RPC methods that start a default training. Each is an entry to the steps of pipeline.ts, or to the last of them. */
+
 import { AlthingError } from "../../crypto/error.ts";
 import { labelName } from "../../src/data/derivation/effectiveSchema.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
@@ -6,9 +7,11 @@ import type { DatasetSchema } from "../../src/data/schema.ts";
 import { DEFAULT_DELTA } from "../../src/techniques/training/job/openTraining.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
+import type { FileFit, MatchRequest } from "../api/jobs/fileFit.ts";
 import type { Outline, OutlineRequest, Proposed, ProposeRequest } from "../api/jobs/jointTraining.ts";
 import type {
 	PlannedTraining,
+	TrainChoices,
 	TrainingProgress,
 	TrainingService,
 	TrainPlanRequest,
@@ -19,6 +22,7 @@ import { leavesRoomForJob } from "../data/measuring/schemaMeasurements.ts";
 import type { FileTrainings } from "../models/cost/fileTrainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { Store } from "../store/index.ts";
+import { EarlierTrainings } from "./again/earlierTrainings.ts";
 import { requireAllowed } from "./agree/allowed.ts";
 import { findEarlierRun } from "./agree/earlierRun.ts";
 import { buildOutline, isPlaceholder, toFileRequest } from "./agree/outline.ts";
@@ -36,7 +40,7 @@ import { planTraining } from "./train/trainingJob.ts";
 
 export interface TrainingsOptions {
 	readonly store: Pick<Store, "collection">;
-	readonly joint: Pick<JointTrainings, "parts" | "publish" | "describe">;
+	readonly joint: Pick<JointTrainings, "parts" | "publish" | "describe" | "inTurn">;
 	readonly call: CallOnBehalf;
 	readonly fileTrainings: Pick<FileTrainings, "record">;
 }
@@ -44,10 +48,16 @@ export interface TrainingsOptions {
 export class Trainings implements TrainingService {
 	readonly #options: TrainingsOptions;
 	readonly #files: FileRuns;
+	readonly #earlier: EarlierTrainings;
 
 	constructor(options: TrainingsOptions) {
 		this.#options = options;
-		this.#files = new FileRuns(options.call, (context) => this.#stepsFor(context));
+		this.#earlier = new EarlierTrainings(options.store, options.joint.parts);
+		this.#files = new FileRuns(
+			options.call,
+			(context) => this.#stepsFor(context),
+			(request, started) => this.#earlier.record(request, started),
+		);
 	}
 
 	async plan(request: TrainPlanRequest, context: CallContext): Promise<PlannedTraining> {
@@ -58,6 +68,9 @@ export class Trainings implements TrainingService {
 	async start(request: TrainStartRequest, context: CallContext): Promise<TrainingProgress> {
 		const { data, file } = request;
 		try {
+			if (request.again !== undefined) return await this.#startAgain(request.again, request, context);
+			if ((request.acceptMapping ?? request.answers ?? request.strict) !== undefined)
+				throw misuse("--accept-mapping needs --again.");
 			this.#requireValid(request);
 			if (file === undefined) return await this.#startOnDataset({ ...request, data: data! }, context);
 			return await this.#startOnFile({ ...request, file }, context);
@@ -70,6 +83,21 @@ export class Trainings implements TrainingService {
 		...[{ run, answer }, context]: Parameters<TrainingService["continue"]>
 	): Promise<TrainingProgress> {
 		return this.#files.continue(run, answer, context);
+	}
+
+	async choices({ name }: { name: string }): Promise<TrainChoices> {
+		const { parts } = this.#options.joint;
+		const choices = await this.#earlier.find(name);
+		const { findGrownFile } = await import("./again/delivery.ts");
+		return { choices, grownFile: await findGrownFile(parts, parts.datasets.require(choices.data)) };
+	}
+
+	async match(request: MatchRequest): Promise<FileFit> {
+		const { parts } = this.#options.joint;
+		if (request.job !== undefined)
+			return (await import("./member/naming.ts")).matchForJob(parts, request.job, request);
+		const { matchForRetraining } = await import("./again/retraining.ts");
+		return matchForRetraining(parts, await this.#earlier.find(request.again!), request);
 	}
 
 	async outline(request: OutlineRequest): Promise<Outline> {
@@ -91,6 +119,29 @@ export class Trainings implements TrainingService {
 		if (columnsOf(schema.features).some(isPlaceholder))
 			return (await this.#files.start(request, context)).proposed!;
 		return joint.publish({ request, schema, ranges: [], measurements: [] }, context);
+	}
+
+	async #startAgain(
+		name: string,
+		request: TrainStartRequest,
+		context: CallContext,
+	): Promise<TrainingProgress> {
+		const { joint } = this.#options;
+		const { findSchemaShares, prepareRetraining, requireOnlyDelivery } = await import(
+			"./again/retraining.ts"
+		);
+		requireOnlyDelivery(request, context);
+		const choices = await this.#earlier.find(name);
+		this.#requireValid(choices);
+
+		const delivered = await joint.inTurn(() => prepareRetraining(joint.parts, choices, request, context));
+		const shares = await findSchemaShares(joint.parts, choices);
+		const progress = await this.#startOnDataset(choices, context, shares).catch((error: unknown) => {
+			if (!(error instanceof AlthingError) || delivered.delivery === undefined) throw error;
+			const kept = `The new records stay in dataset ${choices.data}, so \`althing train --again ${name}\` needs no file.`;
+			throw new AlthingError(error.code, `${error.message}\n${kept}`, error.facts);
+		});
+		return { ...progress, delivered };
 	}
 
 	async #startOnFile(request: FileRequest, context: CallContext): Promise<TrainingProgress> {
@@ -139,7 +190,9 @@ export class Trainings implements TrainingService {
 			Promise.reject(error instanceof AlthingError ? withCost(error, spent) : error),
 		);
 		const plan = { ...planned, warnings: [...earlierNotices, ...planned.warnings, ...notices] };
-		return { spent, started: { job, dataset, plan, epsilonBefore } };
+		const started = { job, dataset, plan, epsilonBefore };
+		await this.#earlier.record(request, { ...started, dataset: request.data });
+		return { spent, started };
 	}
 
 	async #plan(request: TrainPlanRequest, context: CallContext, shares?: Shares): Promise<PlannedTraining> {

@@ -1,10 +1,13 @@
 /** Parameters and results of the methods behind `althing train FILE --federation` and `althing job approve --file`. */
+
 import { z } from "zod";
 import { statementSchema } from "../../../src/audit/declarations/statement.ts";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
 import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
 import type { CallContext } from "../call.ts";
 import { jsonObject, shortName } from "../common.ts";
+import { deliveryRange, extended } from "../data/deliveries.ts";
+import { fileFit, fitChoiceKeys } from "./fileFit.ts";
 import { modelFormats } from "./modelFormats.ts";
 import { MODEL_KINDS } from "./modelKinds.ts";
 import { trainingPlan } from "./trainingPlan.ts";
@@ -108,9 +111,22 @@ export const nameFileRequest = z.strictObject({
 		.boolean()
 		.optional()
 		.describe("The training then waits for a second approval, so that the warnings can be read first"),
+	...fitChoiceKeys,
 });
 
-export const namedFile = z.object({ dataset: z.string(), warnings: z.array(z.string()) });
+/** What became of a file that was named for a dataset which exists already. */
+export const deliveredFile = z.object({
+	warnings: z.array(z.string()),
+	mismatches: fileFit.shape.mismatches.optional().describe("All that were found, whether corrected or not"),
+	mapping: jsonObject.optional().describe("The mapping through which the file is read"),
+	delivery: extended
+		.pick({ change: true, newAccount: true, rows: true })
+		.extend(deliveryRange.shape)
+		.optional()
+		.describe("Present if the file was added to an existing dataset, or has replaced some of its deliveries"),
+});
+
+export const namedFile = z.object({ dataset: z.string(), ...deliveredFile.shape });
 export const progressRequest = z.strictObject({ job });
 
 export type OutlineRequest = z.output<typeof outlineRequest>;
@@ -118,6 +134,7 @@ export type Outline = z.output<typeof outline>;
 export type TrainingChoices = z.output<typeof trainingChoices>;
 export type ProposeRequest = z.output<typeof proposeRequest>;
 export type NameFileRequest = z.output<typeof nameFileRequest>;
+export type NamedFileResult = z.output<typeof namedFile>;
 export type JointProgress = z.output<typeof jointProgress>;
 export type Proposed = z.output<typeof proposed>;
 
@@ -129,7 +146,7 @@ export interface OwnFindings {
 }
 
 export interface JointTrainingService {
-	nameFile(params: NameFileRequest, context: CallContext): Promise<z.output<typeof namedFile>>;
+	nameFile(params: NameFileRequest, context: CallContext): Promise<NamedFileResult>;
 	progress(params: { job: string }): Promise<JointProgress>;
 	/** Empty for other roles, and for a dataset that the members did not measure together. */
 	findings(dataset: string | undefined, context: CallContext): Promise<OwnFindings>;

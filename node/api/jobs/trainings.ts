@@ -1,4 +1,5 @@
 /** Parameters and results of `train.plan`, `train.start` and `train.continue`, which every client of a default training uses. */
+
 import { z } from "zod";
 import { statementSchema } from "../../../src/audit/declarations/statement.ts";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
@@ -8,7 +9,9 @@ import { rowsPerPerson, sitesPerPerson } from "../../../src/jobs/keys/privacyUni
 import type { CallContext } from "../call.ts";
 import { count, jsonObject, shortName } from "../common.ts";
 import { fileFormat } from "../data/fileFormat.ts";
+import { type FileFit, fitChoiceKeys, type MatchRequest } from "./fileFit.ts";
 import {
+	deliveredFile,
 	type Outline,
 	type OutlineRequest,
 	outline,
@@ -112,8 +115,29 @@ export const trainStartRequest = z
 		name: shortName
 			.optional()
 			.describe("The job's name. With a file and `federation`, the members' dataset gets it too"),
+		again: shortName
+			.optional()
+			.describe(
+				"The name of an earlier training or of its dataset. It is repeated with its choices, after `file` or else the dataset's new records are added; for admins only",
+			),
+		...fitChoiceKeys,
 	})
-	.refine(({ data, file }) => (data === undefined) !== (file === undefined), "give either data or file");
+	.refine(
+		({ data, file, again }) => again !== undefined || (data === undefined) !== (file === undefined),
+		"give either data or file",
+	);
+
+export const trainChoicesRequest = z.strictObject({
+	name: shortName.describe("The name of an earlier training or of its dataset"),
+});
+
+export const trainChoices = z.object({
+	choices: trainPlanRequest.describe("What `again` trains with"),
+	grownFile: z
+		.string()
+		.optional()
+		.describe("The dataset's one file that has changed, which `again` reads again"),
+});
 
 export const trainContinueRequest = z.strictObject({
 	run: z.string().max(64),
@@ -173,12 +197,15 @@ export const trainingProgress = z.object({
 	started: startedTraining.optional(),
 	/** For a file in a federation, instead of `started`. Follow it with `train.progress`. */
 	proposed: proposed.optional(),
+	/** With `again`: what was added to the dataset first. */
+	delivered: deliveredFile.optional(),
 });
 
 export type TrainPlanRequest = z.infer<typeof trainPlanRequest>;
 export type TrainStartRequest = z.infer<typeof trainStartRequest>;
 export type PlannedTraining = z.infer<typeof plannedTraining>;
 export type TrainingStep = z.infer<typeof trainingStep>;
+export type TrainChoices = z.infer<typeof trainChoices>;
 export type Spent = z.infer<typeof spent>;
 export type StartedTraining = z.infer<typeof startedTraining>;
 export type TrainingProgress = z.infer<typeof trainingProgress>;
@@ -187,6 +214,8 @@ export interface TrainingService {
 	/** Throws the error that would refuse the job. Charges nothing. */
 	plan(params: TrainPlanRequest, context: CallContext): Promise<PlannedTraining>;
 	start(params: TrainStartRequest, context: CallContext): Promise<TrainingProgress>;
+	choices(params: z.infer<typeof trainChoicesRequest>): Promise<TrainChoices>;
+	match(params: MatchRequest): Promise<FileFit>;
 	outline(params: OutlineRequest): Promise<Outline>;
 	propose(params: ProposeRequest, context: CallContext): Promise<Proposed>;
 	continue(params: z.infer<typeof trainContinueRequest>, context: CallContext): Promise<TrainingProgress>;

@@ -261,7 +261,10 @@ export function registerJob(program: Command, bind: Bind): void {
 		withFileFlags(
 			job
 				.command("approve <job>")
-				.option("--file <file>", "this organization's file, if the job asks for one"),
+				.option(
+					"--file <file>",
+					"this organization's file if the job asks for one, or a new delivery for a later training",
+				),
 		)
 			.description("approve a job on behalf of this organization")
 			.option(
@@ -287,7 +290,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			const named =
 				file === undefined
 					? undefined
-					: await (await import("../train/joint/namingFile.ts")).nameFile(session, id, file, ofFile);
+					: await (await import("../train/joint/namingFile.ts")).nameFile(session, id, file, ofFile, true);
 			await (isNamed || named?.warnings.length ? reviewJob : reviewTrial)(session, id, yes);
 			await reviewKeys(session, { job: id }, acceptKeys);
 			if (code !== undefined) await (await client()).call("trainer.approve", { request: code });
@@ -299,10 +302,6 @@ export function registerJob(program: Command, bind: Bind): void {
 				const { held } = await (await client()).call("job.status", { job: id });
 				if (held !== undefined) out.note(held.message);
 			}
-			if (named !== undefined)
-				out.note(
-					`Once all have approved, \`althing job watch ${shortId(id)}\` tells you if your units or spellings differ from the others'.`,
-				);
 		},
 	);
 

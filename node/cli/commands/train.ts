@@ -19,10 +19,12 @@ import {
 } from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { waitForOption } from "../jobs/waitForOption.ts";
+import { ACCEPT_MAPPING_OPTION } from "../train/joint/fileFlags.ts";
 import type { TrainOptions } from "../train/options.ts";
 
 interface Options extends Omit<TrainOptions, "force" | keyof FormatFlags>, FormatFlags, EmbeddingFlags {
 	again?: string;
+	acceptMapping?: true;
 	force?: true;
 	passphraseFile?: string;
 }
@@ -38,17 +40,30 @@ const OF_A_FILE = [
 /** The flags that mean nothing without noise, or that choose another model than the exact default. */
 const OF_NOISE = ["epsilon", "delta", "rowsPerPerson", "sitesPerPerson", "model", "hidden"];
 
+/** The choices that `--again` takes from the earlier training. */
+const OF_A_FIRST_TRAINING = [
+	...OF_NOISE,
+	...["data", "federation", "name", "waitFor", "label", "time", "event", "horizons", "exact", "format"],
+	...["where", "derive", "features", "person", "description", "bounds", "categories", "ignore"],
+	...["headerLine", "text", "image", "yes"],
+	...GROUNDS,
+];
+
 export function registerTrain(program: Command, bind: Bind): void {
+	const command = program.command("train [file]");
 	bind<Options>(
-		withFormatOptions(withGroundsFlags(withEmbeddingFlags(program.command("train [file]"))))
+		withFormatOptions(withGroundsFlags(withEmbeddingFlags(command)))
 			.description("train a model on a file, a folder of images or a registered dataset, and export it")
 			.addOption(
 				new Option("--data <name>", "registered dataset to train on, instead of a file").conflicts(OF_A_FILE),
 			)
-			.option(
-				"--again <name>",
-				"repeat an earlier training with its choices, after adding the file as a new delivery",
+			.addOption(
+				new Option(
+					"--again <name>",
+					"repeat an earlier training with its choices, after adding the file, or the dataset's new records",
+				).conflicts(OF_A_FIRST_TRAINING),
 			)
+			.option(...ACCEPT_MAPPING_OPTION)
 			.option("--federation", "train together with the other members; for a file, each of them names its own")
 			.option(
 				"--name <name>",
@@ -113,7 +128,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 			)
 			.option(
 				"--mapping <file>",
-				"YAML file that maps the column names, units and codes of the file to --schema",
+				"YAML file that maps the column names, units and codes of the file to --schema, or to the dataset of --again",
 			)
 			.addOption(
 				declaring("--bounds <column=min,max>", "public bounds of a numeric or date column; repeatable"),
@@ -145,6 +160,12 @@ export function registerTrain(program: Command, bind: Bind): void {
 				"passphrase of the node in the data directory, if it is not running",
 			),
 		async (session, [file], { force = false, delta, ...flags }) => {
+			if (flags.again !== undefined) {
+				const { trainAgain } = await import("../train/again.ts");
+				const output = command.getOptionValueSource("output") === "default" ? undefined : flags.output;
+				return trainAgain(session, flags.again, file, { ...flags, force, output });
+			}
+			if (flags.acceptMapping) throw misuse("--accept-mapping needs --again.");
 			const options = { ...flags, force, ...(!flags.exact && { delta }), ...(await namedColumns(flags)) };
 			requireOneForm(file, options);
 			const { decimal, dateFormat, missingValues, encoding, layout, ...others } = options;

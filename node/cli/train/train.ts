@@ -68,7 +68,7 @@ async function startDeclaring(
 }
 
 /** Resolves when the job has completed. @param isDetachable whether Ctrl-C leaves the node working, and says so */
-async function followInterruptibly(
+export async function followInterruptibly(
 	follower: Follower,
 	progress: TrainingProgress,
 	options: TrainOptions,

@@ -22,8 +22,23 @@ import type { DataStreams } from "../streaming/streams.ts";
 import { type ReadDelivery, readDelivery } from "./deliveryReading.ts";
 import { withDelivery } from "./deliveryStore.ts";
 import { deliveriesIn, digestsOf, filesOf, joined, joinedLocation, latestOf } from "./joined.ts";
-import { correctionWarnings, knownRecords, notDisjoint, sharedByHand, withoutIds } from "./knownRecords.ts";
+import {
+	correctionWarnings,
+	knownRecords,
+	notDisjoint,
+	requireExactSuccession,
+	sharedByHand,
+	withoutIds,
+} from "./knownRecords.ts";
 import { changedDeliveries, isUnder, newFiles, nothingNew } from "./newFiles.ts";
+
+export interface GuardedExtension extends Extension {
+	/**
+	 * Set if the node chose what to replace, and a training follows at once. What would be a warning about lost or
+	 * repeated records is then a refusal.
+	 */
+	readonly isAutomatic?: boolean;
+}
 
 export interface ExtensionContext {
 	/** With all its deliveries. */
@@ -54,7 +69,7 @@ interface Draft extends Omit<ReadDelivery, "records"> {
 }
 
 /** @throws AlthingError `data.*`, `budget.delegated`, all before anything is written */
-export async function extend(extension: Extension, context: ExtensionContext): Promise<Extended> {
+export async function extend(extension: GuardedExtension, context: ExtensionContext): Promise<Extended> {
 	const draft = await draftDelivery(extension, context);
 	const counted = await withPersons(draft, context);
 	const { dataset, settings } = context;
@@ -168,7 +183,7 @@ async function withPersons(
 /** Assigns the accounts and stores the delivery. It comes last, so a crash leaves at most an unused account. */
 async function commitDelivery(
 	draft: Draft,
-	{ reason }: Extension,
+	{ reason, isAutomatic }: GuardedExtension,
 	context: ExtensionContext,
 ): Promise<Extended> {
 	const { dataset, index, budgets, audit, actor } = context;
@@ -191,6 +206,7 @@ async function commitDelivery(
 			: read;
 	const compared = { dataset, kept, related, isVouched: reason !== undefined };
 	const known = change === "compacted" ? undefined : knownRecords(declared, compared);
+	if (isAutomatic && known !== undefined) requireExactSuccession(read, draft.replaced, compared);
 	const inherited = (known ?? declared).accounts;
 	const hasNewAccount = inherited.length === 0;
 	const composes = read.isDisjoint ? "disjoint" : "sequential";

@@ -94,17 +94,54 @@ export function correctionWarnings(replaced: readonly Delivery[], related: reado
 	];
 }
 
+/** The share of a delivery's records that another file must hold unchanged to be taken for a later export of them. */
+const MIN_REPEATED_SHARE = 0.75;
+
+/**
+ * Refuses a delivery that would count some records twice, or replace the records of another file that it does not hold.
+ * @throws AlthingError `data.known_records`, `data.lacks_records`
+ */
+export function requireExactSuccession(
+	added: Delivery,
+	replaced: readonly Delivery[],
+	compared: Compared,
+): void {
+	const { dataset, related } = compared;
+	const repeated = listRepetitions(compared);
+	const command = `althing data extend ${dataset.name} FILE`;
+	if (repeated.length > 0)
+		throw new AlthingError(
+			"data.known_records",
+			`The file repeats earlier records: ${shortList(repeated)}. ${COUNTED_TWICE} Nothing was added. Export it without these. To add it all the same, run \`${command}\`.`,
+		);
+
+	const lacked = replaced.find(
+		(one) =>
+			one.location.path !== added.location.path &&
+			equalRowsOf(one, related) < MIN_REPEATED_SHARE * (one.trainingRows + one.heldOutRows),
+	);
+	if (lacked === undefined) return;
+	throw new AlthingError(
+		"data.lacks_records",
+		`The file does not hold most records of ${deliveriesText(lacked)} unchanged. Nothing was added. To replace them all the same, run \`${command} --replace NUMBER\`.`,
+	);
+}
+
 /** An overlap that is too small to be refused still doubles the sensitivity of its records. */
-function repetitionWarning({ kept, related }: Compared): string[] {
-	const repeating = related.filter(({ equalRows }) => equalRows > 0);
-	const repeated = kept.flatMap((one) => {
-		const rows = equalRowsOf(one, repeating);
-		return rows === 0 ? [] : `about ${rows} of ${deliveriesText(one)}`;
-	});
+function repetitionWarning(compared: Compared): string[] {
+	const repeated = listRepetitions(compared);
 	if (repeated.length === 0) return [];
 	return [
 		`The new files repeat earlier records: ${shortList(repeated)}. ${COUNTED_TWICE} Export them without these, and use --replace.`,
 	];
+}
+
+function listRepetitions({ kept, related }: Compared): string[] {
+	const repeating = related.filter(({ equalRows }) => equalRows > 0);
+	return kept.flatMap((one) => {
+		const rows = equalRowsOf(one, repeating);
+		return rows === 0 ? [] : `about ${rows} of ${deliveriesText(one)}`;
+	});
 }
 
 /** Each delivery's own survey sees only the ids that repeat within it. */

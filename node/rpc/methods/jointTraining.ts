@@ -1,4 +1,5 @@
 /** The methods of a training on the members' own files. Those that take a path are admin only, as `data.add` is. */
+import { fileFit, matchRequest } from "../../api/jobs/fileFit.ts";
 import {
 	jointProgress,
 	namedFile,
@@ -63,6 +64,24 @@ export const jointTrainingMethods = [
 		service: "jointTrainings",
 	}),
 	defineMethod({
+		name: "data.match",
+		summary:
+			"List all mismatches between a file and a job's or a dataset's schema, and suggest a mapping; nothing is registered or sent",
+		roles: [],
+		params: matchRequest,
+		result: fileFit,
+		errors: [
+			"job.not_found",
+			"job.decided",
+			"job.takes_no_file",
+			"train.not_found",
+			"data.unreadable",
+			"data.bad_mapping",
+		],
+		timeoutMs: READING_MS,
+		service: "trainings",
+	}),
+	defineMethod({
 		name: "job.file",
 		summary: "Name this organization's file for a job that asks for one; job.approve then accepts the job",
 		roles: [],
@@ -76,6 +95,8 @@ export const jointTrainingMethods = [
 			"data.unreadable",
 			"data.wrong_columns",
 			"data.unknown_label",
+			"data.mapping_needed",
+			"data.known_records",
 			"data.bad_mapping",
 			"budget.unit",
 		],

@@ -13,6 +13,8 @@ import {
 } from "../../api/jobs/train.ts";
 import {
 	plannedTraining,
+	trainChoices,
+	trainChoicesRequest,
 	trainContinueRequest,
 	trainingProgress,
 	trainPlanRequest,
@@ -61,6 +63,16 @@ export const trainMethods = [
 		params: trainStartRequest,
 		result: trainingProgress,
 		errors: [...PLAN_ERRORS, ...FILE_ERRORS, "train.busy"],
+		timeoutMs: OPEN_TIMEOUT_MS,
+		service: "trainings",
+	}),
+	defineMethod({
+		name: "train.choices",
+		summary: "Show the choices with which train.start repeats an earlier training",
+		roles: [],
+		params: trainChoicesRequest,
+		result: trainChoices,
+		errors: ["train.not_found"],
 		timeoutMs: OPEN_TIMEOUT_MS,
 		service: "trainings",
 	}),

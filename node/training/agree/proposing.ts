@@ -102,7 +102,7 @@ async function registerOwnFile(
 		...(ignore.length > 0 && { mapping: { ignore } }),
 	};
 	const registration = { ...file, name: schema.name, description: schema, sources, accept: true };
-	await registerFile(parts, { registration, header, warnings: [] }, context);
+	await registerFile(parts, { registration, header }, context);
 }
 
 function listColumnNames({ features, person }: DatasetSchema): string[] {

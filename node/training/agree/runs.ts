@@ -71,6 +71,8 @@ const runSchema = z.strictObject({
 	plan: trainingPlan.optional(),
 	/** Why the run has stopped here. It may name the file. */
 	problem: z.string().optional(),
+	/** The mismatches that the operator has left as they are. They quote no value. */
+	fitWarnings: z.array(z.string()).optional(),
 	/** These two quote only values that at least ten records hold. */
 	warnings: z.array(z.string()).optional(),
 	bucketLabels: z

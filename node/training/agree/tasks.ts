@@ -2,11 +2,11 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { OutlineRequest } from "../../api/jobs/jointTraining.ts";
-import { lookInto } from "../../data/describing/fileLook.ts";
+import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed } from "../../data/describing/undescribed.ts";
 import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { sketchDeclaredSchema } from "../declarations.ts";
-import type { SeenFile } from "../joint/fileFit.ts";
+import { matchFileAt, measureRanges } from "../member/readings.ts";
 
 export const TASKS = {
 	/**
@@ -37,12 +37,13 @@ export const TASKS = {
 		return columns.flatMap(({ name, isRowNames }) => (isRowNames ? [] : name));
 	},
 
-	/** @param label its name in the file */
-	async cells({ file, label }: { file: NamedFile; label?: string }): Promise<SeenFile["cells"]> {
-		const labels = label === undefined ? [] : [label];
-		const wanted = file.given?.columns && [...labels, ...file.given.columns];
-		return (await lookInto(file, undefined, {}, labels, wanted)).cells;
+	/** Counts each distinct cell in the first records. */
+	async cells(file: NamedFile): Promise<FileLook["cells"]> {
+		return (await lookInto(file, undefined, {}, [], file.given?.columns)).cells;
 	},
+
+	match: matchFileAt,
+	ranges: measureRanges,
 };
 
 type TaskName = keyof typeof TASKS;

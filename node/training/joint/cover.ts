@@ -19,7 +19,7 @@ import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import { filterFor } from "../../../src/privacy/budget/statement.ts";
 import { partitionsOf } from "../../../src/privacy/budget/units.ts";
 import { DELTA_RESERVE } from "../../../src/privacy/slack.ts";
-import { buildTargetKeys, isMeasuring, type Measuring } from "../../../src/techniques/queries/followedBy.ts";
+import { buildTargetKeys, type Measuring, proposalIn } from "../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
 import { MODEL_KINDS } from "../../api/jobs/modelKinds.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
@@ -65,7 +65,10 @@ export class FileApprovals implements FollowUps {
 	needsFile({ jobId, spec }: Pick<Follower, "jobId" | "spec">): boolean {
 		const { runs, datasets } = this.#parts;
 		const { set } = spec.data;
-		return isMeasuring(spec) && (runs.get(set)?.measurement !== jobId || datasets.get(set) === undefined);
+		return (
+			proposalIn(spec) !== undefined &&
+			(runs.get(set)?.measurement !== jobId || datasets.get(set) === undefined)
+		);
 	}
 
 	requireFile(job: Follower): void {

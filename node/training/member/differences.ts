@@ -1,7 +1,9 @@
 /**
- * Compares this organization's exact histograms with the members' noisy sum, to find other units and spellings. The
- * results depend on its records, so they are only shown to its operator, and the node never acts on them.
+ * Compares this organization's exact histograms with the members' noisy sum. It covers only what the proposal could not
+ * show before the approval: dates, numbers without a proposed range, and categories without names. The results depend on
+ * this organization's records, so they are only shown to its operator, and the node never acts on them.
  */
+
 import { bucketName } from "../../../src/data/features/bucketName.ts";
 import { bucketOfText } from "../../../src/data/features/buckets.ts";
 import { isMissingMark } from "../../../src/data/features/cellCodes.ts";
@@ -9,6 +11,7 @@ import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { entriesOf, fileNamer, type Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { ProposedRange } from "../../../src/jobs/keys/proposedRanges.ts";
 import { sumOf } from "../../../src/statistics/sumOf.ts";
 import {
 	type ColumnCounts,
@@ -17,12 +20,13 @@ import {
 	EDGES,
 	FILLED_BUCKET,
 } from "../../../src/techniques/queries/columnGrids.ts";
+import type { Proposal } from "../../../src/techniques/queries/followedBy.ts";
 import type { OwnFindings } from "../../api/jobs/jointTraining.ts";
 import { PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import { percent, quoted } from "../agree/warningText.ts";
+import type { SeenFile } from "../match/matchFile.ts";
+import { findCoarseRange } from "../match/ranges.ts";
 import { MIN_NAMED_UNITS } from "../options.ts";
-import type { SeenFile } from "../joint/fileFit.ts";
-import { otherUnitOf } from "../joint/unitFactor.ts";
 
 /** This organization's texts by column and bucket. */
 export type OwnTexts = ReadonlyMap<string, ReadonlyMap<number, string>>;
@@ -42,7 +46,11 @@ interface Compared {
 }
 
 /** Returns the most frequent text of each bucket that enough of the file's first records hold, after its mapping. */
-export function ownTextsOf(schema: DatasetSchema, mapping: Mapping, { cells }: SeenFile): OwnTexts {
+export function ownTextsOf(
+	schema: DatasetSchema,
+	mapping: Mapping,
+	{ cells }: Pick<SeenFile, "cells">,
+): OwnTexts {
 	const [inFile, entries] = [fileNamer(mapping), entriesOf(mapping)];
 	const categories = columnsOf(schema.features).filter(({ kind }) => kind === "category");
 	return new Map(
@@ -71,29 +79,45 @@ export function bucketLabelsOf(
 	);
 }
 
-/**
- * @param own the same query's exact counts here, which are part of `pooled`
- * @returns a warning, with its remedy, for each column that differs
- */
-export function differencesOf(
+/** What the measurement shows beyond the proposal. */
+export interface Differences {
+	/** A warning, with its remedy, for each date or hashed category that differs. */
+	readonly warnings: string[];
+	/** The other members' ranges of the numbers for which the proposal had none, for the matcher. */
+	readonly ranges: ProposedRange[];
+}
+
+/** @param own the same query's exact counts here, which are part of `pooled` */
+export function findDifferences(
 	own: ColumnsAnswer,
 	pooled: ColumnsAnswer,
-	label: string,
+	{ schema, ranges: proposed }: Proposal,
 	texts: OwnTexts,
-): string[] {
+): Differences {
 	const sigma = pooled.standardError;
-	return own.columns.flatMap((here, place) => {
+	const hashed = columnsOf(schema.features).flatMap((one) => ("hashed" in one && one.hashed ? one.name : []));
+	const found: Differences = { warnings: [], ranges: [] };
+	for (const [place, here] of own.columns.entries()) {
 		const compared = comparedCells(here, pooled.columns[place]!, sigma);
-		if (compared.own < MIN_NAMED_UNITS || compared.others < 2 * FILLED_BUCKET * sigma) return [];
+		if (compared.own < MIN_NAMED_UNITS || compared.others < 2 * FILLED_BUCKET * sigma) continue;
 
 		const { column, grid } = here;
-		if (grid !== "buckets") {
-			const ranges = rangeDifference(column, grid, compared, sigma);
-			return ranges.length > 0 ? ranges : unitDifference(here, pooled.columns[place]!, sigma);
-		}
-		// The label's classes were compared by name, and their shares may well differ.
-		return column === label ? [] : spellingDifference(column, compared, sigma, texts.get(column));
-	});
+		if (grid === "years") found.warnings.push(...periodDifference(column, compared, sigma));
+		else if (hashed.includes(column))
+			found.warnings.push(...spellingDifference(column, compared, sigma, texts.get(column)));
+		else if (grid === "magnitudes" && !proposed.some((range) => range.column === column))
+			found.ranges.push({ column, ...findOthersRange(compared, sigma) });
+	}
+	return found;
+}
+
+function findOthersRange({ cells }: Compared, sigma: number) {
+	const findOuterEdge = (cell: number) => {
+		const [from, to] = [EDGES.magnitudes[cell]!, EDGES.magnitudes[cell + 1]!];
+		return from > 0 ? to : from;
+	};
+	const clear = cells.filter(({ others }) => others > 3 * sigma);
+	return findCoarseRange(clear.map(({ cell, others }) => [findOuterEdge(cell), others]));
 }
 
 function comparedCells(here: ColumnCounts, pooled: ColumnCounts, sigma: number): Compared {
@@ -117,64 +141,28 @@ function peculiarCells({ cells, own, others }: Compared, sigma: number): Compare
 	return cells.filter((one) => one.own / own > (PECULIAR_RATIO * (one.others + DOUBT * sigma)) / others);
 }
 
-function rangeDifference(
-	column: string,
-	grid: keyof typeof EDGES,
-	compared: Compared,
-	sigma: number,
-): string[] {
+function periodDifference(column: string, compared: Compared, sigma: number): string[] {
 	const share = sumOf(peculiarCells(compared, sigma).map(({ own }) => own)) / compared.own;
 	if (share < PECULIAR_SHARE.range) return [];
 
-	const here = spreadOf(compared.cells.map(({ own }) => own));
-	const there = spreadOf(compared.cells.map(({ others }) => (others > 3 * sigma ? others : 0)));
-	const ranges = `Column "${column}" is mostly ${cellsText(grid, here.first, here.last)} here, but ${cellsText(grid, there.first, there.last)} at the other members`;
-	if (grid === "years")
-		return [
-			`${ranges}. If the periods should agree, check the file's dates, and their order with --date-format.`,
-		];
-
-	const ratio = magnitudeAt(there.median) / magnitudeAt(here.median);
-	const factor =
-		ratio > 0 && Number.isFinite(ratio) ? ` F seems to be about ${Number(ratio.toPrecision(1))}.` : "";
+	const here = describeYears(compared.cells.map(({ own }) => own));
+	const there = describeYears(compared.cells.map(({ others }) => (others > 3 * sigma ? others : 0)));
 	return [
-		`${ranges}. If its unit differs, convert it with the mapping \`${JSON.stringify(column)}: { factor: F }\`.${factor}`,
+		`Column "${column}" is mostly ${here} here, but ${there} at the other members. If the periods should agree, check the file's dates, and their order with --date-format.`,
 	];
 }
 
-function unitDifference(here: ColumnCounts, pooled: ColumnCounts, sigma: number): string[] {
-	if (here.grid !== "magnitudes" || pooled.grid !== "magnitudes") return [];
-	const cells = here.counts.map((own, cell) => ({ own, others: pooled.counts[cell]! - own }));
-	const unit = otherUnitOf(cells, sigma);
-	if (unit === undefined) return [];
-
-	const { factor, holdsMost } = unit;
-	const rounded = (ratio: number) => Number(ratio.toPrecision(2));
-	const size = factor > 1 ? `${rounded(factor)} times smaller` : `${rounded(1 / factor)} times larger`;
-	const advice = holdsMost
-		? "You hold most of its values, so another member may be the one to convert: agree on a unit first. If yours must change,"
-		: "If its unit differs,";
-	return [
-		`Column "${here.column}" has values about ${size} here than at the other members. ${advice} convert it with the mapping \`${JSON.stringify(here.column)}: { factor: F }\`. F seems to be about ${rounded(factor)}.`,
-	];
-}
-
-/** Returns the cells of the tenth and ninetieth percentile, and the median's place, which is fractional. */
-function spreadOf(counts: readonly number[]) {
-	const placeOf = (share: number) => {
+/** Names the years from the tenth to the ninetieth percentile. */
+function describeYears(counts: readonly number[]): string {
+	const findCell = (share: number) => {
 		let left = share * sumOf(counts);
 		for (const [cell, count] of counts.entries()) {
-			if (count > left) return cell + left / count;
+			if (count > left) return cell;
 			left -= count;
 		}
 		return counts.length - 1;
 	};
-	return { first: Math.floor(placeOf(0.1)), median: placeOf(0.5), last: Math.floor(placeOf(0.9)) };
-}
-
-function magnitudeAt(place: number): number {
-	const [from, to] = [EDGES.magnitudes[Math.floor(place)]!, EDGES.magnitudes[Math.floor(place) + 1]!];
-	return from * to > 0 ? from * (to / from) ** (place % 1) : 0;
+	return cellsText("years", findCell(0.1), findCell(0.9));
 }
 
 /** Another spelling leaves buckets that only this organization fills, and buckets that only the others fill. */

@@ -1,11 +1,14 @@
 /** Counts this organization's records exactly, and stores how they differ from the measurement, for its operator alone. */
+import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { VALUE_STEPS } from "../../../src/privacy/kernel/cells.ts";
 import { type ColumnsAnswer, columnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
-import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
+import { type Measuring, type Proposal, proposalIn } from "../../../src/techniques/queries/followedBy.ts";
 import { mappingOf, type RegisteredDataset } from "../../data/registered.ts";
 import type { JointParts } from "../agree/parts.ts";
-import { bucketLabelsOf, differencesOf, ownTextsOf } from "./differences.ts";
+import { matchFile, type SeenFile } from "../match/matchFile.ts";
+import { describeRange } from "../match/sentences.ts";
+import { bucketLabelsOf, findDifferences, ownTextsOf } from "./differences.ts";
 import { firstCellsOf } from "./ownFile.ts";
 
 /** Its outcome must not decide whether the run continues, because the other members would see that. */
@@ -24,8 +27,12 @@ export async function compareFile(
 			0,
 			totals.map((sum) => sum / VALUE_STEPS),
 		);
-		const texts = ownTextsOf(schema, mappingOf(dataset) ?? {}, { cells: await firstCellsOf(parts, dataset) });
-		const warnings = differencesOf(own, answer, spec.followedBy.label, texts);
+		const mapping = mappingOf(dataset) ?? {};
+		const cells = await firstCellsOf(parts, dataset);
+		const texts = ownTextsOf(schema, mapping, { cells });
+		const proposal = proposalIn(spec)!;
+		const { ranges, warnings: others } = findDifferences(own, answer, proposal, texts);
+		const warnings = [...describeUnits({ ...proposal, ranges }, cells, mapping), ...others];
 
 		await runs.update(dataset.name, { warnings, bucketLabels: bucketLabelsOf(schema, texts) });
 		if (warnings.length > 0)
@@ -40,6 +47,18 @@ export async function compareFile(
 			"could not compare this organization's file with the other members'",
 		);
 	}
+}
+
+/** The warnings are stored and shown to privacy officers, so they leave out the file's own percentiles. */
+export function describeUnits(others: Proposal, cells: SeenFile["cells"], mapping: Mapping): string[] {
+	const { mismatches } = matchFile(others, { header: [...cells.keys()], cells }, { mapping });
+	return mismatches.flatMap(({ code, column, conversion, expectedRange }) => {
+		if (expectedRange === undefined) return [];
+		const name = JSON.stringify(column);
+		const { factor = "F", offset = 0 } = (code === "other_unit" && conversion) || {};
+		const entry = `factor: ${factor}${offset === 0 ? "" : `, offset: ${offset}`}`;
+		return `Column ${name} has another range here than at the other members, where it is mostly ${describeRange(expectedRange)}. If its unit differs, convert it with the mapping \`${name}: { ${entry} }\`.`;
+	});
 }
 
 /** Labels the buckets again, after a measured dataset has got another file or mapping. */

@@ -8,8 +8,9 @@ import { fileNamer, type Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { formatOption } from "../../../src/shell.ts";
 import type { CallContext } from "../../api/call.ts";
+import type { FitChoices } from "../../api/jobs/fileFit.ts";
 import type { NameFileRequest } from "../../api/jobs/jointTraining.ts";
-import { mappingFrom, type NewDataset } from "../../data/declarations.ts";
+import type { NewDataset } from "../../data/declarations.ts";
 import type { NamedFile } from "../../data/describing/undescribed.ts";
 import {
 	accountOf,
@@ -20,25 +21,24 @@ import {
 } from "../../data/registered.ts";
 import type { JointParts } from "../agree/parts.ts";
 
-type GivenFile = Omit<NameFileRequest, "job" | "review">;
+export type GivenFile = Omit<NameFileRequest, "job" | "review" | keyof FitChoices>;
 
 export interface CheckedFile {
 	readonly registration: NewDataset;
 	readonly header: readonly string[];
-	readonly warnings: readonly string[];
 }
 
 /**
- * Compares a file with a schema, and registers nothing.
+ * Checks that a file may be registered under a proposal's name and person column, and registers nothing.
  * @param schema its name is the dataset's
- * @throws AlthingError `data.wrong_columns`, `data.unknown_label`, `data.bad_mapping`, `budget.unit`,
- *   `data.budget_unclaimed`, or a read error
+ * @throws AlthingError `budget.unit`, `data.budget_unclaimed`
  */
-export async function checkFile(
-	{ run, runs, datasets, ledger }: JointParts,
+export async function prepareRegistration(
+	{ runs, datasets, ledger }: JointParts,
 	given: GivenFile,
 	schema: DatasetSchema,
-	label: string,
+	mapping: Mapping,
+	header: readonly string[],
 ): Promise<CheckedFile> {
 	// The file would take that spending from the records that it belongs to, under a name that the proposer chose.
 	if (ledger.unattributed.some(({ mark }) => mark === schema.name))
@@ -47,13 +47,6 @@ export async function checkFile(
 			`Nothing was registered. After the backup from which this node was restored, jobs read a dataset ${schema.name}. First say whose records it held. \`althing budget missed\` shows the jobs and the command.`,
 			{ dataset: schema.name },
 		);
-
-	const stated = mappingFrom(given.mapping, schema);
-	const file = namedFile(given, schema, stated);
-	const header = await run("header", file);
-	// It loads the file readers, which a daemon starts without.
-	const { completedMapping, fitWarnings } = await import("../joint/fileFit.ts");
-	const mapping = completedMapping(schema, header, stated);
 
 	// Until its measurement has run, a dataset's own person column may be corrected.
 	const isSettled = ({ name }: RegisteredDataset) => name !== schema.name || runs.get(name)?.isMeasured;
@@ -64,23 +57,20 @@ export async function checkFile(
 	const refusal = refusalByPersons(schema.person && fileNamer(mapping)(schema.person), header, ofFile);
 	if (refusal !== undefined) throw refusal;
 
-	const cells = await run("cells", { file, label: fileNamer(mapping)(label) });
-	const warnings = fitWarnings(schema, label, mapping, { cells }, given);
 	const mapped = { mapping: Object.keys(mapping).length === 0 ? undefined : mapping };
 	return {
 		registration: { ...given, ...mapped, name: schema.name, description: schema, accept: true },
 		header,
-		warnings,
 	};
 }
 
 /**
- * @returns the warnings of the check and of the registration
+ * @returns the registration's warnings
  * @throws AlthingError `budget.unit`, and the dataset is then removed
  */
 export async function registerFile(
 	{ datasets }: JointParts,
-	{ registration, header, warnings }: CheckedFile,
+	{ registration, header }: CheckedFile,
 	context: CallContext,
 ): Promise<string[]> {
 	const added = await datasets.put(registration, context);
@@ -89,7 +79,7 @@ export async function registerFile(
 	const dataset = datasets.require(registration.name);
 	const sharing = (await registeredIn(datasets)).filter((other) => accountOf(other) === accountOf(dataset));
 	const refusal = refusalByPersons(personColumnOf(dataset), header, sharing);
-	if (refusal === undefined) return [...warnings, ...(added.warnings ?? [])];
+	if (refusal === undefined) return added.warnings ?? [];
 
 	await datasets.remove({ name: dataset.name }, context);
 	throw refusal;
@@ -117,7 +107,7 @@ function refusalByPersons(
 	const column = personColumnOf(other)!;
 	return new AlthingError(
 		"budget.unit",
-		`The file shares its budget with dataset ${other.name}, which takes the persons from column "${column}" and not "${person}". A budget cannot add up charges for two kinds of person. Map the proposal's person to "${column}" with --mapping, or use a proposal with ${formatOption("--person", column)}. If the registration is wrong, run \`althing data rm ${other.name}\`. Nothing was sent.`,
+		`The file shares its budget with dataset ${other.name}, which takes the persons from column "${column}" and not "${person}". A budget cannot add up charges for two kinds of person. Map the proposal's person to "${column}" with --mapping, or use a proposal with ${formatOption("--person", column)}. If the registration is wrong, run \`althing data rm ${other.name}\`.`,
 		{ dataset: other.name, column },
 	);
 }
@@ -149,7 +139,7 @@ export async function changeSchema(
 
 /** Returns the count of each distinct cell in a dataset's first records. */
 export function firstCellsOf({ run }: JointParts, dataset: RegisteredDataset) {
-	return run("cells", { file: namedFile(givenFileOf(dataset), dataset.description, mappingOf(dataset)) });
+	return run("cells", buildNamedFile(givenFileOf(dataset), dataset.description, mappingOf(dataset)));
 }
 
 function givenFileOf(dataset: RegisteredDataset): GivenFile {
@@ -163,7 +153,7 @@ function givenFileOf(dataset: RegisteredDataset): GivenFile {
 	};
 }
 
-function namedFile(
+export function buildNamedFile(
 	{ path, sheet, missingValues, formats, encoding, layout }: GivenFile,
 	schema: DatasetSchema,
 	mapping?: Mapping,

@@ -18,7 +18,7 @@ import { MissedJobs } from "../../../node/recovery/missedJobs.ts";
 import { Recovery } from "../../../node/recovery/recovery.ts";
 import { attributeSpending, describeUnattributed } from "../../../node/recovery/unattributed.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
-import { checkFile } from "../../../node/training/member/ownFile.ts";
+import { prepareRegistration } from "../../../node/training/member/ownFile.ts";
 import type { NewEntry } from "../../../src/audit/entry.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -687,7 +687,13 @@ describe("spending that nobody has attributed", () => {
 	it("is not taken by a file that a proposer's dataset name would register", async () => {
 		await report();
 		await expect(
-			checkFile({ ledger: budgets.ledger } as never, { path: "a.csv" }, { name: SET } as never, "y"),
+			prepareRegistration(
+				{ ledger: budgets.ledger } as never,
+				{ path: "a.csv" },
+				{ name: SET } as never,
+				{},
+				[],
+			),
 		).rejects.toMatchObject({ code: "data.budget_unclaimed" });
 	});
 

@@ -1,44 +1,84 @@
-/** Names this organization's file for a job that asks for one. The request can be approved afterward. */
+/** Names this organization's file for a job that asks for one, and offers a mapping. The request can be approved afterward. */
 import { useState } from "preact/hooks";
-import { Confirm, Field, Notice, Section, Sentence } from "../../components/index.ts";
+import type { FileFit } from "../../../node/api/jobs/fileFit.ts";
+import { Confirm, Failure, Field, Notice, Section, Sentence } from "../../components/index.ts";
 import { call } from "../../rpc/call.ts";
+import { useAction } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
+import { Mismatches } from "./Mismatches.tsx";
 
 interface Props {
 	readonly job: string;
 	readonly needsFile: boolean;
 }
 
+/** A file that has been compared with the job's schema, and is not registered yet. */
+interface Offer {
+	readonly file: { readonly job: string; readonly path: string; readonly sheet: string | undefined };
+	readonly review: boolean;
+	readonly answers: Readonly<Record<string, string>>;
+	readonly fit: FileFit;
+}
+
 export function NameFile({ job, needsFile }: Props) {
 	const [warnings, setWarnings] = useState<readonly string[]>([]);
-	async function nameFile({ path = "", sheet, review }: Record<string, string | undefined>): Promise<void> {
-		const named = await call("job.file", {
-			job,
-			path,
-			sheet: sheet || undefined,
-			review: review !== undefined,
-		});
+	const [offer, setOffer] = useState<Offer>();
+
+	async function register({ file, review, answers }: Offer): Promise<void> {
+		const named = await call("job.file", { ...file, review, answers, acceptMapping: true });
 		setWarnings(named.warnings);
+		setOffer(undefined);
 	}
+	async function check({ path = "", sheet, review }: Record<string, string | undefined>): Promise<void> {
+		const file = { job, path, sheet: sheet || undefined };
+		const checked = { file, review: review !== undefined, answers: {}, fit: await call("data.match", file) };
+		setWarnings([]);
+		if (checked.fit.mismatches.length === 0) await register(checked);
+		else setOffer(checked);
+	}
+	const accept = useAction(register);
+	const answer = useAction(async (earlier: Offer, id: string, choice: string) => {
+		const answers = { ...earlier.answers, [id]: choice };
+		setOffer({ ...earlier, answers, fit: await call("data.match", { ...earlier.file, answers }) });
+	});
+	const isBlocked = offer?.fit.mismatches.some(({ status }) => status === "blocking");
+
 	return (
 		<Section
 			title="Your file"
-			description="It stays on this node, which checks that it has the requested columns."
+			description="It stays on this node, which compares it with the requested columns."
 		>
-			{!needsFile && <Notice tone="neutral">The file is registered.</Notice>}
+			{!needsFile && offer === undefined && <Notice tone="neutral">The file is registered.</Notice>}
 			{warnings.map((warning) => (
 				<Notice key={warning} tone="warning">
 					<Sentence text={warning} />
 				</Notice>
 			))}
+			{offer && (
+				<Mismatches
+					mismatches={offer.fit.mismatches}
+					onAnswer={(id, choice) => answer.run(offer, id, choice)}
+				/>
+			)}
+			<Failure error={answer.error ?? accept.error} />
 			{may("job.file") ? (
 				<div class="row">
+					{offer && (
+						<button
+							type="button"
+							class="primary"
+							aria-disabled={accept.isBusy || answer.isBusy}
+							onClick={() => accept.run(offer)}
+						>
+							{isBlocked ? "Report that the file does not fit" : "Accept the mapping"}
+						</button>
+					)}
 					<Confirm
-						label={needsFile ? "Name the file" : "Name another file"}
+						label={needsFile && offer === undefined ? "Name the file" : "Name another file"}
 						verb="Check the file"
-						kind="primary"
 						title="Name your file"
-						onConfirm={nameFile}
+						onConfirm={check}
+						{...(offer === undefined && { kind: "primary" })}
 					>
 						<Field label="Path" hint="The absolute path on the node's machine.">
 							<input name="path" pattern="/.+" maxLength={4096} required />

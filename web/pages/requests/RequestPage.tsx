@@ -142,7 +142,7 @@ function Grounds({ request }: { readonly request: Request }) {
 	return (
 		<>
 			{brief ? <Brief request={request} /> : <Alerts request={request} />}
-			{kind === "job" && spec?.followedBy !== undefined && (
+			{kind === "job" && (spec?.followedBy ?? spec?.takesFile) !== undefined && (
 				<NameFile job={id} needsFile={request.needsFile === true} />
 			)}
 			<Columns {...request} />

@@ -6,17 +6,24 @@ import { GROUNDS, type Grounds, withGroundsFlags } from "../../data/statement/fl
 
 export interface FileFlags extends FormatFlags, Grounds {
 	readonly mapping?: string | undefined;
+	readonly acceptMapping?: boolean | undefined;
 	readonly sheet?: string | undefined;
 	readonly stream?: boolean | undefined;
 	readonly review?: boolean | undefined;
 	readonly prompt?: boolean | undefined;
 }
 
-const KEYS = ["mapping", "sheet", "stream", "review", ...FORMAT_KEYS, ...GROUNDS] as const;
+const KEYS = ["mapping", "acceptMapping", "sheet", "stream", "review", ...FORMAT_KEYS, ...GROUNDS] as const;
+
+export const ACCEPT_MAPPING_OPTION = [
+	"--accept-mapping",
+	"read the file through the mapping that the node suggests; doubtful matches are not applied",
+] as const;
 
 export function withFileFlags(command: Command): Command {
 	return withFormatOptions(withGroundsFlags(command))
 		.option("--mapping <file>", "YAML file that maps the file's column names, units and codes to the job's")
+		.option(...ACCEPT_MAPPING_OPTION)
 		.option("--review", "approve the training separately, after seeing how the file differs from the others'")
 		.option("--stream", "stream the file instead of loading it into memory");
 }

@@ -1,43 +1,73 @@
 /** Names this organization's file for a job that asks for one: `althing job file`, and `job approve --file`. */
 import { resolve } from "node:path";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { registeredSchemaOf } from "../../../../src/data/derivation/effectiveSchema.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import type { JsonObject } from "../../../api/common.ts";
+import { deliveriesText } from "../../../api/data/deliveriesText.ts";
+import { isEnd } from "../../../api/jobs/jobEnds.ts";
+import type { NamedFileResult } from "../../../api/jobs/jointTraining.ts";
 import type { Session } from "../../common/session.ts";
-import { printable } from "../../common/text.ts";
 import { statedByFlags } from "../../data/formatOptions.ts";
 import { readMappingFile } from "../../data/mappingFile.ts";
+import { offerMapping } from "../../data/offeringMapping.ts";
 import { completeGrounds, givenGrounds } from "../../data/statement/completion.ts";
 import type { FileFlags } from "./fileFlags.ts";
 
 /** Reading a large file can take arbitrarily long. */
 const READING = { timeoutMs: 86_400_000 };
 
-/** Registers the file, and prints how it differs from the job's schema. Nothing leaves the node. */
-export async function nameFile({ client, out }: Session, job: string, file: string, flags: FileFlags) {
+/**
+ * Shows how the file differs from the job's schema, offers a mapping, and registers the file.
+ * @param isApproving whether the job is approved next. It must then be open, so that a dataset is not changed in vain
+ */
+export async function nameFile(
+	{ client, out }: Session,
+	job: string,
+	file: string,
+	flags: FileFlags,
+	isApproving = false,
+): Promise<NamedFileResult> {
 	const node = await client();
 	const { sheet, stream, review } = flags;
 	const statement = givenGrounds(flags);
-	const { spec } = await node.call("job.show", { job });
+	const { spec, dataset = "job", state, decision } = await node.call("job.show", { job });
+	if (isApproving && (decision !== "pending" || isEnd(state)))
+		throw new AlthingError(
+			"job.decided",
+			`The job is no longer waiting for this organization's file. To wait for a new job of this name, pass --wait SECONDS. To add the file for later jobs, run \`althing data extend ${dataset} FILE\`.`,
+		);
+
 	const schema = datasetSchemaShape.safeParse((spec.data as JsonObject).description).data;
 	const stated = await statedByFlags(flags);
 	const table = { path: file, sheet, stated, warn: (warning: string) => out.note(`warning: ${warning}`) };
 	const mapping =
 		flags.mapping && schema && (await readMappingFile(flags.mapping, registeredSchemaOf(schema), table));
-
-	const reading = {
+	const request = {
+		job,
+		path: resolve(file),
 		...stated,
 		sheet,
-		stream,
 		mapping: (mapping || undefined) as JsonObject | undefined,
 	};
-	const named = await node.call(
-		"job.file",
-		{ job, path: resolve(file), ...reading, statement, review },
-		READING,
+	const named = await offerMapping({ node, out, request, name: dataset, flags }, (choices) =>
+		node.call("job.file", { ...request, ...choices, stream, statement, review }, READING),
 	);
-	for (const warning of named.warnings) out.alwaysNote(`warning: ${printable(warning)}`);
-	const isNew = spec.followedBy !== undefined;
+
+	if (named.delivery !== undefined) out.note(describeDelivery(named.dataset, named.delivery));
+	const isNew = (spec.followedBy ?? spec.takesFile) !== undefined && !isEnd(state);
 	if (isNew) await completeGrounds(node, out, named.dataset, flags);
 	return named;
+}
+
+export function describeDelivery(
+	dataset: string,
+	delivery: NonNullable<NamedFileResult["delivery"]>,
+): string {
+	const { change, rows, newAccount } = delivery;
+	const which = `${deliveriesText(delivery)} of dataset ${dataset}`;
+	if (change !== "added")
+		return `The file's ${rows} records replace ${which}, and are charged to the budget that the earlier ones have left.`;
+	const budget = newAccount ? "a privacy budget of their own" : "the budget that the earlier ones have left";
+	return `Added ${rows} records as ${which}. They have ${budget}.`;
 }

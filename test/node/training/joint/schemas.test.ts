@@ -1,9 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { WIDE } from "../../../../node/data/measuring/ranges.ts";
 import { jobNameFor } from "../../../../node/training/agree/openSchema.ts";
-import { differencesOf, ownTextsOf } from "../../../../node/training/member/differences.ts";
-import { completedMapping, fitWarnings } from "../../../../node/training/joint/fileFit.ts";
+import { matchFile } from "../../../../node/training/match/matchFile.ts";
 import { settledSchema } from "../../../../node/training/measure/settledSchema.ts";
+import { findDifferences, ownTextsOf } from "../../../../node/training/member/differences.ts";
+import { describeUnits } from "../../../../node/training/member/ownComparison.ts";
 import { bucketName } from "../../../../src/data/features/bucketName.ts";
 import { bucketOfText } from "../../../../src/data/features/buckets.ts";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";
@@ -57,6 +58,7 @@ const buildSchema = (columns: object) =>
 	});
 /** What version 0.4.0 proposes for the patients. */
 const open = buildSchema(COLUMNS);
+const PROPOSAL = { schema: open, targets: ["ill"], ranges: [] };
 const TERMS = { label: "ill", epsilon: 2, delta: 1e-6 };
 
 function cellsOf(text: string) {
@@ -101,28 +103,25 @@ describe("a proposal", () => {
 	])("names the job for %s %s", (label, name) => expect(jobNameFor(label)).toBe(name));
 });
 
-describe("a member's file", () => {
-	it("may have more columns, and another case", () => {
-		const header = ["ill", "Age", "weight", "sex", "ward", "admitted", "note"];
-		expect(completedMapping(open, header)).toEqual({ age: { column: "Age" }, ignore: ["note"] });
-		expect(() => completedMapping(open, header.slice(1))).toThrow(/lacks the column "ill".*"note"/);
+describe("a member's file for a proposal of version 0.4.0", () => {
+	function describeMismatches(text: string, mapping = {}): string {
+		const cells = cellsOf(text).cells;
+		const { mismatches } = matchFile(PROPOSAL, { header: [...cells.keys()], cells }, { mapping });
+		return mismatches.map(({ status, message }) => `${status}: ${message}`).join("\n");
+	}
+
+	it("may have gaps, and is warned of for a column of another kind", () => {
+		expect(describeMismatches(patientsCsv({ seed: 2, hasGaps: true }))).toBe("");
+		expect(describeMismatches(PATIENTS.replace(/,(\d+\.\d),/g, ",$1 kg,"))).toMatch(
+			/^warning: .*"weight", 100%/,
+		);
 	});
 
-	it("is warned of for a column of another kind, and refused for another class", () => {
-		const warningsOf = (text: string, mapping = {}) => fitWarnings(open, "ill", mapping, cellsOf(text));
-		expect(warningsOf(patientsCsv({ seed: 2, hasGaps: true }))).toEqual([]);
-		expect(warningsOf(PATIENTS.replace(/,(\d+\.\d),/g, ",$1 kg,")).join()).toMatch(
-			/"weight" should hold numbers, but 100%/,
-		);
-		expect(warningsOf(PATIENTS.replace(",sick", ",sik")).join()).toMatch(/"sik".*leaves those records out/);
-
+	it("is refused for another class, until a mapping says what it means", () => {
 		const withNone = PATIENTS.replaceAll(",well", ",none");
-		expect(() => warningsOf(withNone)).toThrow('missingValues: ["none"]');
-		expect(warningsOf(withNone, { ill: { missingValues: ["none"] } })).toEqual([]);
-
-		const other = PATIENTS.replaceAll(",sick", ",ill");
-		expect(() => warningsOf(other)).toThrow('"ill": { values: { "ill": THEIR_VALUE } }');
-		expect(warningsOf(other, { ill: { values: { ill: "sick" } } })).toEqual([]);
+		expect(describeMismatches(withNone)).toMatch(/^blocking: .*"none"/);
+		expect(describeMismatches(withNone, { ill: { missingValues: ["none"] } })).toBe("");
+		expect(describeMismatches(withNone, { ill: { values: { none: "well" } } })).toBe("");
 	});
 });
 
@@ -242,7 +241,11 @@ describe("the comparison with the other members", () => {
 			edit(patientsCsv({ seed: 3, ...third })),
 		];
 		const { own, pooled } = measured(files, sigma);
-		return own.map((one, at) => differencesOf(one, pooled, "ill", ownTextsOf(open, {}, cellsOf(files[at]!))));
+		return own.map((one, at) => {
+			const seen = cellsOf(files[at]!);
+			const { ranges, warnings } = findDifferences(one, pooled, PROPOSAL, ownTextsOf(open, {}, seen));
+			return [...describeUnits({ ...PROPOSAL, ranges }, seen.cells, {}), ...warnings];
+		});
 	}
 
 	it.each([5, 20, 100, 1000])("finds nothing in files that agree, with noise %d", (sigma) => {
@@ -250,11 +253,11 @@ describe("the comparison with the other members", () => {
 	});
 
 	it.each<[string, Partial<Habits>, RegExp, ((text: string) => string)?]>([
-		["pounds", { pounds: true }, /"weight" is mostly 128 to 256 here.*about 0\.5/],
+		["pounds", { pounds: true }, /"weight" has another range.*factor: 0\.4535/],
 		[
 			"grams",
 			{},
-			/"weight".*about 0\.001/,
+			/"weight".*factor: 0\.001/,
 			(text) => text.replace(/,(\d+)\.(\d),/g, (_, kilos, tenths) => `,${kilos}${tenths}00,`),
 		],
 		["letters", { letters: true }, /"sex".*"[FM]", "[FM]".*probably "(fe)?male"/],

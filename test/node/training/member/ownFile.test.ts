@@ -8,7 +8,8 @@ import { Datasets } from "../../../../node/data/datasets.ts";
 import { accountOf } from "../../../../node/data/registered.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { TASKS } from "../../../../node/training/agree/tasks.ts";
-import { checkFile, registerFile } from "../../../../node/training/member/ownFile.ts";
+import { matchGivenFile } from "../../../../node/training/member/fileCheck.ts";
+import { prepareRegistration, registerFile } from "../../../../node/training/member/ownFile.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 
 const folder = await mkdtemp(join(tmpdir(), "althing-"));
@@ -30,7 +31,13 @@ async function named(name: string, person: string, file: object, isMeasured = fa
 		runs: { get: () => ({ isMeasured }) },
 	} as never;
 	const schema = datasetSchemaShape.parse({ name, person, features: { scale: "symmetric", columns } });
-	await registerFile(parts, await checkFile(parts, { path, ...file }, schema, "ill"), undefined as never);
+	const given = { path, ...file };
+	const { mapping, header } = await matchGivenFile(parts, given, { schema, targets: ["ill"], ranges: [] });
+	await registerFile(
+		parts,
+		await prepareRegistration(parts, given, schema, mapping, header),
+		undefined as never,
+	);
 }
 
 beforeAll(async () => {

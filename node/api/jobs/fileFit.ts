@@ -1,0 +1,99 @@
+/** How a member's file differs from a job's schema, and the mapping that would read it. Both stay on the member's node. */
+import { z } from "zod";
+import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
+import { jsonObject, shortName } from "../common.ts";
+
+const range = z.object({ low: z.number(), median: z.number(), high: z.number() });
+
+export const mismatch = z.object({
+	id: z.string().describe("The key under which `answers` takes one of `choices`"),
+	code: z.enum([
+		"renamed_column",
+		"absent_column",
+		"missing_column",
+		"other_spelling",
+		"unknown_values",
+		"other_unit",
+		"other_range",
+		"unreadable_cells",
+		"empty_label",
+	]),
+	status: z
+		.enum(["suggested", "question", "warning", "blocking"])
+		.describe(
+			"`suggested`: the mapping corrects it. `question`: the mapping applies none of `choices` without an answer. `warning`: no correction is known. `blocking`: the file cannot be used until it is answered or corrected",
+		),
+	column: z.string().describe("The name in the job's schema"),
+	fileColumn: z.string().optional().describe("The name in the file"),
+	translations: z
+		.array(z.object({ from: z.string(), to: z.string() }))
+		.optional()
+		.describe("The file's values, and the schema's for them"),
+	values: z
+		.array(z.string())
+		.optional()
+		.describe("The file's most frequent values that the schema does not know"),
+	share: z.number().optional().describe("Their share of the column's cells that are not missing"),
+	countsAsMissing: z
+		.literal(true)
+		.optional()
+		.describe("Without an answer, the mapping takes them for missing"),
+	expected: z.array(z.string()).optional().describe("The schema's values"),
+	conversion: z
+		.object({
+			from: z.string().optional(),
+			to: z.string().optional(),
+			factor: z.number(),
+			offset: z.number(),
+		})
+		.optional()
+		.describe("The schema's value is the file's times `factor`, plus `offset`"),
+	range: range.optional().describe("The 10th, 50th and 90th percentile in the file"),
+	expectedRange: range.optional().describe("The same, coarsely, at the proposer or in the previous delivery"),
+	choices: z.array(z.string()).optional().describe("The possible answers. An empty answer declines them all"),
+	message: z.string(),
+});
+
+export const fileFit = z.object({
+	mismatches: z.array(mismatch),
+	mapping: jsonObject.describe("The given mapping, with every suggestion and answer"),
+});
+
+const answers = z
+	.record(z.string().max(70_000), z.string().max(70_000))
+	.optional()
+	.describe("By the `id` of a mismatch, one of its `choices`, or an empty text for none");
+
+/** What to do about a file's mismatches. By default, a file is used as it is if it can be, with warnings. */
+export const fitChoiceKeys = {
+	acceptMapping: z
+		.boolean()
+		.optional()
+		.describe("Read the file through the mapping that data.match suggests"),
+	answers,
+	strict: z
+		.boolean()
+		.optional()
+		.describe(
+			"Without `acceptMapping`, refuse a file for which a correction is suggested. A new delivery always is, unless it has a mapping of its own",
+		),
+};
+
+export const matchRequest = z
+	.strictObject({
+		path: z.string().max(4096).startsWith("/", "must be an absolute path"),
+		job: z.string().min(4).max(128).optional().describe("A job that takes this organization's file"),
+		again: shortName.optional().describe("Instead of a job, a training to repeat, as in train.start"),
+		sheet: z.string().min(1).max(256).optional(),
+		...statedFormatsSchema.shape,
+		mapping: jsonObject
+			.optional()
+			.describe("What is already known. A dataset that grows has its own as the default"),
+		answers,
+	})
+	.refine(({ job, again }) => (job === undefined) !== (again === undefined), "give either job or again");
+
+export type Mismatch = z.output<typeof mismatch>;
+export type FileFit = z.output<typeof fileFit>;
+export type FitChoices = z.output<z.ZodObject<typeof fitChoiceKeys>>;
+export type MatchRequest = z.output<typeof matchRequest>;

@@ -1,0 +1,56 @@
+/** Shows how a file differs from a job's schema, and writes the suggested mapping as a file to edit. */
+import { stringify } from "yaml";
+import { shortList } from "../../../src/data/shortList.ts";
+import type { FileFit, Mismatch } from "../../api/jobs/fileFit.ts";
+import { nameConversion } from "../../training/match/conversionName.ts";
+import { printable, table } from "../common/text.ts";
+
+/** Returns a table of the corrections that the mapping makes, followed by everything that it leaves open. */
+export function formatFit({ mismatches }: FileFit): string {
+	const mapped = mismatches.filter(({ status, code }) => status === "suggested" || code === "absent_column");
+	const rows = [...Map.groupBy(mapped, ({ column }) => column)].map(([column, found]) => [
+		column,
+		found[0]!.fileColumn ?? "-",
+		found.flatMap(describeCorrection).join("; ") || "the same values",
+	]);
+	const open = mismatches
+		.filter(({ status }) => status !== "suggested")
+		.map(({ status, message }) => `${status}: ${printable(message)}`);
+	return [
+		"Your file differs from what the job expects.",
+		...(rows.length === 0 ? [] : [table(["COLUMN", "IN YOUR FILE", "SUGGESTED READING"], rows, "")]),
+		...(open.length === 0 ? [] : [open.join("\n")]),
+	].join("\n\n");
+}
+
+function describeCorrection({ code, translations, conversion }: Mismatch): string | [] {
+	if (code === "absent_column") return "absent, so it counts as missing";
+	if (translations)
+		return shortList(
+			translations.map(({ from, to }) => `${from} -> ${to}`),
+			Infinity,
+		);
+	return conversion ? nameConversion(conversion) : [];
+}
+
+/** Returns the mapping as YAML. Each open question is a comment with the line that would answer it. */
+export function formatMappingFile({ mismatches, mapping }: FileFit): string {
+	const open = mismatches
+		.filter(({ status }) => status !== "suggested")
+		.flatMap((one) => [`${one.status}: ${one.message}`, ...suggestLine(one)]);
+	const comments = ["The keys are the job's names for the columns. Pass this file with --mapping.", ...open];
+	// Unlike a line feed, these separators pass for printable, and would end a comment in some editors.
+	const header = comments.map((line) => `# ${printable(line).replace(/[\u2028\u2029]/g, " ")}\n`).join("");
+	return header + stringify(mapping, { lineWidth: 0 });
+}
+
+function suggestLine({ column, code, choices, values, conversion }: Mismatch): string[] {
+	const quote = JSON.stringify;
+	const write = (entry: string) => [`  ${quote(column)}: { ${entry} }`];
+	if (code === "missing_column")
+		return write(`column: ${choices?.length === 1 ? quote(choices[0]) : "YOUR_NAME"}`);
+	if (choices === undefined) return [];
+	if (code === "absent_column") return write(`column: ${quote(choices[0])}`);
+	if (conversion) return write(`factor: ${conversion.factor}, offset: ${conversion.offset}`);
+	return write(`values: { ${quote(values![0])}: THE_JOBS_VALUE }`);
+}

@@ -1,0 +1,128 @@
+/** Offers the mapping that the node suggests for a file: by questions on a terminal, and otherwise by a flag or a file. */
+import { readFile, writeFile } from "node:fs/promises";
+import { AlthingError } from "../../../crypto/error.ts";
+import { quotePath } from "../../../src/shell.ts";
+import type { FileFit, FitChoices, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import type { Output } from "../common/output.ts";
+import { type Ask, askingOnTerminal, isAttended, until } from "../common/prompt.ts";
+import { printable } from "../common/text.ts";
+import { formatFit, formatMappingFile } from "./fitText.ts";
+
+/** Reading a large file can take arbitrarily long. */
+const READING = { timeoutMs: 86_400_000 };
+const MISFITS = ["data.wrong_columns", "data.unknown_label", "data.mapping_needed"];
+const MAX_DRAFTS = 100;
+
+export interface Offer {
+	readonly node: Pick<RpcClient, "call">;
+	readonly out: Output;
+	readonly request: MatchRequest;
+	/** What the mapping's file is named after. */
+	readonly name: string;
+	readonly flags: { readonly acceptMapping?: boolean | undefined; readonly prompt?: boolean | undefined };
+}
+
+/**
+ * Shows a file's mismatches, and calls `use` with what the operator has decided. It prints that call's other warnings.
+ * @throws AlthingError as `use`. If the file does not fit, the suggested mapping has been written to a file
+ */
+export async function offerMapping<Result extends { readonly warnings: readonly string[] }>(
+	offer: Offer,
+	use: (choices: FitChoices) => Promise<Result>,
+): Promise<Result> {
+	const { node, out, request, flags } = offer;
+	const found = await node.call("data.match", request, READING);
+	if (found.mismatches.length > 0) out.alwaysNote(`${formatFit(found)}\n`);
+	const mayAsk = flags.prompt !== false && !flags.acceptMapping && isAttended(out);
+	// An operator who has written a mapping has already decided on the suggestions.
+	const strict = flags.prompt !== false && request.mapping === undefined;
+	const { fit, ...choices } =
+		mayAsk && found.mismatches.some(({ status, choices }) => status === "suggested" || choices)
+			? await askingOnTerminal((ask) => askAboutFit(ask, offer, found), "cancel")
+			: { fit: found, acceptMapping: flags.acceptMapping, strict };
+
+	let result: Result;
+	try {
+		result = await use(choices);
+	} catch (error) {
+		const isMisfit =
+			error instanceof AlthingError && MISFITS.includes(error.code) && fit.mismatches.length > 0;
+		throw isMisfit ? await addWaysOn(error, offer, fit) : error;
+	}
+	const hasSuggestions = fit.mismatches.some(({ status }) => status === "suggested");
+	if (hasSuggestions && !choices.acceptMapping)
+		out.alwaysNote(
+			"warning: The file is read as it is. Only --accept-mapping applies the suggested readings.",
+		);
+	for (const warning of result.warnings)
+		if (!fit.mismatches.some(({ message }) => warning.startsWith(message)))
+			out.alwaysNote(`warning: ${printable(warning)}`);
+	return result;
+}
+
+/** Asks each open question, including those that an answer brings up, and then whether to accept the mapping. */
+export async function askAboutFit(
+	ask: Ask,
+	{ node, out, request }: Pick<Offer, "node" | "out" | "request">,
+	found: FileFit,
+): Promise<FitChoices & { readonly fit: FileFit }> {
+	const answers = new Map<string, string>();
+	let fit = found;
+	const listOpen = () => fit.mismatches.filter(({ id, choices }) => choices && !answers.has(id));
+	while (listOpen().length > 0) {
+		for (const mismatch of listOpen()) answers.set(mismatch.id, await askForChoice(ask, mismatch));
+		fit = await node.call("data.match", { ...request, answers: Object.fromEntries(answers) }, READING);
+	}
+	if (answers.size > 0 && fit.mismatches.length > 0) out.alwaysNote(`\n${formatFit(fit)}\n`);
+
+	const isBlocked = fit.mismatches.some(({ status }) => status === "blocking");
+	const needsConsent = !isBlocked && fit.mismatches.some(({ status }) => status === "suggested");
+	const readConsent = (answer: string) => (/^(?:y|yes|n|no)$/i.test(answer) ? /^y/i.test(answer) : undefined);
+	const acceptMapping = !needsConsent || (await until(ask, "Read the file this way? (y/n) ", readConsent));
+	return { fit, answers: Object.fromEntries(answers), acceptMapping, strict: true };
+}
+
+function askForChoice(ask: Ask, { message, choices = [] }: Mismatch): Promise<string> {
+	const offered = ["", ...choices];
+	const lines = choices.map((choice, index) => `  ${index + 1}  ${printable(choice)}`);
+	const question = [printable(message), ...lines, "  0  none of these", "Which number? "].join("\n");
+	return until(ask, question, (answer) => (/^\d+$/.test(answer) ? offered[Number(answer)] : undefined));
+}
+
+/** Replaces the node's list of mismatches, which the table has shown, by the ways on. */
+async function addWaysOn(
+	{ code, message, facts }: AlthingError,
+	{ name }: Offer,
+	fit: FileFit,
+): Promise<AlthingError> {
+	const path = await writeDraft(name, formatMappingFile(fit));
+	const isBlocked = fit.mismatches.some(({ status }) => status === "blocking");
+	const edit = path
+		? `edit ${quotePath(path)}, and repeat the command with --mapping ${quotePath(path)}`
+		: "write a mapping, and repeat the command with --mapping FILE";
+	const lines = [
+		"The file was not used, and no budget was spent.",
+		...(facts.isProposerNotified ? ["The proposer learns only that it did not fit."] : []),
+		isBlocked
+			? `To settle what is blocking, repeat the command on a terminal and answer its questions. Or ${edit}.`
+			: `To accept the suggested readings, repeat the command with --accept-mapping. To change them, ${edit}.`,
+	];
+	const text = fit.mismatches.every(({ status }) => status === "warning") ? message : lines.join("\n");
+	return new AlthingError(code, text, { ...facts, ...(path && { mappingFile: path }) });
+}
+
+/** Never overwrites a file, which the operator may have edited. Returns undefined if the folder takes none. */
+async function writeDraft(name: string, text: string): Promise<string | undefined> {
+	for (let number = 1; number <= MAX_DRAFTS; number++) {
+		const path = `${name}.mapping${number === 1 ? "" : `-${number}`}.yaml`;
+		try {
+			await writeFile(path, text, { flag: "wx", mode: 0o600 });
+			return path;
+		} catch (error) {
+			if ((error as NodeJS.ErrnoException).code !== "EEXIST") return undefined;
+			if ((await readFile(path, "utf8").catch(() => undefined)) === text) return path;
+		}
+	}
+	return undefined;
+}

@@ -1,0 +1,126 @@
+/** `althing train --again`: adds a dataset's new records, and repeats an earlier training with its choices. */
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { FitChoices } from "../../api/jobs/fileFit.ts";
+import type { TrainChoices, TrainingProgress } from "../../api/jobs/trainings.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import { misuse } from "../../training/requests.ts";
+import { nothingSpent, withCost } from "../../training/spending.ts";
+import type { Session } from "../common/session.ts";
+import { printable } from "../common/text.ts";
+import { type FormatFlags, statedByFlags } from "../data/formatOptions.ts";
+import { readMappingFile } from "../data/mappingFile.ts";
+import { offerMapping } from "../data/offeringMapping.ts";
+import { withNode } from "./commandNode.ts";
+import { describeDelivery } from "./joint/namingFile.ts";
+import { requireOutputFolder } from "./outputFolder.ts";
+import type { Follower } from "./result/following.ts";
+import { reportText } from "./result/reportText.ts";
+import { reportModel } from "./result/trainedModel.ts";
+import { followInterruptibly } from "./train.ts";
+
+interface AgainFlags extends FormatFlags {
+	/** Undefined unless the flag was given. */
+	readonly output: string | undefined;
+	readonly force: boolean;
+	readonly mapping?: string | undefined;
+	readonly acceptMapping?: boolean | undefined;
+	readonly sheet?: string | undefined;
+	readonly stream?: boolean | undefined;
+	readonly prompt?: boolean | undefined;
+	readonly passphraseFile?: string | undefined;
+}
+
+/** Reading a large file can take arbitrarily long. */
+const READING = { timeoutMs: 86_400_000 };
+
+/** @throws AlthingError `train.*`, `data.*`, `usage.*` and the node's refusals. Each reports the budget spent so far. */
+export async function trainAgain(
+	session: Session,
+	name: string,
+	file: string | undefined,
+	flags: AgainFlags,
+): Promise<void> {
+	const { out } = session;
+	const trained = await withNode(session, flags, async (client) => {
+		const { choices, grownFile } = await client.call("train.choices", { name }, READING);
+		const { format = "onnx", federation, delta, epsilon } = choices;
+		const options = {
+			format,
+			federation,
+			delta,
+			force: flags.force,
+			output: flags.output ?? findFreeFolder(flags.force),
+		};
+		const follower = { client, out, spent: nothingSpent() };
+		try {
+			await requireOutputFolder(options);
+			const progress = await startAgain(follower, name, choices, file ?? grownFile, flags);
+			Object.assign(follower.spent, progress.spent);
+			const { delivery } = progress.delivered ?? {};
+			if (delivery !== undefined) out.note(describeDelivery(choices.data, delivery));
+			if (federation)
+				out.note(
+					`Each other member approves it, and adds its new records: althing job approve ${choices.name} [--file FILE]`,
+				);
+			// A node that trains alone may be a temporary one, which ends with this command.
+			const started = await followInterruptibly(follower, progress, options, federation === true);
+			return await reportModel(follower, started, options);
+		} catch (error) {
+			throw withCost(error, follower.spent, epsilon);
+		}
+	});
+	out.result(trained, () => reportText(trained));
+}
+
+async function startAgain(
+	{ client, out }: Follower,
+	again: string,
+	{ data }: TrainChoices["choices"],
+	file: string | undefined,
+	flags: AgainFlags,
+): Promise<TrainingProgress> {
+	const { sheet, stream } = flags;
+	const stated = await statedByFlags(flags);
+	if (file === undefined) {
+		if ((flags.mapping ?? sheet ?? stream) !== undefined || Object.keys(stated).length > 0)
+			throw misuse("With --again, the flags that describe a file need that file.");
+		const progress = await client.call("train.start", { again }, READING);
+		for (const warning of progress.delivered?.warnings ?? []) out.note(`warning: ${printable(warning)}`);
+		return progress;
+	}
+
+	const given = { path: resolve(file), ...stated, sheet };
+	const mapping = await readMapping(client, data, flags.mapping, { ...given, stated, warn: out.note });
+	const start = async (choices: FitChoices) => {
+		const request = {
+			again,
+			file: { ...given, stream, mapping: mapping && JSON.stringify(mapping) },
+			...choices,
+		};
+		const progress = await client.call("train.start", request, READING);
+		return { progress, warnings: progress.delivered!.warnings };
+	};
+	const offer = { node: client, out, request: { again, ...given, mapping }, name: data, flags };
+	return (await offerMapping(offer, start)).progress;
+}
+
+async function readMapping(
+	client: RpcClient,
+	name: string,
+	path: string | undefined,
+	table: Parameters<typeof readMappingFile>[2],
+): Promise<JsonObject | undefined> {
+	if (path === undefined) return undefined;
+	const { records } = await client.call("data.show", { name });
+	return (await readMappingFile(path, datasetSchemaShape.parse(records), table)) as JsonObject | undefined;
+}
+
+/** Returns `model`, or `model-2` and so on, so that the earlier model stays. */
+function findFreeFolder(mayOverwrite: boolean): string {
+	let folder = "model";
+	for (let number = 2; !mayOverwrite && existsSync(folder); number++) folder = `model-${number}`;
+	return folder;
+}

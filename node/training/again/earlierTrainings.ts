@@ -1,0 +1,86 @@
+/** Remembers what each default training was asked for, so that `althing train --again` can repeat it without its flags. */
+import { z } from "zod";
+import { AlthingError } from "../../../crypto/error.ts";
+import { shortList } from "../../../src/data/shortList.ts";
+import { type StartedTraining, type TrainPlanRequest, trainPlanRequest } from "../../api/jobs/trainings.ts";
+import { type Collection, defineCollection } from "../../store/collection.ts";
+import type { Store } from "../../store/index.ts";
+import type { JointParts } from "../agree/parts.ts";
+import type { JointRun } from "../agree/runs.ts";
+
+const trainingSchema = z.strictObject({ startedAt: z.string(), choices: trainPlanRequest });
+type Training = z.infer<typeof trainingSchema>;
+
+/** By `DATASET/NAME`. Only the latest training of each name is kept. */
+const EARLIER_TRAININGS = defineCollection("earlier-trainings", trainingSchema, "keep");
+
+export class EarlierTrainings {
+	readonly #stored: Collection<Training>;
+	readonly #parts: Pick<JointParts, "runs" | "datasets">;
+
+	constructor(store: Pick<Store, "collection">, parts: Pick<JointParts, "runs" | "datasets">) {
+		this.#stored = store.collection(EARLIER_TRAININGS);
+		this.#parts = parts;
+	}
+
+	async record(
+		request: Omit<TrainPlanRequest, "data">,
+		{ dataset: data, plan }: StartedTraining,
+	): Promise<void> {
+		const name = request.name ?? data;
+		// A training on a file measures this number unless it is given.
+		const { rowsPerPerson } = (plan.job.privacy ?? {}) as Pick<TrainPlanRequest, "rowsPerPerson">;
+		const given = { ...request, data, name, rowsPerPerson: request.rowsPerPerson ?? rowsPerPerson };
+		// This drops a file's keys, and the undefined values, which the store does not take.
+		const choices = trainPlanRequest.strip().parse(JSON.parse(JSON.stringify(given)));
+		await this.#stored.put(`${data}/${name}`, { startedAt: new Date().toISOString(), choices });
+	}
+
+	/**
+	 * Returns the choices of the latest training with this name, or else of the latest on this dataset.
+	 * @throws AlthingError `train.not_found`
+	 */
+	async find(name: string): Promise<TrainPlanRequest> {
+		const { runs, datasets } = this.#parts;
+		const proposed = runs.all().flatMap((run) => {
+			const choices = restateProposal(run);
+			return choices ? { startedAt: datasets.get(run.dataset)?.addedAt ?? "", choices } : [];
+		});
+		const all = [...proposed, ...(await this.#stored.list())]
+			.filter(({ choices }) => datasets.get(choices.data) !== undefined)
+			.sort((one, other) => other.startedAt.localeCompare(one.startedAt))
+			.map(({ choices }) => choices);
+		const found = all.find((one) => one.name === name) ?? all.find((one) => one.data === name);
+		if (found !== undefined) return found;
+
+		const known = [...new Set(all.map((one) => one.name ?? one.data))];
+		const advice =
+			datasets.get(name) === undefined
+				? `It knows ${known.length === 0 ? "none" : shortList(known)}.`
+				: `Train once with \`althing train --data ${name}\` and your flags, after adding new records with \`althing data extend ${name} FILE\`.`;
+		throw new AlthingError(
+			"train.not_found",
+			`This node has not started a training named ${name} that it can repeat. ${advice}`,
+			{ name },
+		);
+	}
+}
+
+/** A run that this node has proposed on the members' files holds its own choices, also if version 0.4.0 stored it. */
+function restateProposal({
+	dataset,
+	name,
+	proposal,
+	training,
+	isExact,
+}: JointRun): TrainPlanRequest | undefined {
+	if (proposal === undefined || training === undefined) return undefined;
+	const { label, event, delta, ...choices } = proposal.choices;
+	return {
+		...{ ...choices, data: dataset, name, federation: true },
+		// A member must have time to add its own delivery.
+		waitFor: proposal.waitFor ?? "all",
+		...(event === undefined ? { label } : { time: label, event }),
+		...(isExact ? { exact: true } : { delta }),
+	};
+}

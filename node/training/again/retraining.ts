@@ -1,0 +1,110 @@
+/** The steps of `althing train --again` before its job. The dataset keeps its schema, so nothing is measured again. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { splitEventKey } from "../../../src/data/derivation/survivalColumns.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { normalText } from "../../../src/data/features/text.ts";
+import { mappingShapeFor } from "../../../src/data/mapping/check.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { DEFAULT_DELTA } from "../../../src/techniques/training/job/openTraining.ts";
+import { readYaml } from "../../../src/yaml/read.ts";
+import type { CallContext } from "../../api/call.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { FileFit, MatchRequest } from "../../api/jobs/fileFit.ts";
+import type { TrainPlanRequest, TrainStartRequest } from "../../api/jobs/trainings.ts";
+import {
+	leavesRoomForJob,
+	listMeasurements,
+	listOwnReleases,
+} from "../../data/measuring/schemaMeasurements.ts";
+import type { JointParts } from "../agree/parts.ts";
+import { misuse } from "../requests.ts";
+import type { Shares } from "../shares.ts";
+import { type Delivered, deliverFile, deliverNewFiles, matchDelivery, requireUnused } from "./delivery.ts";
+
+const OF_A_DELIVERY = {
+	request: ["again", "file", "acceptMapping", "answers", "strict", "stepwise"],
+	file: "path sheet stream mapping mappingName decimal dateFormat missingValues formats encoding layout".split(
+		" ",
+	),
+};
+
+/** @throws AlthingError `rpc.forbidden`, or `usage.invalid` for a key that the earlier training decides */
+export function requireOnlyDelivery(request: TrainStartRequest, { caller: { role } }: CallContext): void {
+	if (role !== "admin")
+		throw new AlthingError(
+			"rpc.forbidden",
+			"Only an admin may repeat a training, because the node reads new files for it. Train on the dataset instead.",
+			{ role },
+		);
+	const findOther = (given: object, allowed: readonly string[]) =>
+		Object.entries(given).find(([key, value]) => value !== undefined && !allowed.includes(key))?.[0];
+	const other =
+		findOther(request, OF_A_DELIVERY.request) ?? findOther(request.file ?? {}, OF_A_DELIVERY.file);
+	if (other !== undefined)
+		throw misuse(
+			`\`again\` takes \`${other}\` from the earlier training. For other choices, train on its dataset with \`data\`.`,
+		);
+}
+
+export function matchForRetraining(
+	parts: JointParts,
+	choices: TrainPlanRequest,
+	request: MatchRequest,
+): Promise<FileFit> {
+	const { description } = parts.datasets.require(choices.data);
+	return matchDelivery(parts, choices.data, request, listTargets(description, choices));
+}
+
+/**
+ * Adds the request's file to the dataset, or else whatever is new in the dataset's own files.
+ * @throws AlthingError `job.decided` while a job uses the dataset, `data.nothing_new`, and as {@link deliverFile}
+ */
+export async function prepareRetraining(
+	parts: JointParts,
+	choices: TrainPlanRequest,
+	{ file, acceptMapping, answers }: TrainStartRequest,
+	context: CallContext,
+): Promise<Delivered> {
+	const { data, name } = choices;
+	// A repeated command must not pay for a second job, nor replace the files that the first one reads.
+	await requireUnused(parts, data);
+	const { description } = parts.datasets.require(data);
+	const targets = listTargets(description, choices);
+	if (file === undefined) return deliverNewFiles(parts, data, { acceptMapping, answers }, targets, context);
+
+	const { mapping: text, mappingName = "The mapping", ...given } = file;
+	const read = (yaml: string) =>
+		readYaml(yaml, mappingShapeFor(description), { file: mappingName, code: "data.bad_mapping" });
+	const mapping = text === undefined ? undefined : (read(text).data as JsonObject);
+	const delivered = await deliverFile(
+		parts,
+		data,
+		{ ...given, mapping, acceptMapping, answers },
+		targets,
+		context,
+	);
+	if (delivered.delivery !== undefined) return delivered;
+	throw new AlthingError(
+		"data.nothing_new",
+		`Dataset ${data} has this file already. To train on the records that it has, run \`althing train --again ${name}\` without a file.`,
+		{ name: data },
+	);
+}
+
+/** Returns the measurements that the schema comes from. The new model contains them, so they count toward its epsilon. */
+export async function findSchemaShares(
+	{ datasets, ledger }: JointParts,
+	{ data, epsilon, delta = DEFAULT_DELTA }: TrainPlanRequest,
+): Promise<Shares | undefined> {
+	if (epsilon === undefined) return undefined;
+	const measurements = listMeasurements(ledger, listOwnReleases(await datasets.findSources(data)), delta);
+	return measurements.length > 0 && leavesRoomForJob(measurements, { epsilon, delta })
+		? { measurements }
+		: undefined;
+}
+
+function listTargets({ features }: DatasetSchema, { label, time, event }: TrainPlanRequest): string[] {
+	const isColumn = (name: string) => columnsOf(features).some((column) => column.name === name);
+	const names = [label ?? time, event && splitEventKey(event, isColumn).name];
+	return names.flatMap((name) => (name ? normalText(name) : []));
+}

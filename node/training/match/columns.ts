@@ -1,0 +1,158 @@
+/** Finds the file's column for each of a schema's that the file does not have under the same name. */
+import { isDated } from "../../../src/data/features/featureColumns.ts";
+import { countCells, type Pair } from "./findings.ts";
+import { hasExpectedRange } from "./units.ts";
+import { parseName } from "./unitTable.ts";
+import { listValues, matchValues, sortCells } from "./values.ts";
+import { areAbbreviations, differByTypo, splitIntoWords } from "./words.ts";
+
+/** The likeness of two names, from the closest. */
+const LIKENESS = ["same", "abbreviated", "related", "none"] as const;
+type Likeness = (typeof LIKENESS)[number];
+
+export interface Candidates {
+	/** Set if one column is certain enough to be suggested. */
+	readonly sure?: string;
+	/** Otherwise, those to ask about. */
+	readonly doubtful: readonly string[];
+}
+
+interface Option {
+	readonly name: string;
+	readonly fileColumn: string;
+	readonly likeness: Likeness;
+	/** `telling`: the values alone identify the column. */
+	readonly values: "telling" | "fitting" | "unknown" | "differing";
+}
+
+/** The share of a column's cells that must be of the schema's kind. */
+const MIN_READABLE = 0.7;
+const MAX_CHOICES = 20;
+const MIN_ABBREVIATION_LETTERS = 3;
+/** Beyond this many pairs of unmatched columns, only those with alike names have their values compared. */
+const MAX_COMPARED_PAIRS = 2000;
+
+/**
+ * @param names the schema's columns that the file lacks by name
+ * @param spare the file's columns that the schema does not read
+ * @param buildPair returns undefined for a column whose cells are not decoded, such as the person
+ */
+export function findCandidates(
+	names: readonly string[],
+	spare: readonly string[],
+	buildPair: (name: string, fileColumn: string) => Pair | undefined,
+): Map<string, Candidates> {
+	const compare = buildNameComparison();
+	const comparesAll = names.length * spare.length <= MAX_COMPARED_PAIRS;
+	let options = names.flatMap((name) =>
+		spare.flatMap((fileColumn): Option | [] => {
+			const likeness = compare(name, fileColumn);
+			if (likeness === "none" && !comparesAll) return [];
+			const pair = buildPair(name, fileColumn);
+			if (pair === undefined) return { name, fileColumn, likeness, values: "unknown" };
+			return hasKind(pair) || likeness === "same"
+				? { name, fileColumn, likeness, values: judgeValues(pair) }
+				: [];
+		}),
+	);
+
+	const found = new Map<string, Candidates>();
+	const tiers = [
+		({ likeness }: Option) => likeness === "same",
+		({ likeness, values }: Option) => likeness === "abbreviated" && values !== "differing",
+		// Columns such as `drug1` and `drug2` share their values.
+		({ values, name, fileColumn }: Option) => values === "telling" && !/\d/.test(name + fileColumn),
+	];
+	for (const isInTier of tiers) {
+		const sure = keepUnique(options.filter(isInTier));
+		for (const { name, fileColumn } of sure) found.set(name, { sure: fileColumn, doubtful: [] });
+		const taken = new Set(sure.map(({ fileColumn }) => fileColumn));
+		options = options.filter(({ name, fileColumn }) => !found.has(name) && !taken.has(fileColumn));
+	}
+
+	const lone = new Set(keepUnique(options.filter(({ values }) => values !== "differing")));
+	for (const [name, own] of Map.groupBy(options, (option) => option.name)) {
+		const pair = buildPair(name, own[0]!.fileColumn);
+		// A file cannot do without its label or its persons, so every column of their kind is worth a question.
+		const isNeeded = pair === undefined || pair.isTarget;
+		const doubtful = own
+			.filter((option) => isNeeded || option.likeness !== "none" || lone.has(option))
+			.sort((one, other) => rank(one) - rank(other))
+			.slice(0, MAX_CHOICES);
+		found.set(name, { doubtful: doubtful.map(({ fileColumn }) => fileColumn) });
+	}
+	return found;
+}
+
+function rank({ likeness, values }: Option): number {
+	return 2 * LIKENESS.indexOf(likeness) + Number(values === "differing");
+}
+
+/** Keeps the options whose two columns occur in no other. */
+function keepUnique(options: readonly Option[]): Option[] {
+	const byName = Map.groupBy(options, ({ name }) => name);
+	const byFileColumn = Map.groupBy(options, ({ fileColumn }) => fileColumn);
+	return options.filter(
+		({ name, fileColumn }) => byName.get(name)!.length === 1 && byFileColumn.get(fileColumn)!.length === 1,
+	);
+}
+
+/** The names of a yes-no column that stands for one value of a category. */
+const SEX_NAMES = new Set(["sex", "male", "female"]);
+
+function buildNameComparison(): (one: string, other: string) => Likeness {
+	const parsed = new Map<string, { letters: string; stem: readonly string[]; key: string }>();
+	const parse = (name: string) => {
+		if (!parsed.has(name)) {
+			const { stem } = parseName(name);
+			parsed.set(name, { letters: splitIntoWords(name).join(""), stem, key: stem.toSorted().join(" ") });
+		}
+		return parsed.get(name)!;
+	};
+	return (name, fileColumn) => {
+		const [one, other] = [parse(name), parse(fileColumn)];
+		if (one.letters === "" || other.letters === "") return "none";
+		if (one.letters === other.letters || one.key === other.key) return "same";
+		if (SEX_NAMES.has(one.key) && SEX_NAMES.has(other.key)) return "abbreviated";
+		if (areAbbreviations(one.stem, other.stem, MIN_ABBREVIATION_LETTERS)) return "abbreviated";
+		const contains = (long: readonly string[], short: readonly string[]) =>
+			short.every((word) => long.includes(word));
+		const isPart = contains(one.stem, other.stem) || contains(other.stem, one.stem);
+		return isPart || differByTypo(one.letters, other.letters) ? "related" : "none";
+	};
+}
+
+function hasKind(pair: Pair): boolean {
+	const { column } = pair;
+	const { present, unknown } = sortCells(pair);
+	if (present.size === 0) return false;
+	if (column.kind === "number" || isDated(column))
+		return countCells(unknown) <= (1 - MIN_READABLE) * countCells(present);
+	// Other spellings leave the number of values about the same.
+	const listed = listValues(column)?.length;
+	const isOpen = listed === undefined || (column.kind === "category" && column.codes);
+	return isOpen ? present.size <= countCells(present) / 2 : present.size <= 2 * listed;
+}
+
+function judgeValues(pair: Pair): Option["values"] {
+	if (pair.column.kind === "number") {
+		const isExpected = hasExpectedRange(pair);
+		if (isExpected === undefined) return "unknown";
+		return isExpected ? "fitting" : "differing";
+	}
+	const expected = listValues(pair.column);
+	if (expected === undefined) return "unknown";
+
+	const { present, unknown } = sortCells(pair);
+	const translated = matchValues(pair, new Map()).entry.values ?? {};
+	const known = [...present].filter(([value]) => !unknown.has(value) || Object.hasOwn(translated, value));
+	if (countCells(known) < MIN_READABLE * countCells(present) || present.size === 0) return "differing";
+	// Many columns share numbers, answers and grades, but few share three other words.
+	const words = known.filter(
+		([value]) => !unknown.has(value) && /\p{L}{3}/u.test(value) && !COMMON_VALUES.test(value),
+	);
+	return words.length >= 3 ? "telling" : "fitting";
+}
+
+const COMMON_VALUES =
+	/yes|\bno|true|false|unknown|other|missing|low|medium|high|mild|moderate|severe|poor|fair|good|never|agree|often|times/i;

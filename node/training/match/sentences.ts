@@ -1,0 +1,59 @@
+/** Describes each mismatch to the operator of the file. */
+import { percent, quoted } from "../agree/warningText.ts";
+import { nameConversion } from "./conversionName.ts";
+import type { Finding, Range } from "./findings.ts";
+
+const MAX_LISTED = 20;
+
+/** @param isTarget whether the model predicts the column */
+export function describeFinding(finding: Finding, isTarget: boolean): string {
+	const { column, fileColumn = column, status, values = [], share = 0, choices, conversion } = finding;
+	const [name, ownName] = [quoted([column]), quoted([fileColumn])];
+	const offer = choices && quoted(choices, MAX_LISTED);
+	switch (finding.code) {
+		case "renamed_column":
+			return `Your column ${ownName} is the job's ${name}.`;
+		case "absent_column":
+			return `The file lacks ${name}, which counts as missing${offer ? ` unless it is your ${offer}` : ""}.`;
+		case "missing_column":
+			return `The file lacks the column ${name}, which the job cannot do without.${offer ? ` It may be your ${offer}.` : ""}`;
+		case "other_spelling": {
+			const pairs = finding.translations!.map(({ from, to }) => `${quoted([from])} means ${quoted([to])}`);
+			return `In ${ownName}, ${pairs.join(", ")}.`;
+		}
+		case "other_unit": {
+			const verb = status === "question" ? "may need" : "needs";
+			return `Column ${ownName} ${verb} the conversion ${nameConversion(conversion!)}.${compareRanges(finding)}`;
+		}
+		case "other_range": {
+			const applied = conversion ? `, even after the conversion ${nameConversion(conversion)}` : "";
+			return `Column ${ownName} has an unexpected range${applied}.${compareRanges(finding)} If its unit differs, give it a \`factor\` in the mapping.`;
+		}
+		case "empty_label":
+			return `Column ${ownName} is missing in every record, and the model predicts it.`;
+		case "unknown_values":
+			if (offer)
+				return `In ${ownName}, it is not clear what ${quoted(values)} (${percent(share)}) means. The job has ${offer}.${finding.countsAsMissing ? " Without an answer, the mapping takes it for missing." : ""}`;
+			return `Column ${ownName} should hold one of ${quoted(finding.expected!, MAX_LISTED)}, but ${percent(share)} of its cells do not, such as ${quoted(values)}. ${describeEffect(finding, isTarget)}`;
+		case "unreadable_cells":
+			return `In column ${ownName}, ${percent(share)} of the cells are not of the job's kind, such as ${quoted(values)}. ${describeEffect(finding, isTarget)}`;
+	}
+}
+
+function describeEffect({ status, code }: Finding, isTarget: boolean): string {
+	if (status === "blocking")
+		return "Translate them under `values` in the mapping, or list them under `missingValues` to leave those records out.";
+	if (isTarget) return "The training leaves those records out.";
+	return code === "unreadable_cells"
+		? "They count as missing."
+		: "If they mean one of these, translate them under `values` in the mapping.";
+}
+
+function compareRanges({ range, expectedRange }: Finding): string {
+	if (range === undefined || expectedRange === undefined) return "";
+	return ` Most of its values are ${describeRange(range)}, and about ${describeRange(expectedRange)} is expected.`;
+}
+
+export function describeRange({ low, high }: Range): string {
+	return [low, high].map((value) => Number(value.toPrecision(2))).join(" to ");
+}

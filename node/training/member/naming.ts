@@ -1,0 +1,198 @@
+/**
+ * `job.file`: takes the file that a member names for a job. It becomes a new dataset for a proposal, corrects the reading
+ * of a dataset that the members have measured, or joins a dataset as a delivery for a later training.
+ */
+
+import { AlthingError } from "../../../crypto/error.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { listLabelColumns } from "../../../src/data/derivation/effectiveSchema.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { stampFileSchema } from "../../../src/data/fieldSources.ts";
+import { allowsFileNotices } from "../../../src/techniques/queries/fileNotices.ts";
+import { isMeasuring, type Proposal, proposalIn } from "../../../src/techniques/queries/followedBy.ts";
+import type { CallContext } from "../../api/call.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { FileFit, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
+import { isEnd } from "../../api/jobs/jobEnds.ts";
+import type { NamedFileResult, NameFileRequest } from "../../api/jobs/jointTraining.ts";
+import { mappingOf } from "../../data/registered.ts";
+import { organizationOf } from "../../jobs/runs/jobEvents.ts";
+import type { JobRuntime } from "../../jobs/runtime/jobRuntime.ts";
+import { deliverFile, findProposal, matchDelivery, requireUnused } from "../again/delivery.ts";
+import { isOpen } from "../agree/openSchema.ts";
+import type { JointParts } from "../agree/parts.ts";
+import { type JointRun, storedCaller } from "../agree/runs.ts";
+import { describeUnresolved, judgeMatch, matchGivenFile } from "./fileCheck.ts";
+import { labelBuckets } from "./ownComparison.ts";
+import { prepareRegistration, registerFile } from "./ownFile.ts";
+
+type Purpose =
+	| { readonly kind: "proposal"; readonly expected: Proposal; readonly job: JobRuntime }
+	| { readonly kind: "correction"; readonly expected: Proposal }
+	| { readonly kind: "delivery"; readonly targets: readonly string[] };
+
+/** `data.match` for a job. @throws AlthingError as {@link nameFile}, but for the mismatches */
+export async function matchForJob(parts: JointParts, job: string, given: MatchRequest): Promise<FileFit> {
+	const { id, dataset = "" } = await parts.jobs.status({ job });
+	const purpose = await findPurpose(parts, id, dataset);
+	if (purpose.kind === "delivery") return matchDelivery(parts, dataset, given, purpose.targets);
+	const { mismatches, mapping } = await matchGivenFile(
+		parts,
+		given,
+		purpose.expected,
+		inherit(parts, dataset, purpose),
+	);
+	return { mismatches, mapping: mapping as JsonObject };
+}
+
+/**
+ * If the file does not fit a proposal, its submitter is told so.
+ * @throws AlthingError `job.takes_no_file`, `job.decided`, `data.*`, `budget.unit`
+ */
+export async function nameFile(
+	parts: JointParts,
+	{ job, review, ...request }: NameFileRequest,
+	context: CallContext,
+): Promise<NamedFileResult> {
+	const { jobs, runs } = parts;
+	const { id, name, dataset = "" } = await jobs.status({ job });
+	const purpose = await findPurpose(parts, id, dataset);
+	if (purpose.kind === "delivery")
+		return { dataset, ...(await deliverFile(parts, dataset, request, purpose.targets, context)) };
+
+	const { acceptMapping, answers, strict, ...given } = request;
+	const { expected } = purpose;
+	const match = await matchGivenFile(parts, request, expected, inherit(parts, dataset, purpose));
+	const verdict = judgeMatch(match, request, expected.targets);
+	// An approval may have come while the file was read.
+	await findPurpose(parts, id, dataset);
+	const notified =
+		purpose.kind === "proposal" && allowsFileNotices(purpose.job.spec) ? purpose.job : undefined;
+	notified?.reportMisfit("misfit" in verdict ? verdict.misfit : undefined);
+	if ("misfit" in verdict) throw addNotice(verdict.error, notified !== undefined);
+
+	const checked = await prepareRegistration(parts, given, expected.schema, verdict.mapping, match.header);
+	const changes = purpose.kind === "proposal" ? startRun(purpose.job) : REVIEWED_AGAIN;
+	const fitWarnings = summarizeUnresolved(verdict.unresolved);
+	const caller = storedCaller(context.caller);
+	await runs.put({
+		...runs.get(dataset),
+		dataset,
+		name,
+		caller,
+		review,
+		fitWarnings,
+		...changes,
+	} as JointRun);
+	const sources = purpose.kind === "proposal" ? { sources: stampProposal(purpose.job, expected) } : {};
+	const warnings = await registerFile(
+		parts,
+		{ ...checked, registration: { ...checked.registration, ...sources } },
+		context,
+	);
+	if (purpose.kind === "correction") await labelBuckets(parts, dataset);
+	return {
+		dataset,
+		warnings: [...describeUnresolved(verdict.unresolved), ...warnings],
+		mismatches: match.mismatches,
+		mapping: verdict.mapping as JsonObject,
+	};
+}
+
+/** Nobody has approved a corrected reading of the file, and the earlier comparison is not about it. */
+const REVIEWED_AGAIN = { review: true, warnings: [], bucketLabels: [] };
+
+function startRun({ jobId, spec }: JobRuntime): Partial<JointRun> {
+	if (isMeasuring(spec)) return { measurement: jobId, measurementEpsilon: spec.query.privacy.epsilon };
+	// A training without noise measures the columns itself.
+	return { measurement: jobId, training: jobId, measurementEpsilon: 0, isMeasured: true, isExact: true };
+}
+
+function stampProposal({ spec, charter, proposal }: JobRuntime, { schema }: Proposal) {
+	const member = organizationOf(charter, proposal.submitter);
+	// Under version 0.4.0, a proposer read the kinds of its columns without noise.
+	const kind = isMeasuring(spec) && allowsFileNotices(spec) ? "measured" : "exact";
+	// A private proposal leaves the bounds open unless they were declared.
+	const declared = columnsOf(schema.features).filter(
+		(one) => isMeasuring(spec) && "bounds" in one && !isOpen(one),
+	);
+	return stampFileSchema(
+		schema,
+		declared.map(({ name }) => name),
+		{ kind, member },
+	);
+}
+
+function inherit({ datasets }: JointParts, dataset: string, { kind }: Purpose) {
+	return kind === "correction" ? mappingOf(datasets.require(dataset)) : undefined;
+}
+
+function addNotice({ code, message, facts }: AlthingError, isNotified: boolean): AlthingError {
+	const sent = isNotified ? "The proposer learns only that it did not fit" : "Nothing was sent";
+	return new AlthingError(code, `${message} ${sent}, and no budget was spent.`, {
+		...facts,
+		isProposerNotified: isNotified,
+	});
+}
+
+/** These are stored and shown to privacy officers, so they name columns and quote no cell. */
+function summarizeUnresolved(unresolved: readonly Mismatch[]): string[] {
+	const sentences = unresolved.flatMap(({ code, column, status }) => {
+		const name = JSON.stringify(column);
+		if (code === "other_unit" || code === "other_range")
+			return `Column ${name} may have another unit than the proposer's, and no mapping converts it.`;
+		const isSpelling = code === "other_spelling" || (code === "unknown_values" && status === "question");
+		return isSpelling
+			? `Column ${name} has values that the proposer may spell otherwise, and no mapping translates them.`
+			: [];
+	});
+	return [...new Set(sentences)];
+}
+
+async function findPurpose(parts: JointParts, jobId: string, set: string): Promise<Purpose> {
+	const { jobs, runs, datasets } = parts;
+	const run = runs.get(set);
+	const dataset = datasets.get(set);
+	const job = await jobs.runtimeOf(jobId);
+	const { state, decision } = await jobs.status({ job: jobId });
+	const isWaiting = decision === "pending" && !isEnd(state);
+
+	const isLaterTraining = isWaiting && (run?.training ?? jobId) !== jobId;
+	if (
+		run?.cover !== undefined &&
+		dataset !== undefined &&
+		dataset.deliveries === undefined &&
+		!isLaterTraining
+	) {
+		await requireUnused(parts, set);
+		const proposed = await findProposal(parts, set);
+		const targets = proposed?.targets ?? [run.cover.label];
+		return {
+			kind: "correction",
+			expected: { schema: dataset.description, targets, ranges: proposed?.ranges ?? [] },
+		};
+	}
+
+	const expected = job && proposalIn(job.spec);
+	if (job !== undefined && expected !== undefined && isWaiting) {
+		// The proposer chose the name, and must not get a dataset replaced.
+		if (run === undefined ? datasets.latest(set) !== undefined : run.measurement !== jobId)
+			throw new AlthingError(
+				"data.exists",
+				`This organization has used the name ${set} for another dataset. Ask for a proposal with another --name.`,
+			);
+		return { kind: "proposal", expected, job };
+	}
+
+	const trained = job && traitsOf(job.spec).model && job.spec.data.description;
+	if (dataset !== undefined && trained && (isWaiting || run?.isMeasured)) {
+		await requireUnused(parts, set);
+		return { kind: "delivery", targets: listLabelColumns(trained) };
+	}
+	if (expected !== undefined || (dataset !== undefined && trained))
+		throw new AlthingError("job.decided", "The job is no longer waiting for this organization's file.");
+	throw new AlthingError(
+		"job.takes_no_file",
+		`The job uses the registered dataset ${set}, and takes no file. Register one with \`althing data add\`.`,
+	);
+}

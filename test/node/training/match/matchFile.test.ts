@@ -1,0 +1,309 @@
+/** The comparison of a member's file with a proposal, and the mapping that it suggests. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { describe, expect, it } from "vitest";
+import { parse } from "yaml";
+import { formatFit, formatMappingFile } from "../../../../node/cli/data/fitText.ts";
+import { askAboutFit } from "../../../../node/cli/data/offeringMapping.ts";
+import { addCounts } from "../../../../node/data/describing/columnLook.ts";
+import { type MatchOptions, matchFile } from "../../../../node/training/match/matchFile.ts";
+import { findCoarseRange, readNumbers } from "../../../../node/training/match/ranges.ts";
+import { judgeMatch } from "../../../../node/training/member/fileCheck.ts";
+import { mappingShapeFor } from "../../../../src/data/mapping/check.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+
+type Table = Record<string, readonly string[]>;
+
+const ROWS = 200;
+const count = (cells: readonly string[]) => addCounts(cells.map((cell) => [cell, 1]));
+const cycle = (...values: string[]) => Array.from({ length: ROWS }, (_, row) => values[row % values.length]!);
+const spread = (low: number, high: number, factor = 1, offset = 0) =>
+	Array.from({ length: ROWS }, (_, row) =>
+		((low + ((high - low) * row) / ROWS) * factor + offset).toPrecision(5),
+	);
+const ILL = { ill: cycle("no", "yes") };
+
+/** Matches a file with the proposal that another table would make, and checks that the suggested mapping is valid. */
+function match(proposer: Table, file: Table, options: MatchOptions = {}, targets = ["ill"]) {
+	const columns = Object.entries(proposer).map(([name, cells]) => {
+		const values = [...new Set(cells)].filter(Boolean);
+		if (values.length > 6 && values.every((value) => Number.isFinite(Number(value))))
+			return { name, kind: "number", bounds: [-1e9, 1e9], missing: 0, unreadable: "missing" };
+		if (targets.includes(name)) return { name, kind: "category", values };
+		return values.toSorted().join() === "0,1"
+			? { name, kind: "yes-no", missing: "no", unreadable: "missing" }
+			: { name, kind: "category", values, codes: true };
+	});
+	const schema = datasetSchemaShape.parse({ name: "open", features: { scale: "symmetric", columns } });
+	const ranges = columns.flatMap(({ name, kind }) => {
+		const numbers = kind === "number" ? readNumbers(count(proposer[name]!)) : [];
+		return numbers.length === 0 ? [] : { column: name, ...findCoarseRange(numbers) };
+	});
+	const cells = new Map(Object.entries(file).map(([name, column]) => [name, count(column)]));
+	const found = matchFile({ schema, targets, ranges }, { header: Object.keys(file), cells }, options);
+	if (Object.keys(found.mapping).length > 0) mappingShapeFor(schema).parse(found.mapping);
+	return {
+		...found,
+		summary: found.mismatches.map(({ column, code, status }) => `${column} ${code} ${status}`),
+	};
+}
+
+const matchFeatures = (proposer: Table, file: Table, options?: MatchOptions) =>
+	match({ ...proposer, ...ILL }, { ...file, ...ILL }, options);
+
+const PROPOSER = {
+	age: spread(30, 80),
+	sex: cycle("female", "male"),
+	weight: spread(55, 110),
+	bmi: spread(19, 35),
+	...ILL,
+};
+const MEMBER = {
+	Age: spread(35, 85),
+	Gender: cycle("F", "M"),
+	"Weight (lb)": spread(55, 110, 2.2046),
+	ill: cycle("N", "Y"),
+	remark: cycle("seen", "called"),
+};
+
+describe("a file with several mismatches", () => {
+	it("gets all of them at once, and one mapping", () => {
+		const { mapping, unchanged } = match(PROPOSER, MEMBER);
+		expect(mapping).toEqual({
+			age: { column: "Age" },
+			sex: { column: "Gender", values: { F: "female", M: "male" } },
+			weight: { column: "Weight (lb)", factor: 0.45359237 },
+			bmi: { absent: true },
+			ill: { values: { N: "no", Y: "yes" } },
+			ignore: ["remark"],
+		});
+		expect(unchanged).toBeUndefined();
+	});
+
+	it("has none left under the mapping that is written for editing", () => {
+		const fit = match(PROPOSER, MEMBER);
+		expect(formatFit(fit as never)).toMatch(/weight +Weight \(lb\) +lb to kg \(× 0\.4536\)\nbmi +- +absent/);
+		const again = match(PROPOSER, MEMBER, { mapping: parse(formatMappingFile(fit as never)) });
+		expect([again.mismatches, again.unchanged]).toEqual([[], fit.mapping]);
+	});
+
+	it("is used only once the mapping is accepted", () => {
+		const fit = match(PROPOSER, MEMBER);
+		expect(judgeMatch(fit, {}, ["ill"])).toMatchObject({
+			misfit: "columns",
+			error: { code: "data.wrong_columns" },
+		});
+		expect(judgeMatch(fit, { acceptMapping: true }, ["ill"])).toEqual({
+			mapping: fit.mapping,
+			unresolved: [],
+		});
+	});
+
+	it("is read as it is if version 0.4.0 took it, unless the caller is strict", () => {
+		const fit = match(PROPOSER, { ...PROPOSER, weight: spread(55, 110, 2.2046), sex: cycle("F", "M") });
+		expect(judgeMatch(fit, {}, ["ill"])).toEqual({ mapping: {}, unresolved: fit.mismatches });
+		expect(judgeMatch(fit, { strict: true }, ["ill"])).toMatchObject({ misfit: "values" });
+	});
+
+	it("asks about doubtful matches on a terminal, also those that an answer brings up", async () => {
+		const [proposer, file] = [
+			{ age: PROPOSER.age, ...ILL },
+			{ age: PROPOSER.age, flag: cycle("1", "2") },
+		];
+		const node = { call: async (_: string, { answers }: MatchOptions) => match(proposer, file, { answers }) };
+		const replies = ["7", "1", "1", "2", "y"];
+		const offer = { node, out: { alwaysNote() {} }, request: {} } as never;
+		const decided = await askAboutFit(async () => replies.shift()!, offer, match(proposer, file) as never);
+		expect(decided.fit.mapping).toEqual({ ill: { column: "flag", values: { 1: "no", 2: "yes" } } });
+		expect([decided.acceptMapping, replies]).toEqual([true, []]);
+	});
+});
+
+describe("names", () => {
+	it.each([
+		["systolic_blood_pressure", "SBP"],
+		["cholesterol", "chol"],
+		["age", "patientAge"],
+		["größe", "Größe [cm]"],
+		["education", "educ"],
+	])("pairs %s with %s", (name, own) => {
+		expect(matchFeatures({ [name]: spread(100, 190) }, { [own]: spread(100, 190) }).mapping).toEqual({
+			[name]: { column: own },
+		});
+	});
+
+	it.each([
+		["weight", "birth_weight_of_child"],
+		["dose1", "dose2"],
+		["score", "points"],
+	])("only asks whether %s is %s", (name, own) => {
+		const tables = [{ [name]: spread(60, 100) }, { [own]: spread(60, 100) }] as const;
+		const { mismatches, mapping } = matchFeatures(...tables);
+		expect(mismatches).toMatchObject([{ code: "absent_column", status: "question", choices: [own] }]);
+		expect(mapping[name]).toEqual({ absent: true });
+		expect(matchFeatures(...tables, { answers: { [`column:${name}`]: own } }).mapping[name]).toEqual({
+			column: own,
+		});
+	});
+
+	it("does not offer a lone column whose values lie elsewhere", () => {
+		expect(matchFeatures({ bmi: spread(19, 35) }, { stay: spread(900, 4000) }).summary).toEqual([
+			"bmi absent_column suggested",
+		]);
+	});
+
+	it("never lets the label be absent", () => {
+		for (const mapping of [undefined, { ill: { absent: true as const } }])
+			expect(match({ age: PROPOSER.age, ...ILL }, { age: PROPOSER.age }, { mapping }).summary).toEqual([
+				"ill missing_column blocking",
+			]);
+	});
+});
+
+describe("units", () => {
+	it.each([
+		["height", 150, 195, 0.01, 0],
+		["height", 150, 195, 1 / 2.54, 0],
+		["weight", 55, 110, 1000, 0],
+		["age", 30, 80, 12, 0],
+		["follow_up", 100, 4000, 1 / 365.25, 0],
+		["glucose", 70, 190, 1 / 18.016, 0],
+		["creatinine", 0.6, 1.9, 88.4, 0],
+		["temperature", 36, 39, 1.8, 32],
+		["saturation", 85, 100, 0.01, 0],
+	])(
+		"converts %s of %d to %d, times %d plus %d, from the values alone",
+		(name, low, high, factor, offset) => {
+			const { mapping } = matchFeatures(
+				{ [name]: spread(low, high) },
+				{ [name]: spread(low, high, factor, offset) },
+			);
+			const entry = mapping[name] as { factor: number; offset?: number };
+			expect((high * factor + offset) * entry.factor + (entry.offset ?? 0)).toBeCloseTo(high, 1);
+		},
+	);
+
+	it("converts from the headers alone, and asks if the values contradict them", () => {
+		const few = { dose_g: ["0.2"], ill: ["no"] };
+		expect(match({ dose_mg: spread(100, 300), ...ILL }, few).mapping).toEqual({
+			dose_mg: { column: "dose_g", factor: 1000 },
+		});
+		expect(matchFeatures({ weight_kg: spread(55, 110) }, { weight_lb: spread(55, 110) }).summary).toContain(
+			"weight_kg other_unit question",
+		);
+	});
+
+	it("does not convert the heights of infants, which look like adults' inches", () => {
+		const { mapping, summary } = matchFeatures(
+			{ age: spread(30, 80), height: spread(155, 190) },
+			{ age: spread(0.2, 1), height: spread(61, 75) },
+		);
+		expect(mapping).toEqual({});
+		expect(summary).toEqual(["age other_range warning", "height other_unit question"]);
+	});
+
+	it("only asks about a factor for a column whose name says nothing", () => {
+		expect(matchFeatures({ x: spread(2, 9) }, { x: spread(2, 9, 1000) }).summary).toEqual([
+			"x other_unit question",
+		]);
+	});
+
+	it("withdraws an earlier delivery's factor when the export has changed, but not the operator's own", () => {
+		const tables = [{ weight: spread(55, 110) }, { weight: spread(55, 110) }] as const;
+		const mapping = { weight: { factor: 0.4536 } };
+		expect(matchFeatures(...tables, { mapping, isInherited: true }).mapping).toEqual({});
+		expect(matchFeatures(...tables, { mapping }).mapping).toEqual(mapping);
+	});
+
+	it("suggests nothing between the real centres of a trial", () => {
+		const path = join(import.meta.dirname, "../../../journeys/tables/opt.csv.gz");
+		const [header, ...rows] = gunzipSync(readFileSync(path))
+			.toString()
+			.trim()
+			.split("\n")
+			.map((line) => line.split(",").map((cell) => cell.trim()));
+		const places = [...header!.keys()].filter((place) =>
+			/^(?:Age|BMI|Birthweight|GA.at.outcome|BL\..*avg|Education)$/.test(header![place]!),
+		);
+		const clinics = [...Map.groupBy(rows, (row) => row[header!.indexOf("Clinic")]).values()].map((own) =>
+			Object.fromEntries(places.map((place) => [header![place]!, own.map((row) => row[place]!)])),
+		);
+		expect([clinics.length, places.length > 3]).toEqual([4, true]);
+		for (const proposer of clinics)
+			for (const file of clinics) expect(match(proposer, file, {}, []).mapping).toEqual({});
+	});
+});
+
+describe("values", () => {
+	it.each([
+		["status", ["0", "1"], ["alive", "dead"], { alive: "0", dead: "1" }],
+		["survived", ["0", "1"], ["alive", "dead"], { alive: "1", dead: "0" }],
+		["died", ["alive", "dead"], ["FALSE", "TRUE"], { FALSE: "alive", TRUE: "dead" }],
+		["result", ["negative", "positive"], ["nein", "ja"], { nein: "negative", ja: "positive" }],
+	])("pairs the classes of %s", (name, classes, own, values) => {
+		expect(match({ [name]: cycle(...classes) }, { [name]: cycle(...own) }, {}, [name]).mapping).toEqual({
+			[name]: { values },
+		});
+	});
+
+	it.each([
+		["have the same frequencies", ["A", "B"], ["0", "1"], ["A", "B"]],
+		["start at another number", ["1", "2"], ["0", "1"], ["1", "2"]],
+		[
+			"start at another number, of which the last is rare",
+			[...Array(99).fill("1"), "2"],
+			["0", "1"],
+			["1", "2"],
+		],
+		["may mean either", ["alive", "dead"], ["0", "1"], ["alive", "dead"]],
+	])("does not pair classes that %s", (_, own, classes, asked) => {
+		const fit = match({ y: cycle(...classes) }, { y: cycle(...own) }, {}, ["y"]);
+		expect(fit.mismatches).toMatchObject(
+			asked.map((value) => ({ status: "blocking", values: [value], choices: classes })),
+		);
+		expect(judgeMatch(fit, { acceptMapping: true }, ["y"])).toMatchObject({ misfit: "label" });
+	});
+
+	it("converts a survival model's time and event", () => {
+		const proposer = { days: spread(10, 3000), relapse: cycle("0", "1") };
+		const file = { months: spread(10, 3000, 12 / 365.25), relapse: cycle("censored", "event") };
+		expect(match(proposer, file, {}, ["days", "relapse"]).mapping).toEqual({
+			days: { column: "months", factor: 30.4375 },
+			relapse: { values: { censored: "0", event: "1" } },
+		});
+	});
+
+	it("reads F as female, and not as false", () => {
+		expect(matchFeatures({ female: cycle("0", "1") }, { sex: cycle("F", "M") }).mapping).toEqual({
+			female: { column: "sex", values: { F: "yes", M: "no" } },
+		});
+	});
+
+	it("takes the codes 1 and 2 of a yes-no column for missing until they are paired", () => {
+		const { mapping, mismatches } = matchFeatures({ smoker: cycle("0", "1") }, { smoker: cycle("1", "2") });
+		expect([mapping, mismatches.length]).toEqual([{ smoker: { missingValues: ["1", "2"] } }, 2]);
+	});
+
+	it("pairs abbreviations, but not blood groups or other wards", () => {
+		const proposer = {
+			smoking: cycle("never", "current"),
+			abo: cycle("A", "B+"),
+			ward: cycle("east", "west"),
+		};
+		const file = { smoking: cycle("N", "C"), abo: cycle("AB", "B-"), ward: cycle("east", "west", "north") };
+		expect(matchFeatures(proposer, file).mapping).toEqual({
+			smoking: { values: { N: "never", C: "current" } },
+		});
+	});
+
+	it("leaves a few stray labels out with a warning, and refuses more", () => {
+		const withStrays = (strays: number) =>
+			match(ILL, { ill: [...Array(strays).fill("x"), ...ILL.ill.slice(strays)] });
+		expect([withStrays(4).summary, withStrays(5).summary]).toEqual([
+			["ill unknown_values warning"],
+			["ill unknown_values blocking"],
+		]);
+		expect(match(ILL, { ill: cycle("NA") }).summary).toEqual(["ill empty_label blocking"]);
+	});
+});
