@@ -106,6 +106,7 @@ export const LONG_TESTS = [
 	"src/techniques/study/imputation/{convergence,imputation,revision,streamed}",
 	"src/techniques/study/metaAnalysis/metaAnalysis",
 	"src/techniques/study/mixed/fits",
+	"src/techniques/study/models/predictions",
 	"src/techniques/study/presentation/curves",
 	"src/techniques/study/privateRegression/{bounds,fits}",
 	"src/techniques/study/privateSurvival/privateKaplanMeier",

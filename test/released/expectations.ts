@@ -54,8 +54,16 @@ export async function expectAnswers(
 ): Promise<void> {
 	for (const [command, answer] of Object.entries(answers)) {
 		const printed = await organizations.answer(slug, command).catch((error: unknown) => ({ error }));
-		expect.soft(printed, `althing ${command}`).toMatchObject(lasting(answer));
+		expect
+			.soft(command === "model ls" ? withoutFits(printed) : printed, `althing ${command}`)
+			.toMatchObject(lasting(answer));
 	}
+}
+
+/** Releases up to 0.4.0 listed only trained models. */
+function withoutFits(printed: unknown): unknown {
+	const { models } = printed as { models?: object[] };
+	return models === undefined ? printed : { models: models.filter((model) => !("analysis" in model)) };
 }
 
 /** Expects the token `NAME.token` to list this many jobs, and to be refused an administrator's command. */

@@ -73,6 +73,24 @@ describe("each organization alone", { timeout: TEST_MS }, () => {
 		});
 	});
 
+	it("predicts with the fits of its stored studies", async () => {
+		const client = await organizations.client(NORTH);
+		const { models } = await client.call("model.list", {});
+		const fits = models.filter(({ analysis }) => analysis !== undefined);
+		expect(fits.map(({ analysis }) => analysis!.kind).sort()).toEqual(["cox", "glm"]);
+
+		const { id, job } = fits.find(({ analysis }) => analysis!.kind === "cox")!;
+		const { answer } = await client.call("job.show", { job });
+		const [age, smoker] = ((answer as unknown as StudyAnswer).analyses[0] as CoxFit).coefficients;
+		expect(await client.call("model.predict", { job: id, rows: [{ age: 60, smoker: "yes" }] })).toMatchObject(
+			{
+				names: ["relative hazard"],
+				outputs: [[expect.closeTo(Math.exp(60 * age!.estimate! + smoker!.estimate!), 9)]],
+				warning: expect.stringContaining("revision: 5"),
+			},
+		);
+	});
+
 	it.each([
 		["analyst", NORTH, 11],
 		["officer", HARBOR, 10],

@@ -17,7 +17,7 @@ import {
 	withGeneralLimits,
 } from "../../../src/learning/formats/modelCard.ts";
 import type { ModelCost } from "../../../src/learning/formats/modelCost.ts";
-import { findFollowUpEnd } from "../../../src/learning/survival/survivalForm.ts";
+import { addSurvivalFacts } from "../../../src/learning/survival/survivalCard.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
 import { findColumn } from "../../../src/techniques/study/formula/columns.ts";
 import type { FitModel } from "../../../src/techniques/study/models/fitModel.ts";
@@ -90,8 +90,9 @@ export function buildFitCard(
 		})),
 		...("baselineHazard" in result && { baselineHazard: result.baselineHazard }),
 	};
+	const facts = { ...listFacts(fit, model, outputs, federation), task, files };
 	const card = {
-		...withGeneralLimits({ ...listFacts(fit, model, outputs, federation), task, files }),
+		...withGeneralLimits(outputs.risks ? addSurvivalFacts(facts, outputs.risks) : facts),
 		model: { ...described, task: task === "survival" ? ("regression" as const) : task },
 		parameterCount: result.coefficients.length,
 		hashes: {
@@ -134,11 +135,13 @@ function listFacts(
 						...coverageWarnings(coverage, false).map(({ message }) => `Warning: ${message}`),
 					]
 				: [],
-			derivation: derivationFacts(schema)
+			derivation: derivationFacts(job.data.description)
 				.filter(({ label }) => label !== "label" && label !== "features")
 				.map(({ label, value }) => `${capitalized(label)}: ${value}`),
 			features: describeColumns(model),
-			label: `${design.response.name}; outputs: ${outputs.names.join(", ")}`,
+			label: outputs.risks
+				? design.response.name
+				: `${design.response.name}; one output: ${outputs.names[0]}`,
 		},
 		privacy: describePrivacy(fit),
 		cost: computeFitCost(fit),
@@ -210,10 +213,7 @@ function writePredictions(fit: FoundFit, model: FitModel, outputs: FitOutputs): 
 }
 
 function describeOutput({ outcome, design }: FitModel, { names, risks, classes }: FitOutputs): string {
-	if (risks !== undefined) {
-		const end = Number(findFollowUpEnd(risks.form.baseline).toPrecision(4));
-		return `The model predicts the ${names.join(", the ")}. Other horizons can be chosen, up to the end of the follow-up at about ${end}.`;
-	}
+	if (risks !== undefined) return `The model predicts the ${names.join(", the ")}.`;
 	if (outcome.link === "hazard") return describeRelativeHazard(outcome.remedy);
 	if (classes !== undefined)
 		return `The model predicts the probability that ${design.response.name} is ${classes[1]}.`;

@@ -9,6 +9,8 @@ const OLDER_REVISION =
 	"Studies before revision 5 have no baseline hazard. To get absolute risks, run the study again with `revision: 5`, which needs version 0.5.0 at every member.";
 const NOT_ESTIMATED =
 	"The study could not estimate a baseline hazard. To get absolute risks, use fewer strata or imputed copies, give the time a finite upper bound or a `horizon`, or set `baseline: common` with a `step`.";
+const STRATA =
+	"Each stratum has its own baseline hazard. One whose follow-up is shorter than the others' is extrapolated.";
 const LATE_ENTRY =
 	"Risks are for a record that is followed from time 0, and whose terms keep their values until the horizon.";
 
@@ -22,7 +24,13 @@ export const coxAsModel: KindModel<CoxSpec, CoxFit> = {
 		return {
 			design,
 			outcome: { link: "hazard", baseline, horizon: spec.horizon, remedy },
-			notes: baseline ? [...describeBaseline(fit, spec, setting), ...(design.start ? [LATE_ENTRY] : [])] : [],
+			notes: baseline
+				? [
+						...describeBaseline(fit, spec, setting),
+						...(design.start ? [LATE_ENTRY] : []),
+						...(baseline.strata.length > 1 ? [STRATA] : []),
+					]
+				: [],
 		};
 	},
 };

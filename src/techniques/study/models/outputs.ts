@@ -10,6 +10,7 @@ import {
 	predictRisks,
 	type SurvivalForm,
 } from "../../../learning/survival/survivalForm.ts";
+import { exp } from "../../../statistics/elementary.ts";
 import type { FitModel } from "./fitModel.ts";
 
 export const RELATIVE_HAZARD = "relative hazard";
@@ -67,7 +68,7 @@ function buildForm({ outcome, design: { time, response } }: FitModel): SurvivalF
 /** Returns the mean or the relative hazard of a linear predictor. */
 export function applyInverseLink({ outcome: { link } }: FitModel, score: number): number {
 	if (link === "identity") return score;
-	return link === "logit" ? 1 / (1 + Math.exp(-score)) : Math.exp(score);
+	return link === "logit" ? 1 / (1 + exp(-score)) : exp(score);
 }
 
 /**
