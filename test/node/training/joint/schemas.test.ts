@@ -1,16 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { WIDE } from "../../../../node/data/measuring/ranges.ts";
 import { jobNameFor } from "../../../../node/training/agree/openSchema.ts";
 import { matchFile } from "../../../../node/training/match/matchFile.ts";
 import { settledSchema } from "../../../../node/training/measure/settledSchema.ts";
 import { findDifferences, ownTextsOf } from "../../../../node/training/member/differences.ts";
 import { describeUnits } from "../../../../node/training/member/ownComparison.ts";
-import { bucketName } from "../../../../src/data/features/bucketName.ts";
 import { bucketOfText } from "../../../../src/data/features/buckets.ts";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
-import { CYCLES } from "../../../../src/data/features/timestamps.ts";
-import { MARKS_BESIDE_NA, VALUE_WORDS } from "../../../../src/data/features/valueWords.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
 import { VALUE_STEPS } from "../../../../src/privacy/kernel/cells.ts";
 import { columnsAnswer } from "../../../../src/techniques/queries/columnGrids.ts";
@@ -18,44 +14,10 @@ import { measuredColumnsOf } from "../../../../src/techniques/queries/followedBy
 import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
 import { sumRecords } from "../../../../src/techniques/queries/streamedSums.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+import { bucketsOf, buildSchema, COLUMNS } from "./hashedProposal.ts";
 import { type Habits, patientsCsv } from "./patients.ts";
 
 const PATIENTS = patientsCsv({ seed: 1 });
-const bucketsOf = (...texts: string[]) => texts.map((text) => bucketName(bucketOfText(text))).sort();
-const NUMBER = {
-	kind: "number",
-	bounds: WIDE.numbers,
-	spacing: "logarithmic",
-	missing: 0,
-	unreadable: "missing",
-};
-const HASHED = {
-	kind: "category",
-	values: bucketsOf(...VALUE_WORDS),
-	hashed: true,
-	codes: true,
-	missingValues: MARKS_BESIDE_NA,
-};
-const COLUMNS = {
-	age: NUMBER,
-	weight: NUMBER,
-	sex: HASHED,
-	ward: HASHED,
-	admitted: {
-		kind: "timestamp",
-		parts: CYCLES,
-		bounds: WIDE.dates,
-		missing: WIDE.typicalDate,
-		unreadable: "missing",
-	},
-	ill: { kind: "category", values: ["sick", "well"] },
-};
-const buildSchema = (columns: object) =>
-	registeredSchemaShape.parse({
-		name: "open",
-		label: { kind: "none" },
-		features: { scale: "symmetric", columns },
-	});
 /** What version 0.4.0 proposes for the patients. */
 const open = buildSchema(COLUMNS);
 const PROPOSAL = { schema: open, targets: ["ill"], ranges: [] };
