@@ -51,7 +51,7 @@ it("waits for a member that was killed, and leaves one model at all three", {
 		expect(waiting.notices?.join()).toContain("marks as identifying (age)");
 		expect(waiting.spec.smallestCell).toBe(12);
 		if (index === 1) {
-			const request = (await althing(1, "inbox", "show", job)).replace(/\s+/g, " ");
+			const request = (await althing(1, "inbox", job)).replace(/\s+/g, " ");
 			expect(request).toMatch(/Shared exactly.* groups as small as one record/);
 			expect(request).toMatch(/At worst.* the values of some individual records/);
 		}
@@ -94,12 +94,15 @@ it("waits for a member that was killed, and leaves one model at all three", {
 
 it("trains alone for an admin, and for nobody else", { timeout: 120_000 }, async () => {
 	const node = fleet.node(1);
-	const { started } = await node.call("train.start", { ...EXACT, label: "cost" });
-	const { finalEvaluation, technique, rounds } = await node.untilCompleted(started!.job);
+	const flags = `train --data clinic --label cost --features ${FEATURES.join()} --exact`.split(" ");
+	expect(await althing(1, ...flags, "--output", join(fleet.base, "model"))).toContain("R²");
+	const { jobs } = await node.call("job.list", {});
+	const job = jobs.find(({ singleOrganization }) => singleOrganization)!.id;
+	const { finalEvaluation, technique, rounds } = await node.untilCompleted(job);
 	expect(technique).toBe("local_training");
 	expect(rounds).toBeLessThan(1000);
 	expect(finalEvaluation?.r2Interval).toHaveLength(2);
-	expect(await althing(1, "model", "show", started!.job)).toContain("R²");
+	expect(await althing(1, "model", "show", job)).toContain("R²");
 
 	const { token } = await node.call("token.create", { name: "analyst", role: "data_scientist" });
 	const scientist = createRpcClient({ endpoint: { socketPath: join(node.directory, "rpc.sock") }, token });
