@@ -99,7 +99,7 @@ export function disclosureOf(spec: Specification): Disclosure {
 	const own = choices ? withTestedKeys(stated) : stated;
 	const statement =
 		choices || spec.data.description?.derivation
-			? withChosenCohort(own, promise !== undefined, fixedSet)
+			? withChosenCohort(own, promise === undefined && !technique.alone, fixedSet)
 			: own;
 	// A job that joins records by key expects a person at every participant, and a job of one organization has no others.
 	if (promise?.person === undefined || technique.alone || comparesKeys || alignment) return statement;

@@ -64,10 +64,14 @@ export function aggregated(id: string, what: string, privacy: StatedPrivacy): Di
 
 /**
  * Completes the statement of a job that selects rows or derives columns. Nothing is added if no item is exact.
- * @param isPrivate whether the job has a differential privacy guarantee
+ * @param checksMinimum whether the charter's minimum number of records applies to the cohort
  * @param needsAll whether the job cannot continue without any one participant
  */
-export function withChosenCohort(statement: Disclosure, isPrivate: boolean, needsAll = false): Disclosure {
+export function withChosenCohort(
+	statement: Disclosure,
+	checksMinimum: boolean,
+	needsAll = false,
+): Disclosure {
 	const [exact] = exactItems(statement);
 	if (exact === undefined) return statement;
 	const chosen: DisclosedItem = {
@@ -83,7 +87,7 @@ export function withChosenCohort(statement: Disclosure, isPrivate: boolean, need
 		what: `whether your cohort is below the charter's minimum number of records, because ${needsAll ? "your node then ends the job" : "you then drop out"}`,
 		to: { kind: "members" },
 	};
-	return { ...statement, items: [...statement.items, chosen, ...(isPrivate ? [] : [minimum])] };
+	return { ...statement, items: [...statement.items, chosen, ...(checksMinimum ? [minimum] : [])] };
 }
 
 /** The ids of the items that answer, exactly, whether an organization holds given keys. */

@@ -20,9 +20,10 @@ async function althing(node: number, ...args: string[]): Promise<string> {
 }
 
 beforeAll(async () => {
-	fleet = await Fleet.start(3, (index) => ({ policy: { exactResultsPerYear: index === 0 ? 1 : 100 } }));
+	fleet = await Fleet.start(3, (index) => ({ policy: { exactResultsPerYear: index === 0 ? 2 : 100 } }));
 	await fleet.found({
 		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"], smallestCell: 12 },
+		dataRequirements: { minimumRecords: 0 },
 	});
 	for (const [index, node] of fleet.nodes.entries()) {
 		const path = join(fleet.base, `clinic-${index}.csv`);
@@ -69,7 +70,7 @@ it("waits for a member that was killed, and leaves one model at all three", {
 	await crashing.start();
 	const watched = await althing(2, "job", "watch", job);
 	expect(watched).toMatch(/final model on the test set.*AUC/s);
-	expect(watched).not.toMatch(/^round \d/m);
+	expect(watched).not.toContain("survivors");
 
 	const jobs = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(job)));
 	expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(job)))).size).toBe(1);
@@ -87,6 +88,15 @@ it("waits for a member that was killed, and leaves one model at all three", {
 	expect(await althing(1, "model", "show", job)).toMatch(/AUC/);
 	expect((await submitter.call("budget.report", { job })).rows).toEqual([]);
 
+	// A second job has too few records. It uses up the submitter's two exact results of the year.
+	const few = { ...EXACT, features: ["crp", "sex"], where: ["lab1 > 2.3"], federation: true };
+	const { started: second } = await fleet.node(1).call("train.start", few);
+	const ended = await Promise.all(
+		fleet.nodes.map((node) =>
+			node.untilJob(second!.job, ({ state }) => ["failed", "aborted"].includes(state)),
+		),
+	);
+	for (const { reason } of ended) expect(reason).toContain("An exact training needs at least");
 	await expect(submitter.call("train.plan", { ...EXACT, federation: true })).rejects.toThrow(
 		"policy.exactResultsPerYear",
 	);
@@ -109,6 +119,20 @@ it("trains alone for an admin, and for nobody else", { timeout: 120_000 }, async
 	await expect(scientist.call("train.start", EXACT)).rejects.toThrow("Only an admin");
 	const spec = { technique: "local_training", data: { set: "clinic" }, privacy: { mechanism: "none" } };
 	await expect(scientist.call("job.submit", { spec })).rejects.toThrow("Only an admin");
+});
+
+it("continues alone after a crash, and measures a survival model", { timeout: 120_000 }, async () => {
+	const node = fleet.node(2);
+	const { started } = await node.call("train.start", { ...EXACT, time: "days", event: "died" });
+	const { job } = started!;
+	await node.untilEvent("job.round", (event) => event.job === job && Number(event.data.round) >= 3);
+	await node.kill();
+	await node.start();
+
+	const { finalEvaluation, history } = await node.untilCompleted(job);
+	expect(history.map(({ round }) => round)).toEqual(history.map((_, round) => round));
+	expect(finalEvaluation?.concordanceInterval).toHaveLength(2);
+	expect(await althing(2, "model", "show", job)).toMatch(/concordance/i);
 });
 
 it("refuses what it cannot do, and says what to do instead", async () => {

@@ -15,8 +15,8 @@ import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { SPLINE_KIND, takesFile } from "../../training/job/exactTraining.ts";
 import { contributionTimeoutMs, federatedLearning } from "../../training/job/jobSchema.ts";
 
-/** Far more than the fit's own limit on its sums, with room for repeated and void rounds. */
-export const MAX_ROUNDS = 5000;
+/** More than twice the fit's own limit on its sums, which leaves room for repeated and void rounds. */
+export const MAX_ROUNDS = 1000;
 
 /** The node stores and reports every model by the same keys of `training`. Here each has one possible value. */
 function fixedAt<Value extends number | string>(value: Value, description: string) {

@@ -9,7 +9,11 @@ import { asProposed, capabilitiesOf, traitsOf } from "../../../../src/catalog/te
 import type { CodedRecords } from "../../../../src/data/dataset.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { describeProgress, ProgressEstimator } from "../../../../src/jobs/progress.ts";
-import type { ResolvedSplineJob } from "../../../../src/techniques/boostedSplines/job/splineJob.ts";
+import { MAX_FIT_SUMS } from "../../../../src/techniques/boostedSplines/fit/limits.ts";
+import {
+	MAX_ROUNDS,
+	type ResolvedSplineJob,
+} from "../../../../src/techniques/boostedSplines/job/splineJob.ts";
 import { decodeModel } from "../../../../src/techniques/boostedSplines/model/encoding.ts";
 import { predict } from "../../../../src/techniques/boostedSplines/model/model.ts";
 import { decodeJobState, readModels } from "../../../../src/techniques/boostedSplines/rounds/jobState.ts";
@@ -125,7 +129,14 @@ describe("the test metrics", { tags: "slow" }, () => {
 		const trained = train(spec, await loadSites(spec, schema));
 		expectDirectErrors(trained);
 		expect(Math.max(...trained.tested.map(({ label }) => label))).toBeGreaterThan(15_000);
-		expect(trained.metrics.r2Low).toBeLessThan(trained.metrics.r2!);
+		// The interval of the mean error is about as wide as its standard error says.
+		const { error, errorLow, errorHigh } = trained.metrics;
+		const variance = mean(
+			trained.tested.map(({ output, label }) => (Math.abs(output - label) - error!) ** 2),
+		);
+		const standardErrors = (errorHigh! - errorLow!) / Math.sqrt(variance / trained.tested.length);
+		expect(standardErrors).toBeGreaterThan(3.9);
+		expect(standardErrors).toBeLessThan(8);
 	});
 
 	it("are right if one test label is a million times the others", async () => {
@@ -182,6 +193,8 @@ describe("the job", () => {
 			checkAnyJob({ ...job, model: { kind: "boosted_splines" }, privacy: { epsilon: 2 } }),
 		).toThrow("privacy");
 	});
+
+	it("has rounds to spare after the longest fit", () => expect(MAX_ROUNDS).toBeGreaterThan(2 * MAX_FIT_SUMS));
 
 	it("needs the newest release, and a charter that allows exact results", () => {
 		const spec = resolveJob({});
