@@ -9,6 +9,7 @@ import type { NodeConfig } from "../config/schema.ts";
 import { Disk } from "../disk/disk.ts";
 import { type Integrations, startIntegrations } from "../integrations/integrations.ts";
 import type { StartPart } from "../lifecycle/lifecycle.ts";
+import { FileTrainings } from "../models/cost/fileTrainings.ts";
 import { localRpc, type ServedRpc } from "../rpc/localRpc.ts";
 import { createRpcServer } from "../rpc/server.ts";
 import { openTokenStore, type TokenStore } from "../rpc/tokens.ts";
@@ -103,12 +104,16 @@ function startSchedules(
 	});
 }
 
-function startJointTrainings(node: NodeContext, { data, jobs, membership }: RunningParts): JointTrainings {
+function startJointTrainings(
+	node: NodeContext,
+	{ store, data, jobs, membership }: RunningParts,
+): JointTrainings {
 	return new JointTrainings({
 		self: node.self.peer,
 		runs: data.jointRuns,
 		datasets: data.datasets,
 		ledger: data.budgets.ledger,
+		limits: new FileTrainings(store),
 		jobs,
 		rules: () => membership.federation.chain?.head.rules,
 		events: node.events,

@@ -11,7 +11,7 @@ import type { JobCheck } from "../api/jobs/jobStatus.ts";
 import type { Proposed } from "../api/jobs/jointTraining.ts";
 import type { Spent, TrainingStep, TrainStartRequest } from "../api/jobs/trainings.ts";
 import type { Wishes } from "../jobs/plannedDraft.ts";
-import type { FileTraining } from "../models/cost/fileTrainings.ts";
+import type { FileTraining, TrainingLimit } from "../models/cost/fileTrainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { ParamsOf } from "../rpc/methods/index.ts";
 import type { FileReading } from "./fileReadings.ts";
@@ -52,6 +52,8 @@ export interface NodeSteps {
 	planJob(job: JsonObject, wishes: Wishes): Promise<JobCheck>;
 	/** Stores the terms from which the node works out the model's cost. */
 	recordTerms(training: FileTraining): Promise<void>;
+	/** Stores the epsilon and delta that the user gave for a submitted job's training. */
+	recordLimit(jobId: string, limit: TrainingLimit): Promise<void>;
 }
 
 /** How the steps reach the node, and whoever started the run. */

@@ -19,7 +19,7 @@ import type {
 } from "../api/jobs/trainings.ts";
 import { schemaFrom } from "../data/declarations.ts";
 import { leavesRoomForJob } from "../data/measuring/schemaMeasurements.ts";
-import type { FileTrainings } from "../models/cost/fileTrainings.ts";
+import type { FileTrainings, TrainingLimit } from "../models/cost/fileTrainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { Store } from "../store/index.ts";
 import { EarlierTrainings } from "./again/earlierTrainings.ts";
@@ -36,13 +36,14 @@ import { misuse, requireConsistent, requireConsistentFile } from "./requests.ts"
 import type { FileRequest, NodeSteps } from "./run.ts";
 import type { Shares } from "./shares.ts";
 import { charging, nothingSpent, withCost } from "./spending.ts";
+import { findSchemaCost } from "./train/schemaCost.ts";
 import { planTraining } from "./train/trainingJob.ts";
 
 export interface TrainingsOptions {
 	readonly store: Pick<Store, "collection">;
 	readonly joint: Pick<JointTrainings, "parts" | "publish" | "describe" | "inTurn">;
 	readonly call: CallOnBehalf;
-	readonly fileTrainings: Pick<FileTrainings, "record">;
+	readonly fileTrainings: Pick<FileTrainings, "record" | "recordLimit">;
 }
 
 export class Trainings implements TrainingService {
@@ -189,6 +190,9 @@ export class Trainings implements TrainingService {
 		).catch((error: unknown) =>
 			Promise.reject(error instanceof AlthingError ? withCost(error, spent) : error),
 		);
+		const limit = this.#findLimit(request);
+		if (limit !== undefined) await this.#options.fileTrainings.recordLimit(job, limit);
+
 		const plan = { ...planned, warnings: [...earlierNotices, ...planned.warnings, ...notices] };
 		const started = { job, dataset, plan, epsilonBefore };
 		await this.#earlier.record(request, { ...started, dataset: request.data });
@@ -197,14 +201,26 @@ export class Trainings implements TrainingService {
 
 	async #plan(request: TrainPlanRequest, context: CallContext, shares?: Shares): Promise<PlannedTraining> {
 		const { data: dataset, waitFor } = request;
-		const schema = applyRequest(request, this.#options.joint.parts.datasets.require(dataset).description);
-		const training = { dataset, schema, options: request, waitFor, shares };
+		const { datasets, ledger } = this.#options.joint.parts;
+		const schema = applyRequest(request, datasets.require(dataset).description);
+		const limit = this.#findLimit(request);
+		const cost = limit && findSchemaCost(ledger, await datasets.findSources(dataset), limit);
+		const counted = shares ?? cost?.shares;
+		const options = counted === undefined ? request : { ...request, ...limit };
+		const training = { dataset, schema, options, waitFor, shares: counted };
 		const plan = await planTraining(this.#stepsFor(context).planJob, training);
 		return {
 			...plan,
 			schema: schema as unknown as JsonObject,
-			warnings: omittedLabelWarnings(schema, request),
+			warnings: [...omittedLabelWarnings(schema, request), ...(cost?.warnings ?? [])],
 		};
+	}
+
+	/** Returns undefined for a training without noise. The default delta is the planner's. */
+	#findLimit({ epsilon, delta, federation }: TrainPlanRequest): TrainingLimit | undefined {
+		const floor = federation ? this.#options.joint.parts.rules()?.privacyFloor : undefined;
+		const usual = Math.min(DEFAULT_DELTA, floor?.maximumDelta ?? DEFAULT_DELTA);
+		return epsilon === undefined ? undefined : { epsilon, delta: delta ?? usual };
 	}
 
 	/** @throws AlthingError `federation.none`, and as {@link requireConsistent} */
@@ -236,6 +252,7 @@ export class Trainings implements TrainingService {
 			publish: (publication) => joint.publish(publication, context),
 			planJob: (job, wishes) => parts.jobs.planTraining(job, wishes, context.caller),
 			recordTerms: (training) => fileTrainings.record(training),
+			recordLimit: (jobId, limit) => fileTrainings.recordLimit(jobId, limit),
 		};
 	}
 }

@@ -71,14 +71,32 @@ it.each([
 	expect(answer).toBeDefined();
 });
 
-it("goes on after a node is killed in mid-round", async () => {
+// Spec: CHG-13
+it("ends within its epsilon although a node is killed in mid-round", { timeout: 240_000 }, async () => {
 	const node = fleet.node(1);
 	const spec = digitsJob({ rounds: 8, epsilon: 1, phaseTimeoutMs: 5000 });
 	const { id: job } = await fleet.node(0).call("job.submit", { spec });
-	await node.untilEvent("job.stage", (event) => event.job === job && event.data.stage === "vote");
-	await node.kill();
-	await node.start();
-	for (const one of fleet.nodes) expect((await one.untilCompleted(job)).history).toHaveLength(8);
+	// A vector that has been paid for, and is not yet in a proposal, has to be computed again.
+	for (const first of [0, 4]) {
+		await node.untilEvent(
+			"job.stage",
+			({ job: id, data }) => id === job && data.stage === "input" && Number(data.round) >= first,
+		);
+		await node.kill();
+		await node.start();
+	}
+
+	for (const one of fleet.nodes) {
+		const { history, finalEvaluation, codedNotices = [] } = await one.untilCompleted(job);
+		expect(history).toHaveLength(8);
+		expect(finalEvaluation!.epsilonSpent).toBeLessThanOrEqual(1.001);
+
+		const { rows } = await one.call("budget.report", { job });
+		const paid = rows.find(({ partition, mechanism }) => partition === "train" && mechanism !== "nothing")!;
+		expect(paid.charges).toBe(8);
+		expect(codedNotices.map(({ code }) => code)).toEqual(paid.held === 0 ? [] : ["job.records_omitted"]);
+	}
+	expect(await fleet.node(0).modelHash(job)).toBe(await node.modelHash(job));
 });
 
 it("leaves ledgers that pass their audit", async () => {

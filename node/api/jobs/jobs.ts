@@ -166,6 +166,12 @@ export const jobDetail = jobSummary.extend({
 	promise: z
 		.object({ mechanism: z.string(), epsilon: z.number(), delta: z.number(), ...unitFields })
 		.optional(),
+	limit: z
+		.object({ epsilon: z.number(), delta: z.number() })
+		.optional()
+		.describe(
+			"For a job of `althing train`: the epsilon and delta that were typed or approved here. They bound this job together with the other releases that its model contains.",
+		),
 	/** What the job reveals, to whom, and with what protection. Once it is decided, the statement of that time. */
 	disclosure: statedDisclosureSchema.optional(),
 	disclosureCorrection: disclosureCorrectionSchema

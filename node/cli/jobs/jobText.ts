@@ -111,7 +111,7 @@ export function jobText(job: JobDetail & JobStatus, out: Output): string {
  * Renders the facts that an approver needs: the submitter, the dataset, the privacy guarantee and the cost.
  */
 function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
-	const { promise, here, dataset, presentation: { method, settings = [], derivation = [] } = {} } = job;
+	const { here, dataset, presentation: { method, settings = [], derivation = [] } = {} } = job;
 	const entries: [string, Cell][] = [
 		["proposed by", `${names.get(job.proposer) ?? job.proposer}, ${timeText(job.createdAt)}`],
 		["dataset", dataset],
@@ -119,13 +119,7 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 		["technique", [inWords(job.technique), method].filter(Boolean).join(", ")],
 		...fieldsOf(settings),
 	];
-	entries.push([
-		"privacy",
-		promise === undefined
-			? EXACT_TEXT
-			: `${revealsExactly(job) ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta} ${unitText(promise)} over all rounds (${inWords(promise.mechanism)})`,
-	]);
-	if (job.modelCost?.counted !== undefined) entries.push(...listCostFacts(job.modelCost));
+	entries.push(...privacyFields(job));
 	if (job.deliveries !== undefined) entries.push(["reads here", deliveriesText(job.deliveries)]);
 	if (job.keysQueried !== undefined)
 		entries.push(["keys queried here", job.keysQueried.toLocaleString("en")]);
@@ -134,6 +128,20 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 	for (const notice of job.notices ?? []) entries.push(["note", notice]);
 	for (const warning of job.fileWarnings ?? []) entries.push(["warning", warning]);
 	return fields(entries);
+}
+
+/** A job of `althing train` states the training's epsilon. Its model's card lists the parts. */
+function privacyFields(job: JobDetail): [string, string][] {
+	const { promise, limit, modelCost } = job;
+	const costs = modelCost?.counted === undefined ? [] : listCostFacts(modelCost, limit);
+	if (promise === undefined) return [["privacy", EXACT_TEXT], ...costs];
+
+	const { epsilon, delta } = limit ?? promise;
+	const partly = revealsExactly(job) ? `partly ${EXACT_TEXT}; for the rest ` : "";
+	const extent =
+		limit === undefined ? "over all rounds" : "for the whole training, of which this job is a part";
+	const privacy = `${partly}epsilon ${epsilon}, delta ${delta} ${unitText(promise)} ${extent} (${inWords(promise.mechanism)})`;
+	return [["privacy", privacy], ...costs];
 }
 
 function topologyText({ neighbours, spectralGap }: JobDetail): string[] {

@@ -146,7 +146,9 @@ function curveNotes(job: JobDetail): string[] {
 			`This node was away for ${missed} ${missed === 1 ? "round" : "rounds"}, which the table leaves out.`,
 		promise !== undefined &&
 			history.length > 0 &&
-			`EPSILON is the job's total so far, at its delta ${promise.delta}.`,
+			(job.limit === undefined
+				? `EPSILON is the job's total so far, at its delta ${promise.delta}.`
+				: `EPSILON is this job's part so far. The whole training stays within epsilon ${job.limit.epsilon}.`),
 		hasNoise &&
 			history.some(lacksInterval) &&
 			"These metrics contain noise and may be far off. The version that started this job recorded no intervals.",

@@ -151,6 +151,7 @@ class Progress {
 	#hasLocalMetrics = false;
 	#isExact = false;
 	#delta: number | undefined;
+	#limit: JobDetail["limit"];
 	readonly #curve = new Smoother<RoundView>();
 	#rounds = Infinity;
 	#lastRound = -1;
@@ -174,6 +175,7 @@ class Progress {
 		this.#hasLocalMetrics = job.localMetrics === true;
 		this.#isExact = revealsExactly(job);
 		this.#delta = job.promise?.delta;
+		this.#limit = job.limit;
 		this.#rounds = job.rounds;
 		this.#showsProgress = job.progress !== undefined && !this.#out.json;
 		for (const round of job.history) this.#round(round);
@@ -186,12 +188,15 @@ class Progress {
 		return this.#enter(job.state, job.reason);
 	}
 
-	/** Prints the job's notice that it has exceeded its epsilon, if there is one. */
+	/** Prints the job's notice that it has exceeded its epsilon, or has left out records to stay within it. */
 	excess({ codedNotices }: Pick<JobDetail, "codedNotices">): void {
-		const message = codedNotices?.find(({ code }) => code === "job.epsilon_exceeded")?.message;
-		if (message === undefined || message === this.#excess) return;
+		const notice = codedNotices?.find(
+			({ code }) => code === "job.epsilon_exceeded" || code === "job.records_omitted",
+		);
+		if (notice === undefined || notice.message === this.#excess) return;
+		const { code: type, message } = notice;
 		this.#excess = message;
-		this.#out.line({ type: "job.epsilon_exceeded", data: { message } }, () => printable(message));
+		this.#out.line({ type, data: { message } }, () => printable(message));
 	}
 
 	event(event: NodeEvent): ExitCode | undefined {
@@ -285,7 +290,9 @@ class Progress {
 					? []
 					: [`coordinator ${printable(this.#names.get(data.coordinator) ?? shortPeer(data.coordinator))}`]),
 				...this.#metrics(data),
-				spentText(data.epsilonSpent, this.#isExact, this.#delta),
+				this.#limit === undefined
+					? spentText(data.epsilonSpent, this.#isExact, this.#delta)
+					: `within epsilon ${this.#limit.epsilon}`,
 				`${bytesText(data.bytesSent)} sent`,
 				`${figure(data.seconds)} s`,
 			].join("  "),

@@ -28,6 +28,7 @@ import {
 } from "../../../src/jobs/results/presentation.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import { describePart, describeTotal, listCostFacts } from "../../../src/learning/formats/modelCost.ts";
+import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import { metricsText } from "../../../src/techniques/training/evaluation/metricText.ts";
 import {
 	intervalNote,
@@ -116,13 +117,18 @@ function contributorsOf({ coverage, participants }: JobDetail): string[] {
 	return members.map(({ organization }) => organization).sort();
 }
 
+function describeLimit({ limit, promise }: JobDetail): string | undefined {
+	if (limit === undefined || promise === undefined) return undefined;
+	return `differential privacy: epsilon ${limit.epsilon}, delta ${limit.delta.toExponential()} ${unitText(promise)}, for the whole training`;
+}
+
 function overviewOf(job: JobDetail): Field[] {
 	const { derivation = [], settings = [], result } = job.presentation ?? {};
 	const { description } = job.spec;
 	const guarantee = new Set(
 		job.disclosure?.items.flatMap((item) => (item.protection === "public_size" ? [] : [item.protectionText])),
 	);
-	const costs = job.modelCost?.counted === undefined ? [] : listCostFacts(job.modelCost);
+	const costs = job.modelCost?.counted === undefined ? [] : listCostFacts(job.modelCost, job.limit);
 	// Sections state their own settings and columns.
 	const stated = result?.sections
 		? derivation.filter(({ label }) => label !== "features" && label !== "label")
@@ -132,7 +138,10 @@ function overviewOf(job: JobDetail): Field[] {
 		["Organizations", listText(contributorsOf(job))],
 		["Proposed by", namesIn(job)(job.proposer)],
 		...labeled(stated).filter(([, value]) => value !== ""),
-		["Privacy", [...guarantee].join("\n") || "Nothing that depends on records was revealed."],
+		[
+			"Privacy",
+			describeLimit(job) ?? ([...guarantee].join("\n") || "Nothing that depends on records was revealed."),
+		],
 		...costs.map(([label, value]): Field => [capitalized(label), value]),
 		...(job.disclosureCorrection
 			? [["Correction", "The disclosure statement has a later correction. See the methods."] as const]

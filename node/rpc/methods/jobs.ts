@@ -1,9 +1,12 @@
 /** The `job.*` methods. */
+
 import { z } from "zod";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { bucketNamesOf } from "../../../src/jobs/results/bucketNames.ts";
 import { JOB_REPORT_FORMATS } from "../../../src/jobs/results/reportFormats.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
 import { keyReportSchema } from "../../../src/techniques/psi/report/schema.ts";
+import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
 import { MAX_ANALYSES } from "../../../src/techniques/study/job/limits.ts";
 import type { CallContext } from "../../api/call.ts";
 import { jsonObject } from "../../api/common.ts";
@@ -35,7 +38,11 @@ const oneWithReason = z.strictObject({ job, reason: z.string().min(1).max(500).o
 async function visibleJob(job: string, context: CallContext & { readonly services: Services }) {
 	const detail = await context.services.jobs.show({ job }, context);
 	const modelCost = await context.services.models.computeCost(detail.id);
-	const disclosed = await withDisclosedMetrics(job, { ...detail, ...(modelCost && { modelCost }) }, context);
+	const spec = detail.spec as unknown as Specification;
+	const terms = isMeasuring(spec) ? spec.followedBy : await context.services.models.findLimit(detail.id);
+	const limit = terms && { epsilon: terms.epsilon, delta: terms.delta };
+	const costed = { ...detail, ...(modelCost && { modelCost }), ...(limit && { limit }) };
+	const disclosed = await withDisclosedMetrics(job, costed, context);
 	return visibleResult({ name: "job.show", result: jobDetail }, disclosed, context.caller.role) as JobDetail;
 }
 

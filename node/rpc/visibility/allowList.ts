@@ -204,7 +204,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		participants{ ${MEMBER} decision reason ${UPGRADE} } promise{ mechanism ${COST} unit sitesPerPerson }
 		${DISCLOSURE} disclosureCorrection{ message changes ${DISCLOSURE} }
 		assumedCorrupt keysQueried parameters ${RANGE} notices here{ refusal ${BUDGET} } ${ROUNDS} localMetrics
-		codedNotices{ ${MESSAGE} }
+		codedNotices{ ${MESSAGE} } limit{ ${COST} }
 		resultSplit{ round certifiedHash members{ ${MEMBER} resultHash software build } }
 		forecast{ ${FORECAST} outcome{ value interval releasedBy verdict } }
 		secureSum{ participants cohorts assumedCorrupt quorum minimumSurvivors graph shareHolders threshold

@@ -8,6 +8,7 @@ import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 import type { Logger } from "../../logging/logger.ts";
+import type { FileTrainings } from "../../models/cost/fileTrainings.ts";
 import type { JointRuns } from "./runs.ts";
 import type { RunTask } from "./tasks.ts";
 
@@ -16,6 +17,7 @@ export interface JointParts {
 	readonly runs: JointRuns;
 	readonly datasets: Datasets;
 	readonly ledger: BudgetLedger;
+	readonly limits: Pick<FileTrainings, "recordLimit">;
 	readonly jobs: Pick<
 		AllJobs,
 		"submit" | "check" | "planTraining" | "show" | "status" | "using" | "runtimeOf" | "reconsider"

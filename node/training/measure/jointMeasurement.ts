@@ -1,4 +1,5 @@
 /** The step "measure" in a federation: takes the members' joint measurement, and gives this node's dataset its schema. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { JobAgreement } from "../../../protocols/agreement/index.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
@@ -11,6 +12,7 @@ import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
 import type { CallContext } from "../../api/call.ts";
 import { isEnd, isFinal } from "../../api/jobs/jobEnds.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
+import { listOwnReleases } from "../../data/measuring/schemaMeasurements.ts";
 import { type Follower, filterOf } from "../../jobs/admission/followUps.ts";
 import { describeExactTraining, describeTraining } from "../agree/agreedTraining.ts";
 import { isOpen } from "../agree/openSchema.ts";
@@ -98,9 +100,12 @@ async function adoptSchema(
 	const schema = settledSchema(data.description, followedBy, answer, isEdition5(job.spec));
 	const dataset = datasets.require(run.dataset);
 	if (run.warnings === undefined) await compareFile(parts, dataset, schema, job, answer);
-	if (!isSameValue(dataset.description, schema)) {
-		const refined = columnsOf(data.description.features).flatMap((one) => (isOpen(one) ? one.name : []));
-		const earlier = await datasets.findSources(run.dataset);
+	const refined = columnsOf(data.description.features).flatMap((one) => (isOpen(one) ? one.name : []));
+	const earlier = await datasets.findSources(run.dataset);
+	// That a column stays open also follows from the measurement.
+	const lacksSource =
+		earlier !== undefined && refined.length > 0 && !listOwnReleases(earlier).includes(job.jobId);
+	if (lacksSource || !isSameValue(dataset.description, schema)) {
 		const sources =
 			earlier && stampRefinedSchema(schema, earlier, refined, { kind: "measured", release: job.jobId });
 		await changeSchema(parts, dataset, schema, context, sources);

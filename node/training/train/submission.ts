@@ -41,6 +41,7 @@ export async function trainAlone(
 		// A job that stands alone has the training's whole epsilon as its part.
 		const part = releasesOf(shares).length === 0 ? epsilon : cost!.jobEpsilon;
 		submitted = await paying(run, { part: "training", epsilon: part }, submit);
+		await node.recordLimit(submitted.id, { epsilon, delta });
 	}
 
 	const plan = { ...planned, schema: schema as unknown as JsonObject, warnings: [...new Set(warnings)] };
@@ -49,7 +50,7 @@ export async function trainAlone(
 
 /** @throws AlthingError this organization's refusals */
 export async function trainTogether(
-	{ runs, jobs }: JointParts,
+	{ runs, jobs, limits }: JointParts,
 	{ waitFor, ...training }: Training,
 	context: CallContext,
 ): Promise<void> {
@@ -59,5 +60,6 @@ export async function trainTogether(
 	await runs.update(dataset, { plan });
 
 	const { id } = await jobs.submit({ spec: { ...plan.job, waitFor } }, context);
+	if (plan.cost !== undefined) await limits.recordLimit(id, plan.cost);
 	await runs.update(dataset, { training: id, problem: undefined, ...(options.exact && { measurement: id }) });
 }

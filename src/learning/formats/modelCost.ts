@@ -78,13 +78,21 @@ export function describePart({
 	return [name, gap === undefined ? describeGuarantee({ epsilon, delta }) : GAP_TEXTS[gap]];
 }
 
-/** Returns the whole cost as labeled values, with lower-case labels. */
-export function listCostFacts(cost: ModelCost): [label: string, value: string][] {
+/**
+ * Returns the whole cost as labeled values, with lower-case labels.
+ * @param stated the limit of its training, if the reader has seen that. A total that equals it is left out, with its parts.
+ */
+export function listCostFacts(
+	cost: ModelCost,
+	stated?: { readonly epsilon: number },
+): [label: string, value: string][] {
+	const notProtected: [string, string] = ["not protected", cost.notProtected.join("; ")];
+	if (stated !== undefined && cost.epsilon === stated.epsilon) return [notProtected];
+
 	const parts = cost.parts.map((part) => describePart(part).join(": "));
 	const facts: [string, string][] = [["model's total cost", describeTotal(cost)]];
 	if (parts.length > 1) facts.push(["composed of", parts.join("; ")]);
-	facts.push(["not protected", cost.notProtected.join("; ")]);
-	return facts;
+	return [...facts, notProtected];
 }
 
 function describeGuarantee({ epsilon, delta }: { readonly epsilon: number; readonly delta: number }): string {

@@ -74,6 +74,7 @@ export class ScriptedNode {
 			saveReading: async (reading) => void this.#readings.set(reading.dataset, reading),
 			publish: async (publication) => ({ dataset: String(this.published.push(publication)) }) as never,
 			recordTerms: async () => {},
+			recordLimit: async () => {},
 			planJob: async (job, wishes) => {
 				const open = openTrainingSchema.parse(job);
 				const registered: DatasetSchema = datasetSchemaShape.parse(this.#seen.records);

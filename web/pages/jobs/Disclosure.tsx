@@ -81,17 +81,21 @@ export function DisclosedItems({ disclosure }: Props) {
 /** A job's privacy in one line. It names exact disclosures before any epsilon. */
 export function privacyText({
 	promise,
+	limit,
 	disclosure: approved,
 	disclosureCorrection,
 }: {
 	readonly promise?: ({ readonly epsilon: number; readonly delta: number } & StatedUnit) | undefined;
+	/** The epsilon of the whole training, if the job is a part of one. */
+	readonly limit?: { readonly epsilon: number; readonly delta: number } | undefined;
 	readonly disclosure?: StatedDisclosure | undefined;
 	readonly disclosureCorrection?: DisclosureCorrection | undefined;
 }): string {
 	// One line must not sound milder than either statement.
 	const disclosure = approved?.items[0]?.protection === "exact" ? approved : disclosureCorrection?.disclosure;
 	if (disclosure?.items[0]?.protection === "exact") return sentence(disclosure.summary);
-	return promise
-		? `Epsilon ${formatNumber(promise.epsilon)}, delta ${formatNumber(promise.delta)} ${unitText(promise)}`
-		: sentence(EXACT_TEXT);
+	if (promise === undefined) return sentence(EXACT_TEXT);
+
+	const { epsilon, delta } = limit ?? promise;
+	return `Epsilon ${formatNumber(epsilon)}, delta ${formatNumber(delta)} ${unitText(promise)}`;
 }

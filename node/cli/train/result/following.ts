@@ -59,10 +59,17 @@ export async function followJob(
 			say(`trained ${round} of ${rounds} rounds`);
 			reported = round;
 		}
-		if (state === "completed") return;
+		if (state === "completed") return noteOmittedRecords(run, job);
 		if (isEnd(state) || (state === "waiting" && !isShared)) throw await failure(run, job, status, before);
 		say(waitOf(status));
 	}
+}
+
+/** Says so if the node has left its records out of a round, to stay within the epsilon. */
+async function noteOmittedRecords({ client, out }: Follower, job: string): Promise<void> {
+	const { codedNotices = [] } = await client.call("job.show", { job });
+	for (const { code, message } of codedNotices)
+		if (code === "job.records_omitted") out.note(`warning: ${printable(message)}`);
 }
 
 function waitOf({ state, reason, now }: JobStatus): string | undefined {

@@ -3,11 +3,11 @@ import { describeTotal } from "../../../../src/learning/formats/modelCost.ts";
 import { TOO_NOISY } from "../../../../src/techniques/training/evaluation/metricText.ts";
 import { intervalNote, qualityRows } from "../../../../src/techniques/training/evaluation/qualityText.ts";
 import { isTreeJob } from "../../../../src/techniques/trees/job/treeKinds.ts";
-import { bytesText, figure, printable, shortId, table } from "../../common/text.ts";
+import { bytesText, figure, printable, shortId } from "../../common/text.ts";
 import { qualityTable } from "../../jobs/roundsText.ts";
 import type { Trained } from "./trainedModel.ts";
 
-type PrivatelyTrained = Trained & Required<Pick<Trained, "totalEpsilon" | "jobEpsilon" | "delta">>;
+type PrivatelyTrained = Trained & Required<Pick<Trained, "totalEpsilon">>;
 
 export function reportText(trained: Trained): string {
 	const { files, job, warnings } = trained;
@@ -34,39 +34,19 @@ function isPrivate(trained: Trained): trained is PrivatelyTrained {
 }
 
 function costLines(trained: PrivatelyTrained): string[] {
-	const { epsilon, delta, budget, dataset, unit } = trained;
-	const { description, size } = epsilon;
-	const training = trained.jobEpsilonSpent ?? trained.jobEpsilon;
-	const costs = [
-		...(description === 0 ? [] : [["schema", figure(description)]]),
-		...(size === 0 ? [] : [[`counting ${unit}s`, figure(size)]]),
-		["training", figure(training)],
-		description + size === 0
-			? ["total, at most", figure(training)]
-			: ["total, composed", figure(trained.totalEpsilon)],
-	];
+	const { cost, epsilon, totalEpsilon, budget, dataset, unit } = trained;
+	// The training's part is the whole `--epsilon` if nothing precedes it.
+	const exceedsCommand = (cost.epsilon ?? 0) > Math.max(totalEpsilon, epsilon.training);
 	return [
-		table(["PRIVACY COST", "EPSILON"], costs, ""),
-		"",
-		`At delta ${delta}${unit === "person" ? ", per person" : ""}. Dataset ${dataset} has spent ${figure(budget.spent)} of its budget of ${figure(budget.limit)} at delta ${budget.delta}.`,
-		...loweredLines(trained),
+		`Privacy: ${describeTotal(cost)}${unit === "person" ? ", per person" : ""}. The model card lists the parts.`,
+		...(exceedsCommand
+			? ["That is more than --epsilon, because the model also contains earlier releases."]
+			: []),
+		`Dataset ${dataset} has spent ${figure(budget.spent)} of its budget of ${figure(budget.limit)} at delta ${budget.delta}.`,
 		...(budget.unit === "mixed"
 			? ["That total includes charges per record, so it is not a guarantee per person."]
 			: []),
-		...earlierLines(trained),
-		`Not protected: ${trained.cost.notProtected.join("; ")}.`,
-	];
-}
-
-/** The table has what this command spent. A model costs more if it also contains an earlier release. */
-function earlierLines({ cost, epsilon, totalEpsilon }: PrivatelyTrained): string[] {
-	const isAlone = epsilon.description + epsilon.size === 0;
-	const exceedsTable = isAlone
-		? cost.parts.length > 1
-		: cost.epsilon === undefined || cost.epsilon > totalEpsilon;
-	if (!exceedsTable) return [];
-	return [
-		`The model also contains earlier releases, which its card lists. Its total: ${describeTotal(cost)}.`,
+		`Not protected: ${printable(cost.notProtected.join("; "))}.`,
 	];
 }
 
@@ -74,13 +54,6 @@ function auditLines({ job, model }: Trained): string[] {
 	if (isTreeJob({ technique: "federated_learning", model })) return [];
 	return [
 		`With the node running, test the privacy claim with \`althing privacy audit ${shortId(job)}\`, which costs no budget.`,
-	];
-}
-
-function loweredLines({ epsilon: { training }, jobEpsilon }: PrivatelyTrained): string[] {
-	if (jobEpsilon >= training) return [];
-	return [
-		`The training got epsilon ${figure(jobEpsilon)} instead of ${figure(training)}, so that the budget is charged at most ${figure(training)}. The ledger, which adds up all jobs, accounts less tightly than the model card.`,
 	];
 }
 

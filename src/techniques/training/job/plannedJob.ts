@@ -93,7 +93,7 @@ export function plannedJob(request: TrainingRequest, choice = modelChoices(reque
 		`Model: ${model.kind}, because ${reason}.`,
 		...(caveat === undefined ? [] : [caveat]),
 		...(samplingRate === undefined ? [] : [settingsText(rounds, samplingRate, request)]),
-		privacyText(cost, request),
+		privacyText(request),
 	];
 	return { job: jobOf(request, model, cost, samplingRate), modelReason: reason, reasons, cost };
 }
@@ -206,8 +206,7 @@ function settingsText(rounds: number, samplingRate: number, { schema }: Training
 	return `Settings: ${rounds} rounds, each on ${share} training ${units}. The first ones measure the columns with noise, and the step sizes follow from that.`;
 }
 
-function privacyText({ jobEpsilon }: TrainingCost, { epsilon, before = [] }: TrainingRequest): string {
-	const job = `Privacy: one job with epsilon ${jobEpsilon}`;
-	if (before.length > 0) return `${job}, which composes with the releases before it to at most ${epsilon}.`;
-	return jobEpsilon < epsilon ? `${job}, which this node's ledger counts as at most ${epsilon}.` : `${job}.`;
+function privacyText({ epsilon, before = [] }: TrainingRequest): string {
+	const parts = before.length > 0 ? ", including the measurements before the job" : "";
+	return `Privacy: at most epsilon ${epsilon} in all${parts}.`;
 }

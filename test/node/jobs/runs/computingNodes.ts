@@ -63,7 +63,7 @@ export class ComputingNodes {
 	readonly #registries: Datasets[] = [];
 	#directory = "";
 
-	private constructor(organizations: number) {
+	private constructor(organizations: number, rules: object = {}) {
 		this.keys = Array.from({ length: organizations }, () => signingKeyFromSeed(generateIdentitySeed()));
 		this.#charter = charterOf(this.keys, {
 			minimumCohort: Math.min(3, organizations),
@@ -72,6 +72,7 @@ export class ComputingNodes {
 				techniques: ["none", "site_gaussian", "distributed_gaussian"],
 			},
 			dataRequirements: { minimumRecords: 1 },
+			...rules,
 		});
 	}
 
@@ -93,8 +94,9 @@ export class ComputingNodes {
 		set: string,
 		files: readonly TableFile[],
 		policy: Pick<JobPolicy, "techniques"> & Partial<JobPolicy>,
+		rules: object = {},
 	): Promise<ComputingNodes> {
-		const all = new ComputingNodes(files.length);
+		const all = new ComputingNodes(files.length, rules);
 		all.#directory = await mkdtemp(join(tmpdir(), "althing-computing-"));
 		for (const [place, file] of files.entries()) await all.#open("", place, {}, policy, { ...file, set });
 		return all;
