@@ -163,7 +163,7 @@ describe("a federation's boosted splines", () => {
 		const right = own.reduce((sum, one) => sum + one.records * one.measures.accuracy!.value, 0);
 		const shown = await fleet.node(0).call("model.show", { job });
 		expect([records, right / records]).toEqual([shown.testRecords, expect.closeTo(shown.accuracy!, 6)]);
-		expect(own[0]!.groups?.each.map(({ name }) => name)).toEqual(expect.arrayContaining(["female", "male"]));
+		expect(own[0]!.groups?.each.map(({ name }) => name)).toEqual(["sex = female", "sex = male"]);
 
 		const compared = await althing(fleet.node(1), "model", "evaluate", job, "--against", "own");
 		expect(compared.stdout).toMatch(/second\s+fit.*own\s+model|own\s+model.*second\s+fit/s);

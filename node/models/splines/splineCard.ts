@@ -10,11 +10,7 @@ import {
 } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
-import {
-	describeDroppedHorizons,
-	describeRisks,
-	nameRisks,
-} from "../../../src/learning/survival/survivalForm.ts";
+import { addSurvivalFacts } from "../../../src/learning/survival/survivalCard.ts";
 import { sumOf } from "../../../src/statistics/sumOf.ts";
 import { findSurvivalForm, listHashedInputs } from "../../../src/techniques/boostedSplines/formats/onnx.ts";
 import type { BoostedSplinesModel } from "../../../src/techniques/boostedSplines/model/model.ts";
@@ -26,10 +22,12 @@ const FOR_RECIPIENTS = [
 ];
 const EXTRAPOLATION =
 	"The model does not extrapolate. Far below or above the range of the training records, a column's effect stays constant.";
+const CORRELATION =
+	"The effects of strongly correlated columns can offset each other, so read them together. Importances treat the columns as independent.";
+const UNLISTED =
+	"A # with four digits stands for a category that the schema does not list, or for a numeric code. The model knows it only by its hash.";
 const VALIDATION =
 	"The metrics describe records like those of the participants. Validate the model on your own records before you use it elsewhere.";
-const PROPORTIONAL_HAZARDS =
-	"The model assumes proportional hazards, so a column has the same hazard ratio at all times. It also assumes that censoring is unrelated to the risk. If a competing event counts as censoring, the risks are too high.";
 
 /** Returns the value of the card's row on the model's size. */
 export function describeStructure({ curves, tables, trees }: BoostedSplinesModel): string {
@@ -77,8 +75,9 @@ export function restateFacts(
 ): ModelCardFacts {
 	const form = findSurvivalForm(model, schema);
 	const hashed = listHashedInputs(model, schema);
-	const dropped = form && describeDroppedHorizons(form);
-	return {
+	const hasBuckets = model.tables.some(({ reads, keys }) => reads === "bucket" || keys[0]! < -1);
+	const { label } = schema;
+	const restated = {
 		...facts,
 		// The job ends when the model stops improving, so its limit on rounds is not a plan.
 		rounds: { completed: facts.rounds.completed, planned: facts.rounds.completed },
@@ -86,15 +85,15 @@ export function restateFacts(
 		data: {
 			...facts.data,
 			features: describeFeatures(model, schema),
-			label: describeLabel(facts.data.label, model, schema, horizons),
+			...(label.kind === "number" && { label: `${label.column}, a number; the output is in its own unit` }),
 		},
 		limits: [
 			...FOR_RECIPIENTS,
 			...facts.limits,
 			EXTRAPOLATION,
 			VALIDATION,
-			...(form ? [PROPORTIONAL_HAZARDS] : []),
-			...(dropped ? [dropped] : []),
+			CORRELATION,
+			...(hasBuckets ? [UNLISTED] : []),
 			...(hashed.length === 0
 				? []
 				: [
@@ -102,19 +101,7 @@ export function restateFacts(
 					]),
 		],
 	};
-}
-
-function describeLabel(
-	general: string,
-	model: BoostedSplinesModel,
-	schema: DatasetSchema,
-	horizons: readonly number[] | undefined,
-): string {
-	if (schema.label.kind === "number")
-		return `${schema.label.column}, a number; the output is in its own unit`;
-	const form = findSurvivalForm(model, schema);
-	if (form === undefined) return general;
-	return `${general}; ${horizons === undefined ? describeRisks(form) : `outputs: ${nameRisks(form, horizons).join(", ")}`}`;
+	return form === undefined ? restated : addSurvivalFacts(restated, { form, horizons });
 }
 
 function describeFeatures(model: BoostedSplinesModel, { features }: DatasetSchema): string[] {

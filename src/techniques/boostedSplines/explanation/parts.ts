@@ -124,10 +124,13 @@ function listPoints(model: BoostedSplinesModel, { curves, inputs }: Terms, colum
 	const knots = curves.flatMap((curve) => curve.knots);
 	const cuts = [...new Set(inputs.flatMap((input) => model.bins[input]!.edges))].sort((a, b) => a - b);
 	const breaks = [...knots, ...cuts].sort((a, b) => a - b);
-	if (breaks.length === 0) {
-		const present: FeatureColumn = { name: column.name, kind: "category", values: ["present"] };
-		return { column: present, codes: [0, Number.NaN], edges: [], lastLabel: "missing" };
-	}
+	const asBars = (values: string[], codes: readonly number[]): Cells => ({
+		column: { name: column.name, kind: "category", values },
+		codes: [...codes, Number.NaN],
+		edges: [],
+		lastLabel: "missing",
+	});
+	if (breaks.length === 0) return asBars(["present"], [0]);
 
 	const [stated] = curves.map(({ range }) => range);
 	const hasRange = stated !== undefined && stated[0] < stated[1];
@@ -141,6 +144,9 @@ function listPoints(model: BoostedSplinesModel, { curves, inputs }: Terms, colum
 	const middles = cuts.slice(1).flatMap((end, i) => (filled.has(i + 1) ? [] : (cuts[i]! + end) / 2));
 	const inside = middles.filter((middle) => middle > low && middle < high);
 	const points = [...new Set([...known, ...inside])].sort((a, b) => a - b);
+	const isFlag = column.kind === "number" && points.length === 2 && Number.isInteger(low) && high === low + 1;
+	if (isFlag) return asBars(points.map(String), points);
+
 	const edges = points.slice(1).map((point, i) => (points[i]! + point) / 2);
 	return { column, codes: [...points, Number.NaN], edges, points, range: [low, high] };
 }

@@ -90,6 +90,22 @@ test("a number with few values is shown at those values, and one with a single v
 	expect(effects.unused.cells).toEqual({ present: 1, missing: -1 });
 });
 
+test("a number that is 0 or 1 is shown as two bars", () => {
+	const flag = {
+		column: 3,
+		knots: [0, 1],
+		scores: [0, 2],
+		missing: [0],
+		shares: HALVES,
+		range: [0, 1] as const,
+	};
+	expect(explainByName({ ...BASE, curves: [flag] }).effects.unused.cells).toEqual({
+		0: -1,
+		1: 1,
+		missing: -1,
+	});
+});
+
 test("an effect is the column's table plus the trees' average effect", () => {
 	const tables = [{ ...BASE.tables[0]!, scores: [1, -1] }];
 	const { baseline, effects } = explainByName({ ...BASE, tables, trees: [split(1, leaf(0), leaf(6))] });
