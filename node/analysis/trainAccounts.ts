@@ -4,7 +4,7 @@
  */
 
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { MAX_SPEC_BYTES } from "../../protocols/agreement/messages.ts";
@@ -233,7 +233,11 @@ export class TrainAccounts implements TrainService {
 		const { datasets } = this.#options;
 		if (datasets.get(name) !== undefined) this.#reserved.delete(name);
 		const dataset = this.#reserved.get(name) ?? datasets.require(name);
-		await datasets.requireUnchanged(dataset);
+		await datasets.requireUnchanged(dataset).catch((error: unknown) => {
+			if (!hasCode(error, "data.changed") || this.#reserved.has(name)) throw error;
+			const remedy = `If the file has grown, \`althing train --again ${name}\` reads it again and repeats the last training.`;
+			throw new AlthingError(error.code, `${error.message} ${remedy}`, error.facts);
+		});
 		return dataset;
 	}
 

@@ -12,7 +12,7 @@ import { exactItems } from "../../src/jobs/disclosure.ts";
 import { listText } from "../../src/jobs/results/methods.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import type { Specification } from "../../src/jobs/specification.ts";
-import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
+import { isMeasuring, proposalIn } from "../../src/techniques/queries/followedBy.ts";
 import { plainAnalyses } from "../../src/techniques/study/job/plainAnalyses.ts";
 import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
@@ -105,14 +105,18 @@ function argumentsOf(spec: ResolvedSpecification): Brief {
 
 /** Lists what a file must hold. No registered dataset vouches for these names. */
 function askedColumnsOf(spec: ResolvedSpecification): Brief {
-	if (!isMeasuring(spec)) return [];
-	const { features, person } = spec.data.description;
-	const [[label] = [], others = []] = [true, false].map((isLabel) =>
-		columnsOf(features).filter(({ name }) => (name === spec.followedBy.label) === isLabel),
-	);
-	const classes = label?.kind === "category" ? label.values.join(", ") : "a number";
+	const proposal = proposalIn(spec);
+	if (proposal === undefined) return [];
+	const { features, person } = proposal.schema;
+	const columns = columnsOf(features);
+	const predicted = proposal.targets.map((name) => {
+		const column = columns.find((one) => one.name === name);
+		if (column?.kind === "category") return `${name} (${column.values.join(", ")})`;
+		return `${name} (${column?.kind === "yes-no" ? "yes or no" : "a number"})`;
+	});
+	const others = columns.filter(({ name }) => !proposal.targets.includes(name));
 	return Object.entries({
-		Predicts: `${label?.name} (${classes})`,
+		Predicts: predicted.join(" until "),
 		From: others.map(({ name }) => name).join(", "),
 		...(person !== undefined && { "Person column": person }),
 	}).map(([name, text]) => ({ name, text: singleSpaced(text), isQuoted: true }));
@@ -147,7 +151,7 @@ function ownNamesText(names: readonly string[], ownColumns: readonly string[]): 
 }
 
 function dataText(spec: ResolvedSpecification, columns: string | undefined): string {
-	if (isMeasuring(spec) && columns === undefined) return "A file with these columns, which you name.";
+	if (proposalIn(spec) && columns === undefined) return "A file with these columns, which you name.";
 	const chosen = dataChoicesOf(spec);
 	const selectsRows = filtersRows(spec) || chosen.some(({ where }) => where !== undefined);
 	const choosesLabel = chosen.some(({ label }) => label !== undefined);

@@ -14,6 +14,7 @@ import type { Proposal } from "../../../src/techniques/queries/followedBy.ts";
 import type { Mismatch } from "../../api/jobs/fileFit.ts";
 import { addCounts } from "../../data/describing/columnLook.ts";
 import { statedCodeTest } from "../../data/describing/distinctValues.ts";
+import { UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
 import { findCandidates } from "./columns.ts";
 import { type Answers, type Cells, type Finding, findAnswer, type Pair } from "./findings.ts";
 import { describeFinding } from "./sentences.ts";
@@ -56,8 +57,11 @@ export function matchFile(expected: Proposal, file: SeenFile, options: MatchOpti
 		const entry = entries.get(name);
 		return entry?.absent || entry === undefined ? undefined : buildPair(name, entry.column ?? name, entry);
 	};
-	const isReadable =
-		lacked.length === 0 && targets.map(findPair).every((pair) => pair && isUsableTarget(pair));
+	const isUsable = (name: string) => {
+		const pair = findPair(name);
+		return pair?.isTarget ? isUsableTarget(pair) : !entries.get(name)?.absent;
+	};
+	const isReadable = lacked.length === 0 && targets.every(isUsable);
 	const unchanged = isReadable ? buildMapping(schema, entries, file.header) : undefined;
 
 	const spare = listSpareColumns(entries, file.header).filter((name) => !ignored.has(name));
@@ -104,7 +108,7 @@ export function matchFile(expected: Proposal, file: SeenFile, options: MatchOpti
 			.sort((one, other) => order.get(one.column)! - order.get(other.column)!)
 			.map((finding) => ({
 				...finding,
-				message: describeFinding(finding, targets.includes(finding.column)),
+				message: describeFinding(finding, pairs.get(finding.column)?.isTarget === true, schema.label),
 			})),
 		mapping: buildMapping(schema, entries, file.header),
 		unchanged,
@@ -165,13 +169,15 @@ function buildMapping(
 export function listDecodedColumns({ features, label }: DatasetSchema): readonly FeatureColumn[] {
 	const columns = "columns" in features ? columnsOf(features) : [];
 	if (label.kind === "number") return [...columns, { ...ANY_NUMBER, name: label.column }];
-	// With `otherwise`, every text is a class.
-	if (label.kind !== "class" || label.otherwise !== undefined) return columns;
+	if (label.kind !== "class") return columns;
 	return [...columns, { kind: "category", name: label.column, values: label.classes }];
 }
 
 function preparePairs({ schema, targets, ranges }: Proposal, file: SeenFile, stated: StatedFormats = {}) {
 	const columns = new Map(listDecodedColumns(schema).map((column) => [column.name, column]));
+	const { label } = schema;
+	// A label with a class for all unnamed values may hold any value.
+	const lenient = label.kind === "class" && label.otherwise === UNNAMED_CLASS ? label.column : undefined;
 	const expectedRanges = new Map(ranges.map(({ column, ...range }) => [column, range]));
 	return (name: string, fileColumn: string, entry: ColumnMapping): Pair | undefined => {
 		const column = columns.get(name);
@@ -187,7 +193,7 @@ function preparePairs({ schema, targets, ranges }: Proposal, file: SeenFile, sta
 			fileColumn,
 			cells,
 			entry,
-			isTarget: targets.includes(name),
+			isTarget: targets.includes(name) && name !== lenient,
 			expectedRange: expectedRanges.get(name),
 		};
 	};

@@ -1,4 +1,5 @@
 /** Describes each mismatch to the operator of the file. */
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { percent, quoted } from "../agree/warningText.ts";
 import { nameConversion } from "./conversionName.ts";
 import type { Finding, Range } from "./findings.ts";
@@ -6,7 +7,7 @@ import type { Finding, Range } from "./findings.ts";
 const MAX_LISTED = 20;
 
 /** @param isTarget whether the model predicts the column */
-export function describeFinding(finding: Finding, isTarget: boolean): string {
+export function describeFinding(finding: Finding, isTarget: boolean, label: DatasetSchema["label"]): string {
 	const { column, fileColumn = column, status, values = [], share = 0, choices, conversion } = finding;
 	const [name, ownName] = [quoted([column]), quoted([fileColumn])];
 	const offer = choices && quoted(choices, MAX_LISTED);
@@ -34,15 +35,21 @@ export function describeFinding(finding: Finding, isTarget: boolean): string {
 		case "unknown_values":
 			if (offer)
 				return `In ${ownName}, it is not clear what ${quoted(values)} (${percent(share)}) means. The job has ${offer}.${finding.countsAsMissing ? " Without an answer, the mapping takes it for missing." : ""}`;
-			return `Column ${ownName} should hold one of ${quoted(finding.expected!, MAX_LISTED)}, but ${percent(share)} of its cells do not, such as ${quoted(values)}. ${describeEffect(finding, isTarget)}`;
+			return `Column ${ownName} should hold one of ${quoted(finding.expected!, MAX_LISTED)}, but ${percent(share)} of its cells do not, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;
 		case "unreadable_cells":
-			return `In column ${ownName}, ${percent(share)} of the cells are not of the job's kind, such as ${quoted(values)}. ${describeEffect(finding, isTarget)}`;
+			return `In column ${ownName}, ${percent(share)} of the cells are not of the job's kind, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;
 	}
 }
 
-function describeEffect({ status, code }: Finding, isTarget: boolean): string {
+function describeEffect(
+	{ status, code, column }: Finding,
+	isTarget: boolean,
+	label: DatasetSchema["label"],
+): string {
 	if (status === "blocking")
 		return "Translate them under `values` in the mapping, or list them under `missingValues` to leave those records out.";
+	if (label.kind === "class" && label.column === column && label.otherwise !== undefined)
+		return `They count as ${quoted([label.otherwise])}.`;
 	if (isTarget) return "The training leaves those records out.";
 	return code === "unreadable_cells"
 		? "They count as missing."

@@ -84,9 +84,10 @@ export function approvalCases(stage: Stage): void {
 		await page.getByLabel("Path").fill(own);
 		expect(await violations(page)).toEqual([]);
 		await page.getByRole("button", { name: "Check the file" }).click();
-		await page.getByText('lacks the column "weight"').waitFor();
-		await writeFile(own, patientsCsv({ seed: 2, rows: 300 }));
-		await page.getByRole("button", { name: "Check the file" }).click();
+		await page.getByRole("combobox", { name: 'lacks "weight"' }).selectOption("mass");
+		await page.getByText(`Your column "mass" is the job's "weight"`).waitFor();
+		expect(await violations(page)).toEqual([]);
+		await page.getByRole("button", { name: "Accept the mapping" }).click();
 		await page.getByText("The file is registered.").waitFor();
 
 		await page.getByRole("button", { name: "Approve" }).click();

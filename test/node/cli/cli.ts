@@ -20,10 +20,11 @@ export interface Running {
 /** Starts `althing` with nothing of the caller's environment that could change what it does. */
 export function startCli(
 	args: readonly string[],
-	options: { env?: Record<string, string>; input?: string } = {},
+	options: { env?: Record<string, string>; input?: string; cwd?: string } = {},
 ): Running {
 	const child = spawn(process.execPath, [builtProgram("althing.mjs"), ...args], {
 		env: { PATH: process.env.PATH ?? "", HOME: "/nonexistent", ...options.env },
+		cwd: options.cwd,
 	});
 	let stdout = "";
 	let stderr = "";
@@ -63,7 +64,7 @@ export function startCli(
 
 export function runCli(
 	args: readonly string[],
-	options: { env?: Record<string, string>; input?: string } = {},
+	options: { env?: Record<string, string>; input?: string; cwd?: string } = {},
 ): Promise<Run> {
 	return startCli(args, options).ended;
 }
