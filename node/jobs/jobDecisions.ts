@@ -14,6 +14,7 @@ import { findAbsentColumns } from "../../src/techniques/queries/fileNotices.ts";
 import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
 import { analysesText, partOf } from "../../src/techniques/study/held/studyPart.ts";
 import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
+import { DEFAULT_DELTA } from "../../src/techniques/training/job/openTraining.ts";
 import { actorOf, type Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
@@ -21,6 +22,7 @@ import { RESTART_COMMANDS } from "../api/restartText.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
 import { rangeField } from "../data/delivery.ts";
+import { listMeasurements, listOwnReleases } from "../data/measuring/schemaMeasurements.ts";
 import { mappingOf } from "../data/registered.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
@@ -619,8 +621,11 @@ export class JobDecisions {
 		const asked = { spec, charter, policy, plan: planner, submitter, token, self: self.peer, accepted };
 		const whole = datasets.get(spec.data.set);
 		const dataset = whole && (await affordableFor(asked, whole, budgets));
+		const sources = whole && isMeasuring(spec) ? await datasets.findSources(whole.name) : undefined;
+		const paid = listMeasurements(budgets.ledger, listOwnReleases(sources), DEFAULT_DELTA);
 		const verdict = await judgeJob({
 			...asked,
+			paidMultipliers: paid.map(({ noiseMultiplier }) => noiseMultiplier),
 			currentCharter: this.#options.charter(),
 			messageBytes: limits.messageBytes,
 			ledger: budgets.ledger,

@@ -1,5 +1,5 @@
 /** `althing train FILE` without noise and for a time to an event, alone and in a federation. */
-import { readFile, writeFile } from "node:fs/promises";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
@@ -13,7 +13,8 @@ let fleet: Fleet;
 let [a, b] = [] as unknown as [FleetNode, FleetNode];
 
 beforeAll(async () => {
-	fleet = await Fleet.start(2, () => ({ policy: { autoApproveJobs: false } }));
+	// The budget is exactly one training's epsilon, which must cover the proposer's own measurement too.
+	fleet = await Fleet.start(2, () => ({ policy: { autoApproveJobs: false }, budgets: { epsilon: 4 } }));
 	[a, b] = fleet.nodes as [FleetNode, FleetNode];
 	await fleet.found({ minimumCohort: 2, sumsOfTwo: true });
 });
@@ -44,6 +45,8 @@ async function trainAt(name: string, path: string, ...flags: string[]) {
 	const { code, stdout, stderr } = await althing(a, "train", path, "--output", output, "--force", ...flags);
 	expect(code, stderr).toBe(0);
 	const job = /model predict (\w+)/.exec(stdout)![1]!;
+	for (const file of (await readdir(output)).filter((one) => /\.(?:md|json|svg)$/.test(one)))
+		expect(await readFile(join(output, file), "utf8"), file).not.toMatch(/(?<!&|=")#\d{4}\b/);
 	return { job, stdout, stderr, card: await readFile(join(output, "model-card.md"), "utf8") };
 }
 

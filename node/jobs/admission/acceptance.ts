@@ -62,7 +62,7 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	const planned = plannedJob(input, plan, input.dataset(spec.data.set));
 	try {
 		// A frozen or expired budget also refuses a job that costs nothing.
-		const job = (planned && withTrainingCosts(spec, planned, ledger)) ?? {
+		const job = (planned && withTrainingCosts(spec, planned, ledger, input.paidMultipliers)) ?? {
 			jobId: input.jobId,
 			dataset: spec.data.set,
 			analyst: input.submitter,

@@ -79,11 +79,13 @@ function refusalByFloor(
 /**
  * Returns a job's costs with those of the training that may follow it. One Gaussian release, which the ledger counts as
  * just under the approved epsilon, stands for both.
+ * @param paid the noise multipliers of the proposer's own measurement, which is part of that epsilon and already charged
  */
 export function withTrainingCosts(
 	spec: ResolvedSpecification,
 	planned: PlannedJob,
 	ledger: BudgetLedger,
+	paid: readonly number[] = [],
 ): PlannedJob {
 	if (!isMeasuring(spec)) return planned;
 
@@ -95,7 +97,9 @@ export function withTrainingCosts(
 		if (ledger.plans.epsilonAlone(planned.dataset, costsAt(middle)) <= spec.followedBy.epsilon) high = middle;
 		else low = middle;
 	}
-	return { ...planned, costs: costsAt(high) };
+	// Gaussian releases compose by adding 1 / z^2.
+	const left = paid.reduce((rest, multiplier) => rest - multiplier ** -2, high ** -2);
+	return { ...planned, costs: costsAt(left > 0 ? left ** -0.5 : high) };
 }
 
 /** Returns the limits by which a dataset's account composes its charges. @throws AlthingError `budget.not_found` */

@@ -52,6 +52,8 @@ export interface Judgement {
 	readonly ledger: BudgetLedger;
 	/** Returns the other unfinished jobs that this organization has accepted. Default: none. */
 	readonly accepted?: () => readonly PlannedJob[];
+	/** For this organization's own proposal, the noise multipliers of the measurement that its schema comes from. */
+	readonly paidMultipliers?: readonly number[];
 	readonly plan: Planner;
 	/** Looks up a registered dataset by name. */
 	readonly dataset: (name: string) =>

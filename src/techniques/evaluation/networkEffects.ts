@@ -2,7 +2,9 @@
  * Each column's effect on a network's output: the network predicts along one column while the others stay typical. It uses
  * only the released model and public values, so it costs no privacy.
  */
+
 import type { Interval } from "../../charts/scales.ts";
+import { nameCodes } from "../../data/features/codeNames.ts";
 import {
 	type ColumnInputs,
 	codeAt,
@@ -176,12 +178,19 @@ function probedRecords(
 }
 
 /** Of codes, it keeps the buckets with an effect, and takes them for equally common. */
-function scoredPart({ column, first }: ProbedPart, typical: TypicalInputs, all: readonly Float64Array[]) {
+function scoredPart(
+	{ column, first, coded }: ProbedPart,
+	typical: TypicalInputs,
+	all: readonly Float64Array[],
+) {
 	const kept = first === undefined ? learnedBuckets(all) : [...column.values.keys()];
 	const weights = kept.map((value) => (first === undefined ? 1 : typical.values[first + value]!));
 	const probed: ProbedColumn = { codes: [], edges: [], shares: [...asShares(weights), 0] };
 	return {
-		column: { ...column, values: kept.map((value) => column.values[value]!) },
+		column: {
+			...column,
+			values: coded ? nameCodes(coded, kept) : kept.map((value) => column.values[value]!),
+		},
 		probed,
 		scores: [...kept.map((value) => all[value]!), all.at(-1)!],
 	};

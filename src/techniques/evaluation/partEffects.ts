@@ -1,7 +1,7 @@
 /** The hours, weekdays, months and codes of a network's columns, which networkEffects.ts shows as categories of their own. */
 import { bucketName } from "../../data/features/bucketName.ts";
 import { BUCKETS } from "../../data/features/buckets.ts";
-import type { CategoryColumn } from "../../data/features/featureColumns.ts";
+import type { CategoryColumn, FeatureColumn } from "../../data/features/featureColumns.ts";
 import { type FeatureEncoder, writeBits } from "../../data/features/featureEncoder.ts";
 import { CYCLE_PLACES } from "../../data/features/timestamps.ts";
 
@@ -10,6 +10,8 @@ export interface ProbedPart {
 	readonly column: CategoryColumn;
 	/** The offset of a cycle among the inputs. Undefined for codes, whose frequencies are not measured. */
 	readonly first?: number;
+	/** For codes, the column that they belong to. */
+	readonly coded?: FeatureColumn;
 	/** Sets the part's inputs for one of its values, or past the last of them for a missing cell. */
 	write(value: number, into: Float32Array, offset: number): void;
 }
@@ -35,7 +37,7 @@ export function partsOf({ columns, layout }: FeatureEncoder, withCodes: boolean)
 		const buckets = Array.from({ length: BUCKETS }, (_, bucket) => bucketName(bucket));
 		const write: ProbedPart["write"] = (value, into, offset) =>
 			writeBits(value < BUCKETS ? value : undefined, into, offset + firstBit);
-		return [...parts, { column: named("codes", buckets), write }];
+		return [...parts, { column: named("codes", buckets), coded: columns[place]!, write }];
 	});
 }
 

@@ -163,7 +163,7 @@ export function followingItems(spec: Measuring): DisclosedItem[] {
 	return [
 		{
 			id: "open_schema",
-			what: "the names and kinds of the columns of the submitter's file, the classes of its label, and any bounds and categories that it declared; by approving, you tell that your file fits them, and the limits of its privacy budget",
+			what: "the names and kinds of the columns of the submitter's file, the classes of its label, its frequent categories and coarse ranges of its numbers, as the submitter has declared them or, from version 0.5, measured them with noise; by approving, you reveal that your file fits them, and the limits of its privacy budget",
 			to: { kind: "members" },
 			protection: { kind: "declared" },
 			assumes: [],

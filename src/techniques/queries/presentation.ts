@@ -1,6 +1,8 @@
 /** Presents the answer to a query: every number with the 95 % interval of its noise. */
 
-import { bucketName } from "../../data/features/bucketName.ts";
+import { nameCodes } from "../../data/features/codeNames.ts";
+import type { FeatureColumn } from "../../data/features/featureColumns.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { personUnitText } from "../../jobs/results/personText.ts";
 import type { Cell, JobOutcome, Presentation, ResultView } from "../../jobs/results/presentation.ts";
@@ -18,13 +20,19 @@ const BELOW_ZERO =
 	"A count below 0 means few records or none, because the noise is as likely to be negative as positive.";
 
 export function presentQuery(
-	{ query }: { readonly query: { readonly kind: string; readonly column?: string | undefined } },
+	{
+		query,
+		data,
+	}: {
+		readonly query: { readonly kind: string; readonly column?: string | undefined };
+		readonly data?: { readonly description?: DatasetSchema | undefined };
+	},
 	{ answer }: JobOutcome,
 ): Presentation {
 	const { kind, column } = query;
 	const caption = column && `The ${kind} of ${column}.`;
 	const { person } = (answer ?? {}) as Caveats;
-	const result = answer && queryResult(answer as QueryAnswer);
+	const result = answer && queryResult(answer as QueryAnswer, data?.description);
 	const summary = [...(result?.summary ?? []), ...(person ? [personUnitText(person)] : [])];
 	return {
 		subject: kind,
@@ -33,10 +41,10 @@ export function presentQuery(
 	};
 }
 
-/** Presents the answer to a local or a federated query. */
-export function queryResult(answer: QueryAnswer): ResultView {
+/** Presents the answer to a local or a federated query. @param schema names the categories of a `columns` answer */
+export function queryResult(answer: QueryAnswer, schema?: DatasetSchema): ResultView {
 	const { clampedTo } = answer;
-	const { tables, summary = [] } = estimatesOf(answer);
+	const { tables, summary = [] } = estimatesOf(answer, schema);
 	const clamped = clampedTo ? [`Values outside ${clampedTo.join(" to ")} count as the nearest bound.`] : [];
 	return {
 		warnings: warningsIn(answer),
@@ -45,7 +53,7 @@ export function queryResult(answer: QueryAnswer): ResultView {
 	};
 }
 
-function estimatesOf(answer: QueryAnswer): ResultView {
+function estimatesOf(answer: QueryAnswer, schema: DatasetSchema | undefined): ResultView {
 	switch (answer.kind) {
 		case "count":
 			return {
@@ -69,7 +77,7 @@ function estimatesOf(answer: QueryAnswer): ResultView {
 			return estimates([...counted(answer.axes, answer), row("total", answer.total)], title);
 		}
 		case "columns":
-			return columnsResult(answer);
+			return columnsResult(answer, schema);
 		case "topK":
 			return estimates(answer.top.map(({ category, count }) => row(category, count)));
 		case "quantiles":
@@ -86,9 +94,20 @@ function estimatesOf(answer: QueryAnswer): ResultView {
 }
 
 /** Shows the cells that stand out from the noise. */
-function columnsResult({ columns, standardError }: ColumnsAnswer): ResultView {
+function columnsResult(
+	{ columns, standardError }: ColumnsAnswer,
+	schema: DatasetSchema | undefined,
+): ResultView {
+	const described = schema !== undefined && "columns" in schema.features ? schema.features.columns : [];
 	const rows = columns.flatMap((one) =>
-		[...namedCells(one, standardError), ["missing", one.missing] as const]
+		[
+			...namedCells(
+				one,
+				standardError,
+				described.find(({ name }) => name === one.column),
+			),
+			["missing", one.missing] as const,
+		]
 			.filter(([, count]) => count > FILLED_BUCKET * standardError)
 			.map(([cell, count]) => [one.column, cell, count]),
 	);
@@ -100,8 +119,18 @@ function columnsResult({ columns, standardError }: ColumnsAnswer): ResultView {
 	};
 }
 
-function namedCells(one: ColumnCounts, standardError: number): (readonly [string, number])[] {
-	if (one.grid === "buckets") return one.buckets.map(({ bucket, count }) => [bucketName(bucket), count]);
+function namedCells(
+	one: ColumnCounts,
+	standardError: number,
+	column: FeatureColumn | undefined,
+): (readonly [string, number])[] {
+	if (one.grid === "buckets") {
+		const names = nameCodes(
+			column,
+			one.buckets.map(({ bucket }) => bucket),
+		);
+		return one.buckets.map(({ count }, place) => [names[place]!, count]);
+	}
 	return one.counts.flatMap((count, cell) =>
 		count > CLEARLY_FILLED * standardError ? [[cellsText(one.grid, cell, cell), count] as const] : [],
 	);

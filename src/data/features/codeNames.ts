@@ -1,0 +1,26 @@
+/** Names the codes that a model has learned, for its figures and tables. Their texts were never published. */
+import { bucketName } from "./bucketName.ts";
+import { bucketOfText, NUMBER_MODULUS } from "./buckets.ts";
+import type { FeatureColumn } from "./featureColumns.ts";
+
+/** Returns what a figure calls the buckets of a column's codes. Only a hashed category is known by its buckets. */
+export function nameCodes(column: FeatureColumn | undefined, buckets: readonly number[]): string[] {
+	if (column?.kind === "number") return buckets.map((bucket) => nameNumberBucket(bucket, column.bounds));
+	if (column?.kind !== "category" || column.hashed) return buckets.map(bucketName);
+
+	const listed = new Map(column.values.map((value) => [bucketOfText(value), value]));
+	let unnamed = 0;
+	return buckets.map((bucket) => listed.get(bucket) ?? nameUnnamedCategory(unnamed++));
+}
+
+/** @param rank its place among the column's unnamed categories, from 0 */
+export function nameUnnamedCategory(rank: number): string {
+	return `(unnamed category ${rank + 1})`;
+}
+
+/** Returns the number in a bucket, if only one of those in the range falls in it, and otherwise the bucket's name. */
+export function nameNumberBucket(bucket: number, range: readonly [number, number] | undefined): string {
+	if (range === undefined) return bucketName(bucket);
+	const first = bucket + NUMBER_MODULUS * Math.ceil((range[0] - bucket) / NUMBER_MODULUS);
+	return first <= range[1] && first + NUMBER_MODULUS > range[1] ? String(first) : bucketName(bucket);
+}
