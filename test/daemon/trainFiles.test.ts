@@ -128,7 +128,7 @@ it("measures and trains after one approval each, across restarts, and only once"
 		]);
 		// The proposer has measured its own file too.
 		expect(cost.parts).toHaveLength(node === a ? 3 : 2);
-		expect(cost.notProtected).toContain("the names and kinds of the columns");
+		expect(cost.notProtected).toContain("the column names");
 	}
 
 	const card = (await althing(c, "model", "show", training)).stdout;

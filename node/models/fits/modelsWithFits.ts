@@ -66,6 +66,10 @@ export class ModelsWithFits implements ModelService {
 		return this.#trained.computeCost(jobId);
 	}
 
+	findLimit(jobId: string): ReturnType<ModelService["findLimit"]> {
+		return this.#trained.findLimit(jobId);
+	}
+
 	/** Newest first. Fits that cannot predict are left out. */
 	async list(context: CallContext): Promise<ModelSummary[]> {
 		const models = await this.#trained.list(context);

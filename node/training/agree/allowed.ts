@@ -1,6 +1,5 @@
 /** Refuses a training that the charter or this organization's policy forbids, before its file is read. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { JOB_CAPABILITIES } from "../../../src/jobs/capabilities.ts";
@@ -67,9 +66,8 @@ export async function requireAllowed(
 	const target = time === undefined ? { label: "y" } : { label: "x", event: "y" };
 	let job: JsonObject;
 	if (exact) {
-		const trained = effectiveSchema(schema, { label: "y" }, "model");
-		const open = buildOpenJob({ dataset: schema.name, schema: trained, options, waitFor });
-		job = { ...open, data: { set: schema.name, description: trained } };
+		const open = buildOpenJob({ dataset: schema.name, schema, options, waitFor });
+		job = { ...open, data: { set: schema.name, description: schema, label: "y" } };
 	} else {
 		const choices = { ...buildChoices(options), horizons: undefined, ...target };
 		const leastSites = parts.rules()?.privacyFloor.minimumSitesPerPerson;
