@@ -199,11 +199,12 @@ export const SHARDS: readonly Shard[] = [
 		name: "analyses",
 		minutes: 7,
 		tests: [
-			"daemon/{exactTraining,persons,psi,query,standingApprovals,study*,trees,twoMembers,vertical,wideSums}",
+			"daemon/{exactModels,exactTraining,persons,psi,query,standingApprovals,study*,trees,twoMembers,vertical,wideSums}",
 		],
 		sources: [
 			"src/techniques/{boostedSplines,psi,queries,study,trees,vertical}",
 			"node/jobs/reporting",
+			"node/models/splines",
 			"node/approvals",
 		],
 		needs: ["python"],

@@ -25,7 +25,7 @@ const EXTRAPOLATION =
 const CORRELATION =
 	"The effects of strongly correlated columns can offset each other, so read them together. Importances treat the columns as independent.";
 const UNLISTED =
-	"A # with four digits stands for a category that the schema does not list, or for a numeric code. The model knows it only by its hash.";
+	"An unnamed category is a frequent value that the schema does not list. The model knows it only by its hash.";
 const VALIDATION =
 	"The metrics describe records like those of the participants. Validate the model on your own records before you use it elsewhere.";
 
@@ -75,7 +75,7 @@ export function restateFacts(
 ): ModelCardFacts {
 	const form = findSurvivalForm(model, schema);
 	const hashed = listHashedInputs(model, schema);
-	const hasBuckets = model.tables.some(({ reads, keys }) => reads === "bucket" || keys[0]! < -1);
+	const hasUnlisted = model.tables.some(({ keys }) => keys[0]! < -1);
 	const { label } = schema;
 	const restated = {
 		...facts,
@@ -93,7 +93,7 @@ export function restateFacts(
 			EXTRAPOLATION,
 			VALIDATION,
 			CORRELATION,
-			...(hasBuckets ? [UNLISTED] : []),
+			...(hasUnlisted ? [UNLISTED] : []),
 			...(hashed.length === 0
 				? []
 				: [
@@ -132,7 +132,7 @@ function describeValues(model: BoostedSplinesModel, column: FeatureColumn, place
 	);
 	const parts = tables.map(({ reads }) => (reads === "bucket" ? "frequent values" : reads));
 	return [
-		`a ${column.kind}${range === undefined ? "" : `, nearly always between ${low} and ${high} in training`}`,
+		`a ${column.kind}${range === undefined ? "" : `, mostly between ${low} and ${high} in training`}`,
 		...(parts.length === 0 ? [] : [`with further effects for its ${parts.join(", ")}`]),
 	].join(", ");
 }

@@ -2,8 +2,8 @@
  * Divides what a model reads into the parts that get an effect of their own: a column, and beside it a timestamp's
  * cycles and a number's codes. Each part has cells, and a code at which the model is evaluated for each cell.
  */
-import { bucketName } from "../../../data/features/bucketName.ts";
-import { BUCKETS, bucketOfUnlisted, NUMBER_MODULUS, unlistedCode } from "../../../data/features/buckets.ts";
+import { BUCKETS, bucketOfUnlisted, unlistedCode } from "../../../data/features/buckets.ts";
+import { nameCodes, nameNumberBucket } from "../../../data/features/codeNames.ts";
 import type { FeatureColumn } from "../../../data/features/featureColumns.ts";
 import { CYCLE_PLACES, type CycleName } from "../../../data/features/timestamps.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
@@ -96,24 +96,23 @@ function listCells(model: BoostedSplinesModel, terms: Terms, source: Source, col
 
 /** Lists the categories that the model tells apart. The key -1 is a missing value, and without `codes` also an unlisted one. */
 function listCategories(column: FeatureColumn & { kind: "category" }, keys: readonly number[]): Cells {
-	const own = [...keys.filter((key) => key >= 0), ...keys.filter((key) => key < -1).reverse()];
-	const values = own.map((key) => column.values[key] ?? bucketName(bucketOfUnlisted(key)!));
+	const [listed, unlisted] = [keys.filter((key) => key >= 0), keys.filter((key) => key < -1).reverse()];
+	const own = [...listed, ...unlisted];
+	const buckets = unlisted.map((key) => bucketOfUnlisted(key)!);
+	// An unlisted value may share a listed one's bucket, but it has its own score and must not get that name.
+	const values = [
+		...listed.map((key) => column.values[key]!),
+		...nameCodes({ ...column, values: [] }, buckets),
+	];
 	if (!keys.includes(-1)) return { column: { ...column, values }, codes: [...own, Number.NaN], edges: [] };
 
-	const hasOthers = column.codes === true || own.length < column.values.length;
+	const hasOthers = column.codes === true || listed.length < column.values.length;
 	return {
 		column: { ...column, values: hasOthers ? [...values, "(any other)"] : values },
 		codes: [...own, ...(hasOthers ? [UNKNOWN_CODE] : []), Number.NaN],
 		edges: [],
 		lastLabel: column.codes ? "missing" : "unlisted or missing",
 	};
-}
-
-/** Returns the number in a bucket, if only one of those in the column's range falls in it, and otherwise the bucket's name. */
-function nameNumberBucket(bucket: number, range: Curve["range"] | undefined): string {
-	if (range === undefined) return bucketName(bucket);
-	const first = bucket + NUMBER_MODULUS * Math.ceil((range[0] - bucket) / NUMBER_MODULUS);
-	return first <= range[1] && first + NUMBER_MODULUS > range[1] ? String(first) : bucketName(bucket);
 }
 
 /**
