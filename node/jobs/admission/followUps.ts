@@ -1,6 +1,6 @@
 /**
  * Admits a measurement that a training follows (src/techniques/queries/followedBy.ts), and says what admission needs of
- * the approvals that were given with a file (node/training/joint).
+ * the approvals that were given with a file (node/training/agree/cover.ts).
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { BudgetLimits } from "../../../protocols/agreement/index.ts";
