@@ -130,7 +130,7 @@ it("trains a small table with bounds alone, and charges the selection of its cla
 	});
 	for (const { path } of trained.files) expect(await readFile(path, "latin1")).not.toContain("UNIQUE");
 	expect(await readFile(join(`${file}.model`, "model-card.md"), "utf8")).toMatch(
-		/epsilon 3 at delta 0.000001 in all.*\| 3\.000 \|.*Not protected:\n\n- whether any label is missing\n- the column names/s,
+		/epsilon 3 at delta 0.000001 in all.*\| 3\.000 \|.*Not protected:\n\n- the column names\n.*- whether any label is missing/s,
 	);
 	const { differences, charges } = await node.call("budget.audit", {});
 	expect({ differences, open: charges.open }).toEqual({ differences: [], open: 0 });

@@ -144,7 +144,7 @@ it("trains on the labelled rows, and charges one budget whichever label is chose
 	);
 	expect(Math.abs(heat.cohort.size - 2000)).toBeLessThan(120);
 	const card = await readFile(join(`${file}.model`, "model-card.md"), "utf8");
-	expect(card).toContain("Not protected:\n\n- whether any label is missing");
+	expect(card).toMatch(/Not protected:\n.*\n- whether any label is missing/s);
 	expect(heat.cost).toMatchObject({
 		epsilon: 4,
 		parts: [{ kind: "training" }, { kind: "schema" }, { kind: "count" }],

@@ -80,7 +80,8 @@ it("trains after one approval, within epsilon at every node, and exports the mod
 	const card = await readFile(join(output, "model-card.md"), "utf8");
 	expect(card).toMatch(/patients.*Covers all 3 organizations/s);
 	expect(card).not.toContain("at most f");
-	expect(card).toContain(`| ${trained.jobEpsilonSpent?.toPrecision(4)} |`);
+	expect(card).toContain("| 2.000 |");
+	expect(card).toContain(`| epsilon ${Number(trained.jobEpsilonSpent?.toPrecision(4))} at`);
 	expect(trained.jobEpsilonSpent).toBeLessThanOrEqual(trained.jobEpsilon);
 	for (const node of fleet.nodes) {
 		const [account] = (await node.call("budget.show", { dataset: "patients" })).budgets;

@@ -142,7 +142,7 @@ node.job.abort(job=shared["job"])
 frame = pandas.read_csv(os.environ["SOURCE"])
 asked = dict(file="python.csv", label="ill", epsilon=2, bounds={"age": (0, 110)}, categories={"ill": ["no", "yes", 'a, "b"']})
 own = althing.train_model(node, frame, **asked)
-assert own["model"]["epsilon"] <= own["plan"]["cost"]["jobEpsilon"]
+assert own["model"]["epsilon"] == 2
 try:
     althing.train_model(node, frame.head(300), **asked)
 except althing.AlthingError as error:
@@ -162,7 +162,7 @@ frame <- read.csv(Sys.getenv("SOURCE"))
 train <- function(frame) althing_train_model(node, frame, file = "r.csv", label = "ill", epsilon = 2,
   bounds = list(age = c(0, 110)), categories = list(ill = c("no", "yes", 'a, "b"')))
 own <- train(frame)
-stopifnot(own$model$epsilon <= own$plan$cost$jobEpsilon)
+stopifnot(own$model$epsilon == 2)
 cat(shared$plan$hash, own$plan$hash, tryCatch(train(head(frame, 300)), althing_error = function(error) error$code))`;
 		await expectHashesFrom("r", 7.3, "Rscript", [await written("train.R", script)]);
 	});
