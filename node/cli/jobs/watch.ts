@@ -179,13 +179,14 @@ class Progress {
 		this.#rounds = job.rounds;
 		this.#showsProgress = job.progress !== undefined && !this.#out.json;
 		for (const round of job.history) this.#round(round);
-		if (job.state === "running") this.#progress(job.progress);
 		if (job.finalEvaluation !== undefined) this.#evaluated(job.finalEvaluation);
 		this.excess(job);
 		for (const { code, message } of job.codedNotices ?? [])
 			if (code === JOB_TRAINER_ERROR_EVENT) this.#trainerError({ message });
 		if (job.held !== undefined) this.#noteHeld(job.held.message);
-		return this.#enter(job.state, job.reason);
+		const end = this.#enter(job.state, job.reason);
+		if (job.state === "running") this.#progress(job.progress);
+		return end;
 	}
 
 	/** Prints the job's notice that it has exceeded its epsilon, or has left out records to stay within it. */

@@ -17,7 +17,9 @@ export function measurementsOf(
 	{ history, finalEvaluation }: JobDetail,
 	{ key, interval }: (typeof METRICS)[number],
 ) {
-	const rounds: RoundView[] = [...history, ...(finalEvaluation ? [finalEvaluation] : [])].map(informative);
+	// The last round of a job that stops early is also its final evaluation.
+	const earlier = history.filter(({ round }) => round !== finalEvaluation?.round);
+	const rounds: RoundView[] = [...earlier, ...(finalEvaluation ? [finalEvaluation] : [])].map(informative);
 	return rounds.flatMap((one) => {
 		const value = one[key];
 		return value === undefined ? [] : [{ rounds: one.round, value, interval: interval && one[interval] }];

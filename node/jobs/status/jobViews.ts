@@ -107,7 +107,8 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 				}),
 		disclosure: jobDisclosure(job, job.self),
 		assumedCorrupt: assumedCorruptIn(job),
-		...(model === undefined ? {} : { parameters: model.parameters() }),
+		// The bound of a model that is found only at the end can be a hundred times its size.
+		...(model === undefined || model.isFinalOnly ? {} : { parameters: model.parameters() }),
 		spec: JSON.parse(JSON.stringify(job.spec)) as JsonObject,
 		participants: job.charter.members.map(({ peer, organization }) => {
 			const response = answers.get(peer);

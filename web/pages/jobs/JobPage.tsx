@@ -79,7 +79,9 @@ function Course({ job: given }: Props) {
 			))}
 		</div>
 	);
-	const charts = history.length > 1 && <Charts jobs={[{ history }]} />;
+	// Such a job measures its model only once, which makes no curve.
+	const charted = job.progress === undefined ? history : history.filter(({ stoppedEarly }) => !stoppedEarly);
+	const charts = charted.length > 1 && <Charts jobs={[{ history: charted }]} />;
 	const appendices = [
 		disclosure && {
 			title: "What this job reveals",
