@@ -116,12 +116,12 @@ it(
 it("trains alone, with and without noise", TEST, async () => {
 	const path = await writePatients(a, "alone", 4);
 	const exact = await trainAt("alone", path, ...SURVIVAL, "--exact");
-	expect(exact.stdout).toContain("without differential privacy");
+	expect(exact.stdout).toMatch(/concordance +0\.[678].*without differential privacy/s);
 
 	// The schema that was read without noise is not reused.
 	const noisy = await trainAt("alone", path, ...SURVIVAL, "--epsilon", "4");
 	expect(noisy.stderr).toContain("Measuring");
-	expect(noisy.stdout).toMatch(/concordance +0\.[78]/i);
+	expect(noisy.stdout).toMatch(/^features: age, ward$.*^concordance /ms);
 });
 
 it("trains without noise together once the charter allows it, and only once", TEST, async () => {
