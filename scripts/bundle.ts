@@ -23,7 +23,7 @@ const SCRIPTS = [
 	"node/jobs/tasks/trainingWorker.ts",
 	"node/trainers/jobWorker.ts",
 	"node/training/fileWorker.ts",
-	"node/training/agree/jointWorker.ts",
+	"node/training/runs/jointWorker.ts",
 	"testnet/attacks/attackingNode.ts",
 ];
 

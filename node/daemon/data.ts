@@ -34,7 +34,7 @@ import { Models } from "../models/models.ts";
 import type { JournalState, Store } from "../store/index.ts";
 import { Trainers } from "../trainers/trainers.ts";
 import { FileApprovals } from "../training/agree/cover.ts";
-import { JointRuns } from "../training/agree/runs.ts";
+import { JointRuns } from "../training/runs/runs.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import type { NodeEntries } from "./auditEntries.ts";
 import { MiB, type NodeContext } from "./context.ts";

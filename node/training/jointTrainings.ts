@@ -17,11 +17,11 @@ import type {
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { isStoreFailure } from "../store/index.ts";
 import { createWorkerPool } from "../workers/workerPool.ts";
-import { type JointParts, statusIfKnown } from "./agree/parts.ts";
 import { abandon, publish } from "./agree/proposing.ts";
-import { isUnderWay, type JointRun } from "./agree/runs.ts";
-import type { RunTask, Task } from "./agree/tasks.ts";
 import type { Publication } from "./run.ts";
+import { type JointParts, statusIfKnown } from "./runs/parts.ts";
+import { isUnderWay, type JointRun } from "./runs/runs.ts";
+import type { RunTask, Task } from "./runs/tasks.ts";
 
 interface Options extends Omit<JointParts, "run"> {
 	readonly events: { follow(signal: AbortSignal): AsyncIterable<NodeEvent> };
@@ -50,7 +50,7 @@ export class JointTrainings implements JointTrainingService {
 	readonly #failedMs = new Map<string, number>();
 
 	constructor({ events, maximumMemoryMiB, report, ...parts }: Options) {
-		const script = new URL("./agree/jointWorker.ts", import.meta.url);
+		const script = new URL("./runs/jointWorker.ts", import.meta.url);
 		this.#thread = createWorkerPool<Task, unknown>({
 			script,
 			threads: 1,
@@ -97,7 +97,7 @@ export class JointTrainings implements JointTrainingService {
 	}
 
 	async nameFile(request: NameFileRequest, context: CallContext): Promise<NamedFileResult> {
-		const { nameFile } = await import("./member/naming.ts");
+		const { nameFile } = await import("./agree/naming.ts");
 		return this.inTurn(() => nameFile(this.parts, request, context));
 	}
 

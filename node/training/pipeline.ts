@@ -15,13 +15,13 @@
 import type { CallContext } from "../api/call.ts";
 import type { TrainingProgress } from "../api/jobs/trainings.ts";
 import { agree } from "./agree/agree.ts";
-import type { JointParts } from "./agree/parts.ts";
-import type { JointRun } from "./agree/runs.ts";
 import { measureAlone } from "./measure/countQuery.ts";
 import { measureTogether } from "./measure/jointMeasurement.ts";
 import { propose } from "./propose/propose.ts";
 import { read } from "./read/readFile.ts";
 import type { Caller, FileRequest } from "./run.ts";
+import type { JointParts } from "./runs/parts.ts";
+import type { JointRun } from "./runs/runs.ts";
 import { trainAlone, trainTogether } from "./train/submission.ts";
 
 export type Outcome = Pick<TrainingProgress, "started" | "proposed">;

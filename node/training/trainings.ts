@@ -96,7 +96,7 @@ export class Trainings implements TrainingService {
 	async match(request: MatchRequest): Promise<FileFit> {
 		const { parts } = this.#options.joint;
 		if (request.job !== undefined)
-			return (await import("./member/naming.ts")).matchForJob(parts, request.job, request);
+			return (await import("./agree/naming.ts")).matchForJob(parts, request.job, request);
 		const { matchForRetraining } = await import("./again/retraining.ts");
 		return matchForRetraining(parts, await this.#earlier.find(request.again!), request);
 	}

@@ -20,9 +20,9 @@ import type { Delivery, DeliveryRange } from "../../data/delivery.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import { isFolder } from "../../data/sources/folders/listing.ts";
 import { textFormatsOf } from "../../data/sources/location.ts";
-import type { JointParts } from "../agree/parts.ts";
 import { describeUnresolved, type FileMatch, judgeMatch, matchGivenFile } from "../member/fileCheck.ts";
 import { buildNamedFile, type GivenFile } from "../member/ownFile.ts";
+import type { JointParts } from "../runs/parts.ts";
 
 export type Delivered = Omit<NamedFileResult, "dataset">;
 

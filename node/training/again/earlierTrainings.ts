@@ -5,8 +5,8 @@ import { shortList } from "../../../src/data/shortList.ts";
 import { type StartedTraining, type TrainPlanRequest, trainPlanRequest } from "../../api/jobs/trainings.ts";
 import { type Collection, defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
-import type { JointParts } from "../agree/parts.ts";
-import type { JointRun } from "../agree/runs.ts";
+import type { JointParts } from "../runs/parts.ts";
+import type { JointRun } from "../runs/runs.ts";
 
 const trainingSchema = z.strictObject({ startedAt: z.string(), choices: trainPlanRequest });
 type Training = z.infer<typeof trainingSchema>;

@@ -16,8 +16,8 @@ import {
 	listMeasurements,
 	listOwnReleases,
 } from "../../data/measuring/schemaMeasurements.ts";
-import type { JointParts } from "../agree/parts.ts";
 import { misuse } from "../requests.ts";
+import type { JointParts } from "../runs/parts.ts";
 import type { Shares } from "../shares.ts";
 import { type Delivered, deliverFile, deliverNewFiles, matchDelivery, requireUnused } from "./delivery.ts";
 

@@ -10,8 +10,8 @@ import {
 } from "../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+import type { JointRun, OwnProposal } from "../runs/runs.ts";
 import type { Training } from "../train/trainingJob.ts";
-import type { JointRun, OwnProposal } from "./runs.ts";
 
 /**
  * The joint measurement's shares of the training's epsilon and delta. Gaussian releases compose about by their squares, so

@@ -8,10 +8,10 @@ import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { CommonOptions, TrainOptions } from "../options.ts";
+import type { JointParts } from "../runs/parts.ts";
+import { choicesSchema, type OwnProposal } from "../runs/runs.ts";
 import { buildOpenJob } from "../train/trainingJob.ts";
 import { measuringJob } from "./agreedTraining.ts";
-import type { JointParts } from "./parts.ts";
-import { choicesSchema, type OwnProposal } from "./runs.ts";
 
 type WaitFor = NonNullable<OwnProposal["waitFor"]>;
 

@@ -26,7 +26,7 @@ import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { type Follower, type FollowUps, filterOf } from "../../jobs/admission/followUps.ts";
 import { hasHardLimit } from "../../jobs/tasks/hardLimit.ts";
 import type { FileTrainings } from "../../models/cost/fileTrainings.ts";
-import type { Cover, JointRun, JointRuns } from "./runs.ts";
+import type { Cover, JointRun, JointRuns } from "../runs/runs.ts";
 
 interface Parts {
 	readonly runs: JointRuns;

@@ -8,9 +8,9 @@ import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { isFinal } from "../../api/jobs/jobEnds.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import type { FileRequest } from "../run.ts";
+import { type JointParts, statusIfKnown } from "../runs/parts.ts";
+import type { JointRun } from "../runs/runs.ts";
 import { buildChoices } from "./allowed.ts";
-import { type JointParts, statusIfKnown } from "./parts.ts";
-import type { JointRun } from "./runs.ts";
 
 export interface EarlierRun {
 	readonly dataset: string;

@@ -12,13 +12,13 @@ import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
 import type { CallContext } from "../../api/call.ts";
 import { registerFile } from "../member/ownFile.ts";
 import type { Publication } from "../run.ts";
+import type { JointParts } from "../runs/parts.ts";
+import { type JointRun, storedCaller } from "../runs/runs.ts";
 import { planTraining } from "../train/trainingJob.ts";
 import { describeTraining, measuringJob } from "./agreedTraining.ts";
 import { buildChoices, chooseWaitFor, requireProposable } from "./allowed.ts";
 import { digestColumnFlags } from "./earlierRun.ts";
 import { isOpen, jobNameFor } from "./openSchema.ts";
-import type { JointParts } from "./parts.ts";
-import { type JointRun, storedCaller } from "./runs.ts";
 
 /** The records per standard error of a count from which the range of a number is reliably found. */
 const UNITS_PER_SIGMA = 20;

@@ -1,8 +1,8 @@
 /** Describes each mismatch to the operator of the file. */
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { percent, quoted } from "../agree/warningText.ts";
 import { nameConversion } from "./conversionName.ts";
 import type { Finding, Range } from "./findings.ts";
+import { percent, quoted } from "./warningText.ts";
 
 const MAX_LISTED = 20;
 

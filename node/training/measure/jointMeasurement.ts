@@ -17,11 +17,11 @@ import { type Follower, filterOf } from "../../jobs/admission/followUps.ts";
 import { describeExactTraining, describeTraining } from "../agree/agreedTraining.ts";
 import { coverOf } from "../agree/cover.ts";
 import { isOpen } from "../agree/openSchema.ts";
-import { type JointParts, statusIfKnown } from "../agree/parts.ts";
 import { abandon } from "../agree/proposing.ts";
-import type { JointRun } from "../agree/runs.ts";
 import { compareFile } from "../member/ownComparison.ts";
 import { changeSchema } from "../member/ownFile.ts";
+import { type JointParts, statusIfKnown } from "../runs/parts.ts";
+import type { JointRun } from "../runs/runs.ts";
 import type { Training } from "../train/trainingJob.ts";
 import { presentIn, settledSchema } from "./settledSchema.ts";
 

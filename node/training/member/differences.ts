@@ -23,9 +23,9 @@ import {
 import type { Proposal } from "../../../src/techniques/queries/followedBy.ts";
 import type { OwnFindings } from "../../api/jobs/jointTraining.ts";
 import { PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
-import { percent, quoted } from "../agree/warningText.ts";
 import type { SeenFile } from "../match/matchFile.ts";
 import { findCoarseRange } from "../match/ranges.ts";
+import { percent, quoted } from "../match/warningText.ts";
 import { MIN_NAMED_UNITS } from "../options.ts";
 
 /** This organization's texts by column and bucket. */

@@ -6,8 +6,8 @@ import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { Proposal } from "../../../src/techniques/queries/followedBy.ts";
 import type { FitChoices, Mismatch } from "../../api/jobs/fileFit.ts";
 import { mappingFrom } from "../../data/declarations.ts";
-import type { JointParts } from "../agree/parts.ts";
 import type { Match } from "../match/matchFile.ts";
+import type { JointParts } from "../runs/parts.ts";
 import { buildNamedFile, type GivenFile } from "./ownFile.ts";
 
 export type FileMatch = Match & { readonly header: readonly string[] };

@@ -5,9 +5,9 @@ import { VALUE_STEPS } from "../../../src/privacy/kernel/cells.ts";
 import { type ColumnsAnswer, columnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
 import { type Measuring, type Proposal, proposalIn } from "../../../src/techniques/queries/followedBy.ts";
 import { mappingOf, type RegisteredDataset } from "../../data/registered.ts";
-import type { JointParts } from "../agree/parts.ts";
 import { matchFile, type SeenFile } from "../match/matchFile.ts";
 import { describeRange } from "../match/sentences.ts";
+import type { JointParts } from "../runs/parts.ts";
 import { bucketLabelsOf, findDifferences, ownTextsOf } from "./differences.ts";
 import { firstCellsOf } from "./ownFile.ts";
 

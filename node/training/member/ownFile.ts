@@ -19,7 +19,7 @@ import {
 	personColumnOf,
 	type RegisteredDataset,
 } from "../../data/registered.ts";
-import type { JointParts } from "../agree/parts.ts";
+import type { JointParts } from "../runs/parts.ts";
 
 export type GivenFile = Omit<NameFileRequest, "job" | "review" | keyof FitChoices>;
 

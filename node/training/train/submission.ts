@@ -3,9 +3,9 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { StartedTraining } from "../../api/jobs/trainings.ts";
-import type { JointParts } from "../agree/parts.ts";
 import { balanceOf } from "../balance.ts";
 import { type Prepared, paying, type Run } from "../run.ts";
+import type { JointParts } from "../runs/parts.ts";
 import { releasesOf } from "../shares.ts";
 import { planTraining, type Training } from "./trainingJob.ts";
 

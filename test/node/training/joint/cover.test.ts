@@ -6,7 +6,7 @@ import type { Follower } from "../../../../node/jobs/admission/followUps.ts";
 import { requireWaitable } from "../../../../node/jobs/admission/waiting.ts";
 import { measuringJob } from "../../../../node/training/agree/agreedTraining.ts";
 import { coverOf, FileApprovals } from "../../../../node/training/agree/cover.ts";
-import { type JointRun, JointRuns } from "../../../../node/training/agree/runs.ts";
+import { type JointRun, JointRuns } from "../../../../node/training/runs/runs.ts";
 import { SPOKEN } from "../../../../protocols/version.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { asProposed, techniqueOf, traitsOf } from "../../../../src/catalog/techniques.ts";

@@ -7,9 +7,9 @@ import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Datasets } from "../../../../node/data/datasets.ts";
 import { accountOf } from "../../../../node/data/registered.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
-import { TASKS } from "../../../../node/training/agree/tasks.ts";
 import { matchGivenFile } from "../../../../node/training/member/fileCheck.ts";
 import { prepareRegistration, registerFile } from "../../../../node/training/member/ownFile.ts";
+import { TASKS } from "../../../../node/training/runs/tasks.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 
 const folder = await mkdtemp(join(tmpdir(), "althing-"));

@@ -19,12 +19,12 @@ import { mappingOf } from "../../data/registered.ts";
 import { organizationOf } from "../../jobs/runs/jobEvents.ts";
 import type { JobRuntime } from "../../jobs/runtime/jobRuntime.ts";
 import { deliverFile, findProposal, matchDelivery, requireUnused } from "../again/delivery.ts";
-import { isOpen } from "../agree/openSchema.ts";
-import type { JointParts } from "../agree/parts.ts";
-import { type JointRun, storedCaller } from "../agree/runs.ts";
-import { describeUnresolved, judgeMatch, matchGivenFile } from "./fileCheck.ts";
-import { labelBuckets } from "./ownComparison.ts";
-import { prepareRegistration, registerFile } from "./ownFile.ts";
+import { describeUnresolved, judgeMatch, matchGivenFile } from "../member/fileCheck.ts";
+import { labelBuckets } from "../member/ownComparison.ts";
+import { prepareRegistration, registerFile } from "../member/ownFile.ts";
+import type { JointParts } from "../runs/parts.ts";
+import { type JointRun, storedCaller } from "../runs/runs.ts";
+import { isOpen } from "./openSchema.ts";
 
 type Purpose =
 	| { readonly kind: "proposal"; readonly expected: Proposal; readonly job: JobRuntime }

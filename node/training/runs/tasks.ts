@@ -6,7 +6,7 @@ import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed } from "../../data/describing/undescribed.ts";
 import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { sketchDeclaredSchema } from "../declarations.ts";
-import { matchFileAt, measureRanges } from "../member/readings.ts";
+import { matchFileAt, measureRanges } from "../match/readings.ts";
 
 export const TASKS = {
 	/**

@@ -7,8 +7,8 @@ import type { ProposedRange } from "../../../src/jobs/keys/proposedRanges.ts";
 import type { Proposal } from "../../../src/techniques/queries/followedBy.ts";
 import { lookInto } from "../../data/describing/fileLook.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed } from "../../data/describing/undescribed.ts";
-import { listDecodedColumns, type Match, type MatchOptions, matchFile } from "../match/matchFile.ts";
-import { findCoarseRange, readNumbers } from "../match/ranges.ts";
+import { listDecodedColumns, type Match, type MatchOptions, matchFile } from "./matchFile.ts";
+import { findCoarseRange, readNumbers } from "./ranges.ts";
 
 /** In a wider table, the other columns that the schema does not name are compared by their names alone. */
 const MAX_SPARE_COLUMNS = 1000;
