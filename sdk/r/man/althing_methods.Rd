@@ -130,7 +130,7 @@ error of the class that is named here.
 }}
 \section{data}{
 \describe{
-  \item{\code{node$data$add(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, mapping = NULL, statement = NULL)}}{Register a dataset, with a schema from the catalog or an inline schema.
+  \item{\code{node$data$add(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, mapping = NULL, statement = NULL, sources = NULL)}}{Register a dataset, with a schema from the catalog or an inline schema.
     \code{name}: text.
     \code{path}: text.
     \code{description}: text or named list.
@@ -151,6 +151,7 @@ error of the class that is named here.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
     \code{mapping}: named list.
     \code{statement}: named list.
+    \code{sources}: several: named list.
     Roles: admin.
     Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.bad_folder}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.bad_mapping}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}, \code{data.rehearsal_schema}.}
   \item{\code{node$data$extend(name, path = NULL, capacity = NULL, disjoint = NULL, replace = NULL, reason = NULL, mapping = NULL, stream = NULL, accept = NULL, credentials = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL)}}{Add a delivery to a dataset, or replace the files of deliveries.
@@ -198,6 +199,21 @@ error of the class that is named here.
     \code{name}: text.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{data.not_found}.}
+  \item{\code{node$data$match(path, job = NULL, again = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, mapping = NULL, answers = NULL)}}{List all mismatches between a file and a job's or a dataset's schema, and suggest a mapping; nothing is registered or sent.
+    \code{path}: text.
+    \code{job}: text.
+    \code{again}: text.
+    \code{sheet}: text.
+    \code{decimal}: "point", "comma".
+    \code{dateFormat}: text.
+    \code{missingValues}: several: any value or any value.
+    \code{formats}: named list.
+    \code{encoding}: text.
+    \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
+    \code{mapping}: named list.
+    \code{answers}: named list.
+    Roles: admin.
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{train.not_found}, \code{data.unreadable}, \code{data.bad_mapping}.}
 }}
 \section{job}{
 \describe{
@@ -276,7 +292,7 @@ error of the class that is named here.
     \code{first}: whole number.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{job.not_found}.}
-  \item{\code{node$job$file(job, path, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, mapping = NULL, review = NULL)}}{Name this organization's file for a job that asks for one; job.approve then accepts the job.
+  \item{\code{node$job$file(job, path, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, mapping = NULL, review = NULL, acceptMapping = NULL, answers = NULL, strict = NULL)}}{Name this organization's file for a job that asks for one; job.approve then accepts the job.
     \code{job}: text.
     \code{path}: text.
     \code{sheet}: text.
@@ -290,8 +306,11 @@ error of the class that is named here.
     \code{statement}: named list.
     \code{mapping}: named list.
     \code{review}: TRUE or FALSE.
+    \code{acceptMapping}: TRUE or FALSE.
+    \code{answers}: named list.
+    \code{strict}: TRUE or FALSE.
     Roles: admin.
-    Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{data.exists}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.bad_mapping}, \code{budget.unit}.}
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{data.exists}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.mapping_needed}, \code{data.known_records}, \code{data.bad_mapping}, \code{budget.unit}.}
 }}
 \section{schedule}{
 \describe{
@@ -317,40 +336,47 @@ error of the class that is named here.
 }}
 \section{model}{
 \describe{
-  \item{\code{node$model$list()}}{List models, newest first.
+  \item{\code{node$model$list()}}{List trained models and the fits of studies, newest first.
     Roles: admin, data_scientist, privacy_officer, auditor.}
-  \item{\code{node$model$show(job, round = NULL)}}{Show a job's latest model and its model card.
+  \item{\code{node$model$show(job, round = NULL, analysis = NULL)}}{Show a job's latest model and its model card.
     \code{job}: text.
     \code{round}: whole number or "best".
+    \code{analysis}: whole number or text.
     Roles: admin, data_scientist, privacy_officer, auditor.
-    Errors: \code{model.not_found}, \code{model.removed}.}
+    Errors: \code{model.not_found}, \code{model.removed}, \code{model.several_fits}, \code{model.cannot_predict}.}
   \item{\code{node$model$import(path)}}{Import a model from a file, for use as a job's starting model.
     \code{path}: text.
     Roles: admin.
     Errors: \code{model.unreadable}, \code{learning.invalid_onnx}, \code{learning.invalid_safetensors}, \code{learning.invalid_layers_model}, \code{learning.invalid_model}, \code{learning.not_finite}.}
-  \item{\code{node$model$export(job, format, personal = NULL, round = NULL)}}{List the files of a job's latest model in a given format, with their hashes and download paths.
+  \item{\code{node$model$export(job, format, personal = NULL, round = NULL, horizons = NULL, analysis = NULL)}}{List the files of a job's latest model in a given format, with their hashes and download paths.
     \code{job}: text.
     \code{format}: "onnx", "tfjs", "safetensors", "xgboost".
     \code{personal}: TRUE or FALSE.
     \code{round}: whole number or "best".
+    \code{horizons}: several: number.
+    \code{analysis}: whole number or text.
     Roles: admin, data_scientist.
-    Errors: \code{model.not_found}, \code{model.removed}, \code{model.no_personal}, \code{model.clustered}, \code{model.wrong_format}, \code{job.not_disclosed}.}
-  \item{\code{node$model$predict(job, rows, personal = NULL)}}{Apply a job's latest model to rows of features.
+    Errors: \code{model.not_found}, \code{model.removed}, \code{model.no_personal}, \code{model.clustered}, \code{model.wrong_format}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.bad_horizon}, \code{job.not_disclosed}.}
+  \item{\code{node$model$predict(job, rows, personal = NULL, horizons = NULL, analysis = NULL, allowMissing = NULL)}}{Apply a job's latest model to rows of features.
     \code{job}: text.
     \code{rows}: several: several: any value or named list.
     \code{personal}: TRUE or FALSE.
+    \code{horizons}: several: number.
+    \code{analysis}: whole number or text.
+    \code{allowMissing}: TRUE or FALSE.
     Roles: admin, data_scientist.
-    Errors: \code{model.not_found}, \code{model.removed}, \code{model.bad_input}, \code{model.not_finite}, \code{model.no_personal}, \code{model.clustered}, \code{job.not_disclosed}.}
-  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, againstColumn = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead.
+    Errors: \code{model.not_found}, \code{model.removed}, \code{model.bad_input}, \code{model.bad_horizon}, \code{model.not_finite}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.no_personal}, \code{model.clustered}, \code{job.not_disclosed}.}
+  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, analysis = NULL, againstColumn = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead.
     \code{job}: text.
     \code{dataset}: text.
     \code{by}: text or named list.
     \code{where}: text.
     \code{against}: text.
+    \code{analysis}: whole number or text.
     \code{againstColumn}: text.
     \code{personal}: TRUE or FALSE.
     Roles: admin, privacy_officer, auditor.
-    Errors: \code{model.not_found}, \code{model.clustered}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}, \code{evaluation.bad_column}, \code{evaluation.other_split}, \code{evaluation.too_large}.}
+    Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{evaluation.not_for_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}, \code{evaluation.bad_column}, \code{evaluation.other_split}, \code{evaluation.too_large}, \code{model.cannot_predict}.}
   \item{\code{node$model$proposeEvaluation(job, epsilon, delta, dataset = NULL, by = NULL, where = NULL, against = NULL, unit = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, sites = NULL, maximumRecordsPerSite = NULL)}}{Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
     \code{job}: text.
     \code{epsilon}: number.
@@ -365,7 +391,7 @@ error of the class that is named here.
     \code{sites}: TRUE or FALSE.
     \code{maximumRecordsPerSite}: whole number.
     Roles: admin, data_scientist.
-    Errors: \code{model.not_found}, \code{model.clustered}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{evaluation.not_released}, \code{job.invalid}, \code{federation.none}.}
+    Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{evaluation.not_for_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{evaluation.not_released}, \code{job.invalid}, \code{federation.none}.}
 }}
 \section{mlflow}{
 \describe{
@@ -498,7 +524,7 @@ error of the class that is named here.
 }}
 \section{train}{
 \describe{
-  \item{\code{node$train$plan(data, epsilon, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, name = NULL)}}{Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
+  \item{\code{node$train$plan(data, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, name = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL)}}{Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
     \code{data}: text.
     \code{epsilon}: number.
     \code{label}: text.
@@ -515,12 +541,16 @@ error of the class that is named here.
     \code{sitesPerPerson}: whole number.
     \code{waitFor}: text or several: text.
     \code{name}: text.
+    \code{exact}: TRUE or FALSE.
+    \code{time}: text.
+    \code{event}: text.
+    \code{horizons}: several: number.
     Roles: admin, data_scientist.
     Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}.}
-  \item{\code{node$train$start(epsilon, data = NULL, file = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, stepwise = NULL)}}{Submit the default training of a registered dataset, or of a file, which is measured and registered first.
-    \code{epsilon}: number.
+  \item{\code{node$train$start(data = NULL, file = NULL, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, stepwise = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL, name = NULL, again = NULL, acceptMapping = NULL, answers = NULL, strict = NULL)}}{Submit the default training of a registered dataset, or of a file, which is measured and registered first.
     \code{data}: text.
     \code{file}: named list.
+    \code{epsilon}: number.
     \code{label}: text.
     \code{federation}: TRUE or FALSE.
     \code{delta}: number.
@@ -535,16 +565,30 @@ error of the class that is named here.
     \code{sitesPerPerson}: whole number.
     \code{waitFor}: text or several: text.
     \code{stepwise}: TRUE or FALSE.
+    \code{exact}: TRUE or FALSE.
+    \code{time}: text.
+    \code{event}: text.
+    \code{horizons}: several: number.
+    \code{name}: text.
+    \code{again}: text.
+    \code{acceptMapping}: TRUE or FALSE.
+    \code{answers}: named list.
+    \code{strict}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}, \code{data.unreadable}, \code{data.no_header}, \code{train.no_column}, \code{train.bad_declaration}, \code{train.too_few_records}, \code{train.busy}.}
+  \item{\code{node$train$choices(name)}}{Show the choices with which train.start repeats an earlier training.
+    \code{name}: text.
+    Roles: admin.
+    Errors: \code{train.not_found}.}
   \item{\code{node$train$continue(run, answer)}}{Answer the step at which a training on a file has paused, and go on to the next.
     \code{run}: text.
     \code{answer}: "yes", "no", "cancel".
     Roles: admin.
     Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}, \code{data.unreadable}, \code{data.no_header}, \code{train.no_column}, \code{train.bad_declaration}, \code{train.too_few_records}, \code{train.not_found}, \code{train.cancelled}.}
-  \item{\code{node$train$open(dataset, file = NULL)}}{Find or open the budget account of a file's records, without registering a dataset or a schema.
+  \item{\code{node$train$open(dataset, file = NULL, delta = NULL)}}{Find or open the budget account of a file's records, without registering a dataset or a schema.
     \code{dataset}: text.
     \code{file}: named list.
+    \code{delta}: number.
     Roles: admin.
     Errors: \code{data.exists}, \code{data.not_found}, \code{data.changed}, \code{data.unreadable}, \code{data.missing_person}, \code{data.needs_stream}.}
   \item{\code{node$train$check(dataset, spec, stream = NULL, measurement = NULL, queryEpsilon = NULL, medianEpsilon = NULL)}}{Check a single-organization job, and the releases before it, against the policy and budget; nothing is spent.
@@ -561,7 +605,7 @@ error of the class that is named here.
     \code{measurement}: named list.
     Roles: admin.
     Errors: \code{data.not_found}, \code{data.changed}, \code{budget.exceeded}, \code{budget.unit}, \code{policy.unit}.}
-  \item{\code{node$train$outline(path, label, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, person = NULL, model = NULL, headerLine = NULL, bounds = NULL, categories = NULL, ignore = NULL, features = NULL)}}{Show what proposing a file to the federation would publish: its columns, their kinds and the label's classes.
+  \item{\code{node$train$outline(path, label, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, person = NULL, model = NULL, headerLine = NULL, bounds = NULL, categories = NULL, ignore = NULL, features = NULL)}}{List the columns of a file for train.propose, from its header and the declarations; nothing is measured or spent.
     \code{path}: text.
     \code{label}: text.
     \code{sheet}: text.
@@ -580,7 +624,7 @@ error of the class that is named here.
     \code{features}: several: text.
     Roles: admin.
     Errors: \code{data.unreadable}, \code{data.no_header}, \code{data.missing_person}, \code{train.no_column}, \code{train.no_features}, \code{train.bad_declaration}.}
-  \item{\code{node$train$propose(path, label, epsilon, schema, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, delta = NULL, model = NULL, hidden = NULL, rounds = NULL, format = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, name = NULL, waitFor = NULL)}}{Propose that the members measure their files together and then train on them, within one epsilon and one approval.
+  \item{\code{node$train$propose(path, label, epsilon, schema, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, delta = NULL, model = NULL, hidden = NULL, rounds = NULL, format = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, name = NULL, waitFor = NULL)}}{Measure a file with noise, and propose that the members measure theirs and train on them, within one epsilon and one approval.
     \code{path}: text.
     \code{label}: text.
     \code{epsilon}: number.
@@ -605,7 +649,7 @@ error of the class that is named here.
     \code{waitFor}: text or several: text.
     Roles: admin.
     Errors: \code{federation.not_member}, \code{data.unreadable}, \code{job.invalid}, \code{job.upgrade_needed}, \code{train.too_few_records}, \code{budget.exceeded}, \code{budget.unit}.}
-  \item{\code{node$train$progress(job)}}{Show how far a proposal of train.propose has come here, and how this organization's file differs.
+  \item{\code{node$train$progress(job)}}{Show how far a proposal of train.start or train.propose has come here, and how this organization's file differs.
     \code{job}: text.
     Roles: admin, privacy_officer.
     Errors: \code{job.not_found}.}

@@ -418,6 +418,18 @@ class DataAddStatement(TypedDict):
     sponsor: NotRequired[str]
 
 
+class DataAddSourcesSource(TypedDict):
+    kind: Literal["header", "declared", "measured", "exact"]
+    release: NotRequired[str]
+    member: NotRequired[str]
+
+
+class DataAddSources(TypedDict):
+    source: DataAddSourcesSource
+    field: Literal["name", "kind", "bounds", "categories", "missing", "classes"]
+    columns: List[str]
+
+
 class DatasetDetailColumns(TypedDict):
     name: str
     kind: str
@@ -550,6 +562,7 @@ class DatasetDetail(TypedDict):
     reading: NotRequired[bool]
     columns: List[DatasetDetailColumns]
     records: NotRequired[dict[str, Any]]
+    sources: NotRequired[List[DataAddSources]]
     jobs: List[str]
     fileWarnings: NotRequired[List[str]]
     bucketLabels: NotRequired[List[DatasetDetailBucketLabels]]
@@ -691,9 +704,57 @@ class DataOffersResult(TypedDict):
     datasets: List[DataOffersResultDatasets]
 
 
+DataMatchResultMismatchesTranslations = TypedDict("DataMatchResultMismatchesTranslations", {
+    "from": "str",
+    "to": "str",
+})
+
+
+DataMatchResultMismatchesConversion = TypedDict("DataMatchResultMismatchesConversion", {
+    "from": "NotRequired[str]",
+    "to": "NotRequired[str]",
+    "factor": "float",
+    "offset": "float",
+})
+
+
+class DataMatchResultMismatchesRange(TypedDict):
+    low: float
+    median: float
+    high: float
+
+
+class DataMatchResultMismatches(TypedDict):
+    id: str
+    code: Literal["renamed_column", "absent_column", "missing_column", "other_spelling", "unknown_values", "other_unit", "other_range", "unreadable_cells", "empty_label"]
+    status: Literal["suggested", "question", "warning", "blocking"]
+    column: str
+    fileColumn: NotRequired[str]
+    translations: NotRequired[List[DataMatchResultMismatchesTranslations]]
+    values: NotRequired[List[str]]
+    share: NotRequired[float]
+    countsAsMissing: NotRequired[Literal[True]]
+    expected: NotRequired[List[str]]
+    conversion: NotRequired[DataMatchResultMismatchesConversion]
+    range: NotRequired[DataMatchResultMismatchesRange]
+    expectedRange: NotRequired[DataMatchResultMismatchesRange]
+    choices: NotRequired[List[str]]
+    message: str
+
+
+class DataMatchResult(TypedDict):
+    mismatches: List[DataMatchResultMismatches]
+    mapping: dict[str, Any]
+
+
 class BundleFile(TypedDict):
     path: str
     text: str
+
+
+class SubmittedJobProgress(TypedDict):
+    phase: str
+    secondsLeft: NotRequired[int]
 
 
 class SubmittedJobDisclosureItems(TypedDict):
@@ -738,7 +799,7 @@ class SubmittedJobPlan(TypedDict):
     job: dict[str, Any]
     model: SubmittedJobPlanModel
     reasons: List[str]
-    cost: SubmittedJobPlanCost
+    cost: NotRequired[SubmittedJobPlanCost]
 
 
 class SubmittedJob(TypedDict):
@@ -760,6 +821,7 @@ class SubmittedJob(TypedDict):
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
+    progress: NotRequired[SubmittedJobProgress]
     reason: NotRequired[str]
     disclosure: NotRequired[SubmittedJobDisclosure]
     notices: NotRequired[List[str]]
@@ -934,6 +996,7 @@ class JobSummary(TypedDict):
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
+    progress: NotRequired[SubmittedJobProgress]
     reason: NotRequired[str]
 
 
@@ -966,6 +1029,11 @@ class JobDetailPromise(TypedDict):
     delta: float
     unit: NotRequired[Literal["record", "person", "organization"]]
     sitesPerPerson: NotRequired[int]
+
+
+class JobDetailLimit(TypedDict):
+    epsilon: float
+    delta: float
 
 
 class JobDetailDisclosureCorrection(TypedDict):
@@ -1040,6 +1108,9 @@ class RoundView(TypedDict):
     countsPersons: NotRequired[bool]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
+    concordance: NotRequired[float]
+    concordanceInterval: NotRequired[List[float]]
+    riskHorizon: NotRequired[float]
     majorityAccuracy: NotRequired[float]
     baselineLoss: NotRequired[float]
     meanPredicted: NotRequired[float]
@@ -1194,6 +1265,7 @@ class JobDetailPresentationResult(TypedDict):
     details: NotRequired[List[JobDetailPresentationResultTables]]
     sections: NotRequired[List[JobDetailPresentationResultSections]]
     earlier: NotRequired[List[int]]
+    models: NotRequired[List[int]]
     methods: NotRequired[List[str]]
 
 
@@ -1224,6 +1296,7 @@ class JobDetail(TypedDict):
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
+    progress: NotRequired[SubmittedJobProgress]
     reason: NotRequired[str]
     submittedBy: NotRequired[str]
     decidedBy: NotRequired[str]
@@ -1234,6 +1307,7 @@ class JobDetail(TypedDict):
     spectralGap: NotRequired[float]
     participants: List[JobDetailParticipants]
     promise: NotRequired[JobDetailPromise]
+    limit: NotRequired[JobDetailLimit]
     disclosure: NotRequired[SubmittedJobDisclosure]
     disclosureCorrection: NotRequired[JobDetailDisclosureCorrection]
     assumedCorrupt: NotRequired[int]
@@ -1314,6 +1388,7 @@ class JobStatusResult(TypedDict):
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
+    progress: NotRequired[SubmittedJobProgress]
     reason: NotRequired[str]
     now: NotRequired[JobStatusResultNow]
     held: NotRequired[JobDetailHeld]
@@ -1345,6 +1420,9 @@ class JobCurveResultRoundsFederation(TypedDict):
     countsPersons: NotRequired[bool]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
+    concordance: NotRequired[float]
+    concordanceInterval: NotRequired[List[float]]
+    riskHorizon: NotRequired[float]
     majorityAccuracy: NotRequired[float]
     baselineLoss: NotRequired[float]
     meanPredicted: NotRequired[float]
@@ -1400,14 +1478,20 @@ class JobCurveResult(TypedDict):
     notes: List[str]
 
 
+class JobFileResultDelivery(TypedDict):
+    change: Literal["added", "compacted", "corrected"]
+    newAccount: bool
+    rows: int
+    first: int
+    last: int
+
+
 class JobFileResult(TypedDict):
     dataset: str
     warnings: List[str]
-
-
-class ScheduleAddResultYearlyLimit(TypedDict):
-    epsilon: float
-    delta: float
+    mismatches: NotRequired[List[DataMatchResultMismatches]]
+    mapping: NotRequired[dict[str, Any]]
+    delivery: NotRequired[JobFileResultDelivery]
 
 
 class ScheduleAddResultRuns(TypedDict):
@@ -1424,8 +1508,8 @@ class ScheduleAddResult(TypedDict):
     every: Literal["day", "week", "month", "quarter"]
     owner: str
     nextAt: str
-    yearlyLimit: ScheduleAddResultYearlyLimit
-    committed: ScheduleAddResultYearlyLimit
+    yearlyLimit: JobDetailLimit
+    committed: JobDetailLimit
     yearEndsAt: str
     problem: NotRequired[SubmittedJobCannotRun]
     missed: int
@@ -1440,8 +1524,8 @@ class ScheduleListResultSchedules(TypedDict):
     every: Literal["day", "week", "month", "quarter"]
     owner: str
     nextAt: str
-    yearlyLimit: ScheduleAddResultYearlyLimit
-    committed: ScheduleAddResultYearlyLimit
+    yearlyLimit: JobDetailLimit
+    committed: JobDetailLimit
     yearEndsAt: str
     problem: NotRequired[SubmittedJobCannotRun]
     missed: int
@@ -1452,10 +1536,18 @@ class ScheduleListResult(TypedDict):
     schedules: List[ScheduleListResultSchedules]
 
 
+class ModelSummaryAnalysis(TypedDict):
+    number: int
+    name: NotRequired[str]
+    kind: str
+    formula: str
+
+
 class ModelSummary(TypedDict):
     id: str
     job: str
     name: str
+    analysis: NotRequired[ModelSummaryAnalysis]
     round: int
     parameterCount: int
     hash: str
@@ -1479,6 +1571,9 @@ class ModelSummary(TypedDict):
     countsPersons: NotRequired[bool]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
+    concordance: NotRequired[float]
+    concordanceInterval: NotRequired[List[float]]
+    riskHorizon: NotRequired[float]
     majorityAccuracy: NotRequired[float]
     baselineLoss: NotRequired[float]
     meanPredicted: NotRequired[float]
@@ -1536,6 +1631,9 @@ class ModelDetailCheckpoints(TypedDict):
     countsPersons: NotRequired[bool]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
+    concordance: NotRequired[float]
+    concordanceInterval: NotRequired[List[float]]
+    riskHorizon: NotRequired[float]
     majorityAccuracy: NotRequired[float]
     baselineLoss: NotRequired[float]
     meanPredicted: NotRequired[float]
@@ -1590,6 +1688,7 @@ class ModelDetail(TypedDict):
     id: str
     job: str
     name: str
+    analysis: NotRequired[ModelSummaryAnalysis]
     round: int
     parameterCount: int
     hash: str
@@ -1613,6 +1712,9 @@ class ModelDetail(TypedDict):
     countsPersons: NotRequired[bool]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
+    concordance: NotRequired[float]
+    concordanceInterval: NotRequired[List[float]]
+    riskHorizon: NotRequired[float]
     majorityAccuracy: NotRequired[float]
     baselineLoss: NotRequired[float]
     meanPredicted: NotRequired[float]
@@ -1688,6 +1790,8 @@ class ModelPredictResultInputGaps(TypedDict):
 class ModelPredictResult(TypedDict):
     names: NotRequired[List[str]]
     outputs: List[List[float]]
+    horizons: NotRequired[List[float]]
+    unpredicted: NotRequired[int]
     classes: NotRequired[List[Any]]
     outsideCohort: NotRequired[int]
     inputGaps: NotRequired[List[ModelPredictResultInputGaps]]
@@ -1720,6 +1824,7 @@ class ModelEvaluateResultMeasures(TypedDict):
     meanAbsoluteError: NotRequired[ModelEvaluateResultMeasuresAccuracy]
     rootMeanSquaredError: NotRequired[ModelEvaluateResultMeasuresAccuracy]
     r2: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    concordance: NotRequired[ModelEvaluateResultMeasuresAccuracy]
 
 
 class ModelEvaluateResultGroupsEachMeasures(TypedDict):
@@ -1727,6 +1832,7 @@ class ModelEvaluateResultGroupsEachMeasures(TypedDict):
     auc: NotRequired[ModelEvaluateResultMeasuresAccuracy]
     logLoss: NotRequired[ModelEvaluateResultMeasuresAccuracy]
     r2: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    concordance: NotRequired[ModelEvaluateResultMeasuresAccuracy]
     positiveRate: NotRequired[ModelEvaluateResultMeasuresAccuracy]
     truePositiveRate: NotRequired[ModelEvaluateResultMeasuresAccuracy]
     falsePositiveRate: NotRequired[ModelEvaluateResultMeasuresAccuracy]
@@ -1783,6 +1889,9 @@ class ModelEvaluateResult(TypedDict):
     dataset: str
     unit: NotRequired[Literal["person"]]
     records: int
+    apparent: NotRequired[Literal[True]]
+    testedFit: NotRequired[Literal[True]]
+    notes: NotRequired[List[str]]
     released: NotRequired[Literal[True]]
     measures: ModelEvaluateResultMeasures
     groups: NotRequired[ModelEvaluateResultGroups]
@@ -2131,7 +2240,7 @@ class TrainPlanResult(TypedDict):
     job: dict[str, Any]
     model: SubmittedJobPlanModel
     reasons: List[str]
-    cost: SubmittedJobPlanCost
+    cost: NotRequired[SubmittedJobPlanCost]
     schema: dict[str, Any]
     warnings: List[str]
 
@@ -2221,6 +2330,13 @@ class TrainStartResultPausedStep5(TypedDict):
 
 
 class TrainStartResultPausedStep6(TypedDict):
+    kind: Literal["proposal"]
+    columns: List[InboxShowResultFacts]
+    isExact: bool
+    warnings: List[str]
+
+
+class TrainStartResultPausedStep7(TypedDict):
     kind: Literal["charge"]
     part: Literal["description", "size", "training"]
     columns: NotRequired[int]
@@ -2228,7 +2344,7 @@ class TrainStartResultPausedStep6(TypedDict):
 
 class TrainStartResultPaused(TypedDict):
     run: str
-    step: TrainStartResultPausedStep1 | TrainStartResultPausedStep2 | TrainStartResultPausedStep3 | TrainStartResultPausedStep4 | TrainStartResultPausedStep5 | TrainStartResultPausedStep6
+    step: TrainStartResultPausedStep1 | TrainStartResultPausedStep2 | TrainStartResultPausedStep3 | TrainStartResultPausedStep4 | TrainStartResultPausedStep5 | TrainStartResultPausedStep6 | TrainStartResultPausedStep7
 
 
 class TrainStartResultStarted(TypedDict):
@@ -2239,10 +2355,61 @@ class TrainStartResultStarted(TypedDict):
     cohortSize: NotRequired[int]
 
 
+class TrainStartResultProposed(TypedDict):
+    name: str
+    dataset: str
+    measurement: NotRequired[str]
+    measurementEpsilon: float
+    isMeasured: bool
+    training: NotRequired[str]
+    plan: NotRequired[SubmittedJobPlan]
+    problem: NotRequired[str]
+    warnings: List[str]
+    earlier: NotRequired[Literal["same", "measured"]]
+    notices: List[str]
+
+
+class TrainStartResultDelivered(TypedDict):
+    warnings: List[str]
+    mismatches: NotRequired[List[DataMatchResultMismatches]]
+    mapping: NotRequired[dict[str, Any]]
+    delivery: NotRequired[JobFileResultDelivery]
+
+
 class TrainStartResult(TypedDict):
     spent: TrainStartResultSpent
     paused: NotRequired[TrainStartResultPaused]
     started: NotRequired[TrainStartResultStarted]
+    proposed: NotRequired[TrainStartResultProposed]
+    delivered: NotRequired[TrainStartResultDelivered]
+
+
+class TrainChoicesResultChoices(TypedDict):
+    data: str
+    epsilon: NotRequired[float]
+    label: NotRequired[str]
+    federation: NotRequired[bool]
+    delta: NotRequired[float]
+    model: NotRequired[Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"]]
+    hidden: NotRequired[float]
+    format: NotRequired[Literal["onnx", "tfjs", "safetensors", "xgboost"]]
+    where: NotRequired[List[str]]
+    derive: NotRequired[List[str]]
+    features: NotRequired[List[str]]
+    rounds: NotRequired[int]
+    rowsPerPerson: NotRequired[int]
+    sitesPerPerson: NotRequired[int]
+    waitFor: NotRequired[str | List[str]]
+    name: NotRequired[str]
+    exact: NotRequired[bool]
+    time: NotRequired[str]
+    event: NotRequired[str]
+    horizons: NotRequired[List[float]]
+
+
+class TrainChoicesResult(TypedDict):
+    choices: TrainChoicesResultChoices
+    grownFile: NotRequired[str]
 
 
 class TrainOpenFileMapping(TypedDict):
@@ -2268,10 +2435,19 @@ class TrainOpenResultFilter(TypedDict):
     weights: Literal["peaked", "broad"]
 
 
+class TrainOpenResultMeasurements(TypedDict):
+    release: str
+    noiseMultiplier: float
+    epsilon: float
+    delta: float
+    slackDelta: float
+
+
 class TrainOpenResult(TypedDict):
     publicTrainingRows: int
     filter: TrainOpenResultFilter
     hasCapacity: bool
+    measurements: List[TrainOpenResultMeasurements]
     warnings: List[str]
 
 
@@ -2280,24 +2456,14 @@ class TrainCheckMeasurement(TypedDict):
     selectionDelta: float
 
 
+class TrainChargeResult(TypedDict):
+    release: str
+
+
 class TrainOutlineResult(TypedDict):
     schema: dict[str, Any]
     columns: List[InboxShowResultFacts]
     warnings: List[str]
-
-
-class TrainProposeResult(TypedDict):
-    name: str
-    dataset: str
-    measurement: NotRequired[str]
-    measurementEpsilon: float
-    isMeasured: bool
-    training: NotRequired[str]
-    plan: NotRequired[SubmittedJobPlan]
-    problem: NotRequired[str]
-    warnings: List[str]
-    earlier: NotRequired[Literal["same", "measured"]]
-    notices: List[str]
 
 
 class TrainProgressResult(TypedDict):
@@ -3099,6 +3265,7 @@ class ErasureRetrainResultJob(TypedDict):
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
+    progress: NotRequired[SubmittedJobProgress]
     reason: NotRequired[str]
     notices: NotRequired[List[str]]
 
@@ -3454,13 +3621,13 @@ class KeysMethods(Group):
 
 
 class DataMethods(Group):
-    def add(self, *, name: str, path: str, description: str | dict[str, Any], stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, statement: DataAddStatement | None = None) -> DatasetDetail:
+    def add(self, *, name: str, path: str, description: str | dict[str, Any], stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, statement: DataAddStatement | None = None, sources: List[DataAddSources] | None = None) -> DatasetDetail:
         """Register a dataset, with a schema from the catalog or an inline schema.
 
         Roles: admin.
         Errors: data.exists, data.unreadable, data.bad_description, data.unknown_description, data.cannot_stream, data.bad_address, data.wrong_format, data.choose_sheet, data.bad_folder, data.past_limit, data.no_header, data.wrong_columns, data.not_numeric, data.unlikely_values, data.ambiguous_numbers, data.ambiguous_dates, data.bad_format, data.bad_mapping, data.over_capacity, data.several_budgets, data.bad_budget_choice, data.rehearsal_schema.
         """
-        return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "statement": statement})
+        return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "statement": statement, "sources": sources})
 
     def extend(self, *, name: str, path: str | None = None, capacity: int | None = None, disjoint: bool | None = None, replace: DataExtendReplace | None = None, reason: str | None = None, mapping: dict[str, Any] | None = None, stream: bool | None = None, accept: bool | None = None, credentials: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None) -> DataExtendResult:
         """Add a delivery to a dataset, or replace the files of deliveries.
@@ -3523,6 +3690,14 @@ class DataMethods(Group):
         Errors: data.not_found.
         """
         return self._call("data.offers", {"name": name})
+
+    def match(self, *, path: str, job: str | None = None, again: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, answers: dict[str, str] | None = None) -> DataMatchResult:
+        """List all mismatches between a file and a job's or a dataset's schema, and suggest a mapping; nothing is registered or sent.
+
+        Roles: admin.
+        Errors: job.not_found, job.decided, job.takes_no_file, train.not_found, data.unreadable, data.bad_mapping.
+        """
+        return self._call("data.match", {"path": path, "job": job, "again": again, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "answers": answers})
 
 
 class JobMethods(Group):
@@ -3652,13 +3827,13 @@ class JobMethods(Group):
         """
         return self._call("job.curve", {"job": job, "first": first})
 
-    def file(self, *, job: str, path: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, mapping: dict[str, Any] | None = None, review: bool | None = None) -> JobFileResult:
+    def file(self, *, job: str, path: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, mapping: dict[str, Any] | None = None, review: bool | None = None, acceptMapping: bool | None = None, answers: dict[str, str] | None = None, strict: bool | None = None) -> JobFileResult:
         """Name this organization's file for a job that asks for one; job.approve then accepts the job.
 
         Roles: admin.
-        Errors: job.not_found, job.decided, job.takes_no_file, data.exists, data.unreadable, data.wrong_columns, data.unknown_label, data.bad_mapping, budget.unit.
+        Errors: job.not_found, job.decided, job.takes_no_file, data.exists, data.unreadable, data.wrong_columns, data.unknown_label, data.mapping_needed, data.known_records, data.bad_mapping, budget.unit.
         """
-        return self._call("job.file", {"job": job, "path": path, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "stream": stream, "statement": statement, "mapping": mapping, "review": review})
+        return self._call("job.file", {"job": job, "path": path, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "stream": stream, "statement": statement, "mapping": mapping, "review": review, "acceptMapping": acceptMapping, "answers": answers, "strict": strict})
 
 
 class ScheduleMethods(Group):
@@ -3696,19 +3871,19 @@ class ScheduleMethods(Group):
 
 class ModelMethods(Group):
     def list(self) -> ModelListResult:
-        """List models, newest first.
+        """List trained models and the fits of studies, newest first.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
         return self._call("model.list", {})
 
-    def show(self, *, job: str, round: int | Literal["best"] | None = None) -> ModelDetail:
+    def show(self, *, job: str, round: int | Literal["best"] | None = None, analysis: int | str | None = None) -> ModelDetail:
         """Show a job's latest model and its model card.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
-        Errors: model.not_found, model.removed.
+        Errors: model.not_found, model.removed, model.several_fits, model.cannot_predict.
         """
-        return self._call("model.show", {"job": job, "round": round})
+        return self._call("model.show", {"job": job, "round": round, "analysis": analysis})
 
     def import_(self, *, path: str) -> ImportedModel:
         """Import a model from a file, for use as a job's starting model.
@@ -3718,35 +3893,35 @@ class ModelMethods(Group):
         """
         return self._call("model.import", {"path": path})
 
-    def export(self, *, job: str, format: Literal["onnx", "tfjs", "safetensors", "xgboost"], personal: bool | None = None, round: int | Literal["best"] | None = None) -> ModelExportResult:
+    def export(self, *, job: str, format: Literal["onnx", "tfjs", "safetensors", "xgboost"], personal: bool | None = None, round: int | Literal["best"] | None = None, horizons: List[float] | None = None, analysis: int | str | None = None) -> ModelExportResult:
         """List the files of a job's latest model in a given format, with their hashes and download paths.
 
         Roles: admin, data_scientist.
-        Errors: model.not_found, model.removed, model.no_personal, model.clustered, model.wrong_format, job.not_disclosed.
+        Errors: model.not_found, model.removed, model.no_personal, model.clustered, model.wrong_format, model.several_fits, model.cannot_predict, model.bad_horizon, job.not_disclosed.
         """
-        return self._call("model.export", {"job": job, "format": format, "personal": personal, "round": round})
+        return self._call("model.export", {"job": job, "format": format, "personal": personal, "round": round, "horizons": horizons, "analysis": analysis})
 
-    def predict(self, *, job: str, rows: List[List[Any] | dict[str, Any]], personal: bool | None = None) -> ModelPredictResult:
+    def predict(self, *, job: str, rows: List[List[Any] | dict[str, Any]], personal: bool | None = None, horizons: List[float] | None = None, analysis: int | str | None = None, allowMissing: bool | None = None) -> ModelPredictResult:
         """Apply a job's latest model to rows of features.
 
         Roles: admin, data_scientist.
-        Errors: model.not_found, model.removed, model.bad_input, model.not_finite, model.no_personal, model.clustered, job.not_disclosed.
+        Errors: model.not_found, model.removed, model.bad_input, model.bad_horizon, model.not_finite, model.several_fits, model.cannot_predict, model.no_personal, model.clustered, job.not_disclosed.
         """
-        return self._call("model.predict", {"job": job, "rows": rows, "personal": personal})
+        return self._call("model.predict", {"job": job, "rows": rows, "personal": personal, "horizons": horizons, "analysis": analysis, "allowMissing": allowMissing})
 
-    def evaluate(self, *, job: str, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, againstColumn: str | None = None, personal: bool | None = None) -> ModelEvaluateResult:
+    def evaluate(self, *, job: str, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, analysis: int | str | None = None, againstColumn: str | None = None, personal: bool | None = None) -> ModelEvaluateResult:
         """Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead.
 
         Roles: admin, privacy_officer, auditor.
-        Errors: model.not_found, model.clustered, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.no_personal, model.not_finite, evaluation.no_records, evaluation.bad_column, evaluation.other_split, evaluation.too_large.
+        Errors: model.not_found, model.clustered, model.several_fits, evaluation.not_for_fits, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.no_personal, model.not_finite, evaluation.no_records, evaluation.bad_column, evaluation.other_split, evaluation.too_large, model.cannot_predict.
         """
-        return self._call("model.evaluate", {"job": job, "dataset": dataset, "by": by, "where": where, "against": against, "againstColumn": againstColumn, "personal": personal})
+        return self._call("model.evaluate", {"job": job, "dataset": dataset, "by": by, "where": where, "against": against, "analysis": analysis, "againstColumn": againstColumn, "personal": personal})
 
     def proposeEvaluation(self, *, job: str, epsilon: float, delta: float, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, unit: Literal["record", "person"] | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, sites: bool | None = None, maximumRecordsPerSite: int | None = None) -> JobSummary:
         """Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
 
         Roles: admin, data_scientist.
-        Errors: model.not_found, model.clustered, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, evaluation.not_released, job.invalid, federation.none.
+        Errors: model.not_found, model.clustered, model.several_fits, evaluation.not_for_fits, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, evaluation.not_released, job.invalid, federation.none.
         """
         return self._call("model.proposeEvaluation", {"job": job, "epsilon": epsilon, "delta": delta, "dataset": dataset, "by": by, "where": where, "against": against, "unit": unit, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "sites": sites, "maximumRecordsPerSite": maximumRecordsPerSite})
 
@@ -3967,21 +4142,29 @@ class QueryMethods(Group):
 
 
 class TrainMethods(Group):
-    def plan(self, *, data: str, epsilon: float, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, name: str | None = None) -> TrainPlanResult:
+    def plan(self, *, data: str, epsilon: float | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, name: str | None = None, exact: bool | None = None, time: str | None = None, event: str | None = None, horizons: List[float] | None = None) -> TrainPlanResult:
         """Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
 
         Roles: admin, data_scientist.
         Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small.
         """
-        return self._call("train.plan", {"data": data, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "name": name})
+        return self._call("train.plan", {"data": data, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "name": name, "exact": exact, "time": time, "event": event, "horizons": horizons})
 
-    def start(self, *, epsilon: float, data: str | None = None, file: TrainStartFile | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, stepwise: bool | None = None) -> TrainStartResult:
+    def start(self, *, data: str | None = None, file: TrainStartFile | None = None, epsilon: float | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, stepwise: bool | None = None, exact: bool | None = None, time: str | None = None, event: str | None = None, horizons: List[float] | None = None, name: str | None = None, again: str | None = None, acceptMapping: bool | None = None, answers: dict[str, str] | None = None, strict: bool | None = None) -> TrainStartResult:
         """Submit the default training of a registered dataset, or of a file, which is measured and registered first.
 
         Roles: admin, data_scientist.
         Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small, data.unreadable, data.no_header, train.no_column, train.bad_declaration, train.too_few_records, train.busy.
         """
-        return self._call("train.start", {"epsilon": epsilon, "data": data, "file": file, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "stepwise": stepwise})
+        return self._call("train.start", {"data": data, "file": file, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "stepwise": stepwise, "exact": exact, "time": time, "event": event, "horizons": horizons, "name": name, "again": again, "acceptMapping": acceptMapping, "answers": answers, "strict": strict})
+
+    def choices(self, *, name: str) -> TrainChoicesResult:
+        """Show the choices with which train.start repeats an earlier training.
+
+        Roles: admin.
+        Errors: train.not_found.
+        """
+        return self._call("train.choices", {"name": name})
 
     def continue_(self, *, run: str, answer: Literal["yes", "no", "cancel"]) -> TrainStartResult:
         """Answer the step at which a training on a file has paused, and go on to the next.
@@ -3991,13 +4174,13 @@ class TrainMethods(Group):
         """
         return self._call("train.continue", {"run": run, "answer": answer})
 
-    def open(self, *, dataset: str, file: TrainOpenFile | None = None) -> TrainOpenResult:
+    def open(self, *, dataset: str, file: TrainOpenFile | None = None, delta: float | None = None) -> TrainOpenResult:
         """Find or open the budget account of a file's records, without registering a dataset or a schema.
 
         Roles: admin.
         Errors: data.exists, data.not_found, data.changed, data.unreadable, data.missing_person, data.needs_stream.
         """
-        return self._call("train.open", {"dataset": dataset, "file": file})
+        return self._call("train.open", {"dataset": dataset, "file": file, "delta": delta})
 
     def check(self, *, dataset: str, spec: dict[str, Any], stream: bool | None = None, measurement: TrainCheckMeasurement | None = None, queryEpsilon: float | None = None, medianEpsilon: float | None = None) -> DataRemoveResult:
         """Check a single-organization job, and the releases before it, against the policy and budget; nothing is spent.
@@ -4007,7 +4190,7 @@ class TrainMethods(Group):
         """
         return self._call("train.check", {"dataset": dataset, "spec": spec, "stream": stream, "measurement": measurement, "queryEpsilon": queryEpsilon, "medianEpsilon": medianEpsilon})
 
-    def charge(self, *, dataset: str, measurement: TrainCheckMeasurement) -> DataRemoveResult:
+    def charge(self, *, dataset: str, measurement: TrainCheckMeasurement) -> TrainChargeResult:
         """Charge the measurement of a file's schema to the budget of its records.
 
         Roles: admin.
@@ -4016,15 +4199,15 @@ class TrainMethods(Group):
         return self._call("train.charge", {"dataset": dataset, "measurement": measurement})
 
     def outline(self, *, path: str, label: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, person: str | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, headerLine: int | None = None, bounds: List[str] | None = None, categories: List[str] | None = None, ignore: List[str] | None = None, features: List[str] | None = None) -> TrainOutlineResult:
-        """Show what proposing a file to the federation would publish: its columns, their kinds and the label's classes.
+        """List the columns of a file for train.propose, from its header and the declarations; nothing is measured or spent.
 
         Roles: admin.
         Errors: data.unreadable, data.no_header, data.missing_person, train.no_column, train.no_features, train.bad_declaration.
         """
         return self._call("train.outline", {"path": path, "label": label, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "person": person, "model": model, "headerLine": headerLine, "bounds": bounds, "categories": categories, "ignore": ignore, "features": features})
 
-    def propose(self, *, path: str, label: str, epsilon: float, schema: dict[str, Any], sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: int | None = None, rounds: int | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, name: str | None = None, waitFor: str | List[str] | None = None) -> TrainProposeResult:
-        """Propose that the members measure their files together and then train on them, within one epsilon and one approval.
+    def propose(self, *, path: str, label: str, epsilon: float, schema: dict[str, Any], sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: int | None = None, rounds: int | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, name: str | None = None, waitFor: str | List[str] | None = None) -> TrainStartResultProposed:
+        """Measure a file with noise, and propose that the members measure theirs and train on them, within one epsilon and one approval.
 
         Roles: admin.
         Errors: federation.not_member, data.unreadable, job.invalid, job.upgrade_needed, train.too_few_records, budget.exceeded, budget.unit.
@@ -4032,7 +4215,7 @@ class TrainMethods(Group):
         return self._call("train.propose", {"path": path, "label": label, "epsilon": epsilon, "schema": schema, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "stream": stream, "statement": statement, "delta": delta, "model": model, "hidden": hidden, "rounds": rounds, "format": format, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "name": name, "waitFor": waitFor})
 
     def progress(self, *, job: str) -> TrainProgressResult:
-        """Show how far a proposal of train.propose has come here, and how this organization's file differs.
+        """Show how far a proposal of train.start or train.propose has come here, and how this organization's file differs.
 
         Roles: admin, privacy_officer.
         Errors: job.not_found.
