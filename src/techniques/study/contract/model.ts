@@ -1,5 +1,4 @@
 /** How a kind's result is used as a model. ../models has the predictions, the export and the evaluation. */
-import type { Design } from "../formula/types.ts";
 import type { FittedBaseline } from "./fits.ts";
 import type { StudySetting } from "./table.ts";
 
@@ -18,8 +17,6 @@ export type FitOutcome =
 	  };
 
 export interface FitDescription {
-	/** With all levels of the schema. Its terms are those of the coefficients, apart from levels that no record has. */
-	readonly design: Design;
 	readonly outcome: FitOutcome;
 	/** Sentences for the model card on how to read the predictions. */
 	readonly notes: readonly string[];
@@ -29,6 +26,5 @@ export interface FitDescription {
 export interface KindModel<Spec, Result> {
 	/** Returns why this fit cannot predict and what to fit instead, in whole sentences. Undefined if it can. */
 	findObstacle?(result: Result): string | undefined;
-	/** @param setting has the fit's knots */
 	describe(result: Result, spec: Spec, setting: StudySetting): FitDescription;
 }

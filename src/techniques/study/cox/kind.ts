@@ -7,6 +7,7 @@ import type { StudySetting } from "../contract/table.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { hasStart } from "../formula/response.ts";
 import { withImputation } from "../imputation/imputedKind.ts";
+import { type Imputing, imputingOf } from "../imputation/imputeKey.ts";
 import { privateCox } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
 import { guardsReveal, usesSite } from "../regression/fitDisclosures.ts";
@@ -32,7 +33,7 @@ const ofCompleteRecords: AnalysisKind<CoxSpec, CoxFit> = {
 	needs: (spec, setting) => needsOf(coxDesignOf(spec, setting), setting),
 	private: (spec, setting, bounds) => privateCox(spec, coxDesignOf(spec, setting), setting, bounds),
 	foresee: (spec, setting, prospect) => foreseeIntervals(coxDesignOf(spec, setting), prospect),
-	exact: (spec, setting) => exactCox(spec, setting, { predicts: true }),
+	exact: (spec, setting) => exactCox(spec, setting, { predicts: true, copies: countCopies(spec) }),
 	reveals: (spec, setting) => [...listFitSums(spec, setting), ...listBaselineSums(spec, setting)],
 	disclosedAs: discloseAsModel(),
 	summed: (spec, setting) => listModelSets(coxDesignOf(spec, setting), spec, setting),
@@ -45,6 +46,10 @@ const ofCompleteRecords: AnalysisKind<CoxSpec, CoxFit> = {
 };
 
 export const coxKind = withImputation(ofCompleteRecords, coxDesignOf);
+
+function countCopies(spec: CoxSpec & Imputing): number {
+	return imputingOf(spec)?.copies ?? 1;
+}
 
 /** Returns what the fit itself reveals. */
 export function listFitSums(spec: CoxSpec, setting: StudySetting): string[] {
@@ -95,7 +100,7 @@ function listBaselineSums(spec: CoxSpec, setting: StudySetting): string[] {
 	if (!setting.behaviors.estimatesBaselineHazard) return [];
 	const { smallestCell } = setting;
 	if (spec.step !== undefined) return ["the baseline hazard in each interval, which follows from these sums"];
-	if (planBaseline(coxModelOf(spec, setting)) === undefined) return [];
+	if (planBaseline(coxModelOf(spec, setting), countCopies(spec)) === undefined) return [];
 	return [
 		`to find where the follow-up ends, the numbers of records or persons that are followed beyond up to 56 times, which close in on the last time that ${smallestCell} of them reach (these counts can be 1)`,
 		`to choose the intervals of the baseline hazard, the numbers of events in bins of time, which are quartered only while they hold at least ${2 * smallestCell} events, and by stratum the numbers of records or persons with their first event in each bin (these counts can be 1, and a time that ${2 * smallestCell} events share is revealed exactly)`,

@@ -2,7 +2,8 @@
 import type { CoxFit } from "../contract/answer.ts";
 import type { KindModel } from "../contract/model.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { coxDesignOf } from "../survival/coxModel.ts";
+import { parseFormula } from "../formula/parse.ts";
+import { hasStart } from "../formula/response.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
 
 const OLDER_REVISION =
@@ -16,18 +17,16 @@ const LATE_ENTRY =
 
 export const coxAsModel: KindModel<CoxSpec, CoxFit> = {
 	describe(fit, spec, setting) {
-		const design = coxDesignOf(spec, setting);
 		const baseline = fit.baselineHazard?.strata.some(({ times }) => times.length > 0)
 			? fit.baselineHazard
 			: undefined;
 		const remedy = setting.behaviors.estimatesBaselineHazard ? NOT_ESTIMATED : OLDER_REVISION;
 		return {
-			design,
 			outcome: { link: "hazard", baseline, horizon: spec.horizon, remedy },
 			notes: baseline
 				? [
 						...describeBaseline(fit, spec, setting),
-						...(design.start ? [LATE_ENTRY] : []),
+						...(hasStart(parseFormula(spec.formula).response) ? [LATE_ENTRY] : []),
 						...(baseline.strata.length > 1 ? [STRATA] : []),
 					]
 				: [],

@@ -1,8 +1,6 @@
 /** A generalized linear model as a model that predicts. */
 import type { GlmFit } from "../contract/answer.ts";
 import type { KindModel } from "../contract/model.ts";
-import { sharedPart } from "../mixed/clusteredGlm.ts";
-import { glmDesign } from "../regression/glm.ts";
 import type { StatedGlm } from "../regression/keys.ts";
 
 const LINKS = { gaussian: "identity", binomial: "logit", poisson: "log" } as const;
@@ -15,8 +13,7 @@ export const glmAsModel: KindModel<StatedGlm, GlmFit> = {
 		const { column } = clusterStrata;
 		return `With strata(${column}), each cluster's intercept stays at its organization, so the fit has none to predict with. Fit the model with (1 | ${column}) in place of that term, or without it.`;
 	},
-	describe: (fit, spec, setting) => ({
-		design: glmDesign(sharedPart(spec), setting),
+	describe: (fit) => ({
 		outcome: { link: LINKS[fit.family] },
 		notes: describeClusters(fit),
 	}),

@@ -5,14 +5,17 @@ import type { Step } from "../../../data/expressions/expression.ts";
 import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
 import type { EffectiveSchema } from "../../../data/schema.ts";
 import { conditionsOf } from "../cohort/selection.ts";
-import type { FitDescription } from "../contract/model.ts";
+import type { FitDescription, FitOutcome } from "../contract/model.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { SITE } from "../formula/columns.ts";
+import { designOf } from "../formula/design.ts";
 import { listSharedStrata } from "../formula/strata.ts";
+import type { Design, DesignOptions } from "../formula/types.ts";
 import { kindOf, settingOf } from "../job/analyses.ts";
 import { analysisTitle } from "../job/analysisText.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { formulaOfTerms } from "../mixed/clusterTerm.ts";
 import { fittedDesign } from "../terms/describeTerms.ts";
 import { findObstacle, type ModelResult } from "./listFits.ts";
 import { compileSum } from "./predictorSteps.ts";
@@ -31,7 +34,9 @@ export interface StudyFit {
 
 export interface FitModel extends FitDescription {
 	readonly setting: StudySetting;
-	/** One for each term of the design, which has no empty levels. */
+	/** Without the levels that no record had. */
+	readonly design: Design;
+	/** One for each term of the design. */
 	readonly coefficients: readonly number[];
 	/** Its features are the columns that a prediction reads, and its cohort is that of the analysis. It has no label. */
 	readonly schema: EffectiveSchema;
@@ -65,8 +70,8 @@ export function buildFitModel(fit: StudyFit): FitModel {
 		result.splines?.map(({ term, knots, boundaryKnots: [low, high] }) => [term, [low, ...knots, high]]),
 	);
 	const setting = { ...settingOf(job, sites.length > 0 ? sites : undefined), knots };
-	const { outcome, notes, design: stated } = kindOf(spec).model!.describe(result, spec, setting);
-	const design = fittedDesign(stated, result);
+	const { outcome, notes } = kindOf(spec).model!.describe(result, spec, setting);
+	const design = fittedDesign(buildDesign(fit, outcome, setting), result);
 	if (design === undefined)
 		throw refuse(
 			"Its coefficients do not show which levels had records. Remove the empty levels from the schema or the formula, and fit it again.",
@@ -95,6 +100,19 @@ export function buildFitModel(fit: StudyFit): FitModel {
 	};
 }
 
+/** Leaves out the weights and the clusters, which a prediction does not read. */
+function buildDesign({ job, index, result }: StudyFit, { link }: FitOutcome, setting: StudySetting): Design {
+	const spec = job.analyses[index]!;
+	const { reference, offset, horizon } = spec as DesignOptions;
+	const outcome = { survival: link === "hazard", binary: "eventLevel" in result };
+	return designOf(formulaOfTerms(result.formula, kindOf(spec)), setting, {
+		reference,
+		offset,
+		horizon,
+		...outcome,
+	});
+}
+
 /** Returns the levels of the term `site()` in the fit's order, or none. An answer names them only in its terms. */
 function listSiteLevels({ result, members }: StudyFit): string[] {
 	const reference = result.references.filter(({ column }) => column === SITE).map(({ level }) => level);
@@ -105,7 +123,7 @@ function listSiteLevels({ result, members }: StudyFit): string[] {
 }
 
 /** Returns the weighted indicators that add up to a row's index among the strata. */
-function listStratumParts(design: FitModel["design"]): [number, Expression][] {
+function listStratumParts(design: Design): [number, Expression][] {
 	const parts: [number, Expression][] = [];
 	let stride = 1;
 	for (const { indicators } of listSharedStrata(design).factors) {

@@ -13,7 +13,7 @@ import {
 import { exp } from "../../../statistics/elementary.ts";
 import type { FitModel } from "./fitModel.ts";
 
-export const RELATIVE_HAZARD = "relative hazard";
+const RELATIVE_HAZARD = "relative hazard";
 /** The levels of an event that need not be named. */
 const PLAIN_EVENTS = ["yes", "1", "TRUE"];
 

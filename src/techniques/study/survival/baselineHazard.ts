@@ -8,7 +8,6 @@ import type { FittedBaseline, StratumHazard } from "../contract/fits.ts";
 import { isRefusal } from "../findings/table.ts";
 import { listSharedStrata } from "../formula/strata.ts";
 import type { Frame } from "../formula/types.ts";
-import { type Imputing, imputingOf } from "../imputation/imputeKey.ts";
 import type { Guarded } from "../regression/guards.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
 import {
@@ -35,13 +34,15 @@ const SPAN = 256;
 /** The largest rounding error of an interval's risk, as a share of it. */
 const MAX_ROUNDING = 1e-4;
 
-/** Returns undefined if the model takes no sums for a baseline: its grid already gives one, or it has too many strata. */
-export function planBaseline({ spec, setting, design }: CoxModel): BaselinePlan | undefined {
+/**
+ * Returns undefined if the model takes no sums for a baseline: its grid already gives one, or it has too many strata.
+ * @param copies the number of imputed copies that are fitted side by side, or 1
+ */
+export function planBaseline({ spec, setting, design }: CoxModel, copies: number): BaselinePlan | undefined {
 	if (!setting.behaviors.estimatesBaselineHazard || spec.step !== undefined) return undefined;
 
 	const { names, findStratum } = listSharedStrata(design);
 	const strata = Math.max(1, names.length);
-	const copies = imputingOf(spec as Imputing)?.copies ?? 1;
 	const maxBins = Math.min(MAX_BINS, Math.floor(MAX_ALL_BINS / (strata * copies)));
 	const maxTime = Math.min(design.time!.bounds[1], spec.horizon ?? Number.POSITIVE_INFINITY);
 	if (maxBins < MIN_BINS || !(maxTime > 0 && Number.isFinite(maxTime))) return undefined;

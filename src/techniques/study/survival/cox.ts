@@ -46,15 +46,16 @@ const SUMMARY_VALUES = 4;
 
 /**
  * @param options.predicts whether the result needs a baseline hazard, which the fits within other analyses do not
+ * @param options.copies as for {@link planBaseline}
  * @throws AlthingError as {@link coxModelOf}
  */
 export function exactCox(
 	spec: CoxSpec,
 	setting: StudySetting,
-	{ predicts = false } = {},
+	{ predicts = false, copies = 1 } = {},
 ): ExactAnalysis<CoxFit> {
 	const model = coxModelOf(spec, setting);
-	const plan = predicts ? planBaseline(model) : undefined;
+	const plan = predicts ? planBaseline(model, copies) : undefined;
 	const readsGrid = predicts && setting.behaviors.estimatesBaselineHazard;
 	const { design, common } = model;
 	const p = design.terms.length;
