@@ -4,20 +4,17 @@ import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import type { Model } from "../../src/learning/model.ts";
 import type { Monitored } from "../../src/techniques/training/job/monitoredMetric.ts";
 import type { JobModel, ModelSource, ModelSpec } from "./jobModel.ts";
-import type { NetworkOptions } from "./networks/jobNetwork.ts";
 import type { ModelAnswer, ModelTask, WorkerModelOptions } from "./workerModel.ts";
 
-/** What the node supplies to the models of all families. */
-export interface FamilyOptions extends NetworkOptions, WorkerModelOptions {}
-
 /** The parts of a card that depend on the family, and follow from the job alone. */
-export interface FamilyFacts extends Pick<ModelCardFacts, "modelKind"> {
+interface FamilyFacts extends Pick<ModelCardFacts, "modelKind"> {
 	readonly task: Model["task"];
 	/** Whether the model reads binned values instead of scaled ones. */
 	readonly isBinned: boolean;
 }
 
-export interface ModelFamily<Spec extends ModelSpec = ModelSpec> {
+/** `Options` is what the node must supply to the family's models. */
+export interface ModelFamily<Spec extends ModelSpec, Options = WorkerModelOptions> {
 	/** The `model.family` in the traits of the family's jobs. */
 	readonly name: string;
 	/** The technique of a job that one organization runs alone. The default is `differential_privacy`. */
@@ -27,7 +24,7 @@ export interface ModelFamily<Spec extends ModelSpec = ModelSpec> {
 	 * fit that left the test set out.
 	 */
 	readonly hasTestedFit?: boolean;
-	open(source: ModelSource<Spec>, options: FamilyOptions): JobModel;
+	open(source: ModelSource<Spec>, options: Options): JobModel;
 	describe(spec: Spec): FamilyFacts;
 	/** Returns the metric that chooses a job's best model. Absent if the family keeps only the latest one. */
 	monitor?(spec: Spec): Monitored | undefined;

@@ -27,8 +27,7 @@ import type { ReleasedModel } from "../threshold/requests/released/statements.ts
 import { cardFacts, type JobMembers, UNCERTIFIED } from "./card.ts";
 import { type CostOptions, ModelCosts } from "./cost/modelCosts.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";
-import { findFamily } from "./families.ts";
-import type { FamilyOptions } from "./family.ts";
+import { type FamilyOptions, findFamily } from "./families.ts";
 import { requireHorizons, splitHorizons } from "./horizons.ts";
 import { GapCounter, gapsWarning } from "./inputGaps.ts";
 import { noPersonalModel } from "./jobModel.ts";

@@ -4,9 +4,9 @@ import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSp
 import { monitoredMetric } from "../../../src/techniques/training/job/monitoredMetric.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import type { ModelFamily } from "../family.ts";
-import { JobNetwork } from "./jobNetwork.ts";
+import { JobNetwork, type NetworkOptions } from "./jobNetwork.ts";
 
-export const networkFamily: ModelFamily<ResolvedJobSpec> = {
+export const networkFamily: ModelFamily<ResolvedJobSpec, NetworkOptions> = {
 	name: "network",
 	open: (source, options) => new JobNetwork(source, options),
 	describe: (spec) => ({ modelKind: spec.model.kind, task: modelOf(spec).task, isBinned: false }),
