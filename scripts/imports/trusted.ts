@@ -86,7 +86,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 			...under("src/techniques/training/", "additive/ automatic/ local/roundStatistic"),
 			...under("src/techniques/queries/", "columnGrids queryCells records values quantileTree rowCounts"),
 			...under("src/techniques/evaluation/", "groups tallyRule"),
-			"src/learning/measures/",
+			...under("src/learning/", "measures/ survival/survivalTally survival/survivalForm"),
 		],
 	},
 	{

@@ -26,6 +26,7 @@ export const UNTRUSTED: readonly UntrustedClass[] = [
 			...under("src/techniques/", "queries/ evaluation/ training/"),
 			...under("src/techniques/study/", "rounds/noisePlan noisyCounts/estimates"),
 			...under("src/", "privacy/planning/ learning/adaptiveClipping learning/treeKinds statistics/isotonic"),
+			...under("src/learning/survival/", "tallyQuality binnedConcordance"),
 		],
 	},
 	{
@@ -35,6 +36,7 @@ export const UNTRUSTED: readonly UntrustedClass[] = [
 			...under(
 				"src/",
 				"charts/ documents/ jobs/results/ learning/formats/ shell statistics/presentation/",
+				"learning/survival/onnxRisks learning/survival/survivalCard",
 				"techniques/trees/explanation/ techniques/trees/formats/",
 			),
 			...under("node/", "jobs/reporting/"),

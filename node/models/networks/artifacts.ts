@@ -14,7 +14,7 @@ import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
 import { recordsJson } from "../../../src/learning/formats/recordsJson.ts";
 import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
-import type { RiskRequest } from "../../../src/learning/survival/onnxRisks.ts";
+import { exportSurvivalNetwork, type RiskRequest } from "../../../src/learning/survival/onnxRisks.ts";
 import { networkFormats, survivalFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact } from "../../api/jobs/models.ts";
 import { collectGarbageIfLarge } from "../../workers/collectGarbage.ts";
@@ -83,7 +83,13 @@ function modelFiles(
 ): ModelArtifact[] {
 	switch (format) {
 		case "onnx":
-			return [{ name: "model.onnx", mediaType: BINARY, bytes: exportOnnx(trained, records, risks) }];
+			return [
+				{
+					name: "model.onnx",
+					mediaType: BINARY,
+					bytes: risks ? exportSurvivalNetwork(trained, records, risks) : exportOnnx(trained, records),
+				},
+			];
 		case "safetensors":
 			return [
 				{ name: "model.safetensors", mediaType: BINARY, bytes: exportSafetensors(trained, records) },

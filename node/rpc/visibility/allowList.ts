@@ -50,7 +50,8 @@ const FORECAST =
 	"measure value band basis restsOn trials participants trainingRecords simulatedRecords madeAt";
 /** The statement's `held_out_metrics`. localMetrics.ts has already removed those of this organization alone. */
 const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval meanError meanErrorInterval
-	meanErrorMargin tooNoisy lossTooNoisy testRecords countsPersons auc aucInterval majorityAccuracy baselineLoss meanPredicted
+	meanErrorMargin tooNoisy lossTooNoisy testRecords countsPersons auc aucInterval concordance concordanceInterval riskHorizon
+	majorityAccuracy baselineLoss meanPredicted
 	meanPredictedInterval observedRate observedRateInterval roc calibration{ predicted observed interval } r2 r2Interval
 	baselineError errorCap gainCap extremeError bias biasInterval meanPrediction meanPredictionInterval meanLabel
 	meanLabelInterval namedMetrics{ name value interval } stoppedEarly coversSampling lossCap lossAtCap notFinite
@@ -103,8 +104,8 @@ const AUDITOR_FIELDS: Readonly<Record<string, string>> = {
 		ownFiguresWithheld notes`,
 	// releasedEvaluation.ts fills `records` and `measures` with what the job released.
 	"model.evaluate": `model dataset unit records released testedFit ${WARNINGS} -groups -distance -comparison -against -apparent -notes
-		measures{ accuracy${ESTIMATE} auc${ESTIMATE} meanAbsoluteError${ESTIMATE} r2${ESTIMATE}
-			-f1 -concordance -calibrationError -rootMeanSquaredError }`,
+		measures{ accuracy${ESTIMATE} auc${ESTIMATE} concordance${ESTIMATE} meanAbsoluteError${ESTIMATE} r2${ESTIMATE}
+			-f1 -calibrationError -rootMeanSquaredError }`,
 
 	// inbox.ts adds a study's flag and the warnings about a file only for the data's owner.
 	"inbox.list": `requests{ ${REQUEST} }`,

@@ -32,6 +32,9 @@ export function outputNames(
 /** The metadata key under which a model file describes its records. */
 export const RECORDS_KEY = "althing.records";
 
+/** The metadata key of a survival model's horizons and baseline hazard. */
+export const SURVIVAL_KEY = "althing.survival";
+
 /** The metadata key that marks a model from a rehearsal, in every format. */
 const REHEARSAL_KEY = "althing.rehearsal";
 

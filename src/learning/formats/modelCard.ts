@@ -150,6 +150,12 @@ const KINDS: Readonly<Record<string, string>> = {
 	trainer: "computed by the organizations' own trainers",
 };
 
+function describeKind(kind: string, task: ModelCardFacts["task"]): string {
+	if (kind === "additive" && task === "survival")
+		return "additive proportional hazards: the log hazard ratio is a sum of one curve or table for each column";
+	return KINDS[kind] ?? kind.replaceAll("_", " ");
+}
+
 /** A network's card, as {@link cardMarkdown} writes it. */
 export function modelCardMarkdown(card: ModelCard): string {
 	const { tensors } = card.model;
@@ -203,9 +209,7 @@ export function cardMarkdown(
 				],
 				["Rounds", `${card.rounds.completed} of ${card.rounds.planned}`],
 				["Task", TASKS[card.task ?? card.model.task]],
-				...(card.modelKind === undefined
-					? []
-					: [["Model", KINDS[card.modelKind] ?? card.modelKind.replaceAll("_", " ")]]),
+				...(card.modelKind === undefined ? [] : [["Model", describeKind(card.modelKind, card.task)]]),
 				structure,
 				["Parameters", String(card.parameterCount)],
 				["Backend", card.backend],

@@ -1,6 +1,9 @@
 /** The last nodes of an exported survival model, which turn its score into risks. */
 import type { OnnxValue } from "../engine/onnxProtobuf.ts";
+import { type DescribedRecords, SURVIVAL_KEY } from "../formats/describedRecords.ts";
+import { exportOnnx } from "../formats/onnx/onnx.ts";
 import type { OnnxWriter } from "../formats/onnx/onnxWriter.ts";
+import type { TrainedModel } from "../formats/trainedModel.ts";
 import {
 	chooseHorizons,
 	interpolateHazard,
@@ -8,9 +11,6 @@ import {
 	nameRisks,
 	type SurvivalForm,
 } from "./survivalForm.ts";
-
-/** The metadata key of a survival model's horizons and baseline hazard. */
-export const SURVIVAL_KEY = "althing.survival";
 
 export interface RiskRequest {
 	readonly form: SurvivalForm;
@@ -42,6 +42,15 @@ export function writeRisks(
 	const survival = writer.emit("Exp", [writer.emit("Mul", [writer.emit("Exp", [clamped]), negated])]);
 	writer.emit("Sub", [writer.floats([1]), survival], {}, name);
 	return { output: { name, shape: ["batch", horizons.length] }, metadata: buildRiskMetadata(request) };
+}
+
+/** Exports a network that computes a survival model's score. @throws AlthingError as `exportOnnx`, `model.bad_horizon` */
+export function exportSurvivalNetwork(
+	trained: TrainedModel,
+	records: DescribedRecords,
+	request: RiskRequest,
+): Uint8Array {
+	return exportOnnx(trained, records, (writer, score, inputs) => writeRisks(writer, score, request, inputs));
 }
 
 /** Returns the metadata that names a survival model's outputs, and from which risks at other horizons can be computed. */

@@ -289,7 +289,7 @@ function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
 			: [
 					aggregated(
 						"held_out_metrics",
-						`the loss, accuracy and number of held-out ${heldOut}, ${figures}${ownCount}${finalTotals(spec, namedText(spec) !== "" || isUncapped(spec))}${namedText(spec)}${carries}${describeUncappedSums(spec)}`,
+						`the ${spec.data.time === undefined ? "loss, accuracy and " : ""}number of held-out ${heldOut}, ${figures}${ownCount}${finalTotals(spec, namedText(spec) !== "" || isUncapped(spec))}${namedText(spec)}${carries}${describeUncappedSums(spec)}`,
 						privacy,
 					),
 				]),

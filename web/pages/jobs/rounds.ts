@@ -44,6 +44,15 @@ const QUALITY: readonly Measure[] = [
 		},
 	},
 	{
+		title: "Concordance",
+		of: (round) => round.concordance,
+		format: formatNumber,
+		noisy: {
+			interval: (round) => round.concordanceInterval,
+			text: (round) => estimateText(round.concordance, round.concordanceInterval),
+		},
+	},
+	{
 		title: "R²",
 		of: (round) => informative(round).r2,
 		format: formatNumber,

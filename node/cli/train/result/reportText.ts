@@ -25,7 +25,9 @@ export function reportText(trained: Trained): string {
 				]),
 		`Predict with \`althing model predict ${shortId(job)} FILE\`, after \`althing start\` if the node is not running.`,
 		...(isPrivate(trained) ? auditLines(trained) : []),
-		`To compare it with your own model, run \`althing model evaluate ${shortId(job)} --against own\`. This uses no privacy budget.`,
+		trained.label?.kind === "survival"
+			? `For its exact concordance on your test records, run \`althing model evaluate ${shortId(job)}\`. This uses no privacy budget.`
+			: `To compare it with your own model, run \`althing model evaluate ${shortId(job)} --against own\`. This uses no privacy budget.`,
 	].join("\n");
 }
 
@@ -50,8 +52,8 @@ function costLines(trained: PrivatelyTrained): string[] {
 	];
 }
 
-function auditLines({ job, model }: Trained): string[] {
-	if (isTreeJob({ technique: "federated_learning", model })) return [];
+function auditLines({ job, model, label }: Trained): string[] {
+	if (isTreeJob({ technique: "federated_learning", model }) || label?.kind === "survival") return [];
 	return [
 		`With the node running, test the privacy claim with \`althing privacy audit ${shortId(job)}\`, which costs no budget.`,
 	];

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 CURVES = {"evaluationLoss": "loss", "accuracy": "accuracy", "meanError": "off by", "epsilonSpent": "epsilon"}
 # Only a final evaluation has these.
-SKILLS = {"auc": "AUC", "r2": "R squared"}
+SKILLS = {"auc": "AUC", "r2": "R squared", "concordance": "concordance"}
 EXACT = "exact, no differential privacy"
 
 

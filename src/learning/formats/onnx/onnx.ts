@@ -15,9 +15,9 @@ import {
 	invalidOnnx,
 	type OnnxGraph,
 	type OnnxNode,
+	type OnnxValue,
 } from "../../engine/onnxProtobuf.ts";
 import { type Model, outputUnits, parameterCount, parameterLayout, parseModel } from "../../model.ts";
-import { type RiskRequest, SURVIVAL_KEY, writeRisks } from "../../survival/onnxRisks.ts";
 import { DERIVATION_KEY } from "../derivationJson.ts";
 import {
 	type DescribedRecords,
@@ -26,6 +26,7 @@ import {
 	offsetsOf,
 	RECORDS_KEY,
 	recordMetadata,
+	SURVIVAL_KEY,
 	unitOf,
 } from "../describedRecords.ts";
 import { requireLayers, requireTrainedModel, type TrainedModel } from "../trainedModel.ts";
@@ -43,23 +44,30 @@ import { weightFromOnnx } from "./onnxWeights.ts";
 
 const MODEL = "althing.model";
 
+/** Writes the nodes that follow a network, and returns the graph's output with the metadata that describes it. */
+type WriteEnding = (
+	writer: ModelWriter,
+	networkOutput: string,
+	inputs: readonly OnnxValue[],
+) => { readonly output: OnnxValue; readonly metadata: Record<string, string> };
+
 /**
  * Returns the bytes of an `.onnx` file.
- * @param risks for a survival model, whose network computes the score
- * @throws AlthingError as {@link requireTrainedModel}, `model.bad_horizon`.
+ * @param writeEnding for a survival model, turns the network's score into risks
+ * @throws AlthingError as {@link requireTrainedModel}, and what `writeEnding` throws.
  */
 export function exportOnnx(
 	trained: TrainedModel,
 	records?: DescribedRecords,
-	risks?: RiskRequest,
+	writeEnding?: WriteEnding,
 ): Uint8Array {
-	return encodeOnnxModel(graphOf(requireTrainedModel(trained), records, risks));
+	return encodeOnnxModel(graphOf(requireTrainedModel(trained), records, writeEnding));
 }
 
 function graphOf(
 	{ model, parameters }: TrainedModel,
 	records: DescribedRecords | undefined,
-	risks?: RiskRequest,
+	writeEnding?: WriteEnding,
 ): OnnxGraph {
 	requireLayers(model);
 	const metadata = { [MODEL]: JSON.stringify(model) };
@@ -79,17 +87,17 @@ function graphOf(
 	const offsets = offsetsOf(records);
 	const inputs = recordInputs(records, offsets);
 	const output = writeNetwork(writer, writeFeatures(writer, records, offsets), model, records);
-	const survival = risks && writeRisks(writer, output, risks, inputs);
+	const ending = writeEnding?.(writer, output, inputs);
 	return {
 		name: "althing",
 		nodes: writer.nodes,
 		initializers: writer.initializers,
 		inputs,
-		outputs: [survival?.output ?? { name: output, shape: ["batch", outputUnits(model)] }],
+		outputs: [ending?.output ?? { name: output, shape: ["batch", outputUnits(model)] }],
 		metadata: {
 			...metadata,
 			...recordMetadata(model, records, graphColumns(records)),
-			...survival?.metadata,
+			...ending?.metadata,
 		},
 		operatorSet: writer.operatorSet,
 	};

@@ -8,7 +8,7 @@ import { finiteVector } from "../automatic/storedVectors.ts";
 import { KNOTS, MAX_PAIRS, PHASES, type Schedule } from "../job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { groupSchema } from "./cells/groups.ts";
-import { hazardsSchema } from "./survival/hazards.ts";
+import { hazardsSchema } from "./hazards.ts";
 import type { Terms } from "./terms.ts";
 
 const count = z.int().min(0);

@@ -3,8 +3,8 @@ import type { Row } from "../../../jobs/kernel/statistic.ts";
 import { softmaxInPlace } from "../automatic/calibration.ts";
 import { type AdditiveState, coordinateCount, NO_VALUES } from "./additiveState.ts";
 import { cellAdder } from "./cells/groups.ts";
+import { createIntervalScorer } from "./hazards.ts";
 import { pairWriter } from "./pairs.ts";
-import { createIntervalScorer } from "./survival/hazards.ts";
 import { shapesOf, type Terms, writeTerms } from "./terms.ts";
 import { whitener } from "./whitening.ts";
 

@@ -1,6 +1,6 @@
 /**
  * Calibrates a survival model in its last rounds. They fit each interval's hazard and one slope for the score, from residuals
- * that are not clipped (hazards.ts). An extended Kalman filter weighs each round against those before it, and against the
+ * that are not clipped (../hazards.ts). An extended Kalman filter weighs each round against those before it, and against the
  * prior that neighboring intervals are off by similar factors.
  */
 import { clamp } from "../../../../statistics/clamp.ts";
@@ -15,10 +15,10 @@ import {
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import { intoUnitBall } from "../../automatic/measuring.ts";
 import type { AdditiveState, PhaseRules } from "../additiveState.ts";
+import { createIntervalScorer, type Hazards } from "../hazards.ts";
 import { estimateScoreMoments } from "../scoreMoments.ts";
 import { scorerOf } from "../scorer.ts";
 import type { Terms } from "../terms.ts";
-import { createIntervalScorer, type Hazards } from "./hazards.ts";
 import { countMaxIntervals } from "./intervalsPhase.ts";
 
 /** The weights of a row's residuals, each of which has a norm of at most 1. The curvatures get the norm that they leave. */

@@ -9,8 +9,8 @@ import { sumOf } from "../../../../statistics/sumOf.ts";
 import { COUNT_UNIT, STATISTICS_NORM } from "../../automatic/measuring.ts";
 import { KNOTS } from "../../job/additiveChoice.ts";
 import { type AdditiveState, NO_VALUES, type PhaseRules, pooledNoise } from "../additiveState.ts";
+import { findInterval } from "../hazards.ts";
 import type { Terms } from "../terms.ts";
-import { findInterval } from "./hazards.ts";
 
 /** The edges, as multiples of the highest quantile of the times. */
 const GRID = [1 / 64, 1 / 16, 1 / 8, 1 / 4, 3 / 8, 1 / 2, 2 / 3, 5 / 6, 8 / 7, 3 / 2];

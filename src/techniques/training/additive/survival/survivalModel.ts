@@ -4,9 +4,9 @@ import { buildSurvivalForm, type SurvivalForm } from "../../../../learning/survi
 import { buildSurvivalGrid, SIZES, type SurvivalGrid } from "../../../../learning/survival/survivalTally.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { AdditiveState } from "../additiveState.ts";
+import { buildBaseline, type Hazards } from "../hazards.ts";
 import { termsOf } from "../terms.ts";
 import { locateEvents } from "./baselinePhase.ts";
-import { buildBaseline, type Hazards } from "./hazards.ts";
 
 /** Returns the form whose score the network computes, or undefined if the label is not a time to an event. */
 export function readSurvivalForm(

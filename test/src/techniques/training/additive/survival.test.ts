@@ -1,7 +1,8 @@
 /** Private survival models of 4,000 training records, with the noise that three organizations add at epsilon 2. */
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { describe, expect, it } from "vitest";
-import { exportOnnx, importOnnx } from "../../../../../src/learning/formats/onnx/onnx.ts";
+import { importOnnx } from "../../../../../src/learning/formats/onnx/onnx.ts";
+import { exportSurvivalNetwork } from "../../../../../src/learning/survival/onnxRisks.ts";
 import { findFollowUpEnd, predictRisks } from "../../../../../src/learning/survival/survivalForm.ts";
 import { measureConcordances } from "../../../../../src/techniques/evaluation/exactConcordance.ts";
 import {
@@ -146,7 +147,7 @@ describe("a small model", () => {
 			),
 		]);
 		const write = (horizons?: number[]) =>
-			exportOnnx({ model: job.model, parameters }, description, { form, horizons });
+			exportSurvivalNetwork({ model: job.model, parameters }, description, { form, horizons });
 
 		for (const [asked, horizons] of [
 			[undefined, [0.5]],

@@ -8,9 +8,9 @@
  * magnitude, however high the hazard is, so calibration needs no clipping.
  */
 import { z } from "zod";
-import { decodeTime, isEvent } from "../../../../data/survivalLabel.ts";
-import { type BaselineHazard, interpolateHazard } from "../../../../learning/survival/survivalForm.ts";
-import { finiteVector } from "../../automatic/storedVectors.ts";
+import { decodeTime, isEvent } from "../../../data/survivalLabel.ts";
+import { type BaselineHazard, interpolateHazard } from "../../../learning/survival/survivalForm.ts";
+import { finiteVector } from "../automatic/storedVectors.ts";
 
 export const hazardsSchema = z.strictObject({
 	/** The end of each interval, in the unit of the time column. An interval includes its end, and the first includes 0. */
