@@ -12,7 +12,7 @@ import { plannedJob } from "../../../src/techniques/training/job/plannedJob.ts";
 
 export type Answers = Record<string, (params: Record<string, unknown>) => unknown>;
 
-export const FILTER = { epsilonLimit: 10, deltaLimit: 1e-5, weights: "broad" } as const;
+const FILTER = { epsilonLimit: 10, deltaLimit: 1e-5, weights: "broad" } as const;
 export const OPENED = { publicTrainingRows: 2400, filter: FILTER, measurements: [], warnings: [] };
 
 /** Keeps the datasets and the charges of the trainings that it runs. */

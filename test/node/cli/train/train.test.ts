@@ -39,7 +39,7 @@ function trainWith(
 	path = join(folder, "table.csv"),
 ) {
 	const { client } = new ScriptedNode({
-		...(description && { "data.add": () => ({ records: SCHEMA }) }),
+		...(description && { "data.add": ({ name }) => ({ name, records: SCHEMA }) }),
 		...answers,
 	});
 	const session = { out: { note: () => {}, json: true } } as unknown as Session;
@@ -169,7 +169,7 @@ it("reads a file with a given schema in passes where it does not fit the memory 
 	const answers: Answers = {
 		"data.add": ({ stream }) => {
 			isStreamed = stream === true;
-			return { records: SCHEMA };
+			return { name: "table", records: SCHEMA };
 		},
 		"train.check": () => (isStreamed ? {} : failing("policy.memory")()),
 		"job.submit": failing("job.reached"),
