@@ -195,7 +195,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		cost{ participants rounds finishesEarly parameters messageBytes promise{ ${COST} unit sitesPerPerson }
 			${DISCLOSURE} derivation{ label value } ${BUDGET} ledgerEpsilon declaredSize }`,
 	"train.plan": `${PLAN} *schema warnings`,
-	"train.start": `spent{ description size training } -paused -delivered
+	"train.start": `spent{ description size training } -paused -proposed -delivered
 		started{ job dataset plan{ ${PLAN} *schema warnings } epsilonBefore cohortSize }`,
 	"job.keys": "-keys",
 	"job.plan": `forecast{ ${FORECAST} } noForecast notices protocol isChosen participants records roundTripMs

@@ -14,7 +14,7 @@ export function nameCodes(column: FeatureColumn | undefined, buckets: readonly n
 }
 
 /** @param rank its place among the column's unnamed categories, from 0 */
-export function nameUnnamedCategory(rank: number): string {
+function nameUnnamedCategory(rank: number): string {
 	return `(unnamed category ${rank + 1})`;
 }
 
