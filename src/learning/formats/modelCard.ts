@@ -302,8 +302,10 @@ function costLines(cost: ModelCardFacts["cost"]): string[] {
 		...markdownTable(["Part", "Cost"], cost.parts.map(describePart)),
 		"",
 	];
+	// A training's limit can be above the epsilon of its only job.
+	const hasBreakdown = cost.parts.length > 1 || (cost.parts[0]?.epsilon ?? 0) < (cost.epsilon ?? 0);
 	return [
-		...(cost.parts.length > 1 ? parts : []),
+		...(hasBreakdown ? parts : []),
 		"Not protected:",
 		"",
 		...cost.notProtected.map((item) => `- ${escapeMarkdown(item)}`),
