@@ -120,12 +120,4 @@ it("lists, shows, applies, exports and evaluates a study's fits", { timeout: 300
 	const ofGlm = await run("model", "evaluate", "outcomes", "--analysis", "dying", "--where", "nodes > 0");
 	expect(ofGlm.stdout).toMatch(/AUC[\s\S]*Apparent performance/);
 	expect((await attempt("model", "evaluate", models[0].id, "--by", "size")).stderr).toContain("`where`");
-		card,
-		table.stdout,
-		table.stderr,
-		ofGlm.stdout,
-		(await run("model", "ls")).stdout,
-		JSON.stringify(ofCox),
-		models[0].round,
-	);
 });
