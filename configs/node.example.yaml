@@ -46,7 +46,7 @@ log:
 policy:
   maximumEpsilon: 10
   maximumDelta: 1.0e-6
-  techniques: [federated_learning, query, differential_privacy, vertical_learning, secure_mpc] # `althing init` adds study
+  techniques: [federated_learning, query, differential_privacy, vertical_learning, secure_mpc] # `althing init` adds study and local_training
   dataSets: all # or a list of names
   maximumParameters: 30000000
   maximumMemoryMiB: 4096 # per job, estimated from its model and data

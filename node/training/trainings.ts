@@ -184,7 +184,7 @@ export class Trainings implements TrainingService {
 		const { dataset, epsilon: epsilonBefore } = await balanceOf(client, request.data);
 
 		const spent = nothingSpent();
-		const epsilon = shares === undefined ? request.epsilon : planned.cost?.jobEpsilon;
+		const epsilon = shares === undefined ? request.epsilon : planned.cost.jobEpsilon;
 		const { id: job, notices = [] } = await charging(spent, "training", epsilon ?? 0, () =>
 			client.call("job.submit", { spec: planned.job }),
 		).catch((error: unknown) =>

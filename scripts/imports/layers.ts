@@ -74,6 +74,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/jobs/results/presentation.ts",
 	"src/learning/formats/modelCost.ts",
 	"src/statistics/presentation/digits.ts",
+	"src/jobs/progress.ts",
 	"src/privacy/budget/unitText.ts",
 	"src/techniques/evaluation/comparisonTable.ts",
 	"src/techniques/study/formula/columns.ts",

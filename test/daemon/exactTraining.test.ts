@@ -42,7 +42,7 @@ it("waits for a member that was killed, and leaves one model at all three", {
 	const { started } = await submitter.call("train.start", { ...EXACT, federation: true });
 	const { job, plan } = started!;
 	expect(plan).toMatchObject({ model: { kind: "boosted_splines" } });
-	expect(plan.cost).toBeUndefined();
+	expect(plan).toMatchObject({ exact: true, cost: { ledgerEpsilon: 0 } });
 
 	// The job reads an identifying column, so no policy approves it, not even the submitter's.
 	for (const [index, node] of fleet.nodes.entries()) {

@@ -106,7 +106,7 @@ describe("one plan hash", () => {
 			const { planHash, budget } = JSON.parse((await cli("--json", ...args)).stdout);
 
 			expect(planHash).toBe(hash);
-			expect(budget.spent).toBeCloseTo(cost!.ledgerEpsilon, 2);
+			expect(budget.spent).toBeCloseTo(cost.ledgerEpsilon, 2);
 			expect(budget.spent).toBeGreaterThan(1.95);
 			expect(budget.spent).toBeLessThanOrEqual(2);
 		},

@@ -11,19 +11,22 @@ export const trainingPlan = z.object({
 	model: z.object({ kind: z.string(), reason: z.string() }),
 	/** A sentence each on the model, the settings and the privacy. */
 	reasons: z.array(z.string()),
-	/** Absent in a training without noise, which spends no budget. */
-	cost: z
-		.object({
-			/** The guarantee of the job together with the releases before it. */
-			epsilon: z.number(),
-			delta: z.number(),
-			/** The job's own guarantee. */
-			jobEpsilon: z.number(),
-			jobDelta: z.number(),
-			/** What the ledger would count for all of it, if it were the dataset's only charge. */
-			ledgerEpsilon: z.number(),
-		})
-		.optional(),
+	exact: z
+		.literal(true)
+		.optional()
+		.describe(
+			"The training has no noise and no privacy guarantee. Its `cost` is zero, because it spends no budget.",
+		),
+	cost: z.object({
+		/** The guarantee of the job together with the releases before it. */
+		epsilon: z.number(),
+		delta: z.number(),
+		/** The job's own guarantee. */
+		jobEpsilon: z.number(),
+		jobDelta: z.number(),
+		/** What the ledger would count for all of it, if it were the dataset's only charge. */
+		ledgerEpsilon: z.number(),
+	}),
 });
 
 export type TrainingPlanView = z.infer<typeof trainingPlan>;

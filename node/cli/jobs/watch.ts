@@ -270,7 +270,7 @@ class Progress {
 		const { phase, atMs } = this.#shown;
 		if (progress.phase === phase && performance.now() - atMs < PROGRESS_PAUSE_MS) return;
 		this.#shown = { phase: progress.phase, atMs: performance.now() };
-		this.#out.line({ type: "job.progress", data: progress }, () => describeProgress(progress));
+		this.#out.line(progress, describeProgress);
 	}
 
 	#round(round: RoundView): void {

@@ -59,7 +59,7 @@ const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval
 const ROUND = `round attempt term coordinator cohort survivors excluded leftOut fast trainingLoss ${METRICS} epsilonSpent
 	bytesSent bytesReceived seconds finishedAt`;
 const ROUNDS = `history{ ${ROUND} } finalEvaluation{ ${ROUND} }`;
-const PLAN = `hash *job model{ kind reason } reasons cost{ ${COST} jobEpsilon jobDelta ledgerEpsilon }`;
+const PLAN = `hash *job model{ kind reason } reasons exact cost{ ${COST} jobEpsilon jobDelta ledgerEpsilon }`;
 const CELL = "interval value *list";
 const TABLE = `title columns rows{ ${CELL} }`;
 const PRESENTATION = `subject method settings{ label value{ ${CELL} } } derivation{ label value }

@@ -39,7 +39,7 @@ export async function trainAlone(
 		const terms = { epsilon, delta, sizeEpsilon: shares.sizeEpsilon, medianEpsilon: shares.medianEpsilon };
 		await node.recordTerms({ dataset, description: String(spec.description), terms });
 		// A job that stands alone has the training's whole epsilon as its part.
-		const part = releasesOf(shares).length === 0 ? epsilon : cost!.jobEpsilon;
+		const part = releasesOf(shares).length === 0 ? epsilon : cost.jobEpsilon;
 		submitted = await paying(run, { part: "training", epsilon: part }, submit);
 		await node.recordLimit(submitted.id, { epsilon, delta });
 	}
@@ -60,6 +60,6 @@ export async function trainTogether(
 	await runs.update(dataset, { plan });
 
 	const { id } = await jobs.submit({ spec: { ...plan.job, waitFor } }, context);
-	if (plan.cost !== undefined) await limits.recordLimit(id, plan.cost);
+	if (!plan.exact) await limits.recordLimit(id, plan.cost);
 	await runs.update(dataset, { training: id, problem: undefined, ...(options.exact && { measurement: id }) });
 }

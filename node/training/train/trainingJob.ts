@@ -49,7 +49,7 @@ export async function planTraining(
 				if (hasCode(error, "train.epsilon_too_small") || hasCode(error, "budget.exceeded")) return plan;
 				throw error;
 			});
-		if (other.cost!.jobEpsilon < plan.cost!.jobEpsilon) plan = other;
+		if (other.cost.jobEpsilon < plan.cost.jobEpsilon) plan = other;
 	}
 	return plan;
 }

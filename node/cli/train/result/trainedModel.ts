@@ -129,7 +129,7 @@ function listPlannedFacts({ plan, cohortSize: size }: StartedTraining) {
 		rowsPerPerson,
 		sitesPerPerson,
 		cohort: schema.derivation && { ...(size !== undefined && { size }), facts: derivationFacts(schema) },
-		...(cost && { jobEpsilon: cost.jobEpsilon, totalEpsilon: cost.epsilon, delta: cost.delta }),
+		...(!plan.exact && { jobEpsilon: cost.jobEpsilon, totalEpsilon: cost.epsilon, delta: cost.delta }),
 	};
 }
 

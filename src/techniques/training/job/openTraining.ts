@@ -79,6 +79,9 @@ export function trainingPlanHash(resolved: object): string {
 	return toHex(hashFields("althing/planned-training/1", encodeCanonical(plan as never)));
 }
 
+/** What a plan without noise spends. Released clients expect a cost in every plan. */
+const NO_COST = { epsilon: 0, delta: 0, jobEpsilon: 0, jobDelta: 0, ledgerEpsilon: 0 };
+
 /** A plan without noise has no cost. */
 interface ViewedPlan extends Pick<PlannedJob, "modelReason" | "reasons">, Partial<Pick<PlannedJob, "cost">> {
 	readonly job: { readonly model: { readonly kind: string } };
@@ -92,6 +95,7 @@ export function planView(planned: ViewedPlan, job: Keys, resolved: object) {
 		job,
 		model: { kind: planned.job.model.kind, reason },
 		reasons,
-		...(cost && { cost }),
+		cost: cost ?? NO_COST,
+		...(cost === undefined && { exact: true as const }),
 	};
 }
