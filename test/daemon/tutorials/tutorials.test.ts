@@ -23,7 +23,7 @@ describe("the tutorial", { timeout: TEST_MS }, () => {
 
 		const output = await follow([...steps, ...stepsOf("audit-a-job")]);
 		expect(Number(/^AUC +([\d.]+)/m.exec(output)?.[1])).toBeGreaterThan(0.75);
-		expect(output.match(/"height" is mostly/g)).toHaveLength(1);
+		expect(output).not.toMatch(/^(?:question|blocking):|another (?:unit|range)/m);
 		expect(output).toMatch(/^cosigned by: +2 of 2$/m);
 	});
 
