@@ -51,6 +51,7 @@ function suggestLine({ column, code, choices, values, conversion }: Mismatch): s
 		return write(`column: ${choices?.length === 1 ? quote(choices[0]) : "YOUR_NAME"}`);
 	if (choices === undefined) return [];
 	if (code === "absent_column") return write(`column: ${quote(choices[0])}`);
+	if (values?.length !== 1 && conversion === undefined) return write("factor: FACTOR, offset: OFFSET");
 	if (conversion) return write(`factor: ${conversion.factor}, offset: ${conversion.offset}`);
 	return write(`values: { ${quote(values![0])}: THE_JOBS_VALUE }`);
 }

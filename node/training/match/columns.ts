@@ -1,6 +1,7 @@
 /** Finds the file's column for each of a schema's that the file does not have under the same name. */
 import { isDated } from "../../../src/data/features/featureColumns.ts";
 import { countCells, type Pair } from "./findings.ts";
+import { translateFlag } from "./flags.ts";
 import { hasExpectedRange } from "./units.ts";
 import { parseName } from "./unitTable.ts";
 import { listValues, matchValues, sortCells } from "./values.ts";
@@ -126,6 +127,7 @@ function hasKind(pair: Pair): boolean {
 	const { column } = pair;
 	const { present, unknown } = sortCells(pair);
 	if (present.size === 0) return false;
+	if (translateFlag(pair, present, unknown).size > 0) return true;
 	if (column.kind === "number" || isDated(column))
 		return countCells(unknown) <= (1 - MIN_READABLE) * countCells(present);
 	// Other spellings leave the number of values about the same.

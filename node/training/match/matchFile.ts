@@ -17,6 +17,7 @@ import { statedCodeTest } from "../../data/describing/distinctValues.ts";
 import { UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
 import { findCandidates } from "./columns.ts";
 import { type Answers, type Cells, type Finding, findAnswer, type Pair } from "./findings.ts";
+import { matchFlagCodes } from "./flags.ts";
 import { describeFinding } from "./sentences.ts";
 import { holdsOtherAges, matchUnit } from "./units.ts";
 import { isUsableTarget, matchValues } from "./values.ts";
@@ -97,7 +98,11 @@ export function matchFile(expected: Proposal, file: SeenFile, options: MatchOpti
 			findings.push({ id: `column:${name}`, column: name, code: "missing_column", status: "blocking" });
 		if (pair === undefined) continue;
 		const ofValues = matchValues(pair, answers, name === targets[1]);
-		const ofUnit = pair.column.kind === "number" ? matchUnit(pair, context) : undefined;
+		const translated = { ...pair, entry: ofValues.entry };
+		const ofUnit =
+			pair.column.kind === "number"
+				? (matchFlagCodes(translated, answers) ?? matchUnit(translated, context))
+				: undefined;
 		findings.push(...ofValues.findings, ...(ofUnit?.findings ?? []));
 		entries.set(name, (ofUnit ?? ofValues).entry);
 	}

@@ -34,7 +34,7 @@ export function describeFinding(finding: Finding, isTarget: boolean, label: Data
 			return `Column ${ownName} is missing in every record, and the model predicts it.`;
 		case "unknown_values":
 			if (offer)
-				return `In ${ownName}, it is not clear what ${quoted(values)} (${percent(share)}) means. The job has ${offer}.${finding.countsAsMissing ? " Without an answer, the mapping takes it for missing." : ""}`;
+				return `In ${ownName}, the meaning of ${quoted(values)} (${percent(share)}) is not clear. The choices are ${offer}.${finding.countsAsMissing ? " Without an answer, such cells count as missing." : ""}`;
 			return `Column ${ownName} should hold one of ${quoted(finding.expected!, MAX_LISTED)}, but ${percent(share)} of its cells do not, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;
 		case "unreadable_cells":
 			return `In column ${ownName}, ${percent(share)} of the cells are not of the job's kind, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;

@@ -13,6 +13,7 @@ import {
 	type Outcome,
 	type Pair,
 } from "./findings.ts";
+import { translateFlag } from "./flags.ts";
 import { isMisspelling, isShortForm, pairOpposites, simplifyValue } from "./spellings.ts";
 
 /** A few stray labels are left out with a warning. More mean that a class is spelled otherwise. */
@@ -72,7 +73,11 @@ export function matchValues(pair: Pair, answers: Answers, isEvent = false): Outc
 	const expected = listValues(column);
 	const { translated, questions, isRecoded } = expected
 		? pairValues(pair, { present, unknown, expected, isEvent })
-		: { translated: new Map<string, string>(), questions: new Map<string, string[]>(), isRecoded: false };
+		: {
+				translated: translateFlag(pair, present, unknown, isEvent),
+				questions: new Map<string, string[]>(),
+				isRecoded: false,
+			};
 	const findings: Finding[] = [];
 	const measureShare = (values: Iterable<string>) =>
 		countCells(Array.from(values, (value) => [value, present.get(value)!] as const)) / countCells(present);

@@ -28,7 +28,8 @@ const ILL = { ill: cycle("no", "yes") };
 function match(proposer: Table, file: Table, options: MatchOptions = {}, targets = ["ill"]) {
 	const columns = Object.entries(proposer).map(([name, cells]) => {
 		const values = [...new Set(cells)].filter(Boolean);
-		if (values.length > 6 && values.every((value) => Number.isFinite(Number(value))))
+		const isFlag = values.toSorted().join() === "0.0,1.0";
+		if (isFlag || (values.length > 6 && values.every((value) => Number.isFinite(Number(value)))))
 			return { name, kind: "number", bounds: [-1e9, 1e9], missing: 0, unreadable: "missing" };
 		if (targets.includes(name)) return { name, kind: "category", values };
 		return values.toSorted().join() === "0,1"
@@ -283,6 +284,19 @@ describe("values", () => {
 	it("takes the codes 1 and 2 of a yes-no column for missing until they are paired", () => {
 		const { mapping, mismatches } = matchFeatures({ smoker: cycle("0", "1") }, { smoker: cycle("1", "2") });
 		expect([mapping, mismatches.length]).toEqual([{ smoker: { missingValues: ["1", "2"] } }, 2]);
+	});
+
+	it("reads words and the codes 1 and 2 as a flag that the proposal takes for a number", () => {
+		const proposer = { male: cycle("0.0", "1.0"), smoker: cycle("0.0", "0.0", "1.0") };
+		const file = { Sex: cycle("F", "M"), smoker: cycle("1", "2") };
+		const fit = matchFeatures(proposer, file);
+		expect(fit.mapping).toEqual({
+			male: { column: "Sex", values: { F: "0", M: "1" } },
+			smoker: { missingValues: ["1", "2"] },
+		});
+		const { id, choices } = fit.mismatches.at(-1)!;
+		const answered = matchFeatures(proposer, file, { answers: { [id]: choices![1]! } });
+		expect(answered.mapping.smoker).toEqual({ factor: -1, offset: 2 });
 	});
 
 	it("pairs abbreviations, but not blood groups or other wards", () => {

@@ -1,0 +1,59 @@
+/** Handles flags that a proposal describes as numbers, because a noisy measurement does not tell 0 and 1 from other numbers. */
+import { type Answers, type Cells, findAnswer, type Outcome, type Pair } from "./findings.ts";
+import { readNumbers } from "./ranges.ts";
+import { pairOpposites } from "./spellings.ts";
+
+const FLAG = new Map([
+	["0", 1],
+	["1", 1],
+]);
+const RECODINGS = {
+	"1 means 0, and 2 means 1": { factor: 1, offset: -1 },
+	"1 means 1, and 2 means 0": { factor: -1, offset: 2 },
+};
+
+function isWithinFlag({ expectedRange }: Pair): boolean | undefined {
+	return expectedRange && expectedRange.low >= 0 && expectedRange.high <= 1;
+}
+
+/** Returns 0 or 1 for each word in a numeric column, such as `yes` and `no`, or `F` and `M` in a column `male`. */
+export function translateFlag(
+	pair: Pair,
+	present: Cells,
+	unknown: Cells,
+	isEvent = false,
+): Map<string, string> {
+	const { column, fileColumn, isTarget } = pair;
+	if (column.kind !== "number" || !(isWithinFlag(pair) ?? !isTarget)) return new Map();
+	const paired = pairOpposites(
+		{ name: fileColumn, cells: present },
+		{ name: column.name, cells: FLAG },
+		isEvent,
+	);
+	return new Map([...paired].filter(([word]) => unknown.has(word)));
+}
+
+/** Asks what the codes 1 and 2 mean where 0 and 1 are expected. Returns undefined for any other column. */
+export function matchFlagCodes(pair: Pair, answers: Answers): Outcome | undefined {
+	const { column, fileColumn, entry } = pair;
+	if (!isWithinFlag(pair) || (entry.factor ?? entry.offset ?? entry.missingValues) !== undefined)
+		return undefined;
+	const codes = [...new Set(readNumbers(pair.cells).map(([value]) => value))];
+	if (codes.sort().join() !== "1,2") return undefined;
+
+	const facts = { id: `codes:${column.name}`, column: column.name, fileColumn };
+	const choices = Object.keys(RECODINGS);
+	const answer = findAnswer(answers, facts.id, choices);
+	if (answer) {
+		const conversion = RECODINGS[answer as keyof typeof RECODINGS];
+		const finding = { ...facts, code: "other_unit", status: "suggested", conversion } as const;
+		return { findings: [finding], entry: { ...entry, ...conversion } };
+	}
+	const unread = { ...facts, code: "unknown_values", values: ["1", "2"] as string[], share: 1 } as const;
+	return {
+		findings: [
+			{ ...unread, status: pair.isTarget ? "blocking" : "question", choices, countsAsMissing: true },
+		],
+		entry: { ...entry, missingValues: ["1", "2"] },
+	};
+}
