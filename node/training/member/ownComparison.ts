@@ -52,8 +52,11 @@ export async function compareFile(
 /** The warnings are stored and shown to privacy officers, so they leave out the file's own percentiles. */
 export function describeUnits(others: Proposal, cells: SeenFile["cells"], mapping: Mapping): string[] {
 	const { mismatches } = matchFile(others, { header: [...cells.keys()], cells }, { mapping });
-	return mismatches.flatMap(({ code, column, conversion, expectedRange }) => {
-		if (expectedRange === undefined) return [];
+	return mismatches.flatMap(({ code, column, conversion, range, expectedRange }) => {
+		if (range === undefined || expectedRange === undefined) return [];
+		// Another member's unit stretches the others' range over this one.
+		if (code === "other_range" && range.median >= expectedRange.low && range.median <= expectedRange.high)
+			return [];
 		const name = JSON.stringify(column);
 		const { factor = "F", offset = 0 } = (code === "other_unit" && conversion) || {};
 		const entry = `factor: ${factor}${offset === 0 ? "" : `, offset: ${offset}`}`;
