@@ -82,7 +82,7 @@ it("trains after one approval, within epsilon at every node, and exports the mod
 	expect(card).not.toContain("at most f");
 	expect(card).toContain("| 2.000 |");
 	expect(card).toContain(`| epsilon ${Number(trained.jobEpsilonSpent?.toPrecision(4))} at`);
-	expect(trained.jobEpsilonSpent).toBeLessThanOrEqual(trained.jobEpsilon);
+	expect(trained.jobEpsilonSpent).toBeLessThanOrEqual(trained.jobEpsilon!);
 	for (const node of fleet.nodes) {
 		const [account] = (await node.call("budget.show", { dataset: "patients" })).budgets;
 		expect(account!.epsilonSpent).toBeGreaterThan(1.95);
