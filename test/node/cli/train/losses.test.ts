@@ -11,7 +11,13 @@ function warningsFor(values: number, kind: "number" | "class", labelKind?: "clas
 	for (const value of classes) tally.add(value);
 	const estimate = {
 		plan: { label: "y", labelKind, declared: new Map(), columns: [] },
-		tallies: { formats: [], rows: values, missingLabels: 0, columns: new Map([["y", tally]]) },
+		tallies: {
+			formats: [],
+			rows: values,
+			missingLabels: 0,
+			readable: new Map(),
+			columns: new Map([["y", tally]]),
+		},
 		schema: { label: { kind, column: "y", classes, bounds: [0, 64] }, features: { columns: [] } },
 	};
 	return lossWarnings(estimate as never, {});
