@@ -3,9 +3,7 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { FitResult } from "../fit/contract.ts";
-
-const bytes = z.instanceof(Uint8Array);
-const count = z.int().min(0);
+import { bytesSchema as bytes, countSchema as count } from "../model/encoding.ts";
 
 /** The node reads these without decoding the fit. */
 const header = {
@@ -31,7 +29,7 @@ const testingSchema = z.strictObject({
 	label: z.strictObject({ mean: z.number(), deviation: z.number().positive() }),
 });
 
-export type FittingState = z.infer<typeof fittingSchema>;
+type FittingState = z.infer<typeof fittingSchema>;
 /** The round that evaluates the model leaves this state unchanged, so it is also the job's last one. */
 export type TestingState = z.infer<typeof testingSchema>;
 export type JobState = FittingState | TestingState;
