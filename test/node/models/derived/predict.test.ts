@@ -110,7 +110,7 @@ test("rows that training would reject, and lists with two readings, are refused"
 
 test("the commands print inputs, features and the cohort's count", { tags: "slow" }, async () => {
 	const text = "age,sex,weight_kg,height_m,ward\n40,X,80,2,icu\n";
-	const predicted = await printed((request) => printPredictions(request, false), text);
+	const predicted = await printed((request) => printPredictions(request, { personal: false }), text);
 	expect(JSON.parse(predicted.text)).toEqual({
 		outputs: [[1]],
 		outsideCohort: 1,
@@ -142,6 +142,9 @@ test("an export and a prediction warn if their job did not complete", async () =
 		unfinishedWarning = undefined;
 	});
 	expect(await exportWarnings(node, "job", "onnx", [])).toContain(unfinishedWarning);
-	const { notes } = await printed((request) => printPredictions(request, false), '[[40, "X", 80, 2]]');
+	const { notes } = await printed(
+		(request) => printPredictions(request, { personal: false }),
+		'[[40, "X", 80, 2]]',
+	);
 	expect(notes).toContain(`warning: ${unfinishedWarning}`);
 });
