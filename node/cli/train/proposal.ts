@@ -30,7 +30,7 @@ export async function followProposal(
 		plan,
 		warnings,
 	} = isTraining ? proposed : await followMeasurement(follower, proposed, signal);
-	spent.training = plan!.cost?.jobEpsilon ?? 0;
+	spent.training = plan!.cost.jobEpsilon;
 
 	const { spec } = await client.call("job.show", { job });
 	const schema = (spec.data as JsonObject).description as JsonObject;

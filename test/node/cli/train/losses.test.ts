@@ -48,7 +48,7 @@ it.each([
 		survey.merge(part.part());
 	}
 
-	const tallies = { formats: [], columns: new Map(), timedDates: new Set() };
+	const tallies = { formats: [], readable: new Map(), columns: new Map(), timedDates: new Set() };
 	const estimate = { plan: { declared: new Map() }, tallies, schema };
 	const registered = { summary: await survey.summary([], undefined) };
 	expect(lossWarnings(estimate as never, registered as never)).toEqual([expect.stringContaining(text)]);
@@ -68,7 +68,10 @@ it("says what a given schema loses", () => {
 });
 
 it("passes on the warnings about single files", () => {
-	const estimate = { plan: { declared: new Map() }, tallies: { formats: [], columns: new Map() } };
+	const estimate = {
+		plan: { declared: new Map() },
+		tallies: { formats: [], readable: new Map(), columns: new Map() },
+	};
 	const schema = { label: { kind: "none" }, features: { columns: [] } };
 	const summary = { columns: [], fileWarnings: ["Many cells of single files are empty."] };
 	expect(lossWarnings({ ...estimate, schema } as never, { summary } as never)).toEqual(summary.fileWarnings);
