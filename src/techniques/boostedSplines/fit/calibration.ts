@@ -12,7 +12,6 @@ import type { SiteRows } from "./siteRows.ts";
 import { concatenate, createCursor, limitSize, type Stage, spanDerivatives } from "./stage.ts";
 import type { FitState, Lane, StateAt, Surveyed } from "./state.ts";
 import { SiteLane } from "./trees/siteLane.ts";
-import { T } from "./tune.ts";
 
 type State = StateAt<"calibration">;
 type CalibratedLane = State["lanes"][number];
@@ -127,8 +126,8 @@ function fitSlope({ outputs }: FitSetting, state: State, totals: Float64Array): 
 		curvature -= center * totals[6 + 3 * k]!;
 		return center;
 	});
-	const deviation = T.slope ?? SLOPE_DEVIATION;
-	const prior = estimateDispersion(state.lanes[0]!.loss, squares, hessians) / (deviation * deviation);
+	const prior =
+		estimateDispersion(state.lanes[0]!.loss, squares, hessians) / (SLOPE_DEVIATION * SLOPE_DEVIATION);
 	const change = limitSize(-gradient / (Math.max(0, curvature) + prior), MAX_SLOPE_CHANGE);
 	const lanes = state.lanes.map((lane) => ({
 		...lane,

@@ -6,9 +6,17 @@ import { edgesUpTo } from "../../trees/model/treeModel.ts";
 import type { SiteRows } from "./siteRows.ts";
 import type { Target } from "./state.ts";
 
-/** Limits a time to twice the end of the follow-up, so that one wrong time cannot dilute the last interval's hazard. */
-export function limitTime({ times }: Target, time: number): number {
-	return Math.min(Math.fround(time), 2 * times.at(-1)!);
+/**
+ * Returns the time that a row counts with. It is at most twice the end of the follow-up, so that one wrong time cannot
+ * dilute the last interval's hazard. An event at the end of an interval counts at its middle, as in a life table. Coarse
+ * times, such as whole years, would otherwise give risks that are too low.
+ */
+export function readTime({ records }: SiteRows, target: Target, row: number): number {
+	const { times } = target;
+	const time = Math.min(Math.fround(records.labels[row]!), 2 * times.at(-1)!);
+	if (!records.events![row]) return time;
+	const interval = findInterval(target, time);
+	return time === times[interval] ? (time + (times[interval - 1] ?? 0)) / 2 : time;
 }
 
 export function findInterval({ times }: Target, time: number): number {
@@ -27,7 +35,7 @@ export function sumExposures(
 	const exposures = new Float64Array(times.length);
 	const ending = new Float64Array(times.length);
 	for (const row of rows) {
-		const time = limitTime(target, site.records.labels[row]!);
+		const time = readTime(site, target, row);
 		const interval = findInterval(target, time);
 		const factor = findFactor(row);
 		exposures[interval]! += factor * (time - (times[interval - 1] ?? 0));
@@ -53,7 +61,7 @@ export function accumulateHazards({ times }: Target, hazards: ArrayLike<number>)
 export function integrateHazards(site: SiteRows, target: Target, hazards: ArrayLike<number>): Float64Array {
 	const cumulative = accumulateHazards(target, hazards);
 	return new Float64Array(site.count).map((_, row) => {
-		const time = limitTime(target, site.records.labels[row]!);
+		const time = readTime(site, target, row);
 		const i = findInterval(target, time);
 		return (cumulative[i - 1] ?? 0) + hazards[i]! * (time - (target.times[i - 1] ?? 0));
 	});

@@ -5,7 +5,6 @@
  */
 import { clamp } from "../../../statistics/clamp.ts";
 import type { Lane, Size } from "./state.ts";
-import { T } from "./tune.ts";
 
 export const FOLDS = 6;
 /** The `fold` of the lane that leaves out nothing. */
@@ -16,7 +15,7 @@ const ROWS_OF_ALL_PILOTS = 12_000;
 
 /** Returns the fold of each lane. The final lane is last. */
 export function listFolds({ persons }: Size): number[] {
-	const pilots = clamp(Math.round((T.pilotRows ?? ROWS_OF_ALL_PILOTS) / persons), 1, MAX_PILOTS);
+	const pilots = clamp(Math.round(ROWS_OF_ALL_PILOTS / persons), 1, MAX_PILOTS);
 	return [...new Array(pilots).keys(), FINAL];
 }
 

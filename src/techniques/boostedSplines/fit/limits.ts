@@ -27,7 +27,7 @@ const MAX_LANES = MAX_PILOTS + 1;
 /** Each sum of keys but the last two is at least half full. */
 const MAX_KEY_SUMS =
 	2 + Math.ceil((2 * (MAX_LISTED_VALUES + MAX_COLUMNS * (BUCKETS + 2))) / MAX_KEYS_PER_SUM);
-/** The most sums of any fit. A table with at most 30 columns of codes needs two sums of keys, and 340 in all. */
+/** The most sums of any fit. A table with at most 30 columns of codes needs two sums of keys, and 341 in all. */
 export const MAX_FIT_SUMS =
 	1 +
 	MAX_RANGE_PASSES +
@@ -97,8 +97,9 @@ export function boundSumLength(setting: FitSetting): number {
 	const { outputs } = setting;
 	const { keys, cells, inputs } = boundDesign(setting);
 	const ranges = listSamples(setting).length * Math.max(MAGNITUDES, countBins(setting) * MAX_PARTS);
-	const products = Math.min(cells * cells, Math.max(MAX_PRODUCTS, (cells * MIN_BLOCK_CELLS) / 2) + cells);
-	const smooth = boundSmoothLanes(setting) * (3 + outputs + cells * (outputs + 1) + products);
+	const lanes = boundSmoothLanes(setting);
+	const products = Math.min(lanes * cells * cells, MAX_PRODUCTS + lanes * cells * (MIN_BLOCK_CELLS / 2 + 1));
+	const smooth = lanes * (3 + outputs + cells * (outputs + 1)) + products;
 	const histograms =
 		MAX_SPLITS * Math.min(inputs, MAX_SAMPLED_INPUTS) * MAX_BINS * (Math.min(outputs, MAX_CHANNELS) + 2);
 	const trees = MAX_LANES * (HEADER_LENGTH + (MAX_SPLITS + 1) * 2 * outputs + histograms);

@@ -1,5 +1,5 @@
 /** A lane's loss on one site's rows, and its derivatives with respect to the scores. */
-import { findInterval, integrateHazards, limitTime, sumExposures } from "./hazard.ts";
+import { findInterval, integrateHazards, readTime, sumExposures } from "./hazard.ts";
 import type { SiteRows } from "./siteRows.ts";
 import type { Loss, Target } from "./state.ts";
 
@@ -89,7 +89,7 @@ export class Objective {
 		const [site, target, exposures] = [this.#site, this.#target, this.#exposures!];
 		const observed = new Float64Array(target.times.length);
 		for (const row of rows)
-			observed[findInterval(target, limitTime(target, site.records.labels[row]!))]! += this.#labels[row]!;
+			observed[findInterval(target, readTime(site, target, row))]! += this.#labels[row]!;
 		const findRatio = (row: number) => (exposures[row]! > 0 ? this.hessians[row]! / exposures[row]! : 0);
 		const expected = sumExposures(site, target, rows, findRatio).map((time, i) => time * this.#hazards[i]!);
 		return { observed, expected };

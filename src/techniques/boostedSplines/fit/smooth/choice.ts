@@ -7,7 +7,6 @@ import { Objective } from "../objective.ts";
 import { createCursor, type Stage, spanDerivatives } from "../stage.ts";
 import type { Loss, StateAt } from "../state.ts";
 import { startTrees } from "../trees/boosting.ts";
-import { T } from "../tune.ts";
 import { CellRows } from "./cellRows.ts";
 import { layOut, readBaseline, scoreCells } from "./layout.ts";
 
@@ -54,7 +53,6 @@ export const choiceStage: Stage<StateAt<"choice">> = {
 				const cost = error / dispersion + index * REQUIRED_GAIN;
 				if (cost < best.cost) best = { loss, index, cost };
 			}
-		if (T.debug) console.log(errors, best);
 		const lanes = state.lanes
 			.filter(({ loss }) => loss === best.loss)
 			.map(({ fold, loss, candidates }) => ({

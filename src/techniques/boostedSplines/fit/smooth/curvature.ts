@@ -44,7 +44,9 @@ export class Curvature {
 		const take = createCursor(products);
 		this.#blocks = layout.blocks.map((block) => this.#gather(layout, block, take(packedLength(block.cells))));
 		const mean = outputMasses.reduce((sum, mass) => sum + Math.max(mass, 1e-9), 0) / outputMasses.length;
-		this.#factors = [...outputMasses].map((mass) => pow(2, Math.round(log2(Math.max(mass / mean, 1 / 256)))));
+		this.#factors = [...outputMasses].map((mass) =>
+			pow(4, Math.round(log2(Math.max(mass / mean, 1 / 256)) / 2)),
+		);
 		if (outputMasses.length === 1) this.#factors = [1];
 	}
 

@@ -76,7 +76,7 @@ export function descend(layout: Layout, lane: SmoothLane, here: Evaluation): Des
 	let { variances } = lane;
 	let proposal = propose(variances, 1);
 	// An inexact first step is too short, and would make every variance look small.
-	const updates = isExact ? 2 : Number(history.length > 0);
+	const updates = Number(isExact || history.length > 0);
 	for (let update = 0; update < updates; update++) {
 		variances = updateVariances(layout, variances, proposal.point, proposal.inverse.countFreedom());
 		proposal = propose(variances, 1);

@@ -8,8 +8,9 @@ import { clamp } from "../../../../statistics/clamp.ts";
 import { exp } from "../../../../statistics/elementary.ts";
 import { cholesky, packedLength } from "../../../../statistics/matrices.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
+import { listFolds } from "../lanes.ts";
 import type { Design, Surveyed } from "../state.ts";
-import { T } from "../tune.ts";
+import { isSkewed } from "../survey/target.ts";
 
 export interface Term {
 	readonly firstCell: number;
@@ -44,8 +45,8 @@ export interface Layout {
 	readonly coefficients: number;
 }
 
-/** The cross products of one lane are at most about this many. */
-export const MAX_PRODUCTS = 40_000;
+/** The cross products of all lanes are at most about this many, unless the blocks have their smallest size. */
+export const MAX_PRODUCTS = 80_000;
 export const MIN_BLOCK_CELLS = 16;
 const MAX_BLOCK_CELLS = 280;
 /** A larger table has no cross products. */
@@ -53,7 +54,7 @@ const MAX_CROSSED_CELLS = 64;
 /** The wiggles of a curve are correlated over this share of its knots. */
 const CORRELATION_LENGTH = 0.4;
 
-export function layOut({ design, target }: Pick<Surveyed, "design" | "target">): Layout {
+export function layOut({ size, design, target }: Surveyed): Layout {
 	const terms: Term[] = [];
 	const groups: Group[] = [];
 	let [cells, coefficients] = [1, 1];
@@ -85,15 +86,15 @@ export function layOut({ design, target }: Pick<Surveyed, "design" | "target">):
 		);
 	}
 	for (const { keys } of design.tables) add(keys.length + 1, [["level", keys.length + 1]]);
-	const blocks = formBlocks(terms);
+	const blocks = formBlocks(terms, MAX_PRODUCTS / (listFolds(size).length * (isSkewed(target) ? 2 : 1)));
 	if (target.times.length > 0) add(target.times.length, [["baseline", target.times.length]]);
 	return { terms, groups, blocks, cells, coefficients };
 }
 
-function formBlocks(terms: readonly Term[]): Block[] {
+function formBlocks(terms: readonly Term[], maxProducts: number): Block[] {
 	const isCrossed = ({ cells }: Term, limit: number) => cells <= Math.min(limit, MAX_CROSSED_CELLS);
 	const total = sumOf(terms.filter((term) => isCrossed(term, MAX_BLOCK_CELLS)).map(({ cells }) => cells));
-	const limit = clamp(Math.floor((2 * MAX_PRODUCTS) / Math.max(1, total)), MIN_BLOCK_CELLS, MAX_BLOCK_CELLS);
+	const limit = clamp(Math.floor((2 * maxProducts) / Math.max(1, total)), MIN_BLOCK_CELLS, MAX_BLOCK_CELLS);
 	const blocks: { terms: number[]; cells: number }[] = [];
 	for (const [index, term] of terms.entries()) {
 		if (!isCrossed(term, limit)) continue;
@@ -128,8 +129,7 @@ function buildLoadings({ knots, shares }: Design["curves"][number], wiggles: num
 	const columns = [offsets.map((offset) => offset / spread)];
 
 	const kernel = new Float64Array(wiggles * wiggles).map((_, at) => {
-		const distance =
-			Math.abs(Math.floor(at / wiggles) - (at % wiggles)) / ((T.corr ?? CORRELATION_LENGTH) * wiggles);
+		const distance = Math.abs(Math.floor(at / wiggles) - (at % wiggles)) / (CORRELATION_LENGTH * wiggles);
 		return (1 + distance) * exp(-distance);
 	});
 	const root = cholesky(kernel)!;

@@ -6,7 +6,6 @@
 import { clamp } from "../../../../statistics/clamp.ts";
 import { exp, log } from "../../../../statistics/elementary.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
-import { T } from "../tune.ts";
 import type { Group, Layout } from "./layout.ts";
 
 const START_VARIANCES: Readonly<Record<Group["kind"], number>> = {
@@ -58,8 +57,7 @@ export function updateVariances(
 	return variances.map((variance, g) => {
 		const { kind } = groups[g]!;
 		const { squares, degrees } = measured[g]!;
-		const pooling = T.pool ?? POOLING;
-		const updated = (squares + pooling * typical.get(kind)!) / (degrees + pooling);
+		const updated = (squares + POOLING * typical.get(kind)!) / (degrees + POOLING);
 		return kind === "baseline" || Number.isNaN(updated)
 			? variance
 			: clamp(updated, MIN_VARIANCE, MAX_VARIANCE);

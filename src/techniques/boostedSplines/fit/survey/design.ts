@@ -4,7 +4,6 @@ import { sumOf } from "../../../../statistics/sumOf.ts";
 import { MAX_BINS } from "../../model/packedTree.ts";
 import type { FitSetting } from "../contract.ts";
 import type { Design, KeyCounts, Range, Size } from "../state.ts";
-import { T } from "../tune.ts";
 import { findEdge, groupRanges, placeKnots, weighKnots } from "./quantiles.ts";
 import { sumWeights } from "./ranges.ts";
 
@@ -31,7 +30,7 @@ export function countBins({ columns }: FitSetting): number {
 /** Returns the most knots of a curve. */
 export function countKnots({ columns, outputs }: FitSetting): number {
 	const numbers = columns.filter(({ kind }) => kind !== "category").length;
-	return clamp(Math.floor(Math.min(400, 8000 / outputs) / Math.max(1, numbers)), 4, T.knots ?? MAX_KNOTS);
+	return clamp(Math.floor(Math.min(400, 8000 / outputs) / Math.max(1, numbers)), 4, MAX_KNOTS);
 }
 
 export function buildDesign(
@@ -90,11 +89,7 @@ function addKeys(design: Design, { column, reads, keys, weights }: KeyCounts, sh
 
 	const byFrequency = [...keys.keys()].sort((a, b) => weights[b]! - weights[a]!);
 	const perInput = MAX_BINS - 1;
-	for (
-		let first = 0;
-		first < Math.min(keys.length, (T.chunks ?? MAX_INPUTS_PER_CATEGORY) * perInput);
-		first += perInput
-	) {
+	for (let first = 0; first < Math.min(keys.length, MAX_INPUTS_PER_CATEGORY * perInput); first += perInput) {
 		const chosen = byFrequency.slice(first, first + perInput).sort((a, b) => a - b);
 		const lookup = { keys: chosen.map((i) => keys[i]!), codes: [...chosen.keys()] };
 		design.inputs.push({ column, reads, lookup });

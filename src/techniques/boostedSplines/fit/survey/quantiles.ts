@@ -80,7 +80,8 @@ export function placeKnots(bins: readonly Range[][], most: number, smallestCell:
 	}
 
 	const middle = inner[count >> 1] ?? (low + high) / 2;
-	const extend = (end: number, tail: Range) => (tail.steps === 0 ? end : end + (end - middle));
+	const extend = (end: number, tail: Range) =>
+		tail.steps === 0 && (tail === ranges[0] || tail === ranges.at(-1)) ? end : end + (end - middle);
 	const knots = [extend(low, bottom), ...inner, extend(high, top)].map(Math.fround);
 	return { knots: [...new Set(knots)], range: [Math.fround(low), Math.fround(high)] };
 }

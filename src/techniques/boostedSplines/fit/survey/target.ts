@@ -2,11 +2,10 @@
 import { log } from "../../../../statistics/elementary.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { FitSetting } from "../contract.ts";
-import { findInterval, limitTime, sumExposures } from "../hazard.ts";
+import { findInterval, readTime, sumExposures } from "../hazard.ts";
 import type { SiteRows } from "../siteRows.ts";
 import { createShortageError, limitSize, snapWeight } from "../stage.ts";
 import type { Loss, Range, Target } from "../state.ts";
-import { T } from "../tune.ts";
 import { findTop, groupRanges } from "./quantiles.ts";
 import { findHigh, findLow, sumWeights } from "./ranges.ts";
 
@@ -59,7 +58,7 @@ export function sumTarget(site: SiteRows, target: Target): Float64Array {
 			sums[1]! += scaled;
 			sums[2]! += scaled * scaled;
 		} else if (setting.task !== "survival") sums[label]! += weights[row]!;
-		else if (records.events![row]) sums[findInterval(target, limitTime(target, label))]! += weights[row]!;
+		else if (records.events![row]) sums[findInterval(target, readTime(site, target, row))]! += weights[row]!;
 	}
 	if (setting.task === "survival") {
 		const exposures = sumExposures(site, target, rows, (row) => weights[row]! / target.times.at(-1)!);
@@ -111,11 +110,13 @@ function settleIntervals(target: Target, totals: Float64Array, smallestCell: num
 }
 
 /** Returns the losses that the smooth model is fitted with. Validation chooses among them. */
-export function listLosses({ task }: FitSetting, { center, scale, ceiling }: Target): Loss[] {
+export function listLosses({ task }: FitSetting, target: Target): Loss[] {
 	if (task === "binary") return ["logistic"];
 	if (task === "multiclass") return ["softmax"];
 	if (task === "survival") return ["hazard"];
-	const isSkewed = center > 0 && ceiling > center && scale >= SKEWED_SPREAD * center;
-	if (isSkewed && T.link === 1) return ["poisson"];
-	return isSkewed && T.link !== 0 ? ["squared", "poisson"] : ["squared"];
+	return isSkewed(target) ? ["squared", "poisson"] : ["squared"];
+}
+
+export function isSkewed({ center, scale, ceiling }: Target): boolean {
+	return center > 0 && ceiling > center && scale >= SKEWED_SPREAD * center;
 }

@@ -5,10 +5,9 @@
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import { startCalibration } from "../calibration.ts";
 import type { FitSetting } from "../contract.ts";
-import { isPilot } from "../lanes.ts";
+import { FOLDS, isPilot } from "../lanes.ts";
 import { concatenate, createCursor, type Stage, spanDerivatives } from "../stage.ts";
 import type { FitState, Lane, StateAt, Surveyed } from "../state.ts";
-import { T } from "../tune.ts";
 import { growLane, plantTree } from "./growth.ts";
 import { sumLane } from "./histograms.ts";
 import { DEPTH, requestLane } from "./request.ts";
@@ -17,15 +16,17 @@ type State = StateAt<"trees">;
 
 export const MAX_TREES = 290;
 /** Boosting stops after this many trees without progress. */
-const PATIENCE = T.patience ?? 20;
+const PATIENCE = 30;
 /** A smaller fall of the validation loss for each row is not progress. For a number, it is half a change of R². */
-const MIN_PROGRESS = 5e-5;
+const MIN_PROGRESS = 1e-4;
 /** The final lane has more rows than a pilot, and so can use this many times its trees. */
-const FINAL_TREES = T.finalTrees ?? 1.2;
+const FINAL_TREES = 1.2;
+/** Trees are kept only if they gain this much log likelihood on the validation rows. */
+const REQUIRED_GAIN = 1;
 
 /** Returns the most trees of a lane. With many classes there are fewer, because every leaf has a value for each. */
 export function countMaxTrees({ outputs }: FitSetting): number {
-	return Math.min(T.maxTrees ?? MAX_TREES, Math.floor(8000 / outputs));
+	return Math.min(MAX_TREES, Math.floor(8000 / outputs));
 }
 
 export function startTrees(
@@ -34,7 +35,7 @@ export function startTrees(
 	lanes: readonly Lane[],
 ): FitState {
 	const { sums, size, design, target } = state;
-	if (design.inputs.length === 0 || T.maxTrees === 0) return startCalibration(setting, state, lanes);
+	if (design.inputs.length === 0) return startCalibration(setting, state, lanes);
 	const planted = lanes.map((lane) => ({
 		...lane,
 		growing: [plantTree(size)],
@@ -66,7 +67,7 @@ export const treeStage: Stage<State> = {
 			return { ...state, pass: state.pass + 1, lanes, losses };
 		}
 
-		const best = losses.indexOf(Math.min(...losses));
+		const best = chooseTrees(setting, { ...state, losses });
 		const lanes = state.lanes.map(({ fold, loss, coefficients, trees }) => {
 			const kept = isPilot({ fold }) ? best : Math.round(FINAL_TREES * best);
 			return { fold, loss, coefficients, trees: trees.slice(0, kept) };
@@ -83,10 +84,24 @@ function requestLanes(setting: FitSetting, state: State) {
 	return requests;
 }
 
+/** Each pilot is validated on one fold of the rows outside the test set, which is about a fifth. */
+function estimateValidationRows({ size, lanes }: State): number {
+	return (0.8 * size.rows * (lanes.length - 1)) / FOLDS;
+}
+
+/** Returns the number of trees with the lowest validation loss, or 0 if they gain no more than chance would. */
+function chooseTrees({ task }: FitSetting, state: State): number {
+	const { losses } = state;
+	const lowest = Math.min(...losses);
+	const dispersion = task === "regression" ? Math.abs(2 * lowest) / estimateValidationRows(state) : 1;
+	if (losses[0]! - lowest < REQUIRED_GAIN * dispersion) return 0;
+	return losses.findIndex((loss) => loss <= lowest + 1e-6 * dispersion);
+}
+
 /** Returns the trees that are still grown if validation improves no further. */
-function countTreesLeft(setting: FitSetting, { losses, size, lanes }: State): number {
-	// A pilot is validated on about an eighth of the rows.
-	const minProgress = (MIN_PROGRESS * size.rows * (lanes.length - 1)) / 8;
+function countTreesLeft(setting: FitSetting, state: State): number {
+	const { losses } = state;
+	const minProgress = MIN_PROGRESS * estimateValidationRows(state);
 	let improved = 0;
 	for (const [trees, loss] of losses.entries()) if (loss < losses[improved]! - minProgress) improved = trees;
 	const end = Math.max(improved + PATIENCE, Math.round(FINAL_TREES * improved));

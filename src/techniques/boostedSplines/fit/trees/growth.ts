@@ -5,21 +5,32 @@ import type { FitSetting } from "../contract.ts";
 import { estimateDispersion } from "../objective.ts";
 import { createCursor, limitSize } from "../stage.ts";
 import type { GrowingNode, Size, StateAt, TreeLane } from "../state.ts";
-import { T } from "../tune.ts";
 import { DEPTH, HEADER_LENGTH, type LaneRequest, MAX_OPEN_NODES, type NodeRequest } from "./request.ts";
 import { type FoundSplit, findSplit, type SplitRules } from "./splits.ts";
 
-/** The learning rate rises with each tree. A noisy table stops while it is low, and a rich one needs fewer sums. */
-const RATE = { first: T.rate0 ?? 0.05, last: T.rate1 ?? 0.25, trees: T.ramp ?? 120 };
-/** A leaf is shrunk as if it also held this many records without a residual, and this Hessian. */
-const SHRINKAGE = { records: T.lamR ?? 10, hessian: T.lamH ?? 2 };
-/** The gain that a split needs, in units of the dispersion. */
-const MIN_GAIN = T.minGain ?? 1;
-const MIN_HESSIAN = T.minH ?? 1;
+/**
+ * Each setting moves from its first to its last value over a number of trees. A noisy table stops while the steps are
+ * cautious, and a rich one needs fewer sums.
+ */
+const SCHEDULES = {
+	rate: { first: 0.05, last: 0.25, trees: 120 },
+	/** A leaf is shrunk as if it also held this many records without a residual, and this Hessian. */
+	addedRecords: { first: 17, last: 2, trees: 80 },
+	addedHessian: { first: 4, last: 1, trees: 80 },
+	/** The gain that a split needs, in units of the dispersion. */
+	minGain: { first: 3, last: 0, trees: 80 },
+};
+/** A leaf moves the scores of all classes at once, so it takes a shorter step. */
+const CLASS_RATE = 0.75;
 /** Before the learning rate, a leaf changes a log-odds or a logarithm by at most this. */
 const MAX_LEAF = 3;
 /** The share of the inputs' gains that is kept from one sum to the next. */
 const GAIN_MEMORY = 0.95;
+
+function readSchedule(name: keyof typeof SCHEDULES, lane: TreeLane): number {
+	const { first, last, trees } = SCHEDULES[name];
+	return first + (last - first) * Math.min(1, lane.trees.length / trees);
+}
 
 export function plantTree({ persons }: Size): GrowingNode[] {
 	return [{ weight: persons, isOpen: true }];
@@ -36,7 +47,11 @@ export function growLane(
 	const [, squares = 0, hessians = 0] = take(HEADER_LENGTH);
 	const { outputs, smallestCell } = setting;
 	const meanHessian = clamp(hessians / (outputs * state.size.rows), 0, 1);
-	const regularization = SHRINKAGE.hessian + SHRINKAGE.records * meanHessian;
+	const [addedRecords, addedHessian] = [
+		readSchedule("addedRecords", lane),
+		readSchedule("addedHessian", lane),
+	];
+	const regularization = addedHessian + addedRecords * meanHessian;
 	const leafSums = take(request.leaves.length * 2 * outputs);
 	const finished =
 		request.leaves.length > 0 ? [finishTree(lane, request.leaves, leafSums, regularization)] : [];
@@ -47,19 +62,22 @@ export function growLane(
 		channels,
 		width,
 		smallestCell,
-		regularization: outputs > 1 ? SHRINKAGE.records + SHRINKAGE.hessian : regularization,
-		minHessian: MIN_HESSIAN,
+		regularization: outputs > 1 ? addedRecords + addedHessian : regularization,
+		noise: estimateDispersion(lane.loss, squares, hessians),
 	};
-	const minGain = MIN_GAIN * estimateDispersion(lane.loss, squares, hessians);
+
 	const gains = lane.gains.map((gain) => GAIN_MEMORY * gain);
 	const splits = request.nodes.map((node) => {
 		let best: FoundSplit | undefined;
+		const minGain = node.isDrawn ? Number.NEGATIVE_INFINITY : readSchedule("minGain", lane) * rules.noise;
 		for (const histogram of node.histograms) {
 			const sums = take((histogram.starts.length + 1) * width);
 			best =
 				findSplit(histogram, state.design.bins[histogram.input]!, sums, rules, best?.gain ?? minGain) ?? best;
 		}
-		if (best !== undefined) gains[best.input]! += limitSize(best.gain, 1e30);
+		// A split gains from its parent's input too, if the two interact.
+		for (const input of [best?.input, node.parentInput])
+			if (best !== undefined && input !== undefined) gains[input]! += countGain(best);
 		return { ...node, best };
 	});
 
@@ -80,7 +98,15 @@ export function growLane(
 	};
 }
 
-/** Applies the splits of a tree's open nodes, and opens the most promising of the nodes that are large enough to split. */
+/** Returns a split's gain, without the last digits in which equal gains can differ. */
+function countGain({ gain }: FoundSplit): number {
+	return Math.fround(Math.max(0, limitSize(gain, 1e30)));
+}
+
+/**
+ * Applies the splits of a tree's open nodes, and opens the most promising of the nodes that are large enough to split.
+ * A node that found no split stays open if there is room, because it will see other inputs next time.
+ */
 function addLevel(
 	before: readonly GrowingNode[],
 	splits: readonly (NodeRequest & { best: FoundSplit | undefined })[],
@@ -89,14 +115,17 @@ function addLevel(
 ): GrowingNode[] {
 	const nodes = before.map((node) => (isSplit(node) ? node : { ...node, isOpen: false }));
 	const candidates: { node: number; weight: number; promise: number }[] = [];
-	for (const { node, best } of splits) {
-		if (best === undefined) continue;
-		const { input, low, high, gain, weights } = best;
+	for (const { node, weight, best } of splits) {
+		if (best === undefined) {
+			candidates.push({ node, weight, promise: -1 / weight });
+			continue;
+		}
+		const { input, low, high, weights } = best;
 		nodes[node] = { input, left: nodes.length, low, high };
-		for (const weight of weights) {
-			const promise = T.byWeight ? weight : (limitSize(gain, 1e30) * weight) / (weights[0] + weights[1]);
-			if (weight >= 2 * smallestCell) candidates.push({ node: nodes.length, weight, promise });
-			nodes.push({ weight, isOpen: false });
+		for (const part of weights) {
+			const promise = (countGain(best) * part) / (weights[0] + weights[1]);
+			if (part >= 2 * smallestCell) candidates.push({ node: nodes.length, weight: part, promise });
+			nodes.push({ weight: part, isOpen: false });
 		}
 	}
 	for (const { node, weight } of candidates.sort((a, b) => b.promise - a.promise).slice(0, maxOpen))
@@ -112,9 +141,7 @@ function finishTree(
 	regularization: number,
 ): Uint8Array {
 	const outputs = sums.length / (2 * leaves.length);
-	const rate =
-		(outputs > 1 ? (T.multi ?? 0.75) : 1) *
-		(RATE.first + (RATE.last - RATE.first) * Math.min(1, lane.trees.length / RATE.trees));
+	const rate = (outputs > 1 ? CLASS_RATE : 1) * readSchedule("rate", lane);
 	const limit = lane.loss === "squared" ? 1e6 : MAX_LEAF;
 	const nodes = lane.growing[0]!.map((node, index) => {
 		if (isSplit(node)) return node;

@@ -6,15 +6,21 @@ import { clamp } from "../../../../statistics/clamp.ts";
 import { isSplit, sendsLeft } from "../../model/packedTree.ts";
 import type { FitSetting } from "../contract.ts";
 import type { Design, GrowingNode, StateAt, TreeLane } from "../state.ts";
-import { T } from "../tune.ts";
 
 /** A tree gets one level for each sum, and then its leaves. */
-export const DEPTH = T.depth ?? 7;
+export const DEPTH = 8;
 /** The most nodes of one level that are split. */
-export const MAX_OPEN_NODES = T.width ?? 12;
+export const MAX_OPEN_NODES = 12;
 export const MAX_SAMPLED_INPUTS = 32;
-const SAMPLED_SHARE = T.cols ?? 0.5;
-const MAX_ORDERED_CELLS = T.cells ?? 16;
+const SAMPLED_SHARE = 0.5;
+/** No input is sampled always, so that the trees differ. */
+const MAX_CHANCE = 0.9;
+/**
+ * This share of the nodes in these first levels splits on one random input, whatever it gains. The smooth model leaves no
+ * main effects, so a greedy search would miss the first half of an interaction.
+ */
+const DRAWN = { share: 0.5, levels: 2 };
+const MAX_ORDERED_CELLS = 16;
 /** With more classes, their gradients are added up in this many channels with random signs (Iosipoi and Vakhrushev 2022). */
 export const MAX_CHANNELS = 6;
 
@@ -30,6 +36,10 @@ export interface NodeRequest {
 	readonly tree: number;
 	readonly node: number;
 	readonly histograms: readonly Histogram[];
+	readonly weight: number;
+	/** Whether the node splits on its one random input, whatever that gains. */
+	readonly isDrawn: boolean;
+	readonly parentInput: number | undefined;
 }
 
 export interface LaneRequest {
@@ -52,14 +62,22 @@ export function requestLane(setting: FitSetting, state: StateAt<"trees">, lane: 
 	for (const [tree, growing] of lane.growing.entries())
 		for (const [node, one] of growing.entries()) {
 			if (isSplit(one) || !one.isOpen) continue;
-			const inputs = sampleInputs(chances, draw);
 			const cells = clamp(Math.floor(one.weight / setting.smallestCell), 2, MAX_ORDERED_CELLS);
 			const path = tracePath(growing, node);
+			const isDrawn = path.length < DRAWN.levels && draw() < DRAWN.share;
+			const inputs = isDrawn ? [drawInput(chances, draw)] : sampleInputs(chances, draw);
 			const histograms = inputs.map((input) => ({
 				input,
 				starts: cutInput(state.design, input, path, cells, draw),
 			}));
-			nodes.push({ tree, node, histograms: histograms.filter(({ starts }) => starts.length > 0) });
+			nodes.push({
+				tree,
+				node,
+				weight: one.weight,
+				isDrawn,
+				parentInput: path[0]?.split.input,
+				histograms: histograms.filter(({ starts }) => starts.length > 0),
+			});
 		}
 
 	const oldest = lane.growing.length > DEPTH ? lane.growing[0]! : [];
@@ -88,13 +106,17 @@ function weighInputs(gains: Float64Array): Float64Array {
 	const count = gains.length;
 	const expected = clamp(SAMPLED_SHARE * count, 3, 0.625 * MAX_SAMPLED_INPUTS);
 	const total = gains.reduce((sum, gain) => sum + gain, 0);
-	const even = T.even ?? 0.5;
-	return gains.map((gain) =>
-		Math.min(
-			T.maxChance ?? 0.9,
-			expected * (total > 0 ? even / count + ((1 - even) * gain) / total : 1 / count),
-		),
-	);
+	const findShare = (gain: number) => (total > 0 ? (1 / count + gain / total) / 2 : 1 / count);
+	return gains.map((gain) => Math.min(MAX_CHANCE, expected * findShare(gain)));
+}
+
+function drawInput(chances: Float64Array, draw: () => number): number {
+	let rest = draw() * chances.reduce((sum, chance) => sum + chance, 0);
+	const input = chances.findIndex((chance) => {
+		rest -= chance;
+		return rest < 0;
+	});
+	return Math.max(0, input);
 }
 
 function sampleInputs(chances: Float64Array, draw: () => number): number[] {

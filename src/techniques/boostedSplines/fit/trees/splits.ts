@@ -7,13 +7,20 @@ import { maskBins } from "../../model/packedTree.ts";
 import { snapWeight } from "../stage.ts";
 import type { Histogram } from "./request.ts";
 
+const MIN_HESSIAN = 1;
+/** The best split of many categories gains about this much for each of them by chance, in units of the noise. */
+const CHANCE_GAIN = 0.7;
+/** Gains that differ by less than this share of the noise are tied. The first one wins, whatever the rounding. */
+const TIE = 1e-6;
+
 export interface SplitRules {
 	readonly channels: number;
 	readonly width: number;
 	/** Added to the Hessian of either side. */
 	readonly regularization: number;
 	readonly smallestCell: number;
-	readonly minHessian: number;
+	/** The gain that one degree of freedom has by chance. */
+	readonly noise: number;
 }
 
 export interface FoundSplit {
@@ -26,7 +33,7 @@ export interface FoundSplit {
 
 /**
  * @param sums [cells, width]
- * @returns undefined unless a split gains more than `minGain`
+ * @returns undefined unless a split gains more than `minGain`, beyond what it would by chance
  */
 export function findSplit(
 	{ input, starts }: Histogram,
@@ -45,9 +52,11 @@ export function findSplit(
 		(isFree && isSmall(cell) ? undecided : cells).push(cell);
 	}
 
+	const freedom = bins.kind === "category" ? Math.max(0, cells.length - 2) * Math.sqrt(rules.channels) : 0;
+	const chance = CHANCE_GAIN * freedom * rules.noise;
 	let best: Cut | undefined;
 	for (const order of listOrders(bins, cells, missing, sums, rules)) {
-		const cut = scanOrder(order, undecided, sums, rules, best?.gain ?? minGain);
+		const cut = scanOrder(order, undecided, sums, rules, best?.gain ?? minGain + chance);
 		best = cut ?? best;
 	}
 	if (best === undefined) return undefined;
@@ -65,7 +74,7 @@ export function findSplit(
 			);
 		return isLeft.has(starts.indexOf(bin));
 	});
-	return { input, ...maskBins(left), gain: best.gain, weights: best.weights };
+	return { input, ...maskBins(left), gain: best.gain - chance, weights: best.weights };
 }
 
 interface Order {
@@ -108,7 +117,7 @@ function scanOrder(
 	{ cells, least }: Order,
 	undecided: readonly number[],
 	sums: Float64Array,
-	{ channels, width, regularization, smallestCell, minHessian }: SplitRules,
+	{ channels, width, regularization, smallestCell, noise }: SplitRules,
 	minGain: number,
 ): Cut | undefined {
 	const total = new Array<number>(width).fill(0);
@@ -121,7 +130,7 @@ function scanOrder(
 		if (taken < least || snapWeight(Math.min(weight, total[width - 1]! - weight)) < smallestCell) continue;
 		const leftHessian = left[channels]!;
 		const rightHessian = total[channels]! - leftHessian;
-		if (Math.min(leftHessian, rightHessian) < minHessian) continue;
+		if (Math.min(leftHessian, rightHessian) < MIN_HESSIAN) continue;
 		let gain = 0;
 		for (let k = 0; k < channels; k++) {
 			const right = total[k]! - left[k]!;
@@ -129,12 +138,12 @@ function scanOrder(
 			gain += (right * right) / (rightHessian + regularization);
 			gain -= (total[k]! * total[k]!) / (total[channels]! + regularization);
 		}
-		if (gain > bestGain) [bestGain, bestTaken, bestWeight] = [gain, taken, weight];
+		if (gain > bestGain + TIE * noise) [bestGain, bestTaken, bestWeight] = [gain, taken, weight];
 	}
 	if (bestTaken === 0) return undefined;
 
 	const weights: [number, number] = [bestWeight, total[width - 1]! - bestWeight];
-	const larger = weights[0] > weights[1] ? 0 : 1;
+	const larger = snapWeight(weights[0]) > snapWeight(weights[1]) ? 0 : 1;
 	for (const cell of undecided) weights[larger] += Math.max(0, sums[cell * width + width - 1]!);
 	const taken = [...cells.slice(0, bestTaken), ...(larger === 0 ? undecided : [])];
 	return { gain: bestGain, left: taken, weights: [snapWeight(weights[0]), snapWeight(weights[1])] };
