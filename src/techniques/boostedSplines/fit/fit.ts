@@ -6,13 +6,13 @@
  *     const { tested, final } = readResult(state);
  */
 import { AlthingError } from "../../../../crypto/error.ts";
+import { estimateTreeSums } from "./boosting.ts";
 import { CALIBRATION_PASSES } from "./calibration.ts";
 import type { FitProgress, FitResult, FitSetting, FitSum } from "./contract.ts";
 import { requireSupported } from "./limits.ts";
 import { limitSize } from "./stage.ts";
 import { findStage } from "./stages.ts";
 import type { FitState } from "./state.ts";
-import { estimateTreeSums } from "./trees/boosting.ts";
 
 /** No true total is larger, and products of a few such numbers are still finite. */
 const MAX_TOTAL = 1e24;

@@ -5,6 +5,7 @@ import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
 import { CYCLE_PLACES, CYCLES } from "../../../data/features/timestamps.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import { countTreeBytes, MAX_BINS } from "../model/packedTree.ts";
+import { countMaxTrees, MAX_TREES } from "./boosting.ts";
 import { CALIBRATION_PASSES } from "./calibration.ts";
 import type { FitSetting } from "./contract.ts";
 import { MAX_PILOTS } from "./lanes.ts";
@@ -15,7 +16,6 @@ import { countBins, countKnots, listSamples, MAX_INPUTS_PER_CATEGORY } from "./s
 import { countMaxKeys, MAX_KEYS_PER_SUM } from "./survey/keys.ts";
 import { MAGNITUDES, MAX_PARTS, MAX_RANGE_PASSES } from "./survey/ranges.ts";
 import { MAX_INTERVALS } from "./survey/target.ts";
-import { countMaxTrees, MAX_TREES } from "./trees/boosting.ts";
 import { DEPTH, HEADER_LENGTH, MAX_CHANNELS, MAX_OPEN_NODES, MAX_SAMPLED_INPUTS } from "./trees/request.ts";
 
 const MAX_COLUMNS = 1000;

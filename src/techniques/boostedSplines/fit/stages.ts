@@ -1,13 +1,14 @@
 /** The stages of a fit, in their order. */
+
+import { treeStage } from "./boosting.ts";
 import { calibrationStage } from "./calibration.ts";
+import { choiceStage } from "./choice.ts";
 import { censusStage } from "./smooth/census.ts";
-import { choiceStage } from "./smooth/choice.ts";
 import { smoothStage } from "./smooth/smooth.ts";
 import type { Stage } from "./stage.ts";
 import type { FitState, StateAt } from "./state.ts";
 import { keyStage } from "./survey/keys.ts";
 import { rangeStage, sizeStage } from "./survey/samples.ts";
-import { treeStage } from "./trees/boosting.ts";
 
 type Running = Exclude<FitState, { stage: "done" }>;
 

@@ -7,13 +7,14 @@ import type { SiteRows } from "../siteRows.ts";
 import { concatenate, createCursor, type Stage, spanDerivatives } from "../stage.ts";
 import type { SmoothLane, StateAt } from "../state.ts";
 import { CellRows } from "./cellRows.ts";
-import { PENALTY_FACTORS } from "./choice.ts";
 import { Curvature } from "./curvature.ts";
 import { descend, type Evaluation } from "./descent.ts";
 import { countProducts, gatherCells, type Layout, layOut, readBaseline, scoreCells } from "./layout.ts";
 
 type State = StateAt<"smooth">;
 
+/** The stage ends with one candidate for each of these factors on the penalties. */
+export const PENALTY_FACTORS = [1, 4, 16];
 const MIN_SMOOTH_PASSES = 4;
 export const MAX_SMOOTH_PASSES = 24;
 /** The fit ends when a step gains less than this log likelihood, in all and for each row. */

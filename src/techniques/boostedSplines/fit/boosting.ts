@@ -2,15 +2,15 @@
  * The stage that adds trees to the smooth model until validation stops improving. Several trees grow at once, each one
  * level behind the other, so every sum finishes a tree. All levels and leaves use the latest residuals.
  */
-import { sumOf } from "../../../../statistics/sumOf.ts";
-import { startCalibration } from "../calibration.ts";
-import type { FitSetting } from "../contract.ts";
-import { FOLDS, isPilot } from "../lanes.ts";
-import { concatenate, createCursor, type Stage, spanDerivatives } from "../stage.ts";
-import type { FitState, Lane, StateAt, Surveyed } from "../state.ts";
-import { growLane, plantTree } from "./growth.ts";
-import { sumLane } from "./histograms.ts";
-import { DEPTH, requestLane } from "./request.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { startCalibration } from "./calibration.ts";
+import type { FitSetting } from "./contract.ts";
+import { FOLDS, isPilot } from "./lanes.ts";
+import { concatenate, createCursor, type Stage, spanDerivatives } from "./stage.ts";
+import type { FitState, Lane, StateAt, Surveyed } from "./state.ts";
+import { growLane, plantTree } from "./trees/growth.ts";
+import { sumLane } from "./trees/histograms.ts";
+import { DEPTH, requestLane } from "./trees/request.ts";
 
 type State = StateAt<"trees">;
 

@@ -2,15 +2,16 @@
  * The stage in which validation chooses the link, and a factor on all penalties. The marginal likelihood takes rows to be
  * independent and alike, so it penalizes too little if persons have many rows or the label has a heavy tail.
  */
-import { isPilot } from "../lanes.ts";
-import { Objective } from "../objective.ts";
-import { createCursor, type Stage, spanDerivatives } from "../stage.ts";
-import type { Loss, StateAt } from "../state.ts";
-import { startTrees } from "../trees/boosting.ts";
-import { CellRows } from "./cellRows.ts";
-import { layOut, readBaseline, scoreCells } from "./layout.ts";
 
-export const PENALTY_FACTORS = [1, 4, 16];
+import { startTrees } from "./boosting.ts";
+import { isPilot } from "./lanes.ts";
+import { Objective } from "./objective.ts";
+import { CellRows } from "./smooth/cellRows.ts";
+import { layOut, readBaseline, scoreCells } from "./smooth/layout.ts";
+import { PENALTY_FACTORS } from "./smooth/smooth.ts";
+import { createCursor, type Stage, spanDerivatives } from "./stage.ts";
+import type { Loss, StateAt } from "./state.ts";
+
 /** The log likelihood that each higher factor must gain, since validation is noisy. */
 const REQUIRED_GAIN = 1;
 
