@@ -1,0 +1,154 @@
+/** Each table needs one ability of the fit. The model is compared with the function that generated the labels. */
+import { describe, expect, it } from "vitest";
+import { unlistedCode } from "../../../../../src/data/features/buckets.ts";
+import type { FeatureColumn } from "../../../../../src/data/features/featureColumns.ts";
+import { predictRisks } from "../../../../../src/learning/survival/survivalForm.ts";
+import { sumOf } from "../../../../../src/statistics/sumOf.ts";
+import { predict } from "../../../../../src/techniques/boostedSplines/model/model.ts";
+import {
+	createSetting,
+	FLAG,
+	findLargestGap,
+	fitSites,
+	generateRows,
+	listCategory,
+	NUMBER,
+	type Random,
+} from "./fitting.ts";
+
+/** Fits a noisy function, and returns the share of its variance that the model explains on new rows. */
+function explain(
+	columns: FeatureColumn[],
+	count: number,
+	create: (random: Random) => { codes: number[]; mean: number; label?: number },
+) {
+	const generate = (seed: number) =>
+		generateRows(
+			count,
+			(random) => {
+				const { codes, mean, label } = create(random);
+				return { codes, label: seed === 1 ? (label ?? mean + 0.3 * random.normal()) : mean };
+			},
+			seed,
+		);
+	const { final } = fitSites(createSetting("regression", columns), [generate(1)]);
+	const unseen = generate(2);
+	const predicted = predict(
+		final,
+		unseen.flatMap(({ codes }) => codes),
+	);
+	const average = sumOf(unseen.map(({ label }) => label)) / count;
+	const errors = sumOf(unseen.map(({ label }, i) => (label - predicted[i]!) ** 2));
+	return { model: final, share: 1 - errors / sumOf(unseen.map(({ label }) => (label - average) ** 2)) };
+}
+
+describe("boosted splines", { tags: ["slow"] }, () => {
+	it.each([
+		[0, 1e-12],
+		[-3e9, 1e6],
+		[1e20, 1e19],
+	])("follow a curve around %d with a spread of %d, despite outliers", (center, spread) => {
+		const { share } = explain([NUMBER], 1000, ({ normal, uniform }) => {
+			const x = normal();
+			return uniform() < 0.02
+				? { codes: [1e30], mean: 0 }
+				: { codes: [center + spread * x], mean: Math.sin(2 * x) };
+		});
+		expect(share).toBeGreaterThan(0.96);
+	});
+
+	it("find an interaction of columns that have no effect alone", () => {
+		const { share } = explain(new Array(6).fill(FLAG), 600, ({ flip }) => {
+			const codes = Array.from({ length: 6 }, () => flip(0));
+			return { codes, mean: codes[1]! ^ codes[4]! };
+		});
+		expect(share).toBeGreaterThan(0.93);
+	});
+
+	it("learn unlisted categories, numeric codes, and the hour of a timestamp", () => {
+		const timestamp: FeatureColumn = { name: "at", kind: "timestamp", bounds: ["2000-01-01", "2000-01-02"] };
+		const columns = [listCategory(0, true), { ...NUMBER, codes: true } as const, timestamp];
+		const { share } = explain(columns, 3000, ({ below }) => {
+			const [bucket, code, hour] = [below(120), below(100), below(24)];
+			const mean = Math.sin(bucket * bucket) + Math.sin(code * code) + (hour % 2);
+			return { codes: [unlistedCode(31 * bucket), 10_000 + 7 * code, 19_000 + below(400) + hour / 24], mean };
+		});
+		expect(share).toBeGreaterThan(0.98);
+	});
+
+	it("choose a log link for costs that are mostly zero", () => {
+		const { share, model } = explain([NUMBER, NUMBER, FLAG], 4000, ({ normal, flip, uniform }) => {
+			const codes = [2 * uniform(), normal(), flip(0)];
+			const mean = 500 * Math.exp(codes[0]! + 0.3 * codes[1]! + codes[2]!);
+			return { codes, mean, label: uniform() < 0.6 ? 0 : -2.5 * mean * Math.log(uniform()) };
+		});
+		expect(model.logLink).toBeDefined();
+		expect(share).toBeGreaterThan(0.9);
+	});
+
+	it("find a few columns among hundreds", () => {
+		const { share } = explain(new Array(200).fill(NUMBER), 500, ({ normal }) => {
+			const codes = Array.from({ length: 200 }, normal);
+			return { codes, mean: codes[3]! - codes[150]! + Math.abs(codes[199]!) };
+		});
+		expect(share).toBeGreaterThan(0.9);
+	});
+
+	it("learn from a column's absence, and ignore constant and empty columns", () => {
+		const { share, model } = explain([NUMBER, NUMBER, NUMBER, listCategory(2)], 300, ({ flip }) => {
+			const isAbsent = flip(0);
+			return { codes: [7, Number.NaN, isAbsent ? Number.NaN : 1, 0], mean: 2 * isAbsent };
+		});
+		expect(model.inputs.map(({ column }) => column)).toEqual([2]);
+		expect(share).toBeGreaterThan(0.98);
+	});
+
+	it("predict a constant label, and the base rate without a usable column", () => {
+		const constant = generateRows(100, ({ normal }) => ({ codes: [normal()], label: 0.1 }));
+		expect(predict(fitSites(createSetting("regression", [NUMBER]), [constant]).final, [3])[0]).toBeCloseTo(
+			0.1,
+			9,
+		);
+
+		const rare = generateRows(2000, (_, i) => ({ codes: [1], label: Number(i < 20) }));
+		expect(predict(fitSites(createSetting("binary", [NUMBER]), [rare]).final, [1])[0]).toBeCloseTo(0.01, 5);
+	});
+
+	it("stay finite if a column separates the classes", () => {
+		const rows = generateRows(300, ({ flip, normal }) => {
+			const label = flip(0);
+			return { codes: [label, label, normal()], label };
+		});
+		const [no, yes] = predict(
+			fitSites(createSetting("binary", [FLAG, FLAG, NUMBER]), [rows]).final,
+			[0, 0, 0, 1, 1, 0],
+		);
+		expect(no).toBeGreaterThan(0);
+		expect(no).toBeLessThan(0.02);
+		expect(yes).toBeGreaterThan(0.98);
+	});
+
+	it("tell many classes apart, of which one never occurs", () => {
+		const rows = generateRows(1200, ({ below, flip }) => {
+			const codes = [below(6), flip(0)];
+			return { codes, label: 2 * codes[0]! + ((codes[0]! + codes[1]!) % 2) };
+		});
+		const { final } = fitSites(createSetting("multiclass", [listCategory(6), FLAG], 13), [rows]);
+		for (const { codes, label } of rows.slice(0, 50))
+			expect(predict(final, codes)[label]).toBeGreaterThan(0.9);
+	});
+
+	it("give the observed risks if times are whole years", () => {
+		const rows = generateRows(4000, ({ uniform }) => {
+			const year = Math.ceil(Math.log(uniform()) / Math.log(0.7));
+			return { codes: [1], label: Math.min(year, 3), event: Number(year <= 3) };
+		});
+		const { final } = fitSites(createSetting("survival", [NUMBER]), [rows]);
+		const observed = [1, 2, 3].map(
+			(year) => rows.filter(({ label, event }) => event && label <= year).length / 4000,
+		);
+		expect(
+			findLargestGap(predictRisks(final.baseline!, predict(final, [1]), [1, 2, 3]), observed),
+		).toBeLessThan(0.005);
+	});
+});
