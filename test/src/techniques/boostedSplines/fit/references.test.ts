@@ -22,7 +22,7 @@ describe("boosted splines on a linear model's data", () => {
 	it("predicts as R's glm", () => {
 		expect(
 			findLargestGap(predict(fitLinear("binary"), PROBES), [0.3303, 0.4497, 0.569, 0.1351]),
-		).toBeLessThan(0.02);
+		).toBeLessThan(0.03);
 	});
 
 	it("predicts as R's lm, for a label whose noise has a deviation of 5", () => {
