@@ -25,12 +25,9 @@ export function translateFlag(
 ): Map<string, string> {
 	const { column, fileColumn, isTarget } = pair;
 	if (column.kind !== "number" || !(isWithinFlag(pair) ?? !isTarget)) return new Map();
-	const paired = pairOpposites(
-		{ name: fileColumn, cells: present },
-		{ name: column.name, cells: FLAG },
-		isEvent,
-	);
-	return new Map([...paired].filter(([word]) => unknown.has(word)));
+	// Beside numbers, a word means something else, such as T for a trace.
+	if (unknown.size < present.size) return new Map();
+	return pairOpposites({ name: fileColumn, cells: present }, { name: column.name, cells: FLAG }, isEvent);
 }
 
 /** Asks what the codes 1 and 2 mean where 0 and 1 are expected. Returns undefined for any other column. */
