@@ -3,7 +3,7 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { FitResult } from "../fit/contract.ts";
-import { bytesSchema as bytes, countSchema as count } from "../model/encoding.ts";
+import { bytesSchema as bytes, countSchema as count, numberSchema } from "../model/encoding.ts";
 
 /** The node reads these without decoding the fit. */
 const header = {
@@ -26,7 +26,7 @@ const testingSchema = z.strictObject({
 	tested: bytes,
 	final: bytes,
 	/** The mean and the standard deviation of a numeric label. */
-	label: z.strictObject({ mean: z.number(), deviation: z.number().positive() }),
+	label: z.strictObject({ mean: numberSchema, deviation: numberSchema }),
 });
 
 type FittingState = z.infer<typeof fittingSchema>;
