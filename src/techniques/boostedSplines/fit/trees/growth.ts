@@ -20,6 +20,13 @@ const SCHEDULES = {
 	/** The gain that a split needs, in units of the dispersion. */
 	minGain: { first: 3, last: 0, trees: 80 },
 };
+/**
+ * With a log link, a leaf also has a prior with this precision. A few large labels could otherwise multiply the
+ * predictions of their neighbors, tree after tree.
+ */
+const LOG_LEAF_PRECISION = 150;
+/** The gain that a split always needs if such a label is noisy, because its heavy tail makes large gains by chance. */
+const HEAVY_TAIL_GAIN = 12;
 /** A leaf moves the scores of all classes at once, so it takes a shorter step. */
 const CLASS_RATE = 0.75;
 /** Before the learning rate, a leaf changes a log-odds or a logarithm by at most this. */
@@ -51,7 +58,9 @@ export function growLane(
 		readSchedule("addedRecords", lane),
 		readSchedule("addedHessian", lane),
 	];
-	const regularization = addedHessian + addedRecords * meanHessian;
+	const noise = estimateDispersion(lane.loss, squares, hessians);
+	const addedPrecision = lane.loss === "poisson" ? LOG_LEAF_PRECISION * noise : 0;
+	const regularization = addedHessian + addedRecords * meanHessian + addedPrecision;
 	const leafSums = take(request.leaves.length * 2 * outputs);
 	const finished =
 		request.leaves.length > 0 ? [finishTree(lane, request.leaves, leafSums, regularization)] : [];
@@ -63,13 +72,15 @@ export function growLane(
 		width,
 		smallestCell,
 		regularization: outputs > 1 ? addedRecords + addedHessian : regularization,
-		noise: estimateDispersion(lane.loss, squares, hessians),
+		noise,
 	};
 
+	const tailGain = lane.loss === "poisson" ? HEAVY_TAIL_GAIN * Math.min(1, noise) : 0;
+	const requiredGain = Math.max(readSchedule("minGain", lane), tailGain);
 	const gains = lane.gains.map((gain) => GAIN_MEMORY * gain);
 	const splits = request.nodes.map((node) => {
 		let best: FoundSplit | undefined;
-		const minGain = node.isDrawn ? Number.NEGATIVE_INFINITY : readSchedule("minGain", lane) * rules.noise;
+		const minGain = node.isDrawn ? Number.NEGATIVE_INFINITY : requiredGain * noise;
 		for (const histogram of node.histograms) {
 			const sums = take((histogram.starts.length + 1) * width);
 			best =
