@@ -799,7 +799,8 @@ class SubmittedJobPlan(TypedDict):
     job: dict[str, Any]
     model: SubmittedJobPlanModel
     reasons: List[str]
-    cost: NotRequired[SubmittedJobPlanCost]
+    exact: NotRequired[Literal[True]]
+    cost: SubmittedJobPlanCost
 
 
 class SubmittedJob(TypedDict):
@@ -2240,7 +2241,8 @@ class TrainPlanResult(TypedDict):
     job: dict[str, Any]
     model: SubmittedJobPlanModel
     reasons: List[str]
-    cost: NotRequired[SubmittedJobPlanCost]
+    exact: NotRequired[Literal[True]]
+    cost: SubmittedJobPlanCost
     schema: dict[str, Any]
     warnings: List[str]
 
