@@ -12,7 +12,7 @@ import { modelHash, outputUnits, parameterCount, parametersHash, type Task } fro
 import { describePart, describeTotal, type ModelCost } from "./modelCost.ts";
 import type { TrainedModel } from "./trainedModel.ts";
 
-interface PrivacySpent {
+export interface PrivacySpent {
 	/** The owner of the dataset that the budget belongs to. */
 	readonly subject: string;
 	/** The privacy unit by which neighboring datasets differ, e.g. "one record added or removed". */
@@ -26,7 +26,7 @@ interface PrivacySpent {
 export const QUALITY_FILE = "quality.svg";
 
 /** The metrics in words, each beside its baseline. */
-interface CardQuality {
+export interface CardQuality {
 	readonly rows: readonly {
 		readonly measure: string;
 		readonly model: string;
