@@ -12,7 +12,8 @@ PACKAGE = "althing_node"
 PAGES = {
     "client": (
         "Connect and run jobs",
-        "connect Node train_model read_job read_code follow frame events.Event AlthingError RefusedError AnswerWarning",
+        """connect Node train_model approve_training read_job read_code follow frame events.Event AlthingError
+        RefusedError AnswerWarning""",
     ),
     "studies": (
         "Studies",

@@ -1,5 +1,5 @@
 # These wait for a pass over a dataset, for which the node allows a day.
-PASS_METHODS <- c("data.extend", "query.ask", "query.release", "train.continue", "train.start")
+PASS_METHODS <- c("data.extend", "data.match", "job.file", "query.ask", "query.release", "train.continue", "train.start")
 PASS_SECONDS <- 86430
 # These may wait for a trainer's code to load, for up to the node's `bundles.startMinutes`.
 STARTING_METHODS <- c("job.approve", "job.check", "job.keys", "job.plan", "job.submit", "schedule.add", "trainer.check")

@@ -1,10 +1,15 @@
 # A failed or waiting job may resume; the others never do.
 ENDED <- c("completed", "aborted", "rejected", "failed", "expired", "missed")
 CURVES <- c(evaluationLoss = "loss", accuracy = "accuracy", meanError = "off by", epsilonSpent = "epsilon")
+# Only a final evaluation has these.
+SKILLS <- c(auc = "AUC", r2 = "R squared", concordance = "concordance")
+# How often a job without a known number of rounds repeats its estimate.
+PROGRESS_SECONDS <- 10
 
 #' Follow a job to its end
 #'
-#' Prints each round as it is agreed, and plots the rounds in interactive sessions.
+#' Prints each round as it is agreed, and plots the rounds in interactive sessions. The default training without noise
+#' prints its phase and an estimate of the time left, in place of its rounds.
 #'
 #' @param node A node, from [althing_connect()].
 #' @param job A job's id.
@@ -13,8 +18,10 @@ CURVES <- c(evaluationLoss = "loss", accuracy = "accuracy", meanError = "off by"
 #' @export
 althing_follow <- function(node, job, plot = interactive()) {
   shown <- character()
+  show_progress <- build_progress_printer()
   invisible(until_ended(node, job, function(detail) {
-    detail$history <- smoothed(detail$history)
+    show_progress(detail)
+    detail$history <- if (is.null(detail[["progress"]])) smoothed(detail$history) else list()
     rounds <- vapply(unclass(detail$history), round_text, "", detail)
     final <- if (!is.null(detail$finalEvaluation)) round_text(detail$finalEvaluation, detail, "final model")
     covered <- if (detail$state == "completed") printable(detail[["coverage"]][["summary"]])
@@ -26,6 +33,25 @@ althing_follow <- function(node, job, plot = interactive()) {
       draw_rounds(as.data.frame(detail), curves_of(detail), detail$finalEvaluation)
     }
   }))
+}
+
+# Returns a function that prints each new phase of a running job, and repeats its estimate from time to time.
+build_progress_printer <- function() {
+  phase <- ""
+  reported <- Sys.time()
+  function(job) {
+    progress <- job[["progress"]]
+    if (is.null(progress) || job$state != "running") return()
+    if (progress$phase == phase && difftime(Sys.time(), reported, units = "secs") < PROGRESS_SECONDS) return()
+    phase <<- progress$phase
+    reported <<- Sys.time()
+    writeLines(paste(c(phase, describe_time_left(progress[["secondsLeft"]])), collapse = ", "))
+  }
+}
+
+describe_time_left <- function(seconds) {
+  if (is.null(seconds)) return(NULL)
+  if (seconds < 90) sprintf("about %.0f s left", seconds) else sprintf("about %.0f min left", seconds / 60)
 }
 
 # The job as it ended; `show` is told how it stands now and after each of its steps.
@@ -56,13 +82,21 @@ round_text <- function(one, job, title = sprintf("round %d", one$round + 1L)) {
   isExact <- (is.null(job$promise) || "exact" %in% protections) && isTRUE(one$epsilonSpent == 0)
   known <- setdiff(intersect(names(CURVES), names(one)), c(noisy_curves(one), if (isExact) "epsilonSpent"))
   texts <- vapply(known, function(name) estimate_text(one[[name]], one[[paste0(name, "Interval")]]), "")
-  figures <- c(if (isTRUE(one$tooNoisy)) "metrics too noisy to show", paste(CURVES[known], texts))
+  figures <- c(if (isTRUE(one$tooNoisy)) "metrics too noisy to show", paste(CURVES[known], texts), describe_skills(one))
   if (!is.null(one[["errorCap"]]) && !isTRUE(one$tooNoisy)) {
     figures <- c(figures, sprintf("errors capped at %.3g", one[["errorCap"]]))
   }
   if (!is.null(one[["smoothedPoints"]])) figures <- c(figures, sprintf("mean of %d evaluations", one$smoothedPoints))
   if (isExact) figures <- c(figures, "exact, no differential privacy")
   paste(c(title, sprintf("%d organizations", length(one$survivors)), figures), collapse = ", ")
+}
+
+describe_skills <- function(one) {
+  ends <- one[["aucInterval"]] %||% c(0.5, 0.5)
+  # Version 0.4.0 capped the errors, which overstates R squared for a skewed label.
+  if (isTRUE(one[["tooNoisy"]]) || !is.null(one[["errorCap"]]) || (ends[[1]] < 0.2 && ends[[2]] > 0.9)) return(NULL)
+  known <- intersect(names(SKILLS), names(one))
+  paste(SKILLS[known], vapply(known, function(name) estimate_text(one[[name]], one[[paste0(name, "Interval")]]), ""))
 }
 
 # "0.77 (0.70 to 0.84)": a value and its 95 % interval, to two significant digits of the interval's width.

@@ -34,10 +34,12 @@ in_shape <- function(values, shape) {
 #' @param job A job's id.
 #' @param directory The output directory. Existing files are never overwritten.
 #' @param format `"onnx"`; `"xgboost"` for tree models; `"tfjs"` or `"safetensors"` for networks.
-#' @return The paths: the model first, then its card and, for tree models, its feature effect curves.
+#' @param horizons For a survival model, the ascending times at which the file gives risks.
+#' @param analysis For a study with several fits, the name of an analysis, or its number from 1.
+#' @return The paths: the model first, then its card and, if it has any, its feature effect curves.
 #' @export
-althing_export <- function(node, job, directory, format = "onnx") {
-  files <- node$model$export(job = job, format = format)$files
+althing_export <- function(node, job, directory, format = "onnx", horizons = NULL, analysis = NULL) {
+  files <- node$model$export(job = job, format = format, horizons = horizons, analysis = analysis)$files
   paths <- file.path(directory, basename(vapply(files, function(file) file$name, "")))
   taken <- paths[file.exists(paths)]
   if (length(taken) > 0) stop(taken[1], " exists. Choose another directory.", call. = FALSE)

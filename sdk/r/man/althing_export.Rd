@@ -4,7 +4,7 @@
 \alias{althing_export}
 \title{Write a trained model to files}
 \usage{
-althing_export(node, job, directory, format = "onnx")
+althing_export(node, job, directory, format = "onnx", horizons = NULL, analysis = NULL)
 }
 \arguments{
 \item{node}{A node, from \code{\link[=althing_connect]{althing_connect()}}.}
@@ -14,9 +14,13 @@ althing_export(node, job, directory, format = "onnx")
 \item{directory}{The output directory. Existing files are never overwritten.}
 
 \item{format}{\code{"onnx"}; \code{"xgboost"} for tree models; \code{"tfjs"} or \code{"safetensors"} for networks.}
+
+\item{horizons}{For a survival model, the ascending times at which the file gives risks.}
+
+\item{analysis}{For a study with several fits, the name of an analysis, or its number from 1.}
 }
 \value{
-The paths: the model first, then its card and, for tree models, its feature effect curves.
+The paths: the model first, then its card and, if it has any, its feature effect curves.
 }
 \description{
 Write a trained model to files

@@ -17,5 +17,5 @@ althing_follow(node, job, plot = interactive())
 The finished job, invisibly. \code{as.data.frame} converts it to one row per round.
 }
 \description{
-Prints each round as it is agreed, and plots the rounds in interactive sessions.
+Prints each round as it is agreed, and plots the rounds in interactive sessions. The default training without noise prints its phase and an estimate of the time left, in place of its rounds.
 }

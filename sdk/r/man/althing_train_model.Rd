@@ -7,7 +7,7 @@
 althing_train_model(
   node,
   data = NULL,
-  epsilon,
+  epsilon = NULL,
   label = NULL,
   file = NULL,
   federation = FALSE,
@@ -23,7 +23,18 @@ althing_train_model(
   categories = NULL,
   ignore = NULL,
   wait = TRUE,
-  ...
+  ...,
+  exact = FALSE,
+  time = NULL,
+  event = NULL,
+  horizons = NULL,
+  again = NULL,
+  accept_mapping = FALSE,
+  answers = NULL,
+  name = NULL,
+  rounds = NULL,
+  wait_for = NULL,
+  confirm = NULL
 )
 }
 \arguments{
@@ -35,21 +46,35 @@ althing_train_model(
 
 \item{label}{The column to predict. A dataset's schema has a default.}
 
-\item{file}{A path on the node's machine. It needs an admin's token.}
+\item{file}{A path on the node's machine. It needs an admin's token. With \code{federation}, the call shows what it publishes about the file, and each other member calls \code{\link[=althing_approve_training]{althing_approve_training()}} with its own.}
 
 \item{federation}{Whether to train together with the other members.}
 
-\item{delta, model, hidden, where, derive, features, rows_per_person, sites_per_person, ignore}{As the flags of \code{althing train}.}
+\item{delta, model, hidden, where, derive, features, rows_per_person, sites_per_person, ignore, rounds, wait_for}{As the flags of \code{althing train}.}
 
 \item{bounds, categories}{Public knowledge, as lists named by column. They become part of the model, so never take them from the records.}
 
 \item{wait}{Whether to follow the job to its end.}
 
 \item{...}{Other keys of \code{file} in \code{train.start}, such as \code{person}, \code{schema}, \code{sheet} or \code{statement}.}
+
+\item{exact}{Whether to train without noise, and so without differential privacy. The other participants see exact sums.}
+
+\item{time, event, horizons}{Train a survival model, in place of \code{label}. \code{event} is a column, or \code{"COLUMN=VALUE"}.}
+
+\item{again}{The name of an earlier training or of its dataset. It is repeated with its choices, after \code{file} or else the dataset's new records are added. It needs an admin's token.}
+
+\item{accept_mapping, answers}{With \code{again}, as for \code{\link[=althing_approve_training]{althing_approve_training()}}.}
+
+\item{name}{The job's name. For a file without \code{federation}, what the new dataset is named after.}
+
+\item{confirm}{With a file and \code{federation}, a function that gets the text that will be published for each column, and returns whether to propose it. By default, the call does not ask.}
 }
 \value{
-A list of \code{job}, \code{dataset}, the \code{plan} with its \code{hash}, \code{reasons} and \code{cost}, the parts of epsilon as \code{spent}, and after waiting the \code{model} with its test metrics. A job that does not complete raises \code{train.failed}.
+A list of \code{job}, \code{dataset}, the \code{plan} with its \code{hash}, \code{reasons} and \code{cost}, the parts of epsilon as \code{spent}, and after waiting the \code{model} with its test metrics. A job that does not complete raises \code{train.failed}. A plan with \code{exact} costs no budget, and has no privacy guarantee.
+
+For a file in a federation, \code{proposal} is the id that the members approve. Without waiting, a private training has no \code{job} or \code{plan} yet. Repeat the call to follow it, which costs nothing more.
 }
 \description{
-Trains a private model on a registered dataset, a file or a data frame, as \code{althing train} does. The node makes the plan.
+Trains the default model on a registered dataset, a file or a data frame, as \code{althing train} does. The node makes the plan. Give one of \code{epsilon}, \code{exact} and \code{again}.
 }

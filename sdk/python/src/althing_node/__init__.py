@@ -9,6 +9,7 @@ from .jobs import read_code, read_job
 from .models import fetch_weights
 from .scalars import log_scalar
 from .testnet import LocalFederation, start_testnet
+from .training_files import approve_training
 
 __all__ = [
     "AlthingError",
@@ -16,6 +17,7 @@ __all__ = [
     "LocalFederation",
     "Node",
     "RefusedError",
+    "approve_training",
     "connect",
     "fetch_weights",
     "follow",

@@ -22,7 +22,7 @@ from .methods import Methods
 from .study.calls import StudyCalls
 
 # These wait for a pass over a dataset, for which the node allows a day.
-PASS_METHODS = ("data.extend", "query.ask", "query.release", "train.continue", "train.start")
+PASS_METHODS = ("data.extend", "data.match", "job.file", "query.ask", "query.release", "train.continue", "train.start")
 PASS_SECONDS = 86_430
 # These may wait for a trainer's code to load, for up to the node's `bundles.startMinutes`.
 STARTING_METHODS = ("job.approve", "job.check", "job.keys", "job.plan", "job.submit", "schedule.add", "trainer.check")

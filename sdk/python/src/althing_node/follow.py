@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import sys
+import time
 from typing import TYPE_CHECKING, Any, Callable, Mapping, Sequence, cast
 
 from .errors import printable
@@ -19,12 +20,15 @@ CURVES = {"evaluationLoss": "loss", "accuracy": "accuracy", "meanError": "off by
 # Only a final evaluation has these.
 SKILLS = {"auc": "AUC", "r2": "R squared", "concordance": "concordance"}
 EXACT = "exact, no differential privacy"
+# How often a job without a known number of rounds repeats its estimate.
+PROGRESS_SECONDS = 10
 
 
 def follow(node: Node, job: str) -> JobDetail:
     """Shows each round as it is agreed, and returns the job when it ends.
 
     Rounds that are mostly noise are shown as means of several, or without figures. The job keeps each round's own.
+    The default training without noise shows its phase and an estimate of the time left, in place of its rounds.
 
     Raises:
         AlthingError: `job.not_found`, or any error of `Node.events`.
@@ -55,11 +59,16 @@ def _is_notebook() -> bool:
 
 def _line() -> Callable[[JobDetail], None]:
     shown: set[str] = set()
-    state = ""
+    state, phase, reported = "", "", 0.0
 
     def show(job: JobDetail) -> None:
-        nonlocal state
-        lines = [_round_text(_figures(one, job)) for one in smoothed(job["history"])]
+        nonlocal state, phase, reported
+        for line in _describe_progress(job):
+            if job["progress"]["phase"] != phase or time.monotonic() - reported >= PROGRESS_SECONDS:
+                phase, reported = job["progress"]["phase"], time.monotonic()
+                print(line, flush=True)
+        rounds = [] if "progress" in job else smoothed(job["history"])
+        lines = [_round_text(_figures(one, job)) for one in rounds]
         for line in [*lines, *_final_texts(job), *_coverage_texts(job)]:
             if line not in shown:
                 print(line, flush=True)
@@ -69,6 +78,16 @@ def _line() -> Callable[[JobDetail], None]:
             print(state, flush=True)
 
     return show
+
+
+def _describe_progress(job: Mapping[str, Any]) -> list[str]:
+    """Returns a line for a running job that cannot know its number of rounds, and otherwise none."""
+    if "progress" not in job or job["state"] != "running":
+        return []
+    phase, seconds = job["progress"]["phase"], job["progress"].get("secondsLeft")
+    if seconds is None:
+        return [phase]
+    return [f"{phase}, about {seconds} s left" if seconds < 90 else f"{phase}, about {round(seconds / 60)} min left"]
 
 
 def _figures(one: Mapping[str, Any], job: Mapping[str, Any]) -> Mapping[str, Any]:
@@ -151,7 +170,7 @@ def _plot() -> Callable[[JobDetail], None]:
         evaluated = [*history, _figures(final or {}, job)]
         names = [name for name in CURVES if any(_shows(one, name) for one in evaluated)][:3]
         draw(axes, history, names, final)
-        figure.suptitle("\n".join([_state_text(job), *_coverage_texts(job)]), parse_math=False)
+        figure.suptitle("\n".join([_state_text(job), *_describe_progress(job), *_coverage_texts(job)]), parse_math=False)
         shown.update(figure)
 
     return show
