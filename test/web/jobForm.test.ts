@@ -4,6 +4,7 @@ import { parseAnyJob, resolveSpecification } from "../../src/catalog/specificati
 import { capabilitiesOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
+import { exactTrainingSchema } from "../../src/techniques/training/job/exactTraining.ts";
 import type { Typed } from "../../web/pages/newJob/fields.ts";
 import { formOf, withTyped } from "../../web/pages/newJob/form.ts";
 import { MEMBERS, problemsIn, resolvedFile, resolvedJob, surroundingsOf } from "./jobForm.ts";
@@ -23,7 +24,7 @@ const STAYS = datasetSchemaShape.parse({
 
 const formFor = (typed: Typed, records: DatasetSchema = STAYS) => formOf(surroundingsOf(records), typed);
 
-/** Of every way through the form's choices, up to seven at each. Studies have their own tests. */
+/** Of every way through the form's choices, up to seven at each. Studies and survival have their own tests. */
 function filesFor(records: DatasetSchema, typed: Typed = { waitFor: "all" }): string[] {
 	const { fields, file } = formFor(typed, records);
 	const open = fields.find(
@@ -31,7 +32,7 @@ function filesFor(records: DatasetSchema, typed: Typed = { waitFor: "all" }): st
 	);
 	if (open === undefined) return [file];
 	return [...open.options!.keys()]
-		.filter((value) => value !== "study")
+		.filter((value) => value !== "study" && value !== "survival")
 		.slice(0, open.key === "data.label" && "count" in records.features ? 2 : 7)
 		.flatMap((value) => filesFor(records, { ...typed, [open.key]: value }));
 }
@@ -141,6 +142,46 @@ it("leaves the model to the node, unless one is chosen", () => {
 	expect(parse(formFor({}).file)).not.toHaveProperty("model");
 	expect(resolvedJob(STAYS, {})).toMatchObject({ model: { kind: "additive" } });
 	expect(parse(formFor({ "model.kind": "additive" }).file).model).toEqual({ kind: "additive" });
+});
+
+it("trains without noise only where that is allowed and was chosen for the training", () => {
+	const write = (typed: Typed, refusals = {}) => parse(formOf(surroundingsOf(STAYS, refusals), typed).file);
+	const exact = { protection: "exact", "model.kind": "additive", "training.rounds": "5" };
+	const alone = { ...exact, technique: "differential_privacy" };
+	expect(exactTrainingSchema.parse(write(exact)).technique).toBe("federated_learning");
+	expect(exactTrainingSchema.parse(write(alone, { together: "no" })).technique).toBe("local_training");
+
+	for (const file of [
+		write(exact, { together: "no" }),
+		write(alone, { alone: "no" }),
+		write({ "privacy.mechanism": "none" }),
+		write(withTyped(exact, "data.set", "other")),
+	])
+		expect(file.privacy).toEqual({ epsilon: 1, delta: 1e-6 });
+});
+
+it("asks for a time and an event, and never falls back to the schema's label", async () => {
+	const timed = { outcome: "survival", "data.time": "days" };
+	const typed = {
+		...timed,
+		"data.eventColumn": "ward",
+		"data.eventValue": "=a, b",
+		"data.horizons": "7, 30",
+	};
+	expect(resolvedJob(STAYS, typed).data.description).toMatchObject({
+		label: { kind: "survival", column: "days", event: "ward=a, b", horizons: [7, 30] },
+		features: { columns: [{ name: "weight: kg" }, { name: "smokes" }] },
+	});
+	expect(parse(formFor(withTyped(typed, "data.eventColumn", "weight: kg")).file).data.event).toBe(
+		"weight: kg",
+	);
+
+	const places = async (given: Typed) =>
+		(await problemsIn(STAYS, given)).map(({ text }) => text.split(":")[0]);
+	expect(await places({ outcome: "survival" })).toContain("Time");
+	expect(await places(timed)).toEqual(["Event"]);
+	expect(await places({ ...timed, "data.eventColumn": "ward" })).toEqual(["Value of the event"]);
+	expect(await places({ ...typed, "data.horizons": "90" })).toEqual(["Horizons"]);
 });
 
 it("waits for all members for 14 days, or as chosen", async () => {

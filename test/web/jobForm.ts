@@ -25,10 +25,21 @@ export const MEMBERS: readonly Member[] = ["North", "South", "West"].map((organi
 	lacks: [],
 }));
 
-export function surroundingsOf(schema: DatasetSchema): Surroundings {
+/** As under the default charter, for a data scientist. */
+const NO_EXACT = { together: "the charter does not allow it", alone: "only an admin may" };
+
+export function surroundingsOf(
+	schema: DatasetSchema,
+	exactRefusals: Surroundings["exactRefusals"] = NO_EXACT,
+): Surroundings {
 	const { name, features } = schema;
 	const header = columnsOf(features).map((column) => column.name);
-	return { dataset: { name, schema, header }, datasets: new Map([[name, name]]), members: MEMBERS };
+	return {
+		dataset: { name, schema, header },
+		datasets: new Map([[name, name]]),
+		members: MEMBERS,
+		exactRefusals,
+	};
 }
 
 export function resolvedJob(schema: DatasetSchema, typed: Typed) {

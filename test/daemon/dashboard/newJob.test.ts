@@ -1,10 +1,12 @@
 /** A data scientist's way from the New job form to a result, in Chromium, on public tables. */
+import { join } from "node:path";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { Role } from "../../../node/api/common.ts";
 import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
 import { references } from "../../src/techniques/study/survival/tables.ts";
 import type { Fleet } from "../fleet.ts";
+import { writeExport } from "../patientExports.ts";
 import { CHROMIUM, launchChromium, setLook, settled, violations, visit, watchedContext } from "./browser.ts";
 import { foundClinics } from "./clinics.ts";
 import { ORGANIZATIONS } from "./federation.ts";
@@ -116,6 +118,16 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 		const [report] = await Promise.all([page.waitForEvent("download"), button(page, "PDF").click()]);
 		expect(report.suggestedFilename()).toMatch(/\.pdf$/);
 		expect(await violations(page)).toEqual([]);
+
+		await visit(page, "#/models");
+		await page
+			.getByRole("row", { name: /Surv\(days, recurred\)/ })
+			.getByRole("link")
+			.click();
+		await page.getByText("Analysis 3 of a study").waitFor();
+		await button(page, "ONNX").click();
+		await button(page, "model.onnx").waitFor();
+		expect(await violations(page)).toEqual([]);
 	});
 
 	studyCases(
@@ -147,6 +159,84 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 			},
 		});
 		await page.getByRole("main").getByRole("link", { name: "Model", exact: true }).waitFor();
+	});
+
+	it("trains a survival model without noise, and shows its progress and curves", {
+		tags: "slow",
+	}, async () => {
+		await using page = await openForm(0);
+		await choose(page, { Dataset: "gbsg2", Technique: "Local training" });
+		await page.getByText("not offered, because only an admin may train alone").waitFor();
+		await choose(page, { Technique: "Federated learning", Predict: "The time to an event" });
+		await page.getByText("Time: Choose a column.").waitFor();
+		await choose(page, { Time: "days", Event: "recurred", Protection: "No noise" });
+		await field(page, "Horizons").fill("365, 1825");
+		await page.getByText("Every participant sees exact sums over all members’ records").waitFor();
+		await page.getByText("Model: boosted_splines, because").waitFor();
+		expect(await violations(page)).toEqual([]);
+
+		const job = await submit(page);
+		await approveLast(job);
+		await page.getByText(/(fitting splines|adding trees), .* left/).waitFor();
+		await fleet.node(0).untilCompleted(job);
+		await section(page, "Quality on the test set").getByText("concordance").first().waitFor();
+		await visit(page, `#/models/${job}`);
+		await page.getByText("Concordance", { exact: true }).first().waitFor();
+		await section(page, "Curves").getByRole("img").first().waitFor();
+		expect(await violations(page)).toEqual([]);
+	});
+
+	it("maps a member's file, and trains again on a new one", { tags: "slow" }, async () => {
+		const [proposer, other, member] = [fleet.node(0), fleet.node(1), fleet.node(2)];
+		const pathAt = ({ directory }: typeof proposer, name = "patients.csv") => join(directory, name);
+		await writeExport(pathAt(proposer), 1);
+		const terms = { label: "died", exact: true, federation: true, name: "deaths" };
+		const file = { path: pathAt(proposer), ignore: ["days"] };
+		const waitFor = [other.peer, member.peer];
+		const job = (await proposer.call("train.start", { file, ...terms, waitFor })).proposed!.training!;
+		for (const node of [other, member])
+			await node.untilEvent("job.approval_wanted", (event) => event.job === job);
+		await other.call("job.file", { job, path: await writeExport(pathAt(other), 2) });
+		await other.call("job.approve", { job });
+
+		await using request = await signIn(2, "admin");
+		await visit(request, `#/requests/${job}`);
+		await button(request, "Name the file").click();
+		await field(request, "Path").fill(await writeExport(pathAt(member), 3, "foreign"));
+		await button(request, "Check the file").click();
+		await request
+			.getByRole("row", { name: /weight_lb/ })
+			.first()
+			.waitFor();
+		expect(await violations(request)).toEqual([]);
+		await button(request, "Accept the mapping").click();
+		await request.getByText("The file is registered.").waitFor();
+		await button(request, "Approve").click();
+		await button(request.getByRole("dialog"), "Approve").click();
+		await proposer.untilCompleted(job);
+
+		await using page = await signIn(0, "admin");
+		await visit(page, `#/models/${job}`);
+		await page.getByText("AUC", { exact: true }).first().waitFor();
+		await section(page, "Curves").getByRole("img").first().waitFor();
+		await visit(page, "#/new-job");
+		await choose(page, { Dataset: "deaths" });
+		await page.getByText("Add new records to deaths").waitFor();
+		await button(page, "Train again").click();
+		await field(page, "New file").fill(await writeExport(pathAt(proposer, "march.csv"), 4, "foreign"));
+		await button(page.getByRole("dialog"), "Train again").click();
+		await button(page, "Accept the mapping and train").waitFor();
+		expect(await violations(page)).toEqual([]);
+		await button(page, "Accept the mapping and train").click();
+
+		const repeated = await proposer.until("the new job", async () =>
+			(await proposer.call("job.list", {})).jobs.find(({ id, name }) => name === "deaths" && id !== job),
+		);
+		expect((await proposer.call("job.show", { job: repeated.id })).spec).toMatchObject({
+			privacy: { mechanism: "none" },
+		});
+		expect((await proposer.call("data.show", { name: "deaths" })).deliveries?.at(-1)?.last).toBe(2);
+		await proposer.call("job.abort", { job: repeated.id });
 	});
 
 	it("builds a study from a schema that only other members have", { tags: "slow" }, async () => {

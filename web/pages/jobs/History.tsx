@@ -78,7 +78,8 @@ export function RoundTable({ job }: { readonly job: Job }) {
 		...(history.some(({ coordinator }) => coordinator)
 			? [{ title: "Coordinator", value: ({ coordinator }: Round) => nameOf(coordinator), secondary: true }]
 			: []),
-		...measuresIn(history)
+		// A job that reports its progress measures its model only once, and the page shows that above.
+		...measuresIn(job.progress === undefined ? history : [])
 			.filter((measure) => measure !== TRAFFIC)
 			.map((measure, at) => ({
 				...figure(measure.title, measure.of, measure.format, at > 0),
@@ -90,7 +91,9 @@ export function RoundTable({ job }: { readonly job: Job }) {
 	];
 	return (
 		<>
-			<p class="muted">Epsilon, traffic and duration are measured at this node.</p>
+			<p class="muted">
+				{job.promise ? "Epsilon, traffic" : "Traffic"} and duration are measured at this node.
+			</p>
 			<Table
 				label="Rounds"
 				rows={history}

@@ -27,7 +27,7 @@ import { Estimate } from "../models/Estimate.tsx";
 import { Quality } from "../models/Quality.tsx";
 import { Correction, DisclosedItems, Disclosure, privacyText } from "./Disclosure.tsx";
 import { Answer, Charts, NoiseNotice, namesIn, RoundTable } from "./History.tsx";
-import { isUnderWay, JobState, roundsText, techniqueName } from "./JobState.tsx";
+import { describePhase, isUnderWay, JobState, roundsText, techniqueName } from "./JobState.tsx";
 import { Now } from "./Now.tsx";
 import { Report } from "./Report.tsx";
 import { caveat, evaluatedRounds, headline, type Job, measuresIn } from "./rounds.ts";
@@ -68,7 +68,7 @@ function Course({ job: given }: Props) {
 	const hasParts = Boolean(job.presentation?.result?.sections?.length);
 	const stats = history.length > 0 && (
 		<div class="stats">
-			<Stat label="Rounds" value={roundsText(job)} />
+			<Stat label="Rounds" value={roundsText(job)} detail={describePhase(job)} />
 			{measuresIn(rounds).map((measure) => (
 				<Stat
 					key={measure.title}

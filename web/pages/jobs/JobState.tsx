@@ -36,12 +36,18 @@ type Progress = Pick<Job, "state" | "round" | "rounds" | "finishesEarly" | "prog
 
 /** An upper limit is left out, because it can be many times the number of rounds that the job takes. */
 export function roundsText({ round, rounds, finishesEarly, progress }: Progress): string {
-	if (progress !== undefined) return `${formatCount(round)} (${describeProgress(progress)})`;
+	if (progress !== undefined) return formatCount(round);
 	return `${formatCount(round)} ${finishesEarly ? "so far" : `of ${formatCount(rounds)}`}`;
 }
 
+/** The phase and the time left of a job that cannot know its number of rounds, while it is under way. */
+export function describePhase(job: Progress): string | undefined {
+	return job.progress && isUnderWay(job) ? describeProgress(job.progress) : undefined;
+}
+
 export function JobProgress({ job }: { readonly job: Progress }) {
-	const text = roundsText(job);
+	const phase = describePhase(job);
+	const text = phase === undefined ? roundsText(job) : `${roundsText(job)} (${phase})`;
 	if (job.finishesEarly) return <span>{text}</span>;
 	return (
 		<Meter

@@ -20,6 +20,7 @@ import { Input } from "./Input.tsx";
 import { type PlacedProblem, placeProblem } from "./problems.ts";
 import { analysisCount, withAnotherAnalysis, withoutAnalysis } from "./study.ts";
 import type { Surroundings } from "./surroundings.ts";
+import { TrainAgain } from "./TrainAgain.tsx";
 import { useLatest, useSurroundings } from "./useSurroundings.ts";
 import { Verdict } from "./Verdict.tsx";
 
@@ -44,7 +45,10 @@ export function NewJob() {
 							<code>althing data add</code>.
 						</Empty>
 					) : (
-						<Editor around={around} typed={typed} update={update} />
+						<>
+							<TrainAgain key={around.dataset.name} dataset={around.dataset.name} />
+							<Editor around={around} typed={typed} update={update} />
+						</>
 					)
 				}
 			</Loaded>

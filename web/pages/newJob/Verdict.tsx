@@ -60,7 +60,7 @@ export function Verdict({
 			{absence}
 			{[...notices, ...notes, ...(unapprovedNote === undefined ? [] : [unapprovedNote])].map((text) => (
 				<Notice key={text} tone="neutral">
-					{text}
+					<Sentence text={text} />
 				</Notice>
 			))}
 			{spec && !spec.description && (
@@ -153,7 +153,7 @@ function Cost({ cost, plan }: { readonly cost: NonNullable<Check["cost"]>; reado
 					/>
 				),
 				Work: `${finishesEarly ? "At most " : ""}${counted(rounds, "round")} at ${counted(participants, "organization")}`,
-				Parameters: parameters && formatCount(parameters),
+				Parameters: parameters && `${plan?.exact ? "At most " : ""}${formatCount(parameters)}`,
 				"Update size": participants > 1 && messageBytes > 0 && formatBytes(messageBytes),
 			}}
 		/>

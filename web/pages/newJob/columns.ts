@@ -56,6 +56,12 @@ export function isPlain(column: Column): column is Column & StudyColumn {
 	return column.kind !== "text" && column.kind !== "image";
 }
 
+/** Whether a model can predict a column. */
+export function isLabel(column: Column): boolean {
+	if (column.kind === "category") return column.levels.length > 1;
+	return column.kind === "number" || column.kind === "yes-no";
+}
+
 export function columnOptions(columns: readonly Column[]): Options {
 	return new Map(columns.map(({ name, heading }) => [name, heading ? `${name} (${heading})` : name]));
 }

@@ -12,7 +12,7 @@ const TECHNIQUES: Readonly<Record<string, string>> = {
 	federated_learning: "Federated learning",
 	study: "Study",
 	query: "Federated query",
-	[LOCAL]: "Local training (central DP)",
+	[LOCAL]: "Local training",
 };
 
 export function formOf(around: Surroundings, typed: Typed) {
@@ -36,7 +36,7 @@ export function formOf(around: Surroundings, typed: Typed) {
 
 	if (technique === "study") askStudy(form, dataset);
 	else if (technique === "query") askQuery(form, dataset);
-	else askTraining(form, dataset);
+	else askTraining(form, around, technique === LOCAL);
 	if (technique !== LOCAL) askStart(form, members);
 	// The node knows only its own datasets' schemas.
 	if (dataset.header === undefined) form.values.set("data.description", dataset.schema);
@@ -53,10 +53,11 @@ function techniquesFor({ dataset, members }: Surroundings): string[] {
 	});
 }
 
-/** Updates a field. Changing the dataset or a query's column clears what was entered for the old one. */
+/** Updates a field. Changing the dataset, an event's or a query's column clears what was entered for the old one. */
 export function withTyped(typed: Typed, key: string, value: Typed[string]): Typed {
 	const isOutdated = (entered: string) =>
-		(key === "data.set" && /^(data\.|analyses)/.test(entered)) ||
+		(key === "data.set" && /^(data\.|analyses|protection)/.test(entered)) ||
+		(key === "data.eventColumn" && entered === "data.eventValue") ||
 		((key === "data.set" || key.endsWith(".column")) && /^query\.(bounds|by\.edges)$/.test(entered));
 	return {
 		...Object.fromEntries(Object.entries(typed).filter(([entered]) => !isOutdated(entered))),

@@ -16,6 +16,8 @@ export interface Surroundings {
 	readonly datasets: Options;
 	/** Empty without a federation. */
 	readonly members: readonly Member[];
+	/** Why the node would refuse a training without noise, as a clause. Undefined where it would allow one. */
+	readonly exactRefusals: { readonly together?: string | undefined; readonly alone?: string | undefined };
 }
 
 /** Names the members that lack a capability. The text is empty if none does. */

@@ -1,18 +1,69 @@
 /** The form's questions about training. By default, the node plans the job, as it does for `althing train`. */
-import { MAX_POSITIONAL_COLUMNS } from "../../../src/data/derivation/effectiveSchema.ts";
-import { type Column, columnOptions, columnsOf, type Dataset, oneColumnOf } from "./columns.ts";
+import type { Column, Dataset } from "./columns.ts";
 import { type Form, optionsOf } from "./fields.ts";
 import { askBudget, askRowsPerPerson } from "./privacy.ts";
+import type { Surroundings } from "./surroundings.ts";
+import { askTask, SURVIVAL } from "./trainingTask.ts";
 
 const TREES = ["boosted_trees", "explainable_boosting"];
 /** Leaves `model` out of the file. */
 const AUTOMATIC = "automatic";
+const EXACT = "exact";
+const PROTECTIONS = new Map([
+	["private", "Differential privacy"],
+	[EXACT, "No noise"],
+]);
+const PRIVATE_HINT = "Noise limits what anyone can learn about a single record, and costs some accuracy.";
+const EXACT_HINTS = {
+	together:
+		"There is no differential privacy. Every participant sees exact sums over all members’ records, and a sum that covers a single record reveals its label and approximate values.",
+	alone: "There is no differential privacy. The model can reveal single records to anyone who gets it.",
+};
 
-export function askTraining(form: Form, dataset: Dataset): void {
+export function askTraining(form: Form, { dataset, exactRefusals }: Surroundings, isAlone: boolean): void {
 	const { features, person } = dataset.schema;
+	const scope = isAlone ? "alone" : "together";
+	const refusal = exactRefusals[scope];
+	// The node cannot read the records of a trainer, so it has no default model for them.
+	const offersExact = refusal === undefined && !("heldBy" in features);
+	const isExact = offersExact && form.typed.protection === EXACT;
+
 	form.group("Training");
-	const label = askTask(form, dataset);
-	const models = "heldBy" in features ? ["trainer"] : [AUTOMATIC, ...modelsFor(label)];
+	const target = askTask(form, dataset);
+	const kind = isExact ? AUTOMATIC : askModel(form, dataset, target);
+
+	form.group("Privacy", {
+		description: refusal && `Training without noise is not offered, because ${refusal}.`,
+	});
+	const hint = isExact ? EXACT_HINTS[scope] : PRIVATE_HINT;
+	// A key of its own, so that the choice of an exact study never carries over to a training.
+	const question = {
+		key: "protection",
+		partOf: "privacy.mechanism",
+		label: "Protection",
+		hint,
+		isWide: true,
+	};
+	if (offersExact) form.choose(question, PROTECTIONS);
+	if (isExact) {
+		form.values.set("privacy.mechanism", "none");
+		if (isAlone) form.values.set("technique", "local_training");
+		return;
+	}
+
+	askBudget(form, "privacy", dataset);
+	if (person !== undefined)
+		askRowsPerPerson(
+			form,
+			"privacy",
+			TREES.includes(kind) ? 32 : 8,
+			"At most this many are averaged in a round. More cost time, not privacy.",
+		);
+}
+
+/** Asks for the model of a private training and its settings, and returns its kind. */
+function askModel(form: Form, { schema }: Dataset, target: ReturnType<typeof askTask>): string {
+	const models = "heldBy" in schema.features ? ["trainer"] : [AUTOMATIC, ...modelsFor(target)];
 	const hint = models[0] === AUTOMATIC ? "With automatic, the node chooses the model and its settings." : "";
 	const kind = form.choose({ key: "model.kind", label: "Model", hint }, optionsOf(models));
 	if (kind === AUTOMATIC) form.values.delete("model.kind");
@@ -33,61 +84,12 @@ export function askTraining(form: Form, dataset: Dataset): void {
 		label: "Rounds",
 		hint: "Empty for the default. All rounds share the job's epsilon.",
 	});
-
-	form.group("Privacy");
-	askBudget(form, "privacy", dataset);
-	if (person !== undefined)
-		askRowsPerPerson(
-			form,
-			"privacy",
-			TREES.includes(kind) ? 32 : 8,
-			"At most this many are averaged in a round. More cost time, not privacy.",
-		);
-}
-
-/** Asks for the label and the features, and returns the label. */
-function askTask(form: Form, dataset: Dataset): Column | undefined {
-	const { schema } = dataset;
-	const columns = columnsOf(dataset);
-	const own = schema.label.kind === "none" ? undefined : columns[0];
-	const others = columns.filter((column) => column !== own);
-	if (others.length === 0 || ("count" in schema.features && schema.features.count > MAX_POSITIONAL_COLUMNS))
-		return own;
-
-	const labels = columns.filter(
-		(one) =>
-			one.kind === "number" || one.kind === "yes-no" || (one.kind === "category" && one.levels.length > 1),
-	);
-	const name = form.choose(
-		{ key: "data.label", label: "Label", hint: "The column to predict.", isWide: true },
-		own ? columnOptions(labels) : oneColumnOf(labels),
-	);
-	const usual = others.map((one) => one.name).filter((one) => one !== name);
-	const picked = form.pick(
-		{
-			key: "data.features",
-			label: "Features",
-			hint: "Leave out columns that are only known after the label.",
-		},
-		columnOptions(columns.filter((one) => one.name !== name)),
-		usual,
-	);
-	const features = columns.filter((one) => picked.includes(one.name));
-
-	// The file states only what differs from the schema, whose order the features keep.
-	form.values.set(
-		"data.features",
-		features.map((one) => one.name),
-	);
-	if (picked.length === usual.length && usual.every((one) => picked.includes(one)))
-		form.values.delete("data.features");
-	form.values.set("data.label", name);
-	if (name === own?.name) form.values.delete("data.label");
-	return columns.find((one) => one.name === name);
+	return kind;
 }
 
 /** Returns the models that can predict the label. */
-function modelsFor(label: Column | undefined): string[] {
+function modelsFor(label: Column | typeof SURVIVAL | undefined): string[] {
+	if (label === SURVIVAL) return [];
 	const isBinary = label?.kind === "yes-no" || (label?.kind === "category" && label.levels.length === 2);
 	const linear = label?.kind === "number" ? "linear_regression" : "softmax_regression";
 	return [

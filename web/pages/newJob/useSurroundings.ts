@@ -4,6 +4,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { call } from "../../rpc/call.ts";
 import { type Query, useLive } from "../../rpc/hooks.ts";
 import type { Dataset } from "./columns.ts";
+import { findExactRefusals } from "./exactRefusals.ts";
 import type { Surroundings } from "./surroundings.ts";
 
 /**
@@ -33,8 +34,10 @@ async function load(wanted: string | undefined, signal: AbortSignal): Promise<Su
 	const chosen = listed.find(({ name }) => name === wanted) ?? listed[0];
 	if (chosen === undefined) return null;
 
+	const dataset = await (chosen.reference.self ? loadOwn : loadPublished)(chosen.name, signal);
 	return {
-		dataset: await (chosen.reference.self ? loadOwn : loadPublished)(chosen.name, signal),
+		dataset,
+		exactRefusals: await findExactRefusals(dataset, signal),
 		datasets: new Map(
 			listed.map(({ name, reference }) => [name, reference.self ? name : `${name} (at other members)`]),
 		),

@@ -20,31 +20,31 @@ export function Mismatches({ mismatches, onAnswer }: Props) {
 		{ title: "Column", value: ({ column }) => column },
 		{ title: "Difference", value: ({ message }) => message },
 		{ title: "Status", value: ({ status }) => STATUSES[status] },
-		{
-			title: "Your answer",
-			cell: ({ id, message, choices }) =>
-				choices && (
-					<select
-						aria-label={message}
-						onChange={({ currentTarget }) => onAnswer(id, choices[currentTarget.selectedIndex - 1] ?? "")}
-					>
-						<option disabled selected>
-							Choose
-						</option>
-						{choices.map((choice) => (
-							<option key={choice}>{choice}</option>
-						))}
-						<option>None of these</option>
-					</select>
-				),
-		},
 	];
+	const answers: Column<Mismatch> = {
+		title: "Your answer",
+		cell: ({ id, message, choices }) =>
+			choices && (
+				<select
+					aria-label={message}
+					onChange={({ currentTarget }) => onAnswer(id, choices[currentTarget.selectedIndex - 1] ?? "")}
+				>
+					<option disabled selected>
+						Choose
+					</option>
+					{choices.map((choice) => (
+						<option key={choice}>{choice}</option>
+					))}
+					<option>None of these</option>
+				</select>
+			),
+	};
 	// Nothing may be accepted unseen, so the table has one page.
 	return (
 		<Table
 			label="Differences of your file"
 			rows={mismatches}
-			columns={columns}
+			columns={mismatches.some(({ choices }) => choices) ? [...columns, answers] : columns}
 			rowKey={({ id }) => id}
 			pageSize={Math.max(1, mismatches.length)}
 			filterable={false}
