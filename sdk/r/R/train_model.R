@@ -40,7 +40,7 @@ althing_train_model <- function(node, data = NULL, epsilon = NULL, label = NULL,
                                 horizons = NULL, again = NULL, accept_mapping = FALSE, answers = NULL, name = NULL,
                                 rounds = NULL, wait_for = NULL, confirm = NULL) {
   if (is.null(again) && exact == !is.null(epsilon)) {
-    text <- "Give either `epsilon`, to train with differential privacy, or `exact = TRUE`, to train without noise."
+    text <- "Give either `epsilon`, for differential privacy, or `exact = TRUE`, to train without noise."
     stop(refusal(text, "usage.invalid"))
   }
   namesDataset <- !is.null(file) && !federation

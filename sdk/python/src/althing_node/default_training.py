@@ -89,7 +89,7 @@ def train_model(
         AlthingError: the node's refusal, or `train.failed` if the job did not complete.
     """
     if again is None and exact == (epsilon is not None):
-        raise misuse("Give either `epsilon`, to train with differential privacy, or `exact=True`, to train without noise.")
+        raise misuse("Give either `epsilon`, for differential privacy, or `exact=True`, to train without noise.")
     names_dataset = file is not None and not federation
     asked = drop_absent(
         epsilon=epsilon,
@@ -175,7 +175,8 @@ def _follow_proposal(node: Node, progress: Mapping[str, Any], wait: bool) -> dic
     for notice in proposed["notices"]:
         warn(notice, "train.warning")
     verb = "This was already proposed, and is not paid for again," if "earlier" in proposed else "Proposed"
-    print(printable(f"{verb} as job {proposed['name']} ({proposal[:12]}). Each other member approves it with its file."))
+    named = printable(f"{proposed['name']} ({proposal[:12]})")
+    print(f"{verb} as job {named}. Each other member approves it with its file.", flush=True)
 
     # Without noise, the members approve the training itself.
     if wait and proposed.get("training") != proposal:
