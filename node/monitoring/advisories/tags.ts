@@ -80,6 +80,7 @@ export function profileJob(spec: ResolvedSpecification): JobProfile {
 		tinyDelta: promise !== undefined && promise.delta < TINY_DELTA,
 		hugeEpsilon: promise !== undefined && (promise.epsilon > HUGE_EPSILON || promise.delta < TINY_DELTA),
 		query: has("query"),
+		proposal: has("followedBy"),
 		study: has("analyses"),
 		unrevised: has("analyses") && !has("revision"),
 		beforeRevision4:

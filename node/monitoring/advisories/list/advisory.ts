@@ -37,6 +37,7 @@ export const JOB_TAGS = [
 	"tinyDelta",
 	"hugeEpsilon",
 	"query",
+	"proposal",
 	"study",
 	"unrevised",
 	"beforeRevision4",

@@ -596,4 +596,17 @@ export const LEAKS: readonly Advisory[] = [
 		concerns: [["study", "exact", "survival"]],
 		isLocal: true,
 	},
+	{
+		id: "ALT-136",
+		since: "0.4.0",
+		fixed: "0.5.0",
+		fixes: ["ba70ce6d"],
+		subject: "a training that you proposed with `althing train FILE --federation`",
+		fault:
+			"whether your file had an unusual record, to every member and every reader of the card. One record could decide a column's kind or the task",
+		remedy:
+			"Upgrade before you propose again. Epsilon does not cover the kinds of such a schema's columns, so check whether one of them is surprising.",
+		concerns: [["proposal"]],
+		isLocal: true,
+	},
 ];
